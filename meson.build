@@ -27,6 +27,7 @@ subdir('include/globalstate')
 subdir('crdt')
 subdir('gossip')
 subdir('node')
+subdir('clients/c')
 if get_option('tests')
   subdir('tests')
 endif

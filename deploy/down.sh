@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # usage: deploy/down.sh
-# Stops the nodes, their TLS proxies and the PostgreSQL server that deploy/up.sh of this folder started. Keys, secrets
-# and data stay in var/cluster/.
+# Stops the nodes, their TLS proxies, and the Redis and PostgreSQL servers that deploy/up.sh of this folder started.
+# Keys, secrets and data stay in var/cluster/.
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd -P)
 # shellcheck source=deploy/nodes.sh
@@ -10,6 +10,8 @@ source "$root/deploy/nodes.sh"
 source "$root/deploy/proxy.sh"
 # shellcheck source=deploy/postgres.sh
 source "$root/deploy/postgres.sh"
+# shellcheck source=deploy/redis.sh
+source "$root/deploy/redis.sh"
 
 case ${1-} in
 '') ;;
@@ -36,6 +38,11 @@ for region in "${regions[@]}"; do
         stopped=$((stopped + 1))
     else
         rm -f "$cluster/$region/pid"
+    fi
+    if pid=$(redis_pid "$region"); then
+        redis_stop "$region"
+        echo "$region: Redis stopped (process $pid)"
+        stopped=$((stopped + 1))
     fi
 done
 if pid=$(postgres_pid); then

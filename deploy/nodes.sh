@@ -9,10 +9,15 @@ binary="$root/build/node/cli/globalstate"
 regions=(eu-west us-east ap-south)
 first_port=${UP_FIRST_PORT:-8087}
 declare -A http_port=([eu-west]=$first_port [us-east]=$((first_port + 10)) [ap-south]=$((first_port + 20)))
+declare -A location=([eu-west]="53.3,-6.3 Dublin" [us-east]="39.0,-77.5 Virginia" [ap-south]="19.1,72.9 Mumbai")
 stop_seconds=15
 
 gossip_port() { # REGION
     echo $((http_port[$1] + 2))
+}
+
+stream_port() { # REGION
+    echo $((http_port[$1] + 1))
 }
 
 node_url() { # REGION
@@ -39,7 +44,7 @@ node_pid() {
 # node_start REGION: starts it in a session of its own, with nothing from this environment, and writes its process id.
 # Does not wait until it answers.
 node_start() {
-    local region=$1 other seeds=() database=()
+    local region=$1 other seeds=() database=() cache=()
     for other in "${regions[@]}"; do
         [[ $other == "$region" ]] || seeds+=("127.0.0.1:$(gossip_port "$other")")
     done
@@ -48,8 +53,11 @@ node_start() {
     if [[ $(cat "$cluster/store" 2>/dev/null) == postgres ]]; then
         database=("DATABASE_URL=$(postgres_url "$region")")
     fi
-    env -i PATH="$PATH" "${database[@]}" GS_REGION="$region" GS_CLUSTER=demo \
-        SERVER_ADDR="127.0.0.1:${http_port[$region]}" GOSSIP_ADDR="127.0.0.1:$(gossip_port "$region")" \
+    if [[ -f $cluster/redis ]]; then cache=("REDIS_URL=$(redis_url "$region")"); fi
+    env -i PATH="$PATH" "${database[@]}" "${cache[@]}" GS_REGION="$region" GS_CLUSTER=demo \
+        GS_LOCATION="${location[$region]}" \
+        SERVER_ADDR="127.0.0.1:${http_port[$region]}" STREAM_ADDR="127.0.0.1:$(stream_port "$region")" \
+        GOSSIP_ADDR="127.0.0.1:$(gossip_port "$region")" \
         GS_SEEDS="$(IFS=,; echo "${seeds[*]}")" GS_KEY_FILE="$cluster/$region/key" GS_TRUST_FILE="$cluster/trust" \
         GS_DATA_DIR="$cluster/$region/data" JWT_SECRET_FILE="$cluster/jwt-secret" \
         JWT_DENY_FILE="$cluster/denied" \

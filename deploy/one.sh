@@ -18,7 +18,7 @@ if (($# > 0)); then
     exit 2
 fi
 packages_ensure run
-busy=$(python3 "$root/deploy/port.py" "$port" "$((port + 2))") || {
+busy=$(python3 "$root/deploy/port.py" "$port" "$((port + 1))" "$((port + 2))") || {
     echo "one.sh: ${busy:-the port check failed}" >&2
     exit 1
 }
@@ -32,8 +32,9 @@ if [[ ! -f $home/key ]]; then
     "$binary" keygen --region local --out "$home/key.new" >"$home/trust"
     mv "$home/key.new" "$home/key"
 fi
-echo "one node: http://127.0.0.1:$port (data: $home). Ctrl-C stops it."
+echo "one node: http://127.0.0.1:$port (data: $home). In a browser that address is its dashboard. Ctrl-C stops it."
 cd "$home"
 exec env -i PATH="$PATH" GS_REGION=local GS_AUTH=off SERVER_ADDR="127.0.0.1:$port" \
-    GOSSIP_ADDR="127.0.0.1:$((port + 2))" GS_ADVERTISE_ADDR=off GS_KEY_FILE=key GS_TRUST_FILE=trust GS_DATA_DIR=data \
+    STREAM_ADDR="127.0.0.1:$((port + 1))" GOSSIP_ADDR="127.0.0.1:$((port + 2))" \
+    GS_ADVERTISE_ADDR=off GS_KEY_FILE=key GS_TRUST_FILE=trust GS_DATA_DIR=data \
     "$binary" serve

@@ -56,7 +56,8 @@ dependencies() {
         ldd "$binary" | awk -v name="$name" '$1 == name { print $3 }' | sed 's|.*/\([^/]*/[^/]*\)$|*/\1|'
     done)
     mapfile -t packages < <(dpkg-query -S "${libraries[@]}" 2>/dev/null | cut -d: -f1 | sort -u)
-    ((${#libraries[@]} > 0 && ${#packages[@]} > 0)) || die "the packages of the program's libraries are not known"
+    packages+=(libwebsockets-evlib-uv) # loaded by name
+    ((${#libraries[@]} > 0 && ${#packages[@]} > 1)) || die "the packages of the program's libraries are not known"
     # The upstream version is what counts: a later build of it will do.
     dpkg-query -W -f '${Package} (>= ${Version})\n' "${packages[@]}" | sed 's/-[^-]*)$/)/; s/+[^)]*)$/)/' | sort -u |
         paste -sd, | sed 's/,/, /g'
@@ -71,7 +72,8 @@ fill() { # TREE
     install -D -m 640 "$data/globalstate.env" "$tree/etc/globalstate/globalstate.env"
     install -d "$tree/usr/share/man/man1" "$tree/usr/share/doc/globalstate"
     "$root/deploy/package/man.sh" "$binary" "$version" | gzip -9n >"$tree/usr/share/man/man1/globalstate.1.gz"
-    cp "$root"/docs/{operations,configuration,upgrading}.md "$data/alerts.yml" "$tree/usr/share/doc/globalstate/"
+    cp "$root"/docs/{operations,configuration,upgrading}.md "$root"/deploy/prometheus/*.yml \
+        "$root/deploy/grafana/globalstate.json" "$tree/usr/share/doc/globalstate/"
 }
 
 control() { # TREE

@@ -48,6 +48,13 @@ packages_install() {
         "$@" env DEBIAN_FRONTEND=noninteractive \
             apt-get install -y --no-install-recommends "${missing[@]}" >>"$log" 2>&1; then
         rm -f "$log"
+        # Debian starts what it installs, and nobody asked for these two: tests and up.sh start servers of their own.
+        local service
+        for service in prometheus redis-server; do
+            if [[ " ${missing[*]} " == *" $service "* ]]; then
+                "$@" systemctl disable --now "$service" >/dev/null 2>&1 || true
+            fi
+        done
         return 0
     fi
     tail -n 15 "$log" >&2

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# usage: deploy/up.sh [--no-demo] [--postgres] [--tls]
+# usage: deploy/up.sh [--no-demo] [--postgres] [--redis] [--tls]
 # Installs packages, builds, starts the regions eu-west, us-east and ap-south on this machine, replays the bundled
 # battle trace through all three and shows that they converged. Run again, it starts what is down and keeps keys,
 # secrets and data.
@@ -8,7 +8,9 @@
 #                   reads configuration and certificate (var/cluster/tls/proxy.pem) again
 #   --postgres      each region keeps its log in a database of its own, on a private PostgreSQL server under
 #                   var/cluster/postgres/, instead of the embedded SQLite; the choice is made by the first run
-#   UP_FIRST_PORT   environment: HTTP port of the first region, 8087; the others follow at +10 and +20, gossip at +2
+#   --redis         each region has a Redis of its own for states that its node has no memory for; later runs keep it
+#   UP_FIRST_PORT   environment: HTTP port of the first region, 8087; the others follow at +10 and +20, streams
+#                   at +1, gossip at +2
 # Data, logs, process ids: var/cluster/REGION/. Stop: deploy/down.sh.
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd -P)
@@ -20,6 +22,8 @@ source "$root/deploy/nodes.sh"
 source "$root/deploy/proxy.sh"
 # shellcheck source=deploy/postgres.sh
 source "$root/deploy/postgres.sh"
+# shellcheck source=deploy/redis.sh
+source "$root/deploy/redis.sh"
 
 start_seconds=60
 converge_seconds=60
@@ -28,6 +32,7 @@ token_days=30
 trace="$root/tests/data/battles.jsonl.gz"
 demo=yes
 store=
+redis=no
 said=no
 tls=no
 started=()
@@ -46,7 +51,7 @@ read_arguments() {
         --no-demo) demo=no ;;
         --tls) tls=yes ;;
         --postgres) store=postgres ;;
-        --redis) die "$argument is not available yet" 2 ;;
+        --redis) redis=yes ;;
         -h | --help)
             sed -n '2,/^set/s/^# \{0,1\}//p' "$0"
             exit 0
@@ -69,7 +74,7 @@ clean_up() {
             node_stop "$region"
         done
         for region in "${regions[@]}"; do
-            if node_pid "$region" >/dev/null; then running+=("$region"); fi
+            if node_pid "$region" >/dev/null; then running+=("$region"); else redis_stop "$region"; fi
         done
         if ((${#running[@]} == 0)) && [[ $started_postgres == yes ]]; then postgres_stop; fi
         ((${#running[@]} == 0)) || echo "still running: ${running[*]} (deploy/down.sh stops them)"
@@ -96,7 +101,9 @@ find_down() {
 
 check_ports() {
     local region ports=() busy
-    for region in "${down[@]}"; do ports+=("${http_port[$region]}" "$(gossip_port "$region")"); done
+    for region in "${down[@]}"; do
+        ports+=("${http_port[$region]}" "$(stream_port "$region")" "$(gossip_port "$region")")
+    done
     busy=$(python3 "$root/deploy/port.py" "${ports[@]}") || die "${busy:-the port check failed}"
 }
 
@@ -153,6 +160,21 @@ start_store() {
         die "PostgreSQL does not start: $postgres_home/log"
     fi
     echo "PostgreSQL: $(postgres_data) (process $(postgres_pid))"
+}
+
+# Before the nodes. One that runs already does not hear of it.
+start_redis() {
+    local region node
+    [[ $redis == yes || -f $cluster/redis ]] || return 0
+    packages_ensure redis || { said=yes; exit 1; }
+    for region in "${regions[@]}"; do
+        redis_start "$region" || die "the Redis of $region does not start: $cluster/$region/redis/log"
+        if node=$(node_pid "$region") && ! tr '\0' '\n' <"/proc/$node/environ" | grep -q '^REDIS_URL='; then
+            echo "$region: has its Redis from its next start on (deploy/down.sh, then up.sh again)"
+        else
+            echo "$region: Redis (process $(redis_pid "$region"))"
+        fi
+    done
 }
 
 make_secrets() {
@@ -277,6 +299,8 @@ show_lines_to_try() {
     fi
     cat <<LINES
 
+Dashboard: $(node_url eu-west)/#token=$(<"$cluster/token")
+
 Try (the token is in var/cluster/token):
     TOKEN=\$(cat $token)$battles
     curl -s -H "Authorization: Bearer \$TOKEN" -H 'Content-Type: application/json' $(node_url us-east)/events \\
@@ -303,6 +327,7 @@ main() {
     build
     make_secrets
     start_store
+    start_redis
     start_nodes
     [[ $demo == no ]] || replay
     show_convergence

@@ -46,6 +46,7 @@ struct gs_idempotency {
 struct gs_event_change {
     struct gs_slice aggregate_type;
     struct gs_slice aggregate_id;
+    uint32_t bytes; /* that the delta takes in the batch; set by gs_batch_decode */
     struct gs_delta delta;
 };
 
@@ -86,6 +87,8 @@ static inline uint64_t gs_batch_last_seq(const struct gs_batch_head *head) {
 
 /* Checks version, sizes, ranges and the order of deps, and computes the hash. GS_EFORMAT, GS_EVERSION, GS_ETOOBIG. */
 int gs_batch_parse_head(const void *bytes, size_t length, struct gs_batch_head *ret_head);
+/* The same of a batch that is only to be read: `hash` is zero. */
+int gs_batch_read_head(const void *bytes, size_t length, struct gs_batch_head *ret_head);
 
 /* Signature by `key`: 0 or GS_ESIGNATURE. That `key` belongs to the origin is the caller's business
  * (gs_trust_find_origin). */

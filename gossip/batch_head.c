@@ -81,7 +81,7 @@ static int check_deps(const struct gs_batch_head *head) {
     return 0;
 }
 
-int gs_batch_parse_head(const void *bytes, size_t length, struct gs_batch_head *ret_head) {
+int gs_batch_read_head(const void *bytes, size_t length, struct gs_batch_head *ret_head) {
     const uint8_t *at = bytes;
     struct gs_batch_head head = {0};
     if (length > GS_BATCH_BYTES_MAX) {
@@ -108,6 +108,16 @@ int gs_batch_parse_head(const void *bytes, size_t length, struct gs_batch_head *
     head.signed_bytes = gs_slice_make(at, GS_BATCH_HEAD_SIZE + deps_size + body_size);
     head.signature = at + head.signed_bytes.length;
     error = check_deps(&head);
+    if (error != 0) {
+        return error;
+    }
+    *ret_head = head;
+    return 0;
+}
+
+int gs_batch_parse_head(const void *bytes, size_t length, struct gs_batch_head *ret_head) {
+    struct gs_batch_head head;
+    int error = gs_batch_read_head(bytes, length, &head);
     if (error != 0) {
         return error;
     }

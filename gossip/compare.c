@@ -99,6 +99,8 @@ static int read_mended(struct gs_reader *reader, struct gs_compare *compare) {
     return bytes.length > 0 ? reader->error : gs_reader_fail(reader, GS_EFORMAT);
 }
 
+enum { ASK_FRESH = 1, ASK_FINGERPRINTS = 2 };
+
 static uint32_t elements_of(enum gs_compare_op op) {
     return op == GS_COMPARE_ROOT ? 6 : op == GS_COMPARE_ASK ? 4 : 3;
 }
@@ -108,7 +110,9 @@ static int read_body(struct gs_reader *reader, struct gs_compare *compare) {
     switch (compare->op) {
     case GS_COMPARE_ASK:
         error = gs_body_read_vector(reader, &compare->vector);
-        compare->fresh = gs_read_u32(reader, 1) != 0;
+        uint32_t wishes = gs_read_u32(reader, ASK_FRESH | ASK_FINGERPRINTS);
+        compare->fresh = (wishes & ASK_FRESH) != 0;
+        compare->fingerprints = (wishes & ASK_FINGERPRINTS) != 0;
         return error != 0 ? error : reader->error;
     case GS_COMPARE_ROOT:
         error = gs_body_read_vector(reader, &compare->vector);
@@ -191,7 +195,7 @@ void gs_compare_write(const struct gs_compare *compare, struct gs_buffer *out) {
     switch (compare->op) {
     case GS_COMPARE_ASK:
         gs_body_write_vector(&compare->vector, out);
-        gs_write_uint(out, compare->fresh ? 1 : 0);
+        gs_write_uint(out, (compare->fresh ? ASK_FRESH : 0U) | (compare->fingerprints ? ASK_FINGERPRINTS : 0U));
         break;
     case GS_COMPARE_ROOT:
         gs_body_write_vector(&compare->vector, out);

@@ -42,10 +42,12 @@ static int read_changes(struct gs_reader *reader, const struct gs_batch_head *he
         changes[i].delta.origin = head->origin;
         changes[i].delta.seq = event->seq;
         changes[i].delta.clock = event->clock;
+        const uint8_t *begin = reader->at;
         int error = gs_delta_decode(reader, table, arena, &changes[i].delta);
         if (error != 0) {
             return error;
         }
+        changes[i].bytes = (uint32_t)(reader->at - begin);
     }
     event->changes = changes;
     event->change_count = count;

@@ -202,6 +202,12 @@ static int read_body(struct gs_reader *reader, uint32_t length, struct gs_messag
         return gs_rights_question_read(reader, length, &message->ask.rights);
     case GS_MESSAGE_STORED:
         return gs_stored_word_read(reader, length, &message->ask.stored);
+    case GS_MESSAGE_HOME:
+        return gs_home_question_read(reader, length, &message->ask.home);
+    case GS_MESSAGE_OWNED:
+        return gs_owned_word_read(reader, length, &message->ask.owned);
+    case GS_MESSAGE_HEAD:
+        return gs_head_word_read(reader, length, &message->ask.head);
     case GS_MESSAGE_VOLATILE:
         return gs_volatile_message_read(reader, length, &message->news);
     }

@@ -29,7 +29,10 @@ enum gs_message_kind {
     GS_MESSAGE_RIGHTS = 18,   /* rights of a bounded counter are asked for; GS_FORM_ASKS (node/core/peers/forms.h) */
     GS_MESSAGE_STORED = 19,   /* whether events are on disk, asked or answered; the same form */
     GS_MESSAGE_VOLATILE = 20, /* states of volatile aggregates; GS_FORM_VOLATILE */
-    GS_MESSAGE_NEWEST = GS_MESSAGE_VOLATILE
+    GS_MESSAGE_HOME = 21,     /* the home of an aggregate is asked for; GS_FORM_HOMES */
+    GS_MESSAGE_HEAD = 22,     /* how far an aggregate's home has written, asked or answered; the same form */
+    GS_MESSAGE_OWNED = 23,    /* a type has homes */
+    GS_MESSAGE_NEWEST = GS_MESSAGE_OWNED
 };
 
 /* Parts of an answer that may be on their way, or not stored, at a time; a vector that wants grants as many. */
@@ -82,7 +85,7 @@ struct gs_message {
     struct gs_slice compare;         /* compare: the encoded body, borrowed */
     struct gs_buffer plain;          /* what came packed; owned, and slices borrow from it */
     struct gs_member_message member; /* members, probe, probe answer */
-    struct gs_ask_message ask;       /* rights, stored */
+    struct gs_ask_message ask;       /* rights, stored, home, head, owned */
     struct gs_volatile_message news; /* volatile */
     gs_origin origin;                /* fork ask, fork say */
     uint64_t seq;                    /* fork ask, fork say: of an event; the answer has one record, or none */

@@ -40,6 +40,9 @@ static int read_root(struct gs_reader *reader, struct gs_snapshot *snapshot) {
     snapshot->part_count = gs_read_u32(reader, GS_SNAPSHOT_PARTS_MAX);
     gs_read_bin_exact(reader, snapshot->parts.bytes, GS_HASH_SIZE);
     gs_read_bin_exact(reader, snapshot->signature, GS_SIGNATURE_SIZE);
+    if (snapshot->fingerprints && gs_read_uint(reader) != 1) {
+        gs_reader_fail(reader, GS_EFORMAT);
+    }
     return error != 0 ? error : reader->error;
 }
 
@@ -199,10 +202,11 @@ int gs_snapshot_decode(struct gs_slice body, struct gs_snapshot *ret_snapshot) {
     }
     gs_reader_init(&reader, body.bytes, body.length);
     reader.nodes_left = (uint32_t)body.length;
-    uint32_t elements = gs_read_array(&reader, 9);
+    uint32_t elements = gs_read_array(&reader, 10);
     snapshot.op = (enum gs_snapshot_op)gs_read_u32(&reader, GS_SNAPSHOT_END);
     snapshot.session = gs_read_uint(&reader);
-    if (reader.error == 0 && elements != elements_of(snapshot.op)) {
+    snapshot.fingerprints = snapshot.op == GS_SNAPSHOT_ROOT && elements > elements_of(snapshot.op);
+    if (reader.error == 0 && elements != elements_of(snapshot.op) + snapshot.fingerprints) {
         gs_reader_fail(&reader, GS_EFORMAT);
     }
     int error = reader.error != 0 ? reader.error : read_body(&reader, &snapshot);
@@ -236,6 +240,9 @@ static void write_root(const struct gs_snapshot *snapshot, struct gs_buffer *out
     gs_write_uint(out, snapshot->part_count);
     gs_write_bin(out, snapshot->parts.bytes, GS_HASH_SIZE);
     gs_write_bin(out, snapshot->signature, GS_SIGNATURE_SIZE);
+    if (snapshot->fingerprints) {
+        gs_write_uint(out, 1);
+    }
 }
 
 static void write_list(const struct gs_snapshot *snapshot, struct gs_buffer *out) {
@@ -252,7 +259,7 @@ static void write_list(const struct gs_snapshot *snapshot, struct gs_buffer *out
 }
 
 void gs_snapshot_write(const struct gs_snapshot *snapshot, struct gs_buffer *out) {
-    gs_write_array(out, elements_of(snapshot->op));
+    gs_write_array(out, elements_of(snapshot->op) + snapshot->fingerprints);
     gs_write_uint(out, (uint64_t)snapshot->op);
     gs_write_uint(out, snapshot->session);
     switch (snapshot->op) {

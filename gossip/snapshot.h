@@ -26,7 +26,7 @@ enum gs_snapshot_end {
     GS_SNAPSHOT_DONE,
     GS_SNAPSHOT_BUSY,    /* too many snapshots are under way, or none is held under this session */
     GS_SNAPSHOT_DAMAGED, /* a log could not be read */
-    GS_SNAPSHOT_LARGE    /* WANT: more than fits a chunk; open the prefix */
+    GS_SNAPSHOT_LARGE    /* WANT: more than fits a chunk; open the prefix, or take the one leaf in parts */
 };
 
 enum {
@@ -36,6 +36,8 @@ enum {
     GS_SNAPSHOT_AHEAD = 7, /* WANTs that may follow one which is not answered yet; others go unanswered */
     GS_SNAPSHOT_PART_BYTES = 1024 * 1024,
     GS_SNAPSHOT_PARTS_MAX = 4096,
+    GS_SNAPSHOT_LEAF_PARTS_MAX = 1024, /* of one leaf */
+    GS_SNAPSHOT_LEAF_MAX = GS_SNAPSHOT_LEAF_PARTS_MAX * GS_SNAPSHOT_PART_BYTES,
     GS_SNAPSHOT_RECORDS_MAX = 4096,
     GS_SNAPSHOT_BODY_MAX = 7 * 1024 * 1024 + 1024
 };
@@ -52,6 +54,7 @@ struct gs_snapshot {
     uint64_t session;
     struct gs_vector vector;               /* ROOT: the cut; owned */
     gs_hash root;                          /* ROOT: of the digest tree at it */
+    bool fingerprints;                     /* ROOT: large aggregates' leaves are made of them */
     uint64_t leaves;                       /* ROOT */
     uint64_t bytes;                        /* ROOT: of the states, an estimate */
     uint32_t part_count;                   /* ROOT */
@@ -60,13 +63,17 @@ struct gs_snapshot {
     uint32_t count;                        /* of prefixes, children, records */
     struct gs_compare_prefix *prefixes;    /* OPEN; WANT and CHUNK: one; owned */
     struct gs_snapshot_children *children; /* NODES; owned */
-    uint32_t part;                         /* PART, CORE: 0 … part_count − 1 */
+    uint32_t part;                         /* PART, CORE: 0 … part_count − 1; from there on those of a leaf */
     struct gs_slice body;                  /* CHUNK, CORE; borrowed from the message */
     gs_origin origin;                      /* RANGE */
     uint64_t after, until;                 /* RANGE: events after + 1 … until; until 0: as far as there are any */
     struct gs_slice *records;              /* RECORDS: encoded; the array is owned, the bytes are borrowed */
     enum gs_snapshot_end end;              /* END */
 };
+
+/* Who asks has no log, and so does not know what the other one reads. That he knows fingerprints he says where every
+ * version takes any number: in the upper half of the session. */
+#define GS_SNAPSHOT_KNOWS_FINGERPRINTS UINT64_C(0x70726e74)
 
 /* The message that carries a body: [14, bin body]. Other kinds are message.h's. */
 enum { GS_MESSAGE_SNAPSHOT = 14 };

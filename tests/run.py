@@ -90,9 +90,9 @@ def scaled(words: List[str], option: str, part: float) -> List[str]:
 
 
 # Random tests, by their program: what says where this run begins, and how much of its own amount it takes. These words
-# go behind the command's own, and win.
+# go behind the command's own, and win. A single world is there for its seed, and keeps it.
 DRAWS: Dict[str, Callable[[List[str], int, float], List[str]]] = {
-    "simulate": lambda words, seed, part: [
+    "simulate": lambda words, seed, part: [] if after(words, "--seeds") == 1 else [
         "--first", str(seed * SEEDS_APART + after(words, "--first")), *scaled(words, "--seeds", part)],
     "harness.py": lambda words, seed, part: ["--seed", str(seed * SEEDS_APART), *scaled(words, "--programs", part)],
     "test_linearizable.py": lambda words, seed, part: [str(seed)],

@@ -13,6 +13,7 @@ struct gs_aggregate *gs_aggregate_new(const struct gs_memory *memory) {
 
 void gs_aggregate_free(struct gs_aggregate *aggregate) {
     if (aggregate) {
+        gs_parts_drop(aggregate);
         struct gs_memory own = aggregate->memory;
         gs_dot_map_close(&aggregate->root, &own);
         gs_context_close(&aggregate->context, &own);
@@ -36,6 +37,7 @@ int gs_aggregate_join(struct gs_aggregate *aggregate, const struct gs_aggregate 
     if (aggregate == other) {
         return 0;
     }
+    gs_parts_drop(aggregate);
     struct gs_joining joining = {.memory = &aggregate->memory, .mine = &aggregate->context, .theirs = &other->context};
     int error = gs_dot_map_join(&aggregate->root, &other->root, &joining);
     if (error == 0) {

@@ -96,6 +96,9 @@ static int apply_changes(struct gs_aggregate *aggregate, const struct gs_delta *
     for (uint32_t i = 0; i < delta->count && error == 0; i++) {
         applying.change = &delta->changes[i];
         applying.dot = (gs_dot){.origin = delta->origin, .at = {delta->seq, delta->changes[i].index}};
+        if (aggregate->parts) {
+            gs_parts_touch(aggregate, applying.change);
+        }
         error = gs_dot_map_apply(&aggregate->root, &applying);
     }
     return error;
@@ -116,6 +119,9 @@ int gs_aggregate_apply(struct gs_aggregate *aggregate, const struct gs_delta *de
     if (error != 0) {
         /* As in gs_aggregate_join: nothing stays whose dot is not in the context. Only here the cost is the state's. */
         gs_dot_map_retain(&aggregate->root, &aggregate->memory, &aggregate->context);
+        gs_parts_drop(aggregate);
+    } else if (aggregate->parts) {
+        gs_parts_touch(aggregate, NULL);
     }
     return error;
 }

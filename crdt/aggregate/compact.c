@@ -65,6 +65,7 @@ int gs_aggregate_compact(struct gs_aggregate *aggregate, const struct gs_stabili
         .keep_places = stability->keep_places,
     };
     union gs_store root = {.map = &aggregate->root};
+    gs_parts_drop(aggregate);
     gs_type_map.compact(&root, &compacting);
     return has_retired(aggregate, stability) ? fold_retired(aggregate, stability) : 0;
 }

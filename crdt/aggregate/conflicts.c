@@ -8,6 +8,7 @@ struct visiting {
     gs_conflict_fn visit;
     void *context;
     struct gs_memory memory;
+    const struct gs_change *met; /* NULL: everything is looked at */
     struct gs_slice names[GS_PATH_DEPTH_MAX];
 };
 
@@ -63,7 +64,8 @@ static int visit_rivals(struct visiting *visiting, const struct gs_path *path, c
 static int visit_field(struct visiting *visiting, const struct gs_path *path, const struct gs_field *field) {
     const struct gs_type_ops *ops = gs_field_ops(field);
     if (ops->visit_conflicts) {
-        return ops->visit_conflicts(&field->store, path, &visiting->memory, visiting->visit, visiting->context);
+        return ops->visit_conflicts(&field->store, path, visiting->met, &visiting->memory, visiting->visit,
+                                    visiting->context);
     }
     if (!ops->rule || !ops->winner || field->store.fun.count < 2) {
         return 0;
@@ -156,4 +158,47 @@ static int visit_map(struct visiting *visiting, const struct gs_dot_map *map, ui
 int gs_aggregate_visit_conflicts(const struct gs_aggregate *aggregate, gs_conflict_fn visit, void *context) {
     struct visiting visiting = {.visit = visit, .context = context, .memory = gs_memory_like(&aggregate->memory)};
     return visit_map(&visiting, &aggregate->root, 0);
+}
+
+/* Along the path of the change; the first `known` maps on it were looked at already. */
+static int visit_change(struct visiting *visiting, const struct gs_dot_map *map, uint32_t known) {
+    const struct gs_path *path = &visiting->met->path;
+    int result = 0;
+    for (uint32_t i = 0; i < path->depth && result == 0; i++) {
+        struct gs_path here = {.depth = i + 1, .names = path->names};
+        const struct gs_field *shown = gs_expiry_is_at(path) ? NULL : gs_dot_map_shown(map, path->names[i]);
+        if (!shown) {
+            return 0;
+        }
+        result = i < known ? 0 : visit_types(visiting, &here, map, shown);
+        for (const struct gs_field *f = shown; f && result == 0 && i + 1 == path->depth;) {
+            result = visit_field(visiting, &here, f);
+            f = gs_dot_map_next_type(map, f);
+        }
+        if (shown->type != GS_TYPE_MAP) {
+            return result;
+        }
+        map = shown->store.map;
+    }
+    return result;
+}
+
+static uint32_t count_common(const struct gs_path *a, const struct gs_path *b) {
+    uint32_t common = 0;
+    while (common < a->depth && common < b->depth && gs_slice_compare(a->names[common], b->names[common]) == 0) {
+        common++;
+    }
+    return common;
+}
+
+int gs_aggregate_visit_met(const struct gs_aggregate *aggregate, const struct gs_delta *delta, gs_conflict_fn visit,
+                           void *context) {
+    struct visiting visiting = {.visit = visit, .context = context, .memory = gs_memory_like(&aggregate->memory)};
+    int result = 0;
+    for (uint32_t i = 0; i < delta->count && result == 0; i++) {
+        visiting.met = &delta->changes[i];
+        result = visit_change(&visiting, &aggregate->root,
+                              i > 0 ? count_common(&delta->changes[i - 1].path, &visiting.met->path) : 0);
+    }
+    return result;
 }

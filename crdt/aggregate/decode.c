@@ -144,7 +144,7 @@ static void decode_body(struct gs_aggregate *aggregate, struct gs_decoding *deco
         gs_type_map.decode(&root, decoding);
     }
     for (uint32_t i = 0; i < decoding->origin_count && reader->error == 0; i++) {
-        if (!decoding->used[i]) {
+        if (!decoding->used[i] && !decoding->is_unsorted) {
             gs_reader_fail(reader, GS_EFORMAT);
         }
     }
@@ -154,10 +154,16 @@ static void decode_body(struct gs_aggregate *aggregate, struct gs_decoding *deco
 static void decode_state(struct gs_aggregate *aggregate, struct gs_reader *reader, bool context_only) {
     gs_read_array_exact(reader, 4);
     uint32_t version = gs_read_u32(reader, UINT32_MAX);
-    if (reader->error == 0 && version != GS_STATE_VERSION_FULL) {
+    bool is_unsorted = version == GS_STATE_VERSION_PARTS;
+    if (reader->error == 0 && version != GS_STATE_VERSION_FULL && !is_unsorted) {
         gs_reader_fail(reader, GS_EVERSION);
     }
-    uint32_t count = gs_read_array(reader, UINT32_MAX);
+    struct gs_slice packed =
+        is_unsorted ? gs_read_bin(reader, GS_STATE_UNSORTED_MAX * sizeof(gs_origin)) : (struct gs_slice){0};
+    uint32_t count = is_unsorted ? (uint32_t)(packed.length / sizeof(gs_origin)) : gs_read_array(reader, UINT32_MAX);
+    if (packed.length % sizeof(gs_origin) != 0) {
+        gs_reader_fail(reader, GS_EFORMAT);
+    }
     if (reader->error != 0) {
         return;
     }
@@ -172,8 +178,13 @@ static void decode_state(struct gs_aggregate *aggregate, struct gs_reader *reade
                                    .origins = origins,
                                    .used = (bool *)(origins + count + 1),
                                    .origin_count = count,
+                                   .is_unsorted = is_unsorted,
                                    .context = &aggregate->context};
-    decode_origins(reader, origins, count);
+    if (packed.length > 0) {
+        memcpy(origins, packed.bytes, packed.length);
+    } else {
+        decode_origins(reader, origins, count);
+    }
     if (reader->error == 0) {
         decode_body(aggregate, &decoding, context_only);
     }

@@ -11,7 +11,12 @@ struct gs_aggregate {
     struct gs_memory memory; /* `used` counts the aggregate itself too */
     struct gs_context context;
     struct gs_dot_map root;
+    struct gs_parts *parts; /* owned; NULL: it has none (crdt/parts) */
 };
+
+/* Whoever changes an aggregate that has parts says before what he changes (NULL: the context), or drops them. */
+void gs_parts_touch(struct gs_aggregate *aggregate, const struct gs_change *change);
+void gs_parts_drop(struct gs_aggregate *aggregate);
 
 /* An allocator with the same functions and an account of its own. */
 static inline struct gs_memory gs_memory_like(const struct gs_memory *memory) {

@@ -98,7 +98,7 @@ int gs_preparing_emit(struct gs_preparing *preparing, struct gs_change *change) 
         .clock = preparing->stamp->clock,
         .change = change,
     };
-    return gs_dot_map_apply(preparing->scratch, &applying);
+    return gs_preparing_see(preparing, &applying);
 }
 
 /* A change whose dot keeps the field there takes the place of those that its writer sees. */
@@ -106,8 +106,10 @@ static int supersede_presence(struct gs_preparing *preparing, const struct gs_fi
     if (!field || !field->presence) {
         return 0;
     }
-    uint32_t count = field->presence->count;
-    change->dots = gs_arena_copy(preparing->arena, gs_dot_set_dots(field->presence), count * sizeof(gs_dot));
+    const gs_dot *dots = gs_dot_set_dots(field->presence);
+    uint32_t first = dots[0].at.seq == 0; /* of no event: prepare_copy.c */
+    uint32_t count = field->presence->count - first;
+    change->dots = gs_arena_copy(preparing->arena, dots + first, count * sizeof(gs_dot));
     change->dot_count = count;
     return change->dots ? 0 : GS_ENOMEM;
 }
@@ -206,6 +208,13 @@ static int refuse_unset(struct gs_preparing *preparing, const struct gs_op *op, 
                                                   "spent before it can be taken away");
 }
 
+static int emit_unset(struct gs_preparing *preparing, const struct gs_op *op, struct gs_cleared *cleared,
+                      uint32_t count) {
+    count = op->again ? gs_season_spare(cleared, count, op->again->cleared, op->again->cleared_count) : count;
+    struct gs_change change = {.kind = GS_OP_UNSET, .path = op->path, .cleared_count = count, .cleared = cleared};
+    return count > 0 ? gs_preparing_emit(preparing, &change) : 0;
+}
+
 static int resolve_unset(struct gs_preparing *preparing, const struct gs_op *op, const struct gs_place *place) {
     if (!place->shown) {
         return 0;
@@ -230,8 +239,7 @@ static int resolve_unset(struct gs_preparing *preparing, const struct gs_op *op,
         count += !gs_cleared_is_empty(&cleared[count]);
     }
     preparing->left = collecting.left;
-    struct gs_change change = {.kind = GS_OP_UNSET, .path = op->path, .cleared_count = count, .cleared = cleared};
-    return count > 0 ? gs_preparing_emit(preparing, &change) : 0;
+    return emit_unset(preparing, op, cleared, count);
 }
 
 /* DELETE: everything seen goes, the root's presence included. */
@@ -251,8 +259,7 @@ static int resolve_unset_root(struct gs_preparing *preparing, const struct gs_op
         return refuse_unset(preparing, op, error);
     }
     preparing->left = collecting.left;
-    struct gs_change change = {.kind = GS_OP_UNSET, .path = op->path, .cleared_count = 1, .cleared = cleared};
-    return gs_preparing_emit(preparing, &change);
+    return emit_unset(preparing, op, cleared, 1);
 }
 
 static int resolve_root(struct gs_preparing *preparing, const struct gs_op *op) {
@@ -440,32 +447,6 @@ static bool expands(const struct gs_dot_map *root, const struct gs_stamp *stamp,
            (place.shown && gs_type_set_kind(place.shown->type, false) < 0);
 }
 
-/* True if the op may look at every field. An `expire` has no path, and is about a single one. */
-static bool is_of_all(const struct gs_op *op) {
-    return op->path.depth == 0 && op->kind != GS_OP_EXPIRE;
-}
-
-/* Copies into the scratch what the ops may look at: the root fields that they name, or everything. */
-static int fill_scratch(struct gs_dot_map *scratch, struct gs_memory *memory, const struct gs_dot_map *root,
-                        const struct gs_op *ops, uint32_t count, bool *ret_whole) {
-    static const struct gs_context nothing;
-    struct gs_joining joining = {.memory = memory, .mine = &nothing, .theirs = &nothing};
-    *ret_whole = false;
-    for (uint32_t i = 0; i < count; i++) {
-        if (is_of_all(&ops[i])) {
-            *ret_whole = true;
-            return gs_dot_map_join(scratch, root, &joining);
-        }
-    }
-    for (uint32_t i = 0; i < count; i++) {
-        struct gs_slice name = ops[i].path.depth > 0 ? ops[i].path.names[0] : gs_expiry_path.names[0];
-        if (!gs_dot_map_next_named(scratch, name, NULL) && gs_dot_map_copy_named(scratch, memory, root, name) != 0) {
-            return GS_ENOMEM;
-        }
-    }
-    return 0;
-}
-
 static bool begins_with_fields(const struct gs_aggregate *aggregate, const struct gs_stamp *stamp) {
     bool any = false;
     for (uint32_t i = 0; stamp->schema && !stamp->base && i < stamp->schema->count && !any; i++) {
@@ -538,22 +519,23 @@ int gs_aggregate_prepare(const struct gs_aggregate *aggregate, const struct gs_o
     }
     error = error == 0 && count > 0 ? forget_old_end(&preparing) : error;
     bool begins = count > 0 && begins_with_fields(aggregate, stamp);
-    if (error == 0 && (count > 1 || begins || (count == 1 && expands(seen, stamp, &ops[0])))) {
-        bool whole = false;
-        error = fill_scratch(&scratch, &memory, seen, ops, count, &whole);
-        preparing.rest = whole ? NULL : seen;
-        preparing.view = &scratch;
-        preparing.scratch = &scratch;
+    uint32_t first = 0; /* conditions that come before any change need no copy */
+    for (; error == 0 && first < count && ops[first].kind == GS_OP_REQUIRE; first++) {
+        preparing.number = first;
+        error = gs_preparing_resolve(&preparing, &ops[first]);
+    }
+    if (error == 0 && (count - first > 1 || begins || (count - first == 1 && expands(seen, stamp, &ops[first])))) {
+        error = gs_preparing_copy(&preparing, &scratch, ops + first, count - first, !begins);
         error = error == 0 && begins ? fill_given(&preparing, seen) : error;
     }
-    for (uint32_t i = 0; i < count && error == 0; i++) {
+    for (uint32_t i = first; i < count && error == 0; i++) {
         preparing.number = i;
         error = gs_preparing_resolve(&preparing, &ops[i]);
     }
     if (error == 0 && begins && gs_root_is_alive(&scratch)) {
         error = give_fields(&preparing);
     }
-    gs_dot_map_close(&scratch, &memory);
+    gs_preparing_close(&preparing);
     if (error == GS_ENOMEM) {
         gs_problem_set(problem, GS_ENOMEM, prefix, "%s", gs_error_message(GS_ENOMEM));
     }

@@ -133,8 +133,9 @@ int gs_preparing_require(struct gs_preparing *preparing, const struct gs_op *op)
     int error = 0;
     for (int i = 0; i < CONDITIONS && error == 0; i++) {
         struct gs_slice wanted = gs_map_get(op->value, conditions[i]);
+        /* All of a large collection is not written to see that it is there, or has something. */
         bool looks = wanted.length > 0 && field && value.length == 0 &&
-                     (i < 4 || !gs_type_find(field->type)->has); /* all of a large collection is not written for that */
+                     (i == 3 ? !holds(field, wanted, i, wanted) : i < 4 || !gs_type_find(field->type)->has);
         if (looks && field == &root) {
             gs_root_write_value(preparing->view, &value);
         } else if (looks) {

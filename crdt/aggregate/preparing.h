@@ -6,12 +6,25 @@
 
 #include <globalstate/aggregate.h>
 
+enum { GS_LOANS_MAX = 4 };
+
+/* Fields of the state itself that stand in the scratch (prepare_copy.c). */
+struct gs_loans {
+    uint32_t count;
+    struct gs_loan {
+        const struct gs_path *path;
+        struct gs_dot_map *map; /* of the scratch */
+        const struct gs_field *field;
+    } list[GS_LOANS_MAX];
+};
+
 struct gs_preparing {
     const struct gs_dot_map *view; /* what ops are resolved against */
     struct gs_dot_map *scratch;    /* the view, if it is to see the changes as they are made; else NULL */
     struct gs_memory *memory;      /* of the scratch */
     const struct gs_dot_map *rest; /* what the scratch has only the fields of that ops name; else NULL */
     const struct gs_dot_map *now;  /* the state as it is, if the view is an earlier one (stamp->base); else NULL */
+    struct gs_loans loans;
     const struct gs_stamp *stamp;
     struct gs_arena *arena;
     struct gs_change *changes;
@@ -38,6 +51,14 @@ int gs_preparing_fail(struct gs_preparing *preparing, int code, const char *memb
 int gs_preparing_find(struct gs_preparing *preparing, const struct gs_path *path, struct gs_place *ret_place);
 /* Numbers the change, appends it and lets the scratch see it. 0, GS_ETOOBIG, GS_ENOMEM. */
 int gs_preparing_emit(struct gs_preparing *preparing, struct gs_change *change);
+/* Fills an empty scratch with what the ops may look at of the view, and makes it the view. Unless it `is_sparing`,
+ * fields of the root are copied whole. 0 or GS_ENOMEM. */
+int gs_preparing_copy(struct gs_preparing *preparing, struct gs_dot_map *scratch, const struct gs_op *ops,
+                      uint32_t count, bool is_sparing);
+/* Applies a change to the scratch. 0 or GS_ENOMEM. */
+int gs_preparing_see(struct gs_preparing *preparing, const struct gs_applying *applying);
+/* Frees what the scratch holds, if there is one. */
+void gs_preparing_close(struct gs_preparing *preparing);
 /* Resolves any op. */
 int gs_preparing_resolve(struct gs_preparing *preparing, const struct gs_op *op);
 /* Resolves an op, as a change of `kind`, which is one of the field's type, against `field` (NULL: absent). */

@@ -5,7 +5,14 @@
 #include <globalstate/context.h>
 
 /* The version also tells the forms apart: what is canonical only cannot be taken for a whole state. */
-enum { GS_STATE_VERSION_CANONICAL = 2, GS_STATE_VERSION_FULL = 3 };
+enum {
+    GS_STATE_VERSION_CANONICAL = 2,
+    GS_STATE_VERSION_FULL = 3,
+    GS_STATE_VERSION_FINGERPRINT = 4,
+    GS_STATE_VERSION_PARTS = 5
+};
+
+enum { GS_STATE_UNSORTED_MAX = 1024 }; /* origins of GS_STATE_VERSION_PARTS, which are searched one by one */
 
 /* True if the interval is all dots of the events 1..n: one number in the encoding. */
 static inline bool gs_interval_is_events(const struct gs_interval *interval) {

@@ -39,6 +39,10 @@ uint32_t gs_ordered_count(const struct gs_ordered *ordered) {
     return count;
 }
 
+bool gs_ordered_is_empty(const struct gs_ordered *ordered) {
+    return !ordered->chunks && ordered->one.count == 0;
+}
+
 /* The chunk that holds `key` or where it belongs: the first whose last item is not less, else the last chunk. */
 static uint32_t find_chunk(const struct gs_ordered *ordered, gs_ordered_compare_fn compare, const void *key) {
     uint32_t low = 0;
@@ -86,6 +90,15 @@ void *gs_ordered_after(const struct gs_ordered *ordered, gs_ordered_compare_fn c
         return chunk->items[index];
     }
     return c + 1 < chunk_count(ordered) ? chunk_peek(ordered, c + 1)->items[0] : NULL;
+}
+
+void *gs_ordered_last(const struct gs_ordered *ordered, gs_ordered_compare_fn compare, const void *key, bool or_equal) {
+    uint32_t c = find_chunk(ordered, compare, key);
+    uint32_t index = find_index(chunk_peek(ordered, c), compare, key, or_equal);
+    if (index == 0 && c > 0) {
+        index = chunk_peek(ordered, --c)->count;
+    }
+    return index > 0 ? chunk_peek(ordered, c)->items[index - 1] : NULL;
 }
 
 /* Makes room for one more chunk in the second level, creating it around the single chunk if need be. */
@@ -151,11 +164,8 @@ static int split_chunk(struct gs_ordered *ordered, struct gs_memory *memory, uin
     return 0;
 }
 
-int gs_ordered_insert(struct gs_ordered *ordered, struct gs_memory *memory, gs_ordered_compare_fn compare,
-                      const void *key, void *item) {
-    uint32_t c = find_chunk(ordered, compare, key);
+static int insert_at(struct gs_ordered *ordered, struct gs_memory *memory, uint32_t c, uint32_t index, void *item) {
     struct gs_ordered_chunk *chunk = chunk_at(ordered, c);
-    uint32_t index = find_index(chunk, compare, key, false);
     if (chunk->count == GS_ORDERED_CHUNK) {
         /* Appending leaves full chunks behind, so that sorted input packs tightly. */
         bool append = index == chunk->count && c + 1 == chunk_count(ordered);
@@ -176,6 +186,17 @@ int gs_ordered_insert(struct gs_ordered *ordered, struct gs_memory *memory, gs_o
     chunk->items[index] = item;
     chunk->count++;
     return 0;
+}
+
+int gs_ordered_insert(struct gs_ordered *ordered, struct gs_memory *memory, gs_ordered_compare_fn compare,
+                      const void *key, void *item) {
+    uint32_t c = find_chunk(ordered, compare, key);
+    return insert_at(ordered, memory, c, find_index(chunk_at(ordered, c), compare, key, false), item);
+}
+
+int gs_ordered_append(struct gs_ordered *ordered, struct gs_memory *memory, void *item) {
+    uint32_t last = chunk_count(ordered) - 1;
+    return insert_at(ordered, memory, last, chunk_at(ordered, last)->count, item);
 }
 
 static void drop_chunk(struct gs_ordered *ordered, struct gs_memory *memory, uint32_t c) {
@@ -235,6 +256,30 @@ void *gs_ordered_remove(struct gs_ordered *ordered, struct gs_memory *memory, gs
         merge_chunks(ordered, memory, c - 1);
     }
     return item;
+}
+
+uint32_t gs_ordered_before(const struct gs_ordered *ordered, gs_ordered_compare_fn compare, const void *key) {
+    uint32_t last = find_chunk(ordered, compare, key);
+    uint32_t before = find_index(chunk_peek(ordered, last), compare, key, false);
+    for (uint32_t c = 0; c < last; c++) {
+        before += chunk_peek(ordered, c)->count;
+    }
+    return before;
+}
+
+struct gs_ordered_cursor gs_ordered_cursor_at(const struct gs_ordered *ordered, uint32_t index) {
+    struct gs_ordered_cursor cursor = {.ordered = ordered, .index = index};
+    while (cursor.chunk < chunk_count(ordered) && cursor.index >= chunk_peek(ordered, cursor.chunk)->count) {
+        cursor.index -= chunk_peek(ordered, cursor.chunk++)->count;
+    }
+    return cursor;
+}
+
+struct gs_ordered_cursor gs_ordered_seek(const struct gs_ordered *ordered, gs_ordered_compare_fn compare,
+                                         const void *key) {
+    uint32_t c = find_chunk(ordered, compare, key);
+    return (struct gs_ordered_cursor){
+        .ordered = ordered, .chunk = c, .index = find_index(chunk_peek(ordered, c), compare, key, false)};
 }
 
 void *gs_ordered_next(struct gs_ordered_cursor *cursor) {

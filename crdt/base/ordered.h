@@ -31,7 +31,9 @@ typedef int (*gs_ordered_compare_fn)(const void *key, const void *item);
 /* Frees the chunks; the items are the caller's. */
 void gs_ordered_close(struct gs_ordered *ordered, struct gs_memory *memory);
 
+/* Adds up the chunks. */
 uint32_t gs_ordered_count(const struct gs_ordered *ordered);
+bool gs_ordered_is_empty(const struct gs_ordered *ordered);
 
 /* The item equal to `key`, or NULL. */
 void *gs_ordered_find(const struct gs_ordered *ordered, gs_ordered_compare_fn compare, const void *key);
@@ -39,9 +41,15 @@ void *gs_ordered_find(const struct gs_ordered *ordered, gs_ordered_compare_fn co
 /* The least item greater than `key`, or NULL. Safe to step with while items are inserted and removed. */
 void *gs_ordered_after(const struct gs_ordered *ordered, gs_ordered_compare_fn compare, const void *key);
 
+/* The greatest item less than `key`, or equal to it if `or_equal`; NULL if there is none. */
+void *gs_ordered_last(const struct gs_ordered *ordered, gs_ordered_compare_fn compare, const void *key, bool or_equal);
+
 /* Inserts `item`, whose key is `key` and not yet in. 0 or GS_ENOMEM (then unchanged). */
 int gs_ordered_insert(struct gs_ordered *ordered, struct gs_memory *memory, gs_ordered_compare_fn compare,
                       const void *key, void *item);
+
+/* The same for an item that is greater than all others. */
+int gs_ordered_append(struct gs_ordered *ordered, struct gs_memory *memory, void *item);
 
 /* Takes out the item equal to `key` and returns it, NULL if there is none. Cannot fail otherwise. */
 void *gs_ordered_remove(struct gs_ordered *ordered, struct gs_memory *memory, gs_ordered_compare_fn compare,
@@ -55,6 +63,13 @@ struct gs_ordered_cursor {
     uint32_t index;
 };
 
+/* Stands before the item at `index`, which may be the count: passes over whole chunks. */
+struct gs_ordered_cursor gs_ordered_cursor_at(const struct gs_ordered *ordered, uint32_t index);
+/* Stands before the first item that is not less than `key`. */
+struct gs_ordered_cursor gs_ordered_seek(const struct gs_ordered *ordered, gs_ordered_compare_fn compare,
+                                         const void *key);
 void *gs_ordered_next(struct gs_ordered_cursor *cursor);
+/* How many items are less than `key`. */
+uint32_t gs_ordered_before(const struct gs_ordered *ordered, gs_ordered_compare_fn compare, const void *key);
 
 #endif

@@ -166,7 +166,11 @@ static void read_payload(struct decoding *decoding, uint32_t depth, bool present
     switch (ops->clears) {
     case GS_CLEARS_TREE:
         gs_read_array_exact(reader, 2);
-        node->dots = read_dots(decoding, &node->dot_count);
+        if (ops->holds && gs_peek_kind(reader) == GS_KIND_INT) {
+            node->season = gs_season_decode(reader);
+        } else {
+            node->dots = read_dots(decoding, &node->dot_count);
+        }
         node->children = read_nodes(decoding, ops, depth + !ops->holds, &node->child_count);
         if (ops->holds && node->dot_count > 0) {
             gs_reader_fail(reader, GS_EFORMAT);
@@ -376,15 +380,19 @@ static void read_change(struct decoding *decoding, struct gs_change *change) {
     if (reader->error != 0) {
         return;
     }
+    bool has_season = kind >= GS_KIND_IN_SEASON;
+    kind -= has_season ? GS_KIND_IN_SEASON : 0;
+    length -= has_season;
     const struct gs_kind_info *info = gs_kind_find((int)kind);
     bool fresh = info && (info->parts & GS_PART_TALLY) && length == gs_kind_length(info, true);
-    if (!info || length != gs_kind_length(info, fresh)) {
+    if (!info || length != gs_kind_length(info, fresh) || (has_season && !(info->parts & GS_PART_MEMBER))) {
         gs_reader_fail(reader, GS_EFORMAT);
         return;
     }
     change->kind = (enum gs_op_kind)kind;
     decoding->now.index = change->index;
     read_path(decoding, &change->path);
+    change->season = has_season ? gs_season_decode(reader) : 0;
     if (change->path.depth == 0 && !(info->traits & GS_KIND_AT_ROOT)) {
         gs_reader_fail(reader, GS_EFORMAT);
     }

@@ -60,7 +60,11 @@ static void write_node(struct encoding *encoding, const struct gs_cleared *node,
     switch (gs_type_find((int)node->type)->clears) {
     case GS_CLEARS_TREE:
         gs_write_array(encoding->out, 2);
-        write_dots(encoding, node->dots, node->dot_count);
+        if (node->season > 0) { /* in the place of dots, which leaderboards have none of */
+            gs_write_uint(encoding->out, node->season);
+        } else {
+            write_dots(encoding, node->dots, node->dot_count);
+        }
         gs_write_array(encoding->out, node->child_count);
         for (uint32_t i = 0; i < node->child_count; i++) {
             write_node(encoding, &node->children[i], true);
@@ -141,12 +145,15 @@ static void write_change(struct encoding *encoding, const struct gs_change *chan
         encoding->error = GS_EINVAL;
         return;
     }
-    gs_write_array(out, gs_kind_length(info, change->fresh));
-    gs_write_uint(out, (uint64_t)change->kind);
+    gs_write_array(out, gs_kind_length(info, change->fresh) + (change->season > 0));
+    gs_write_uint(out, (uint64_t)change->kind + (change->season > 0 ? GS_KIND_IN_SEASON : 0));
     gs_write_uint(out, change->index);
     gs_write_array(out, change->path.depth);
     for (uint32_t i = 0; i < change->path.depth; i++) {
         gs_write_str(out, change->path.names[i].bytes, change->path.names[i].length);
+    }
+    if (change->season > 0) {
+        gs_write_uint(out, change->season);
     }
     write_parts(encoding, change, info->parts);
 }

@@ -140,3 +140,11 @@ int gs_path_copy(const struct gs_path *path, struct gs_arena *arena, struct gs_p
     *ret_path = (struct gs_path){.depth = path->depth, .names = names};
     return names ? 0 : GS_ENOMEM;
 }
+
+int gs_path_compare(const struct gs_path *left, const struct gs_path *right) {
+    int order = 0;
+    for (uint32_t i = 0; i < left->depth && i < right->depth && order == 0; i++) {
+        order = gs_slice_compare(left->names[i], right->names[i]);
+    }
+    return order != 0 ? order : (left->depth > right->depth) - (left->depth < right->depth);
+}

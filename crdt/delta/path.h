@@ -15,5 +15,7 @@ int gs_path_check(const struct gs_path *path);
 struct gs_slice gs_read_nested(struct gs_reader *reader);
 /* Begins the JSON object of an op or a change: its first members, "op" and "path". */
 void gs_ops_write_head(int kind, const struct gs_path *path, struct gs_buffer *out);
+/* Name by name, a path before those that it begins: <0, 0, >0. */
+int gs_path_compare(const struct gs_path *left, const struct gs_path *right);
 
 #endif

@@ -34,17 +34,18 @@ struct gs_field *gs_dot_map_find(const struct gs_dot_map *map, struct gs_slice n
     return gs_ordered_find(&map->fields, compare_field, &(struct field_key){.name = name, .type = type});
 }
 
+struct gs_ordered_cursor gs_dot_map_seek(const struct gs_dot_map *map, struct gs_slice name, int type) {
+    return gs_ordered_seek(&map->fields, compare_field, &(struct field_key){.name = name, .type = type});
+}
+
 struct gs_field *gs_dot_map_find_alive(const struct gs_dot_map *map, struct gs_slice name, int type) {
     struct gs_field *field = gs_dot_map_find(map, name, type);
     return field && gs_field_is_alive(field) ? field : NULL;
 }
 
-struct gs_field *gs_dot_map_obtain(struct gs_dot_map *map, struct gs_memory *memory, struct gs_slice name, int type) {
-    struct gs_field *field = gs_dot_map_find(map, name, type);
-    if (field) {
-        return field;
-    }
-    field = gs_memory_alloc(memory, offsetof(struct gs_field, name) + name.length);
+/* An empty one that is in no map. */
+static struct gs_field *new_field(struct gs_memory *memory, struct gs_slice name, int type) {
+    struct gs_field *field = gs_memory_alloc(memory, offsetof(struct gs_field, name) + name.length);
     if (!field) {
         return NULL;
     }
@@ -56,12 +57,42 @@ struct gs_field *gs_dot_map_obtain(struct gs_dot_map *map, struct gs_memory *mem
         memcpy(field->name, name.bytes, name.length);
     }
     const struct gs_type_ops *ops = gs_field_ops(field);
-    struct field_key key = key_of(field);
     if (ops->open && ops->open(&field->store, memory) != 0) {
         gs_memory_free(memory, field, offsetof(struct gs_field, name) + field->name_length);
         return NULL;
     }
-    if (gs_ordered_insert(&map->fields, memory, compare_field, &key, field) != 0) {
+    return field;
+}
+
+int gs_dot_map_attach(struct gs_dot_map *map, struct gs_memory *memory, struct gs_field *field) {
+    struct field_key key = key_of(field);
+    return gs_ordered_insert(&map->fields, memory, compare_field, &key, field);
+}
+
+void gs_dot_map_detach(struct gs_dot_map *map, struct gs_memory *memory, const struct gs_field *field) {
+    struct field_key key = key_of(field);
+    gs_ordered_remove(&map->fields, memory, compare_field, &key);
+}
+
+struct gs_field *gs_dot_map_obtain(struct gs_dot_map *map, struct gs_memory *memory, struct gs_slice name, int type) {
+    struct gs_field *field = gs_dot_map_find(map, name, type);
+    if (field) {
+        return field;
+    }
+    field = new_field(memory, name, type);
+    if (!field) {
+        return NULL;
+    }
+    if (gs_dot_map_attach(map, memory, field) != 0) {
+        gs_field_free(field, memory);
+        return NULL;
+    }
+    return field;
+}
+
+struct gs_field *gs_dot_map_append(struct gs_dot_map *map, struct gs_memory *memory, struct gs_slice name, int type) {
+    struct gs_field *field = new_field(memory, name, type);
+    if (field && gs_ordered_append(&map->fields, memory, field) != 0) {
         gs_field_free(field, memory);
         return NULL;
     }
@@ -70,8 +101,7 @@ struct gs_field *gs_dot_map_obtain(struct gs_dot_map *map, struct gs_memory *mem
 
 void gs_dot_map_prune(struct gs_dot_map *map, struct gs_memory *memory, struct gs_field *field) {
     if (gs_field_is_empty(field)) {
-        struct field_key key = key_of(field);
-        gs_ordered_remove(&map->fields, memory, compare_field, &key);
+        gs_dot_map_detach(map, memory, field);
         gs_field_free(field, memory);
     }
 }
@@ -150,7 +180,7 @@ struct gs_field *gs_dot_map_next_shown(const struct gs_dot_map *map, const struc
 }
 
 bool gs_dot_map_is_empty(const struct gs_dot_map *map) {
-    return map->presence.count == 0 && gs_ordered_count(&map->fields) == 0;
+    return map->presence.count == 0 && map->season == 0 && gs_ordered_is_empty(&map->fields);
 }
 
 bool gs_dot_map_is_alive(const struct gs_dot_map *map) {

@@ -13,9 +13,13 @@
 
 #include <globalstate/delta.h>
 
+struct gs_ranking;
+
 struct gs_dot_map {
     struct gs_dot_set presence;
-    struct gs_ordered fields; /* of struct gs_field, owned, by (name, type) */
+    struct gs_ordered fields;   /* of struct gs_field, owned, by (name, type) */
+    struct gs_ranking *ranking; /* owned by the type: of a large leaderboard's members; else NULL */
+    uint32_t season;            /* of a leaderboard: all of its fields are of it */
 };
 
 /* What a field holds; which member, its type says. Zero is the empty store, except for a map and a leaderboard. */
@@ -55,10 +59,17 @@ void gs_field_retain(struct gs_field *field, struct gs_memory *memory, const str
 void gs_dot_map_close(struct gs_dot_map *map, struct gs_memory *memory);
 /* The field, alive or not, or NULL. */
 struct gs_field *gs_dot_map_find(const struct gs_dot_map *map, struct gs_slice name, int type);
+/* Stands before that field, or where it would be. */
+struct gs_ordered_cursor gs_dot_map_seek(const struct gs_dot_map *map, struct gs_slice name, int type);
+/* A new field behind all that are there, for who reads them in their order; NULL when out of memory. */
+struct gs_field *gs_dot_map_append(struct gs_dot_map *map, struct gs_memory *memory, struct gs_slice name, int type);
 /* The field if it is alive, or NULL. */
 struct gs_field *gs_dot_map_find_alive(const struct gs_dot_map *map, struct gs_slice name, int type);
 /* The field, created empty if need be; NULL when out of memory. gs_dot_map_prune it if nothing gets into it. */
 struct gs_field *gs_dot_map_obtain(struct gs_dot_map *map, struct gs_memory *memory, struct gs_slice name, int type);
+/* Puts in a field of a name and type that it lacks, 0 or GS_ENOMEM; takes one out without freeing it. */
+int gs_dot_map_attach(struct gs_dot_map *map, struct gs_memory *memory, struct gs_field *field);
+void gs_dot_map_detach(struct gs_dot_map *map, struct gs_memory *memory, const struct gs_field *field);
 /* Takes the field out if it holds nothing. */
 void gs_dot_map_prune(struct gs_dot_map *map, struct gs_memory *memory, struct gs_field *field);
 /* The first field after `field` (the first of all if NULL), alive or not, or NULL. Safe while fields are pruned. */

@@ -3,7 +3,7 @@
 #include "crdt/types/type.h"
 
 static bool has_marks(const struct gs_cleared *cleared) {
-    bool found = cleared->mark_count > 0 || cleared->once;
+    bool found = cleared->mark_count > 0 || cleared->once || cleared->season > 0;
     for (uint32_t i = 0; i < cleared->child_count && !found; i++) {
         found = has_marks(&cleared->children[i]);
     }
@@ -49,7 +49,7 @@ static int apply_here(struct gs_dot_map *map, const struct gs_applying *applying
 static bool brings_something(const struct gs_applying *applying) {
     const struct gs_change *change = applying->change;
     uint32_t traits = gs_kind_find((int)change->kind)->traits;
-    if ((traits & GS_KIND_MARKS) || change->mark_count > 0) {
+    if ((traits & GS_KIND_MARKS) || change->mark_count > 0 || change->season > 0) {
         return true;
     }
     for (uint32_t i = 0; i < change->cleared_count; i++) {
@@ -135,5 +135,6 @@ int gs_dot_map_collect(const struct gs_dot_map *map, struct gs_collecting *colle
     ret_cleared->dot_count = dot_count;
     ret_cleared->children = children;
     ret_cleared->child_count = count;
+    ret_cleared->season = map->season;
     return 0;
 }

@@ -248,7 +248,8 @@ static void read_run(struct gs_list *list, struct gs_decoding *decoding) {
 /* What was read must be what we would write of it: nothing twice, in order, runs as long as they can be. */
 static void check_bytes(const struct gs_list *list, struct gs_decoding *decoding, const uint8_t *start) {
     struct gs_buffer bytes = {.memory = decoding->memory};
-    struct gs_origins origins = {.list = (gs_origin *)decoding->origins, .count = decoding->origin_count};
+    struct gs_origins origins = {
+        .list = (gs_origin *)decoding->origins, .count = decoding->origin_count, .is_unsorted = decoding->is_unsorted};
     struct gs_encoding encoding = {.origins = &origins, .form = GS_ENCODE_FULL, .out = &bytes};
     gs_list_encode(list, &encoding);
     struct gs_slice read = gs_slice_make(start, (size_t)(decoding->reader->at - start));

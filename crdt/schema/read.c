@@ -217,13 +217,16 @@ static int read_member(const struct reading *reading, struct gs_slice name, stru
     if (gs_slice_is(name, "was")) {
         return read_was(reading, value);
     }
+    if (gs_slice_is(name, "index")) {
+        return read_flag(reading, value, "index", &into->index);
+    }
     char member[GS_NAME_BYTES_MAX + 1];
     snprintf(member, sizeof member, "%.*s", (int)(name.length < 64 ? name.length : 64), (const char *)name.bytes);
-    bool to_come = gs_slice_is(name, "index") || gs_slice_is(name, "public");
-    return to_come ? refuse(reading, GS_EINVAL, member, "is not built yet")
-                   : refuse(reading, GS_EINVAL, member,
-                            "is unknown: a field may have type, value, required, immutable, maxLength, maxSize, min, "
-                            "max, initial, maxGain, transitions and was");
+    return gs_slice_is(name, "public")
+               ? refuse(reading, GS_EINVAL, member, "is not built yet")
+               : refuse(reading, GS_EINVAL, member,
+                        "is unknown: a field may have type, value, required, immutable, maxLength, maxSize, min, max, "
+                        "initial, maxGain, transitions, was and index");
 }
 
 /* Every bounded counter begins once, with its least value if there is no other. */
@@ -259,6 +262,10 @@ static int check_field(const struct reading *reading) {
     }
     if (into->immutable && into->transitions.length > 0) {
         return refuse(reading, GS_EINVAL, "immutable", "contradicts \"transitions\"");
+    }
+    if (into->index && !gs_schema_may_index(into)) {
+        return refuse(reading, GS_EINVAL, "index",
+                      "is for fields with a name of their own that hold values: no *, no map and no leaderboard");
     }
     return settle_initial(reading);
 }
@@ -328,6 +335,17 @@ static int check_names(const struct gs_schema_field *fields, uint32_t count, str
     return 0;
 }
 
+static int check_indexes(const struct gs_schema *schema, struct gs_problem *problem) {
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < schema->count; i++) {
+        count += schema->fields[i].index ? 1 : 0;
+    }
+    return count <= GS_SCHEMA_INDEXES_MAX
+               ? 0
+               : gs_problem_set(problem, GS_ETOOBIG, "/fields", "%u fields have an index; at most %d may",
+                                (unsigned)count, GS_SCHEMA_INDEXES_MAX);
+}
+
 /* Only maps have fields. */
 static int check_parents(const struct gs_schema *schema, struct gs_problem *problem) {
     for (uint32_t i = 0; i < schema->count; i++) {
@@ -379,6 +397,7 @@ static int read_fields(struct gs_slice fields, struct gs_arena *arena, struct gs
         schema->fields = list;
         schema->count = count;
         error = error != 0 ? error : check_parents(schema, problem);
+        error = error != 0 ? error : check_indexes(schema, problem);
     }
     return error;
 }

@@ -24,12 +24,20 @@ const struct gs_schema_field *gs_schema_find(const struct gs_schema *schema, con
     return NULL;
 }
 
-bool gs_schema_gives(const struct gs_schema_field *field) {
+static bool has_name(const struct gs_schema_field *field) {
     bool any = false;
     for (uint32_t i = 0; i < field->path.depth; i++) {
         any = any || is_any(field->path.names[i]);
     }
-    return field->once && field->initial > field->bound && !any;
+    return !any;
+}
+
+bool gs_schema_gives(const struct gs_schema_field *field) {
+    return field->once && field->initial > field->bound && has_name(field);
+}
+
+bool gs_schema_may_index(const struct gs_schema_field *field) {
+    return field->type != GS_TYPE_MAP && field->type != GS_TYPE_LEADERBOARD && has_name(field);
 }
 
 int64_t gs_change_gain(const struct gs_change *change) {

@@ -1,6 +1,7 @@
 #include "crdt/types/elements.h"
 
 #include <globalstate/json.h>
+#include <globalstate/json_document.h>
 
 #include <stddef.h>
 #include <stdlib.h>
@@ -18,11 +19,15 @@ struct gs_element *gs_elements_find(const struct gs_ordered *elements, struct gs
     return gs_ordered_find(elements, compare_element, &value);
 }
 
-struct gs_element *gs_elements_find_same(const struct gs_ordered *elements, struct gs_slice value) {
+struct gs_ordered_cursor gs_elements_seek(const struct gs_ordered *elements, struct gs_slice value) {
+    return gs_ordered_seek(elements, compare_element, &value);
+}
+
+/* A whole number in its other spelling, or NULL. */
+static struct gs_element *find_respelled(const struct gs_ordered *elements, struct gs_slice value) {
     int64_t integer = 0;
-    struct gs_element *element = gs_elements_find(elements, value);
-    if (element || !gs_whole_read(value, &integer)) {
-        return element;
+    if (!gs_whole_read(value, &integer)) {
+        return NULL;
     }
     uint8_t bytes[16];
     struct gs_buffer other = {.bytes = bytes, .capacity = sizeof(bytes)}; /* has room: nothing is allocated */
@@ -31,8 +36,13 @@ struct gs_element *gs_elements_find_same(const struct gs_ordered *elements, stru
     } else {
         gs_write_int(&other, integer);
     }
-    element = gs_elements_find(elements, gs_slice_make(other.bytes, other.length));
+    struct gs_element *element = gs_elements_find(elements, gs_slice_make(other.bytes, other.length));
     return element && gs_number_compare(gs_element_value(element), value) == 0 ? element : NULL;
+}
+
+struct gs_element *gs_elements_find_same(const struct gs_ordered *elements, struct gs_slice value) {
+    struct gs_element *element = gs_elements_find(elements, value);
+    return element ? element : find_respelled(elements, value);
 }
 
 /* The element, created without dots if need be; NULL when out of memory. */
@@ -54,6 +64,21 @@ static struct gs_element *obtain(struct gs_ordered *elements, struct gs_memory *
         return NULL;
     }
     return element;
+}
+
+int gs_elements_copy_same(struct gs_ordered *elements, struct gs_memory *memory, const struct gs_ordered *from,
+                          struct gs_slice value) {
+    static const struct gs_context nothing;
+    const struct gs_joining joining = {.memory = memory, .mine = &nothing, .theirs = &nothing};
+    const struct gs_element *both[] = {gs_elements_find(from, value), find_respelled(from, value)};
+    int error = 0;
+    for (int i = 0; i < 2 && error == 0; i++) {
+        if (both[i]) {
+            struct gs_element *copy = obtain(elements, memory, gs_element_value(both[i]));
+            error = copy ? gs_dot_set_join(&copy->dots, &both[i]->dots, &joining) : GS_ENOMEM;
+        }
+    }
+    return error;
 }
 
 /* Takes the element out and frees it. */
@@ -279,6 +304,49 @@ void gs_elements_write_json(const struct gs_ordered *elements, const struct gs_o
         gs_json_write(gs_element_value(element), out);
     }
     gs_buffer_byte(out, ']');
+}
+
+/* Where nothing is hidden, places are known without a walk. */
+static bool hides(const struct gs_ordered *hidden) {
+    return hidden && !gs_ordered_is_empty(hidden);
+}
+
+uint32_t gs_elements_count(const struct gs_ordered *elements, const struct gs_ordered *hidden) {
+    struct gs_ordered_cursor cursor = {.ordered = elements};
+    uint32_t count = hides(hidden) ? 0 : gs_ordered_count(elements);
+    while (hides(hidden) && next_shown(&cursor, hidden)) {
+        count++;
+    }
+    return count;
+}
+
+bool gs_elements_place(const struct gs_ordered *elements, const struct gs_ordered *hidden, struct gs_slice value,
+                       uint32_t *ret_place) {
+    const struct gs_element *wanted = gs_elements_find_same(elements, value);
+    if (!wanted || !is_shown(wanted, hidden)) {
+        return false;
+    }
+    struct gs_slice key = gs_element_value(wanted);
+    struct gs_ordered_cursor cursor = {.ordered = elements};
+    uint32_t place = hides(hidden) ? 0 : gs_ordered_before(elements, compare_element, &key);
+    while (hides(hidden) && next_shown(&cursor, hidden) != wanted) {
+        place++;
+    }
+    *ret_place = place;
+    return true;
+}
+
+void gs_elements_write_entries(const struct gs_ordered *elements, const struct gs_ordered *hidden, uint32_t from,
+                               uint32_t count, struct gs_buffer *out) {
+    struct gs_ordered_cursor cursor = gs_ordered_cursor_at(elements, hides(hidden) ? 0 : from);
+    const struct gs_element *element = NULL;
+    for (uint32_t i = hides(hidden) ? 0 : from; i < from + count && (element = next_shown(&cursor, hidden)); i++) {
+        if (i >= from) {
+            gs_json_object(out, NULL);
+            gs_json_value(out, "value", gs_element_value(element));
+            gs_json_end_object(out);
+        }
+    }
 }
 
 static int compare_slices(const void *a, const void *b) {

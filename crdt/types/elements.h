@@ -20,9 +20,14 @@ void gs_elements_close(struct gs_ordered *elements, struct gs_memory *memory);
 bool gs_elements_is_empty(const struct gs_ordered *elements);
 /* The element or NULL. */
 struct gs_element *gs_elements_find(const struct gs_ordered *elements, struct gs_slice value);
+/* Stands before it, or where it would be. */
+struct gs_ordered_cursor gs_elements_seek(const struct gs_ordered *elements, struct gs_slice value);
 /* The element that a client means by `value`: it, or, if it is a whole number that stands there in its other spelling,
  * that; or NULL. */
 struct gs_element *gs_elements_find_same(const struct gs_ordered *elements, struct gs_slice value);
+/* Copies what `from` has of the value, in both spellings. 0 or GS_ENOMEM: then the copy may only be closed. */
+int gs_elements_copy_same(struct gs_ordered *elements, struct gs_memory *memory, const struct gs_ordered *from,
+                          struct gs_slice value);
 /* Adds the dot of `applying`, unless it has been seen, to the element `value`. 0 or GS_ENOMEM (then unchanged). */
 int gs_elements_add(struct gs_ordered *elements, const struct gs_applying *applying, struct gs_slice value);
 /* Takes `dots`, sorted, from the element `value`, if it is in. */
@@ -46,6 +51,12 @@ int gs_elements_collect(const struct gs_ordered *first, const struct gs_ordered 
 /* Appends the elements that are not in `hidden` (NULL: none is hidden), as a canonical array and as JSON. */
 void gs_elements_write_value(const struct gs_ordered *elements, const struct gs_ordered *hidden, struct gs_buffer *out);
 void gs_elements_write_json(const struct gs_ordered *elements, const struct gs_ordered *hidden, struct gs_buffer *out);
+/* The entries of a set (struct gs_type_entries) of the elements that are not in `hidden`. */
+uint32_t gs_elements_count(const struct gs_ordered *elements, const struct gs_ordered *hidden);
+bool gs_elements_place(const struct gs_ordered *elements, const struct gs_ordered *hidden, struct gs_slice value,
+                       uint32_t *ret_place);
+void gs_elements_write_entries(const struct gs_ordered *elements, const struct gs_ordered *hidden, uint32_t from,
+                               uint32_t count, struct gs_buffer *out);
 /* Removes and adds that lead from what is shown to the array `value`. GS_ETYPE if it is no array of scalars. */
 int gs_elements_diff(const struct gs_ordered *elements, const struct gs_ordered *hidden, const struct gs_path *path,
                      struct gs_slice value, struct gs_op_list *list);

@@ -3,155 +3,45 @@
  * writer wins, the others are reported as a conflict (last_writer_wins). Increments add up and survive a concurrent
  * `to` or remove, on top of what it leaves; a remove takes away what its writer saw. (Compare Redis Active-Active
  * sorted sets, where ZINCRBY beside ZREM leaves the increment alone.) Store: a DotMap with a register and a counter for
- * each member. */
-#include "crdt/aggregate/impl.h"
+ * each member.
+ *
+ * All of that holds within a season. Of two seasons the greater one wins whole (a lexicographic pair), so a reset names
+ * no member, and what was scored beside it belongs to the season that is over. */
 #include "crdt/delta/path.h"
 #include "crdt/encoding/number.h"
-#include "crdt/types/type.h"
+#include "crdt/types/board.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
-#include <globalstate/leaderboard.h>
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-struct member {
-    struct gs_slice name;
-    const struct gs_field *to; /* alive, or NULL */
-    const struct gs_field *by; /* alive, or NULL; one of the two is there */
-};
-
-/* Walks over the members that are there, by name. Zero-initialise but for `fields.ordered`. */
-struct member_cursor {
-    struct gs_ordered_cursor fields;
-    const struct gs_field *ahead; /* read, and not yet given out */
-};
-
-static bool next_member(struct member_cursor *cursor, struct member *ret_member) {
-    const struct gs_field *field = cursor->ahead ? cursor->ahead : gs_ordered_next(&cursor->fields);
-    cursor->ahead = NULL;
-    while (field && !gs_field_is_alive(field)) {
-        field = gs_ordered_next(&cursor->fields);
-    }
-    if (!field) {
-        return false;
-    }
-    *ret_member = (struct member){.name = gs_field_name(field)};
-    while (field && gs_slice_compare(gs_field_name(field), ret_member->name) == 0) {
-        const struct gs_field **side = field->type == GS_TYPE_REGISTER ? &ret_member->to : &ret_member->by;
-        *side = gs_field_is_alive(field) ? field : NULL;
-        field = gs_ordered_next(&cursor->fields);
-    }
-    cursor->ahead = field;
-    return true;
-}
-
-static bool find_member(const struct gs_dot_map *board, struct gs_slice name, struct member *ret_member) {
-    ret_member->name = name;
-    ret_member->to = gs_dot_map_find_alive(board, name, GS_TYPE_REGISTER);
-    ret_member->by = gs_dot_map_find_alive(board, name, GS_TYPE_COUNTER);
-    return ret_member->to || ret_member->by;
-}
-
 static bool has(const union gs_store *store, struct gs_slice value) {
     struct gs_slice name;
-    struct member member;
-    return gs_text_read(value, &name) && find_member(store->map, name, &member);
-}
-
-static gs_wide score_of(const struct member *member) {
-    int64_t to = 0;
-    if (member->to) {
-        gs_integer_read(gs_entry_value(gs_store_fun_latest(&member->to->store.fun)), &to);
-    }
-    return to + (member->by ? gs_counter_sum(&member->by->store.counter) : 0);
-}
-
-static uint32_t count_members(const struct gs_dot_map *board) {
-    struct member_cursor cursor = {.fields = {.ordered = &board->fields}};
-    struct member member;
-    uint32_t count = 0;
-    while (next_member(&cursor, &member)) {
-        count++;
-    }
-    return count;
-}
-
-static struct gs_leader leader_of(const struct member *member) {
-    return (struct gs_leader){.member = member->name, .score = gs_wide_clamp(score_of(member))};
-}
-
-/* True if `a` stands before `b`. */
-static bool leads(const struct gs_leader *a, const struct gs_leader *b) {
-    return a->score != b->score ? a->score > b->score : gs_slice_compare(a->member, b->member) < 0;
-}
-
-/* Restores the heap below `at`: at the root is the one that stands last. */
-static void sift_down(struct gs_leader *heap, uint32_t count, uint32_t at) {
-    for (uint32_t child = 2 * at + 1; child < count; child = 2 * at + 1) {
-        if (child + 1 < count && leads(&heap[child], &heap[child + 1])) {
-            child++;
-        }
-        if (!leads(&heap[at], &heap[child])) {
-            return;
-        }
-        struct gs_leader last = heap[child];
-        heap[child] = heap[at];
-        heap[at] = last;
-        at = child;
-    }
-}
-
-/* A heap of the k best so far, whose last one gives way; then taken apart from the last to the first. */
-static uint32_t find_top(const struct gs_dot_map *board, uint32_t k, struct gs_leader *ret_leaders) {
-    struct member_cursor cursor = {.fields = {.ordered = &board->fields}};
-    struct member member;
-    uint32_t count = 0;
-    while (k > 0 && next_member(&cursor, &member)) {
-        struct gs_leader leader = leader_of(&member);
-        if (count < k) {
-            ret_leaders[count++] = leader;
-            for (uint32_t i = count / 2; count == k && i-- > 0;) {
-                sift_down(ret_leaders, count, i);
-            }
-        } else if (leads(&leader, &ret_leaders[0])) {
-            ret_leaders[0] = leader;
-            sift_down(ret_leaders, count, 0);
-        }
-    }
-    for (uint32_t i = count / 2; count < k && i-- > 0;) {
-        sift_down(ret_leaders, count, i);
-    }
-    for (uint32_t left = count; left > 1; left--) {
-        struct gs_leader last = ret_leaders[0];
-        ret_leaders[0] = ret_leaders[left - 1];
-        ret_leaders[left - 1] = last;
-        sift_down(ret_leaders, left - 1, 0);
-    }
-    return count;
+    struct gs_member member;
+    return gs_text_read(value, &name) && gs_board_find(store->map, name, &member);
 }
 
 static bool holds(int type) {
     return type == GS_TYPE_REGISTER || type == GS_TYPE_COUNTER;
 }
 
-/* All members in order, in memory of `out`; NULL if there are none or `out` failed. */
-static struct gs_leader *list_leaders(const struct gs_dot_map *board, struct gs_buffer *out, uint32_t *ret_count) {
-    uint32_t count = count_members(board);
-    struct gs_leader *leaders = count > 0 ? gs_memory_alloc(out->memory, count * sizeof(*leaders)) : NULL;
-    if (count > 0 && !leaders) {
+/* The members from place `from` on, in memory of `out`; NULL if there are none or `out` failed: then `*count` is 0. */
+static struct gs_leader *read_leaders(const struct gs_dot_map *board, uint32_t from, uint32_t *count,
+                                      struct gs_buffer *out) {
+    struct gs_leader *leaders = gs_board_read(board, from, *count, out->memory);
+    if (*count > 0 && !leaders) {
         out->failed = out->failed ? out->failed : GS_ENOMEM;
-        count = 0;
+        *count = 0;
     }
-    *ret_count = find_top(board, count, leaders);
     return leaders;
 }
 
 static void write_value(const union gs_store *store, struct gs_buffer *out) {
-    uint32_t count = 0;
-    struct gs_leader *leaders = list_leaders(store->map, out, &count);
+    uint32_t count = gs_board_count(store->map);
+    struct gs_leader *leaders = read_leaders(store->map, 0, &count, out);
     gs_write_array(out, count);
     for (uint32_t i = 0; i < count; i++) {
         gs_write_map(out, 2);
@@ -164,8 +54,8 @@ static void write_value(const union gs_store *store, struct gs_buffer *out) {
 }
 
 static void write_json(const union gs_store *store, struct gs_buffer *out) {
-    uint32_t count = 0;
-    struct gs_leader *leaders = list_leaders(store->map, out, &count);
+    uint32_t count = gs_board_count(store->map);
+    struct gs_leader *leaders = read_leaders(store->map, 0, &count, out);
     gs_buffer_byte(out, '[');
     for (uint32_t i = 0; i < count; i++) {
         gs_buffer_text(out, i > 0 ? ",{\"member\":" : "{\"member\":");
@@ -175,6 +65,34 @@ static void write_json(const union gs_store *store, struct gs_buffer *out) {
     gs_buffer_byte(out, ']');
     gs_memory_free(out->memory, leaders, count * sizeof(*leaders));
 }
+
+static uint32_t count_entries(const union gs_store *store) {
+    return gs_board_count(store->map);
+}
+
+static bool find_entry(const union gs_store *store, struct gs_slice value, uint32_t *ret_place) {
+    struct gs_slice name;
+    struct gs_member member;
+    bool found = gs_text_read(value, &name) && gs_board_find(store->map, name, &member);
+    if (found) {
+        *ret_place = gs_board_before(store->map, gs_wide_clamp(gs_board_score(&member)), name);
+    }
+    return found;
+}
+
+static void write_entries(const union gs_store *store, uint32_t from, uint32_t count, struct gs_buffer *out) {
+    struct gs_leader *leaders = read_leaders(store->map, from, &count, out);
+    for (uint32_t i = 0; i < count; i++) {
+        gs_json_object(out, NULL);
+        gs_json_uint(out, "rank", (uint64_t)from + i + 1);
+        gs_json_slice(out, "member", leaders[i].member);
+        gs_json_int(out, "score", leaders[i].score);
+        gs_json_end_object(out);
+    }
+    gs_memory_free(out->memory, leaders, count * sizeof(*leaders));
+}
+
+static const struct gs_type_entries places = {.count = count_entries, .find = find_entry, .write = write_entries};
 
 static void decode(union gs_store *store, struct gs_decoding *decoding) {
     gs_store_map_decode(store, decoding, holds);
@@ -186,6 +104,9 @@ static void decode(union gs_store *store, struct gs_decoding *decoding) {
                 gs_reader_fail(decoding->reader, GS_EFORMAT);
             }
         }
+    }
+    if (decoding->reader->error == 0) {
+        gs_board_rank_all(store->map, decoding->memory);
     }
 }
 
@@ -213,21 +134,83 @@ static int add_score(struct gs_dot_map *board, const struct gs_applying *applyin
     return error;
 }
 
-static int apply(union gs_store *store, const struct gs_applying *applying) {
+/* What a `to` and a remove do. */
+static int supersede(struct gs_dot_map *board, const struct gs_applying *applying) {
     const struct gs_change *change = applying->change;
-    if (change->kind == GS_OP_SCORE_BY) {
-        return count_up(store->map, applying);
-    }
-    int error = change->kind == GS_OP_SCORE_TO ? add_score(store->map, applying) : 0;
+    int error = change->kind == GS_OP_SCORE_TO ? add_score(board, applying) : 0;
     struct gs_cleared taken[] = {
         {.name = change->member, .type = GS_TYPE_COUNTER, .mark_count = change->mark_count, .marks = change->marks},
         {.name = change->member, .type = GS_TYPE_REGISTER, .dot_count = change->dot_count, .dots = change->dots}};
     struct gs_cleared tree = {.type = GS_TYPE_LEADERBOARD, .child_count = 2, .children = taken};
-    return error != 0 ? error : gs_dot_map_clear(store->map, &tree, applying->memory);
+    return error != 0 ? error : gs_dot_map_clear(board, &tree, applying->memory);
+}
+
+/* Begins the season if it is a later one. False if it is over. */
+static bool enter_season(struct gs_dot_map *board, struct gs_memory *memory, uint32_t season) {
+    if (season > board->season) {
+        gs_board_unrank_all(board, memory);
+        gs_dot_map_close(board, memory);
+        *board = (struct gs_dot_map){.season = season};
+    }
+    return season == board->season;
+}
+
+static int apply(union gs_store *store, const struct gs_applying *applying) {
+    struct gs_slice member = applying->change->member;
+    if (!enter_season(store->map, applying->memory, gs_season_of(applying->change)) ||
+        applying->change->kind == GS_OP_RESET) {
+        return 0;
+    }
+    gs_board_unrank(store->map, applying->memory, member);
+    int error =
+        applying->change->kind == GS_OP_SCORE_BY ? count_up(store->map, applying) : supersede(store->map, applying);
+    gs_board_rank(store->map, applying->memory, member);
+    return error;
+}
+
+static int clear(union gs_store *store, const struct gs_cleared *cleared, struct gs_memory *memory) {
+    if (!enter_season(store->map, memory, cleared->season)) {
+        return 0;
+    }
+    for (uint32_t i = 0; i < cleared->child_count; i++) {
+        gs_board_unrank(store->map, memory, cleared->children[i].name);
+    }
+    int error = gs_dot_map_clear(store->map, cleared, memory);
+    for (uint32_t i = 0; i < cleared->child_count; i++) {
+        gs_board_rank(store->map, memory, cleared->children[i].name);
+    }
+    return error;
+}
+
+static void close_board(union gs_store *store, struct gs_memory *memory) {
+    if (store->map) {
+        gs_board_unrank_all(store->map, memory);
+    }
+    gs_store_map_close(store, memory);
+}
+
+static int join(union gs_store *store, const union gs_store *other, const struct gs_joining *joining) {
+    static const struct gs_dot_map over;
+    gs_board_unrank_all(store->map, joining->memory);
+    bool counts = enter_season(store->map, joining->memory, other->map->season);
+    int error = gs_dot_map_join(store->map, counts ? other->map : &over, joining);
+    gs_board_rank_all(store->map, joining->memory);
+    return error;
+}
+
+static void retain(union gs_store *store, struct gs_memory *memory, const struct gs_context *seen) {
+    gs_board_unrank_all(store->map, memory);
+    gs_store_map_retain(store, memory, seen);
+    gs_board_rank_all(store->map, memory);
+}
+
+/* Behind a reset lie as many members that are cancelled and still remembered. */
+static bool is_alive(const union gs_store *store) {
+    return store->map->ranking ? gs_board_count(store->map) > 0 : gs_store_map_is_alive(store);
 }
 
 /* What a `to` and a remove take away: all of the member that the writer sees. 0 or GS_ENOMEM. */
-static int see_member(const struct member *member, struct gs_arena *arena, struct gs_change *change) {
+static int see_member(const struct gs_member *member, struct gs_arena *arena, struct gs_change *change) {
     struct gs_collecting all = {.arena = arena, .left = SIZE_MAX};
     struct gs_cleared marks = {.mark_count = 0};
     struct gs_cleared dots = {.dot_count = 0};
@@ -256,12 +239,20 @@ static bool read_member(const struct gs_op *op, struct gs_slice *ret_name) {
 
 static int resolve(const union gs_store *store, const struct gs_op *op, const gs_origin *writer, struct gs_arena *arena,
                    struct gs_change *change) {
-    struct member member = {.to = NULL};
+    struct gs_member member = {.to = NULL};
     struct gs_slice name;
+    uint32_t season = store ? store->map->season : 0;
+    if (op->again && gs_season_of(op->again) < season) {
+        return 0;
+    }
+    if (change->kind == GS_OP_RESET) {
+        return gs_season_of(change) < season ? GS_EINVAL : gs_season_of(change) > season;
+    }
+    change->season = season;
     if (!read_member(op, &name)) {
         return GS_ETYPE;
     }
-    bool is_there = store && find_member(store->map, name, &member);
+    bool is_there = store && gs_board_find(store->map, name, &member);
     change->member = name;
     if (change->kind != GS_OP_SCORE_BY) {
         int error = is_there ? see_member(&member, arena, change) : 0;
@@ -273,7 +264,17 @@ static int resolve(const union gs_store *store, const struct gs_op *op, const gs
     }
     /* A counter that is dead may still have marks, which a new frame passes over. */
     const struct gs_counter *counter = member.by ? &member.by->store.counter : NULL;
-    return gs_counter_continue(counter, writer, score_of(&member), by, change);
+    return gs_counter_continue(counter, writer, gs_board_score(&member), by, change);
+}
+
+static void explain(const union gs_store *store, const struct gs_op *op, const gs_origin *writer, int error,
+                    struct gs_refusal *refusal) {
+    (void)writer;
+    if (op->kind == GS_OP_RESET && error == GS_EINVAL) {
+        refusal->member = "/season";
+        snprintf(refusal->text, sizeof(refusal->text), "is in season %" PRIu32 " already: seasons only go up",
+                 store->map->season);
+    }
 }
 
 /* An entry of a board that is to be. */
@@ -345,10 +346,10 @@ static int push(struct gs_op_list *list, enum gs_op_kind kind, const struct gs_p
 /* Members that the board has and the value lacks; their names are copied: the ops must outlive them. */
 static int remove_surplus(const struct gs_dot_map *board, const struct gs_path *path, const struct wanted *wanted,
                           uint32_t count, struct gs_op_list *list) {
-    struct member_cursor cursor = {.fields = {.ordered = &board->fields}};
-    struct member member;
+    struct gs_member_cursor cursor = {.fields = {.ordered = &board->fields}};
+    struct gs_member member;
     int error = 0;
-    while (error == 0 && next_member(&cursor, &member)) {
+    while (error == 0 && gs_board_next(&cursor, &member)) {
         struct wanted key = {.member = member.name};
         if (!bsearch(&key, wanted, count, sizeof(key), compare_wanted)) {
             const uint8_t *name = gs_arena_copy(list->arena, member.name.bytes, member.name.length);
@@ -367,10 +368,10 @@ static int diff(const union gs_store *store, const struct gs_path *path, struct 
     uint32_t count = 0;
     int error = read_board(value, list, &wanted, &count);
     for (uint32_t i = 0; i < count && error == 0; i++) {
-        struct member member;
+        struct gs_member member;
         int64_t score = 0;
         gs_whole_read(wanted[i].score, &score);
-        if (!find_member(store->map, wanted[i].member, &member) || score_of(&member) != score) {
+        if (!gs_board_find(store->map, wanted[i].member, &member) || gs_board_score(&member) != score) {
             struct gs_slice to = {0};
             error = gs_whole_settle(wanted[i].score, list->arena, &to);
             error = error != 0 ? error : push(list, GS_OP_SCORE_TO, path, wanted[i].member, to);
@@ -386,7 +387,7 @@ static int compare_entries(const void *a, const void *b) {
 }
 
 /* Reports the `to`s of one member, the winner first; each value is {"member": …, "to": …}. */
-static int visit_member(const struct member *member, const struct gs_path *path, struct gs_memory *memory,
+static int visit_member(const struct gs_member *member, const struct gs_path *path, struct gs_memory *memory,
                         gs_conflict_fn visit, void *context) {
     const struct gs_dot_fun *fun = &member->to->store.fun;
     struct gs_arena arena = {.memory = memory};
@@ -422,12 +423,16 @@ static int visit_member(const struct member *member, const struct gs_path *path,
     return result;
 }
 
-static int visit_conflicts(const union gs_store *store, const struct gs_path *path, struct gs_memory *memory,
-                           gs_conflict_fn visit, void *context) {
-    struct member_cursor cursor = {.fields = {.ordered = &store->map->fields}};
-    struct member member;
+static int visit_conflicts(const union gs_store *store, const struct gs_path *path, const struct gs_change *met,
+                           struct gs_memory *memory, gs_conflict_fn visit, void *context) {
+    struct gs_member_cursor cursor = {.fields = {.ordered = &store->map->fields}};
+    struct gs_member member;
     int result = 0;
-    while (result == 0 && next_member(&cursor, &member)) {
+    if (met) {
+        bool found = gs_board_find(store->map, met->member, &member) && member.to;
+        return found && member.to->store.fun.count > 1 ? visit_member(&member, path, memory, visit, context) : 0;
+    }
+    while (result == 0 && gs_board_next(&cursor, &member)) {
         if (member.to && member.to->store.fun.count > 1) {
             result = visit_member(&member, path, memory, visit, context);
         }
@@ -447,12 +452,13 @@ const struct gs_type_ops gs_type_leaderboard = {
     .holds = holds,
     .visit_conflicts = visit_conflicts,
     .open = gs_store_map_open,
-    .close = gs_store_map_close,
+    .close = close_board,
     .is_empty = gs_store_map_is_empty,
-    .is_alive = gs_store_map_is_alive,
-    .join = gs_store_map_join,
-    .retain = gs_store_map_retain,
+    .is_alive = is_alive,
+    .join = join,
+    .retain = retain,
     .compact = gs_store_map_compact,
+    .entries = &places,
     .has = has,
     .write_value = write_value,
     .write_json = write_json,
@@ -461,8 +467,9 @@ const struct gs_type_ops gs_type_leaderboard = {
     .visit_origins = gs_store_map_visit_origins,
     .apply = apply,
     .collect = gs_store_map_collect,
-    .clear = gs_store_map_clear,
+    .clear = clear,
     .resolve = resolve,
+    .explain = explain,
     .diff = diff,
 };
 
@@ -529,44 +536,3 @@ const struct gs_kind_info gs_kind_remove_member = {
     .write_op = write_remove,
     .write_change = write_removed,
 };
-
-/* The board at a path, or NULL. */
-static const struct gs_dot_map *find_board(const struct gs_aggregate *aggregate, const struct gs_path *path) {
-    const struct gs_dot_map *map = path->depth > 0 ? &aggregate->root : NULL;
-    for (uint32_t i = 0; map && i < path->depth; i++) {
-        int type = i + 1 < path->depth ? GS_TYPE_MAP : GS_TYPE_LEADERBOARD;
-        const struct gs_field *field = gs_dot_map_find_alive(map, path->names[i], type);
-        map = field ? field->store.map : NULL;
-    }
-    return map;
-}
-
-int gs_leaderboard_top(const struct gs_aggregate *aggregate, const struct gs_path *path, uint32_t k,
-                       struct gs_leader *ret_leaders, uint32_t *ret_count) {
-    const struct gs_dot_map *board = find_board(aggregate, path);
-    if (!board) {
-        return GS_ENOTFOUND;
-    }
-    *ret_count = find_top(board, k, ret_leaders);
-    return 0;
-}
-
-int gs_leaderboard_rank(const struct gs_aggregate *aggregate, const struct gs_path *path, struct gs_slice member,
-                        uint32_t *ret_rank, int64_t *ret_score) {
-    const struct gs_dot_map *board = find_board(aggregate, path);
-    struct member wanted;
-    if (!board || !find_member(board, member, &wanted)) {
-        return GS_ENOTFOUND;
-    }
-    struct gs_leader own = leader_of(&wanted);
-    struct member_cursor cursor = {.fields = {.ordered = &board->fields}};
-    struct member other;
-    uint32_t rank = 1;
-    while (next_member(&cursor, &other)) {
-        struct gs_leader leader = leader_of(&other);
-        rank += leads(&leader, &own);
-    }
-    *ret_rank = rank;
-    *ret_score = own.score;
-    return 0;
-}

@@ -57,6 +57,24 @@ static void compact(union gs_store *store, const struct gs_compacting *compactin
     }
 }
 
+static uint32_t count_entries(const union gs_store *store) {
+    return gs_list_length(store->list);
+}
+
+static void write_entries(const union gs_store *store, uint32_t from, uint32_t count, struct gs_buffer *out) {
+    struct gs_list_cursor cursor = gs_list_cursor_at(store->list, from);
+    gs_dot dot;
+    struct gs_slice value;
+    for (uint32_t i = from; i < from + count && gs_list_next(&cursor, &dot, &value); i++) {
+        gs_json_object(out, NULL);
+        gs_json_uint(out, "index", i);
+        gs_json_value(out, "value", value);
+        gs_json_end_object(out);
+    }
+}
+
+static const struct gs_type_entries places = {.count = count_entries, .write = write_entries};
+
 static void write_value(const union gs_store *store, struct gs_buffer *out) {
     struct gs_list_cursor cursor = {.list = store->list};
     gs_dot dot;
@@ -245,6 +263,7 @@ const struct gs_type_ops gs_type_list = {
     .join = join,
     .retain = retain,
     .compact = compact,
+    .entries = &places,
     .write_value = write_value,
     .write_json = write_json,
     .encode = encode,

@@ -6,6 +6,7 @@
 #include "crdt/types/type.h"
 
 #include <globalstate/json.h>
+#include <globalstate/json_document.h>
 
 /* The field that is shown behind `field`, the first if that is NULL. */
 typedef struct gs_field *(*next_fn)(const struct gs_dot_map *map, const struct gs_field *field);
@@ -33,6 +34,59 @@ static void write_fields_json(const struct gs_dot_map *map, next_fn next, struct
     }
     gs_buffer_text(out, *separator == '{' ? "{}" : "}");
 }
+
+/* The fields that are shown, one after the other: of each name the first that is alive. */
+static const struct gs_field *step(struct gs_ordered_cursor *cursor, const struct gs_field *before) {
+    const struct gs_field *field = gs_ordered_next(cursor);
+    while (field && (!gs_field_is_alive(field) ||
+                     (before && gs_slice_compare(gs_field_name(field), gs_field_name(before)) == 0))) {
+        field = gs_ordered_next(cursor);
+    }
+    return field;
+}
+
+static uint32_t count_entries(const union gs_store *store) {
+    struct gs_ordered_cursor cursor = {.ordered = &store->map->fields};
+    uint32_t count = 0;
+    for (const struct gs_field *f = NULL; (f = step(&cursor, f));) {
+        count++;
+    }
+    return count;
+}
+
+static bool find_entry(const union gs_store *store, struct gs_slice value, uint32_t *ret_place) {
+    struct gs_ordered_cursor cursor = {.ordered = &store->map->fields};
+    struct gs_slice name;
+    uint32_t place = 0;
+    if (!gs_text_read(value, &name) || !gs_dot_map_shown(store->map, name)) {
+        return false;
+    }
+    for (const struct gs_field *f = NULL; (f = step(&cursor, f)) && gs_slice_compare(gs_field_name(f), name) != 0;) {
+        place++;
+    }
+    *ret_place = place;
+    return true;
+}
+
+void gs_map_write_entry(struct gs_slice name, const struct gs_field *field, struct gs_buffer *out) {
+    gs_json_object(out, NULL);
+    gs_json_slice(out, "key", name);
+    gs_json_name(out, "value");
+    gs_field_ops(field)->write_json(&field->store, out);
+    gs_json_end_object(out);
+}
+
+static void write_entries(const union gs_store *store, uint32_t from, uint32_t count, struct gs_buffer *out) {
+    struct gs_ordered_cursor cursor = {.ordered = &store->map->fields};
+    const struct gs_field *field = NULL;
+    for (uint32_t i = 0; i < from + count && (field = step(&cursor, field)); i++) {
+        if (i >= from) {
+            gs_map_write_entry(gs_field_name(field), field, out);
+        }
+    }
+}
+
+static const struct gs_type_entries places = {.count = count_entries, .find = find_entry, .write = write_entries};
 
 static void write_value(const union gs_store *store, struct gs_buffer *out) {
     write_fields(store->map, gs_dot_map_next_shown, out);
@@ -92,6 +146,7 @@ const struct gs_type_ops gs_type_map = {
     .join = gs_store_map_join,
     .retain = gs_store_map_retain,
     .compact = gs_store_map_compact,
+    .entries = &places,
     .has = has,
     .write_value = write_value,
     .write_json = write_json,

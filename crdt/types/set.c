@@ -23,6 +23,20 @@ static void retain(union gs_store *store, struct gs_memory *memory, const struct
     gs_elements_retain(&store->elements, memory, seen);
 }
 
+static uint32_t count_entries(const union gs_store *store) {
+    return gs_elements_count(&store->elements, NULL);
+}
+
+static bool find_entry(const union gs_store *store, struct gs_slice value, uint32_t *ret_place) {
+    return gs_elements_place(&store->elements, NULL, value, ret_place);
+}
+
+static void write_entries(const union gs_store *store, uint32_t from, uint32_t count, struct gs_buffer *out) {
+    gs_elements_write_entries(&store->elements, NULL, from, count, out);
+}
+
+static const struct gs_type_entries places = {.count = count_entries, .find = find_entry, .write = write_entries};
+
 static void write_value(const union gs_store *store, struct gs_buffer *out) {
     gs_elements_write_value(&store->elements, NULL, out);
 }
@@ -99,6 +113,7 @@ const struct gs_type_ops gs_type_set = {
     .is_alive = is_alive,
     .join = join,
     .retain = retain,
+    .entries = &places,
     .write_value = write_value,
     .write_json = write_json,
     .encode = encode,

@@ -80,6 +80,20 @@ static void retain(union gs_store *store, struct gs_memory *memory, const struct
     }
 }
 
+static uint32_t count_entries(const union gs_store *store) {
+    return gs_elements_count(&read_store(store)->adds, &read_store(store)->removes);
+}
+
+static bool find_entry(const union gs_store *store, struct gs_slice value, uint32_t *ret_place) {
+    return gs_elements_place(&read_store(store)->adds, &read_store(store)->removes, value, ret_place);
+}
+
+static void write_entries(const union gs_store *store, uint32_t from, uint32_t count, struct gs_buffer *out) {
+    gs_elements_write_entries(&read_store(store)->adds, &read_store(store)->removes, from, count, out);
+}
+
+static const struct gs_type_entries places = {.count = count_entries, .find = find_entry, .write = write_entries};
+
 static void write_value(const union gs_store *store, struct gs_buffer *out) {
     const struct gs_set_rw *set = read_store(store);
     gs_elements_write_value(&set->adds, &set->removes, out);
@@ -202,28 +216,37 @@ static void describe(const struct gs_element *element, const char *op, struct gs
 }
 
 /* An element that is added and removed side by side: the removes, which win, come first. */
-static int visit_conflicts(const union gs_store *store, const struct gs_path *path, struct gs_memory *memory,
-                           gs_conflict_fn visit, void *context) {
+static int visit_element(const struct gs_set_rw *set, const struct gs_element *added, const struct gs_path *path,
+                         struct gs_memory *memory, gs_conflict_fn visit, void *context) {
+    const struct gs_element *removed = added ? gs_elements_find(&set->removes, gs_element_value(added)) : NULL;
+    if (!removed) {
+        return 0;
+    }
+    uint32_t count = removed->dots.count + added->dots.count;
+    struct gs_conflict_value *values = gs_memory_alloc(memory, count * sizeof(*values));
+    if (!values) {
+        return GS_ENOMEM;
+    }
+    describe(removed, "remove", values);
+    describe(added, "add", values + removed->dots.count);
+    struct gs_conflict conflict = {
+        .path = *path, .type = GS_TYPE_SET_RW, .rule = "remove_wins", .count = count, .values = values};
+    int result = visit(context, &conflict);
+    gs_memory_free(memory, values, count * sizeof(*values));
+    return result;
+}
+
+static int visit_conflicts(const union gs_store *store, const struct gs_path *path, const struct gs_change *met,
+                           struct gs_memory *memory, gs_conflict_fn visit, void *context) {
     const struct gs_set_rw *set = read_store(store);
     struct gs_ordered_cursor cursor = {.ordered = &set->adds};
     const struct gs_element *added = NULL;
     int result = 0;
+    if (met) {
+        return visit_element(set, gs_elements_find(&set->adds, met->value), path, memory, visit, context);
+    }
     while (result == 0 && (added = gs_ordered_next(&cursor))) {
-        const struct gs_element *removed = gs_elements_find(&set->removes, gs_element_value(added));
-        if (!removed) {
-            continue;
-        }
-        uint32_t count = removed->dots.count + added->dots.count;
-        struct gs_conflict_value *values = gs_memory_alloc(memory, count * sizeof(*values));
-        if (!values) {
-            return GS_ENOMEM;
-        }
-        describe(removed, "remove", values);
-        describe(added, "add", values + removed->dots.count);
-        struct gs_conflict conflict = {
-            .path = *path, .type = GS_TYPE_SET_RW, .rule = "remove_wins", .count = count, .values = values};
-        result = visit(context, &conflict);
-        gs_memory_free(memory, values, count * sizeof(*values));
+        result = visit_element(set, added, path, memory, visit, context);
     }
     return result;
 }
@@ -238,6 +261,7 @@ const struct gs_type_ops gs_type_set_rw = {
     .join = join,
     .retain = retain,
     .has = has,
+    .entries = &places,
     .write_value = write_value,
     .write_json = write_json,
     .encode = encode,

@@ -1,8 +1,7 @@
-/* From registers to a number: the improved raw estimator of Otmar Ertl, "New cardinality estimation algorithms for
- * HyperLogLog sketches", 2017 (arXiv:1702.01284), section 4, algorithm 6. It needs no table of corrections and no
- * switch between small and large counts. Only exactly rounded operations (+, -, *, /, sqrt), always in the same order:
- * every region shows the same number. */
+/* From registers to a number (ranks.h), and of a sketch. */
 #include "crdt/types/sketch.h"
+
+#include <globalstate/ranks.h>
 
 #include <math.h>
 
@@ -35,23 +34,27 @@ static double tau(double x) {
     return x > 0 && x < 1 ? z / 3 : 0;
 }
 
-int64_t gs_sketch_estimate(const struct gs_sketch *sketch) {
+int64_t gs_ranks_estimate(const uint32_t *counts, uint32_t registers, uint32_t rank_max) {
     static const double alpha = 0.72134752044448170368; /* 1 / (2 ln 2) */
-    const double m = GS_SKETCH_REGISTERS;
+    const double m = registers;
+    if (counts[0] == registers) {
+        return 0;
+    }
+    double z = m * tau(1 - counts[rank_max] / m);
+    for (uint32_t rank = rank_max - 1; rank > 0; rank--) {
+        z = 0.5 * (z + counts[rank]);
+    }
+    z += m * sigma(counts[0] / m);
+    double estimate = floor(alpha * m * m / z + 0.5);
+    return estimate < 0x1p63 ? (int64_t)estimate : INT64_MAX; /* infinite when every register is full */
+}
+
+int64_t gs_sketch_estimate(const struct gs_sketch *sketch) {
     uint32_t counts[GS_SKETCH_RANK_MAX + 1] = {0};
     uint8_t ranks[GS_SKETCH_REGISTERS];
     gs_sketch_ranks(sketch, ranks);
     for (uint32_t cell = 0; cell < GS_SKETCH_REGISTERS; cell++) {
         counts[ranks[cell]]++;
     }
-    if (counts[0] == GS_SKETCH_REGISTERS) {
-        return 0;
-    }
-    double z = m * tau(1 - counts[GS_SKETCH_RANK_MAX] / m);
-    for (int rank = GS_SKETCH_RANK_MAX - 1; rank > 0; rank--) {
-        z = 0.5 * (z + counts[rank]);
-    }
-    z += m * sigma(counts[0] / m);
-    double estimate = floor(alpha * m * m / z + 0.5);
-    return estimate < 0x1p63 ? (int64_t)estimate : INT64_MAX; /* infinite when every register is full */
+    return gs_ranks_estimate(counts, GS_SKETCH_REGISTERS, GS_SKETCH_RANK_MAX);
 }

@@ -2,6 +2,8 @@
 #include "crdt/delta/path.h"
 #include "crdt/types/type.h"
 
+#include <string.h>
+
 int gs_store_map_open(union gs_store *store, struct gs_memory *memory) {
     store->map = gs_memory_zalloc(memory, sizeof(*store->map));
     return store->map ? 0 : GS_ENOMEM;
@@ -52,32 +54,55 @@ static const struct gs_field *next_encoded(struct gs_ordered_cursor *cursor, enu
     return field;
 }
 
-static void encode_field(const struct gs_field *field, const struct gs_encoding *encoding) {
-    struct gs_buffer *out = encoding->out;
+void gs_field_encode_name(const struct gs_field *field, struct gs_buffer *out) {
     gs_write_array(out, field->presence ? 4 : 3);
     gs_write_str(out, field->name, field->name_length);
     gs_write_uint(out, field->type);
+}
+
+static void encode_field(const struct gs_field *field, const struct gs_encoding *encoding) {
+    gs_field_encode_name(field, encoding->out);
     gs_field_ops(field)->encode(&field->store, encoding);
     if (field->presence) {
         gs_dots_encode(gs_dot_set_dots(field->presence), field->presence->count, encoding);
     }
 }
 
+/* How many fields there are is known when they are written: to look at a million of them twice takes longer than to
+ * move their bytes. */
+static void put_count(uint32_t count, size_t at, struct gs_buffer *out) {
+    uint8_t head[8];
+    size_t end = out->length;
+    gs_write_array(out, count);
+    size_t length = out->length - end;
+    if (!out->failed) {
+        memcpy(head, out->bytes + end, length);
+        memmove(out->bytes + at + length, out->bytes + at, end - at);
+        memcpy(out->bytes + at, head, length);
+    }
+}
+
+void gs_store_map_encode_own(const struct gs_dot_map *map, const struct gs_encoding *encoding) {
+    if (map->season > 0) {
+        gs_write_uint(encoding->out, map->season);
+    } else {
+        gs_dots_encode(gs_dot_set_dots(&map->presence), map->presence.count, encoding);
+    }
+}
+
 void gs_store_map_encode(const union gs_store *store, const struct gs_encoding *encoding) {
     const struct gs_dot_map *map = store->map;
-    uint32_t count = 0;
+    struct gs_buffer *out = encoding->out;
     struct gs_ordered_cursor cursor = {.ordered = &map->fields};
-    while (next_encoded(&cursor, encoding->form)) {
-        count++;
-    }
-    gs_write_array(encoding->out, 2);
-    gs_dots_encode(gs_dot_set_dots(&map->presence), map->presence.count, encoding);
-    gs_write_array(encoding->out, count);
-    cursor = (struct gs_ordered_cursor){.ordered = &map->fields};
     const struct gs_field *field = NULL;
-    while ((field = next_encoded(&cursor, encoding->form))) {
+    uint32_t count = 0;
+    gs_write_array(out, 2);
+    gs_store_map_encode_own(map, encoding);
+    size_t at = out->length;
+    for (; (field = next_encoded(&cursor, encoding->form)); count++) {
         encode_field(field, encoding);
     }
+    put_count(count, at, out);
 }
 
 int gs_store_map_visit_origins(const union gs_store *store, enum gs_encode_form form, gs_origin_visit_fn visit,
@@ -85,9 +110,11 @@ int gs_store_map_visit_origins(const union gs_store *store, enum gs_encode_form 
     struct gs_ordered_cursor cursor = {.ordered = &store->map->fields};
     const struct gs_field *field = NULL;
     int error = 0;
-    while (error == 0 && (field = next_encoded(&cursor, form))) {
+    while (error == 0 && (field = gs_ordered_next(&cursor))) {
         const struct gs_type_ops *ops = gs_field_ops(field);
-        error = ops->visit_origins ? ops->visit_origins(&field->store, form, visit, context) : 0;
+        if (ops->visit_origins && (form == GS_ENCODE_FULL || gs_field_is_alive(field))) {
+            error = ops->visit_origins(&field->store, form, visit, context);
+        }
     }
     return error;
 }
@@ -113,7 +140,11 @@ static void decode_presence(struct gs_field *field, struct gs_decoding *decoding
 void gs_store_map_decode(union gs_store *store, struct gs_decoding *decoding, bool (*holds)(int type)) {
     struct gs_reader *reader = decoding->reader;
     gs_read_array_exact(reader, 2);
-    gs_dot_set_decode(&store->map->presence, decoding);
+    if (holds && gs_peek_kind(reader) == GS_KIND_INT) {
+        store->map->season = gs_season_decode(reader);
+    } else {
+        gs_dot_set_decode(&store->map->presence, decoding);
+    }
     uint32_t count = gs_read_array(reader, UINT32_MAX);
     bool too_deep = !holds && count > 0 && decoding->depth == GS_PATH_DEPTH_MAX;
     if (too_deep || (holds && store->map->presence.count > 0)) {
@@ -133,7 +164,7 @@ void gs_store_map_decode(union gs_store *store, struct gs_decoding *decoding, bo
             gs_reader_fail(reader, GS_EFORMAT);
             break;
         }
-        struct gs_field *field = gs_dot_map_obtain(store->map, decoding->memory, name, type);
+        struct gs_field *field = gs_dot_map_append(store->map, decoding->memory, name, type);
         if (!field) {
             gs_reader_fail(reader, GS_ENOMEM);
             break;

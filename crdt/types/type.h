@@ -35,6 +35,7 @@
         KIND(GS_OP_INCREMENT_ONCE, gs_kind_increment_once) \
     TYPE(GS_TYPE_LEADERBOARD, gs_type_leaderboard) KIND(GS_OP_SCORE_TO, gs_kind_score_to) \
         KIND(GS_OP_SCORE_BY, gs_kind_score_by) KIND(GS_OP_REMOVE_MEMBER, gs_kind_remove_member) \
+        KIND(GS_OP_RESET, gs_kind_reset) \
     TYPE(GS_TYPE_MAX, gs_type_max) KIND(GS_OP_MAX, gs_kind_max) \
     TYPE(GS_TYPE_MIN, gs_type_min) KIND(GS_OP_MIN, gs_kind_min) \
     TYPE(GS_TYPE_FLAG_EW, gs_type_flag_ew) KIND(GS_OP_ENABLE, gs_kind_enable) KIND(GS_OP_DISABLE, gs_kind_disable) \
@@ -68,6 +69,8 @@ enum gs_part {
     GS_PART_ANCHOR = 1 << 10, /* where in a list */
     GS_PART_ONCE = 1 << 11,   /* a name, which may be empty, and what counts once */
 };
+
+enum { GS_KIND_IN_SEASON = 64 }; /* added to the kind of a change with a member that has a season behind its path */
 
 enum gs_kind_trait {
     GS_KIND_PRESENT = 1 << 0, /* its dot keeps the field there, whatever the type's store holds */
@@ -147,13 +150,16 @@ int gs_kind_asked(struct gs_slice name);
 /* Members of an encoded change. A tally has one member less when a new frame begins. */
 uint32_t gs_kind_length(const struct gs_kind_info *info, bool fresh);
 
-/* Origins by number in a state encoding: sorted. */
+/* Origins by number in a state encoding. */
 struct gs_origins {
     gs_origin *list;
     uint32_t count;
     uint32_t capacity;
+    bool is_unsorted; /* they stand as they were added */
 };
 
+/* Unless it is there. 0 or GS_ENOMEM. */
+int gs_origins_add(struct gs_origins *origins, struct gs_memory *memory, const gs_origin *origin);
 /* The origins of an aggregate's context, and those that its stores name beside. 0 or GS_ENOMEM. */
 int gs_origins_collect(struct gs_origins *origins, struct gs_memory *memory, const struct gs_aggregate *aggregate,
                        enum gs_encode_form form);
@@ -162,7 +168,7 @@ uint32_t gs_origins_number(const struct gs_origins *origins, const gs_origin *or
 
 /* Writing a state encoding. */
 struct gs_encoding {
-    const struct gs_origins *origins;
+    const struct gs_origins *origins; /* NULL: origins are written out */
     enum gs_encode_form form;
     struct gs_buffer *out;
     bool *used; /* by number, NULL if nobody asks: something refers to this origin */
@@ -175,6 +181,7 @@ struct gs_decoding {
     const gs_origin *origins;
     bool *used; /* by number: something refers to this origin */
     uint32_t origin_count;
+    bool is_unsorted; /* the origins; nor need all be used */
     const struct gs_context *context;
     uint32_t depth; /* names above */
 };
@@ -213,6 +220,15 @@ enum gs_clears {
 /* Calls with each origin that a store names beside those of its dots. */
 typedef int (*gs_origin_visit_fn)(void *context, const gs_origin *origin);
 
+/* The entries of a collection (include/globalstate/entries.h), by their places, here from 0 on. */
+struct gs_type_entries {
+    uint32_t (*count)(const union gs_store *store);
+    /* The place of a member, a name or an element. Optional: there are only places. */
+    bool (*find)(const union gs_store *store, struct gs_slice value, uint32_t *ret_place);
+    /* Appends `count` of them from `from` on, which are there, as JSON objects. */
+    void (*write)(const union gs_store *store, uint32_t from, uint32_t count, struct gs_buffer *out);
+};
+
 struct gs_type_ops {
     const char *name;
     const char *takes; /* what a `set` of a whole field may give it, for a person. Optional. */
@@ -240,9 +256,10 @@ struct gs_type_ops {
     /* How rival entries of a `fun` are settled, for types that report it; optional. */
     const char *rule;
     bool (*are_rivals)(const struct gs_dot_fun *fun); /* optional: more than one entry */
-    /* For stores that are no `fun`; optional. Calls `visit` for each conflict in the store, which lies at `path`. */
-    int (*visit_conflicts)(const union gs_store *store, const struct gs_path *path, struct gs_memory *memory,
-                           gs_conflict_fn visit, void *context);
+    /* For stores that are no `fun`; optional. Calls `visit` for each conflict in the store, which lies at `path`; with
+     * `met` for those of what that change names. */
+    int (*visit_conflicts)(const union gs_store *store, const struct gs_path *path, const struct gs_change *met,
+                           struct gs_memory *memory, gs_conflict_fn visit, void *context);
     int (*open)(union gs_store *store, struct gs_memory *memory); /* optional: zero is the empty store */
     void (*close)(union gs_store *store, struct gs_memory *memory);
     bool (*is_empty)(const union gs_store *store); /* holds nothing at all */
@@ -256,6 +273,7 @@ struct gs_type_ops {
     /* Drops bookkeeping; values and canonical form stay. Optional. */
     void (*compact)(union gs_store *store, const struct gs_compacting *compacting);
 
+    const struct gs_type_entries *entries; /* of collections; optional */
     /* True if this value is in what is shown: an element, a member, a name. Optional: the shown value is searched. */
     bool (*has)(const union gs_store *store, struct gs_slice value);
 
@@ -325,6 +343,11 @@ int gs_field_lead_to(const struct gs_field *field, const struct gs_path *path, s
 /* The presence of a field that must be there; NULL when out of memory. */
 struct gs_dot_set *gs_field_obtain_presence(struct gs_field *field, struct gs_memory *memory);
 
+/* What stands before the root in a state encoding, and before a field's payload. */
+void gs_state_encode_head(const struct gs_aggregate *aggregate, uint32_t version, const struct gs_origins *origins,
+                          struct gs_buffer *out);
+void gs_field_encode_name(const struct gs_field *field, struct gs_buffer *out);
+void gs_context_encode(const struct gs_context *context, const struct gs_encoding *encoding);
 /* Dots of a state encoding. */
 void gs_dots_encode(const gs_dot *dots, uint32_t count, const struct gs_encoding *encoding);
 /* An origin's number. */
@@ -332,10 +355,20 @@ void gs_origin_encode(const gs_origin *origin, const struct gs_encoding *encodin
 void gs_dot_set_decode(struct gs_dot_set *set, struct gs_decoding *decoding);
 /* Origin by number, marking it used; false after an error. */
 bool gs_origin_decode(struct gs_decoding *decoding, gs_origin *ret_origin);
+/* A season that has begun; errors stay in the reader. */
+uint32_t gs_season_decode(struct gs_reader *reader);
+/* The season that a change of a leaderboard belongs to, or begins. */
+uint32_t gs_season_of(const struct gs_change *change);
+/* Takes out of what an unset has collected the leaderboards of later seasons than `then` names, and what is empty
+ * without them. Returns how many nodes are left. */
+uint32_t gs_season_spare(struct gs_cleared *nodes, uint32_t count, const struct gs_cleared *then, uint32_t then_count);
 /* A point of an event; errors stay in the reader. */
 gs_point gs_point_decode(struct gs_reader *reader);
 /* A dot that must be in the context; false after an error. */
 bool gs_dot_decode(struct gs_decoding *decoding, gs_dot *ret_dot);
+
+/* Appends {"key":…,"value":…} of a map's field, under the name that it is shown by. */
+void gs_map_write_entry(struct gs_slice name, const struct gs_field *field, struct gs_buffer *out);
 
 /* What an aggregate shows, written as a map is: of its root, without what is the aggregate's own (expiry.h). */
 void gs_root_write_value(const struct gs_dot_map *root, struct gs_buffer *out);
@@ -349,6 +382,8 @@ bool gs_store_map_is_alive(const union gs_store *store);
 int gs_store_map_join(union gs_store *store, const union gs_store *other, const struct gs_joining *joining);
 void gs_store_map_retain(union gs_store *store, struct gs_memory *memory, const struct gs_context *seen);
 void gs_store_map_compact(union gs_store *store, const struct gs_compacting *compacting);
+/* What stands before the fields: a map's presence, a leaderboard's season. */
+void gs_store_map_encode_own(const struct gs_dot_map *map, const struct gs_encoding *encoding);
 void gs_store_map_encode(const union gs_store *store, const struct gs_encoding *encoding);
 /* `holds` as in the table of types: NULL for a map, which is a level of paths. */
 void gs_store_map_decode(union gs_store *store, struct gs_decoding *decoding, bool (*holds)(int type));

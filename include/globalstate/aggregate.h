@@ -124,6 +124,10 @@ struct gs_conflict {
  * first non-zero result and returns it. */
 typedef int (*gs_conflict_fn)(void *context, const struct gs_conflict *conflict);
 int gs_aggregate_visit_conflicts(const struct gs_aggregate *aggregate, gs_conflict_fn visit, void *context);
+/* The same for what a delta that was just applied has changed: its fields, the maps that they lie in, and of a
+ * leaderboard or remove-wins set the members that it names. Costs what the delta costs. */
+int gs_aggregate_visit_met(const struct gs_aggregate *aggregate, const struct gs_delta *delta, gs_conflict_fn visit,
+                           void *context);
 
 /* What is known to be everywhere. An event is causally stable at a replica when the events that it has applied show
  * that every member has applied it; then nothing concurrent with it can come any more (Baquero, Almeida, Shoker, "Pure
@@ -154,8 +158,8 @@ enum gs_encode_form {
  * GS_ENOMEM. */
 int gs_aggregate_encode(const struct gs_aggregate *aggregate, enum gs_encode_form form, struct gs_buffer *out);
 
-/* Reads a full encoding. Refuses whatever gs_aggregate_encode would not have written. GS_EFORMAT, GS_EVERSION,
- * GS_ETOOBIG, GS_ENOMEM. */
+/* Reads a full encoding. Refuses whatever neither gs_aggregate_encode nor gs_aggregate_encode_parts writes. GS_EFORMAT,
+ * GS_EVERSION, GS_ETOOBIG, GS_ENOMEM. */
 int gs_aggregate_decode(const void *bytes, size_t length, const struct gs_memory *memory,
                         struct gs_aggregate **ret_aggregate);
 /* The same of the context alone, whatever follows it: the rest of the aggregate is empty. For who only asks which

@@ -81,6 +81,7 @@ enum gs_op_kind {
     GS_OP_GRANT_ONCE = 28,     /* bounded_counter: by, under the name `member`, for who draws it */
     GS_OP_DRAW = 29,           /* bounded_counter: `by` of what was granted under names, to the writer's rights */
     GS_OP_EXPIRE = 30, /* never a change: it becomes a `set` or an `unset` of GS_EXPIRY_NAME; value: when, a map */
+    GS_OP_RESET = 31,  /* leaderboard: value, the season that begins */
     GS_OP_KIND_COUNT
 };
 
@@ -111,6 +112,8 @@ struct gs_op {
     gs_origin target;            /* transfer: the origin that this is; takeover: the origin that held the rights */
     bool has_target;             /* false: the name is none, or the caller has not looked it up */
     bool leaves_rights; /* unset: takes bounded counters away though they have rights, which others are to spend */
+    /* The change that it does once more, or NULL: it leaves leaderboards alone that are in a later season than then. */
+    const struct gs_change *again;
 };
 
 /* Reads an array of op objects (a canonical value, from gs_json_parse). `*ret_ops` and all paths live in `arena` and
@@ -149,6 +152,7 @@ struct gs_cleared {
     const struct gs_counter_mark *marks; /* counter: sorted by origin */
     const struct gs_once *once;          /* counter: what counted under names; or NULL */
     uint32_t child_count;
+    uint32_t season;                   /* leaderboard: the one that its writer saw */
     const struct gs_cleared *children; /* map, leaderboard: sorted by (name, type) */
 };
 
@@ -185,7 +189,8 @@ struct gs_change {
     int64_t before; /* counters: the origin's own total before; meaningless when fresh. Bounded: its cell before */
     const struct gs_once *once;          /* increment: what counts once */
     const struct gs_list_anchor *anchor; /* insert; NULL: at the beginning */
-    bool fresh; /* increment, score: a new frame; all earlier increments of this origin there are cancelled */
+    bool fresh;      /* increment, score: a new frame; all earlier increments of this origin there are cancelled */
+    uint32_t season; /* of a change with a member: the one that its writer saw */
 };
 
 /* The index of the change's last dot. */

@@ -35,7 +35,7 @@
     X(GS_EPRECONDITION, -24, "precondition_failed", "a precondition of the request does not hold")                 \
     X(GS_EIDEMPOTENCY, -25, "idempotency_key_reused", "the idempotency key was used for a different request")      \
     X(GS_EOVERLOADED, -26, "overloaded", "the node has no room for this request now")                              \
-    X(GS_ESTORE, -27, "store_unavailable", "the region's store did not take the write")                            \
+    X(GS_ESTORE, -27, "store_unavailable", "the region's store is away, or full")                                  \
     X(GS_EIO, -28, "io_error", "the operating system reported an input/output error")                              \
     X(GS_EBUSY, -29, "busy", "something else holds what is needed")                                                \
     X(GS_ECORRUPT, -30, "corrupt", "stored bytes do not match their checksum, chain or signature")                 \
@@ -65,7 +65,10 @@
     X(GS_EGUARD, -54, "guard_failed", "what the request requires does not hold")                                   \
     X(GS_ERULE, -55, "rule_violated", "the write breaks a rule of the aggregate's type")                           \
     X(GS_ECHECK, -56, "rule_failed", "the check of the type failed")                                               \
-    X(GS_EVOLATILE, -60, "volatile_type", "aggregates of this type are volatile: they live in memory alone")
+    X(GS_EVOLATILE, -60, "volatile_type", "aggregates of this type are volatile: they live in memory alone")       \
+    X(GS_EHOME, -61, "home_unreachable", "the region that decides about the aggregate cannot be reached")          \
+    X(GS_ENOTINDEXED, -70, "not_indexed", "aggregates are found by fields that have an index")                     \
+    X(GS_EINDEXING, -71, "index_not_ready", "the index is being built")
 
 enum gs_error {
     GS_OK = 0,

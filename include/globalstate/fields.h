@@ -19,6 +19,12 @@ int gs_aggregate_visit_fields(const struct gs_aggregate *aggregate, const struct
  * an empty one if no map is there. */
 void gs_aggregate_names(const struct gs_aggregate *aggregate, const struct gs_path *path, struct gs_buffer *out);
 
+/* An aggregate that has the fields at these paths alone, with what lies below them, for who shows some of a large one:
+ * a picture in `arena`, made of what the aggregate has. It is read until that changes, never changed, and not freed.
+ * Its context is the aggregate's. Costs what the paths name, not what lies beside them. NULL when out of memory. */
+const struct gs_aggregate *gs_aggregate_pick(const struct gs_aggregate *aggregate, const struct gs_path *paths,
+                                             uint32_t count, struct gs_arena *arena);
+
 /* The aggregate as the delta will leave it. Only what is asked for is copied: the fields of the root that a path begins
  * with. */
 struct gs_preview;

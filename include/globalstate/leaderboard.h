@@ -1,7 +1,7 @@
 /* Leaderboards: who leads, and where somebody stands, without building the whole board.
  *
- * A board is in order from the highest score down, equal scores by the bytes of the member's name. Both queries look at
- * every member once and allocate nothing. */
+ * A board is in order from the highest score down, equal scores by the bytes of the member's name; ranks begin at 1.
+ * O(log n) time, and what is answered: each change keeps the order up. */
 #ifndef GLOBALSTATE_LEADERBOARD_H
 #define GLOBALSTATE_LEADERBOARD_H
 
@@ -13,12 +13,20 @@ struct gs_leader {
 };
 
 /* The first `k` of the board at `path`, in order, fewer if the board has fewer: `ret_leaders` has room for `k`.
- * O(n log k) time. GS_ENOTFOUND if there is no board. */
+ * GS_ENOTFOUND if there is no board; GS_ENOMEM. */
 int gs_leaderboard_top(const struct gs_aggregate *aggregate, const struct gs_path *path, uint32_t k,
                        struct gs_leader *ret_leaders, uint32_t *ret_count);
+/* The same from rank `from` on, 1 at least. */
+int gs_leaderboard_range(const struct gs_aggregate *aggregate, const struct gs_path *path, uint32_t from, uint32_t k,
+                         struct gs_leader *ret_leaders, uint32_t *ret_count);
 
-/* Where `member` stands, from 1, and its score. O(n) time. GS_ENOTFOUND if there is no board or no such member. */
+/* Where `member` stands, and its score. GS_ENOTFOUND if there is no board or no such member. */
 int gs_leaderboard_rank(const struct gs_aggregate *aggregate, const struct gs_path *path, struct gs_slice member,
                         uint32_t *ret_rank, int64_t *ret_score);
+
+/* How many have a score from `min` to `max`, both included, and the rank of the first of them: of whoever would be, if
+ * there is none. GS_ENOTFOUND if there is no board. */
+int gs_leaderboard_count(const struct gs_aggregate *aggregate, const struct gs_path *path, int64_t min, int64_t max,
+                         uint32_t *ret_first, uint32_t *ret_count);
 
 #endif

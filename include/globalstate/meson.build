@@ -1,10 +1,12 @@
-# The headers of the CRDT library, for those who use it on its own.
+# For programs of others: the client's header, and those of the CRDT library.
+install_headers('client.h', subdir: 'globalstate')
 install_headers(
   'aggregate.h',
   'codec.h',
   'context.h',
   'delta.h',
   'dot.h',
+  'entries.h',
   'error.h',
   'fields.h',
   'hlc.h',
@@ -12,6 +14,7 @@ install_headers(
   'json_document.h',
   'leaderboard.h',
   'memory.h',
+  'parts.h',
   'rights.h',
   'schema.h',
   subdir: 'globalstate',

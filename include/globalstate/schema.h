@@ -16,7 +16,8 @@ struct gs_aggregate;
 enum {
     GS_SCHEMA_FIELDS_MAX = 256,
     GS_SCHEMA_BYTES_MAX = 65536, /* of the document */
-    GS_SCHEMA_GAIN_SECONDS_MAX = 86400
+    GS_SCHEMA_GAIN_SECONDS_MAX = 86400,
+    GS_SCHEMA_INDEXES_MAX = 16 /* fields by which aggregates can be found */
 };
 
 /* What a register or an extremum may hold. */
@@ -42,6 +43,7 @@ struct gs_schema_field {
     struct gs_slice alias; /* another name for a field of the root, which is stored under the last one of `path` */
     int64_t gain_by;       /* counters: at most so much more … */
     uint32_t gain_seconds; /* … within so many seconds; 0: any */
+    bool index;            /* aggregates are to be found by it; it is for who keeps them to do so */
 };
 
 struct gs_schema {
@@ -56,6 +58,9 @@ const struct gs_schema_field *gs_schema_find(const struct gs_schema *schema, con
 
 /* True if every aggregate of the type begins with the field, whoever makes it: it has an `initial` value and a name. */
 bool gs_schema_gives(const struct gs_schema_field *field);
+
+/* True if aggregates can be found by such a field: it has a name, and holds one value, or elements that are values. */
+bool gs_schema_may_index(const struct gs_schema_field *field);
 
 /* Reads a schema from its document, a canonical value: {"fields":{"/gold":{"type":"bounded_counter","min":0}, …},
  * "closed":true}; other members are the caller's. Exact names go before "*". All of it is in `arena` or borrows from

@@ -54,6 +54,9 @@ bool gs_principal_covers(const struct gs_principal *principal, struct gs_slice t
 /* May every aggregate of the type be touched? (Lists, feeds.) */
 bool gs_principal_covers_type(const struct gs_principal *principal, struct gs_slice type);
 
+/* May every aggregate of the type be touched whose id begins with `prefix`? */
+bool gs_principal_covers_prefix(const struct gs_principal *principal, struct gs_slice type, struct gs_slice prefix);
+
 /* Patterns are "type/id", in both of which "*" stands for any run of bytes: see the README for examples.
  * "*" alone is everything. */
 bool gs_pattern_valid(struct gs_slice pattern);

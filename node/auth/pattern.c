@@ -75,13 +75,24 @@ bool gs_principal_covers(const struct gs_principal *principal, struct gs_slice t
     return covered;
 }
 
-bool gs_principal_covers_type(const struct gs_principal *principal, struct gs_slice type) {
+/* All that the pattern says of ids is how they begin, and the prefix begins so. */
+static bool covers_prefix(struct gs_slice pattern, struct gs_slice prefix) {
+    size_t begin = pattern.length - 1;
+    return pattern.bytes[begin] == '*' && memchr(pattern.bytes, '*', begin) == NULL && prefix.length >= begin &&
+           (begin == 0 || memcmp(pattern.bytes, prefix.bytes, begin) == 0);
+}
+
+bool gs_principal_covers_prefix(const struct gs_principal *principal, struct gs_slice type, struct gs_slice prefix) {
     bool covered = !principal->limited;
     for (uint32_t i = 0; i < principal->pattern_count && !covered; i++) {
         struct gs_slice type_pattern;
         struct gs_slice id_pattern;
         covered = split(principal->patterns[i], &type_pattern, &id_pattern) && half_matches(type_pattern, type) &&
-                  id_pattern.length == 1 && id_pattern.bytes[0] == '*';
+                  covers_prefix(id_pattern, prefix);
     }
     return covered;
+}
+
+bool gs_principal_covers_type(const struct gs_principal *principal, struct gs_slice type) {
+    return gs_principal_covers_prefix(principal, type, (struct gs_slice){0});
 }

@@ -12,6 +12,7 @@ int gs_cli_keygen(int argc, char **argv);
 int gs_cli_trust(int argc, char **argv);
 int gs_cli_token(int argc, char **argv);
 int gs_cli_retire(int argc, char **argv);
+int gs_cli_home(int argc, char **argv);
 int gs_cli_ban(int argc, char **argv);
 int gs_cli_unban(int argc, char **argv);
 int gs_cli_status(int argc, char **argv);
@@ -19,12 +20,15 @@ int gs_cli_forks(int argc, char **argv);
 int gs_cli_sync(int argc, char **argv);
 int gs_cli_replay(int argc, char **argv);
 int gs_cli_events(int argc, char **argv);
+int gs_cli_watch(int argc, char **argv);
 int gs_cli_backup(int argc, char **argv);
 int gs_cli_restore(int argc, char **argv);
 int gs_cli_verify(int argc, char **argv);
 int gs_cli_salvage(int argc, char **argv);
 int gs_cli_erase(int argc, char **argv);
 int gs_cli_export(int argc, char **argv);
+int gs_cli_export_state(int argc, char **argv);
+int gs_cli_import(int argc, char **argv);
 
 /* "globalstate COMMAND: …" on stderr; returns 2 or 1, for `return gs_cli_usage(…)`. */
 int gs_cli_usage(const char *command, const char *format, ...) __attribute__((format(printf, 2, 3)));

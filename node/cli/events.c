@@ -1,4 +1,5 @@
-/* `globalstate events`: the history of an aggregate, or a region's whole feed, a line an event. */
+/* `globalstate events`: the history of an aggregate, or a region's whole feed, a line an event.
+ * `globalstate watch`: what happens to aggregates from now on, also when the node falls: then in another region. */
 #include "node/cli/command_line.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
@@ -8,10 +9,22 @@
 #include <string.h>
 #include <time.h>
 
-enum { PAGE = 500, POLL_MS = 500, ANSWER_DEPTH = GS_VALUE_DEPTH_MAX + 8 };
+enum {
+    PAGE = 500,
+    POLL_MS = 500,
+    ANSWER_DEPTH = GS_VALUE_DEPTH_MAX + 8,
+    WAIT_MS = 25000, /* for the next event, in one request */
+    PAUSE_MS = 500,  /* before another region is asked, then doubled … */
+    PAUSE_LAST_MS = 8000,
+    URLS_MAX = 16
+};
 
 struct wanted {
+    const char *command;
     struct gs_region_view region;
+    long status;           /* of the last answer; 0: there was none */
+    char type[129];        /* watch: of what is watched … */
+    const char *id;        /* … and its id; NULL: all of them */
     const char *aggregate; /* "type/id"; NULL: the feed */
     const char *cursor;
     bool newest_first;
@@ -85,7 +98,11 @@ static void print_events(struct wanted *wanted, struct gs_slice answer) {
 static void write_path(const struct wanted *wanted, const char *cursor, struct gs_buffer *path) {
     uint64_t left = wanted->limit - wanted->printed;
     unsigned limit = left < PAGE ? (unsigned)left : PAGE;
-    if (wanted->aggregate == NULL) {
+    if (wanted->type[0] != '\0') {
+        gs_buffer_printf(path, "/events?limit=%u&type=%s%s%s&since=%s&wait=%d", limit, wanted->type,
+                         wanted->id != NULL ? "&id=" : "", wanted->id != NULL ? wanted->id : "", cursor,
+                         strcmp(cursor, "now") == 0 ? 0 : WAIT_MS);
+    } else if (wanted->aggregate == NULL) {
         gs_buffer_printf(path, "/events?limit=%u%s%s", limit, cursor != NULL ? "&since=" : "",
                          cursor != NULL ? cursor : "");
     } else {
@@ -107,19 +124,24 @@ static int show_page(struct wanted *wanted, const char *cursor, char **ret_next,
     int status = 0;
     if (gs_http_client_call(wanted->region.client, "GET", (const char *)path.bytes, (struct gs_slice){0}, NULL, &answer,
                             &problem) != 0) {
-        status = gs_cli_fail("events", "%s: %s", wanted->region.url, problem.detail);
+        status = gs_cli_fail(wanted->command, "%s: %s", wanted->region.url, problem.detail);
     } else if (answer.status != 200) {
-        status = gs_cli_fail("events", "%s answers %ld: %.*s", wanted->region.url, answer.status,
+        status = gs_cli_fail(wanted->command, "%s answers %ld: %.*s", wanted->region.url, answer.status,
                              (int)answer.body.length, (const char *)answer.body.bytes);
     } else if (gs_json_parse((const char *)answer.body.bytes, answer.body.length, ANSWER_DEPTH, &value, &problem) !=
                0) {
-        status = gs_cli_fail("events", "%s answers what is not JSON: %s", wanted->region.url, problem.detail);
+        status = gs_cli_fail(wanted->command, "%s answers what is not JSON: %s", wanted->region.url, problem.detail);
     }
+    wanted->status = answer.status;
     if (status == 0) {
         struct gs_slice map = gs_slice_make(value.bytes, value.length);
         struct gs_slice next = gs_map_text(map, "next");
         print_events(wanted, map);
-        *ret_next = next.bytes != NULL ? strndup((const char *)next.bytes, next.length) : NULL;
+        *ret_next = next.bytes != NULL ? malloc(next.length + 1) : NULL;
+        if (*ret_next != NULL) {
+            memcpy(*ret_next, next.bytes, next.length);
+            (*ret_next)[next.length] = '\0';
+        }
         struct gs_slice more = gs_map_get(map, "more");
         *ret_more = more.bytes != NULL ? more.bytes[0] == 0xc3 : next.bytes != NULL;
     }
@@ -152,7 +174,7 @@ int gs_cli_events(int argc, char **argv) {
     const char *token_file = NULL;
     const char *limit = "1000000000";
     const char *since = NULL;
-    struct wanted wanted = {0};
+    struct wanted wanted = {.command = "events"};
     struct gs_option options[] = {
         {"url", &url, 1, 0, "the node (default http://127.0.0.1:8087)"},
         {"token-file", &token_file, 1, 0, "file with a JWT"},
@@ -187,6 +209,88 @@ int gs_cli_events(int argc, char **argv) {
                      ? gs_cli_fail("events", "out of memory")
                      : show(&wanted);
     gs_region_close(&wanted.region);
+    gs_buffer_close(&token);
+    return status;
+}
+
+/* Will asking again help? Not where the request is refused; a region that lacks what another one showed catches up. */
+static bool may_try_again(long status) {
+    return status < 400 || status >= 500 || status == 409 || status == 429;
+}
+
+/* From region to region, with the same cursor: what happens meanwhile is not missed. */
+static int watch(struct wanted *wanted, const char *const *urls, uint32_t url_count, const char *token) {
+    char *cursor = strdup(wanted->cursor);
+    long pause_ms = PAUSE_MS;
+    int status = 0;
+    for (uint32_t at = 0; cursor != NULL && wanted->printed < wanted->limit; at = (at + 1) % url_count) {
+        char *next = NULL;
+        bool more = false;
+        if (gs_region_open(&wanted->region, urls[at], token) != 0) {
+            status = gs_cli_fail(wanted->command, "out of memory");
+            break;
+        }
+        while (wanted->printed < wanted->limit && (status = show_page(wanted, cursor, &next, &more)) == 0) {
+            free(cursor);
+            cursor = next;
+            pause_ms = PAUSE_MS;
+        }
+        gs_region_close(&wanted->region);
+        wanted->region = (struct gs_region_view){0};
+        if (status != 0 && !may_try_again(wanted->status)) {
+            break;
+        }
+        const struct timespec pause = {.tv_sec = pause_ms / 1000, .tv_nsec = pause_ms % 1000 * 1000000L};
+        nanosleep(&pause, NULL);
+        pause_ms = pause_ms < PAUSE_LAST_MS ? pause_ms * 2 : pause_ms;
+    }
+    free(cursor);
+    return status;
+}
+
+/* "player/ada" or "guild/\*". */
+static bool read_watched(struct wanted *wanted) {
+    const char *slash = wanted->aggregate == NULL ? NULL : strchr(wanted->aggregate, '/');
+    size_t length = slash == NULL ? 0 : (size_t)(slash - wanted->aggregate);
+    if (length == 0 || length >= sizeof wanted->type || slash[1] == '\0') {
+        return false;
+    }
+    memcpy(wanted->type, wanted->aggregate, length);
+    wanted->id = strcmp(slash + 1, "*") == 0 ? NULL : slash + 1;
+    return true;
+}
+
+int gs_cli_watch(int argc, char **argv) {
+    const char *urls[URLS_MAX] = {"http://127.0.0.1:8087"};
+    const char *token_file = NULL;
+    const char *limit = "1000000000";
+    struct wanted wanted = {.command = "watch", .cursor = "now"};
+    struct gs_option options[] = {
+        {"url", urls, URLS_MAX, 0, "a node, and others to go on with when it falls (default http://127.0.0.1:8087)"},
+        {"token-file", &token_file, 1, 0, "file with a JWT"},
+        {"limit", &limit, 1, 0, "end after so many events"},
+        {"since", &wanted.cursor, 1, 0, "a cursor: begin there, not now"},
+        {"json", NULL, 1, 0, "one JSON document a line"},
+        {NULL, NULL, 0, 0, NULL},
+    };
+    uint32_t words = 0;
+    int parsed = gs_options_parse("watch", "TYPE/ID|'TYPE/*' [--url URL]… [--token-file FILE] …", argc, argv, options,
+                                  &wanted.aggregate, 1, &words);
+    if (parsed != 0) {
+        return parsed > 0 ? 0 : 2;
+    }
+    if (!gs_option_number("watch", "limit", limit, 1, UINT64_MAX / 2, &wanted.limit)) {
+        return 2;
+    }
+    if (!read_watched(&wanted)) {
+        return gs_cli_usage("watch", "name what to watch: player/ada, or 'guild/*' for all guilds");
+    }
+    wanted.json = options[4].count > 0;
+    struct gs_buffer token = {0};
+    if (gs_region_token("watch", token_file, &token) != 0) {
+        return 1;
+    }
+    int status = watch(&wanted, urls, options[0].count > 0 ? options[0].count : 1, (const char *)token.bytes);
     gs_buffer_close(&token);
     return status;
 }

@@ -63,6 +63,9 @@ static void print_branch(struct gs_slice branch) {
         printf(", applied here: ");
         print_json(branch, "eventsHere", " events");
     }
+    if (is_true(branch, "alone")) {
+        printf(", no region has the other one");
+    }
     if (gs_map_get(branch, "heldBy").length > 0) {
         printf(", applied by ");
         print_text(branch, "heldBy", "");

@@ -1,15 +1,15 @@
 #include "node/cli/http_client.h"
 
+#include "node/serve/url.h"
+
 #include <globalstate/json.h>
 
-#include <arpa/inet.h>
 #include <curl/curl.h>
 #include <pthread.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 enum { TIMEOUT_S = 30, ANSWER_BYTES_MAX = 256 * 1024 * 1024 };
 
@@ -63,20 +63,6 @@ static bool prepare(struct gs_http_client *client, const char *token) {
     return true;
 }
 
-/* A proxy elsewhere cannot reach this machine's loopback, and must not see the token. */
-static bool is_loopback(const char *url) {
-    CURLU *parts = curl_url();
-    char *host = NULL;
-    struct in_addr address;
-    bool is = parts != NULL && curl_url_set(parts, CURLUPART_URL, url, CURLU_DEFAULT_SCHEME) == CURLUE_OK &&
-              curl_url_get(parts, CURLUPART_HOST, &host, 0) == CURLUE_OK &&
-              (strcasecmp(host, "localhost") == 0 || strcmp(host, "[::1]") == 0 ||
-               (inet_pton(AF_INET, host, &address) == 1 && ntohl(address.s_addr) >> 24 == 127));
-    curl_free(host);
-    curl_url_cleanup(parts);
-    return is;
-}
-
 struct gs_http_client *gs_http_client_new(const char *url, const char *token) {
     pthread_once(&once, initialise);
     struct gs_http_client *client = calloc(1, sizeof *client);
@@ -94,7 +80,7 @@ struct gs_http_client *gs_http_client_new(const char *url, const char *token) {
         gs_http_client_free(client);
         return NULL;
     }
-    if (is_loopback(url)) {
+    if (gs_url_is_loopback(url)) { /* a proxy elsewhere cannot reach it, and must not see the token */
         curl_easy_setopt(client->curl, CURLOPT_PROXY, "");
     }
     return client;
@@ -156,6 +142,11 @@ int gs_http_client_call(struct gs_http_client *client, const char *method, const
     return perform(client, idempotency_key != NULL ? &first : client->headers, answer, problem);
 }
 
+const char *gs_http_client_header(struct gs_http_client *client, const char *name) {
+    struct curl_header *header = NULL;
+    return curl_easy_header(client->curl, name, 0, CURLH_HEADER, -1, &header) == CURLHE_OK ? header->value : NULL;
+}
+
 void gs_http_answer_refusal(const struct gs_http_answer *answer, char *ret_text, size_t size) {
     struct gs_buffer value = {0};
     struct gs_slice detail = {0};
@@ -169,4 +160,8 @@ void gs_http_answer_refusal(const struct gs_http_answer *answer, char *ret_text,
     detail = detail.length > 0 ? detail : gs_slice_make(text, answer->body.length);
     snprintf(ret_text, size, "%ld: %.*s", answer->status, (int)detail.length, (const char *)detail.bytes);
     gs_buffer_close(&value);
+}
+
+bool gs_http_may_try_again(int error, long status) {
+    return error != 0 || status == 429 || status == 503 || status == 502 || status == 504 || status == 408;
 }

@@ -5,6 +5,8 @@
 #include <globalstate/error.h>
 #include <globalstate/memory.h>
 
+#include <stdbool.h>
+
 struct gs_http_client;
 
 /* `url` is the node's base URL, `token` may be NULL; both are copied. NULL when out of memory. */
@@ -22,6 +24,12 @@ struct gs_http_answer {
  * GS_EIO with the reason in `problem->detail`. */
 int gs_http_client_call(struct gs_http_client *client, const char *method, const char *path, struct gs_slice body,
                         const char *idempotency_key, struct gs_http_answer *answer, struct gs_problem *problem);
+
+/* True if the same request may do better in a moment: there was no answer, or the node has no room for it now. */
+bool gs_http_may_try_again(int error, long status);
+
+/* A header of the last answer, or NULL; valid until the next call. */
+const char *gs_http_client_header(struct gs_http_client *client, const char *name);
 
 /* The status of a refusal, and what its problem document says, or the whole answer; cut to fit. */
 void gs_http_answer_refusal(const struct gs_http_answer *answer, char *ret_text, size_t size);

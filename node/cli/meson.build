@@ -1,6 +1,13 @@
 # The program. One file a command.
-curl = dependency('libcurl')
 zlib = dependency('zlib')
+# What the program was built from, for /metrics; "unknown" where git does not tell. A source of its own: a new commit
+# compiles this alone.
+commit_source = vcs_tag(
+  command: ['sh', '-c', 'git -c "safe.directory=*" describe --always --dirty --abbrev=12 --exclude="*" 2>/dev/null'],
+  input: 'commit.c.in',
+  output: 'commit.c',
+  fallback: 'unknown',
+)
 globalstate_exe = executable(
   'globalstate',
   files(
@@ -10,9 +17,17 @@ globalstate_exe = executable(
     'erase.c',
     'events.c',
     'export.c',
+    'export_columns.c',
+    'export_state.c',
     'forks.c',
     'files.c',
+    'home.c',
     'http_client.c',
+    'import.c',
+    'import_fields.c',
+    'import_known.c',
+    'import_send.c',
+    'import_show.c',
     'keygen.c',
     'lanes.c',
     'leftovers.c',
@@ -36,9 +51,9 @@ globalstate_exe = executable(
     'trust.c',
     'salvage.c',
     'verify.c',
-  ),
+  ) + [commit_source] + (get_option('b_sanitize') == 'thread' ? files('../../tests/support/seen_close.c') : []),
   c_args: ['-DGS_VERSION="' + meson.project_version() + '"'],
   include_directories: root_include,
-  dependencies: [serve, http, auth, script, backup, curl, zlib, sodium],
+  dependencies: [sheet, serve, stream, http, auth, script, backup, curl, zlib, sodium],
   install: true,
 )

@@ -4,10 +4,12 @@
 #include "gossip/trust.h"
 #include "node/backup/timeline.h"
 #include "node/cli/command_line.h"
+#include "node/cli/commit.h"
 #include "node/cli/files.h"
 #include "node/cli/leftovers.h"
 #include "node/cli/token_keys.h"
 #include "node/clock.h"
+#include "node/history/finding.h"
 #include "node/http/server/server.h"
 #include "node/script/script.h"
 #include "node/serve/config.h"
@@ -18,6 +20,7 @@
 #include "node/serve/process.h"
 #include "node/store/audit/audit.h"
 #include "node/store/store.h"
+#include "node/stream/server.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -49,7 +52,9 @@ struct service {
     uv_work_t http_stop;
     struct gs_node *node;
     struct gs_http_server *http;
+    struct gs_stream_server *streams; /* NULL: there are none */
     struct gs_audit *audit;
+    struct gs_finding_log *finding; /* NULL: history is not searched */
     bool stopping;
     struct gs_priority request_priority;
     int status;
@@ -136,12 +141,15 @@ static void on_node_closed(void *context) {
 
 static void stop_http(uv_work_t *work) {
     struct service *service = work->data;
+    gs_stream_server_stop(service->streams);
     gs_http_server_stop(service->http);
+    gs_finding_end(service->finding);
 }
 
 static void on_http_stopped(uv_work_t *work, int status) {
     struct service *service = work->data;
     (void)status;
+    service->streams = NULL;
     service->http = NULL;
     gs_node_stop(service->node, on_node_closed, service);
 }
@@ -332,7 +340,9 @@ static int start_node(struct service *service, struct gs_problem *problem) {
                 .idempotency_max = (uint32_t)config->requests_in_memory,
                 .idempotency_run = (uint32_t)config->requests_in_memory,
                 .scripts = &gs_script_calls,
+                .index_bytes = (size_t)config->index_bytes,
                 .version = GS_VERSION,
+                .location = config->location,
                 .reads = GS_FORM_NEWEST,
             },
         .links = gs_timeline_cluster(&cluster, service->timeline),
@@ -344,6 +354,9 @@ static int start_node(struct service *service, struct gs_problem *problem) {
         .seeds = config->seeds,
         .seed_count = config->seed_count,
         .cache_bytes = (size_t)config->l1_bytes,
+        .redis_url = config->redis_url,
+        .redis_timeout_ms = (uint32_t)config->redis_timeout_ms,
+        .purge_url = config->purge_url,
         .breaker_threshold = config->breaker_threshold,
         .queue_target_ms = config->queue_target_ms,
         .request_priority = service->request_priority,
@@ -353,6 +366,15 @@ static int start_node(struct service *service, struct gs_problem *problem) {
         .context = service,
     };
     return gs_node_start(&node, &service->node, problem);
+}
+
+/* A region whose history is not searched is better than none. */
+static void start_finding(struct service *service) {
+    struct gs_problem problem = {0};
+    struct gs_history_pool *pool = gs_gateway_history(gs_node_gateway(service->node));
+    if (gs_finding_start(service->config.data_dir, pool, &service->finding, &problem) != 0) {
+        gs_log(GS_LOG_WARNING, "no_finder", "history is not searched by who wrote it: %s", problem.detail);
+    }
 }
 
 static int start_http(struct service *service, struct gs_problem *problem) {
@@ -371,6 +393,7 @@ static int start_http(struct service *service, struct gs_problem *problem) {
         .priority = service->request_priority,
         .region = config->region,
         .version = GS_VERSION,
+        .commit = gs_commit,
         .gateway = gs_node_gateway(service->node),
         .scripts = &gs_script_calls,
     };
@@ -380,39 +403,60 @@ static int start_http(struct service *service, struct gs_problem *problem) {
         http.audit = service->audit;
     }
     if (error == 0) {
+        start_finding(service);
+        http.finding = service->finding;
         error = gs_http_server_start(&http, &service->http, problem);
     }
     gs_token_keys_close(&keys);
     return error;
 }
 
-/* Settings of the design whose parts this program does not have: whoever sets one should know. */
+/* Where streams are served if nobody has said so: at port 8088 of the address that serves HTTP. */
+static void write_stream_address(const struct gs_serve_config *config, char *ret_address, size_t size) {
+    const char *colon = strrchr(config->server_addr, ':');
+    int length = colon == NULL ? 0 : (int)(colon - config->server_addr);
+    snprintf(ret_address, size, "%.*s:8088", length, config->server_addr);
+}
+
+/* A region without live changes is better than none: the log and /health say what is wrong with the address. */
+static void start_streams(struct service *service) {
+    const struct gs_serve_config *config = &service->config;
+    struct gs_problem problem = {0};
+    char address[256];
+    if (strcmp(config->stream_addr, "off") == 0) {
+        return;
+    }
+    write_stream_address(config, address, sizeof address);
+    const struct gs_stream_config stream = {.listen = config->stream_addr[0] != '\0' ? config->stream_addr : address,
+                                            .http = gs_http_server_context(service->http),
+                                            .clients = config->stream_clients};
+    if (gs_stream_server_start(&stream, &service->streams, &problem) != 0) {
+        gs_log(GS_LOG_WARNING, "no_streams", "no live changes over WebSocket: %s; STREAM_ADDR sets another address",
+               problem.detail);
+        return;
+    }
+    atomic_store(&stream.http->stream_port, gs_stream_server_port(service->streams));
+    gs_log(GS_LOG_INFO, "streams", "live changes over WebSocket on %s (port %u)", stream.listen,
+           gs_stream_server_port(service->streams));
+}
+
 static void warn_of_unused(const struct gs_serve_config *config) {
-    static const struct {
-        const char *name, *what;
-    } unused[] = {{"REDIS_URL", "a cache in Redis"}, {"STREAM_ADDR", "streams over WebSocket"}};
     if (config->two_secrets) {
         gs_log(GS_LOG_WARNING, "setting_unused",
                "JWT_SECRET and JWT_SECRET_FILE are both set: JWT_SECRET counts, and the file is not read");
-    }
-    for (size_t i = 0; i < sizeof unused / sizeof unused[0]; i++) {
-        const char *value = getenv(unused[i].name);
-        if (value != NULL && value[0] != '\0') {
-            gs_log(GS_LOG_WARNING, "setting_unused", "%s is set, but this program does not have %s", unused[i].name,
-                   unused[i].what);
-        }
     }
 }
 
 /* Each connection is a file; a region that runs out of them answers neither clients nor other regions. */
 static void check_files(const struct service *service) {
-    uint64_t needed = (uint64_t)service->config.http_threads + FILES_BESIDE_HTTP;
+    uint64_t needed = (uint64_t)service->config.http_threads + service->config.stream_clients + FILES_BESIDE_HTTP;
     uint64_t allowed = gs_allow_files();
     if (allowed < needed) {
         gs_log(GS_LOG_WARNING, "files",
-               "with GS_HTTP_THREADS=%u this process may need %llu open files, and may have %llu: raise the limit "
-               "(LimitNOFILE=, ulimit -n) or lower the threads",
-               service->config.http_threads, (unsigned long long)needed, (unsigned long long)allowed);
+               "with GS_HTTP_THREADS=%u and GS_STREAM_CLIENTS=%u this process may need %llu open files, and may have "
+               "%llu: raise the limit (LimitNOFILE=, ulimit -n) or lower them",
+               service->config.http_threads, service->config.stream_clients, (unsigned long long)needed,
+               (unsigned long long)allowed);
     }
 }
 
@@ -428,8 +472,12 @@ static int run(struct service *service, struct gs_problem *problem) {
     watch_signals(service);
     begin_beats(service);
     error = start_http(service, problem);
+    if (error == 0) {
+        start_streams(service);
+    }
     if (error != 0) {
         service->stopping = true;
+        gs_finding_end(service->finding);
         gs_node_stop(service->node, on_node_closed, service);
         uv_run(&service->loop, UV_RUN_DEFAULT);
         return error;

@@ -86,22 +86,25 @@ static bool cells_are_counted(const struct gs_core *core) {
     uint64_t count = 0;
     uint64_t bytes = 0;
     uint64_t unclean = 0;
+    uint64_t cold = 0;
     uint64_t dirty = 0;
     uint64_t listed = 0;
     for (struct gs_table_entry *it = gs_table_next(&core->cells, NULL); it != NULL;
          it = gs_table_next(&core->cells, it)) {
         const struct gs_cell *cell = (const struct gs_cell *)it;
         count++;
-        bytes += gs_aggregate_bytes(cell->aggregate);
+        bytes += cell->aggregate != NULL ? gs_aggregate_bytes(cell->aggregate) : 0;
+        cold += cell->aggregate == NULL ? 1 : 0;
         unclean += cell->unclean ? 1 : 0;
         dirty += cell->dirty ? 1 : 0;
         listed += cell->listed ? 1 : 0;
-        if (cell->last_group > core->open.number || cell->listed != gs_aggregate_exists(cell->aggregate)) {
+        if (cell->last_group > core->open.number ||
+            (cell->aggregate != NULL && cell->listed != gs_aggregate_exists(cell->aggregate))) {
             return false;
         }
     }
     return count == core->stats.aggregates && bytes == core->stats.aggregate_bytes && unclean == core->stats.unclean &&
-           dirty == core->digest.dirty_count && listed == core->listed.count;
+           cold == core->stats.cold && dirty == core->digest.dirty_count && listed == core->listed.count;
 }
 
 static bool requests_are_chained(const struct gs_core *core) {
@@ -151,6 +154,9 @@ static const struct {
      GS_CHECK_ALL,
      cells_are_counted},
     {{"rules-are-current", "the rules in force are those of the newest schemas"}, GS_CHECK_ALL, gs_rules_are_current},
+    {{"indexes-are-current", "each index has the aggregates that exist, under what their states hold"},
+     GS_CHECK_ALL,
+     gs_indexes_are_current},
     {{"volatiles-are-counted", "volatile aggregates are in the order of their changes and of their ends, and counted"},
      GS_CHECK_ALL,
      gs_volatile_is_counted},

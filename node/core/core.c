@@ -9,6 +9,7 @@
 #include "node/core/forks/fork_import.h"
 #include "node/core/forks/fork_point.h"
 #include "node/core/forks/forks.h"
+#include "node/core/home/home.h"
 #include "node/core/identity/instances.h"
 #include "node/core/identity/start.h"
 #include "node/core/jobs/damage_wait.h"
@@ -50,8 +51,8 @@
 #include <string.h>
 
 enum {
-    JOB_LOOK_MS = 250,      /* a sync job that runs is looked after this often at least */
-    DIGESTS_PER_TICK = 1024 /* changed aggregates that are hashed, so that few are left when a digest is wanted */
+    SPEND_LOOK_MS = 20, /* between two looks for rights that deleted counters have left, if there are more */
+    JOB_LOOK_MS = 250   /* a sync job that runs is looked after this often at least */
 };
 
 int gs_core_new(const struct gs_core_config *config, struct gs_core **ret_core) {
@@ -71,12 +72,15 @@ int gs_core_new(const struct gs_core_config *config, struct gs_core **ret_core) 
     gs_keep_policy_fill(&core->config.keep);
     core->now_ms = config->now_ms;
     core->recovering = true;
+    core->cold.room = core->cold.spare = SIZE_MAX;
     core->open.number = 1;
     gs_rng_init(&core->rng, config->seed);
     gs_rng_bytes(&core->rng, core->cells.secret, sizeof core->cells.secret);
     gs_rng_bytes(&core->rng, core->idempotency.secret, sizeof core->idempotency.secret);
     memcpy(core->rules.types.secret, core->cells.secret, sizeof core->cells.secret);
     memcpy(core->rules.gains.table.secret, core->cells.secret, sizeof core->cells.secret);
+    memcpy(core->indexes.types.secret, core->cells.secret, sizeof core->cells.secret);
+    memcpy(core->homes.types.secret, core->cells.secret, sizeof core->cells.secret);
     memcpy(core->volatiles.cells.secret, core->cells.secret, sizeof core->cells.secret);
     gs_instances_open(core);
     gs_digest_open(core);
@@ -107,11 +111,15 @@ void gs_core_free(struct gs_core *core) {
     gs_bootstrap_close(core);
     gs_digest_close(core);
     gs_waits_close(core);
+    gs_homes_close(core);
     gs_order_close(&core->listed);
     gs_rules_close(core);
+    gs_indexes_close(core);
     gs_volatile_close(core);
     gs_expiry_close(core);
+    gs_cold_close(core);
     gs_cells_free(&core->cells);
+    gs_arena_close(&core->restored_cells);
     gs_ledger_close(&core->ledger);
     gs_held_close(core);
     gs_registry_close(core);
@@ -162,10 +170,14 @@ static int step_command(struct gs_core *core, struct gs_command *command, struct
         return gs_digest_command(core, command, update);
     case GS_COMMAND_ORIGINS:
         return gs_origins_command(core, command, update);
+    case GS_COMMAND_HOME:
+        return gs_home_command(core, command, update);
     case GS_COMMAND_FORKS:
         return gs_forks_command(core, command, update);
     case GS_COMMAND_CONTRADICTIONS:
         return gs_contradictions_command(core, command, update);
+    case GS_COMMAND_INDEXES:
+        return gs_indexes_command(core, command, update);
     case GS_COMMAND_CONFLICTS:
         return gs_ledger_command(core, command, update);
     case GS_COMMAND_REWRITE:
@@ -173,6 +185,22 @@ static int step_command(struct gs_core *core, struct gs_command *command, struct
     }
     command->error = GS_EUNSUPPORTED;
     return gs_update_answer(update, command);
+}
+
+/* A command that has waited for states which were not in memory. */
+static int go_on(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    if (command->kind != GS_COMMAND_WRITE) {
+        return step_command(core, command, update);
+    }
+    return core->store_away ? gs_away_answer(command, update) : gs_write_command(core, command, update);
+}
+
+/* Commands first, so that none of them waits behind what others have written. */
+static int step_loaded(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
+    int error = gs_cold_loaded(core, event, update);
+    error = error != 0 ? error : gs_cold_go_on(core, go_on, update);
+    error = error == 0 && core->stats.held > 0 ? gs_held_retry(core) : error;
+    return error == 0 && core->cold.batches_wait ? gs_causal_look_again(core) : error;
 }
 
 /* A node that only receives says so now and then, so that others know what it has applied. */
@@ -217,7 +245,7 @@ static int step_tick(struct gs_core *core, struct gs_update *update) {
     }
     if (error == 0) {
         gs_scrub_tick(core);
-        error = gs_digest_flush(core, DIGESTS_PER_TICK);
+        error = gs_digest_tick(core);
     }
     if (error == 0) {
         error = gs_damage_tick(core, update);
@@ -237,6 +265,11 @@ static int step_tick(struct gs_core *core, struct gs_update *update) {
     if (error == 0) {
         error = gs_expiry_tick(core);
     }
+    if (error == 0 && core->cold.retry_mono_ms != 0 && core->mono_ms >= core->cold.retry_mono_ms) {
+        core->cold.retry_mono_ms = 0;
+        core->cold.arrivals++;
+        error = gs_causal_look_again(core);
+    }
     if (error == 0) {
         error = gs_clocks_tick(core);
     }
@@ -245,6 +278,9 @@ static int step_tick(struct gs_core *core, struct gs_update *update) {
     }
     if (error == 0) {
         error = gs_keepers_tick(core);
+    }
+    if (error == 0) {
+        error = gs_homes_tick(core);
     }
     gs_left_behind_consider(core);
     return error != 0 ? error : write_ack(core);
@@ -257,8 +293,8 @@ static int restore(struct gs_core *core, const struct gs_core_event *event) {
     if (event->restore.staged != NULL) {
         return gs_staged_restore(core, event->restore.staged, event->restore.position);
     }
-    if (event->restore.state != NULL) {
-        return gs_checkpoint_read_state(core, event->restore.state);
+    if (event->restore.states != NULL) {
+        return gs_checkpoint_read_states(core, event->restore.states, event->restore.state_count);
     }
     if (event->restore.is_journal) {
         return gs_checkpoint_read_journal(core, event->restore.journal, event->restore.first, event->restore.last,
@@ -309,9 +345,13 @@ static int dispatch(struct gs_core *core, const struct gs_core_event *event, str
         core->waits.shut = core->waits.news = true;
         return 0;
     case GS_CORE_LEAVE:
+        gs_indexes_fail_all(core, GS_ESHUTDOWN, update);
+        gs_cold_fail_all(core, GS_ESHUTDOWN, update); /* nobody loads for them any more */
         return gs_members_leave(core, update);
     case GS_CORE_TRUNCATED:
         return gs_truncate_done(core, event->truncated.error, event->truncated.result);
+    case GS_CORE_LOADED:
+        return step_loaded(core, event, update);
     case GS_CORE_STAGED:
         return gs_bootstrap_staged(core, event->staged);
     case GS_CORE_INSTALLED:
@@ -342,6 +382,8 @@ static uint64_t next_deadline(const struct gs_core *core) {
     }
     uint64_t waits = gs_waits_deadline(core);
     next = waits < next ? waits : next;
+    uint64_t homes = gs_homes_deadline(core);
+    next = homes < next ? homes : next;
     uint64_t late = gs_late_deadline(core);
     next = late < next ? late : next;
     uint64_t keep = gs_keep_deadline(core);
@@ -354,12 +396,21 @@ static uint64_t next_deadline(const struct gs_core *core) {
     next = volatiles < next ? volatiles : next;
     uint64_t expiry = gs_expiry_deadline(core);
     next = expiry < next ? expiry : next;
+    uint64_t cold = gs_cold_deadline(core);
+    next = cold < next ? cold : next;
+    uint64_t indexes = gs_indexes_deadline(core);
+    next = indexes < next ? indexes : next;
+    uint64_t digest = gs_digest_deadline(core);
+    next = digest < next ? digest : next;
     uint64_t compaction = gs_compact_deadline(core);
     next = compaction < next ? compaction : next;
+    if (core->spend_notes != NULL && !core->store_away && !core->retired && next > core->mono_ms + SPEND_LOOK_MS) {
+        next = core->mono_ms + SPEND_LOOK_MS;
+    }
     if (core->bootstrap.active && next > core->mono_ms + 50) {
         next = core->mono_ms + 50;
     }
-    if (gs_scrub_busy(core)) {
+    if (gs_scrub_busy(core) || core->closings.is_looking) {
         next = core->mono_ms + 1;
     } else if (core->jobs.active > 0 && next > core->mono_ms + JOB_LOOK_MS) {
         next = core->mono_ms + JOB_LOOK_MS;
@@ -418,7 +469,9 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
         error = gs_members_step(core, update);
         error = error != 0 ? error : gs_jobs_step(core, update);
         error = error != 0 ? error : gs_waits_step(core, update);
+        error = error != 0 ? error : gs_homes_serve(core);
         error = error != 0 ? error : gs_volatile_step(core, update);
+        error = error != 0 ? error : gs_indexes_step(core, update);
     }
     if (error == 0 && !core->recovering && !update->reload && !core->must_reload && !core->must_cut &&
         !core->must_set_aside && !core->halted) {
@@ -426,6 +479,7 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
         error = error != 0 ? error : gs_keep_consider(core, update);
         error = error != 0 ? error : gs_truncate_consider(core, update);
         error = error != 0 ? error : gs_compact_consider(core);
+        error = error != 0 ? error : gs_cold_step(core, update);
     }
     if (error == 0 && !core->recovering) {
         error = hand_out_notes(core, update);
@@ -467,6 +521,11 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
     return error;
 }
 
+void gs_core_set_room(struct gs_core *core, size_t room, size_t spare) {
+    core->cold.room = room;
+    core->cold.spare = spare < room ? spare : room;
+}
+
 void gs_core_set_trust(struct gs_core *core, const struct gs_trust *trust) {
     core->config.trust = trust;
     core->members.trust_changed = true;
@@ -483,9 +542,17 @@ void gs_core_get_stats(const struct gs_core *core, struct gs_core_stats *ret_sta
     }
     ret_stats->conflicts = core->ledger.recorded;
     ret_stats->open_events = core->writer.count;
+    ret_stats->index_bytes = gs_indexes_bytes(core);
     ret_stats->volatiles = core->volatiles.cells.count;
     ret_stats->volatile_bytes = core->volatiles.bytes;
     ret_stats->volatiles_refused = core->volatiles.refused;
+    ret_stats->homes_came = core->homes.came;
+    ret_stats->homes_went = core->homes.went;
+    ret_stats->homes_inherited = core->homes.inherited;
+    ret_stats->homes_waits = core->homes.waits;
+    ret_stats->homes_waited_ms = core->homes.waited_ms;
+    ret_stats->homes_waiting = gs_homes_waiting(core);
+    ret_stats->homes_refused = core->homes.refused;
     gs_members_count(core, ret_stats);
     ret_stats->imported = core->import.done;
     ret_stats->import_refused = core->import.refused;
@@ -494,7 +561,8 @@ void gs_core_get_stats(const struct gs_core *core, struct gs_core_stats *ret_sta
     }
     ret_stats->requests_known = core->idempotency.count;
     ret_stats->conflicts_known = core->ledger.count;
-    ret_stats->keep_behind = core->behind_oldest != NULL ? core->changes - core->behind_oldest->behind_changes + 1 : 0;
+    ret_stats->keep_behind =
+        core->behind_oldest != NULL ? core->changes - core->behind_oldest->warm->behind_changes + 1 : 0;
 }
 
 const struct gs_vector *gs_core_applied(const struct gs_core *core) {

@@ -64,6 +64,20 @@ enum {
 /* Notes of this beginning are sync jobs (jobs.h); others are of what the core holds. */
 #define GS_JOB_NOTE_PREFIX "sync-"
 
+/* A state that was kept (keep.h) and is wanted back. The names are borrowed until the next step. */
+struct gs_core_load {
+    struct gs_slice type, id;
+    uint64_t version;
+    uint64_t position;
+    gs_hlc updated;
+    uint8_t hash[GS_KEEP_HASH_SIZE]; /* of the kept state (gs_keep_state_hash); zeros: not known */
+};
+
+/* Reads it, and blocks for as long as that takes. `ret_state` is empty, and the caller's; `ret_is_rebuilt`: it is not
+ * what was kept, but was made again from the log. 0, GS_ESTORE, GS_EIO, GS_ECORRUPT, GS_ENOMEM. */
+typedef int (*gs_core_fetch_fn)(void *context, const struct gs_core_load *load, struct gs_buffer *ret_state,
+                                bool *ret_is_rebuilt);
+
 struct gs_core_config {
     gs_cluster cluster;
     struct gs_key_pair keys;
@@ -86,14 +100,19 @@ struct gs_core_config {
     bool heals_log;            /* the shell does what update.damaged says */
     uint64_t bootstrap_rate;   /* bytes a second that a snapshot may take; 0: no cap */
     const struct gs_script_calls *scripts; /* borrowed; what runs the checks of types. NULL: none is run */
-    const char *version; /* borrowed; of this program, as it declares itself to other regions; NULL: it does not */
-    uint32_t reads;      /* the newest form that it reads: GS_FORM_NEWEST (forms.h) */
-    bool attest_keeps;   /* checkpoints are attested: of a log that is whole, but is not to stay so */
+    size_t index_bytes;                    /* that the indexes of types may take (node/core/index); 0: any */
+    const char *version;  /* borrowed; of this program, as it declares itself to other regions; NULL: it does not */
+    const char *location; /* borrowed; where it is, as it declares likewise: at most 64 bytes, no control characters.
+                             NULL or "": it does not say */
+    uint32_t reads;       /* the newest form that it reads: GS_FORM_NEWEST (forms.h) */
+    bool attest_keeps;    /* checkpoints are attested: of a log that is whole, but is not to stay so */
     /* Where peers may dial us, as our member record says; GS_EINVAL at START if one is not valid. */
     uint32_t address_count;
     char addresses[GS_MEMBER_ADDRESSES_MAX][GS_MEMBER_ADDRESS_MAX + 1];
-    uint8_t seed[32]; /* of the core's generator */
-    uint64_t now_ms;  /* wall clock now: a new incarnation is stamped with it */
+    gs_core_fetch_fn fetch; /* NULL: all states stay in memory. Else the shell answers update.loads, too */
+    void *fetch_context;    /* borrowed */
+    uint8_t seed[32];       /* of the core's generator */
+    uint64_t now_ms;        /* wall clock now: a new incarnation is stamped with it */
     /* What an earlier run on this machine has noted; a start that goes on from there needs nobody's answer. */
     bool has_numbered;
     struct gs_numbered numbered;
@@ -122,13 +141,14 @@ enum gs_core_event_type {
     GS_CORE_LOG_READ,   /* the answer to update.log_reads */
     GS_CORE_STORE_AWAY, /* the commit in flight is late: who waits is told so, and writes are refused */
     GS_CORE_STORE_BACK, /* … and STORED comes after all */
-    GS_CORE_KEPT,       /* a keep is written, or failed: then there will be no other */
+    GS_CORE_KEPT,       /* a keep is written, or failed: then the next one has it all */
     GS_CORE_REMEMBERED, /* the answer to update.requests */
     GS_CORE_REBUILT,    /* the answer to update.rebuilds */
     GS_CORE_SHUT,       /* nobody is to wait for other regions any more */
     GS_CORE_LEAVE,      /* the node is about to stop: peers are told, before their links go */
     GS_CORE_TRUNCATED,  /* a step of removing records is done, or failed */
     GS_CORE_HEALED,     /* the answer to update.damaged */
+    GS_CORE_LOADED,     /* the answer to some of update.loads */
     GS_CORE_STAGED,     /* what update.stages have left of an earlier process; before START, of an empty store */
     GS_CORE_INSTALLED,  /* the answer to update.install */
     GS_CORE_TICK        /* time has passed */
@@ -143,6 +163,15 @@ typedef uint64_t gs_peer;
 /* With the number of a link: a read for a question about one origin's events (ranges.c). */
 #define GS_CORE_RANGE_READ ((gs_peer)1 << 63)
 
+/* An answer to a gs_core_load. Everything is borrowed. */
+struct gs_core_loaded {
+    struct gs_slice type, id;
+    int error;             /* as gs_core_fetch_fn */
+    bool is_rebuilt;       /* … */
+    uint8_t level;         /* of the cache that had it (gs_command.level) */
+    struct gs_slice state; /* GS_ENCODE_FULL */
+};
+
 struct gs_core_event {
     enum gs_core_event_type type;
     uint64_t now_ms;  /* wall clock, milliseconds since 1970; may jump */
@@ -153,7 +182,8 @@ struct gs_core_event {
             const struct gs_vector *base; /* the heads of the log's base, at `position`, if not NULL; … */
             struct gs_staged *staged; /* … else all states of a snapshot that was installed, kept at `position`, if not
                                          NULL: taken; the core has no other; … */
-            const struct gs_keep_state *state; /* … else a state, if not NULL; else a journal's entries, … */
+            const struct gs_keep_state *states; /* … else these states, if not NULL; else a journal's entries, … */
+            uint32_t state_count;
             bool is_journal;
             enum gs_keep_journal journal;
             uint64_t first, last;
@@ -195,12 +225,17 @@ struct gs_core_event {
             uint64_t version;      /* events in it; 0: the aggregate has none */
             gs_hlc updated;        /* the greatest clock among them */
             struct gs_slice state; /* GS_ENCODE_FULL; borrowed */
+            const gs_hash *leaf;   /* in place of the state, if that is all that is wanted; borrowed */
         } rebuilt;
         struct {
             uint32_t records; /* that were damaged, and are what they were again */
             uint32_t left;    /* that still are */
             bool refused;     /* nobody has looked: there is no way to, or it has failed a moment ago */
         } healed;
+        struct {
+            uint32_t count;
+            const struct gs_core_loaded *items; /* borrowed */
+        } loaded;
         struct gs_slice staged; /* STAGED; borrowed */
         int installed;          /* INSTALLED: 0 or GS_E… */
     };
@@ -233,7 +268,9 @@ struct gs_core_rebuild {
     char name[GS_CORE_NAME_MAX + 1]; /* "type/id" */
     bool from_log;                   /* of signed batches alone, each verified; else a kept state may save work */
     bool has_cut;
-    struct gs_vector cut; /* of the events within it only; else of all that are stored */
+    struct gs_vector cut;       /* of the events within it only; else of all that are stored */
+    bool is_leaf;               /* all that is wanted is its leaf in the digest tree, … */
+    struct gs_digest_tree like; /* … of a tree like this, which is empty: gs_digest_leaf_of */
 };
 
 /* Keep a note beside the log, in place of the one with the same name, or forget it. Notes are what a node remembers
@@ -276,6 +313,8 @@ struct gs_update {
     uint32_t log_read_count, log_read_capacity;
     struct gs_core_rebuild *rebuilds;
     uint32_t rebuild_count, rebuild_capacity;
+    struct gs_core_load *loads; /* read these states, in any order; then step with LOADED, for one or many */
+    uint32_t load_count, load_capacity;
     char (*repaired)[GS_CORE_NAME_MAX + 1]; /* "type/id" of aggregates that gave way to what the log makes of them */
     uint32_t repaired_count, repaired_capacity;
     gs_peer *drops; /* links that misbehaved: close them */
@@ -325,6 +364,10 @@ void gs_core_take_staged(struct gs_core *core, struct gs_staged *ret_staged);
 /* Another core, not started yet, knows the sync jobs of this one, as a restart would. 0 or GS_ENOMEM. */
 int gs_core_hand_on_jobs(const struct gs_core *core, struct gs_core *to);
 
+/* How many bytes of states may be in memory; beyond `spare` (at most `room`) those that were only read leave. At first
+ * there is no limit. */
+void gs_core_set_room(struct gs_core *core, size_t room, size_t spare);
+
 /* The trust file was read again; `trust` is borrowed in place of the old one. */
 void gs_core_set_trust(struct gs_core *core, const struct gs_trust *trust);
 
@@ -351,10 +394,23 @@ struct gs_core_stats {
     uint64_t keep_behind;        /* now, changes that a start would have to replay at most */
     uint64_t conflicts;          /* recorded in the ledger, those of recovery included */
     uint64_t aggregates;         /* now */
-    uint64_t aggregate_bytes;    /* now */
+    uint64_t aggregate_bytes;    /* now, of those in memory */
+    uint64_t cold;               /* now, aggregates whose state is not in memory */
+    uint64_t cold_left;          /* states that went out of it, … */
+    uint64_t cold_loaded;        /* … and that came back; … */
+    uint64_t cold_fetched;       /* … of these, so many while everything else waited */
+    uint64_t cold_failed;        /* loads that brought nothing */
+    uint64_t index_bytes;        /* now, of the indexes of types (node/core/index) */
     uint64_t volatiles;          /* now, volatile aggregates, deleted ones for a while included (volatile.h) */
     uint64_t volatile_bytes;     /* now */
     uint64_t volatiles_refused;  /* states of other regions that were not taken */
+    uint64_t homes_came;         /* homes of aggregates that other regions gave to this one, … */
+    uint64_t homes_went;         /* … and that it gave to them */
+    uint64_t homes_inherited;    /* … and that it took over from lives that were closed */
+    uint64_t homes_waits;        /* writing requests that have waited for a home, … */
+    uint64_t homes_waited_ms;    /* … for so long in all */
+    uint64_t homes_waiting;      /* requests that wait for one now */
+    uint64_t homes_refused;      /* writes and reads whose home could not be had */
     uint64_t compacted;          /* times that bookkeeping of an aggregate went out of memory */
     uint64_t compacted_bytes;    /* that went */
     uint64_t unclean;            /* now, aggregates that changed and were not looked at since */

@@ -25,10 +25,26 @@
 #include <sodium.h>
 #include <string.h>
 
+/* What the events change has to be in memory. */
+static int fetch_changed(struct gs_core *core, const struct gs_event *events, uint32_t count) {
+    int error = 0;
+    for (uint32_t i = 0; core->stats.cold > 0 && i < count; i++) {
+        for (uint32_t j = 0; error == 0 && j < events[i].change_count; j++) {
+            const struct gs_event_change *change = &events[i].changes[j];
+            struct gs_cell *cell = gs_cell_find(core, change->aggregate_type, change->aggregate_id);
+            error = cell != NULL ? gs_cold_fetch(core, cell) : 0;
+        }
+    }
+    return error;
+}
+
 static int apply_recovered(struct gs_core *core, struct gs_origin_state *origin, const struct gs_batch_head *head) {
     struct gs_arena arena = {0};
     struct gs_event *events = NULL;
     int error = gs_batch_decode(head, &arena, &events);
+    if (error == 0) {
+        error = fetch_changed(core, events, head->count);
+    }
     if (error == 0) {
         error = gs_events_admit(core, origin, head, events);
     }
@@ -63,14 +79,17 @@ static int recover_states(struct gs_core *core, const struct gs_batch_head *head
         for (uint32_t j = 0; error == 0 && j < events[i].change_count; j++) {
             const struct gs_event_change *change = &events[i].changes[j];
             struct gs_cell *cell = gs_cell_get(core, change->aggregate_type, change->aggregate_id);
-            error = cell == NULL                                ? GS_ENOMEM
-                    : cell->kept_position >= core->position + 1 ? 0
-                                                                : gs_cell_apply(core, cell, &change->delta);
+            if (cell == NULL || cell->kept_position > core->position) {
+                error = cell == NULL ? GS_ENOMEM : 0;
+                continue;
+            }
+            error = gs_cold_fetch(core, cell);
+            error = error != 0 ? error : gs_cell_apply(core, cell, &change->delta);
         }
     }
     gs_arena_close(&arena);
     core->digest.changes_batch = core->digest.changes_own = core->digest.changes;
-    return error == 0 || error == GS_ENOMEM ? error : GS_ECORRUPT;
+    return error == 0 || error == GS_ENOMEM || error == GS_ESTORE ? error : GS_ECORRUPT;
 }
 
 static int recover_record(struct gs_core *core, struct gs_slice bytes) {
@@ -98,7 +117,7 @@ static int recover_record(struct gs_core *core, struct gs_slice bytes) {
         return GS_ECORRUPT;
     }
     error = apply_recovered(core, origin, &head);
-    return error == 0 || error == GS_ENOMEM ? error : GS_ECORRUPT;
+    return error == 0 || error == GS_ENOMEM || error == GS_ESTORE ? error : GS_ECORRUPT;
 }
 
 int gs_core_recover(struct gs_core *core, struct gs_slice bytes) {
@@ -242,7 +261,7 @@ int gs_core_start(struct gs_core *core) {
         error = gs_vector_copy(&core->stored, &core->applied);
     }
     if (error == 0) {
-        error = gs_digest_flush(core, UINT64_MAX); /* now rather than while somebody waits */
+        error = gs_digest_start(core);
     }
     error = error != 0 ? error : gs_members_start(core);
     if (error != 0) {
@@ -258,7 +277,9 @@ int gs_core_start(struct gs_core *core) {
     }
     core->self = find_self(core);
     core->is_witnessed = core->config.has_numbered && gs_numbered_vouches(core, &core->config.numbered);
-    core->clocks.right_step_ms = core->config.has_numbered ? core->config.numbered.right_step_ms : 0;
+    /* An empty disk waits its moment for a first word on any machine: that says which types have homes, too. */
+    core->clocks.right_step_ms =
+        core->config.has_numbered && core->applied.count > 0 ? core->config.numbered.right_step_ms : 0;
     core->retired = gs_closing_is_retired(core, &core->config.keys.public_key) || gs_closing_is_handed_on(core);
     for (uint32_t i = 0; i < core->origin_count; i++) {
         core->origins[i]->moved_mono_ms = core->mono_ms;

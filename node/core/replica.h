@@ -7,11 +7,14 @@
 
 #include "gossip/message.h"
 #include "node/core/closing/closing.h"
+#include "node/core/cold/cold.h"
 #include "node/core/compare/compare.h"
 #include "node/core/core.h"
 #include "node/core/digest/digest.h"
 #include "node/core/forks/fork.h"
+#include "node/core/home/home.h"
 #include "node/core/identity/instances.h"
+#include "node/core/index/indexes.h"
 #include "node/core/jobs/jobs.h"
 #include "node/core/log/group.h"
 #include "node/core/log/lag.h"
@@ -92,13 +95,17 @@ struct gs_core {
 
     struct gs_closings closings;
     struct gs_keepers keepers;
+    struct gs_homes homes;
     struct gs_spend_note *spend_notes; /* spend.c: aggregates that were deleted and may have rights of ours; owned */
-    bool spend_looked;                 /* all were looked at since the start */
+    bool spend_again;                  /* all are to be looked at: somebody else's may be ours now */
     bool retired;                      /* this node's key has been ended for good: it takes no writes */
 
     struct gs_ledger ledger;
     struct gs_table cells;
+    struct gs_arena restored_cells; /* where a start has put cells: there may be millions, and they stay */
+    struct gs_cold cold;
     struct gs_rulebook rules;
+    struct gs_indexes indexes;
     struct gs_expiries expiries;
     struct gs_order listed;  /* the cells whose aggregates exist, by name */
     uint64_t unlisted_group; /* of the newest deletion: a list that lacks it is shown once that is stored */
@@ -139,12 +146,18 @@ struct gs_core {
     uint64_t attested_count;
     uint64_t changes; /* applied to aggregates, ever */
     struct gs_cell *behind_oldest, *behind_newest;
-    struct gs_cell *far[GS_KEEP_STATES_MAX]; /* that have many events since their kept state */
+    struct gs_cell *far[GS_KEEP_STATES]; /* that have many events since their kept state */
     uint32_t far_count;
     uint64_t kept_idempotency, kept_ledger; /* numbers of the last entries that are kept */
     bool keeping;                           /* a keep is under way */
-    bool keep_failed;
-    uint64_t keep_mono_ms; /* the next one not before */
+    struct gs_keep_undo {                   /* of the keep under way, in case it fails */
+        struct gs_cell *cells[GS_KEEP_STATES_MAX];
+        uint32_t count;
+        uint64_t position; /* before the first event that is in no keep then */
+        uint64_t idempotency, ledger;
+    } undo;
+    uint64_t keep_mono_ms;       /* the next one not before */
+    uint64_t keep_large_mono_ms; /* a large aggregate is not in one before */
 
     struct gs_batch_writer writer; /* own events of the open group */
     struct gs_group open;

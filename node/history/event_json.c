@@ -51,7 +51,7 @@ static int write_clock(const struct gs_past *past, const struct gs_version_vecto
 
 /* The members of what an event did to one aggregate. */
 static int write_change(const struct gs_past *past, const struct gs_past_record *record, uint32_t index,
-                        const struct gs_event_change *change, struct gs_buffer *out) {
+                        const struct gs_event_change *change, bool ops, struct gs_buffer *out) {
     struct gs_version_vector vector = {0};
     uint64_t version = 0;
     int error =
@@ -62,7 +62,7 @@ static int write_change(const struct gs_past *past, const struct gs_past_record 
         gs_json_uint(out, "version", version);
         error = write_clock(past, &vector, out);
     }
-    if (error == 0) {
+    if (error == 0 && ops) {
         gs_json_name(out, "ops");
         gs_delta_write_json(&change->delta, out);
     }
@@ -100,11 +100,23 @@ static int write_one(const struct gs_past *past, const struct gs_past_record *re
     uint32_t index = list_index(record, number);
     for (uint32_t i = 0; i < event->change_count; i++) {
         if (is_only(only, &event->changes[i])) {
-            int error = write_change(past, record, index + i, &event->changes[i], out);
+            int error = write_change(past, record, index + i, &event->changes[i], true, out);
             if (error == 0 && event->change_count > 1) {
                 write_others(event, only, filter, out);
             }
             return error;
+        }
+    }
+    return GS_ECORRUPT; /* the index led to an event that did not change the aggregate */
+}
+
+int gs_past_change_write(const struct gs_past *past, const struct gs_past_record *record, uint32_t number,
+                         const struct gs_past_only *only, bool ops, struct gs_buffer *out) {
+    const struct gs_event *event = &record->events[number];
+    uint32_t index = list_index(record, number);
+    for (uint32_t i = 0; i < event->change_count; i++) {
+        if (is_only(only, &event->changes[i])) {
+            return write_change(past, record, index + i, &event->changes[i], ops, out);
         }
     }
     return GS_ECORRUPT; /* the index led to an event that did not change the aggregate */
@@ -119,7 +131,7 @@ static int write_several(const struct gs_past *past, const struct gs_past_record
     for (uint32_t i = 0; error == 0 && i < event->change_count; i++) {
         if (shows(filter, &event->changes[i])) {
             gs_json_object(out, NULL);
-            error = write_change(past, record, index + i, &event->changes[i], out);
+            error = write_change(past, record, index + i, &event->changes[i], true, out);
             gs_json_end_object(out);
         }
     }

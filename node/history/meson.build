@@ -4,6 +4,7 @@ history_lib = static_library(
   files(
     'erase.c',
     'event_json.c',
+    'finding.c',
     'overtaken.c',
     'past_oldest.c', 'past_record.c',
     'pool.c',

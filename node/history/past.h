@@ -74,6 +74,10 @@ struct gs_past_only {
 int gs_past_event_write(const struct gs_past *past, struct gs_past_record *record, uint32_t event,
                         const struct gs_past_only *only, const struct gs_past_filter *filter, struct gs_buffer *out,
                         bool *ret_shown);
+/* Appends the members "aggregateType", "aggregateId", "version" and "vectorClock" of what the event did to `only`, and
+ * "ops" if they are wanted. */
+int gs_past_change_write(const struct gs_past *past, const struct gs_past_record *record, uint32_t event,
+                         const struct gs_past_only *only, bool ops, struct gs_buffer *out);
 /* "ORIGIN-SEQ": opaque to clients; unique, because an origin numbers its events. */
 void gs_past_event_id_write(const gs_origin *origin, uint64_t seq, struct gs_buffer *out);
 

@@ -16,6 +16,9 @@ struct gs_history_pool {
     struct gs_history_reader *idle[GS_HISTORY_READERS];
     struct gs_history_reader *lent[GS_HISTORY_READERS]; /* of the attached store */
     uint32_t idle_count, lent_count;
+    struct gs_history_reader *follower; /* of the attached store; NULL: there is none */
+    bool following;                     /* it is lent */
+    uint64_t generation;
     bool attached;
     struct gs_breaker breaker;
     void (*hurry)(void *context);
@@ -51,7 +54,9 @@ int gs_history_pool_attach(struct gs_history_pool *pool, struct gs_store *store)
         error = store->methods->open_history(store, &pool->idle[pool->idle_count]);
         pool->idle_count += error == 0 ? 1 : 0;
     }
+    error = error == 0 ? store->methods->open_history(store, &pool->follower) : error;
     pool->attached = error == 0;
+    pool->generation++;
     pthread_mutex_unlock(&pool->lock);
     if (error != 0) {
         gs_history_pool_detach(pool);
@@ -84,6 +89,11 @@ void gs_history_pool_detach(struct gs_history_pool *pool) {
         struct gs_history_reader *reader = pool->idle[--pool->idle_count];
         reader->methods->close(reader);
     }
+    if (pool->follower != NULL && !pool->following) {
+        pool->follower->methods->close(pool->follower);
+    }
+    pool->follower = NULL;
+    pool->following = false;
     pool->lent_count = 0;
     pool->attached = false;
     gs_breaker_succeeded(&pool->breaker); /* of the next store nothing is known */
@@ -131,7 +141,7 @@ static void note(struct gs_history_pool *pool, bool answered) {
     pthread_mutex_unlock(&pool->lock);
 }
 
-static void hurry(struct gs_history_pool *pool) {
+void gs_history_hurry(struct gs_history_pool *pool) {
     pthread_mutex_lock(&pool->lock);
     if (pool->hurry != NULL) {
         pool->hurry(pool->hurry_context);
@@ -158,19 +168,19 @@ static int settle(struct gs_history_pool *pool, struct gs_history_reader *reader
         if (error != 0 || is_past(deadline)) {
             return error != 0 ? error : GS_EOVERLOADED;
         }
-        hurry(pool);
+        gs_history_hurry(pool);
         nanosleep(&pause, NULL);
     }
 }
 
-int gs_history_borrow(struct gs_history_pool *pool, struct gs_history_reader **ret_reader) {
+static int borrow(struct gs_history_pool *pool, bool settles, struct gs_history_reader **ret_reader) {
     struct gs_history_reader *reader = NULL;
     struct timespec deadline = gs_mono_after(GS_HISTORY_WAIT_MS);
     int error = take(pool, &deadline, &reader);
     if (error != 0) {
         return error;
     }
-    error = settle(pool, reader, &deadline);
+    error = settles ? settle(pool, reader, &deadline) : reader->methods->begin(reader);
     note(pool, error != GS_ESTORE && error != GS_EIO);
     if (error != 0) {
         gs_history_return(pool, reader);
@@ -180,6 +190,14 @@ int gs_history_borrow(struct gs_history_pool *pool, struct gs_history_reader **r
     return 0;
 }
 
+int gs_history_borrow(struct gs_history_pool *pool, struct gs_history_reader **ret_reader) {
+    return borrow(pool, true, ret_reader);
+}
+
+int gs_history_borrow_early(struct gs_history_pool *pool, struct gs_history_reader **ret_reader) {
+    return borrow(pool, false, ret_reader);
+}
+
 void gs_history_return(struct gs_history_pool *pool, struct gs_history_reader *reader) {
     reader->methods->end(reader);
     pthread_mutex_lock(&pool->lock);
@@ -187,7 +205,9 @@ void gs_history_return(struct gs_history_pool *pool, struct gs_history_reader *r
     while (at < pool->lent_count && pool->lent[at] != reader) {
         at++;
     }
-    if (at < pool->lent_count) {
+    if (reader == pool->follower) {
+        pool->following = false;
+    } else if (at < pool->lent_count) {
         pool->lent[at] = pool->lent[--pool->lent_count];
         pool->idle[pool->idle_count++] = reader;
         pthread_cond_signal(&pool->returned);
@@ -195,6 +215,31 @@ void gs_history_return(struct gs_history_pool *pool, struct gs_history_reader *r
         reader->methods->close(reader); /* of a store that is gone */
     }
     pthread_mutex_unlock(&pool->lock);
+}
+
+int gs_history_follow(struct gs_history_pool *pool, struct gs_history_reader **ret_reader) {
+    pthread_mutex_lock(&pool->lock);
+    struct gs_history_reader *reader = pool->follower;
+    int error = reader == NULL ? GS_ESTORE : pool->following ? GS_EOVERLOADED : 0;
+    pool->following = pool->following || error == 0;
+    pthread_mutex_unlock(&pool->lock);
+    if (error != 0) {
+        return error;
+    }
+    error = reader->methods->begin(reader);
+    if (error != 0) {
+        gs_history_return(pool, reader);
+        return error;
+    }
+    *ret_reader = reader;
+    return 0;
+}
+
+uint64_t gs_history_generation(struct gs_history_pool *pool) {
+    pthread_mutex_lock(&pool->lock);
+    uint64_t generation = pool->generation;
+    pthread_mutex_unlock(&pool->lock);
+    return generation;
 }
 
 void gs_history_pool_note_damage(struct gs_history_pool *pool) {

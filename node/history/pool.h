@@ -39,7 +39,17 @@ void gs_history_pool_detach(struct gs_history_pool *pool);
 /* Lends a reader. GS_EOVERLOADED (none became free, or the index did not catch up), GS_ESTORE (there is no store, or
  * it is away), GS_EIO, GS_ECORRUPT, GS_ENOMEM. */
 int gs_history_borrow(struct gs_history_pool *pool, struct gs_history_reader **ret_reader);
+/* The same without waiting for the index: `extent` says how far that is. */
+int gs_history_borrow_early(struct gs_history_pool *pool, struct gs_history_reader **ret_reader);
 void gs_history_return(struct gs_history_pool *pool, struct gs_history_reader *reader);
+
+/* Lends the one reader that is kept for who follows the log, without waiting: its cut may be ahead of the index
+ * (`extent`), which gs_history_hurry has written soon. Goes back with gs_history_return. GS_EOVERLOADED (it is lent),
+ * GS_ESTORE (there is no store), GS_EIO, GS_ECORRUPT. */
+int gs_history_follow(struct gs_history_pool *pool, struct gs_history_reader **ret_reader);
+void gs_history_hurry(struct gs_history_pool *pool);
+/* Another number whenever a store was attached: its log may be another one. */
+uint64_t gs_history_generation(struct gs_history_pool *pool);
 
 /* A borrower has met damage (GS_ECORRUPT). */
 void gs_history_pool_note_damage(struct gs_history_pool *pool);

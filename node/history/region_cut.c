@@ -16,7 +16,7 @@ struct walk {
 static int read_at(struct walk *walk, uint64_t seq) {
     struct gs_record record;
     walk->bytes.length = 0;
-    int error = walk->past->reader->methods->origin_record(walk->past->reader, walk->origin, seq, &walk->bytes);
+    int error = walk->past->reader->methods->origin_record(walk->past->reader, walk->origin, seq, &walk->bytes, NULL);
     if (error != 0) {
         return error;
     }

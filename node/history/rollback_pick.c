@@ -148,7 +148,8 @@ static int keep(struct gs_planning *planning, struct picking *picking, const str
                                     .path = change->path,
                                     .value = change->value,
                                     .member = change->member,
-                                    .type = change->type};
+                                    .type = change->type,
+                                    .again = change};
         /* Elements of lists have places of their own, which hold; and what counts once has counted. */
         if (change->kind != GS_OP_INSERT && change->kind != GS_OP_DELETE && change->kind != GS_OP_INCREMENT_ONCE) {
             error = carry_out(planning, picking, &again, delta->clock);

@@ -18,6 +18,19 @@ bool gs_digits_parse(struct gs_slice text, uint64_t *ret_number) {
     return ok;
 }
 
+static bool read_score(struct gs_slice text, int64_t *ret_score) {
+    bool negative = text.length > 1 && text.bytes[0] == '-';
+    int64_t score = 0;
+    bool ok = text.length > 0;
+    for (size_t i = negative ? 1 : 0; ok && i < text.length; i++) {
+        int digit = text.bytes[i] - '0';
+        ok = digit >= 0 && digit <= 9 && !__builtin_mul_overflow(score, 10, &score) &&
+             !__builtin_add_overflow(score, negative ? -digit : digit, &score);
+    }
+    *ret_score = ok ? score : *ret_score;
+    return ok;
+}
+
 static const struct gs_http_query *find(const struct gs_http_route *route, struct gs_slice name) {
     for (size_t i = 0; i < route->parameter_count; i++) {
         if (gs_slice_is(name, route->parameters[i].name)) {
@@ -56,6 +69,7 @@ static bool read_time(struct gs_slice text, uint64_t *ret_ms) {
 static int check_value(const struct gs_query_patterns *patterns, const struct gs_http_query *query,
                        struct gs_slice value, struct gs_problem *problem) {
     uint64_t number = 0;
+    int64_t score = 0;
     switch (query->form) {
     case GS_QUERY_TEXT:
         return 0;
@@ -64,6 +78,10 @@ static int check_value(const struct gs_query_patterns *patterns, const struct gs
                    ? 0
                    : gs_problem_set(problem, GS_EINVAL, query->name, "must be a whole number from %llu to %llu",
                                     (unsigned long long)query->min, (unsigned long long)query->max);
+    case GS_QUERY_SCORE:
+        return read_score(value, &score)
+                   ? 0
+                   : gs_problem_set(problem, GS_EINVAL, query->name, "must be a whole number of 64 bits");
     case GS_QUERY_WORD:
         return is_word(value, query->wanted)
                    ? 0
@@ -138,6 +156,12 @@ uint64_t gs_query_uint(const struct gs_http_request *request, const char *name) 
         number = query != NULL ? query->absent : 0;
     }
     return number;
+}
+
+int64_t gs_query_score(const struct gs_http_request *request, const char *name, int64_t absent) {
+    int64_t score = absent;
+    (void)read_score(gs_query_text(request, name), &score);
+    return score;
 }
 
 uint64_t gs_query_time(const struct gs_http_request *request, const char *name, uint64_t absent) {

@@ -15,6 +15,8 @@ struct gs_slice gs_query_text(const struct gs_http_request *request, const char 
 bool gs_query_is(const struct gs_http_request *request, const char *name, const char *word);
 /* Where there is none: the document's default, or 0. */
 uint64_t gs_query_uint(const struct gs_http_request *request, const char *name);
+/* Of a score; `absent` where there is none. */
+int64_t gs_query_score(const struct gs_http_request *request, const char *name, int64_t absent);
 /* Milliseconds since 1970; `absent` where there is none. */
 uint64_t gs_query_time(const struct gs_http_request *request, const char *name, uint64_t absent);
 

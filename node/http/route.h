@@ -11,6 +11,7 @@ typedef int (*gs_http_handler_fn)(struct gs_http_request *request, struct gs_htt
 enum gs_query_form {
     GS_QUERY_TEXT,
     GS_QUERY_INTEGER,         /* `min` to `max`, at most 18 digits */
+    GS_QUERY_SCORE,           /* any integer of 64 bits */
     GS_QUERY_WORD,            /* one of those in `wanted`, blanks between */
     GS_QUERY_PATTERN,         /* as gs_http_query_patterns[pattern] has it */
     GS_QUERY_TIME,            /* as gs_time_parse reads it */
@@ -43,6 +44,9 @@ struct gs_http_route {
 /* All of them; the first that fits a path and a method answers. */
 extern const struct gs_http_route gs_http_routes[];
 extern const size_t gs_http_route_count;
+/* Every status that an answer may have, smallest first. */
+extern const uint16_t gs_http_codes[];
+extern const size_t gs_http_code_count;
 /* Extended regular expressions of POSIX; the last is NULL. */
 extern const char *const gs_http_query_patterns[];
 

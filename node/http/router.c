@@ -5,6 +5,8 @@
 #include "node/http/access/causal.h"
 #include "node/http/access/client.h"
 #include "node/http/access/session.h"
+#include "node/http/fields.h"
+#include "node/http/outline.h"
 #include "node/http/query.h"
 #include "node/http/server/cors.h"
 #include "node/http/server/problem.h"
@@ -104,9 +106,14 @@ static int read_body(struct gs_http_request *request, struct gs_http_fault *faul
 
 static int run_route(struct gs_http_request *request, struct gs_http_response *response, struct gs_http_fault *fault) {
     const struct gs_http_route *route = request->route;
+    struct gs_fields fields = {0};
     int error = check_access(request, route, fault);
     if (error == 0) {
         error = gs_query_check(request, fault);
+    }
+    if (error == 0) {
+        error = gs_fields_read(request, &fields, fault);
+        request->fields = (struct gs_view_fields){.paths = fields.paths, .count = fields.count};
     }
     if (error == 0 && route->takes_body && request->context->auth_off && request->method != GS_HTTP_DELETE) {
         error = check_media_type(request, fault);
@@ -120,7 +127,14 @@ static int run_route(struct gs_http_request *request, struct gs_http_response *r
     if (error == 0 && route->takes_body) {
         error = read_body(request, fault);
     }
-    return error != 0 ? error : route->handle(request, response, fault);
+    error = error != 0 ? error : route->handle(request, response, fault);
+    if (error == 0 && fields.count > 0 && gs_fields_cut(&fields, response) != 0) {
+        error = gs_fault_set(fault, GS_ENOMEM);
+    }
+    if (error == 0 && gs_outline_is_wanted(request) && gs_outline_cut(request, response) != 0) {
+        error = gs_fault_set(fault, GS_ENOMEM);
+    }
+    return error;
 }
 
 /* `methods`: those that the path knows, where the request's is not one of them. */
@@ -163,6 +177,7 @@ int gs_http_route_request(struct gs_http_context *context, struct mg_connection 
     uint64_t begun_us = gs_mono_us();
     atomic_fetch_add_explicit(&context->metrics.under_way, 1, memory_order_relaxed);
     int error = gs_http_request_open(&request, context, connection, &fault);
+    response.headers.memory = response.body.memory = request.memory;
     if (error == 0) {
         error = answer(&request, methods, &response, &fault);
     }

@@ -50,7 +50,8 @@ void gs_causal_gate_free(struct gs_causal_gate *gate) {
 }
 
 /* FORMAT, then for each origin its id and its number, little end first, seven bits a byte; base64url. */
-static void encode(const struct gs_causal_head *heads, uint32_t count, char ret_token[GS_CAUSAL_TOKEN_MAX + 1]) {
+void gs_causal_token_write(const struct gs_causal_head *heads, uint32_t count,
+                           char ret_token[GS_CAUSAL_TOKEN_MAX + 1]) {
     uint8_t bytes[GS_CAUSAL_TOKEN_MAX / 4 * 3];
     size_t length = 0;
     bytes[length++] = FORMAT;
@@ -78,7 +79,7 @@ int gs_causal_gate_announce(struct gs_causal_gate *gate, const struct gs_causal_
     struct gs_causal_head *old = gate->announced;
     gate->announced = copy;
     gate->announced_count = count;
-    encode(copy, count, gate->token);
+    gs_causal_token_write(copy, count, gate->token);
     gate->token_length = strlen(gate->token);
     pthread_mutex_unlock(&gate->lock);
     free(old);

@@ -65,6 +65,8 @@ void gs_causal_gate_shut(struct gs_causal_gate *gate);
 
 /* Appends the token of now. */
 void gs_causal_gate_write_token(struct gs_causal_gate *gate, struct gs_buffer *out);
+/* The token that stands for these events (sorted by origin), of which only the first GS_CAUSAL_ORIGINS_MAX go in. */
+void gs_causal_token_write(const struct gs_causal_head *heads, uint32_t count, char ret_token[GS_CAUSAL_TOKEN_MAX + 1]);
 /* GS_EFORMAT: not a token that a gate has written. */
 int gs_causal_token_parse(struct gs_slice text, struct gs_causal_token *ret_token);
 

@@ -1,5 +1,8 @@
 #include "node/serve/config.h"
 
+#include "node/cache/redis_url.h"
+#include "node/serve/process.h"
+#include "node/serve/url.h"
 #include "node/store/breaker.h"
 
 #include <errno.h>
@@ -10,8 +13,10 @@
 
 enum setting {
     SERVER_ADDR,
+    STREAM_ADDR,
     GOSSIP_ADDR,
     ADVERTISE_ADDR,
+    LOCATION,
     REGION,
     CLUSTER,
     TIMELINE,
@@ -30,14 +35,19 @@ enum setting {
     JWT_AUDIENCE,
     AUTH,
     HTTP_THREADS,
+    STREAM_CLIENTS,
     RATE_ADDRESS,
     RATE_SUBJECT,
     TRUSTED_PROXIES,
     CORS_ORIGINS,
+    PURGE_URL,
     HTTP_LOG,
     QUEUE_TARGET,
     SCHEDULING,
     L1_BYTES,
+    INDEX_BYTES,
+    REDIS_URL,
+    REDIS_TIMEOUT,
     REQUESTS_IN_MEMORY,
     BREAKER_THRESHOLD,
     TLS,
@@ -65,11 +75,18 @@ static const struct {
     [SERVER_ADDR] = {"SERVER_ADDR", "server-addr", ":8087",
                      "HTTP address: HOST:PORT, [IPV6]:PORT, or :PORT for all; localhost is 127.0.0.1 and ::1",
                      .section = "Addresses and identity"},
+    [STREAM_ADDR] =
+        {"STREAM_ADDR", "stream-addr", "",
+         "address of live changes over WebSocket; off: none (default: port 8088 beside SERVER_ADDR, if it is "
+         "free)"},
     [GOSSIP_ADDR] = {"GOSSIP_ADDR", "gossip-addr", ":8089", "address that peers connect to"},
     [ADVERTISE_ADDR] =
         {"GS_ADVERTISE_ADDR", "advertise-addr", "",
          "HOST:PORT,… at which peers reach GOSSIP_ADDR, as other regions are told; off: nowhere (default: "
          "its host, or the first address of this machine)"},
+    [LOCATION] = {"GS_LOCATION", "location", "",
+                  "where this node is, for the dashboard's map: LATITUDE,LONGITUDE in degrees, and the place: "
+                  "`53.3,-6.3 Dublin`"},
     [REGION] = {"GS_REGION", "region", NULL, "this region's name, as in the trust file (required)"},
     [CLUSTER] = {"GS_CLUSTER", "cluster", "globalstate", "the cluster's name: peers of another cluster are refused"},
     [TIMELINE] = {"GS_TIMELINE", "timeline", "",
@@ -101,6 +118,8 @@ static const struct {
     [AUTH] = {"GS_AUTH", "auth", "on", "off: no tokens, and loopback addresses only"},
     [HTTP_THREADS] = {"GS_HTTP_THREADS", "http-threads", "256", "keep-alive connections served at once", .least = 4,
                       .most = 16384, .section = "HTTP and load"},
+    [STREAM_CLIENTS] = {"GS_STREAM_CLIENTS", "stream-clients", "16384", "clients that listen over WebSocket at once",
+                        .least = 1, .most = 1000000},
     [RATE_ADDRESS] = {"GS_RATE_ADDRESS", "rate-address", "100000", "requests a second of one address; 0: no limit",
                       .least = 0, .most = 10000000},
     [RATE_SUBJECT] = {"GS_RATE_SUBJECT", "rate-subject", "100000", "requests a second of one subject; 0: no limit",
@@ -109,6 +128,9 @@ static const struct {
                          "IP addresses of proxies whose X-Forwarded-For is believed"},
     [CORS_ORIGINS] = {"GS_CORS_ORIGINS", "cors-origins", "",
                       "origins of pages that may call this node from a browser: https://play.example …"},
+    [PURGE_URL] = {"GS_PURGE_URL", "purge-url", NULL,
+                   "address of a cache in front that is told what has changed of public types: "
+                   "http://127.0.0.1:6081/purge"},
     [HTTP_LOG] = {"GS_HTTP_LOG", "http-log", "errors",
                   "requests to log, a JSON line each: off, errors (5xx), refusals (and 4xx), all"},
     [QUEUE_TARGET] =
@@ -118,8 +140,19 @@ static const struct {
     [SCHEDULING] = {"GS_SCHEDULING", "scheduling", "shared",
                     "shared: processors as Linux shares them among all programs; realtime: requests in the order in "
                     "which they came, before other programs of this machine"},
-    [L1_BYTES] = {"GS_L1_BYTES", "l1-bytes", "268435456", "bytes of answers to reads that are kept in memory",
+    [L1_BYTES] = {"GS_L1_BYTES", "l1-bytes", NULL,
+                  "bytes of states, and of answers to reads, that are kept in memory (default: a quarter of what this "
+                  "machine has)",
                   .least = UINT64_C(1) << 20, .most = UINT64_C(1) << 40},
+    [INDEX_BYTES] =
+        {"GS_INDEX_BYTES", "index-bytes", NULL,
+         "bytes that the indexes of types may take, in memory (default: an eighth of what this machine has)",
+         .least = UINT64_C(1) << 16, .most = UINT64_C(1) << 40},
+    [REDIS_URL] = {"REDIS_URL", "redis-url", NULL,
+                   "redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE] or unix://…: a Redis that keeps states which this "
+                   "process has no memory for (default: none)"},
+    [REDIS_TIMEOUT] = {"GS_REDIS_TIMEOUT", "redis-timeout", "50",
+                       "milliseconds after which a read goes to the store instead", .least = 1, .most = 10000},
     [REQUESTS_IN_MEMORY] =
         {"GS_REQUESTS_IN_MEMORY", "requests-in-memory", "1000000",
          "Idempotency-Keys that are looked up in memory, the newest; older ones, up to 24 hours, are "
@@ -167,7 +200,8 @@ static void print_help(void) {
         const char *fallback = settings[i].fallback;
         bool has_default = fallback != NULL && fallback[0] != '\0';
         if (settings[i].most != 0) {
-            printf(" (%" PRIu64 " to %" PRIu64 ", default %s)", settings[i].least, settings[i].most, fallback);
+            printf(" (%" PRIu64 " to %" PRIu64 "%s%s)", settings[i].least, settings[i].most,
+                   has_default ? ", default " : "", has_default ? fallback : "");
         } else if (has_default) {
             printf(" (default %s)", fallback);
         }
@@ -239,15 +273,28 @@ static int read_number(const char *values[SETTING_COUNT], enum setting setting, 
 
 static int read_numbers(const char *values[SETTING_COUNT], struct gs_serve_config *config, struct gs_problem *problem) {
     uint64_t threads = 0;
+    uint64_t clients = 0;
     uint64_t failures = 0;
     int error = read_number(values, HTTP_THREADS, &threads, problem);
     config->http_threads = (uint32_t)threads;
     if (error == 0) {
+        error = read_number(values, STREAM_CLIENTS, &clients, problem);
+        config->stream_clients = (uint32_t)clients;
+    }
+    if (error == 0) {
         error = read_number(values, BREAKER_THRESHOLD, &failures, problem);
         config->breaker_threshold = (uint32_t)failures;
     }
-    if (error == 0) {
+    config->l1_bytes = gs_memory_bytes() / 4;
+    if (error == 0 && values[L1_BYTES] != NULL && values[L1_BYTES][0] != '\0') {
         error = read_number(values, L1_BYTES, &config->l1_bytes, problem);
+    }
+    config->index_bytes = gs_memory_bytes() / 8;
+    if (error == 0 && values[INDEX_BYTES] != NULL && values[INDEX_BYTES][0] != '\0') {
+        error = read_number(values, INDEX_BYTES, &config->index_bytes, problem);
+    }
+    if (error == 0) {
+        error = read_number(values, REDIS_TIMEOUT, &config->redis_timeout_ms, problem);
     }
     if (error == 0) {
         error = read_number(values, REQUESTS_IN_MEMORY, &config->requests_in_memory, problem);
@@ -319,6 +366,11 @@ static int read_http(const char *values[SETTING_COUNT], struct gs_serve_config *
     config->rate_subject = (uint32_t)subject;
     config->trusted_proxies = values[TRUSTED_PROXIES];
     config->cors_origins = values[CORS_ORIGINS];
+    config->purge_url = values[PURGE_URL];
+    if (error == 0 && config->purge_url != NULL && !gs_url_is_http(config->purge_url)) { /* it may hold a password */
+        error = gs_problem_set(problem, GS_EINVAL, settings[PURGE_URL].name,
+                               "this is no address like http://127.0.0.1:6081/purge");
+    }
     if (error == 0) {
         error = read_choice(values, HTTP_LOG, levels, "off, errors, refusals and all", &config->http_log, problem);
     }
@@ -347,10 +399,39 @@ static int read_seeds(const char *text, struct gs_serve_config *config, struct g
     return 0;
 }
 
+/* "53.3,-6.3 Dublin": the place is for people, and may be left out. */
+static int check_location(const char *text, struct gs_problem *problem) {
+    double degrees[2];
+    const char *at = text;
+    bool valid = strlen(text) <= 64;
+    for (int i = 0; i < 2 && valid && text[0] != '\0'; i++) {
+        char *end = NULL;
+        degrees[i] = strtod(at, &end);
+        valid = end != at && degrees[i] >= (i == 0 ? -90 : -180) && degrees[i] <= (i == 0 ? 90 : 180) &&
+                (i == 0 ? *end == ',' : *end == '\0' || *end == ' ');
+        at = end + 1;
+    }
+    for (const char *c = text; *c != '\0'; c++) {
+        valid = valid && (unsigned char)*c >= ' ' && *c != 0x7f;
+    }
+    return valid ? 0
+                 : gs_problem_set(problem, GS_EINVAL, settings[LOCATION].name,
+                                  "not LATITUDE,LONGITUDE in degrees and a place, in 64 bytes: 53.3,-6.3 Dublin");
+}
+
 static int read_retention(const char *value, struct gs_serve_config *config, struct gs_problem *problem) {
     struct gs_problem cause = {0};
     int error = gs_retention_parse(value, &config->retention, &cause);
     return error == 0 ? 0 : gs_problem_set(problem, error, settings[RETENTION].name, "%s", cause.detail);
+}
+
+/* Only looked at: who connects reads it again. */
+static int read_redis(const char *value, struct gs_serve_config *config, struct gs_problem *problem) {
+    struct gs_redis_url url;
+    struct gs_problem cause = {0};
+    int error = value != NULL ? gs_redis_url_parse(value, &url, &cause) : 0;
+    config->redis_url = value;
+    return error == 0 ? 0 : gs_problem_set(problem, error, settings[REDIS_URL].name, "%s", cause.detail);
 }
 
 static int require(const char *values[SETTING_COUNT], enum setting setting, const char **ret_value,
@@ -443,14 +524,22 @@ int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_conf
         error = read_retention(values[RETENTION], &config, problem);
     }
     if (error == 0) {
+        error = read_redis(values[REDIS_URL], &config, problem);
+    }
+    if (error == 0) {
         error = read_http(values, &config, problem);
     }
     if (error == 0) {
         error = read_seeds(values[SEEDS], &config, problem);
     }
+    if (error == 0) {
+        error = check_location(values[LOCATION], problem);
+    }
     config.server_addr = values[SERVER_ADDR];
+    config.stream_addr = values[STREAM_ADDR];
     config.gossip_addr = values[GOSSIP_ADDR];
     config.advertise_addr = values[ADVERTISE_ADDR];
+    config.location = values[LOCATION];
     config.timeline = values[TIMELINE];
     config.data_dir = values[DATA_DIR];
     config.witness_dir = values[WITNESS_DIR];

@@ -23,8 +23,10 @@ struct gs_serve_config {
     const char *database_url;
     const char *witness_dir; /* "off": none */
     const char *server_addr;
+    const char *stream_addr; /* "off": none; "": port 8088 beside server_addr */
     const char *gossip_addr;
     const char *advertise_addr; /* "": derived from gossip_addr */
+    const char *location;       /* "": it does not say */
     const char *seeds[GS_SEEDS_MAX];
     uint32_t seed_count;
     const char *key_file;
@@ -39,14 +41,19 @@ struct gs_serve_config {
     const char *jwt_audience;        /* NULL: not checked */
     bool auth_off;
     uint32_t http_threads;
+    uint32_t stream_clients;
     uint32_t rate_address; /* requests a second; 0: no limit */
     uint32_t rate_subject;
     const char *trusted_proxies; /* "" : none */
     const char *cors_origins;    /* "" : none */
+    const char *purge_url;       /* NULL: nobody is told */
     uint32_t queue_target_ms;
     bool realtime; /* GS_SCHEDULING (priority.h) */
     uint32_t breaker_threshold;
     uint64_t l1_bytes;
+    uint64_t index_bytes;
+    const char *redis_url; /* node/cache/redis_url.h; NULL: none */
+    uint64_t redis_timeout_ms;
     uint64_t requests_in_memory;
     uint32_t http_log; /* 0 off, 1 errors, 2 refusals, 3 all */
     uint64_t max_skew_ms;

@@ -1,9 +1,12 @@
 #include "node/serve/gateway.h"
 
 #include "node/clock.h"
+#include "node/insight/feed.h"
 #include "node/serve/admission.h"
 #include "node/serve/bans.h"
 #include "node/serve/gateway_loop.h"
+#include "node/serve/news.h"
+#include "node/serve/public_types.h"
 #include "node/serve/pulse.h"
 
 #include <pthread.h>
@@ -20,10 +23,14 @@ struct gs_gateway {
     struct gs_pulse pulse;
     struct gs_node_status status;
     struct gs_view_cache *cache;
+    _Atomic uint64_t reads_from[4]; /* aggregates that commands have read, by level */
     struct gs_causal_gate *causal_gate;
     struct gs_bans *bans;
+    struct gs_public_types *public_types;
+    struct gs_news *news;
     struct gs_history_pool *history;
     struct gs_old_requests *old_requests; /* NULL: nothing is kept */
+    struct gs_insight_feed *insight;
     void (*wake)(void *context);
     void *context;
 };
@@ -45,9 +52,13 @@ struct gs_gateway *gs_gateway_new(size_t cache_bytes_max, const uint8_t secret[1
     gateway->cache = gs_view_cache_new(cache_bytes_max, secret);
     gateway->causal_gate = gs_causal_gate_new();
     gateway->bans = gs_bans_new();
+    gateway->public_types = gs_public_types_new();
+    gateway->news = gs_news_new();
     gateway->history = gs_history_pool_new();
     if (gateway->queue == NULL || gateway->cache == NULL || gateway->causal_gate == NULL || gateway->bans == NULL ||
-        gateway->history == NULL) {
+        gateway->public_types == NULL || gateway->history == NULL || gateway->news == NULL) {
+        gs_news_free(gateway->news);
+        gs_public_types_free(gateway->public_types);
         gs_bans_free(gateway->bans);
         gs_causal_gate_free(gateway->causal_gate);
         gs_history_pool_free(gateway->history);
@@ -70,7 +81,10 @@ void gs_gateway_free(struct gs_gateway *gateway) {
     gs_pulse_stop(&gateway->pulse);
     gs_history_pool_free(gateway->history);
     gs_old_requests_close(gateway->old_requests);
+    gs_insight_feed_free(gateway->insight);
     gs_view_cache_free(gateway->cache);
+    gs_public_types_free(gateway->public_types);
+    gs_news_free(gateway->news);
     gs_bans_free(gateway->bans);
     gs_causal_gate_free(gateway->causal_gate);
     pthread_mutex_destroy(&gateway->lock);
@@ -147,6 +161,14 @@ struct gs_old_requests *gs_gateway_old_requests(struct gs_gateway *gateway) {
     return gateway->old_requests;
 }
 
+void gs_gateway_set_insight(struct gs_gateway *gateway, struct gs_insight_feed *insight) {
+    gateway->insight = insight;
+}
+
+struct gs_insight_feed *gs_gateway_insight(struct gs_gateway *gateway) {
+    return gateway->insight;
+}
+
 void gs_gateway_committed(struct gs_gateway *gateway, size_t bytes, uint64_t took_ms) {
     pthread_mutex_lock(&gateway->lock);
     gs_admission_committed(&gateway->admission, bytes, took_ms, (int64_t)gs_mono_ms());
@@ -177,6 +199,9 @@ void gs_gateway_leave(struct gs_gateway *gateway, struct gs_command *command) {
 
 void gs_gateway_answer(struct gs_gateway *gateway, struct gs_command *command) {
     struct call *call = command->owner;
+    if (command->kind == GS_COMMAND_READ && command->error == 0) {
+        atomic_fetch_add(&gateway->reads_from[command->level & 3], command->key_count);
+    }
     gs_gateway_leave(gateway, command);
     sem_post(&call->answered);
 }
@@ -186,6 +211,7 @@ void gs_gateway_shut(struct gs_gateway *gateway) {
     gateway->shut = true;
     pthread_mutex_unlock(&gateway->lock);
     gs_causal_gate_shut(gateway->causal_gate);
+    gs_news_shut(gateway->news);
     struct gs_command *command;
     while ((command = gs_gateway_take(gateway)) != NULL) {
         command->error = GS_ESHUTDOWN;
@@ -194,14 +220,24 @@ void gs_gateway_shut(struct gs_gateway *gateway) {
 }
 
 struct gs_view *gs_gateway_view(struct gs_gateway *gateway, struct gs_slice type, struct gs_slice id, int *ret_error) {
+    static const struct gs_view_fields all;
+    uint8_t level = 0;
+    return gs_gateway_view_from(gateway, type, id, &all, &level, ret_error);
+}
+
+struct gs_view *gs_gateway_view_from(struct gs_gateway *gateway, struct gs_slice type, struct gs_slice id,
+                                     const struct gs_view_fields *fields, uint8_t *ret_level, int *ret_error) {
     uint8_t key[2 * GS_ID_BYTES_MAX + 1];
     memcpy(key, type.bytes, type.length);
     key[type.length] = '/';
     memcpy(key + type.length + 1, id.bytes, id.length);
     struct gs_view *view = gs_view_cache_get(gateway->cache, gs_slice_make(key, type.length + 1 + id.length));
-    if (view != NULL) {
+    *ret_level = 1;
+    if (view != NULL && (fields->count == 0 || view->json.length < GS_VIEW_LARGE)) {
         return view;
     }
+    gs_view_release(view);
+    view = NULL;
     struct gs_command *command = gs_command_new(GS_COMMAND_READ);
     if (command == NULL) {
         *ret_error = GS_ENOMEM;
@@ -210,9 +246,11 @@ struct gs_view *gs_gateway_view(struct gs_gateway *gateway, struct gs_slice type
     struct gs_read_key wanted = {.aggregate_type = type, .aggregate_id = id};
     command->keys = &wanted;
     command->key_count = 1;
+    command->fields = *fields;
     gs_gateway_call(gateway, command);
     if (command->error == 0) {
         view = gs_view_retain(command->views[0]);
+        *ret_level = command->level;
     } else {
         *ret_error = command->error;
     }
@@ -224,8 +262,16 @@ struct gs_causal_gate *gs_gateway_causal_gate(struct gs_gateway *gateway) {
     return gateway->causal_gate;
 }
 
+struct gs_news *gs_gateway_news(struct gs_gateway *gateway) {
+    return gateway->news;
+}
+
 struct gs_bans *gs_gateway_bans(struct gs_gateway *gateway) {
     return gateway->bans;
+}
+
+struct gs_public_types *gs_gateway_public_types(struct gs_gateway *gateway) {
+    return gateway->public_types;
 }
 
 struct gs_view_cache *gs_gateway_cache(struct gs_gateway *gateway) {
@@ -256,4 +302,8 @@ void gs_gateway_status(struct gs_gateway *gateway, struct gs_node_status *ret_st
     ret_status->cache_hits = cache.hits;
     ret_status->cache_misses = cache.misses;
     ret_status->cache_bytes = cache.bytes;
+    ret_status->views_evicted = cache.evictions;
+    for (int i = 0; i < 4; i++) {
+        ret_status->reads_from[i] = atomic_load(&gateway->reads_from[i]);
+    }
 }

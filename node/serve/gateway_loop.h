@@ -27,6 +27,9 @@ void gs_gateway_committed(struct gs_gateway *gateway, size_t bytes, uint64_t too
 void gs_gateway_set_old_requests(struct gs_gateway *gateway, struct gs_old_requests *requests);
 struct gs_old_requests *gs_gateway_old_requests(struct gs_gateway *gateway);
 
+/* What is told of changes: taken; before the first call. */
+void gs_gateway_set_insight(struct gs_gateway *gateway, struct gs_insight_feed *insight);
+
 /* The next waiting command, or NULL. */
 struct gs_command *gs_gateway_take(struct gs_gateway *gateway);
 /* The command waits for other regions: how long it takes says nothing about this node's load. */

@@ -1,5 +1,6 @@
 # The node: the core on a libuv loop, with store, links and gateway.
 uv = dependency('libuv')
+curl = dependency('libcurl')
 serve_lib = static_library(
   'gs_serve',
   files(
@@ -10,12 +11,19 @@ serve_lib = static_library(
     'causal_gate.c',
     'compensation.c',
     'config.c',
+    'cursor.c',
     'cut_log.c',
+    'disk_room.c',
     'gateway.c',
+    'loader.c',
     'log.c',
     'healer.c',
+    'news.c',
+    'insight_keeper.c',
     'node.c',
+    'node_cache.c',
     'node_heal.c',
+    'node_insight.c',
     'node_snapshot.c',
     'node_status.c',
     'priority.c',
@@ -25,6 +33,8 @@ serve_lib = static_library(
     'old_requests.c',
     'notify.c',
     'process.c',
+    'public_types.c',
+    'purger.c',
     'rebuilder.c',
     'request_keeper.c',
     'request_run.c',
@@ -32,12 +42,15 @@ serve_lib = static_library(
     'stage.c',
     'stager.c',
     'troubles.c',
+    'url.c',
     'store_opener.c',
     'verdicts.c',
     'view_cache.c',
+    'warm_list.c',
+    'kept_reader.c',
     'last_run.c',
   ),
   include_directories: [public_include, root_include],
-  dependencies: [core, history, store_uv, gossip_uv, uv, threads],
+  dependencies: [core, history, insight, store_uv, gossip_uv, cache, uv, curl, sodium, threads],
 )
-serve = declare_dependency(link_with: serve_lib, include_directories: root_include, dependencies: [core, history, store, store_uv, gossip_uv, uv, threads])
+serve = declare_dependency(link_with: serve_lib, include_directories: root_include, dependencies: [core, history, insight, store, store_uv, gossip_uv, cache, uv, curl, threads])

@@ -6,7 +6,9 @@
 #include "node/serve/bans.h"
 #include "node/serve/cut_log.h"
 #include "node/serve/log.h"
+#include "node/serve/news.h"
 #include "node/serve/node_impl.h"
+#include "node/serve/public_types.h"
 #include "node/serve/recovery.h"
 #include "node/serve/store_opener.h"
 #include "node/store/failpoint.h"
@@ -32,8 +34,11 @@ void gs_node_fail(struct gs_node *node, const char *reason) {
     }
 }
 
-static void publish(struct gs_node *node, const struct gs_update *update) {
+/* `stored`: what changed is in the log, where followers find it; else it is volatile. True: there is something new. */
+static bool publish(struct gs_node *node, const struct gs_update *update, bool stored) {
     struct gs_view_cache *cache = gs_gateway_cache(node->gateway);
+    struct gs_news *news = gs_gateway_news(node->gateway);
+    bool changed = stored;
     if (update->forget_views) {
         gs_view_cache_clear(cache);
     }
@@ -42,8 +47,13 @@ static void publish(struct gs_node *node, const struct gs_update *update) {
             gs_view_cache_put(cache, update->publishes[i].view);
         } else {
             gs_view_cache_forget(cache, update->publishes[i].key);
+            if (!stored) {
+                gs_news_name(news, update->publishes[i].key);
+                changed = true;
+            }
         }
     }
+    return changed;
 }
 
 /* Causal tokens speak of what is stored. */
@@ -103,6 +113,10 @@ static void begin_measuring(struct gs_node *node, const struct gs_commit *commit
     }
 }
 
+static void tell_cache(void *purger, struct gs_slice key) {
+    gs_purger_put(purger, key);
+}
+
 /* Views first: who gets an answer must find what it says. The result is the append's, which the core has to hear of. */
 static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct gs_update *update) {
     int error = 0;
@@ -115,18 +129,27 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
         announce(node);
     }
     gs_bans_follow(gs_gateway_bans(node->gateway), node->core, update, event == GS_CORE_START, gs_wall_ms());
-    publish(node, update);
+    bool changed = publish(node, update, stored);
     if (stored) {
         gs_causal_gate_open(gs_gateway_causal_gate(node->gateway));
+    }
+    gs_public_types_follow(gs_gateway_public_types(node->gateway), node->core, event, update, tell_cache, node->purger);
+    if (changed) {
+        gs_news_tell(gs_gateway_news(node->gateway));
     }
     if (update->has_commit) {
         pass(event == GS_CORE_MESSAGE, "apply.before");
         begin_measuring(node, &update->commit);
+        gs_insight_feed_hold(gs_gateway_insight(node->gateway),
+                             gs_slice_make(update->commit.records.bytes, update->commit.records.length));
         error =
             gs_store_thread_append(node->store, update->commit.number, &update->commit.records, update->commit.count);
         pass(event == GS_CORE_MESSAGE, "apply.after");
     }
     if (update->keep != NULL) {
+        if (node->is_crowded) {
+            gs_loader_kept(node->loader, update->keep);
+        }
         gs_store_thread_keep(node->store, update->keep);
         update->keep = NULL;
     }
@@ -169,6 +192,9 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
     for (uint32_t i = 0; i < update->rebuild_count; i++) {
         gs_rebuilder_put(node->rebuilder, &update->rebuilds[i], node->config.core.trust);
     }
+    for (uint32_t i = 0; i < update->load_count; i++) {
+        gs_loader_put(node->loader, &update->loads[i]);
+    }
     gs_node_carry_out_snapshot(node, update);
     if (update->damaged) {
         node->core_waits = true;
@@ -192,6 +218,7 @@ void gs_node_step(struct gs_node *node, struct gs_core_event *event) {
     event->now_ms = gs_wall_ms();
     event->mono_ms = gs_mono_ms();
     (void)gs_core_step(node->core, event, &update);
+    gs_node_tell_insight(node, event);
     int append_error = carry_out(node, event->type, &update);
     uint64_t commit = update.commit.number;
     uint64_t next = update.next_mono_ms;
@@ -231,8 +258,11 @@ static void on_timer(uv_timer_t *timer) {
     gs_node_step(timer->data, &(struct gs_core_event){.type = GS_CORE_TICK});
 }
 
-static void on_wake(uv_async_t *wake) {
-    struct gs_node *node = wake->data;
+static void on_wake(uv_poll_t *poll, int status, int events) {
+    struct gs_node *node = poll->data;
+    (void)status;
+    (void)events;
+    gs_wake_heard(&node->wake);
     struct gs_command *command = NULL;
     uint32_t taken = 0;
     while (taken < COMMANDS_PER_WAKE && (command = gs_gateway_take(node->gateway)) != NULL) {
@@ -249,12 +279,12 @@ static void on_wake(uv_async_t *wake) {
         gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_COMMAND, .command = command});
     }
     if (taken == COMMANDS_PER_WAKE) {
-        uv_async_send(wake); /* callers nudge only an empty queue */
+        gs_wake_send(&node->wake); /* callers nudge only an empty queue */
     }
 }
 
 static void nudge(void *context) {
-    uv_async_send(&((struct gs_node *)context)->wake);
+    gs_wake_send(&((struct gs_node *)context)->wake);
 }
 
 static void end_measuring(struct gs_node *node, uint64_t commit, int error) {
@@ -329,12 +359,14 @@ static void on_away(void *context, bool away, bool open, const char *reason) {
 }
 
 static void on_rebuilt(void *context, uint64_t number, int error, uint64_t version, gs_hlc updated,
-                       struct gs_slice state) {
-    gs_node_step(
-        context,
-        &(struct gs_core_event){
-            .type = GS_CORE_REBUILT,
-            .rebuilt = {.number = number, .error = error, .version = version, .updated = updated, .state = state}});
+                       struct gs_slice state, const gs_hash *leaf) {
+    gs_node_step(context, &(struct gs_core_event){.type = GS_CORE_REBUILT,
+                                                  .rebuilt = {.number = number,
+                                                              .error = error,
+                                                              .version = version,
+                                                              .updated = updated,
+                                                              .state = state,
+                                                              .leaf = leaf}});
 }
 
 static void on_kept(void *context, int error) {
@@ -503,13 +535,15 @@ static int recover(struct gs_node *node, struct gs_store **ret_store, struct gs_
     const struct gs_recovery_notes notes = {
         .visit = gs_node_visit_notes, .remember = gs_node_remember, .context = node};
     error = store->damaged ? gs_problem_set(problem, GS_ECORRUPT, NULL, "the newest record of an origin is damaged")
-                           : gs_recover_core(store, &config, &notes, &core, &report, problem);
+                           : gs_loader_attach(node->loader, store);
+    error = error != 0 ? error : gs_recover_core(store, &config, &notes, &core, &report, problem);
     if (error != 0) {
         struct gs_problem cause = *problem;
         char shown[GS_STORE_URL_SHOWN_MAX];
         gs_store_url_shown(node->config.database_url, shown);
         gs_problem_set(problem, error, "DATABASE_URL", "cannot recover from %s: %s", shown, cause.detail);
         if (error != GS_ECORRUPT || node->config.seed_count == 0 || store->methods->heal == NULL) {
+            gs_loader_detach(node->loader);
             store->methods->close(store);
             return error;
         }
@@ -552,6 +586,7 @@ static int start_store(struct gs_node *node, struct gs_problem *problem) {
     }
     if (error != 0) {
         gs_history_pool_detach(history);
+        gs_loader_detach(node->loader);
         store->methods->close(store);
         gs_core_free(node->core);
         node->core = NULL;
@@ -640,9 +675,11 @@ static void part_closed(struct gs_node *node) {
     void *context = node->closed_context;
     gs_book_keeper_close(node->books);
     gs_gateway_free(node->gateway);
+    gs_wake_end(&node->wake);
     gs_healer_free(node->healer);
     gs_stager_free(node->stager);
     gs_last_run_free(node->last_run);
+    gs_purger_free(node->purger);
     free(node);
     if (closed != NULL) {
         closed(context);
@@ -703,6 +740,7 @@ void gs_node_reload(struct gs_node *node) {
     }
     node->store_closing = true;
     gs_history_pool_detach(gs_gateway_history(node->gateway));
+    gs_loader_detach(node->loader);
     gs_store_thread_stop(node->store, on_store_closed_for_reload, node);
     node->store = NULL;
 }
@@ -716,8 +754,8 @@ static void on_part_closed(void *context) {
 }
 
 static void close_handles(struct gs_node *node) {
-    uv_handle_t *handles[] = {(uv_handle_t *)&node->wake, (uv_handle_t *)&node->timer, (uv_handle_t *)&node->status,
-                              (uv_handle_t *)&node->retry, (uv_handle_t *)&node->grace};
+    uv_handle_t *handles[] = {(uv_handle_t *)&node->wake.poll, (uv_handle_t *)&node->timer,
+                              (uv_handle_t *)&node->status, (uv_handle_t *)&node->retry, (uv_handle_t *)&node->grace};
     for (size_t i = 0; i < sizeof handles / sizeof handles[0]; i++) {
         node->closing++;
         uv_close(handles[i], on_handle_closed);
@@ -753,12 +791,11 @@ static int start_transport(struct gs_node *node, struct gs_problem *problem) {
 }
 
 static void init_handles(struct gs_node *node) {
-    uv_async_init(node->config.loop, &node->wake, on_wake);
     uv_timer_init(node->config.loop, &node->timer);
     uv_timer_init(node->config.loop, &node->status);
     uv_timer_init(node->config.loop, &node->retry);
     uv_timer_init(node->config.loop, &node->grace);
-    node->wake.data = node->timer.data = node->status.data = node->retry.data = node->grace.data = node;
+    node->wake.poll.data = node->timer.data = node->status.data = node->retry.data = node->grace.data = node;
 }
 
 /* A database that is not up yet, as after a power cut: requests are refused until it is. */
@@ -778,7 +815,8 @@ int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node
     }
     node->config = *config;
     node->gateway = gs_gateway_new(config->cache_bytes, secret, nudge, node);
-    if (node->gateway == NULL) {
+    if (node->gateway == NULL || gs_wake_open(&node->wake, config->loop, on_wake) != 0) {
+        gs_gateway_free(node->gateway);
         free(node);
         return gs_problem_set(problem, GS_ENOMEM, "", "out of memory");
     }
@@ -786,6 +824,7 @@ int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node
     gs_history_pool_set_breaker(gs_gateway_history(node->gateway), config->breaker_threshold);
     init_handles(node);
     node->notes = gs_note_writer_new(config->loop, config->notes_directory, on_note_failed, node);
+    node->disk = gs_disk_room_new(config->loop, config->database_url, config->notes_directory);
     bool books = gs_book_keeper_new(config->database_url, &node->books) == 0;
     char path[4096];
     snprintf(path, sizeof path, "%s.stage", config->notes_directory);
@@ -795,13 +834,22 @@ int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node
     struct gs_old_requests *requests = gs_old_requests_open(path, config->core.idempotency_ms);
     gs_gateway_set_old_requests(node->gateway, requests);
     node->requests = requests != NULL ? gs_request_keeper_new(config->loop, requests, on_remembered, node) : NULL;
+    node->loader = gs_loader_new(config->loop, gs_node_on_loaded, node);
+    node->config.core.fetch = gs_loader_fetch;
+    node->config.core.fetch_context = node->loader;
     node->rebuilder = gs_rebuilder_new(config->loop, gs_gateway_history(node->gateway), on_rebuilt, node);
+    node->warm_list = gs_warm_list_new(config->loop, node->gateway, config->notes_directory);
     node->verdicts = gs_verdicts_new(config->loop, node->gateway, &config->core.keys.public_key);
+    node->purger = config->purge_url != NULL ? gs_purger_new(config->purge_url) : NULL;
+    bool purger = (config->purge_url != NULL) == (node->purger != NULL);
+    bool insight = gs_node_open_insight(node) == 0;
     bool pulse = gs_gateway_start_pulse(node->gateway, &config->request_priority) == 0;
-    int error = node->notes != NULL && node->requests != NULL && node->rebuilder != NULL && node->verdicts != NULL &&
-                        node->healer != NULL && node->stager != NULL && books && pulse
+    int error = node->notes != NULL && node->requests != NULL && node->rebuilder != NULL && node->loader != NULL &&
+                        node->warm_list != NULL && node->verdicts != NULL && node->healer != NULL &&
+                        node->stager != NULL && node->disk != NULL && books && purger && pulse && insight
                     ? 0
                     : gs_problem_set(problem, GS_ENOMEM, "", "out of memory");
+    error = error != 0 ? error : gs_node_open_redis(node, problem);
     error = error != 0 ? error : start_transport(node, problem);
     if (error == 0) {
         error = start_store(node, problem);
@@ -850,6 +898,11 @@ void gs_node_stop(struct gs_node *node, void (*closed)(void *context), void *con
         gs_transport_close(node->transport, on_part_closed, node);
     }
     gs_history_pool_detach(gs_gateway_history(node->gateway));
+    if (node->loader != NULL) {
+        gs_loader_detach(node->loader);
+    }
+    node->closing++;
+    gs_loader_close(node->loader, on_part_closed, node);
     if (node->store != NULL) {
         node->closing++;
         gs_store_thread_stop(node->store, on_part_closed, node);
@@ -857,11 +910,17 @@ void gs_node_stop(struct gs_node *node, void (*closed)(void *context), void *con
     node->closing++;
     gs_rebuilder_close(node->rebuilder, on_part_closed, node);
     node->closing++;
+    gs_warm_list_close(node->warm_list, on_part_closed, node);
+    node->closing++;
     gs_verdicts_close(node->verdicts, on_part_closed, node);
+    node->closing++;
+    gs_insight_keeper_close(node->insight, on_part_closed, node);
     node->closing++;
     gs_request_keeper_close(node->requests, on_part_closed, node);
     node->closing++;
     gs_note_writer_close(node->notes, on_part_closed, node);
+    node->closing++;
+    gs_disk_room_close(node->disk, on_part_closed, node);
     node->closing += node->store_closing ? 1 : 0;
     node->closing += node->store_opening ? 1 : 0;
     part_closed(node);

@@ -52,6 +52,7 @@ static void note_damage(struct gs_node *node, uint32_t healed, uint32_t left, bo
     node->damaged.healed_mono_ms = healed > 0 ? now_ms : node->damaged.healed_mono_ms;
     bool late = node->damaged.healed_mono_ms > 0 && now_ms - node->damaged.healed_mono_ms < HEALED_MS;
     node->damaged.unreadable = unreadable;
+    node->damaged.links = node->link_count;
     node->damaged.beside = node->damaged.beside || (node->damaged.met && left == 0 && !late);
     node->damaged.met = false;
 }
@@ -80,6 +81,13 @@ static void on_heal_finished(void *context, uint32_t healed, uint32_t left, bool
     gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_HEALED, .healed = {.records = healed, .left = left}});
 }
 
+/* What nobody had, somebody may have who was not there then. */
+static bool has_new_link(struct gs_node *node) {
+    uint32_t asked = node->damaged.links < node->link_count ? node->damaged.links : node->link_count;
+    node->damaged.links = asked;
+    return node->link_count > asked;
+}
+
 void gs_node_look_after_log(struct gs_node *node) {
     if (node->store == NULL || node->stopping) {
         return;
@@ -93,8 +101,9 @@ void gs_node_look_after_log(struct gs_node *node) {
     met = gs_history_pool_met_damage(gs_gateway_history(node->gateway)) || met;
     bool known = (node->damaged.beside || node->damaged.unreadable) &&
                  gs_mono_ms() - node->damaged.looked_mono_ms < LOOK_AGAIN_MS;
-    if (met && !known && node->core != NULL) {
-        node->damaged.met = true;
+    bool helped = node->log_damaged > 0 && has_new_link(node);
+    if (((met && !known) || helped) && node->core != NULL) {
+        node->damaged.met = node->damaged.met || met;
         gs_node_heal(node);
     }
     gs_healer_tick(node->healer, gs_mono_ms());

@@ -4,17 +4,23 @@
 
 #include "gossip/transport_uv.h"
 #include "node/serve/book_keeper.h"
+#include "node/serve/disk_room.h"
 #include "node/serve/gateway_loop.h"
 #include "node/serve/healer.h"
+#include "node/serve/insight_keeper.h"
 #include "node/serve/last_run.h"
+#include "node/serve/loader.h"
 #include "node/serve/node.h"
 #include "node/serve/note_writer.h"
+#include "node/serve/purger.h"
 #include "node/serve/rebuilder.h"
 #include "node/serve/request_keeper.h"
 #include "node/serve/rewriter.h"
 #include "node/serve/stager.h"
 #include "node/serve/troubles.h"
 #include "node/serve/verdicts.h"
+#include "node/serve/wake.h"
+#include "node/serve/warm_list.h"
 #include "node/store/thread/store_thread.h"
 
 struct gs_node {
@@ -24,10 +30,16 @@ struct gs_node {
     struct gs_transport *transport;
     struct gs_store_thread *store;
     struct gs_note_writer *notes;
+    struct gs_disk_room *disk;
     struct gs_book_keeper *books; /* NULL: the store is not PostgreSQL */
     struct gs_request_keeper *requests;
     struct gs_rebuilder *rebuilder;
+    struct gs_loader *loader;
+    struct gs_warm_list *warm_list;
+    bool is_crowded; /* not all states are in memory, or soon will not be */
     struct gs_verdicts *verdicts;
+    struct gs_purger *purger; /* NULL: nobody is told */
+    struct gs_insight_keeper *insight;
     struct gs_rewriter rewriter;
     struct gs_healer *healer;
     char damage[GS_PROBLEM_DETAIL_MAX]; /* why there is no core: its log must be healed first; empty: that is not so */
@@ -45,9 +57,10 @@ struct gs_node {
         bool unreadable; /* the database itself is damaged, where the log is … */
         bool beside;     /* … or what stands beside it is; until the next start */
         uint64_t looked_mono_ms, healed_mono_ms;
+        uint32_t links; /* whom was asked in vain; fewer, once one has ended */
     } damaged;
     char store_name[16];
-    uv_async_t wake;
+    struct gs_wake wake;               /* by threads that have commands */
     uv_timer_t timer;                  /* the core's next deadline */
     uv_timer_t status;                 /* refreshes what /health shows */
     uv_timer_t retry;                  /* the next attempt to recover */
@@ -99,6 +112,12 @@ void gs_node_on_installed(void *context, int error);
 /* True if the next core is there already: it begins with the loop's next turn. */
 bool gs_node_has_successor(struct gs_node *node);
 
+/* node_insight.c */
+/* What it counts events with, as the gateway's. GS_ENOMEM. */
+int gs_node_open_insight(struct gs_node *node);
+/* The core has begun, or has heard what became of a commit. */
+void gs_node_tell_insight(struct gs_node *node, const struct gs_core_event *event);
+
 /* node_heal.c */
 /* NULL when out of memory. */
 struct gs_healer *gs_node_new_healer(struct gs_node *node);
@@ -106,6 +125,13 @@ struct gs_healer *gs_node_new_healer(struct gs_node *node);
 void gs_node_heal(struct gs_node *node);
 /* What may have met damage, or waits for it to be healed, is looked after now and then. */
 void gs_node_look_after_log(struct gs_node *node);
+
+/* node_cache.c */
+enum { GS_NODE_REDIS_EXPIRY_S = 7 * 24 * 3600 };
+/* Divides the first cache level anew; called several times a second. */
+void gs_node_share_room(struct gs_node *node, const struct gs_core_stats *core);
+void gs_node_on_loaded(void *context, const struct gs_core_loaded *items, uint32_t count);
+int gs_node_open_redis(struct gs_node *node, struct gs_problem *problem);
 
 /* node_status.c: what /health and /metrics show; a timer of the node. */
 void gs_node_on_status(uv_timer_t *timer);

@@ -66,6 +66,7 @@ bool gs_node_has_successor(struct gs_node *node) {
     if (node->successor == NULL) {
         return false;
     }
+    gs_loader_forget(node->loader);
     uv_timer_start(&node->retry, on_turn, 0, 0);
     return true;
 }

@@ -21,6 +21,7 @@ void gs_node_on_status(uv_timer_t *timer) {
         gs_core_get_stats(node->core, &status.core);
         status.peers_alive = status.core.peers;
         status.peer_count = gs_core_peer_lags(node->core, status.peers, GS_NODE_PEERS_SHOWN);
+        gs_node_share_room(node, &status.core);
         note_verify(node, status.core.verify_runs, status.loop_mono_ms);
         gs_book_keeper_look(node->books, node->core);
     }
@@ -31,9 +32,16 @@ void gs_node_on_status(uv_timer_t *timer) {
     gs_history_pool_breaker(gs_gateway_history(node->gateway), &status.history_breaker);
     if (node->store != NULL) {
         gs_store_thread_breaker(node->store, &status.store_breaker);
+        status.commits = gs_durations_read(gs_store_thread_commits(node->store));
     }
     if (node->reloading && node->damage[0] == '\0') { /* there is none to write to until it is read again */
         status.store_breaker.state = GS_BREAKER_OPEN;
+    }
+    gs_disk_room_look(node->disk, status.loop_mono_ms, &status.disk_free, &status.disk_size);
+    gs_loader_get_stats(node->loader, &status.loads);
+    status.has_redis = gs_loader_redis(node->loader) != NULL;
+    if (status.has_redis) {
+        gs_redis_get_stats(gs_loader_redis(node->loader), &status.redis);
     }
     status.peers_configured = node->config.seed_count;
     status.bytes_in = links.bytes_in;

@@ -41,9 +41,20 @@ void gs_priority_serve(const struct gs_priority *requests) {
     (void)set_policy(SCHED_BATCH, 0);
 }
 
-void gs_priority_background(void) {
+struct gs_priority_before gs_priority_background(void) {
+    struct sched_param parameters = {0};
+    (void)sched_getparam(0, &parameters);
+    struct gs_priority_before before = {.policy = sched_getscheduler(0),
+                                        .priority = parameters.sched_priority,
+                                        .niceness = getpriority(PRIO_PROCESS, 0)};
     (void)set_policy(SCHED_OTHER, 0);
-    if (getpriority(PRIO_PROCESS, 0) < 0) {
+    if (before.niceness < 0) {
         (void)setpriority(PRIO_PROCESS, 0, 0);
     }
+    return before;
+}
+
+void gs_priority_resume(const struct gs_priority_before *before) {
+    (void)set_policy(before->policy, before->priority);
+    (void)setpriority(PRIO_PROCESS, 0, before->niceness);
 }

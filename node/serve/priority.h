@@ -35,8 +35,16 @@ int gs_priority_raise(bool realtime, struct gs_priority *ret_requests, struct gs
  */
 void gs_priority_serve(const struct gs_priority *requests);
 
+/* A thread's claim to a processor, as it was. */
+struct gs_priority_before {
+    int policy, priority, niceness;
+};
+
 /* For long work that nobody waits for: what a raised thread has handed down to the calling one is given back. */
-void gs_priority_background(void);
+struct gs_priority_before gs_priority_background(void);
+/* Takes it again: a thread of libuv's pool does so when its work is over. Others have work for it, too, and it must not
+ * lose its processor to the loop while it tells it so (node/serve/wake.h). */
+void gs_priority_resume(const struct gs_priority_before *before);
 
 enum {
     GS_PRIORITY_STEP = 10,

@@ -1,5 +1,6 @@
 #include "node/serve/rebuilder.h"
 
+#include "node/core/digest/digest.h"
 #include "node/history/past.h"
 #include "node/serve/priority.h"
 
@@ -15,6 +16,7 @@ struct job {
     uint64_t version;
     gs_hlc updated;
     struct gs_buffer state;
+    gs_hash leaf; /* if that is wanted: a large state is hashed here, while the loop goes on */
 };
 
 struct gs_rebuilder {
@@ -85,7 +87,11 @@ static void rebuild_one(struct gs_rebuilder *rebuilder, const struct gs_past *pa
     if (job->error == 0) {
         job->version = state.version;
         job->updated = state.updated;
-        job->error = gs_aggregate_encode(state.aggregate, GS_ENCODE_FULL, &job->state);
+        job->error =
+            job->rebuild.is_leaf
+                ? gs_digest_leaf_of(&job->rebuild.like, gs_slice_make(job->rebuild.name, strlen(job->rebuild.name)),
+                                    state.aggregate, &job->leaf)
+                : gs_aggregate_encode(state.aggregate, GS_ENCODE_FULL, &job->state);
     }
     gs_past_state_close(&state);
 }
@@ -111,8 +117,9 @@ static void work_round(struct gs_rebuilder *rebuilder) {
 }
 
 static void on_work(uv_work_t *work) {
-    gs_priority_background();
+    const struct gs_priority_before before = gs_priority_background();
     work_round(work->data);
+    gs_priority_resume(&before);
 }
 
 static void begin_round(struct gs_rebuilder *rebuilder);
@@ -133,7 +140,8 @@ static void on_worked(uv_work_t *work, int status) {
     rebuilder->round = NULL;
     for (struct job *job = round; job != NULL && !forgotten; job = job->next) {
         rebuilder->rebuilt(rebuilder->context, job->rebuild.number, status != 0 ? GS_ESHUTDOWN : job->error,
-                           job->version, job->updated, gs_slice_make(job->state.bytes, job->state.length));
+                           job->version, job->updated, gs_slice_make(job->state.bytes, job->state.length),
+                           job->rebuild.is_leaf ? &job->leaf : NULL);
         forgotten = rebuilder->forgotten; /* by what the answer led to */
     }
     rebuilder->working = false; /* not before: what answers lead to must neither begin a round nor end it all */
@@ -192,7 +200,7 @@ void gs_rebuilder_put(struct gs_rebuilder *rebuilder, struct gs_core_rebuild *re
     struct job *job = calloc(1, sizeof *job);
     if (job == NULL || !copy_trust(rebuilder, trust)) {
         free(job);
-        rebuilder->rebuilt(rebuilder->context, rebuild->number, GS_ENOMEM, 0, 0, (struct gs_slice){0});
+        rebuilder->rebuilt(rebuilder->context, rebuild->number, GS_ENOMEM, 0, 0, (struct gs_slice){0}, NULL);
         return;
     }
     job->rebuild = *rebuild;

@@ -11,9 +11,9 @@
 
 struct gs_rebuilder;
 
-/* On the loop, for each request; `state` is borrowed for the call. */
+/* On the loop, for each request; `state` and `leaf` (gs_core_event.rebuilt) are borrowed for the call. */
 typedef void (*gs_rebuilt_fn)(void *context, uint64_t number, int error, uint64_t version, gs_hlc updated,
-                              struct gs_slice state);
+                              struct gs_slice state, const gs_hash *leaf);
 
 /* Borrows everything. NULL when out of memory. */
 struct gs_rebuilder *gs_rebuilder_new(uv_loop_t *loop, struct gs_history_pool *history, gs_rebuilt_fn rebuilt,

@@ -2,13 +2,14 @@
 
 #include "node/clock.h"
 #include "node/core/snapshot/giving.h"
+#include "node/serve/kept_reader.h"
 #include "node/serve/notify.h"
 #include "node/serve/stage.h"
 
 #include <stdio.h>
 #include <string.h>
 
-enum { BEAT_STEPS = 64, BEAT_MS = 1000 };
+enum { BEAT_STEPS = 8, BEAT_MS = 1000 };
 
 struct recovery {
     const struct gs_core_config *config;
@@ -73,8 +74,9 @@ static int on_entries(void *context, enum gs_keep_journal journal, uint64_t firs
             .restore = {.is_journal = true, .journal = journal, .first = first, .last = last, .bytes = entries}});
 }
 
-static int on_state(void *context, const struct gs_keep_state *state) {
-    return step(context, (struct gs_core_event){.type = GS_CORE_RESTORE, .restore = {.state = state}});
+static int on_states(void *context, const struct gs_keep_state *states, uint32_t count) {
+    return step(context,
+                (struct gs_core_event){.type = GS_CORE_RESTORE, .restore = {.states = states, .state_count = count}});
 }
 
 /* A new core that knows the notes. */
@@ -96,8 +98,11 @@ static int restore_base(struct recovery *recovery, const struct gs_vector *heads
 /* What was kept: 0, GS_ENOTFOUND, or why it is of no use. */
 static int restore(struct recovery *recovery, struct gs_store *store, struct gs_problem *damage) {
     const struct gs_base *base = &store->log_base;
-    const struct gs_kept_visitor visitor = {
-        .context = recovery, .checkpoint = on_checkpoint, .entries = on_entries, .state = on_state};
+    const struct gs_kept_taker taker = {.context = recovery,
+                                        .checkpoint = on_checkpoint,
+                                        .entries = on_entries,
+                                        .states = on_states,
+                                        .marks_suffice = recovery->config->fetch != NULL};
     int error = 0;
     if (base->position > 0) {
         error = restore_base(recovery, &base->heads, base->position);
@@ -105,7 +110,7 @@ static int restore(struct recovery *recovery, struct gs_store *store, struct gs_
     if (error != 0) {
         return error;
     }
-    return store->methods->visit_kept != NULL ? store->methods->visit_kept(store, &visitor, damage) : GS_ENOTFOUND;
+    return store->methods->visit_kept != NULL ? gs_kept_read(store, &taker, damage) : GS_ENOTFOUND;
 }
 
 static int replay(struct recovery *recovery, struct gs_store *store) {

@@ -14,7 +14,7 @@
 enum {
     HASH_SIZE = 16,
     HEAD_SIZE = 4 + HASH_SIZE,
-    RECORD_MAX = 64 * 1024 * 1024,
+    RECORD_MAX = GS_SNAPSHOT_LEAF_MAX + 1024 * 1024, /* one leaf, and names of others that go */
     PART_LEAVES = 1024,
     PART_BYTES = 1024 * 1024,
     WHOLE_BYTES = 512 * 1024 * 1024

@@ -11,6 +11,13 @@
 
 enum { SEED_MS = 3000, JOIN_MS = 5000 };
 
+/* Little room: less than this share of the disk, and less than so much. */
+enum { DISK_SHARE = 20 };
+#define DISK_BYTES (UINT64_C(4) << 30)
+
+/* What is damaged. */
+enum { DAMAGED_RECORDS, DAMAGED_DATABASE, DAMAGED_HISTORY };
+
 struct looking {
     struct gs_node *node;
     struct gs_trouble now[GS_TROUBLES_MAX];
@@ -29,10 +36,10 @@ static void say(char *text, size_t size, const char *format, ...) {
 #define DETAIL(trouble, ...) say((trouble)->detail, sizeof(trouble)->detail, __VA_ARGS__)
 #define REMEDY(trouble, ...) say((trouble)->remedy, sizeof(trouble)->remedy, __VA_ARGS__)
 
-/* Two of one code are told apart by their region, or by what they say. */
+/* What it says may change while it lasts. */
 static bool is_same(const struct gs_trouble *a, const struct gs_trouble *b) {
     return strcmp(a->code, b->code) == 0 && strcmp(a->region, b->region) == 0 &&
-           (a->region[0] != '\0' || strcmp(a->detail, b->detail) == 0);
+           (a->region[0] != '\0' || a->number == b->number);
 }
 
 /* A place for the next one; when there is none, the last one gives way. */
@@ -56,22 +63,45 @@ static void add_store(struct looking *looking, const struct gs_node_status *stat
                                "away and start it: it takes what other regions have; the rest is in your backups";
     if (status->log_unreadable) {
         struct gs_trouble *trouble = add(looking, "damaged", "");
+        trouble->number = DAMAGED_DATABASE;
         DETAIL(trouble, "this region's database is damaged itself: part of the log cannot be read");
         REMEDY(trouble, "%s", anew);
     } else if (status->log_damaged > 0) {
         struct gs_trouble *trouble = add(looking, "damaged", "");
+        trouble->number = DAMAGED_RECORDS;
         DETAIL(trouble, "%" PRIu64 " records on this region's disk are damaged", status->log_damaged);
         REMEDY(trouble,
                "globalstate sync --mode full --watch fetches them again; what no region has: globalstate salvage");
     }
     if (status->history_damaged) {
         struct gs_trouble *trouble = add(looking, "damaged", "");
+        trouble->number = DAMAGED_HISTORY;
         DETAIL(trouble, "the log is whole, but what this region's database has beside it is damaged: part of the past "
                         "cannot be shown");
         REMEDY(trouble, "%s",
                strcmp(status->store_name, "postgres") == 0
                    ? "have the tables written again: docs/postgresql.md, \"Rebuild the tables\""
                    : anew);
+    }
+}
+
+static bool was_there(const struct gs_troubles *troubles, const char *code) {
+    bool there = false;
+    for (uint32_t i = 0; i < troubles->count; i++) {
+        there = there || strcmp(troubles->seen[i].code, code) == 0;
+    }
+    return there;
+}
+
+/* Before there is none. It is over when there is half as much again, so that it does not come and go. */
+static void add_disk(struct looking *looking, const struct gs_node_status *status) {
+    uint64_t share = status->disk_size / DISK_SHARE;
+    uint64_t least = share < DISK_BYTES ? share : DISK_BYTES;
+    if (status->disk_free < least + (was_there(&looking->node->troubles, "disk_low") ? least / 2 : 0)) {
+        struct gs_trouble *trouble = add(looking, "disk_low", "");
+        DETAIL(trouble, "%" PRIu64 " MB are left on this region's disk: without room, writes are refused",
+               status->disk_free / 1000000);
+        REMEDY(trouble, "make room, or a larger disk; GS_RETENTION keeps the log from growing");
     }
 }
 
@@ -106,9 +136,10 @@ static const char *region_of(const struct looking *looking, const struct gs_seed
     return entry != NULL ? entry->region : "";
 }
 
-static void add_refused(struct looking *looking, const struct gs_seed_view *seed, bool alone) {
+static void add_refused(struct looking *looking, const struct gs_seed_view *seed, uint32_t number, bool alone) {
     const char *region = region_of(looking, seed);
     struct gs_trouble *trouble = add(looking, "refused", region);
+    trouble->number = number;
     trouble->patience_ms = SEED_MS;
     trouble->unready = alone;
     DETAIL(trouble, "%s at %s ends every link at once: it does not trust this region's key",
@@ -119,7 +150,7 @@ static void add_refused(struct looking *looking, const struct gs_seed_view *seed
 }
 
 /* The operator's own addresses: what is wrong with them is a mistake in a file, and is said in one line. */
-static void add_seed(struct looking *looking, const struct gs_seed_view *seed) {
+static void add_seed(struct looking *looking, const struct gs_seed_view *seed, uint32_t number) {
     static const struct {
         const char *code, *detail, *remedy;
     } texts[] = {
@@ -140,6 +171,7 @@ static void add_seed(struct looking *looking, const struct gs_seed_view *seed) {
         return;
     }
     struct gs_trouble *trouble = add(looking, texts[seed->trouble].code, "");
+    trouble->number = number;
     trouble->patience_ms = SEED_MS;
     trouble->harmless = seed->trouble == GS_SEED_ITSELF;
     say(trouble->remedy, sizeof trouble->remedy, "%s", texts[seed->trouble].remedy);
@@ -152,9 +184,9 @@ static void add_seeds(struct looking *looking, const struct gs_node_status *stat
     struct gs_seed_view seed;
     for (uint32_t i = 0; gs_transport_seed(looking->node->transport, i, &seed); i++) {
         if (seed.trouble == GS_SEED_REFUSES) {
-            add_refused(looking, &seed, status->core.peers == 0);
+            add_refused(looking, &seed, i, status->core.peers == 0);
         } else if (!seed.learned) {
-            add_seed(looking, &seed);
+            add_seed(looking, &seed, i);
         }
     }
 }
@@ -204,6 +236,7 @@ void gs_troubles_look(struct gs_node *node, struct gs_node_status *status) {
         log_incarnation(node, status);
     }
     add_store(&looking, status);
+    add_disk(&looking, status);
     add_joining(&looking, status);
     add_seeds(&looking, status);
     status->trouble_count = 0;

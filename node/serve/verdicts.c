@@ -468,8 +468,9 @@ static void work_round(struct gs_verdicts *verdicts) {
 }
 
 static void on_work(uv_work_t *work) {
-    gs_priority_background();
+    const struct gs_priority_before before = gs_priority_background();
     work_round(work->data);
+    gs_priority_resume(&before);
 }
 
 static void on_timer_closed(uv_handle_t *handle) {

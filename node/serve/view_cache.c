@@ -1,8 +1,13 @@
 #include "node/serve/view_cache.h"
 
+#include "node/core/tools/evict.h"
 #include "node/core/tools/table.h"
 
+#include <globalstate/codec.h>
+
 #include <pthread.h>
+#include <stdatomic.h>
+#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,26 +15,26 @@ enum { SHARDS = 16 };
 
 struct cached {
     struct gs_table_entry entry; /* key: the view's */
+    struct gs_evict_entry recent;
     struct gs_view *view;
-    struct cached *older, *newer; /* the clock's circle: CLOCK eviction, as in any pager */
-    bool used;                    /* read since the hand last passed */
 };
 
 struct shard {
     pthread_mutex_t lock;
     struct gs_table table;
-    struct cached *hand; /* any entry of the circle, NULL when empty */
+    struct gs_evict recent;
     size_t bytes;
-    uint64_t hits, misses;
+    uint64_t hits, misses, evictions;
 };
 
 struct gs_view_cache {
-    size_t shard_bytes_max;
+    atomic_size_t shard_bytes_max;
     struct shard shards[SHARDS];
 };
 
-static size_t view_bytes(const struct gs_view *view) {
-    return sizeof *view + view->key.length + view->json.length;
+/* All that an entry takes, but for what malloc adds. */
+static size_t cached_bytes(const struct gs_view *view) {
+    return sizeof(struct cached) + sizeof *view + view->key.length + view->json.length + view->tag.length;
 }
 
 static struct shard *shard_of(struct gs_view_cache *cache, struct gs_slice key) {
@@ -53,44 +58,20 @@ struct gs_view_cache *gs_view_cache_new(size_t bytes_max, const uint8_t secret[1
     return cache;
 }
 
-static void link_in(struct shard *shard, struct cached *cached) {
-    if (shard->hand == NULL) {
-        cached->older = cached->newer = cached;
-        shard->hand = cached;
-        return;
-    }
-    cached->newer = shard->hand;
-    cached->older = shard->hand->older;
-    cached->older->newer = cached;
-    shard->hand->older = cached;
-}
-
-/* Takes an entry out and frees it. */
-static void drop(struct shard *shard, struct cached *cached) {
-    if (cached->newer == cached) {
-        shard->hand = NULL;
-    } else {
-        cached->newer->older = cached->older;
-        cached->older->newer = cached->newer;
-        if (shard->hand == cached) {
-            shard->hand = cached->newer;
-        }
-    }
+/* Takes an entry out and frees it; `back`: it may come back. */
+static void drop(struct shard *shard, struct cached *cached, bool back) {
+    gs_evict_remove(&shard->recent, &cached->recent, back ? cached->entry.hash : 0);
     gs_table_remove(&shard->table, &cached->entry);
-    shard->bytes -= view_bytes(cached->view);
+    shard->bytes -= cached_bytes(cached->view);
     gs_view_release(cached->view);
     free(cached);
 }
 
 static void evict(struct shard *shard, size_t bytes_max) {
-    while (shard->bytes > bytes_max && shard->hand != NULL) {
-        struct cached *cached = shard->hand;
-        shard->hand = cached->newer;
-        if (cached->used) {
-            cached->used = false;
-        } else {
-            drop(shard, cached);
-        }
+    while (shard->bytes > bytes_max) {
+        struct gs_evict_entry *next = gs_evict_next(&shard->recent, bytes_max);
+        drop(shard, (struct cached *)((char *)next - offsetof(struct cached, recent)), true);
+        shard->evictions++;
     }
 }
 
@@ -100,7 +81,7 @@ struct gs_view *gs_view_cache_get(struct gs_view_cache *cache, struct gs_slice k
     pthread_mutex_lock(&shard->lock);
     struct cached *cached = (struct cached *)gs_table_find(&shard->table, key);
     if (cached != NULL) {
-        cached->used = true;
+        gs_evict_use(&cached->recent);
         view = gs_view_retain(cached->view);
         shard->hits++;
     } else {
@@ -110,25 +91,36 @@ struct gs_view *gs_view_cache_get(struct gs_view_cache *cache, struct gs_slice k
     return view;
 }
 
+/* The entry keeps its place; its key is the view's. */
+static void replace(struct shard *shard, struct cached *cached, struct gs_view *view) {
+    gs_view_retain(view);
+    shard->bytes += cached_bytes(view) - cached_bytes(cached->view);
+    gs_evict_resize(&shard->recent, &cached->recent, cached_bytes(view));
+    cached->entry.key = view->key;
+    gs_view_release(cached->view);
+    cached->view = view;
+}
+
 void gs_view_cache_put(struct gs_view_cache *cache, struct gs_view *view) {
     struct shard *shard = shard_of(cache, view->key);
     struct cached *fresh = calloc(1, sizeof *fresh);
     pthread_mutex_lock(&shard->lock);
     struct cached *old = (struct cached *)gs_table_find(&shard->table, view->key);
-    if (old != NULL) {
-        drop(shard, old);
-    }
-    if (fresh != NULL) {
+    if (old != NULL && fresh != NULL) { /* what is read is read again, also after a change */
+        replace(shard, old, view);
+    } else if (old != NULL) {
+        drop(shard, old, false);
+    } else if (fresh != NULL) {
         fresh->view = view;
         fresh->entry.key = view->key;
+        if (gs_table_insert(&shard->table, &fresh->entry) == 0) {
+            gs_view_retain(view);
+            shard->bytes += cached_bytes(view);
+            gs_evict_add(&shard->recent, &fresh->recent, fresh->entry.hash, cached_bytes(view));
+            fresh = NULL;
+        }
     }
-    if (fresh != NULL && gs_table_insert(&shard->table, &fresh->entry) == 0) {
-        gs_view_retain(view);
-        shard->bytes += view_bytes(view);
-        link_in(shard, fresh);
-        evict(shard, cache->shard_bytes_max);
-        fresh = NULL;
-    }
+    evict(shard, cache->shard_bytes_max);
     pthread_mutex_unlock(&shard->lock);
     free(fresh);
 }
@@ -138,7 +130,7 @@ void gs_view_cache_forget(struct gs_view_cache *cache, struct gs_slice key) {
     pthread_mutex_lock(&shard->lock);
     struct cached *cached = (struct cached *)gs_table_find(&shard->table, key);
     if (cached != NULL) {
-        drop(shard, cached);
+        drop(shard, cached, true); /* it was read, and will be again when it has changed */
     }
     pthread_mutex_unlock(&shard->lock);
 }
@@ -146,9 +138,16 @@ void gs_view_cache_forget(struct gs_view_cache *cache, struct gs_slice key) {
 void gs_view_cache_clear(struct gs_view_cache *cache) {
     for (int i = 0; i < SHARDS; i++) {
         pthread_mutex_lock(&cache->shards[i].lock);
-        while (cache->shards[i].hand != NULL) {
-            drop(&cache->shards[i], cache->shards[i].hand);
-        }
+        evict(&cache->shards[i], 0);
+        pthread_mutex_unlock(&cache->shards[i].lock);
+    }
+}
+
+void gs_view_cache_set_room(struct gs_view_cache *cache, size_t bytes_max) {
+    atomic_store(&cache->shard_bytes_max, bytes_max / SHARDS);
+    for (int i = 0; i < SHARDS; i++) {
+        pthread_mutex_lock(&cache->shards[i].lock);
+        evict(&cache->shards[i], bytes_max / SHARDS);
         pthread_mutex_unlock(&cache->shards[i].lock);
     }
 }
@@ -160,9 +159,37 @@ void gs_view_cache_free(struct gs_view_cache *cache) {
     gs_view_cache_clear(cache);
     for (int i = 0; i < SHARDS; i++) {
         gs_table_close(&cache->shards[i].table);
+        gs_evict_close(&cache->shards[i].recent);
         pthread_mutex_destroy(&cache->shards[i].lock);
     }
     free(cache);
+}
+
+/* Of one queue, the newest first. */
+static uint32_t write_queue(const struct gs_evict_queue *queue, uint32_t max, struct gs_buffer *out) {
+    uint32_t count = 0;
+    for (struct gs_evict_entry *it = queue->newest; it != NULL && count < max; it = it->older) {
+        const struct cached *cached = (const struct cached *)((const char *)it - offsetof(struct cached, recent));
+        gs_write_str(out, cached->entry.key.bytes, cached->entry.key.length);
+        count++;
+    }
+    return count;
+}
+
+void gs_view_cache_write_names(struct gs_view_cache *cache, uint32_t max, struct gs_buffer *out) {
+    struct gs_buffer names = {0};
+    uint32_t count = 0;
+    for (int i = 0; i < SHARDS; i++) {
+        struct shard *shard = &cache->shards[i];
+        pthread_mutex_lock(&shard->lock);
+        uint32_t written = write_queue(&shard->recent.main, max / SHARDS, &names);
+        count += written + write_queue(&shard->recent.small, max / SHARDS - written, &names);
+        pthread_mutex_unlock(&shard->lock);
+    }
+    gs_write_array(out, count);
+    gs_buffer_append(out, names.bytes, names.length);
+    out->failed = out->failed != 0 ? out->failed : names.failed;
+    gs_buffer_close(&names);
 }
 
 void gs_view_cache_get_stats(struct gs_view_cache *cache, struct gs_view_cache_stats *ret_stats) {
@@ -172,6 +199,7 @@ void gs_view_cache_get_stats(struct gs_view_cache *cache, struct gs_view_cache_s
         stats.hits += cache->shards[i].hits;
         stats.misses += cache->shards[i].misses;
         stats.bytes += cache->shards[i].bytes;
+        stats.evictions += cache->shards[i].evictions;
         pthread_mutex_unlock(&cache->shards[i].lock);
     }
     *ret_stats = stats;

@@ -60,9 +60,10 @@ struct gs_history_methods {
     /* NULL: nobody takes entries out. Else people drop months of events from the index: it has those of the time's
      * month from the record at `ret_position` on (UINT64_MAX: none). May read all entries of a month. */
     int (*entries_from)(struct gs_history_reader *reader, gs_hlc clock, uint64_t *ret_position);
-    /* Appends the record that holds event `seq` of `origin`, or the next one if there is none. GS_ENOTFOUND. */
+    /* Appends the record that holds event `seq` of `origin`, or the next one if there is none. `ret_position`
+     * (optional): where it is. GS_ENOTFOUND. */
     int (*origin_record)(struct gs_history_reader *reader, const gs_origin *origin, uint64_t seq,
-                         struct gs_buffer *ret_record);
+                         struct gs_buffer *ret_record, uint64_t *ret_position);
     /* The newest kept state of an aggregate up to `version`; `ret_state` is zeroed or reused. GS_ENOTFOUND. */
     int (*state)(struct gs_history_reader *reader, struct gs_slice type, struct gs_slice id, uint64_t version,
                  struct gs_kept_state *ret_state);

@@ -80,6 +80,11 @@ static int visit_file(const char *directory, const char *name, gs_notes_fn visit
     return error;
 }
 
+int gs_notes_read(const char *directory, const char *name, struct gs_buffer *out) {
+    char path[PATH_MAX];
+    return gs_notes_name_valid(name) && make_path(directory, name, suffix, path) ? read_file(path, out) : GS_EINVAL;
+}
+
 int gs_notes_visit(const char *directory, gs_notes_fn visit, void *context, struct gs_problem *problem) {
     if (mkdir(directory, 0700) != 0 && errno != EEXIST) {
         return gs_problem_set(problem, GS_EIO, NULL, "cannot make %s: %s", directory, strerror(errno));

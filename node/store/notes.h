@@ -24,6 +24,8 @@ bool gs_notes_name_valid(const char *name);
 /* Walks all notes, in no particular order; makes the directory if it is absent. Files with other names are not notes.
  * 0, the visitor's result, or GS_EIO, GS_ETOOBIG, GS_ENOMEM with a line in `problem`. */
 int gs_notes_visit(const char *directory, gs_notes_fn visit, void *context, struct gs_problem *problem);
+/* Appends one note. 0; GS_EIO: there is none, or it cannot be read; GS_EINVAL, GS_ETOOBIG, GS_ENOMEM. */
+int gs_notes_read(const char *directory, const char *name, struct gs_buffer *out);
 /* 0 once the note survives a power cut; GS_EIO, GS_EINVAL (name, size). */
 int gs_notes_put(const char *directory, const char *name, struct gs_slice bytes);
 /* 0, also if there is no such note. */

@@ -12,6 +12,7 @@
 #include "node/core/exchange/keep.h"
 #include "node/core/exchange/truncation.h"
 #include "node/store/history.h"
+#include "node/store/index/pieces.h"
 #include "node/store/log/base.h"
 
 #include <stdatomic.h>
@@ -29,6 +30,8 @@ struct gs_kept_visitor {
     int (*checkpoint)(void *context, uint64_t low, uint64_t position, struct gs_slice core);
     int (*entries)(void *context, enum gs_keep_journal journal, uint64_t first, uint64_t last, struct gs_slice entries);
     int (*state)(void *context, const struct gs_keep_state *state);
+    /* Whether `state` needs the bytes of this one; else, if its marks are known, they may be missing. NULL: always. */
+    bool (*wants_bytes)(void *context, struct gs_slice type, struct gs_slice id);
 };
 
 /* Hands over the next part of what is installed; `ret_keep` is borrowed until the next call, NULL at the end. Parts
@@ -93,6 +96,11 @@ struct gs_store_methods {
      * favour of an earlier keep. GS_ESTORE (nothing was written: no room, or `position` is past the log), GS_EIO
      * (fail-stop). */
     int (*keep)(struct gs_store *store, const struct gs_keep *keep);
+    /* NULL (both): the engine keeps states whole. For gs_pieces_keep: writes some pieces of a state that is about to be
+     * kept, unless they are there; takes out a few that no kept state has, `ret_more` if there may be others. As
+     * `keep`. */
+    int (*add_pieces)(struct gs_store *store, const struct gs_keep_state *state, const struct gs_pieces *pieces);
+    int (*sweep_pieces)(struct gs_store *store, bool *ret_more);
     /* GS_ENOTFOUND (nothing was ever kept), GS_ECORRUPT (something does not match its hash: `problem` names it), the
      * visitor's result, GS_EIO, GS_ENOMEM. */
     int (*visit_kept)(struct gs_store *store, const struct gs_kept_visitor *visitor, struct gs_problem *problem);

@@ -61,4 +61,5 @@ def main():
         run(arguments, batch)
 
 
-main()
+if __name__ == "__main__":
+    main()

@@ -273,10 +273,10 @@ static void measure_joins(const struct subject *subject, bool decoded) {
 
 /* The first ten of a board, and where one member stands. */
 static void measure_top(const struct subject *subject) {
-    enum { ROUNDS = 20, TOP = 10 };
+    enum { ROUNDS = 1000, TOP = 10 };
     static const struct gs_slice name = {(const uint8_t *)"f0", 2}, member = {(const uint8_t *)"m7", 2};
     const struct gs_path path = {1, &name};
-    for (uint32_t size = 1000; size <= 100000; size *= 10) {
+    for (uint32_t size = 1000; size <= 1000000; size *= 10) {
         struct world world = {.state = gs_aggregate_new(NULL), .origin = {{1}}};
         struct gs_leader leaders[TOP];
         uint32_t number = 0;
@@ -291,7 +291,7 @@ static void measure_top(const struct subject *subject) {
             check(gs_leaderboard_rank(world.state, &path, member, &number, &score), "rank");
         }
         double end = now();
-        printf("leaderboard of %6" PRIu32 ": first %d %8.1f us, rank of one %8.1f us\n", size, TOP,
+        printf("leaderboard of %7" PRIu32 ": first %d %6.2f us, rank of one %6.2f us\n", size, TOP,
                (middle - start) / ROUNDS * 1e6, (end - middle) / ROUNDS * 1e6);
         gs_aggregate_free(world.state);
     }

@@ -12,4 +12,7 @@ write_load = executable('write_load', files('write_load.c'), dependencies: [crdt
 executable('compare_bench', files('compare_bench.c'), dependencies: [core, test_batches, sodium], include_directories: root_include)
 executable('list_trace', 'list_trace.c', dependencies: [crdt], include_directories: root_include)
 executable('catchup_bench', files('catchup_bench.c'), dependencies: [core, store, test_batches, sodium], include_directories: root_include)
+executable('finder_bench', files('finder_bench.c'), dependencies: [store, test_batches], include_directories: root_include)
 executable('script_bench', files('script_bench.c'), dependencies: script_state, include_directories: root_include)
+executable('insight_bench', files('insight_bench.c'), dependencies: [insight, test_batches], include_directories: root_include)
+executable('cache_bench', files('cache_bench.c'), dependencies: [serve], include_directories: root_include)

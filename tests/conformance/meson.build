@@ -22,6 +22,7 @@ postgres_conformance_tests = [
   ['store_base', files('test_store_base.c'), [store_fixture]],
   ['store_truncate', files('test_store_truncate.c'), [store_fixture]],
   ['store_keep', files('test_store_keep.c'), [store_fixture]],
+  ['store_pieces', files('test_store_pieces.c'), [store_fixture, sqlite]],
   ['store_rewrite', files('test_store_rewrite.c'), [store_fixture]],
   ['migrations', files('test_migrations.c'), [store_fixture]],
   ['remembered', files('test_remembered.c'), [store_fixture, core_fixture, serve]],

@@ -2,6 +2,7 @@
 #define _GNU_SOURCE /* syscall */
 #include "node/store/audit/audit.h"
 #include "store_fixture.h"
+#include "tests/unit/random.h"
 
 #include <setjmp.h>
 #include <sqlite3.h>
@@ -184,6 +185,92 @@ static void test_kept_over_a_stop(void **state) {
     close_log(&log);
 }
 
+enum { MANY = 6000 };
+
+struct written {
+    enum gs_audit_kind kind;
+    uint64_t ms;
+    char subject[16], target[40];
+};
+
+/* Most come in their order, some from clocks that are wrong; some subjects, paths and kinds are rare. */
+static void draw_entry(struct random *random, uint32_t number, struct written *ret_entry) {
+    bool rare = random_below(random, 1500) == 0;
+    *ret_entry = (struct written){.kind = rare ? GS_AUDIT_ADMIN : GS_AUDIT_WRITE, .ms = T0 + number * MINUTE};
+    ret_entry->ms -= random_below(random, 1000) == 0 ? 900 * MINUTE : 0;
+    (void)snprintf(ret_entry->subject, sizeof ret_entry->subject, random_below(random, 1500) == 0 ? "rare" : "s%u",
+                   random_below(random, 3));
+    (void)snprintf(ret_entry->target, sizeof ret_entry->target, "/state/%s/p%u", rare ? "guild" : "player",
+                   random_below(random, 3000));
+}
+
+static bool fits(const struct gs_audit_query *query, const struct written *entry) {
+    return (query->kind < 0 || (int)entry->kind == query->kind) && entry->ms >= query->since_ms &&
+           entry->ms <= query->until_ms &&
+           (query->subject.length == 0 || gs_slice_compare(query->subject, text(entry->subject)) == 0) &&
+           (query->target.length == 0 ||
+            strncmp(entry->target, (const char *)query->target.bytes, query->target.length) == 0);
+}
+
+/* All pages have what a look at each entry finds. */
+static void ask_many(struct log *log, struct random *random, const struct written *entries, int questions) {
+    static const char *const targets[] = {
+        "/state/guild/", "/state/guild", "/state/player/p77", "/state/player/p1234", "/st", "/", "/state/player/q"};
+    for (int i = 0; i < questions; i++) {
+        struct gs_audit_query query = {.kind = random_below(random, 3) == 0 ? GS_AUDIT_ADMIN : -1,
+                                       .until_ms = UINT64_MAX,
+                                       .limit = 1 + random_below(random, 900)};
+        uint32_t expected = 0;
+        uint32_t found = 0;
+        query.subject =
+            random_below(random, 3) == 0 ? text(random_below(random, 2) == 0 ? "rare" : "s1") : query.subject;
+        query.target = random_below(random, 2) == 0 ? text(targets[random_below(random, 7)]) : query.target;
+        if (random_below(random, 2) == 0) {
+            query.since_ms = T0 + random_below(random, MANY) * MINUTE;
+            query.until_ms = query.since_ms + random_below(random, 2000) * MINUTE;
+        }
+        for (int j = 0; j < MANY; j++) {
+            expected += fits(&query, &entries[j]) ? 1 : 0;
+        }
+        do {
+            found += ask(log, query);
+            query.before = log->next;
+        } while (log->next != 0);
+        assert_int_equal(found, expected);
+    }
+}
+
+static void run_sql(const char *path, const char *sql) {
+    sqlite3 *db = NULL;
+    assert_int_equal(sqlite3_open(path, &db), SQLITE_OK);
+    assert_int_equal(sqlite3_exec(db, sql, NULL, NULL, NULL), SQLITE_OK);
+    assert_int_equal(sqlite3_close(db), SQLITE_OK);
+}
+
+static void test_questions(void **state) {
+    static struct written entries[MANY];
+    struct random random = {.state = 1};
+    struct log log = {0};
+    open_log(&log, *state, 0);
+    for (uint32_t i = 0; i < MANY; i++) {
+        draw_entry(&random, i, &entries[i]);
+        add(&log, entries[i].kind, entries[i].ms, entries[i].subject, entries[i].target);
+        if (i % 700 == 0) {
+            (void)ask(&log, (struct gs_audit_query){.kind = -1, .limit = 1}); /* writes what waits */
+        }
+    }
+    ask_many(&log, &random, entries, 60);
+    if (strcmp(*state, "sqlite") == 0) { /* as an earlier program has left it, and then as that is made up for */
+        gs_audit_close(log.audit);
+        run_sql(log.path, "DELETE FROM audit_blocks; UPDATE audit_covered SET covered = 0, last = 4000");
+        open_log(&log, *state, 0);
+        ask_many(&log, &random, entries, 20);
+        nanosleep(&(struct timespec){.tv_nsec = 900 * 1000 * 1000}, NULL);
+        ask_many(&log, &random, entries, 60);
+    }
+    close_log(&log);
+}
+
 static int64_t ahead_s;
 
 /* The system's clock, which somebody sets. */
@@ -224,6 +311,7 @@ int main(void) {
         cmocka_unit_test(test_a_clock_that_is_set_back),
         ON_EACH(test_entries, NULL, NULL),
         ON_EACH(test_sums, NULL, NULL),
+        ON_EACH(test_questions, NULL, NULL),
         ON_EACH(test_hostile_text, NULL, NULL),
         ON_EACH(test_flood, NULL, NULL),
         ON_EACH(test_retention, NULL, NULL),

@@ -13,7 +13,13 @@
 
 #include <cmocka.h>
 
-enum { RECORDS = 30, KEPT_AT = 20, STATES_SINCE = 3 /* the version that first keeps states */, SQL_MAX = 16384 };
+enum {
+    RECORDS = 30,
+    KEPT_AT = 20,
+    STATES_SINCE = 3, /* the version that first keeps states, … */
+    MARKS_SINCE = 6,  /* … and their marks */
+    SQL_MAX = 16384
+};
 
 static void fill(struct store_fixture *fixture) {
     struct test_author author;
@@ -21,7 +27,8 @@ static void fill(struct store_fixture *fixture) {
                                   .id = gs_slice_make("ada", 3),
                                   .version = 7,
                                   .position = KEPT_AT,
-                                  .updated = 9};
+                                  .updated = 9,
+                                  .marks = {.known = true, .exists = true, .ends_ms = 77}};
     struct gs_keep keep = {.low = KEPT_AT, .position = KEPT_AT, .states = &state, .count = 1};
     bool more = true;
     test_author_init(&author, 1);
@@ -46,7 +53,7 @@ static void fill(struct store_fixture *fixture) {
 }
 
 struct kept {
-    int checkpoints, states;
+    int checkpoints, states, marked;
 };
 
 static int on_checkpoint(void *context, uint64_t low, uint64_t position, struct gs_slice core) {
@@ -62,7 +69,9 @@ static int on_entries(void *context, enum gs_keep_journal journal, uint64_t firs
 }
 
 static int on_state(void *context, const struct gs_keep_state *state) {
-    ((struct kept *)context)->states++;
+    struct kept *kept = context;
+    kept->states++;
+    kept->marked += state->marks.known && state->marks.exists && state->marks.ends_ms == 77 ? 1 : 0;
     return state->version == 7 && state->state.length == 5 ? 0 : 1;
 }
 
@@ -78,6 +87,7 @@ static void check(struct store_fixture *fixture, int version) {
     int error = fixture->store->methods->visit_kept(fixture->store, &visitor, &problem);
     assert_int_equal(error, version >= STATES_SINCE ? 0 : GS_ENOTFOUND);
     assert_int_equal(kept.states, version >= STATES_SINCE ? 1 : 0);
+    assert_int_equal(kept.marked, version >= MARKS_SINCE ? 1 : 0);
     while (more) {
         assert_int_equal(fixture->store->methods->project(fixture->store, 1000, &more), 0);
     }

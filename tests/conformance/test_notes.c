@@ -66,6 +66,11 @@ static void test_a_note_is_kept_replaced_and_forgotten(void **state) {
     assert_int_equal(gs_notes_visit(notes, take_one, &found, &problem), 0);
     assert_int_equal(found.length, strlen("second, longer"));
     assert_memory_equal(found.bytes, "second, longer", found.length);
+    found.length = 0;
+    assert_int_equal(gs_notes_read(notes, "self", &found), 0);
+    assert_int_equal(found.length, strlen("second, longer"));
+    assert_int_equal(gs_notes_read(notes, "other", &found), GS_EIO);
+    assert_int_equal(gs_notes_read(notes, "../self", &found), GS_EINVAL);
     assert_int_equal(gs_notes_visit(notes, stop, NULL, &problem), 42);
     assert_int_equal(gs_notes_remove(notes, "self"), 0);
     assert_int_equal(gs_notes_remove(notes, "self"), 0);

@@ -2,6 +2,7 @@
  * cuts are not tried: what the kernel was given, it keeps when a process dies.) */
 #define _GNU_SOURCE /* unshare */
 #include "store_fixture.h"
+#include "tests/unit/random.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -233,7 +234,10 @@ static int keep_one(struct gs_store *store, size_t size) {
     struct gs_keep keep = {.low = 1, .position = 1, .states = &state, .count = 1};
     uint8_t *room = gs_buffer_reserve(&state.state, size);
     assert_non_null(room);
-    memset(room, 's', size);
+    struct random random = {.state = 1}; /* pieces that are alike would take the room of one */
+    for (size_t i = 0; i < size; i++) {
+        room[i] = (uint8_t)random_below(&random, 128);
+    }
     gs_buffer_text(&keep.core, "core");
     for (int i = 0; i < GS_KEEP_JOURNALS; i++) {
         keep.journals[i] = (struct gs_keep_entries){.first = 1, .last = 0, .oldest = 1};

@@ -172,7 +172,10 @@ static void check_records(struct store_fixture *fixture, struct gs_history_reade
         const struct expected_record *expected = &fixture->log.records[i];
         struct gs_buffer record = {0};
         assert_int_equal(reader->methods->record(reader, i + 1, &record), 0);
-        assert_int_equal(reader->methods->origin_record(reader, &expected->origin, expected->last_seq, &record), 0);
+        uint64_t position = 0;
+        assert_int_equal(
+            reader->methods->origin_record(reader, &expected->origin, expected->last_seq, &record, &position), 0);
+        assert_int_equal(position, i + 1);
         assert_int_equal(record.length, 2 * expected->bytes.length);
         assert_memory_equal(record.bytes, expected->bytes.bytes, expected->bytes.length);
         assert_memory_equal(record.bytes + expected->bytes.length, expected->bytes.bytes, expected->bytes.length);

@@ -145,6 +145,95 @@ static void test_states_for_looking_back(void **state) {
     reader->methods->close(reader);
 }
 
+/* ---- marks: what a core wants to know of states that it does not read ---- */
+
+static struct gs_keep_marks marks_of(uint64_t version) {
+    struct gs_keep_marks marks = {.known = version % 2 == 1,
+                                  .exists = version % 3 > 0,
+                                  .has_rights = version % 5 > 0,
+                                  .leaves_rights = version % 7 > 0,
+                                  .ends_ms = version * 1000};
+    memset(marks.leaf.bytes, (int)version, sizeof marks.leaf.bytes);
+    return marks;
+}
+
+static void keep_marked(struct store_fixture *fixture, uint64_t position, const char *id, uint64_t version) {
+    struct gs_keep_state state = {.type = text("player"),
+                                  .id = text(id),
+                                  .version = version,
+                                  .position = position,
+                                  .updated = version << 16,
+                                  .marks = marks_of(version)};
+    struct gs_keep keep = {.low = 1, .position = position, .states = &state, .count = 1};
+    for (int i = 0; i < GS_KEEP_JOURNALS; i++) {
+        keep.journals[i].first = 1; /* none */
+    }
+    fill(&state.state, "bytes");
+    gs_keep_state_hash(&state);
+    fill(&keep.core, "core");
+    assert_int_equal(fixture->store->methods->keep(fixture->store, &keep), 0);
+    gs_buffer_close(&state.state);
+    gs_buffer_close(&keep.core);
+}
+
+static int nothing(void *context, uint64_t low, uint64_t position, struct gs_slice core) {
+    (void)context;
+    (void)low;
+    (void)position;
+    (void)core;
+    return 0;
+}
+
+/* Its marks are those of its version, if it has any; bytes may be missing only of one that has, and is not wanted. */
+static int on_marked(void *context, const struct gs_keep_state *state) {
+    const struct gs_keep_marks expected = marks_of(state->version);
+    const struct gs_keep_marks *marks = &state->marks;
+    uint32_t *seen = context;
+    assert_int_equal(marks->known, expected.known);
+    if (marks->known) {
+        assert_int_equal(marks->exists, expected.exists);
+        assert_int_equal(marks->has_rights, expected.has_rights);
+        assert_int_equal(marks->leaves_rights, expected.leaves_rights);
+        assert_int_equal(marks->ends_ms, expected.ends_ms);
+        assert_memory_equal(marks->leaf.bytes, expected.leaf.bytes, sizeof marks->leaf.bytes);
+    }
+    if (!marks->known || state->id.bytes[0] == 'w') {
+        assert_int_equal(gs_slice_compare(gs_slice_make(state->state.bytes, state->state.length), text("bytes")), 0);
+    }
+    assert_int_equal(*seen >> state->version & 1, 0);
+    *seen |= 1U << state->version;
+    return 0;
+}
+
+static bool wants_bytes(void *context, struct gs_slice type, struct gs_slice id) {
+    (void)context;
+    assert_true(gs_slice_is(type, "player"));
+    return id.bytes[0] == 'w';
+}
+
+static void test_marks(void **state) {
+    struct store_fixture *fixture = *state;
+    keep_marked(fixture, 2, "a", 11);
+    keep_marked(fixture, 3, "b", 12); /* kept without, as earlier versions did */
+    keep_marked(fixture, 4, "c", 13);
+    keep_marked(fixture, 5, "c", 14);
+    keep_marked(fixture, 6, "d", 16);
+    keep_marked(fixture, 7, "d", 17);
+    keep_marked(fixture, 8, "wanted", 19);
+    for (int round = 0; round < 4; round++) {
+        uint32_t seen = 0;
+        const struct gs_kept_visitor visitor = {.context = &seen,
+                                                .checkpoint = nothing,
+                                                .state = on_marked,
+                                                .wants_bytes = round % 2 == 0 ? NULL : wants_bytes};
+        assert_int_equal(fixture->store->methods->visit_kept(fixture->store, &visitor, NULL), 0);
+        assert_int_equal(seen, 1 << 11 | 1 << 12 | 1 << 14 | 1 << 17 | 1 << 19); /* the newest of each */
+        if (round == 1) {
+            reopen(fixture);
+        }
+    }
+}
+
 static int count_record(void *context, uint64_t position, struct gs_slice record) {
     uint64_t *next = context;
     assert_int_equal(position, (*next)++);
@@ -167,6 +256,7 @@ int main(void) {
         ON_ALL(test_not_past_the_log),
         ON_ALL(test_states_for_looking_back),
         ON_ALL(test_replay_after),
+        ON_ALL(test_marks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -70,8 +70,6 @@ copy_sources() {
 }
 
 check_refusals() {
-    expect 2 "$copy/deploy/up.sh" --redis
-    [[ $complained == *"not available yet"* ]] || fail "--redis: $complained"
     expect 2 "$copy/deploy/up.sh" --nonsense
     expect 0 "$copy/deploy/down.sh"
 }
@@ -265,6 +263,31 @@ check_postgres() {
     ((count == 1)) || fail "the data did not survive"
 }
 
+# Each region with a Redis of its own, which goes with its node and comes again with it.
+check_redis() {
+    local try port process servers
+    for try in "--redis" ""; do
+        expect 0 "$copy/deploy/down.sh"
+        # shellcheck disable=SC2086 # nothing, or one word
+        expect 0 "$copy/deploy/up.sh" --no-demo $try
+        [[ $said == *"eu-west: Redis (process "* && $said == *CONVERGED* ]] || fail "up $try: $said"
+        for port in "$UP_FIRST_PORT" $((UP_FIRST_PORT + 10)) $((UP_FIRST_PORT + 20)); do
+            curl -fsS --noproxy '*' "http://127.0.0.1:$port/health" |
+                grep -q '"cache":{"status":"ok","redis":{"breaker":"closed"' || fail "the node on $port has no Redis"
+        done
+        servers=$(cat "$cluster"/*/redis.pid)
+        (($(wc -w <<<"$servers") == 3)) || fail "not three servers: $servers"
+    done
+    expect 0 "$copy/deploy/up.sh" --no-demo
+    [[ $(cat "$cluster"/*/redis.pid) == "$servers" ]] || fail "a second run touched a Redis"
+    expect 0 "$copy/deploy/down.sh"
+    for process in $servers; do
+        [[ -z $(tr -d '\0' 2>/dev/null <"/proc/$process/cmdline" || true) ]] || fail "down.sh left a Redis running"
+    done
+    [[ ! -e $(<"$cluster/redis") ]] || fail "down.sh left the sockets' folder"
+    expect 0 "$copy/deploy/up.sh" --no-demo
+}
+
 # In a container: root, no user namespaces, and a folder that nobody else can look into.
 check_closed_folder() {
     local place
@@ -294,5 +317,6 @@ check_tls
 check_failing_node
 check_foreign_process
 check_postgres
+check_redis
 check_closed_folder
 echo "front door: all well"

@@ -151,7 +151,8 @@ done
 dpkg-deb -x "$made" "$home/files"
 "$home/files/usr/bin/globalstate" --version >/dev/null || fail "the packaged program does not start"
 for file in lib/systemd/system/globalstate.service etc/globalstate/globalstate.env usr/share/man/man1/globalstate.1.gz \
-    usr/share/bash-completion/completions/globalstate usr/share/doc/globalstate/{operations.md,alerts.yml}; do
+    usr/share/bash-completion/completions/globalstate \
+    usr/share/doc/globalstate/{operations.md,alerts.yml,prometheus.yml,globalstate.json}; do
     [[ -s $home/files/$file ]] || fail "the package lacks $file"
 done
 rm -r "$home/files"

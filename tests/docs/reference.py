@@ -13,7 +13,7 @@ import sys
 from typing import Any, Callable
 
 PLACE = re.compile(r"(<!-- table: (\w+) -->\n).*?(<!-- end of table -->)", re.S)
-SETTING = re.compile(r"^  (\w+) +--([\w-]+) +(.*?)(?: \((?:(\d+) to (\d+), )?default ([^()]*)\))?$")
+SETTING = re.compile(r"^  (\w+) +--([\w-]+) +(.*?)(?: \((?:(\d+) to (\d+))?(?:, )?(?:default ([^()]*))?\))?$")
 METHODS = ("get", "post", "put", "patch", "delete")
 MAKE_AGAIN = "ninja -C build reference"
 
@@ -43,7 +43,7 @@ def settings(program: str, _: Any) -> str:
             given = f"`{default}`" if default else ""
             if least:
                 given += f" ({int(least):,} to {int(most):,})" if int(most) < 1 << 40 else f" (at least {int(least):,})"
-            sections[-1][1].append((f"`{name}`", given, cell(meaning), f"`--{flag}`"))
+            sections[-1][1].append((f"`{name}`", given.strip(), cell(meaning), f"`--{flag}`"))
         elif line.startswith("  "):
             sys.exit(f"reference.py: not understood in the settings: {line}")
         elif line:
@@ -54,7 +54,7 @@ def settings(program: str, _: Any) -> str:
 
 def commands(program: str, _: Any) -> str:
     text = []
-    for name, does in re.findall(r"^  (\w+) +(.*)$", said(program), re.M):
+    for name, does in re.findall(r"^  ([\w-]+) +(.*)$", said(program), re.M):
         text.append(f"## {name}\n{does[0].upper()}{does[1:]}.\n".replace("<", "\\<"))
         if name != "serve":  # its settings have a page of their own
             text.append("```\n" + said(program, name).strip() + "\n```\n")

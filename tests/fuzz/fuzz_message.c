@@ -64,6 +64,21 @@ static void encode(const struct gs_message *message, struct gs_buffer *out) {
     case GS_MESSAGE_STORED:
         gs_message_write_stored(&message->ask.stored, out);
         break;
+    case GS_MESSAGE_HOME:
+        gs_message_write_home(&message->ask.home, out);
+        break;
+    case GS_MESSAGE_HEAD:
+        gs_message_write_head(&message->ask.head, out);
+        break;
+    case GS_MESSAGE_OWNED:
+        gs_message_write_owned(&message->ask.owned, out);
+        break;
+    case GS_MESSAGE_VOLATILE:
+        for (uint32_t i = 0; i < message->news.count; i++) {
+            gs_volatile_item_write(&message->news.items[i], &records);
+        }
+        gs_message_write_volatile(&message->news, gs_slice_make(records.bytes, records.length), out);
+        break;
     case GS_MESSAGE_PING:
     case GS_MESSAGE_PONG:
         gs_message_write_ping(message->kind == GS_MESSAGE_PONG, message->time_ms, out);

@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-enum { FACTOR = 128 };
+enum { FACTOR = 128, OF_PARTS = 5 /* the version */ };
 
 static void require_bytes(const struct gs_aggregate *state, const uint8_t *data, size_t size) {
     struct gs_buffer bytes = {0};
@@ -42,11 +42,13 @@ static void show(const struct gs_aggregate *state) {
     gs_buffer_close(&other);
 }
 
-/* Counts the rights that are left; what their holders have adds up to them, unless a sum is shown saturated. */
+/* Counts the rights that are left; bound, pool and what the holders have add up to the value, unless one is shown
+ * saturated. */
 static int visit_rights(void *context, const struct gs_rights *rights) {
     uint32_t *above = context;
-    int64_t sum = rights->bound;
-    bool exact = rights->value != INT64_MAX && rights->value != INT64_MIN;
+    int64_t sum = 0;
+    bool exact = rights->value != INT64_MAX && rights->value != INT64_MIN && rights->pool != INT64_MAX &&
+                 rights->pool != INT64_MIN && !__builtin_add_overflow(rights->bound, rights->pool, &sum);
     for (uint32_t i = 0; i < rights->count && exact; i++) {
         FUZZ_REQUIRE(rights->holders[i].rights != 0);
         int64_t held = rights->holders[i].rights;
@@ -98,6 +100,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     int error = gs_aggregate_decode(data, size, &memory, &state);
     fuzz_require_within(&count, size, FACTOR);
     require_context(state, data, size);
+    struct gs_buffer full = {0};
+    if (error == 0 && data[1] == OF_PARTS) { /* its origins may stand in any order: what it holds has other bytes */
+        FUZZ_REQUIRE(gs_aggregate_encode(state, GS_ENCODE_FULL, &full) == 0);
+        gs_aggregate_free(state);
+        data = full.bytes;
+        size = full.length;
+        FUZZ_REQUIRE(gs_aggregate_decode(data, size, &memory, &state) == 0);
+    }
     if (error == 0) {
         require_bytes(state, data, size);
         struct gs_aggregate *clone = gs_aggregate_clone(state, NULL);
@@ -109,6 +119,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         erase(clone);
         gs_aggregate_free(clone);
     }
+    gs_buffer_close(&full);
     gs_aggregate_free(state);
     FUZZ_REQUIRE(count.now == 0);
     return 0;

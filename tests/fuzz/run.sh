@@ -20,7 +20,8 @@ build_library() {
     exec 9>"$out/lock"
     flock 9
     local http=$root/node/http/server
-    local -a sources=("$root/crdt" "$root/gossip" "$root/node/auth" "$http/framing.c" "$http/target.c" "$http/fault.c")
+    local -a sources=("$root/crdt" "$root/gossip" "$root/node/auth" "$root/node/sheet"
+        "$http/framing.c" "$http/target.c" "$http/fault.c")
     local -a inputs=("${sources[@]}" "$root/include" "$root/tests/fuzz/run.sh")
     if [[ -f $out/library.a && -z $(find "${inputs[@]}" -newer "$out/library.a" -name '*.[chs]*') ]]; then
         return 0
@@ -50,4 +51,4 @@ if ((status != 0)); then
     input=$(find "$out" -maxdepth 1 -name "$target-*" -printf '%T@ %p\n' | sort -n | tail -n 1 | cut -d ' ' -f 2-)
     echo "again: $out/fuzz_$target $input"
 fi
-exit "$status"
+exit "$((status != 0))" # libFuzzer ends with 77, which means "skipped" to who runs the tests

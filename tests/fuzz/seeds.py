@@ -33,9 +33,16 @@ def batches(data):
 
 def deltas(data):
     yield bytes.fromhex("0192009195180091a16890920506")  # observe [5, 6], as an inverse writes it
+    yield bytes.fromhex("01920092951f0091a162900296560191a16202a17801")  # reset to season 2, and a score in it
     for vector in vectors(data):
         for delta in vector["deltas"]:
             yield bytes([delta["seq"]]) + bytes.fromhex(delta["bytes"])
+
+
+def states(data):
+    yield bytes.fromhex("9405c420" + "bb" * 16 + "aa" * 16 + "92010192909193a16207920290")  # of parts; a season
+    for vector in vectors(data):
+        yield bytes.fromhex(vector["full"])
 
 
 def joins(data):
@@ -162,14 +169,31 @@ def frames(_):
         yield said.to_bytes(3, "little") + frame
 
 
+SHEETS = [
+    "id,name,gold\r\nada,\"Ada \"\"x\"\" \n2\",\"1,234.5\"\r\nbob,'=1,(5)\r\n",
+    "sep=;\nID;a;b\n007;1,5 €;31.12.2026 12:30\n",
+    "title\n\n;;\nid;a;b\nx;WAHR;\"[1,2]\"\ny;falsch;a, b\n",
+    "id\ta\n1.2E+15\t1/31/2026\n",
+    "id|a\nx|M\u00fcller\nTotal|#REF!\n",
+    '[{"id":"x","a":[1,2.0]},\n{"id":5,"b":null},]',
+    '{"id":"x"}\r\n{"id":"y","a":"\'1"\n{"id":"z"}']
+
+
+def sheets(_):
+    for text in SHEETS:
+        for encoding in ("utf-8", "utf-8-sig", "utf-16", "cp1252"):
+            yield text.encode(encoding)
+
+
 SEEDS = {
+    "sheet": sheets,
     "compress": frames,
     "head": lambda data: ((text + "\r\n").encode() for text in HEADS),
     "jwt": tokens,
     "pointer": lambda data: (text.encode() for text in POINTERS),
     "delta": deltas,
     "join": joins,
-    "state": lambda data: (bytes.fromhex(vector["full"]) for vector in vectors(data)),
+    "state": states,
     "json": lambda data: (b"\x18" + text.encode() for text in JSON + [json.dumps(v["json"]) for v in vectors(data)]),
     "batch": lambda data: batches(data) + [body(record) for record in batches(data)],
     "message": messages,

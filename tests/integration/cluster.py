@@ -19,6 +19,7 @@ from ports import free_port  # noqa: E402
 REGIONS = ("eu-west", "us-east", "ap-south")
 READY_SECONDS = 30
 STOP_SECONDS = 15
+RACE = 66  # the status with which ThreadSanitizer ends a program
 # ThreadSanitizer and friends make one line of text per finding; a clean node writes none of these.
 SANITIZER_MARKS = ("ERROR: AddressSanitizer", "ERROR: LeakSanitizer", "runtime error:", "WARNING: ThreadSanitizer")
 
@@ -93,7 +94,7 @@ class Node:
     def __init__(self, cluster, region):
         self.cluster, self.region = cluster, region
         self.directory = os.path.join(cluster.directory, region)
-        self.http_port, self.gossip_port = free_port(), free_port()
+        self.http_port, self.stream_port, self.gossip_port = free_port(), free_port(), free_port()
         self.key_file = os.path.join(self.directory, "key")
         self.log_path = os.path.join(self.directory, "node.log")
         self.seeds, self.extra, self.process = [], {}, None
@@ -104,6 +105,7 @@ class Node:
         """What the node is started with; a value of None leaves the setting out."""
         settings = {
             "SERVER_ADDR": f"127.0.0.1:{self.http_port}",
+            "STREAM_ADDR": f"127.0.0.1:{self.stream_port}",
             "GOSSIP_ADDR": f"127.0.0.1:{self.gossip_port}",
             "GS_REGION": self.region,
             "GS_SEEDS": ",".join(self.seeds),
@@ -160,6 +162,8 @@ class Node:
         status = self.process.wait(seconds)
         _running.discard(self.process)
         self.process = None
+        if status == RACE:
+            print(self.log()[-8000:], file=sys.stderr)
         return status
 
     def kill(self):

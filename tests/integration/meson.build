@@ -8,6 +8,10 @@ integration_tests = [
   ['transport_learned', files('test_transport_learned.c'), [transport_fixture]],
   ['transport_abuse', files('test_transport_abuse.c'), [transport_fixture]],
   ['store_thread', files('test_store_thread.c'), [store_uv, test_batches]],
+  ['redis', files('test_redis.c', 'redis_server.c', 'redis_fixture.c'), [cache]],
+  ['redis_schedules', files('test_redis_schedules.c', 'redis_server.c', 'redis_fixture.c'), [cache]],
+  ['loader', files('test_loader.c', 'redis_server.c', 'redis_fixture.c'), [serve]],
+  ['redis_peer', files('test_redis_peer.c', 'redis_fixture.c'), [cache]],
 ]
 foreach t : integration_tests
   test(t[0], executable('test_' + t[0], t[1], dependencies: [cmocka] + t[2], include_directories: root_include), suite: 'integration', timeout: 240)
@@ -20,6 +24,7 @@ http_tests = [
   ['http_framing', files('test_http_framing.py')],
   ['http_clients', files('test_http_clients.py')],
   ['http_guards', files('test_http_guards.py')],
+  ['partial', files('test_partial.py')],
 ]
 foreach t : http_tests
   test(t[0], python3, args: [t[1], http_test_server], suite: 'integration', timeout: 240)
@@ -49,6 +54,12 @@ process_tests = [
   ['bounded_counters', files('test_bounded_counter.py'), [], 180],
   ['grants', files('test_grants.py'), [], 240],
   ['waits', files('test_waits.py'), [], 120],
+  ['index', files('test_index.py'), [], 300],
+  ['homes', files('test_homes.py'), [], 180],
+  ['live', files('test_live.py'), [], 240],
+  ['live_chaos', files('test_live_chaos.py'), [], 240],
+  ['subscriptions', files('test_subscriptions.py'), [], 240],
+  ['subscriptions_chaos', files('test_subscriptions_chaos.py'), [], 240],
   ['volatile', files('test_volatile.py'), [], 180],
   ['expiry', files('test_expiry.py'), [], 180],
   ['token_keys', files('test_token_keys.py'), [], 120],
@@ -62,6 +73,7 @@ process_tests = [
   ['gossip_port', files('test_gossip_port.py'), [], 240],
   ['cli', files('test_cli.py'), [], 120],
   ['history', files('test_history.py'), [], 120],
+  ['find_history', files('test_find_history.py'), [], 240],
   ['rollback', files('test_rollback.py'), [], 120],
   ['audit', files('test_audit.py'), [], 120],
   ['keep', files('test_keep.py'), [], 120],
@@ -72,18 +84,28 @@ process_tests = [
   ['ipv6', files('test_ipv6.py'), [http_test_server], 240],
   ['converged', files('test_converged.py'), [], 120],
   ['health', files('test_health.py'), [], 180],
+  ['watching', files('test_watching.py'), [], 180],
+  ['analytics', files('test_analytics.py'), [], 180],
+  ['cache', files('test_cache.py'), [], 300],
   ['schema', files('test_schema.py'), [], 180],
+  ['edge', files('test_edge.py'), [], 120],
   ['rules_check', files('test_rules_check.py'), [], 180],
   ['service', files('test_service.py'), [], 120],
   ['backup', files('test_backup.py'), [], 180],
   ['heal', files('test_heal.py'), [], 180],
+  ['import', files('test_import.py'), [], 240],
+  ['boards', files('test_boards.py'), [], 180],
+  ['large', files('test_large.py'), [], 240],
   ['bootstrap', files('test_bootstrap.py'), [], 180],
   ['left_behind', files('test_left_behind.py'), [], 300],
 ]
 # What sanitizers cannot run: they get on with libfaketime as badly as it with them, and are too slow for thin lines.
 if get_option('b_sanitize') == 'none'
   process_tests += [
+    ['allocations', files('test_allocations.py'), [count_allocations], 120],
     ['clocks', files('test_clocks.py'), [], 240],
+    ['live_long_sleep', files('test_live_long_sleep.py'), [], 120],
+    ['alerts_of_troubles', files('test_alerts.py'), [], 400],
     ['released', files('test_released.py'), [], 120],
     ['wan', files('test_wan.py'), [wan_router], 300],
   ]

@@ -37,6 +37,9 @@ class Audit(unittest.TestCase):
         self.assertEqual(len(self.audit("?subject=ada&kind=write")["entries"]), 2)
         self.assertEqual(len(self.audit("?target=/state/player/p3")["entries"]), 1)
         self.assertEqual(self.audit("?kind=write&until=2001-01-01T00:00:00Z")["entries"], [])
+        for query, count in (("actor=ada", 2), ("to=2001-01-01T00:00:00Z", 0), ("from=2101-01-01T00:00:00Z", 0)):
+            self.assertEqual(len(self.audit("?kind=write&" + query)["entries"]), count, query)
+        self.assertEqual(self.node.call("GET", "/audit?actor=ada&subject=bob").json["field"], "actor")
         found, cursor = [], ""
         while cursor is not None:
             page = self.audit(f"?kind=write&limit=2{cursor and '&cursor=' + cursor}")

@@ -233,6 +233,40 @@ class Late(unittest.TestCase):
         wait_for(lambda: f"what is gone cannot be verified: {ap.call('GET', '/sync').body}", unseen)
         wait_for("both agree", lambda: ap.status()["vector"] == eu.status()["vector"])
 
+    def test_a_large_leaderboard_comes_in_parts(self):
+        cluster = Cluster(PROGRAM, regions=(EU, AP), start=False, GS_RETENTION="*=1s")
+        self.addCleanup(cluster.close)
+        eu, ap = cluster[EU], cluster[AP]
+        cluster.write(cluster.trust_file, eu.trust_line + "\n")
+        eu.start()
+        client = eu.client(timeout=60)
+        for at in range(0, 100000, 1000):
+            ops = [{"op": "score", "path": "/board", "member": f"somebody with a longer name, {at + i}", "to": i}
+                   for i in range(1000)]
+            self.assertEqual(client.call("PATCH", "/state/game/season", {"ops": ops},
+                                         headers={"Prefer": "return=minimal"}).status, 204)
+        event = {"aggregateType": "player", "aggregateId": "p", "eventType": "t",
+                 "ops": [{"op": "increment", "path": "/gold", "by": 1}]}
+
+        def forgotten():
+            self.assertEqual(client.call("POST", "/events", {"events": [event] * 20}).status, 201)
+            return eu.status()["counters"]["recordsRemoved"] >= 100
+        wait_for("old events are gone", forgotten, 90, every=0.5)
+        cluster.write(cluster.trust_file, eu.trust_line + "\n" + ap.trust_line + "\n")
+        eu.send_signal(signal.SIGHUP)
+        ap.start(wait=False)
+        wait_for(lambda: f"ap-south has all; it says: {ap.log()[-1000:]}",
+                 lambda: ap.ready() and eu.states("player") == ap.states_if_any("player"), 60)
+        self.assertIn("a snapshot is installed", ap.log())
+        ask = "/state/game/season/entries?path=/board&from=50000&limit=1000"
+        first = ap.call("GET", ask)
+        self.assertEqual((first.status, first.json["total"]), (200, 100000))
+        self.assertEqual(first.json, client.call("GET", ask).json)
+        client.close()
+        ap.kill()
+        ap.start()
+        self.assertEqual(ap.call("GET", ask).json, first.json)
+
     def eu_forgets(self):
         """eu-west no longer has all of its log, us-east has; ap-south is to be added."""
         cluster = Cluster(PROGRAM, start=False)

@@ -456,12 +456,12 @@ class Life(Cli):
         self.assertNotIn(os.SCHED_BATCH, policies())
 
     def test_nobody_listens_where_seeds_point(self):
-        """A node alone serves; its health says so. A setting that does nothing is named."""
+        """A node alone serves; its health says so, and that its Redis is away."""
         self.node.extra["REDIS_URL"] = "redis://127.0.0.1:1"
         self.node.start()
-        wait_for("it warns", lambda: "REDIS_URL is set" in self.node.log())
         health = self.node.call("GET", "/health", bearer="").json
         self.assertEqual((health["status"], health["checks"]["gossip"]["status"]), ("degraded", "degraded"))
+        self.assertEqual(health["checks"]["cache"]["status"], "degraded")
         self.assertEqual(self.node.call("PATCH", "/state/t/x", WRITE).status, 200)
         self.assertEqual(self.node.call("GET", "/state/t/x", bearer=token()).json["state"], {"n": 1})
 

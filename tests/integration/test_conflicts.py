@@ -177,6 +177,37 @@ class Conflicts(unittest.TestCase):
         for query in ("cursor=x", "cursor=0", "cursor=-1", "limit=0", "cursor=" + "9" * 19):
             self.assertEqual(self.cluster[EU].call("GET", "/conflicts?" + query).status, 400, query)
 
+    def test_by_writer_type_and_time(self):
+        """Found by who wrote one of the values, by what event, on what, and when they met."""
+        self.collide("shop/other", rounds=2)
+        self.network.cut_all()
+        try:
+            for region, actor, kind in ((EU, "ada", "renamed"), (US, "bob", "shop.sold")):
+                answer = self.cluster[region].call("PATCH", "/state/shop/sought", {**assign(actor), "eventType": kind},
+                                                   bearer=token(actor, "state:write"))
+                self.assertEqual(answer.status, 200, answer)
+        finally:
+            self.network.heal()
+        self.cluster.wait_converged()
+        for region in REGIONS[:2]:
+            entry, = self.ledger(region, "shop/sought")["conflicts"]
+            at = entry["detectedAt"]
+            for query, found in (("actor=ada", True), ("actor=bob&limit=1", True), ("actor=eve", False),
+                                 ("eventType=renamed", True), ("eventType=shop.sold&actor=bob", True),
+                                 ("eventType=shop.sold&actor=ada", False), (f"from={at}&to={at}&type=shop", True),
+                                 (f"actor=ada&to={entry['window']['from'][:-5]}Z", False),
+                                 ("actor=ada&type=player", False)):
+                got = self.ledger(region, query="?" + query)
+                self.assertEqual(got["conflicts"], [entry] if found else [], (region, query))
+                self.assertTrue(got["next"] is None or "limit" in query, (region, query))
+                if "type=" not in query.replace("eventType=", ""):
+                    self.assertEqual(self.ledger(region, "shop/sought", "?" + query)["conflicts"], got["conflicts"])
+            for query in ("actor=ada", "eventType=renamed"):  # who wrote what is in history
+                answer = self.cluster[region].call("GET", "/conflicts?" + query, bearer=token("s", "state:read"))
+                self.assertEqual(answer.status, 403, answer)
+            names = {entry["aggregateId"] for entry in self.ledger(region, query="?type=shop")["conflicts"]}
+            self.assertEqual(names, {"other", "sought"})
+
     def test_no_conflict_without_concurrency(self):
         for region in REGIONS:
             self.write(region, "player/calm", region)

@@ -2,7 +2,7 @@
 
 Needs root and a mount namespace of its own; where there is none the tests are skipped.
 """
-import os, shlex, shutil, subprocess, sys, tempfile, time, unittest
+import os, re, shlex, shutil, subprocess, sys, tempfile, time, unittest
 
 from cluster import Cluster, wait_for
 
@@ -85,6 +85,31 @@ class Disk(unittest.TestCase):
             self.assertEqual(node.call("POST", "/events", event(), {"Idempotency-Key": "other"}).status, 201)
             self.assertEqual(node.state("a/b"), {"n": key + 1})
             self.assertTrue(node.alive())
+
+    def room(self, node):
+        return int(re.search(rb"\ngs_disk_free_bytes (\d+)", node.call("GET", "/metrics").body)[1])
+
+    @unittest.skipUnless(can_mount(), "no mount namespace")
+    def test_nearly_full(self):
+        """It is said once, before a write is refused."""
+        with OnDisk("size=100m") as disk:
+            node = disk.node
+            node.start()
+
+            def problems():
+                return [item["code"] for item in node.call("GET", "/health").json["problems"]]
+
+            self.assertEqual(problems(), [])
+            with open(disk.path("ballast"), "wb") as file:
+                file.write(b"x" * (96 * 2**20))
+            wait_for("it is said", lambda: problems() == ["disk_low"])
+            self.assertEqual(node.call("POST", "/events", event()).status, 201)
+            os.truncate(disk.path("ballast"), 94 * 2**20)  # not worth a line
+            wait_for("it is looked at again", lambda: self.room(node) > 5 * 2**20)
+            self.assertEqual(problems(), ["disk_low"])
+            os.unlink(disk.path("ballast"))
+            wait_for("it is over", lambda: not problems())
+            self.assertEqual(node.log().count('"event":"disk_low"'), 1)
 
     @unittest.skipUnless(can_mount(), "no mount namespace")
     def test_read_only(self):

@@ -105,18 +105,24 @@ class Expiry(unittest.TestCase):
         self.cluster[US].start()
         self.wait_gone("session/restart", 4 + LATE)
 
-    def test_a_write_beside_the_deletion_stays(self):
-        self.make("session/beside", inSeconds=3)
+    def beside(self, aggregate):
+        """A write that the region which deletes does not know; false if the writer's own turn to delete came."""
+        self.make(aggregate, inSeconds=6)  # nothing ends in the first five seconds of a node
         self.network.cut_all()
         try:
-            self.patch(US, "session/beside", {"op": "set", "path": "/score", "value": 7})
-            self.wait_gone("session/beside", 5, (EU,))
+            self.patch(US, aggregate, {"op": "set", "path": "/score", "value": 7})
+            self.wait_gone(aggregate, 8, (EU,))
         finally:
             self.network.heal()
         self.cluster.wait_converged()
+        return self.expired(aggregate) == [EU]
+
+    def test_a_write_beside_the_deletion_stays(self):
+        aggregate = next(name for name in ("session/b1", "session/b2", "session/b3") if self.beside(name))
         for region in REGIONS:
-            shown = self.cluster[region].call("GET", "/state/session/beside").json
-            self.assertEqual((shown["state"], shown.get("expiresAt")), ({"score": 7}, None))
+            answer = self.cluster[region].call("GET", "/state/" + aggregate)
+            self.assertEqual((answer.status, answer.json.get("state"), answer.json.get("expiresAt")),
+                             (200, {"score": 7}, None), (region, answer))
 
     def test_refusals(self):
         self.assertEqual(self.patch(EU, "session/none", expire(inSeconds=5), status=422)["code"], "guard_failed")

@@ -101,6 +101,8 @@ class Forks(unittest.TestCase):
     def decide(self, *others):
         self.make_fork()
         fork = wait_for(lambda: self.cluster[US].call("GET", "/forks").json, self.located, SECONDS)
+        metrics = self.cluster[US].call("GET", "/metrics", bearer="").body.decode()
+        self.assertIn("\ngs_forked_origins 1\n", metrics)  # an alert looks at it
         kept = next(branch for branch in fork["branches"] if branch["here"])
         self.assertEqual(kept["eventsHere"] >= 3, True, fork)
         text = self.forks()

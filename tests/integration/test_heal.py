@@ -15,8 +15,7 @@ OVER = ("completed", "failed", "cancelled")
 
 
 def path_of(node):
-    directory = os.path.join(node.directory, "data")
-    return os.path.join(directory, next(n for n in os.listdir(directory) if n.endswith(".db") and "audit" not in n))
+    return os.path.join(node.directory, "data", "globalstate.db")
 
 
 class Heal(unittest.TestCase):

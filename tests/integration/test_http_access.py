@@ -78,7 +78,7 @@ class Access(Api):
 
 class Routes(Api):
     def test_unknown(self):
-        for path in ("/", "/nothing", "/state", "/state/a/b/c", "/events/", "/a/b/c/d/e/f/g/h/i/j", "/health/x",
+        for path in ("/nothing", "/state/a/b/c", "/events/", "/a/b/c/d/e/f/g/h/i/j", "/health/x",
                      "//health"):
             self.problem(self.call("GET", path), 404, "unknown_route")
 
@@ -106,7 +106,8 @@ class Routes(Api):
     def test_health(self):
         answer = self.call("GET", "/health", bearer="")
         self.assertEqual((answer.status, answer.json["status"], answer.json["region"]), (200, "ok", "eu-west"))
-        self.assertEqual(set(answer.json["checks"]), {"store", "core", "cache", "gossip", "clock"})
+        self.assertEqual(set(answer.json["checks"]), {"store", "core", "cache", "gossip", "clock",
+                                                      "stream"})
         for mode, health, ready, live in (("store-down", "degraded", 503, 200), ("stuck", "down", 503, 503),
                                           ("well", "ok", 200, 200)):
             self.call("GET", "/state/fault/" + mode)

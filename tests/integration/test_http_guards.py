@@ -186,8 +186,10 @@ class Figures(unittest.TestCase):
             self.assertEqual(values['gs_http_requests_total{route="/state/{}/{}",method="GET",status="4xx"}'], 3)
             self.assertEqual(values['gs_http_requests_total{route="none",method="",status="4xx"}'], 1)
             buckets = [value for name, value in values.items() if name.startswith("gs_http_request_seconds_bucket"
-                       '{route="/state/{}/{}",method="GET"')]
+                       '{route="/state/{}/{}",method="GET",code="404"')]
             self.assertEqual((buckets, buckets[-1]), (sorted(buckets), 3))
+            self.assertEqual(values['gs_http_request_seconds_count{route="none",method="",code="404"}'], 1)
+            self.assertNotIn('code="other"', answer.body.decode())
             self.assertEqual(values["gs_store_up"], 1)
 
     def test_log(self):

@@ -93,8 +93,8 @@ class Keep(unittest.TestCase):
                 self.assertEqual(present, 1)
                 self.flip(table, column, where)
                 self.node.start()
+                self.assertEqual(self.picture(), before)  # a state is looked at when somebody asks for it
                 self.assertIn(named, self.node.log())
-                self.assertEqual(self.picture(), before)
                 self.write(count=600, hot="again" + table.replace("_", ""), seed=3 + len(table))
                 wait_for("states are kept again", lambda: self.kept() > 0)
                 before = self.picture()

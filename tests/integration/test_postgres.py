@@ -4,7 +4,7 @@ usage: test_postgres.py GLOBALSTATE
 
 Nothing acknowledged is lost, a retried request counts once, and everything goes on by itself.
 """
-import os, random, signal, subprocess, sys, time, unittest
+import os, random, re, signal, subprocess, sys, time, unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
 
@@ -83,8 +83,10 @@ class OnPostgres(unittest.TestCase):
 
     def breakers(self, node):
         """Of writes and of history, by /metrics; /health must say the same."""
-        lines = node.call("GET", "/metrics").body.decode().splitlines()
-        values = [int(line.split()[1]) for line in lines if line.startswith("gs_breaker_state{")]
+        text = node.call("GET", "/metrics").body.decode()
+        store, *values = [int(re.search(rf'\ngs_breaker_state{{{label}}} (\d)', text)[1])
+                          for label in ('dependency="store"', 'path="write"', 'path="history"')]
+        self.assertEqual(store, values[0])
         store = node.call("GET", "/health").json["checks"]["store"]
         names = ["closed", "half-open", "open"]
         return values, [names.index(store[field]) for field in ("breaker", "historyBreaker")]

@@ -2,9 +2,10 @@
 
 usage: test_rollback.py GLOBALSTATE
 """
-import sys, threading, unittest, uuid
+import itertools, sys, threading, unittest, uuid
 
 from cluster import Cluster, wait_for
+from forwarder import Network
 
 PROGRAM = sys.argv.pop(1)
 
@@ -16,7 +17,7 @@ def increment(by, path="/gold", **more):
 class Rollback(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = Cluster(PROGRAM, regions=("eu-west", "us-east", "ap-south"))
+        cls.cluster = Cluster(PROGRAM, network=Network(), regions=("eu-west", "us-east", "ap-south"))
         cls.addClassCleanup(cls.cluster.close)
         cls.cluster.wait_linked()
         cls.nodes = list(cls.cluster)
@@ -43,6 +44,9 @@ class Rollback(unittest.TestCase):
         """All at once, before any region has heard of another's."""
         barrier = threading.Barrier(len(calls))
         threads = [threading.Thread(target=lambda call=call: (barrier.wait(), call())) for call in calls]
+        for one, other in itertools.permutations(self.nodes, 2):
+            self.cluster.network.pause_one_way(one.region, other.region)
+        threads.append(threading.Timer(0.1, self.cluster.network.heal))
         for thread in threads:
             thread.start()
         for thread in threads:

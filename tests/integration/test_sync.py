@@ -179,9 +179,7 @@ class Sync(unittest.TestCase):
 
     def edit_state(self, node):
         """Somebody edits the newest kept state of player/hot in the database, and its checksum too."""
-        path = os.path.join(node.directory, "data")
-        name = next(name for name in os.listdir(path) if name.endswith(".db") and "audit" not in name)
-        database = sqlite3.connect(os.path.join(path, name))
+        database = sqlite3.connect(os.path.join(node.directory, "data", "globalstate.db"))
         version, position, updated, state = database.execute(
             "SELECT version, position, updated, state FROM aggregate_states WHERE id = 'hot' "
             "ORDER BY version DESC LIMIT 1").fetchone()
@@ -195,9 +193,7 @@ class Sync(unittest.TestCase):
         database.close()
 
     def kept(self, node):
-        path = os.path.join(node.directory, "data")
-        name = next(name for name in os.listdir(path) if name.endswith(".db") and "audit" not in name)
-        database = sqlite3.connect(os.path.join(path, name))
+        database = sqlite3.connect(os.path.join(node.directory, "data", "globalstate.db"))
         found = database.execute("SELECT max(version) FROM aggregate_states WHERE id = 'hot'").fetchone()[0]
         database.close()
         return found

@@ -22,4 +22,5 @@ class TimedNode(Node):
         if not os.path.exists(path):
             self.set_clock(0)
         return {**super().environment(), "LD_PRELOAD": LIBRARY, "FAKETIME_TIMESTAMP_FILE": path,
-                "FAKETIME_NO_CACHE": "1", "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
+                "FAKETIME_NO_CACHE": "1", "FAKETIME_DONT_FAKE_MONOTONIC": "1",
+                "FAKETIME_FORCE_MONOTONIC_FIX": "0"}  # with it timed waits end at once, and threads spin

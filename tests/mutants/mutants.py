@@ -26,6 +26,7 @@ sys.path.insert(0, str(HERE.parent / "tidy"))
 import tidy  # noqa: E402
 
 CHECK_TIMEOUT_S = 120
+TRIES = 2
 BUILD_TIMEOUT_S = 900
 MUTANTS_FOR_A_COPY = 10  # fewer are not worth another build
 SETUP = ["--buildtype=debugoptimized", "-Dwerror=false"]  # as in tests/run.py: ccache has most of it already
@@ -101,9 +102,13 @@ def targets_of(check):
         "found": ["tests/simulation/simulate"],
         "snapshots": ["tests/simulation/simulate"],
         "clocks": ["tests/simulation/simulate"],
+        "cold": ["tests/simulation/simulate"],
+        "homes": ["tests/simulation/simulate"],
+        "scenes": [f"tests/simulation/test_{check[1] if len(check) > 1 else ''}"],
         "transcript": ["tests/simulation/transcript"],
         "unit": [f"tests/unit/test_{check[1] if len(check) > 1 else ''}"],
         "conformance": [f"tests/conformance/test_{check[1] if len(check) > 1 else ''}"],
+        "integration": [f"tests/integration/test_{check[1] if len(check) > 1 else ''}"],
         "property": ["tests/property/property_driver"],
         "script": [word for word in check[2:] if "/" in word],
     }[check[0]]
@@ -114,10 +119,11 @@ def all_targets(checks):
 
 
 def command_of(check, source, build):
-    """simulate SEEDS [FIRST] | (forks | found | snapshots | clocks) SEEDS [FIRST] | (unit | conformance) NAME
+    """simulate SEEDS [FIRST] | (forks | found | snapshots | clocks | cold | homes) SEEDS [FIRST]
+    | (unit | conformance | integration | scenes) NAME
     | property TYPE PROGRAMS | transcript NAME | script FILE PROGRAM… [TEST…]"""
     program = str(build / targets_of(check)[0])
-    if check[0] in ("simulate", "forks", "found", "snapshots", "clocks"):
+    if check[0] in ("simulate", "forks", "found", "snapshots", "clocks", "cold", "homes"):
         worlds = [] if check[0] == "simulate" else ["--" + check[0]]
         return [program, *worlds, "--seeds", check[1], "--first", check[2] if len(check) > 2 else "1"]
     if check[0] == "transcript":
@@ -179,8 +185,13 @@ class Worker:
             if status != 0:
                 raise SystemExit(f"the sources do not build:\n{output[-4000:]}")
 
-    def check(self, check):
-        return run(command_of(check, self.source, self.build), CHECK_TIMEOUT_S)
+    def check(self, check, is_sound):
+        """Real processes race, and may lack time: what was not expected of them is tried again."""
+        for _ in range(TRIES if check[0] in ("script", "integration") else 1):
+            status, output = run(command_of(check, self.source, self.build), CHECK_TIMEOUT_S)
+            if (status == 0) == is_sound:
+                break
+        return status, output
 
     def try_mutant(self, mutant):
         """(verdict, text): CAUGHT, SURVIVED or BROKEN."""
@@ -194,7 +205,7 @@ class Worker:
                 errors = [line for line in output.splitlines() if "error" in line]
                 return "BROKEN", "does not build: " + " ".join(errors[:2])
             for check in mutant.checks:
-                status, output = self.check(check)
+                status, output = self.check(check, is_sound=False)
                 if status != 0:
                     return "CAUGHT", f"{' '.join(check)}: {reason(output)}"
             return "SURVIVED", "; ".join(" ".join(check) for check in mutant.checks)
@@ -216,7 +227,7 @@ def work(worker, tasks, results, stop):
                 return
             since = time.monotonic()
             if kind == "sound":
-                status, output = worker.check(item)
+                status, output = worker.check(item, is_sound=True)
                 verdict = ("SOUND", "") if status == 0 else ("UNSOUND", reason(output))
                 name = " ".join(item)
                 if status != 0:

@@ -75,7 +75,8 @@ class Contract:
                 raise Invalid(f"{where}: {type} is not one of {list(content)}")
             if "json" in type:
                 value = json.loads(answer.body)
-                self.schema.check(content[type]["schema"], value, where)
+                counted = "count=true" in target and "x-counted" in content[type]
+                self.schema.check(content[type]["x-counted" if counted else "schema"], value, where)
                 if type == "application/problem+json":
                     code = value["code"]
                     if value["status"] != answer.status or code not in response["x-problem-codes"]:

@@ -1,6 +1,6 @@
 """Sends every operation of the OpenAPI document and checks every answer, refusals too, against the document.
 usage: test_contract.py SERVER"""
-import os, re, sys, unittest
+import gzip, os, re, sys, unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
 from http_client import SECRET, Server, token
@@ -14,19 +14,23 @@ DEEP = b'{"a":' * 40 + b"1" + b"}" * 40
 UNREACHED = {"gone", "http_version_not_supported", "bad_request", "head_too_large", "expectation_failed",
              "unsupported_media_type", "request_timeout", "region_retired"}
 # The fake gateway fails by address, and these have none.
-NO_FAULTS = {"getCluster", "getClusterDigest", "getPeers", "getHistory", "getFeed",
+NO_FAULTS = {"postStreamTicket", "getCluster", "getClusterDigest", "getPeers", "getHistory", "findHistory", "getFeed",
              "rollBackState", "listAudit", "listConflicts", "listQuarantine", "getQuarantined", "releaseQuarantined",
-             "listForks", "getFork", "decideFork",
+             "listForks", "getFork", "decideFork", "getStateAnalytics", "getEventAnalytics",
              "listSchemas", "listViolations", "getSchema", "putSchema", "deleteSchema", "checkRules", "getCheck",
              "deleteCheck",
              "listSyncs", "postSync", "getSync", "deleteSync", "retirePeer", "exportSubject",
-             "eraseSubject", "listBans", "getBan", "banSubject", "unbanSubject"}
+             "eraseSubject", "listTypes", "listBans", "getBan", "banSubject", "unbanSubject", "listSubscriptions",
+             "getSubscription", "putSubscription", "deleteSubscription", "takeEvents", "finishEvents",
+             "listParkedEvents", "retryParkedEvents"}
 
 # Another region that holds rights (test_bounded_counter.py), a disk that is away (test_waits.py), 100,000 bans
-# (tests/unit/test_bans.c), or a long past (test_rules_check.py).
+# (tests/unit/test_bans.c), a long past (test_rules_check.py), or many aggregates (tests/unit/test_core_index.c).
 NEEDS_ANOTHER = {("rollBackState", 409, "insufficient_rights"), ("deleteState", 409, "insufficient_rights"),
                  ("rollBackState", 504, "not_yet_stored"), ("banSubject", 422, "too_large"),
-                 ("putSchema", 409, "region_too_old"), ("checkRules", 202, None)}
+                 ("putSchema", 409, "region_too_old"), ("checkRules", 202, None),
+                 ("listStates", 503, "index_not_ready"), ("findHistory", 503, "index_not_ready"),
+                 ("getHistory", 503, "index_not_ready")}
 
 
 class Everything(unittest.TestCase):
@@ -42,6 +46,10 @@ class Everything(unittest.TestCase):
         cls.sync = cls.server.call("POST", "/sync", {"mode": "verify"}).json["syncId"]
         check = cls.server.call("POST", "/rules/check", {"type": "hero", "schema": {}})
         cls.check = check.json["checkId"]
+        for kind in ("fault", "board"):
+            assert cls.server.call("PUT", "/schema/" + kind, {"public": {"maxAgeSeconds": 5}}).status == 200
+        assert cls.server.call("PUT", "/state/board/ada", {"a": 1}).status == 201
+        assert cls.server.call("PUT", "/schema/sword", {"writes": "home"}).status == 200
         cls.fork = next(item["id"] for item in items if item["reason"] == "fork")
         forks = cls.server.call("GET", "/forks").json["items"]
         cls.located = next(item["origin"] for item in forks if item["located"])
@@ -61,10 +69,18 @@ class Everything(unittest.TestCase):
         return answer
 
     def path(self, operation, **values):
-        kind = "hero" if operation.path.startswith("/schema") else "player"
+        kind = {"schema": "hero", "public": "board"}.get(operation.path.split("/")[1], "player")
+        kind = "sword" if operation.path.endswith("/home") else kind
         values = {"region": "ap-south", "type": kind, "id": "ada", "heldId": self.held, "syncId": self.sync,
-                  "checkId": self.check, "forkOrigin": self.located, **values}
+                  "checkId": self.check, "forkOrigin": self.located, "file": "style.css", **values}
         return re.sub(r"\{(\w+)\}", lambda m: values.get(m[1], "x"), operation.path)
+
+    def lease(self):
+        """Of an event that a worker has taken."""
+        id = self.new_id()
+        self.call("PUT", "/subscriptions/x", {"types": [id], "from": "start"})
+        self.call("PUT", f"/state/{id}/a", {"n": 1})
+        return self.call("POST", "/subscriptions/x/take", {}).json["lease"]
 
     def seen(self, status, code=None):
         return any(s == status and (code is None or c == code) for _, s, c in self.contract.seen)
@@ -72,11 +88,14 @@ class Everything(unittest.TestCase):
     def test_1_examples(self):
         """Every operation, with every body that the document shows, does something."""
         self.call("PUT", "/state/player/ada", {"name": "Ada"})
-        order = {"getState": 1, "getStateHead": 1, "putSchema": 1, "banSubject": 4, "rollBackState": 8,
-                 "releaseQuarantined": 9, "deleteState": 9, "unbanSubject": 9, "deleteSchema": 9}
+        order = {"getState": 1, "getStateHead": 1, "putSchema": 1, "putSubscription": 1, "banSubject": 4,
+                 "rollBackState": 8, "releaseQuarantined": 9, "deleteState": 9, "unbanSubject": 9, "deleteSchema": 9,
+                 "deleteSubscription": 9}
         for operation in sorted(self.contract.operations, key=lambda o: order.get(o.id, 5)):
             for body in operation.examples():
                 with self.subTest(operation.id):
+                    if operation.id == "finishEvents":
+                        body = {**body, "lease": self.lease()}
                     answer = self.call(operation.method.upper(), self.path(operation), body)
                     self.assertLess(answer.status, 300, answer)
 
@@ -127,6 +146,9 @@ class Everything(unittest.TestCase):
                 if method in ("GET", "HEAD"):
                     self.assertEqual(self.call(method, f"/state/fault/{id}/conflicts").status, 503)
                     self.assertEqual(self.call(method, f"/state/fault/{id}/stability").status, 503)
+                    self.assertEqual(self.call(method, f"/state/fault/{id}/entries").status, 503)
+                    self.assertEqual(self.call(method, f"/public/fault/{id}").status, 503)
+                    self.assertEqual(self.call(method, f"/public/fault/{id}/entries").status, 503)
         for method, body in (("PUT", {}), ("PATCH", {"ops": []}), ("DELETE", None)):
             self.call(method, "/state/fault/starting", body)
             self.call(method, "/state/fault/doubt", body)
@@ -137,6 +159,27 @@ class Everything(unittest.TestCase):
                 self.call("POST", "/state/read", {"aggregates": [{"type": "fault", "id": id}]})
                 self.call("GET", "/state/fault?cursor=" + id)
                 self.call("HEAD", "/state/fault?cursor=" + id)
+
+    def test_3_homes(self):
+        schema = {"public": {"maxAgeSeconds": 5}, "writes": "home"}
+        assert self.server.call("PUT", "/schema/fault", schema).status == 200
+        away, other = "/state/fault/away", "/state/player/ada"
+        for method, body in (("PUT", {}), ("PATCH", {"ops": []}), ("DELETE", None)):
+            self.assertEqual(self.call(method, away, body).json["code"], "home_unreachable")
+        self.assertEqual(self.call("POST", "/events", {
+            "aggregateType": "fault", "aggregateId": "away", "eventType": "x"}).json["code"], "home_unreachable")
+        self.call("POST", away + "/rollback", {"toVersion": 0})
+        self.assertEqual([self.call(method, away + "?newest=true").status for method in ("GET", "HEAD")], [503, 503])
+        for method, body in (("GET", None), ("HEAD", None), ("POST", {"region": "eu-west"})):
+            self.assertEqual(self.call(method, other + "/home", body).status, 404)
+        for id in ("store", "overloaded", "memory", "shutdown"):
+            for method in ("GET", "HEAD"):
+                self.assertEqual(self.call(method, f"/state/fault/{id}/home").status, 503)
+        for id in ("away", "starting", "store", "doubt", "overloaded", "memory", "shutdown"):
+            self.assertEqual(self.call("POST", f"/state/fault/{id}/home", {"region": "eu-west"}).status, 503)
+        for body in ({}, {"region": ""}, {"region": "no region"}, {"region": "nowhere"}, {"region": 1}):
+            self.assertEqual(self.call("POST", "/state/sword/ada/home", body).status, 400)
+        self.assertEqual(self.server.call("PUT", "/schema/fault", {"public": {"maxAgeSeconds": 5}}).status, 200)
 
     def test_3_syncs(self):
         nowhere = {"mode": "full", "regions": ["nowhere"]}
@@ -250,8 +293,25 @@ class Everything(unittest.TestCase):
     def test_5_reads_if(self):
         path = "/state/player/" + self.new_id()
         self.assertEqual(self.call("PUT", path, {"a": 1}).status, 201)
+        etag = self.call("PATCH", path, {"ops": []}, {"Prefer": "return=minimal"}).headers["etag"]
         for method in ("GET", "HEAD"):
             self.assertEqual(self.call(method, path, headers={"If-Match": '"x"'}).status, 412)
+            self.assertEqual(self.call(method, path + "/entries", headers={"If-Match": '"x"'}).status, 412)
+            self.assertEqual(self.call(method, path + "/entries", headers={"If-None-Match": etag}).status, 304)
+            self.assertEqual(self.call(method, path + "/entries?path=/a").status, 422)
+            self.assertEqual(self.call(method, path + "x/entries").status, 404)
+
+    def test_5_public(self):
+        path = "/public/board/ada"
+        etag = self.call("GET", path, bearer="").headers["etag"]
+        for method in ("GET", "HEAD"):
+            self.assertEqual(self.call(method, path, headers={"If-None-Match": etag}).status, 304)
+            self.assertEqual(self.call(method, path + "x").status, 404)
+            self.assertEqual(self.call(method, path + "x/entries").status, 404)
+            self.assertEqual(self.call(method, path + "/entries?path=/a").status, 422)
+            etag_of_page = self.call("GET", path + "/entries", bearer="").headers["etag"]
+            same = {"If-None-Match": etag_of_page}
+            self.assertEqual(self.call(method, path + "/entries", headers=same).status, 304)
 
     def test_5_history(self):
         ids = [self.new_id(), self.new_id()]
@@ -289,7 +349,7 @@ class Everything(unittest.TestCase):
         self.assertEqual((listed["contradicting"], self.call("GET", path).status), (1, 404))
         self.assertEqual(self.call("PUT", path, schema).status, 200)
         self.assertEqual(self.call("GET", path).json, schema)
-        self.assertEqual(self.call("GET", "/schema").json, {"items": [{"aggregateType": "hero", "schema": schema}]})
+        self.assertIn({"aggregateType": "hero", "schema": schema}, self.call("GET", "/schema").json["items"])
         wrong = [{"op": "set", "path": "/name", "value": 1}, {"op": "set", "path": "/x", "value": 1}]
         for answer in (self.call("PUT", "/state/hero/" + id, {"name": 1, "x": 1}),
                        self.call("PATCH", "/state/hero/" + id, {"ops": wrong}),
@@ -352,7 +412,7 @@ class Everything(unittest.TestCase):
         fields = {"unset": "set", "remove": "add", "delete": "insert", "disable": "enable"}
         schemas = self.contract.document["components"]["schemas"]
         mapping = schemas["Op"]["discriminator"]["mapping"]
-        self.assertEqual(mapping.keys(), own.keys() | {"transfer", "takeover", "draw"})  # which need other regions
+        self.assertEqual(mapping.keys(), own.keys() | {"transfer", "takeover", "draw", "reset"})  # need other regions
         for op, target in mapping.items():
             self.assertIn(op, schemas[target.rsplit("/", 1)[1]]["properties"]["op"]["enum"])
         id = self.new_id()
@@ -367,6 +427,9 @@ class Everything(unittest.TestCase):
         for method, path, body in (("PATCH", "/state/ops/" + id, {}), ("POST", "/events", {
                 "aggregateType": "ops", "aggregateId": id, "eventType": "x"})):
             self.assertEqual(self.call(method, path, {**body, "ops": [once]}).json["code"], "region_too_old")
+            reset = {"op": "reset", "path": "/score", "season": 2}
+            self.contract.schema.check({"$ref": "#/components/schemas/Op"}, reset)
+            self.assertEqual(self.call(method, path, {**body, "ops": [reset]}).json["code"], "region_too_old")
 
     def test_5_rollback(self):
         id, key = self.new_id(), {"Idempotency-Key": self.new_id()}
@@ -394,6 +457,23 @@ class Everything(unittest.TestCase):
             self.call("PATCH", "/state/player/" + id, {"ops": [{"op": "max", "path": "/best", "by": best}]})
         self.assertEqual(self.call("POST", f"/state/player/{id}/rollback", {"toVersion": 1}).status, 201)
         self.assertEqual(self.call("GET", "/state/player/" + id).json["state"], {"best": 5})
+
+    def test_6_subscriptions(self):
+        path = "/subscriptions/mail"
+        for method, target in (("GET", path), ("HEAD", path), ("DELETE", path), ("POST", path + "/take"),
+                               ("GET", path + "/parked"), ("HEAD", path + "/parked"), ("POST", path + "/parked/retry")):
+            self.assertEqual(self.call(method, target).status, 404)
+        self.assertEqual(self.call("POST", path + "/done", {"lease": "x"}).status, 404)
+        many = {"types": [f"t{n}" for n in range(65)]}
+        self.assertEqual(self.call("PUT", path, many).json["code"], "too_large")
+        self.assertEqual(self.call("PUT", path, {"types": ["letter"]}).status, 201)
+        self.call("PUT", "/state/letter/a", {"n": 1})
+        taken = self.call("POST", path + "/take").json
+        self.assertEqual([event["aggregateId"] for event in taken["events"]], ["a"])
+        self.assertEqual(self.call("POST", path + "/done", {"lease": "x"}).status, 410)
+        self.assertEqual(self.call("POST", path + "/done", {"lease": taken["lease"]}).status, 204)
+        self.assertEqual(self.call("PATCH", "/state/gs.subscription/mail", {"ops": []}).status, 400)
+        self.assertEqual(self.call("DELETE", path).status, 204)
 
     def test_6_quarantine(self):
         path = "/quarantine/" + self.fork
@@ -481,6 +561,30 @@ class Everything(unittest.TestCase):
         cut = self.call("POST", "/state/read", {"aggregates": keys})
         self.assertIsNone(cut.json["items"][1])
 
+    def test_6_history(self):
+        for n in range(3):
+            self.call("POST", "/events", {"aggregateType": "sought", "aggregateId": "s", "eventType": f"kind.{n % 2}"})
+        for path in ("/history?type=sought&", "/events/sought/s?order=desc&"):
+            for query, count in (("eventType=kind.0", 2), ("eventType=kind.1&actor=tester", 1), ("actor=eve", 0)):
+                for method in ("GET", "HEAD"):
+                    found = self.call(method, path + query)
+                    self.assertEqual(found.status, 200, found)
+                self.assertEqual(len(self.call("GET", path + query).json["events"]), count, query)
+        self.assertIsNotNone(self.call("GET", "/history?type=sought&limit=1").json["next"])
+
+    def test_6_found(self):
+        fields = {"/n": {"type": "register", "index": True}}
+        self.call("PUT", "/schema/found", {"fields": fields})
+        for n in range(3):
+            self.call("PUT", f"/state/found/p{n}", {"n": n})
+        found = self.call("GET", "/state/found?where=/n:gte:1&order=-/n&limit=1").json
+        self.assertEqual(([item["state"] for item in found["items"]], found["next"] is None), ([{"n": 2}], False))
+        self.assertEqual(self.call("GET", "/state/found?where=/n:gte:1&count=true").json, {"count": 2})
+        self.assertEqual(self.call("GET", "/state/found?where=/m:eq:1").json["code"], "not_indexed")
+        schema = self.call("GET", "/schema/found").json
+        self.assertEqual(schema, {"fields": fields, "indexes": {"/n": {"ready": True, "percent": 100}}})
+        self.assertEqual(self.call("PUT", "/schema/found", schema).status, 200)
+
     def test_7_health(self):
         for id in ("store-down", "stuck", "well"):
             self.call("GET", "/state/fault/" + id)
@@ -492,6 +596,16 @@ class Everything(unittest.TestCase):
         for method in ("GET", "HEAD"):
             known = {"If-None-Match": answer.headers["etag"]}
             self.assertEqual(self.call(method, "/openapi.json", headers=known).status, 304)
+
+    def test_7_dashboard(self):
+        for path in ("/", "/dashboard/style.css"):
+            page = self.call("GET", path, bearer="")
+            self.assertIn("script-src 'self'", page.headers["content-security-policy"])
+            packed = self.call("GET", path, headers={"Accept-Encoding": "br, gzip"}, bearer="")
+            self.assertEqual(packed.headers["content-encoding"], "gzip")
+            self.assertEqual(gzip.decompress(packed.body), page.body)
+            self.assertEqual(self.call("GET", path, headers={"If-None-Match": page.headers["etag"]}).status, 304)
+        self.assertEqual(self.call("GET", "/dashboard/secrets.txt").status, 404)
 
     def test_8_nothing_else_exists(self):
         for operation in self.contract.operations:

@@ -69,6 +69,12 @@ void sim_check_identity(struct sim_world *world, struct gs_slice record) {
     if (world->forker != NULL && gs_origin_equal(&head.origin, &world->forker->branches[0].author.origin)) {
         return; /* that is what it does */
     }
+    if (world->plan.images && world->copy != 0) {
+        gs_origin cloned = gs_origin_derive(&world->nodes[world->copy].keys.public_key, &head.incarnation);
+        if (gs_origin_equal(&head.origin, &cloned)) {
+            return; /* it cannot know */
+        }
+    }
     if (2 * world->identity_count >= world->identity_capacity) {
         grow_identities(world);
     }
@@ -284,7 +290,7 @@ void sim_check_removed(struct sim_world *world, const struct sim_node *node, con
 
 void sim_check_stable(struct sim_world *world) {
     if (world->plan.wiped_disks || world->plan.restored_disks || world->plan.lying_disks || world->plan.forks ||
-        world->failed) {
+        world->plan.clones || world->failed) {
         return; /* who has lost what it had acknowledged takes it back */
     }
     for (uint32_t i = 0; i < world->plan.nodes; i++) {
@@ -427,7 +433,7 @@ static void check_queue(struct sim_world *world, const struct sim_node *node) {
     }
     /* A disk that was wiped, or a node that was taken out, may have been the only one with what they wait for. */
     if (stats.causal_bytes > 0 && !world->plan.wiped_disks && !world->plan.restored_disks && !world->plan.lying_disks &&
-        !world->plan.byzantine && !lacks_a_node(world)) {
+        !world->plan.byzantine && !world->plan.clones && !lacks_a_node(world)) {
         sim_fail(world, "bounded: %llu bytes wait in node %u, which lacks nothing",
                  (unsigned long long)stats.causal_bytes, node->index);
     }
@@ -493,6 +499,7 @@ void sim_forgive(struct sim_world *world, const struct sim_node *node) {
         }
     }
     forget_identities(world);
+    sim_homes_forgive(world, node);
     for (uint32_t i = 0; i < world->call_count; i++) {
         struct sim_call *call = &world->calls[i];
         bool elsewhere = true;

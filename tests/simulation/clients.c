@@ -1,7 +1,6 @@
 /* Clients: each call is one request, with an idempotency key, that is repeated until it is answered. What it asks for
  * is a function of the seed and its number, so that a retry asks for the same. */
 #include "tests/simulation/checks.h"
-#include "tests/simulation/forker.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -382,12 +381,13 @@ void sim_client_answered(struct sim_world *world, struct sim_node *node, struct 
     if (command == world->asked) {
         return; /* whoever asked has it */
     }
-    if (sim_retire_answered(world, command) || sim_volatile_answered(world, command)) {
+    if (sim_retire_answered(world, command) || sim_volatile_answered(world, command) ||
+        sim_homes_answered(world, command)) {
         gs_command_free(command);
         return;
     }
-    if (world->forker != NULL && command == world->forker->command) {
-        sim_forker_answered(world, command);
+    if (command == world->decisions.command) {
+        sim_decision_answered(world, command);
         return;
     }
     call->active = false;
@@ -408,6 +408,7 @@ void sim_client_answered(struct sim_world *world, struct sim_node *node, struct 
 
 /* The node is gone, and with it whatever it would have answered. */
 void sim_client_crashed(struct sim_world *world, const struct sim_node *node) {
+    sim_homes_crashed(world, node);
     if (world->retirement != NULL && world->retirement_node == node->index) {
         gs_command_free(world->retirement);
         world->retirement = NULL;
@@ -438,8 +439,10 @@ static void repeat_elsewhere(struct sim_world *world, struct sim_call *call) {
         .type = GS_CORE_COMMAND, .now_ms = sim_node_wall_ms(world, node), .mono_ms = world->now_ms, .command = command};
     struct gs_update update = {0};
     int error = gs_core_step(node->core, &event, &update);
-    /* A node that was upgraded may have yet to declare what it reads, which it does before any write. */
-    bool again = update.has_commit && !world->plan.mixed;
+    /* The step may store other things: what was about to be, or what a node that was upgraded reads. */
+    uint64_t events = stats.events_local;
+    gs_core_get_stats(node->core, &stats);
+    bool again = stats.events_local != events && !world->plan.mixed;
     if (error != 0 || update.answer_count != 1 || again) {
         sim_fail(world, "retry: call %u is carried out again by node %u", call->number, node->index);
     }
@@ -453,6 +456,9 @@ static void repeat_elsewhere(struct sim_world *world, struct sim_call *call) {
 }
 
 void sim_client_repeat_elsewhere(struct sim_world *world) {
+    for (uint32_t i = 0; i < world->plan.nodes; i++) {
+        sim_cold_end(world, &world->nodes[i]);
+    }
     for (uint32_t i = 0; i < world->call_count && !world->failed; i++) {
         if (world->calls[i].writes > 0 && !world->calls[i].forgiven && !world->calls[i].refused) {
             repeat_elsewhere(world, &world->calls[i]);

@@ -92,8 +92,7 @@ static void wipe(struct sim_world *world, struct sim_node *node) {
     }
 }
 
-/* Cuts or mends the links between a node and those of a set. */
-static void set_links(struct sim_world *world, const struct sim_node *node, uint64_t set, bool cut) {
+void sim_set_links(struct sim_world *world, const struct sim_node *node, uint64_t set, bool cut) {
     for (uint32_t i = 0; i < world->plan.nodes; i++) {
         if (i != node->index && (set >> i & 1) != 0) {
             struct sim_link *link = i < node->index ? &world->links[i][node->index] : &world->links[node->index][i];
@@ -112,7 +111,7 @@ static void restore(struct sim_world *world, struct sim_node *node) {
         sim_disk_copy(&node->backup, &node->disk);
         node->backup_due = node->backup.count > 0;
         node->unaware = sim_chance(&world->rng, 50) ? sim_random(&world->rng) : 0;
-        set_links(world, node, node->unaware, true);
+        sim_set_links(world, node, node->unaware, true);
         return;
     }
     if (node->core == NULL) {
@@ -129,8 +128,8 @@ static void restore(struct sim_world *world, struct sim_node *node) {
     sim_forgive(world, node);
     sim_check_chain(world, node);
     if (node->unaware != 0) {
-        set_links(world, node, ~node->unaware, true);
-        set_links(world, node, node->unaware, false);
+        sim_set_links(world, node, ~node->unaware, true);
+        sim_set_links(world, node, node->unaware, false);
     }
 }
 
@@ -262,6 +261,7 @@ void sim_fault(struct sim_world *world) {
 
 void sim_heal(struct sim_world *world) {
     world->healed = true;
+    sim_clone_heal(world);
     for (uint32_t a = 0; a < world->plan.nodes; a++) {
         world->nodes[a].paused_until_ms = 0;
         world->nodes[a].clock_offset_ms = world->plan.wrong_clocks ? 0 : world->nodes[a].clock_offset_ms;

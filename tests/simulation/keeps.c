@@ -52,12 +52,17 @@ void sim_keep_done(struct sim_world *world, struct sim_node *node) {
         sim_schedule(world, 1, again);
         return;
     }
-    push(world, &node->disk, node->pending_keep);
+    bool fails = world->plan.cold && !world->healed && sim_chance(&world->rng, 10);
+    if (fails && sim_chance(&world->rng, 50)) { /* else it is there, and nobody knows */
+        gs_keep_free(node->pending_keep);
+    } else {
+        push(world, &node->disk, node->pending_keep);
+    }
     node->pending_keep = NULL;
     if (sim_dies_at(world, node, SIM_KEEP_AFTER)) {
         return;
     }
-    sim_node_step(world, node, &(struct gs_core_event){.type = GS_CORE_KEPT});
+    sim_node_step(world, node, &(struct gs_core_event){.type = GS_CORE_KEPT, .kept = fails ? GS_ESTORE : 0});
 }
 
 void sim_keep_crash(struct sim_world *world, struct sim_node *node) {
@@ -180,7 +185,8 @@ bool sim_keep_restore(struct sim_world *world, const struct sim_node *node, stru
     for (uint32_t i = 0; states && i < disk->keep_count; i++) {
         for (uint32_t j = 0; j < disk->keeps[i]->count; j++) {
             if (is_newest(disk, &disk->keeps[i]->states[j], i)) {
-                restore(world, node, core, (struct gs_core_event){.restore = {.state = &disk->keeps[i]->states[j]}});
+                restore(world, node, core,
+                        (struct gs_core_event){.restore = {.states = &disk->keeps[i]->states[j], .state_count = 1}});
             }
         }
     }
@@ -254,7 +260,8 @@ static bool has_proposal(const struct gs_closings *closings, const struct gs_pro
     for (uint32_t i = 0; i < closings->proposal_count; i++) {
         const struct gs_proposal *q = &closings->proposals[i];
         if (gs_origin_equal(&p->of, &q->of) && gs_origin_equal(&p->by, &q->by) && p->seq == q->seq) {
-            return p->clock == q->clock && p->over == q->over && p->vote_count == q->vote_count;
+            /* A closing of our own is in memory before what else its commit has, and behind that in the log. */
+            return p->clock == q->clock && p->over == q->over && (p->over || p->vote_count == q->vote_count);
         }
     }
     return false;

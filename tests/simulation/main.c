@@ -1,11 +1,13 @@
-/* usage: simulate [--first SEED] [--seeds N] [--forks | --found | --snapshots | --clocks | --volatile] [--jobs N]
- * [--verbose]
+/* usage: simulate [--first SEED] [--seeds N] [--forks | --found | --snapshots | --clocks | --volatile | --homes]
+ * [--cold] [--jobs N] [--verbose]
  *
  * --forks: in every world a member signs two histories (forker.h).
  * --found: in every world disks are lost, and some of them found again.
  * --snapshots: in every world disks are lost, and logs forget soon: others can help with a snapshot only.
  * --clocks: in every world one region's clock is wrong at times, by minutes or by a month.
  * --volatile: in every world there are aggregates that live in memory alone (volatiles.c).
+ * --homes: in every world there is a type whose aggregates have one home each (homes.c).
+ * --cold, with any of these: nodes have no memory for all of their state (cold.c).
  *
  * Runs N worlds, in as many processes as --jobs says. Every sixteenth is run twice: the same seed must give the same
  * trace. The first that fails is printed with its plan; run it again with --first SEED --seeds 1. */
@@ -21,14 +23,15 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum kind { KIND_ANY, KIND_FORKS, KIND_FOUND, KIND_SNAPSHOTS, KIND_CLOCKS, KIND_VOLATILE };
+enum kind { KIND_ANY, KIND_FORKS, KIND_FOUND, KIND_SNAPSHOTS, KIND_CLOCKS, KIND_VOLATILE, KIND_HOMES };
 
 static const char *const kind_options[] = {[KIND_ANY] = "",
                                            [KIND_FORKS] = " --forks",
                                            [KIND_FOUND] = " --found",
                                            [KIND_SNAPSHOTS] = " --snapshots",
                                            [KIND_CLOCKS] = " --clocks",
-                                           [KIND_VOLATILE] = " --volatile"};
+                                           [KIND_VOLATILE] = " --volatile",
+                                           [KIND_HOMES] = " --homes"};
 
 enum {
     JOBS_MAX = 64,
@@ -40,13 +43,15 @@ struct options {
     uint32_t jobs;
     bool verbose;
     enum kind kind;
+    bool cold;
     const char *program;
 };
 
 /* Over the worlds of one process: a run in which nothing was decided, or found, proves nothing. */
 struct totals {
     uint64_t seed; /* the last one begun, for a process that dies */
-    uint64_t steps, removed, cleaned, reseeded, installed, aside, cuts, found, imported, ahead, restarts, volatiles;
+    uint64_t steps, removed, cleaned, reseeded, installed, aside, cuts, found, imported, ahead, restarts, volatiles,
+        loads, home_writes, home_moves, home_looks;
     uint64_t kills[SIM_KILL_POINTS];
 };
 
@@ -84,6 +89,10 @@ static void print_plan(const struct sim_plan *plan) {
         {plan->kill_points, "kill-points"},
         {plan->mixed, "mixed-versions"},
         {plan->rules, "rules"},
+        {plan->wrong_clocks, "wrong-clocks"},
+        {plan->cold, "cold"},
+        {plan->asides, "snapshots"},
+        {plan->clones, plan->images ? "image" : "clone"},
     };
     printf("  %u nodes, %u calls, loss %u%%, dup %u%%, delay ≤ %u ms, disk ≤ %u ms, faults every %u ms, %llu ms:",
            plan->nodes, plan->calls, plan->loss_percent, plan->dup_percent, plan->delay_ms_max, plan->disk_ms_max,
@@ -151,9 +160,43 @@ static void add_volatile(struct sim_plan *plan) {
     plan->wiped_disks = plan->restored_disks = plan->lying_disks = plan->found_disks = false;
 }
 
+/* The same world with a copy of a region, and no other disk that is lost. Only things with homes are written. */
+static void add_clone(struct sim_plan *plan, bool is_image) {
+    plan->clones = true;
+    plan->images = is_image;
+    plan->calls = 0;
+    plan->seeds = SIM_SEEDS_ALL;
+    plan->wiped_disks = plan->found_disks = plan->restored_disks = plan->lying_disks = false;
+    plan->retires = plan->mixed = false;
+    plan->chaos_ms += 9000;
+}
+
+/* The same world with a type whose aggregates have one home each, and logs in which all of it is left. Some have
+ * the faults of other kinds, too. */
+static void add_homes(struct sim_plan *plan) {
+    plan->homes = true;
+    plan->nodes = plan->nodes > 5 ? 5 : plan->nodes;
+    plan->byzantine = false;
+    plan->retention_ms = 0;
+    plan->fault_every_ms = 100 + plan->fault_every_ms % 500;
+    plan->cold = plan->seed % 11 < 2;
+    if (plan->seed % 13 < 2) {
+        add_clocks(plan);
+    }
+    if (plan->seed % 13 == 2) {
+        add_found(plan);
+    } else if (getenv("SNAP")) {
+        add_snapshots(plan);
+    } else if (getenv("CLONE")) {
+        add_clone(plan, getenv("IMAGE"));
+    } else {
+        plan->chaos_ms += 6000;
+    }
+}
+
 static void print_again(const struct options *options, uint64_t seed) {
-    printf("again: %s%s --first %llu --seeds 1\n", options->program, kind_options[options->kind],
-           (unsigned long long)seed);
+    printf("again: %s%s%s --first %llu --seeds 1\n", options->program, kind_options[options->kind],
+           options->cold ? " --cold" : "", (unsigned long long)seed);
 }
 
 static bool run_seed(struct sim_world *world, uint64_t seed, const struct options *options, struct totals *totals,
@@ -162,14 +205,13 @@ static bool run_seed(struct sim_world *world, uint64_t seed, const struct option
     struct sim_plan plan;
     totals->seed = seed;
     sim_plan_draw(seed, &plan);
-    static void (*const adds[])(struct sim_plan *) = {[KIND_FORKS] = add_fork,
-                                                      [KIND_FOUND] = add_found,
-                                                      [KIND_SNAPSHOTS] = add_snapshots,
-                                                      [KIND_CLOCKS] = add_clocks,
-                                                      [KIND_VOLATILE] = add_volatile};
+    static void (*const adds[])(struct sim_plan *) = {
+        [KIND_FORKS] = add_fork,    [KIND_FOUND] = add_found,       [KIND_SNAPSHOTS] = add_snapshots,
+        [KIND_CLOCKS] = add_clocks, [KIND_VOLATILE] = add_volatile, [KIND_HOMES] = add_homes};
     if (kind != KIND_ANY) {
         adds[kind](&plan);
     }
+    plan.cold = plan.cold || options->cold;
     bool ok = sim_world_run(world, &plan);
     if (!ok) {
         printf("FAILED seed %llu at %llu ms: %s\n", (unsigned long long)seed, (unsigned long long)world->now_ms,
@@ -195,6 +237,10 @@ static bool run_seed(struct sim_world *world, uint64_t seed, const struct option
     totals->ahead += world->ahead;
     totals->restarts += world->restarts;
     totals->volatiles += world->volatiles;
+    totals->loads += world->loads;
+    totals->home_writes += world->home_writes;
+    totals->home_moves += world->home_moves;
+    totals->home_looks += world->home_looks;
     for (int i = 0; i < SIM_KILL_POINTS; i++) {
         totals->kills[i] += world->kills[i];
     }
@@ -274,6 +320,10 @@ static struct totals add_up(const struct options *options, const struct run *run
         all.ahead += one->ahead;
         all.restarts += one->restarts;
         all.volatiles += one->volatiles;
+        all.loads += one->loads;
+        all.home_writes += one->home_writes;
+        all.home_moves += one->home_moves;
+        all.home_looks += one->home_looks;
         for (int j = 0; j < SIM_KILL_POINTS; j++) {
             all.kills[j] += one->kills[j];
         }
@@ -306,9 +356,20 @@ static bool report(const struct totals *all, const struct options *options) {
         printf("%llu volatile writes\n", (unsigned long long)all->volatiles);
         enough = seeds < 50 || all->volatiles > seeds * 20;
     }
+    if (options->kind == KIND_HOMES) {
+        printf("%llu writes to aggregates with homes, which moved %llu times; %llu reads and failed guards\n",
+               (unsigned long long)all->home_writes, (unsigned long long)all->home_moves,
+               (unsigned long long)all->home_looks);
+        enough = seeds < 50 ||
+                 (all->home_writes > seeds * 20 && all->home_moves > seeds * 10 && all->home_looks > seeds * 5);
+    }
+    if (options->cold) {
+        printf("%llu states were loaded again\n", (unsigned long long)all->loads);
+        enough = enough && (seeds < 50 || all->loads > seeds * 20);
+    }
     if (options->kind == KIND_ANY) {
         printf("%llu lives went on after their process had died\n", (unsigned long long)all->restarts);
-        enough = seeds < 50 || all->restarts > seeds / 8;
+        enough = enough && (seeds < 50 || all->restarts > seeds / 8);
     }
     printf("%llu seeds from %llu, %llu steps, %llu records removed, %llu aggregates cleaned, %llu nodes made anew, "
            "%llu snapshots installed: all checks held\n",
@@ -339,6 +400,10 @@ static bool read_options(int argc, char **argv, struct options *options) {
             options->kind = KIND_CLOCKS;
         } else if (strcmp(argv[i], "--volatile") == 0) {
             options->kind = KIND_VOLATILE;
+        } else if (strcmp(argv[i], "--homes") == 0) {
+            options->kind = KIND_HOMES;
+        } else if (strcmp(argv[i], "--cold") == 0) {
+            options->cold = true;
         } else if (strcmp(argv[i], "--verbose") == 0) {
             options->verbose = true;
         } else {
@@ -352,8 +417,8 @@ int main(int argc, char **argv) {
     struct options options;
     if (!read_options(argc, argv, &options)) {
         fprintf(stderr,
-                "usage: %s [--first SEED] [--seeds N] [--forks | --found | --snapshots | --clocks | --volatile] "
-                "[--jobs 1..%d] "
+                "usage: %s [--first SEED] [--seeds N] [--forks | --found | --snapshots | --clocks | --volatile | "
+                "--homes] [--cold] [--jobs 1..%d] "
                 "[--verbose]\n",
                 argv[0], JOBS_MAX);
         return 2;

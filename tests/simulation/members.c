@@ -36,7 +36,7 @@ void sim_members_start(struct sim_world *world, const struct sim_node *node) {
 
 void sim_check_steady(struct sim_world *world) {
     const struct sim_plan *plan = &world->plan;
-    bool calm = (plan->loss_percent == 0 || world->healed) && !plan->slow_links;
+    bool calm = (plan->loss_percent == 0 || world->healed) && !plan->slow_links && (!plan->clones || world->healed);
     for (uint32_t a = 0; a < plan->nodes && plan->nodes <= STEADY_NODES_MAX; a++) {
         for (uint32_t b = 0; b < plan->nodes; b++) {
             bool direct = is_good(world, a, b);

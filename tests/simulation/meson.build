@@ -1,6 +1,6 @@
 # Whole clusters in virtual time. `simulate --seeds N --first S` runs more; a failing seed is printed.
 simulation = static_library('simulation', files(
-  'byzantine.c', 'checks.c', 'clients.c', 'clocks.c', 'closings.c', 'disk.c', 'events.c', 'faults.c', 'forker.c', 'forms.c', 'keeps.c', 'kill_points.c',
+  'apart.c', 'byzantine.c', 'checks.c', 'clients.c', 'clocks.c', 'clones.c', 'closings.c', 'cold.c', 'decisions.c', 'disk.c', 'events.c', 'faults.c', 'forker.c', 'forms.c', 'homes.c', 'homes_model.c', 'keeps.c', 'kill_points.c',
   'members.c', 'network.c',
   'nodes.c', 'once.c', 'requests.c', 'rights.c', 'rules.c', 'snapshot.c', 'truncation.c', 'verify.c', 'versions.c', 'volatiles.c', 'witness.c', 'world.c', '../../node/store/log/base.c',
   '../../node/store/log/truncate.c',
@@ -23,7 +23,21 @@ test('simulation-found', simulate, args: ['--found', '--first', '1', '--seeds', 
 test('simulation-snapshots', simulate, args: ['--snapshots', '--first', '1', '--seeds', '200'], suite: 'simulation', timeout: 1200)
 test('simulation-clocks', simulate, args: ['--clocks', '--first', '1', '--seeds', '300'], suite: 'simulation', timeout: 1200)
 test('simulation-volatile', simulate, args: ['--volatile', '--first', '1', '--seeds', '150'], suite: 'simulation', timeout: 1200)
+test('simulation-homes', simulate, args: ['--homes', '--first', '1', '--seeds', '150'], suite: 'simulation', timeout: 1200)
+test('simulation-cold', simulate, args: ['--cold', '--first', '1', '--seeds', '300'], suite: 'simulation', timeout: 1200)
+test('simulation-cold-snapshots', simulate, args: ['--cold', '--snapshots', '--first', '1', '--seeds', '100'], suite: 'simulation', timeout: 1200)
 test('simulation-forks', simulate, args: ['--forks', '--first', '1', '--seeds', '250'], suite: 'simulation', timeout: 1200)
+
+# Logs that have grown apart for good (apart.c): rare, so one such world is always among them.
+test('simulation-apart', simulate, args: ['--snapshots', '--first', '179543000122', '--seeds', '1'], suite: 'simulation', timeout: 60)
+
+test('simulation-home-scenes', executable(
+  'test_homes',
+  files('test_homes.c'),
+  link_with: simulation,
+  dependencies: [core, test_batches, cmocka],
+  include_directories: root_include,
+), suite: 'simulation', timeout: 60)
 
 # Scenarios, a file each.
 transcript = executable(

@@ -71,7 +71,8 @@ void sim_deliver(struct sim_world *world, const struct sim_event *event) {
                                                    .message = gs_slice_make(event->bytes.bytes, event->bytes.length)}});
 }
 
-void sim_link_down(struct sim_world *world, uint32_t a, uint32_t b) {
+/* `replaced`: for `a`, by another link to the same key. */
+static void link_down(struct sim_world *world, uint32_t a, uint32_t b, bool replaced) {
     struct sim_link *link = link_of(world, a, b);
     if (!link->up) {
         return;
@@ -85,7 +86,22 @@ void sim_link_down(struct sim_world *world, uint32_t a, uint32_t b) {
                 .type = SIM_PEER_DOWN, .node = node->index, .epoch = node->epoch, .number = link->id};
             sim_schedule(world, 0, event);
         } else {
-            sim_node_step(world, node, &(struct gs_core_event){.type = GS_CORE_PEER_DOWN, .peer = {.peer = link->id}});
+            sim_node_step(world, node,
+                          &(struct gs_core_event){.type = GS_CORE_PEER_DOWN,
+                                                  .peer = {.peer = link->id, .replaced = replaced && i == 0}});
+        }
+    }
+}
+
+void sim_link_down(struct sim_world *world, uint32_t a, uint32_t b) {
+    link_down(world, a, b, false);
+}
+
+/* A node has one link to a key: that to a copy takes the place of that to its original, and the other way round. */
+static void make_room(struct sim_world *world, uint32_t node, uint32_t other) {
+    for (uint32_t i = 0; sim_is_cloned(world, other) && i < world->plan.nodes; i++) {
+        if (sim_is_cloned(world, i)) {
+            link_down(world, node, i, true);
         }
     }
 }
@@ -120,11 +136,16 @@ void sim_relink(struct sim_world *world) {
             const struct sim_link *link = link_of(world, a, b);
             bool awake =
                 world->nodes[a].paused_until_ms <= world->now_ms && world->nodes[b].paused_until_ms <= world->now_ms;
-            bool known = awake && (world->nodes[a].knows[b] || world->nodes[b].knows[a]);
+            bool known = awake && sim_region_of(world, a) != sim_region_of(world, b) &&
+                         (world->nodes[a].knows[b] || world->nodes[b].knows[a]);
             bool possible =
                 known && world->nodes[a].core != NULL && world->nodes[b].core != NULL && !link->cut[0] && !link->cut[1];
             if (possible && !link->up && sim_chance(&world->rng, 50)) {
-                link_up(world, a, b);
+                make_room(world, a, b);
+                make_room(world, b, a);
+                if (world->nodes[a].core != NULL && world->nodes[b].core != NULL) { /* none has died of that */
+                    link_up(world, a, b);
+                }
             }
         }
         uint32_t evil = world->plan.nodes;

@@ -1,5 +1,4 @@
 #include "tests/simulation/checks.h"
-#include "tests/simulation/forker.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -36,8 +35,9 @@ static struct gs_core *make_core(struct sim_world *world, const struct sim_node 
     config.address_count = 1;
     sim_forms_configure(node, &config);
     sim_requests_configure(world, &config);
-    sim_witness_configure(node, &config);
-    snprintf(config.addresses[0], sizeof config.addresses[0], "node-%u:1", node->index);
+    sim_witness_configure(world, node, &config);
+    sim_cold_configure(world, node, &config);
+    snprintf(config.addresses[0], sizeof config.addresses[0], "node-%u:1", sim_region_of(world, node->index));
     for (size_t i = 0; i < sizeof config.seed; i += 8) {
         uint64_t word = sim_random(&world->rng);
         memcpy(config.seed + i, &word, 8);
@@ -112,7 +112,7 @@ static void learn(struct sim_world *world, struct sim_node *node, const struct g
         if (memcmp(&world->nodes[i].keys.public_key, &dial->key, sizeof dial->key) != 0) {
             continue;
         }
-        snprintf(address, sizeof address, "node-%u:1", i);
+        snprintf(address, sizeof address, "node-%u:1", sim_region_of(world, i));
         if (dial->count != 1 || strcmp(dial->addresses[0], address) != 0) {
             sim_fail(world, "members: node %u is to dial a wrong address of node %u", node->index, i);
         }
@@ -138,6 +138,7 @@ void sim_node_start(struct sim_world *world, struct sim_node *node) {
     }
     node->core = core;
     know_seeds(world, node);
+    sim_cold_begin(world, node);
     sim_check_shown(world, node);
     sim_node_step(world, node, &(struct gs_core_event){.type = GS_CORE_START});
 }
@@ -204,7 +205,7 @@ void sim_node_crash(struct sim_world *world, struct sim_node *node) {
     bool with_machine = world->plan.lying_disks || (node->epoch + world->plan.seed) % 3 == 0;
     sim_witness_die(world, node, with_machine);
     sim_client_crashed(world, node);
-    sim_forker_crashed(world, node);
+    sim_decision_crashed(world, node);
     sim_count_cleaned(world, node);
     gs_core_free(node->core);
     node->core = NULL;
@@ -232,6 +233,17 @@ void sim_node_crash(struct sim_world *world, struct sim_node *node) {
     sim_check_chain(world, node);
     struct sim_event restart = {.type = SIM_RESTART, .node = node->index, .epoch = node->epoch};
     sim_schedule(world, 20 + sim_below(&world->rng, 1500), restart);
+}
+
+void sim_node_close(struct sim_node *node) {
+    gs_core_free(node->core);
+    gs_buffer_close(&node->pending);
+    gs_buffer_close(&node->requests);
+    gs_keep_free(node->pending_keep);
+    gs_truncation_free(node->pending_truncation);
+    sim_disk_clear(&node->disk);
+    sim_disk_clear(&node->backup);
+    sim_disk_clear(&node->lost);
 }
 
 void sim_node_leave(struct sim_world *world, struct sim_node *node) {
@@ -339,6 +351,9 @@ static void carry_out(struct sim_world *world, struct sim_node *node, enum gs_co
     for (uint32_t i = 0; i < update->rebuild_count; i++) {
         sim_rebuild(world, node, &update->rebuilds[i]);
     }
+    for (uint32_t i = 0; i < update->load_count; i++) {
+        sim_cold_load(world, node, &update->loads[i]);
+    }
     for (uint32_t i = 0; i < update->note_count; i++) {
         /* Notes may be lost. */
         if (update->has_cut || world->healed || !sim_chance(&world->rng, 5)) {
@@ -369,9 +384,10 @@ void sim_node_step(struct sim_world *world, struct sim_node *node, struct gs_cor
         sim_fail(world, "node %u: step %d failed: %s", node->index, (int)event->type, gs_error_name(error));
     }
     sim_check_memory(world, node, update.broken);
-    sim_witness_note(node);
+    sim_witness_note(node, update.has_commit);
     uint64_t next = update.next_mono_ms;
-    bool reload = update.reload;
+    bool reload =
+        update.reload || (update.halt && sim_is_cloned(world, node->index)); /* a service manager starts it again */
     bool has_cut = update.has_cut;
     bool set_aside = update.set_aside;
     struct gs_cut cut = update.cut;

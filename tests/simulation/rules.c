@@ -8,16 +8,17 @@
 
 #include <string.h>
 
-/* Of the fields that clients write (clients.c); /n is a counter in all of them: its sum is checked. */
+/* Of the fields that clients write (clients.c); /n is a counter in all of them: its sum is checked. That indexes follow
+ * is an invariant, too. */
 static const char *const schemas[] = {
-    "[{\"fields\":{\"/n\":{\"type\":\"counter\"},\"/max\":{\"type\":\"max\",\"max\":600000},\"/set/"
+    "[{\"fields\":{\"/n\":{\"type\":\"counter\",\"index\":true},\"/max\":{\"type\":\"max\",\"max\":600000},\"/set/"
     "*\":{\"type\":\"set\","
     "\"maxSize\":3}}}]",
     "[{\"fields\":{\"/n\":{\"type\":\"counter\",\"maxGain\":{\"by\":900000,\"perSeconds\":2}},\"/reg/*\":{\"type\":"
     "\"register\",\"immutable\":true}}}]",
-    "[{\"fields\":{\"/n\":{\"type\":\"counter\"},\"/set/*\":{\"type\":\"set_rw\"},\"/cnt/"
-    "a\":{\"type\":\"counter\",\"max\":"
-    "9},\"/max\":{\"type\":\"max\"},\"/map\":{\"type\":\"map\"}},\"closed\":true}]",
+    "[{\"fields\":{\"/n\":{\"type\":\"counter\"},\"/set/*\":{\"type\":\"set_rw\"},\"/set/a\":{\"type\":\"set_rw\","
+    "\"index\":true},\"/cnt/a\":{\"type\":\"counter\",\"max\":9,\"index\":true},\"/"
+    "max\":{\"type\":\"max\",\"index\":true},\"/map\":{\"type\":\"map\"}},\"closed\":true}]",
 };
 
 struct gs_command *sim_draw_schema(struct sim_call *call, struct sim_rng *rng) {

@@ -60,8 +60,8 @@ static struct gs_keep *make_keep(const struct gs_staged *staged, const struct gs
          entry = gs_table_next(&staged->cells, entry)) {
         const struct gs_cell *cell = (const struct gs_cell *)entry;
         struct gs_keep_state *state = &keep->states[keep->count++];
-        *state = (struct gs_keep_state){.type = copy_name(keep, cell->type),
-                                        .id = copy_name(keep, cell->id),
+        *state = (struct gs_keep_state){.type = copy_name(keep, gs_cell_type(cell)),
+                                        .id = copy_name(keep, gs_cell_id(cell)),
                                         .version = cell->version,
                                         .position = position,
                                         .updated = cell->updated};
@@ -97,7 +97,7 @@ static void check_successor(struct sim_world *world, const struct sim_node *node
         }
         gs_update_clear(&update);
         sim_keep_check(world, node, memory, disk);
-        (void)gs_digest_flush(disk, UINT64_MAX);
+        (void)gs_digest_flush(disk);
         gs_digest_tree_root(&memory->digest.tree, &roots[0], &counts[0]);
         gs_digest_tree_root(&disk->digest.tree, &roots[1], &counts[1]);
         if (counts[0] != counts[1] || memcmp(&roots[0], &roots[1], sizeof roots[0]) != 0 ||

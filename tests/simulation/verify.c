@@ -170,7 +170,7 @@ void sim_check_repair(struct sim_world *world) {
     struct sim_node *damaged = &world->nodes[sim_below(&world->rng, world->plan.nodes)];
     struct sim_node *asker = &world->nodes[sim_below(&world->rng, world->plan.nodes)];
     struct gs_cell *cell = (struct gs_cell *)gs_table_next(&damaged->core->cells, NULL);
-    while (cell != NULL && sim_is_internal(cell->type)) {
+    while (cell != NULL && sim_is_internal(gs_cell_type(cell))) {
         cell = (struct gs_cell *)gs_table_next(&damaged->core->cells, &cell->entry);
     }
     char name[64];
@@ -185,11 +185,14 @@ void sim_check_repair(struct sim_world *world) {
         return;
     }
     damaged->core->stats.aggregate_bytes +=
-        gs_aggregate_bytes(cell->aggregate) - bytes; /* its size is not the damage */
+        gs_aggregate_bytes(cell->aggregate) - bytes;                             /* its size is not the damage, … */
+    (void)gs_indexes_follow(damaged->core, gs_cell_type(cell), gs_cell_id(cell), /* … nor what it is found under */
+                            gs_aggregate_exists(cell->aggregate) ? cell->aggregate : NULL, false);
     world->flipped = true;
     damaged->core->digest.looked[0].changes = damaged->core->digest.changes; /* as if all had been written long ago */
     damaged->core->digest.scrubbed_mono_ms = 0;
-    snprintf(name, sizeof name, "\"aggregateId\":\"%.*s\"", (int)cell->id.length, (const char *)cell->id.bytes);
+    snprintf(name, sizeof name, "\"aggregateId\":\"%.*s\"", (int)gs_cell_id(cell).length,
+             (const char *)gs_cell_id(cell).bytes);
     text = run(world, asker, GS_SYNC_VERIFY);
     expect(world, text, name);
     expect(world, text, "\"aggregatesDiffering\":1");

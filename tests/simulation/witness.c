@@ -15,16 +15,17 @@
 
 #include <string.h>
 
-void sim_witness_configure(const struct sim_node *node, struct gs_core_config *config) {
+void sim_witness_configure(const struct sim_world *world, const struct sim_node *node, struct gs_core_config *config) {
     config->has_numbered = node->has_numbered;
     config->numbered = node->numbered;
-    config->machine.bytes[0] = (uint8_t)(node->index + 1);
+    config->machine.bytes[0] = (uint8_t)(sim_region_of(world, node->index) + 1);
     config->machine.bytes[1] = node->machine;
 }
 
-void sim_witness_note(struct sim_node *node) {
+void sim_witness_note(struct sim_node *node, bool commits) {
     struct gs_numbered numbered;
-    if (gs_core_get_numbered(node->core, &numbered)) {
+    /* As in node/serve: batches that are sealed behind a commit on its way are noted with their own. */
+    if ((commits || !node->core->in_flight) && gs_core_get_numbered(node->core, &numbered)) {
         node->numbered = numbered;
         node->has_numbered = true;
     }
@@ -45,9 +46,9 @@ static bool is_overtaken(const struct gs_core *core) {
 /* Its life is to go on, as far as the core can know now. A member that lies may cost it one. */
 static bool is_sound(const struct sim_world *world, const struct gs_core *core) {
     struct gs_numbered numbered;
-    return !sim_has_guest(world) && !world->plan.wiped_disks && !world->plan.asides && !world->plan.wrong_clocks &&
-           !core->waiting_for_peers && !core->must_cut && !core->must_set_aside && !core->retired &&
-           core->decision_count == 0 && !is_overtaken(core) && !core->self->forked &&
+    return !sim_has_guest(world) && !world->plan.clones && !world->plan.wiped_disks && !world->plan.asides &&
+           !world->plan.wrong_clocks && !core->waiting_for_peers && !core->must_cut && !core->must_set_aside &&
+           !core->retired && core->decision_count == 0 && !is_overtaken(core) && !core->self->forked &&
            !gs_closing_begun(core, &core->self->origin) && gs_core_get_numbered(core, &numbered) &&
            numbered.stored.seq > 0;
 }

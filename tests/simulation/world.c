@@ -1,4 +1,5 @@
 #include "node/core/check.h"
+#include "node/core/forks/fork_decision.h"
 #include "node/core/replica.h"
 #include "tests/simulation/byzantine.h"
 #include "tests/simulation/checks.h"
@@ -13,6 +14,7 @@ enum {
     RELINK_MS = 60,
     STEPS_MAX = 2000000,
     STEPS_A_PAIR = 1500,
+    LAST_MS = 9000,
     QUIET_MS = 4000,
     QUIET_EVERY = 8,
     REPAIR_EVERY = 8,
@@ -161,6 +163,9 @@ static void dispatch_to_node(struct sim_world *world, struct sim_node *node, str
     case SIM_REBUILD:
         sim_node_rebuilt(world, node, event);
         break;
+    case SIM_LOADED:
+        sim_cold_loaded(world, node, event);
+        break;
     case SIM_TRUNCATED:
         sim_truncate_done(world, node);
         break;
@@ -203,6 +208,12 @@ static void dispatch(struct sim_world *world, struct sim_event *event) {
     case SIM_VOLATILE:
         sim_volatile_act(world);
         break;
+    case SIM_HOMES:
+        sim_homes_act(world);
+        break;
+    case SIM_CLONE:
+        sim_clone_act(world);
+        break;
     case SIM_FORKER:
         sim_forker_act(world);
         break;
@@ -214,6 +225,7 @@ static void dispatch(struct sim_world *world, struct sim_event *event) {
         sim_witness_look(world);
         sim_volatile_look(world);
         sim_reseed(world);
+        sim_join_sides(world);
         sim_schedule(world, RELINK_MS, (struct sim_event){.type = SIM_RELINK});
         break;
     default:
@@ -240,6 +252,13 @@ static void schedule_beginning(struct sim_world *world) {
     }
     if (plan->volatiles) {
         sim_schedule(world, 10, (struct sim_event){.type = SIM_VOLATILE});
+    }
+    if (plan->homes) {
+        sim_schedule(world, 10, (struct sim_event){.type = SIM_HOMES});
+    }
+    if (plan->clones) {
+        sim_schedule(world, plan->chaos_ms / 4 + sim_below(&world->rng, plan->chaos_ms / 2),
+                     (struct sim_event){.type = SIM_CLONE});
     }
     if (world->byzantine != NULL) {
         sim_schedule(world, 10, (struct sim_event){.type = SIM_BYZANTINE});
@@ -278,7 +297,7 @@ static void run_until(struct sim_world *world, uint64_t until_ms, bool may_end) 
             sim_fail(world, "more than %llu steps: something goes round in circles", (unsigned long long)most);
         }
         if (may_end && world->steps % 16 == 0 && calls_done(world) && sim_all_agree(world) && sim_all_closed(world) &&
-            sim_forker_done(world) && sim_forms_open(world)) {
+            sim_forks_done(world) && sim_forms_open(world)) {
             return;
         }
     }
@@ -288,10 +307,11 @@ void sim_run_for(struct sim_world *world, uint64_t ms) {
     run_until(world, world->now_ms + ms, false);
 }
 
-/* The last acknowledgements are written; then nothing more. */
+/* The last acknowledgements are written; then nothing more. They may come late: what was asked for and lost before
+ * everything healed is asked for again after 5 s (node/core/peers/sync.c). */
 static void check_quiet(struct sim_world *world) {
     struct gs_vector before = {0};
-    run_until(world, world->now_ms + QUIET_MS, false);
+    run_until(world, world->now_ms + LAST_MS, false);
     if (!world->failed && gs_vector_copy(&before, gs_core_stored(world->nodes[0].core)) == 0) {
         run_until(world, world->now_ms + QUIET_MS, false);
     }
@@ -319,6 +339,24 @@ static void print_vectors(const struct sim_world *world) {
                core != NULL ? gs_core_stored(core)->count : 0, (unsigned long long)stats.causal_bytes,
                (unsigned long long)stats.held, (unsigned long long)stats.forks,
                (unsigned long long)stats.batches_refused);
+        for (uint32_t j = 0; core != NULL && j < core->origin_count; j++) {
+            const struct gs_origin_state *of = core->origins[j];
+            const struct gs_decision *decision = gs_decision_find(core, &of->origin);
+            if (of->waiting != NULL)
+                printf("  W %02x%02x:%d for %02x%02x:%d\n", of->origin.bytes[0], of->origin.bytes[1],
+                       (int)of->waiting->first_seq, of->waiting->blocker.origin.bytes[0],
+                       of->waiting->blocker.origin.bytes[1], (int)of->waiting->blocker.seq);
+            if (!of->forked && decision == NULL &&
+                (!gs_closing_begun(core, &of->origin) || gs_closing_find(core, &of->origin) != NULL)) {
+                continue;
+            }
+            printf("  %02x%02x %s%s%s%s%s%s%s, decision %d at %d\n", of->origin.bytes[0], of->origin.bytes[1],
+                   of->region, of == core->self ? " self" : "", of->forked ? " forked" : "",
+                   of->proof.length > 0 ? " proved" : "", of->located ? " located" : "",
+                   gs_closing_begun(core, &of->origin) ? " ending" : "",
+                   gs_closing_find(core, &of->origin) != NULL ? " closed" : "",
+                   decision != NULL ? (int)decision->state : -1, decision != NULL ? (int)decision->seq : -1);
+        }
         for (const struct gs_held *held = core != NULL ? core->held : NULL; held != NULL; held = held->next) {
             printf("  holds %02x%02x:%llu: %s\n", held->origin.bytes[0], held->origin.bytes[1],
                    (unsigned long long)held->first_seq, gs_error_name(held->reason));
@@ -365,7 +403,7 @@ bool sim_world_run(struct sim_world *world, const struct sim_plan *plan) {
     sim_forms_heal(world);
     run_until(world, plan->chaos_ms + plan->settle_ms, true);
     if (!world->failed && (!calls_done(world) || !sim_all_agree(world) || !sim_all_closed(world) ||
-                           !sim_forker_done(world) || !sim_forms_open(world))) {
+                           !sim_forks_done(world) || !sim_forms_open(world))) {
         print_vectors(world);
         sim_fail(world, "not settled %llu ms after everything healed: calls %s, vectors %s, ended lives %s, forms %s",
                  (unsigned long long)plan->settle_ms, calls_done(world) ? "done" : "open",
@@ -381,6 +419,9 @@ bool sim_world_run(struct sim_world *world, const struct sim_plan *plan) {
     }
     if (plan->volatiles) {
         sim_volatile_check(world);
+    }
+    if (plan->homes) {
+        sim_homes_check(world);
     }
     sim_check_members(world);
     sim_forker_check(world);
@@ -401,25 +442,19 @@ void sim_world_close(struct sim_world *world) {
     sim_byzantine_close(world);
     sim_forker_close(world);
     for (uint32_t i = 0; i < world->plan.nodes; i++) {
-        struct sim_node *node = &world->nodes[i];
-        gs_core_free(node->core);
-        gs_buffer_close(&node->pending);
-        gs_buffer_close(&node->requests);
-        gs_keep_free(node->pending_keep);
-        gs_truncation_free(node->pending_truncation);
-        sim_disk_clear(&node->disk);
-        sim_disk_clear(&node->backup);
-        sim_disk_clear(&node->lost);
+        sim_node_close(&world->nodes[i]);
     }
     for (uint32_t i = 0; i < world->call_count; i++) {
         gs_command_free(world->calls[i].command);
     }
     gs_command_free(world->retirement);
+    gs_command_free(world->decisions.command);
     struct sim_event event;
     while (sim_next(world, &event)) {
         sim_event_close(&event);
     }
     sim_once_close(world);
+    sim_homes_close(world);
     free(world->events);
     free(world->identities);
     gs_trust_close(&world->trust);

@@ -58,10 +58,13 @@ struct sim_plan {
     uint64_t retention_ms; /* logs forget what is older; 0: nothing */
     bool asides; /* nodes that are left behind put their logs aside by themselves (node/core/snapshot/left_behind.c) */
     bool forks;  /* a member signs two histories, and an operator decides: forker.h */
-    bool wrong_clocks; /* one region's clock is wrong at times: clocks.c */
-    bool rules;        /* clients give their type schemas: rules.c */
-    bool volatiles;    /* any node writes volatile aggregates: volatiles.c */
-    bool mixed;        /* some nodes are of an older version at first: forms.c */
+    bool wrong_clocks;   /* one region's clock is wrong at times: clocks.c */
+    bool rules;          /* clients give their type schemas: rules.c */
+    bool cold;           /* nodes have no memory for all of their state: cold.c */
+    bool volatiles;      /* any node writes volatile aggregates: volatiles.c */
+    bool homes;          /* any node writes aggregates that have one home each: homes.c */
+    bool clones, images; /* a copy of a region runs beside it; of its whole machine: clones.c */
+    bool mixed;          /* some nodes are of an older version at first: forms.c */
     uint64_t chaos_ms;
     uint64_t settle_ms;
 };
@@ -162,6 +165,7 @@ enum sim_event_type {
     SIM_TRUNCATED,
     SIM_LOG_READ,
     SIM_REBUILD,
+    SIM_LOADED,
     SIM_TIMER,
     SIM_CLIENT,
     SIM_FAULT,
@@ -170,7 +174,9 @@ enum sim_event_type {
     SIM_RETIRE,
     SIM_BYZANTINE,
     SIM_FORKER,
-    SIM_VOLATILE
+    SIM_VOLATILE,
+    SIM_HOMES,
+    SIM_CLONE
 };
 
 struct sim_event {
@@ -185,7 +191,15 @@ struct sim_event {
     bool failed;
 };
 
+struct sim_decisions {
+    uint32_t importers;         /* that decisions have named: a set */
+    bool decided;               /* and stored, as far as anybody was told */
+    struct gs_command *command; /* the decision under way; owned while nobody has answered */
+    uint32_t decider;
+};
+
 struct sim_byzantine;
+struct sim_homes;
 struct sim_forker;
 
 enum sim_kill_point {
@@ -217,6 +231,8 @@ struct sim_world {
     struct sim_link links[SIM_NODES_MAX + 1][SIM_NODES_MAX + 1]; /* [lower][higher] */
     struct sim_byzantine *byzantine;                             /* owned; NULL: none */
     struct sim_forker *forker;                                   /* owned; NULL: none */
+    struct sim_decisions decisions;
+    uint32_t copy; /* clones.c: the node that is, or was, one; 0: none */
     struct sim_call calls[SIM_CALLS_MAX];
     uint32_t call_count;
     struct sim_event *events; /* a heap; owned */
@@ -233,6 +249,7 @@ struct sim_world {
     uint64_t cleaned;   /* times that bookkeeping of an aggregate went out of a node's memory */
     uint32_t reseeded;  /* nodes that were made anew from another one's disk */
     uint32_t installed; /* snapshots */
+    uint64_t loads;     /* of states that were not in memory */
     uint32_t aside;     /* logs that were put aside */
     uint64_t kills[SIM_KILL_POINTS];
     struct gs_command *asked; /* verify.c: the command that is being answered, if it is its own */
@@ -247,6 +264,9 @@ struct sim_world {
     uint64_t cuts;                             /* logs that were cut after a decision */
     uint64_t found;                            /* disks that were lost and came back */
     uint64_t volatiles;                        /* writes of volatile aggregates */
+    struct sim_homes *homes;                   /* owned; NULL: nobody has written any */
+    uint64_t home_writes, home_moves;          /* at the end */
+    uint64_t home_looks;                       /* … reads and failed guards that were judged */
     uint64_t imported;                         /* batches that were to be written again after one */
     struct gs_aggregate *kept[SIM_AGGREGATES]; /* once.c: how some node showed them; owned */
     bool failed;
@@ -316,6 +336,9 @@ void sim_truncate_crash(struct sim_world *world, struct sim_node *node);
 /* Nodes that cannot catch up by the log begin anew with another one's disk. */
 void sim_reseed(struct sim_world *world);
 
+/* apart.c: where logs have grown apart for good, one side is kept, and the others begin anew. */
+void sim_join_sides(struct sim_world *world);
+
 /* snapshot.c */
 /* A core has one to install; taken. */
 void sim_install(struct sim_world *world, struct sim_node *node, struct gs_core_install *wanted);
@@ -339,6 +362,8 @@ void sim_node_start(struct sim_world *world, struct sim_node *node);
 /* A core that knows the notes of the node's disk, and nothing else. NULL: the world has failed. */
 struct gs_core *sim_node_new_core(struct sim_world *world, const struct sim_node *node);
 void sim_node_crash(struct sim_world *world, struct sim_node *node);
+/* Frees all that it owns. */
+void sim_node_close(struct sim_node *node);
 /* Adds to world->cleaned what the core of a node that runs has cleaned up. */
 void sim_count_cleaned(struct sim_world *world, const struct sim_node *node);
 /* Tells its peers that it leaves, says goodbye, and is gone for a while. */
@@ -358,9 +383,9 @@ void sim_clock_signed(struct sim_world *world, struct sim_node *node, const stru
 void sim_clock_look(struct sim_world *world);
 
 /* witness.c */
-void sim_witness_configure(const struct sim_node *node, struct gs_core_config *config);
+void sim_witness_configure(const struct sim_world *world, const struct sim_node *node, struct gs_core_config *config);
 /* The core was stepped: its machine notes what was numbered, before anything is stored or sent. */
-void sim_witness_note(struct sim_node *node);
+void sim_witness_note(struct sim_node *node, bool commits);
 /* The process dies; and its machine, too? */
 void sim_witness_die(struct sim_world *world, struct sim_node *node, bool with_machine);
 /* The node's disk goes on in another machine. */
@@ -380,6 +405,15 @@ bool sim_dies_at(struct sim_world *world, struct sim_node *node, enum sim_kill_p
 
 /* verify.c */
 void sim_rebuild(struct sim_world *world, struct sim_node *node, const struct gs_core_rebuild *rebuild);
+
+/* cold.c */
+void sim_cold_configure(const struct sim_world *world, const struct sim_node *node, struct gs_core_config *config);
+/* A core that was made: how much of its state may be in memory. */
+void sim_cold_begin(struct sim_world *world, const struct sim_node *node);
+/* From now on there is room for all of it, and all of it is there: for checks that step a core by themselves. */
+void sim_cold_end(struct sim_world *world, struct sim_node *node);
+void sim_cold_load(struct sim_world *world, const struct sim_node *node, const struct gs_core_load *load);
+void sim_cold_loaded(struct sim_world *world, struct sim_node *node, const struct sim_event *event);
 void sim_node_rebuilt(struct sim_world *world, struct sim_node *node, const struct sim_event *event);
 
 /* network.c */
@@ -405,6 +439,17 @@ void sim_volatile_look(struct sim_world *world);
 /* At the end: the same everywhere, then nothing. */
 void sim_volatile_check(struct sim_world *world);
 
+/* homes.c */
+void sim_homes_act(struct sim_world *world);
+/* True if the command was one of these. */
+bool sim_homes_answered(struct sim_world *world, struct gs_command *command);
+void sim_homes_crashed(struct sim_world *world, const struct sim_node *node);
+/* The node's disk has lost something. */
+void sim_homes_forgive(struct sim_world *world, const struct sim_node *node);
+/* At the end: no call is refused, and all that were ever made fit the model. */
+void sim_homes_check(struct sim_world *world);
+void sim_homes_close(struct sim_world *world);
+
 /* clients.c */
 /* Fills a write with what leads one aggregate's counters back, as the node shows it now. */
 void sim_once_lead_back(struct sim_world *world, const struct sim_node *node, struct gs_command *command);
@@ -426,7 +471,31 @@ bool sim_retire_answered(struct sim_world *world, const struct gs_command *comma
 /* True for a node that does not count any more, or may not. */
 bool sim_is_out(const struct sim_world *world, uint32_t node);
 
+/* decisions.c */
+/* In the arena; the buffer is closed. */
+struct gs_slice sim_copy_text(struct gs_arena *arena, const char *text);
+struct gs_slice sim_copy_value(struct gs_arena *arena, struct gs_buffer *buffer);
+/* One try: about this origin, or about one that some node takes for forked. */
+void sim_decide(struct sim_world *world, const gs_origin *origin);
+void sim_decide_any(struct sim_world *world);
+void sim_decision_answered(struct sim_world *world, struct gs_command *command);
+void sim_decision_crashed(struct sim_world *world, const struct sim_node *node);
+/* True if nothing of a fork is left to be done at any node. */
+bool sim_forks_done(const struct sim_world *world);
+/* Carries out what a core asks of its store. */
+void sim_node_cut(struct sim_world *world, struct sim_node *node, const struct gs_cut *cut);
+
+/* clones.c */
+void sim_clone_act(struct sim_world *world);
+void sim_clone_heal(struct sim_world *world);
+/* True for the original and for its copy, once there is one. */
+bool sim_is_cloned(const struct sim_world *world, uint32_t node);
+/* The node whose name and address it has: itself, unless it is a copy. */
+uint32_t sim_region_of(const struct sim_world *world, uint32_t node);
+
 /* faults.c */
+/* Cuts or mends the links between a node and those of a set. */
+void sim_set_links(struct sim_world *world, const struct sim_node *node, uint64_t set, bool cut);
 void sim_fault(struct sim_world *world);
 void sim_heal(struct sim_world *world);
 

@@ -2,8 +2,12 @@
 
 #include "tests/support/fake_quarantine.h"
 
+#include "node/core/home/home.h"
+#include "node/insight/feed.h"
 #include "node/script/script.h"
 #include "node/serve/bans.h"
+#include "node/serve/news.h"
+#include "node/serve/public_types.h"
 #include "node/store/log/rewrite.h"
 
 #include <pthread.h>
@@ -19,8 +23,11 @@ struct gs_gateway {
     struct gs_update update;
     struct gs_causal_gate *causal_gate;
     struct gs_bans *bans;
+    struct gs_public_types *public_types;
     struct gs_store *store;
     struct gs_history_pool *history;
+    struct gs_insight_feed *insight;
+    struct gs_news *news;
     bool store_down;
     bool stuck;
 };
@@ -39,9 +46,11 @@ static void announce(struct gs_gateway *gateway) {
         heads[count].origin = stored->heads[count].origin;
         heads[count].seq = stored->heads[count].seq;
         gs_core_write_name(gateway->core, &heads[count].origin, heads[count].region, sizeof heads[count].region);
+        gs_insight_feed_name(gateway->insight, &heads[count].origin, heads[count].region);
     }
     (void)gs_causal_gate_announce(gateway->causal_gate, heads, count);
     gs_causal_gate_open(gateway->causal_gate);
+    gs_news_tell(gateway->news);
 }
 
 /* Steps once and carries out what the core asks for, which may be another step: a commit is on disk at once. */
@@ -53,12 +62,15 @@ static int run(struct gs_gateway *gateway, struct gs_core_event event) {
         event.mono_ms = clock_ms(CLOCK_MONOTONIC);
         error = gs_core_step(gateway->core, &event, &gateway->update);
         gs_bans_follow(gateway->bans, gateway->core, &gateway->update, event.type == GS_CORE_START, event.now_ms);
+        gs_public_types_follow(gateway->public_types, gateway->core, event.type, &gateway->update, NULL, NULL);
         more = gateway->update.has_commit;
         if (event.type == GS_CORE_STORED || event.type == GS_CORE_START) {
             announce(gateway);
         }
         if (more) {
             const struct gs_commit *commit = &gateway->update.commit;
+            gs_insight_feed_hold(gateway->insight, gs_slice_make(commit->records.bytes, commit->records.length));
+            gs_insight_feed_stored(gateway->insight, 0, event.now_ms);
             bool behind = true;
             error = gateway->store->methods->append(
                 gateway->store, gs_slice_make(commit->records.bytes, commit->records.length), commit->count);
@@ -108,8 +120,12 @@ struct gs_gateway *fake_gateway_new(const char *region) {
     pthread_mutex_init(&gateway->lock, NULL);
     gateway->causal_gate = gs_causal_gate_new();
     gateway->bans = gs_bans_new();
+    gateway->public_types = gs_public_types_new();
     gateway->history = gs_history_pool_new();
-    if (gateway->causal_gate == NULL || gateway->bans == NULL || gateway->history == NULL ||
+    gateway->insight = gs_insight_feed_new(region);
+    gateway->news = gs_news_new();
+    if (gateway->causal_gate == NULL || gateway->bans == NULL || gateway->public_types == NULL ||
+        gateway->history == NULL || gateway->insight == NULL || gateway->news == NULL ||
         gs_store_open("memory:", &gateway->store, NULL) != 0 ||
         gs_history_pool_attach(gateway->history, gateway->store) != 0) {
         fake_gateway_free(gateway);
@@ -125,10 +141,13 @@ struct gs_gateway *fake_gateway_new(const char *region) {
 
 void fake_gateway_free(struct gs_gateway *gateway) {
     gs_history_pool_free(gateway->history);
+    gs_insight_feed_free(gateway->insight);
+    gs_news_free(gateway->news);
     if (gateway->store != NULL) {
         gateway->store->methods->close(gateway->store);
     }
     gs_core_free(gateway->core);
+    gs_public_types_free(gateway->public_types);
     gs_bans_free(gateway->bans);
     gs_causal_gate_free(gateway->causal_gate);
     gs_update_clear(&gateway->update);
@@ -144,6 +163,10 @@ struct gs_bans *gs_gateway_bans(struct gs_gateway *gateway) {
     return gateway->bans;
 }
 
+struct gs_public_types *gs_gateway_public_types(struct gs_gateway *gateway) {
+    return gateway->public_types;
+}
+
 static bool slice_is(struct gs_slice slice, const char *text) {
     return slice.length == strlen(text) && memcmp(slice.bytes, text, slice.length) == 0;
 }
@@ -155,8 +178,8 @@ static int fault_of(struct gs_gateway *gateway, struct gs_slice type, struct gs_
         int error;
     } faults[] = {{"overloaded", GS_EOVERLOADED}, {"starting", GS_EBUSY},   {"store", GS_ESTORE},
                   {"elsewhere", GS_ENOTSTORED},   {"doubt", GS_EUNCERTAIN}, {"shutdown", GS_ESHUTDOWN},
-                  {"memory", GS_ENOMEM}};
-    if (!slice_is(type, "fault")) {
+                  {"memory", GS_ENOMEM},          {"away", GS_EHOME}};
+    if (!slice_is(type, "fault") && !slice_is(type, GS_HOME_PREFIX "fault")) {
         return 0;
     }
     if (slice_is(id, "store-down") || slice_is(id, "stuck") || slice_is(id, "well")) {
@@ -182,7 +205,7 @@ static int command_fault(struct gs_gateway *gateway, const struct gs_command *co
     for (uint32_t i = 0; i < command->key_count && error == 0; i++) {
         error = fault_of(gateway, command->keys[i].aggregate_type, command->keys[i].aggregate_id);
     }
-    if (error == 0 && command->kind == GS_COMMAND_CONFLICTS) {
+    if (error == 0 && (command->kind == GS_COMMAND_CONFLICTS || command->kind == GS_COMMAND_HOME)) {
         error = fault_of(gateway, command->list_type, command->list_id);
     }
     return error != 0 || command->kind != GS_COMMAND_LIST ? error
@@ -204,15 +227,23 @@ void gs_gateway_call(struct gs_gateway *gateway, struct gs_command *command) {
 }
 
 struct gs_view *gs_gateway_view(struct gs_gateway *gateway, struct gs_slice type, struct gs_slice id, int *ret_error) {
+    uint8_t level = 0;
+    return gs_gateway_view_from(gateway, type, id, &(struct gs_view_fields){.count = 0}, &level, ret_error);
+}
+
+struct gs_view *gs_gateway_view_from(struct gs_gateway *gateway, struct gs_slice type, struct gs_slice id,
+                                     const struct gs_view_fields *fields, uint8_t *ret_level, int *ret_error) {
     struct gs_command *command = gs_command_new(GS_COMMAND_READ);
     const struct gs_read_key key = {.aggregate_type = type, .aggregate_id = id};
     struct gs_view *view = NULL;
+    *ret_level = 1;
     if (command == NULL) {
         *ret_error = GS_ENOMEM;
         return NULL;
     }
     command->keys = &key;
     command->key_count = 1;
+    command->fields = *fields;
     gs_gateway_call(gateway, command);
     if (command->error == 0) {
         view = gs_view_retain(command->views[0]);
@@ -225,6 +256,14 @@ struct gs_view *gs_gateway_view(struct gs_gateway *gateway, struct gs_slice type
 
 struct gs_history_pool *gs_gateway_history(struct gs_gateway *gateway) {
     return gateway->history;
+}
+
+struct gs_news *gs_gateway_news(struct gs_gateway *gateway) {
+    return gateway->news;
+}
+
+struct gs_insight_feed *gs_gateway_insight(struct gs_gateway *gateway) {
+    return gateway->insight;
 }
 
 bool gs_gateway_is_overloaded(struct gs_gateway *gateway) {

@@ -7,6 +7,7 @@
  *
  * Prints "port N" once it listens, and serves until its standard input ends. Exit status 3 and a line on standard error
  * if it cannot start. */
+#include "node/history/finding.h"
 #include "node/http/route.h"
 #include "node/http/server/server.h"
 #include "tests/support/fake_gateway.h"
@@ -118,8 +119,14 @@ int main(int argc, char **argv) {
         fprintf(stderr, "%s\n", problem.detail);
         return 3;
     }
+    if (options.http.gateway != NULL &&
+        gs_finding_start(NULL, gs_gateway_history(options.http.gateway), &options.http.finding, &problem) != 0) {
+        fprintf(stderr, "%s\n", problem.detail);
+        return 3;
+    }
     if (options.http.gateway == NULL || gs_http_server_start(&options.http, &server, &problem) != 0) {
         fprintf(stderr, "%s: %s\n", gs_error_name(problem.code), problem.detail);
+        gs_finding_end(options.http.finding);
         if (options.http.gateway != NULL) {
             fake_gateway_free(options.http.gateway);
         }
@@ -131,6 +138,7 @@ int main(int argc, char **argv) {
     while (read(STDIN_FILENO, &byte, 1) > 0) {
     }
     gs_http_server_stop(server);
+    gs_finding_end(options.http.finding);
     gs_audit_close(options.http.audit);
     fake_gateway_free(options.http.gateway);
     return 0;

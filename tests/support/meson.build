@@ -14,7 +14,7 @@ test_batches = declare_dependency(
 # The HTTP server before a gateway that steps a core by itself: what tests/integration/test_http.py talks to.
 http_test_server = executable(
   'http_test_server',
-  files('fake_gateway.c', 'fake_quarantine.c', 'http_server.c', '../../node/serve/bans.c', '../../node/serve/causal_gate.c', '../../node/serve/log.c', '../../node/serve/priority.c'),
+  files('fake_gateway.c', 'fake_quarantine.c', 'http_server.c', '../../node/serve/bans.c', '../../node/serve/causal_gate.c', '../../node/serve/cursor.c', '../../node/serve/log.c', '../../node/serve/news.c', '../../node/serve/priority.c', '../../node/serve/public_types.c'),
   include_directories: root_include,
   dependencies: [http, core, script, test_batches, sodium, threads],
 )
@@ -23,6 +23,14 @@ http_test_server = executable(
 fail_fsync = shared_library(
   'fail_fsync',
   files('fail_fsync.c'),
+  c_args: ['-D_GNU_SOURCE', '-Wno-missing-prototypes'],
+  dependencies: [cc.find_library('dl', required: false)],
+)
+
+# Preloaded by tests/integration/test_allocations.py: counts blocks of memory.
+count_allocations = shared_library(
+  'count_allocations',
+  files('count_allocations.c'),
   c_args: ['-D_GNU_SOURCE', '-Wno-missing-prototypes'],
   dependencies: [cc.find_library('dl', required: false)],
 )
@@ -49,7 +57,7 @@ globalstate_failpoints = executable(
   objects: globalstate_exe.extract_all_objects(recursive: false),
   c_args: ['-DGS_FAILPOINTS'],
   include_directories: root_include,
-  dependencies: [serve, http, auth, script, backup, curl, zlib, sodium, libpq, sqlite],
+  dependencies: [sheet, serve, stream, http, auth, script, backup, curl, zlib, sodium, libpq, sqlite],
 )
 
 # A state for scripts to look into, from JSON.

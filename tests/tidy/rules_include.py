@@ -15,12 +15,12 @@ ADAPTERS = {
     "libpq-fe.h": ("node/store/",),
     "hiredis/": ("node/cache/",),
     "civetweb.h": ("node/http/",),
-    "curl/": ("node/cli/",),
+    "curl/": ("clients/c/", "node/cli/", "node/serve/purger.c", "node/serve/url.c"),
     "lua.h": ("node/script/",),
     "lauxlib.h": ("node/script/",),
     "lualib.h": ("node/script/",),
     "libwebsockets.h": ("node/stream/",),
-    "uv.h": ("gossip/transport", "node/store/", "node/serve/", "node/cli/"),
+    "uv.h": ("gossip/transport", "node/store/", "node/cache/", "node/serve/", "node/stream/", "node/cli/"),
     "zstd.h": ("gossip/compress.c",),
     "cmocka.h": (),
 }
@@ -53,8 +53,13 @@ LAYERS = {
         PURE_LIBC | {"ctype.h", "sodium.h", "lua.h", "lauxlib.h", "lualib.h"},
         (PUBLIC, "node/script/"),
     ),
-    "node/store": Layer("node/store", None, (PUBLIC, "gossip/", "node/core/", "node/store/", "node/clock.h")),
+    "node/store": Layer(
+        "node/store",
+        None,
+        (PUBLIC, "gossip/", "node/core/", "node/store/", "node/clock.h", "node/durations.h"),
+    ),
     "node": Layer("node", None, (PUBLIC, "gossip/", "node/")),
+    "clients": Layer("clients", None, (PUBLIC, "clients/")),
     "tests": Layer("tests", None, ("",)),
 }
 
@@ -67,7 +72,7 @@ def layer_of(path):
     """The layer that `path` belongs to; None for a place that no arrow leads to."""
     if is_transport(path):
         return LAYERS["gossip transport"]
-    for name in ("include", "crdt", "gossip", "node/core", "node/script", "node/store", "node", "tests"):
+    for name in ("include", "crdt", "gossip", "node/core", "node/script", "node/store", "node", "clients", "tests"):
         if path.startswith(name + "/"):
             return LAYERS[name]
     return None
@@ -99,7 +104,7 @@ def check(tree):
     for path in tree.c_files:
         layer = layer_of(path)
         if layer is None:
-            yield path, 1, "include", "sources live in include/, crdt/, gossip/, node/ and tests/"
+            yield path, 1, "include", "sources live in include/, crdt/, gossip/, node/, clients/ and tests/"
             continue
         for line, is_system, name in c_source.includes(tree.text(path)):
             target = resolve(path, is_system, name, tree.present)

@@ -1,5 +1,6 @@
 #include "tests/unit/core_fixture.h"
 
+#include "node/core/digest/digest.h"
 #include "node/core/peers/clocks.h"
 
 #include <sodium.h>
@@ -112,8 +113,9 @@ static int restore_kept(struct core_fixture *fixture) {
     }
     for (uint32_t i = 0; i < fixture->keep_count; i++) {
         for (uint32_t j = 0; error == 0 && j < fixture->keeps[i]->count; j++) {
-            error = try_step(fixture, (struct gs_core_event){.type = GS_CORE_RESTORE,
-                                                             .restore = {.state = &fixture->keeps[i]->states[j]}});
+            error = try_step(fixture, (struct gs_core_event){
+                                          .type = GS_CORE_RESTORE,
+                                          .restore = {.states = &fixture->keeps[i]->states[j], .state_count = 1}});
         }
     }
     return error;
@@ -475,4 +477,43 @@ struct gs_core_stats core_stats(const struct core_fixture *fixture) {
 
 uint64_t core_seq(const struct core_fixture *fixture, const gs_origin *origin) {
     return gs_vector_seq(gs_core_applied(fixture->core), origin);
+}
+
+void core_take_tree(struct core_fixture *fixture, struct gs_digest_tree *ret_tree) {
+    struct gs_digest_trees trees;
+    assert_int_equal(gs_digest_take(fixture->core, &trees), 0);
+    gs_digest_tree_share(ret_tree, &trees.own);
+    gs_digest_trees_close(&trees);
+}
+
+bool core_compared(const struct core_fixture *fixture, enum gs_compare_op op, struct gs_compare *ret_compare) {
+    for (uint32_t i = 0; i < fixture->update.send_count; i++) {
+        const struct gs_core_send *send = &fixture->update.sends[i];
+        struct gs_message message;
+        struct gs_compare compare;
+        assert_int_equal(gs_message_decode(send->message.bytes, send->message.length, &message), 0);
+        if (message.kind == GS_MESSAGE_COMPARE) {
+            assert_int_equal(gs_compare_decode(message.compare, &compare), 0);
+            if (compare.op == op) {
+                *ret_compare = compare;
+                gs_message_close(&message);
+                return true;
+            }
+            gs_compare_close(&compare);
+        }
+        gs_message_close(&message);
+    }
+    return false;
+}
+
+void core_compare(struct core_fixture *fixture, const struct gs_compare *compare) {
+    struct gs_buffer body = {0};
+    struct gs_buffer message = {0};
+    gs_compare_write(compare, &body);
+    gs_message_write_compare(gs_slice_make(body.bytes, body.length), &message);
+    core_step(fixture,
+              (struct gs_core_event){.type = GS_CORE_MESSAGE,
+                                     .peer = {.peer = 1, .message = gs_slice_make(message.bytes, message.length)}});
+    gs_buffer_close(&body);
+    gs_buffer_close(&message);
 }

@@ -6,6 +6,7 @@
 #ifndef GS_TESTS_CORE_FIXTURE_H
 #define GS_TESTS_CORE_FIXTURE_H
 
+#include "gossip/compare.h"
 #include "tests/unit/replica_fixture.h"
 
 #include "gossip/message.h"
@@ -105,5 +106,12 @@ struct gs_command *core_read_a(struct core_fixture *fixture);
 void assert_shows(struct core_fixture *fixture, const char *id, const char *json);
 struct gs_core_stats core_stats(const struct core_fixture *fixture);
 uint64_t core_seq(const struct core_fixture *fixture, const gs_origin *origin);
+
+/* The first author says this in a comparison; what the last step said in one, if it was `op`. */
+void core_compare(struct core_fixture *fixture, const struct gs_compare *compare);
+bool core_compared(const struct core_fixture *fixture, enum gs_compare_op op, struct gs_compare *ret_compare);
+
+/* The core's own digest tree, to be closed; nothing is on its way to the store. */
+void core_take_tree(struct core_fixture *fixture, struct gs_digest_tree *ret_tree);
 
 #endif

@@ -14,10 +14,11 @@ enum { LIAR = 0, OTHER = 1, EVENTS = 50000, LEAVES = 40 };
 
 struct world {
     struct core_fixture fixture;
-    struct gs_head head;        /* that both peers tell of */
-    struct gs_digest_tree tree; /* of what the liar signs */
-    struct gs_buffer chunk;     /* all of it, as it should be */
-    struct gs_snapshot root;    /* borrowed vector */
+    struct gs_head head; /* that both peers tell of */
+    struct gs_digest_tree tree;
+    char names[LEAVES][16];  /* of what the liar signs */
+    struct gs_buffer chunk;  /* all of it, as it should be */
+    struct gs_snapshot root; /* borrowed vector */
     gs_hash root_hash;
     uint64_t session;
 };
@@ -55,19 +56,19 @@ static void say(struct world *world, uint32_t author, struct gs_snapshot *snapsh
     gs_buffer_close(&message);
 }
 
-/* LEAVES aggregates, and a root over them that the liar has signed. */
-static void make_snapshot(struct world *world) {
+/* So many aggregates, and a root over them that the liar has signed. */
+static void make_snapshot(struct world *world, uint32_t leaves) {
     const struct test_author *liar = &world->fixture.authors[LIAR];
     memcpy(world->tree.key, world->fixture.core->digest.tree.key, sizeof world->tree.key);
-    gs_write_array(&world->chunk, 4 * LEAVES);
-    for (int i = 0; i < LEAVES; i++) {
-        char name[16];
+    gs_write_array(&world->chunk, 4 * leaves);
+    for (uint32_t i = 0; i < leaves; i++) {
+        char *name = world->names[i];
         struct gs_buffer full = {0};
         gs_hash hash;
-        int length = snprintf(name, sizeof name, "t/%d", i);
+        int length = snprintf(name, sizeof world->names[i], "t/%u", i);
         struct gs_slice text = gs_slice_make(name, (size_t)length);
         assert_int_equal(gs_aggregate_encode(world->fixture.core->empty, GS_ENCODE_FULL, &full), 0);
-        assert_int_equal(gs_digest_hash_aggregate(world->fixture.core, text, world->fixture.core->empty, &hash), 0);
+        assert_int_equal(gs_digest_leaf_of(&world->tree, text, world->fixture.core->empty, &hash), 0);
         gs_digest_path path = gs_digest_path_of(world->tree.key, text);
         assert_int_equal(gs_digest_tree_set(&world->tree, &path, text, &hash), 0);
         gs_snapshot_write_leaf(text, 1, 7, gs_slice_make(full.bytes, full.length), &world->chunk);
@@ -86,7 +87,7 @@ static int open_world(void **state) {
     assert_int_equal(core_start(&world->fixture), 0);
     world->fixture.core->config.bootstrap_events = 100;
     world->head = (struct gs_head){.origin = world->fixture.authors[2].origin, .seq = EVENTS, .hash = {{1}}};
-    make_snapshot(world);
+    make_snapshot(world, LEAVES);
     core_link(&world->fixture, LIAR, &world->head, 1);
     core_tell(&world->fixture, LIAR, GS_VECTOR_TELL, &world->head, 1);
     core_link(&world->fixture, OTHER, &world->head, 1);
@@ -169,6 +170,73 @@ static void test_chunk_cut_short(void **state) {
     begin(world);
     give(world, gs_slice_make("\x90", 1), true);
     assert_caught(world, "does not fit the root");
+}
+
+/* Asks for parts of the one aggregate that there is: it is too large for a chunk. */
+static void begin_with_parts(struct world *world) {
+    struct gs_snapshot large = {.op = GS_SNAPSHOT_END, .end = GS_SNAPSHOT_LARGE};
+    gs_digest_tree_close(&world->tree);
+    world->tree.root = NULL;
+    gs_buffer_close(&world->chunk);
+    make_snapshot(world, 1);
+    begin(world);
+    say(world, LIAR, &large);
+    assert_int_equal(asked(world, LIAR), GS_SNAPSHOT_PART);
+}
+
+/* The aggregate and the signature behind it, without so many bytes at the end, as part `part`. */
+static void give_leaf(struct world *world, uint32_t part, size_t without) {
+    struct gs_compare_prefix prefix = {.depth = 0};
+    struct gs_snapshot chunk = {.count = 1, .prefixes = &prefix};
+    struct gs_buffer leaf = {0};
+    chunk.body = gs_slice_make(world->chunk.bytes, world->chunk.length);
+    gs_snapshot_sign_chunk(&chunk, &world->root_hash, &world->fixture.authors[LIAR].keys);
+    gs_buffer_append(&leaf, world->chunk.bytes, world->chunk.length);
+    gs_buffer_append(&leaf, chunk.signature, sizeof chunk.signature);
+    struct gs_snapshot core = {
+        .op = GS_SNAPSHOT_CORE, .part = part, .body = gs_slice_make(leaf.bytes, leaf.length - without)};
+    say(world, LIAR, &core);
+    gs_buffer_close(&leaf);
+}
+
+static void test_aggregate_in_parts(void **state) {
+    struct world *world = *state;
+    begin_with_parts(world);
+    give_leaf(world, world->root.part_count, 0);
+    assert_int_equal(world->fixture.update.stage_count, 1);
+    assert_int_equal(asked(world, LIAR), GS_SNAPSHOT_PART); /* of what a start needs */
+    assert_int_equal(world->fixture.core->bootstrap.phase, GS_BOOTSTRAP_BESIDES);
+}
+
+static void test_aggregate_in_forged_parts(void **state) {
+    struct world *world = *state;
+    begin_with_parts(world);
+    give_leaf(world, world->root.part_count, 1);
+    assert_caught(world, "does not fit the root");
+}
+
+static void test_aggregate_in_other_parts(void **state) {
+    struct world *world = *state;
+    begin_with_parts(world);
+    give_leaf(world, world->root.part_count + 1, 0);
+    assert_caught(world, "not asked for");
+}
+
+static void test_aggregate_without_signature(void **state) {
+    struct world *world = *state;
+    begin_with_parts(world);
+    give_leaf(world, world->root.part_count, world->chunk.length + 1);
+    assert_caught(world, "without a signature");
+}
+
+/* An older version knows no such parts: then it is the log. */
+static void test_aggregate_too_large_for_sender(void **state) {
+    struct world *world = *state;
+    struct gs_snapshot busy = {.op = GS_SNAPSHOT_END, .end = GS_SNAPSHOT_BUSY};
+    begin_with_parts(world);
+    say(world, LIAR, &busy);
+    assert_true(core_stats(&world->fixture).started);
+    assert_false(world->fixture.core->bootstrap.active);
 }
 
 /* What hashes up to the root is staged; what a start needs besides does not let one begin. */
@@ -303,10 +371,22 @@ static void test_nobody_left(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        TEST(test_forged_root),     TEST(test_forged_chunk),         TEST(test_chunk_of_somebody_else),
-        TEST(test_chunk_cut_short), TEST(test_besides_are_tried),    TEST(test_other_parts),
-        TEST(test_endless_nodes),   TEST(test_too_many_leaves),      TEST(test_contradicted),
-        TEST(test_nobody_left),     TEST(test_second_is_given_time),
+        TEST(test_forged_root),
+        TEST(test_forged_chunk),
+        TEST(test_chunk_of_somebody_else),
+        TEST(test_chunk_cut_short),
+        TEST(test_besides_are_tried),
+        TEST(test_other_parts),
+        TEST(test_endless_nodes),
+        TEST(test_too_many_leaves),
+        TEST(test_contradicted),
+        TEST(test_nobody_left),
+        TEST(test_second_is_given_time),
+        TEST(test_aggregate_in_parts),
+        TEST(test_aggregate_in_forged_parts),
+        TEST(test_aggregate_in_other_parts),
+        TEST(test_aggregate_without_signature),
+        TEST(test_aggregate_too_large_for_sender),
     };
     return cmocka_run_group_tests_name("core_bootstrap", tests, NULL, NULL);
 }

@@ -56,6 +56,17 @@ static void test_a_clock_that_most_contradict_signs_nothing(void **state) {
     assert_int_equal(try_write(fixture), 0);
 }
 
+/* Its new link is up before the old one is known to be down. */
+static void test_a_region_with_two_links_has_one_vote(void **state) {
+    struct core_fixture *fixture = *state;
+    core_tell_time(fixture, 0, fixture->now_ms + month_ms);
+    core_step(fixture, (struct gs_core_event){.type = GS_CORE_PEER_DOWN, .peer = {.peer = 2}});
+    core_step(fixture, (struct gs_core_event){.type = GS_CORE_PEER_UP,
+                                              .peer = {.peer = 2, .key = fixture->authors[0].keys.public_key}});
+    core_tell_time(fixture, 1, fixture->now_ms + month_ms);
+    assert_int_equal(try_write(fixture), 0);
+}
+
 static void test_a_clock_that_is_behind_holds_nobodys_writes(void **state) {
     struct core_fixture *fixture = *state;
     uint64_t right_ms = fixture->now_ms;
@@ -139,6 +150,7 @@ static void test_a_region_stands_by_what_it_wrote(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_a_region_with_two_links_has_one_vote, open_linked, close_fixture),
         cmocka_unit_test_setup_teardown(test_a_clock_that_most_contradict_signs_nothing, open_linked, close_fixture),
         cmocka_unit_test_setup_teardown(test_a_clock_that_is_behind_holds_nobodys_writes, open_linked, close_fixture),
         cmocka_unit_test_setup_teardown(test_a_slow_ping_is_no_wrong_clock, open_linked, close_fixture),

@@ -2,6 +2,7 @@
  * its first life and goes on with a second; author 1 may depend on more of the first than we have; we are a member with
  * a vote. */
 #include "gossip/rotation.h"
+#include "node/core/peers/forms.h"
 #include "tests/unit/core_fixture.h"
 
 #include <sodium.h>
@@ -130,6 +131,20 @@ static void test_nothing_is_taken_after_a_proposal(void **state) {
     assert_int_equal(core_stats(fixture).held, 0);
 }
 
+/* Those who gave it to the proposer may all have lost their disks since. */
+static void test_what_the_proposer_depends_on_is_taken(void **state) {
+    struct core_fixture *fixture = *state;
+    struct gs_buffer late = {0};
+    struct test_author second = propose(fixture, &late);
+    vote(fixture);
+    struct gs_head deps[2] = {our_head(fixture), test_author_head(&fixture->authors[0])};
+    conclude(fixture, &second, 2, deps, 2);
+    push(fixture, 0, &late);
+    uint64_t final = 0;
+    assert_true(is_closed(fixture, &final));
+    assert_int_equal(final, 2);
+}
+
 static void test_what_another_region_depends_on_is_taken(void **state) {
     struct core_fixture *fixture = *state;
     struct gs_buffer late = {0};
@@ -226,17 +241,22 @@ static void test_only_a_later_life_may_propose(void **state) {
     assert_int_equal(core_stats(fixture).held, 2);
 }
 
+/* The next life of ours. */
+static void begin_anew(struct core_fixture *fixture) {
+    for (uint32_t i = 0; i < CORE_NOTES_MAX; i++) {
+        gs_buffer_close(&fixture->notes[i].bytes);
+        fixture->notes[i] = (struct gs_core_note){0};
+    }
+    core_restart(fixture);
+}
+
 /* Our own earlier life: closed once all that we trust have voted, those that we have not heard of, too. */
 static void test_our_own_earlier_life_is_closed(void **state) {
     struct core_fixture *fixture = *state;
     core_write(fixture, "a", "[{'op':'increment','path':'/n','by':1}]");
     struct gs_head ended = our_head(fixture);
     fixture->config.close_after_ms = 3000;
-    for (uint32_t i = 0; i < CORE_NOTES_MAX; i++) { /* so that the start begins anew */
-        gs_buffer_close(&fixture->notes[i].bytes);
-        fixture->notes[i] = (struct gs_core_note){0};
-    }
-    core_restart(fixture);
+    begin_anew(fixture);
     core_tick(fixture, 2999);
     core_settle(fixture);
     assert_null(gs_vector_find(gs_core_stored(fixture->core), &(gs_origin){.bytes = {0}}));
@@ -258,6 +278,127 @@ static void test_our_own_earlier_life_is_closed(void **state) {
     core_settle(fixture);
     assert_true(gs_core_closed(fixture->core, &ended.origin, &final));
     assert_int_equal(final, 1);
+}
+
+/* We trust the first `count` authors. */
+static void trust_authors(struct core_fixture *fixture, uint32_t count) {
+    struct gs_problem problem = {0};
+    struct gs_buffer text = {0};
+    char key[45];
+    gs_public_key_text(&fixture->config.keys.public_key, key);
+    gs_buffer_printf(&text, "home %s\n", key);
+    for (uint32_t i = 0; i < count; i++) {
+        gs_public_key_text(&fixture->authors[i].keys.public_key, key);
+        gs_buffer_printf(&text, "region-%u %s\n", i, key);
+    }
+    gs_trust_close(&fixture->trust);
+    assert_int_equal(gs_trust_parse((const char *)text.bytes, text.length, &fixture->trust, &problem), 0);
+    gs_core_set_trust(fixture->core, &fixture->trust);
+    gs_buffer_close(&text);
+}
+
+static void retire_author_0(struct core_fixture *fixture) {
+    int answered = 0;
+    struct gs_command *command = gs_command_new(GS_COMMAND_RETIRE);
+    command->owner = &answered;
+    command->retire.region = gs_slice_make("region-0", 8);
+    core_ask(fixture, command);
+    core_settle(fixture);
+    assert_int_equal(answered, 1);
+    assert_int_equal(command->error, 0);
+    assert_int_equal(command->retire.problem.code, 0);
+    gs_command_free(command);
+}
+
+/* We propose to close `origin`; authors from `first` to before `end` vote. */
+static bool closes(struct core_fixture *fixture, const gs_origin *origin, uint32_t first, uint32_t end) {
+    uint64_t final = 0;
+    core_tick(fixture, fixture->config.close_after_ms);
+    core_settle(fixture);
+    struct gs_head proposal = our_head(fixture);
+    for (uint32_t i = first; i < end; i++) {
+        struct gs_buffer record = author_write(fixture, i, "a", "[{'op':'set','path':'/x','value':1}]", &proposal);
+        push(fixture, i, &record);
+    }
+    core_tick(fixture, 1000);
+    core_settle(fixture);
+    return gs_core_closed(fixture->core, origin, &final);
+}
+
+/* It still takes batches, and may have one that our disk has lost. */
+static void test_a_start_asks_who_is_retired_and_not_closed(void **state) {
+    struct core_fixture *fixture = *state;
+    struct gs_buffer record = {0};
+    test_author_batch(&fixture->authors[0], 1, 0, &record);
+    push(fixture, 0, &record);
+    retire_author_0(fixture);
+    fixture->config.start_wait_ms = 5000;
+    core_restart(fixture);
+    for (uint32_t i = CORE_AUTHORS; i-- > 0;) {
+        assert_false(core_stats(fixture).started);
+        core_link(fixture, i, NULL, 0);
+        core_vouch(fixture, i, NULL, 0, false);
+    }
+    assert_true(core_stats(fixture).started);
+}
+
+/* Author 0 is retired, and all of it is closed, before author 2 joins: what that writes depends on it. */
+static void retire_before_author_2_joins(struct core_fixture *fixture) {
+    struct gs_buffer record = {0};
+    trust_authors(fixture, 2);
+    fixture->config.close_after_ms = 3000;
+    fixture->config.reads = GS_FORM_VOTES;
+    core_restart(fixture);
+    core_link(fixture, 0, NULL, 0);
+    core_link(fixture, 1, NULL, 0);
+    core_declare(fixture, 1, GS_FORM_VOTES);
+    test_author_batch(&fixture->authors[0], 1, 0, &record);
+    push(fixture, 0, &record);
+    retire_author_0(fixture);
+    assert_true(closes(fixture, &fixture->authors[0].origin, 1, 2));
+    trust_authors(fixture, 3);
+    core_link(fixture, 2, NULL, 0);
+    struct gs_head ours = our_head(fixture);
+    record = author_write(fixture, 2, "a", "[{'op':'set','path':'/x','value':1}]", &ours);
+    push(fixture, 2, &record);
+}
+
+/* Later closings, for which the retired region must have nothing more to say, ask no other word of author 2. */
+static void test_who_comes_after_a_retirement_holds_nothing_up(void **state) {
+    struct core_fixture *fixture = *state;
+    uint64_t final = 0;
+    retire_before_author_2_joins(fixture);
+    struct gs_head ended = our_head(fixture);
+    begin_anew(fixture);
+    core_link(fixture, 1, NULL, 0);
+    core_link(fixture, 2, NULL, 0);
+    assert_false(closes(fixture, &ended.origin, 1, 3)); /* it may be of a version that would not take that */
+    core_declare(fixture, 2, GS_FORM_VOTES);
+    core_tick(fixture, 1000);
+    core_settle(fixture);
+    assert_true(gs_core_closed(fixture->core, &ended.origin, &final));
+}
+
+/* The same for who checks such a closing: a second life of author 1 closes the first. */
+static void test_who_comes_after_a_retirement_is_believed(void **state) {
+    struct core_fixture *fixture = *state;
+    uint64_t final = 0;
+    retire_before_author_2_joins(fixture);
+    struct test_author *first = &fixture->authors[1];
+    struct gs_head deps[3] = {test_author_head(first), our_head(fixture)};
+    struct test_author second = life_of(first, CORE_NOW_MS);
+    struct gs_buffer record = decide(&second, &first->origin, "closing", first->next_seq - 1, 0, deps, 2);
+    push(fixture, 1, &record);
+    struct gs_head proposal = test_author_head(&second);
+    record = author_write(fixture, 2, "a", "[{'op':'set','path':'/x','value':2}]", &proposal);
+    push(fixture, 2, &record);
+    vote(fixture);
+    deps[0] = our_head(fixture);
+    deps[1] = test_author_head(&fixture->authors[2]);
+    record = decide(&second, &first->origin, "closed", first->next_seq - 1, 1, deps, 2);
+    push(fixture, 1, &record);
+    assert_int_equal(core_stats(fixture).held, 0);
+    assert_true(gs_core_closed(fixture->core, &first->origin, &final));
 }
 
 /* The region's line, and that its key has passed from author 0 to us. */
@@ -390,10 +531,14 @@ int main(void) {
         CLOSING(test_what_depends_on_what_lies_beyond_is_held),
         CLOSING(test_a_closing_without_votes_is_held),
         CLOSING(test_a_closing_at_another_seq_is_held),
+        CLOSING(test_what_the_proposer_depends_on_is_taken),
+        CLOSING(test_a_start_asks_who_is_retired_and_not_closed),
         CLOSING(test_only_a_later_life_may_propose),
         CLOSING(test_only_an_heir_takes_over),
         CLOSING(test_an_heir_takes_over),
         CLOSING(test_our_own_earlier_life_is_closed),
+        CLOSING(test_who_comes_after_a_retirement_holds_nothing_up),
+        CLOSING(test_who_comes_after_a_retirement_is_believed),
         CLOSING(test_a_life_of_a_stolen_key_is_closed_while_it_writes),
         CLOSING(test_our_own_origin_ends_when_it_is_to_be_closed),
     };

@@ -28,39 +28,6 @@ static int close_linked(void **state) {
     return 0;
 }
 
-/* What the last step asked of the liar, if it was `op`. */
-static bool asked(const struct core_fixture *fixture, enum gs_compare_op op, struct gs_compare *ret_compare) {
-    for (uint32_t i = 0; i < fixture->update.send_count; i++) {
-        const struct gs_core_send *send = &fixture->update.sends[i];
-        struct gs_message message;
-        struct gs_compare compare;
-        assert_int_equal(gs_message_decode(send->message.bytes, send->message.length, &message), 0);
-        if (message.kind == GS_MESSAGE_COMPARE) {
-            assert_int_equal(gs_compare_decode(message.compare, &compare), 0);
-            if (compare.op == op) {
-                *ret_compare = compare;
-                gs_message_close(&message);
-                return true;
-            }
-            gs_compare_close(&compare);
-        }
-        gs_message_close(&message);
-    }
-    return false;
-}
-
-static void say(struct core_fixture *fixture, const struct gs_compare *compare) {
-    struct gs_buffer body = {0};
-    struct gs_buffer message = {0};
-    gs_compare_write(compare, &body);
-    gs_message_write_compare(gs_slice_make(body.bytes, body.length), &message);
-    core_step(fixture, (struct gs_core_event){
-                           .type = GS_CORE_MESSAGE,
-                           .peer = {.peer = LIAR + 1, .message = gs_slice_make(message.bytes, message.length)}});
-    gs_buffer_close(&body);
-    gs_buffer_close(&message);
-}
-
 static char *ask_jobs(struct core_fixture *fixture, struct gs_sync_request *request) {
     struct gs_command *command = gs_command_new(GS_COMMAND_SYNC);
     int answered = 0;
@@ -83,7 +50,7 @@ static void begin(struct core_fixture *fixture, enum gs_sync_mode mode, char ret
     struct gs_sync_request request = {.ask = GS_SYNC_START, .mode = mode, .regions = regions, .region_count = 1};
     free(ask_jobs(fixture, &request));
     memcpy(ret_id, request.ret_id, GS_SYNC_ID_SIZE);
-    for (int i = 0; i < 5 && !asked(fixture, GS_COMPARE_ASK, ret_ask); i++) {
+    for (int i = 0; i < 5 && !core_compared(fixture, GS_COMPARE_ASK, ret_ask); i++) {
         core_tick(fixture, 1);
     }
     assert_int_equal(ret_ask->op, GS_COMPARE_ASK);
@@ -96,7 +63,7 @@ static void say_root(struct core_fixture *fixture, struct gs_compare *root, bool
     assert_int_equal(gs_attestation_sign(&attestation, &fixture->config.cluster, &author->keys), 0);
     memcpy(root->signature, attestation.signature, sizeof root->signature);
     root->signature[0] ^= forged ? 1 : 0;
-    say(fixture, root);
+    core_compare(fixture, root);
 }
 
 /* A root that is not ours, at our vector, signed. */
@@ -147,14 +114,14 @@ static uint32_t show_endless(struct core_fixture *fixture, uint64_t leaves, char
     uint32_t rounds = 0;
     begin(fixture, GS_SYNC_FULL, ret_id, &ask);
     answer_root(fixture, &ask, leaves, false);
-    for (struct gs_compare open; asked(fixture, GS_COMPARE_OPEN, &open); rounds++) {
+    for (struct gs_compare open; core_compared(fixture, GS_COMPARE_OPEN, &open); rounds++) {
         struct gs_compare nodes = {.op = GS_COMPARE_NODES, .session = open.session, .count = open.count};
         nodes.children = calloc(open.count, sizeof *nodes.children);
         for (uint32_t i = 0; i < open.count; i++) {
             nodes.children[i].inner = UINT16_MAX;
             memset(nodes.children[i].hashes, WRONG, sizeof nodes.children[i].hashes);
         }
-        say(fixture, &nodes);
+        core_compare(fixture, &nodes);
         free(nodes.children);
         gs_compare_close(&open);
         assert_true(rounds < ROUNDS_MAX);
@@ -174,9 +141,9 @@ static void test_endless_differences(void **state) {
 static void answer_open(struct core_fixture *fixture, uint32_t count, const struct gs_compare_children *children) {
     struct gs_compare open;
     struct gs_compare_children copy[2] = {children[0], children[0]};
-    assert_true(asked(fixture, GS_COMPARE_OPEN, &open));
+    assert_true(core_compared(fixture, GS_COMPARE_OPEN, &open));
     struct gs_compare nodes = {.op = GS_COMPARE_NODES, .session = open.session, .count = count, .children = copy};
-    say(fixture, &nodes);
+    core_compare(fixture, &nodes);
     gs_compare_close(&open);
 }
 
@@ -202,7 +169,7 @@ static void test_nothing_differs(void **state) {
     const struct gs_digest_prefix top = {0};
     struct gs_compare_children same = {0};
     begin(fixture, GS_SYNC_FULL, id, &ask);
-    assert_int_equal(gs_digest_take(fixture->core, &tree), 0);
+    core_take_tree(fixture, &tree);
     gs_digest_tree_children(&tree, &top, entries);
     for (int i = 0; i < GS_DIGEST_FANOUT; i++) {
         same.inner |= (uint16_t)(entries[i].kind == GS_DIGEST_INNER ? 1U << i : 0);
@@ -232,13 +199,13 @@ static void test_state_that_was_not_claimed(void **state) {
     lie.leaf = (uint16_t)(1U << at);
     memset(lie.hashes[at], WRONG, GS_COMPARE_HASH_SIZE);
     answer_open(fixture, 1, &lie);
-    assert_true(asked(fixture, GS_COMPARE_WANT, &want));
+    assert_true(core_compared(fixture, GS_COMPARE_WANT, &want));
     struct gs_buffer bytes = {0};
     struct gs_aggregate *empty = gs_aggregate_new(NULL);
     assert_int_equal(gs_aggregate_encode(empty, GS_ENCODE_FULL, &bytes), 0);
     struct gs_compare_state given = {.name = name, .state = gs_slice_make(bytes.bytes, bytes.length)};
     struct gs_compare states = {.op = GS_COMPARE_STATES, .session = want.session, .count = 1, .states = &given};
-    say(fixture, &states);
+    core_compare(fixture, &states);
     gs_aggregate_free(empty);
     gs_buffer_close(&bytes);
     gs_compare_close(&want);
@@ -263,7 +230,7 @@ static void look_through(struct core_fixture *fixture, uint32_t left, bool refus
     fixture->core->config.heals_log = true;
     free(ask_jobs(fixture, &request));
     bool wanted = fixture->update.damaged;
-    for (int i = 0; i < 5 && !asked(fixture, GS_COMPARE_ASK, &ask); i++) {
+    for (int i = 0; i < 5 && !core_compared(fixture, GS_COMPARE_ASK, &ask); i++) {
         core_tick(fixture, 1);
         wanted = wanted || fixture->update.damaged;
     }
@@ -337,8 +304,8 @@ static void test_asker_is_bounded(void **state) {
     struct gs_compare answer;
     uint32_t held = 0;
     for (ask.session = 1; ask.session <= 50; ask.session++) {
-        say(fixture, &ask);
-        bool busy = asked(fixture, GS_COMPARE_END, &answer);
+        core_compare(fixture, &ask);
+        bool busy = core_compared(fixture, GS_COMPARE_END, &answer);
         assert_int_equal(busy, ask.session > GS_COMPARES_PER_PEER);
     }
     for (int i = 0; i < GS_COMPARES_MAX; i++) {
@@ -347,20 +314,21 @@ static void test_asker_is_bounded(void **state) {
     assert_int_equal(held, GS_COMPARES_PER_PEER);
     struct gs_compare_prefix deep = {.depth = GS_COMPARE_DEPTH_MAX};
     struct gs_compare open = {.op = GS_COMPARE_OPEN, .session = 1, .count = 1, .prefixes = &deep};
-    say(fixture, &open);
-    assert_true(asked(fixture, GS_COMPARE_NODES, &answer));
+    core_compare(fixture, &open);
+    assert_true(core_compared(fixture, GS_COMPARE_NODES, &answer));
     assert_int_equal(answer.children[0].inner | answer.children[0].leaf, 0);
     gs_compare_close(&answer);
     open.session = 99;
-    say(fixture, &open);
-    assert_false(asked(fixture, GS_COMPARE_NODES, &answer));
+    core_compare(fixture, &open);
+    assert_false(core_compared(fixture, GS_COMPARE_NODES, &answer));
     core_tick(fixture, GS_COMPARE_STALE_MS - 1);
     ask.session = 100;
-    say(fixture, &ask);
-    assert_true(asked(fixture, GS_COMPARE_END, &answer)); /* the peer may still be at work on what it was told */
+    core_compare(fixture, &ask);
+    assert_true(
+        core_compared(fixture, GS_COMPARE_END, &answer)); /* the peer may still be at work on what it was told */
     core_tick(fixture, 1);
-    say(fixture, &ask);
-    assert_false(asked(fixture, GS_COMPARE_END, &answer)); /* the oldest has given way */
+    core_compare(fixture, &ask);
+    assert_false(core_compared(fixture, GS_COMPARE_END, &answer)); /* the oldest has given way */
     for (int i = 0; i < 14; i++) {
         core_tell(fixture, LIAR, GS_VECTOR_TELL, NULL, 0);
         core_tick(fixture, 5000);

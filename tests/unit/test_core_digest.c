@@ -31,9 +31,15 @@ static gs_hash root_of(const struct gs_digest_tree *tree) {
     return root;
 }
 
+struct fresh {
+    struct gs_digest_tree tree;
+    struct gs_arena names;
+};
+
 static int add_leaf(void *context, struct gs_slice type, struct gs_slice id, uint64_t version,
                     const struct gs_aggregate *aggregate) {
-    struct gs_digest_tree *tree = context;
+    struct fresh *fresh = context;
+    struct gs_digest_tree *tree = &fresh->tree;
     struct gs_buffer name = {0};
     struct gs_buffer bytes = {0};
     gs_hash hash;
@@ -42,7 +48,7 @@ static int add_leaf(void *context, struct gs_slice type, struct gs_slice id, uin
     gs_buffer_byte(&name, '/');
     gs_buffer_append(&name, id.bytes, id.length);
     assert_int_equal(gs_aggregate_encode(aggregate, GS_ENCODE_CANONICAL, &bytes), 0);
-    struct gs_slice slice = gs_slice_make(name.bytes, name.length);
+    struct gs_slice slice = gs_slice_make(gs_arena_copy(&fresh->names, name.bytes, name.length), name.length);
     gs_digest_path path = gs_digest_path_of(tree->key, slice);
     gs_digest_leaf_hash(tree->key, slice, gs_slice_make(bytes.bytes, bytes.length), &hash);
     int error = gs_digest_tree_set(tree, &path, slice, &hash);
@@ -53,13 +59,14 @@ static int add_leaf(void *context, struct gs_slice type, struct gs_slice id, uin
 
 /* The tree that the core has, against one made of what is in memory now. */
 static void assert_digest_is_memory(struct core_fixture *fixture, const struct gs_digest_tree *tree) {
-    struct gs_digest_tree fresh = {0};
-    memcpy(fresh.key, tree->key, sizeof fresh.key);
+    struct fresh fresh = {0};
+    memcpy(fresh.tree.key, tree->key, sizeof fresh.tree.key);
     assert_int_equal(gs_core_visit(fixture->core, add_leaf, &fresh), 0);
-    gs_hash expected = root_of(&fresh);
+    gs_hash expected = root_of(&fresh.tree);
     gs_hash root = root_of(tree);
     assert_memory_equal(root.bytes, expected.bytes, GS_HASH_SIZE);
-    gs_digest_tree_close(&fresh);
+    gs_digest_tree_close(&fresh.tree);
+    gs_arena_close(&fresh.names);
 }
 
 static void test_follows_writes_of_all_regions(void **state) {
@@ -71,14 +78,14 @@ static void test_follows_writes_of_all_regions(void **state) {
         core_push(fixture, 0, &record);
         gs_buffer_close(&record);
         core_settle(fixture);
-        assert_int_equal(gs_digest_take(fixture->core, &tree), 0);
+        core_take_tree(fixture, &tree);
         assert_digest_is_memory(fixture, &tree);
         gs_digest_tree_close(&tree);
         core_tick(fixture, 10);
     }
     core_restart(fixture);
     core_settle(fixture);
-    assert_int_equal(gs_digest_take(fixture->core, &tree), 0);
+    core_take_tree(fixture, &tree);
     assert_digest_is_memory(fixture, &tree);
     gs_digest_tree_close(&tree);
 }
@@ -174,7 +181,7 @@ struct found {
 
 static int note_cell(void *context, struct gs_cell *cell) {
     struct found *found = context;
-    strncat(found->ids, (const char *)cell->id.bytes, cell->id.length);
+    strncat(found->ids, (const char *)gs_cell_id(cell).bytes, gs_cell_id(cell).length);
     return 0;
 }
 
@@ -256,7 +263,7 @@ static void test_statement_is_signed(void **state) {
     struct gs_vector vector = {0};
     core_write(fixture, "a", "[{'op':'increment','path':'/n','by':1}]");
     assert_int_equal(gs_vector_copy(&vector, gs_core_stored(fixture->core)), 0);
-    assert_int_equal(gs_digest_take(fixture->core, &tree), 0);
+    core_take_tree(fixture, &tree);
     assert_int_equal(gs_digest_attest(fixture->core, &tree, &vector, &attestation), 0);
     const gs_cluster *cluster = &fixture->config.cluster;
     gs_cluster other = gs_cluster_from_name("other");

@@ -3,6 +3,8 @@
 
 #include "node/core/peers/forms.h"
 
+#include <globalstate/json_document.h>
+
 static int open_fixture(void **state) {
     struct core_fixture *fixture = calloc(1, sizeof *fixture);
     assert_non_null(fixture);
@@ -110,6 +112,24 @@ static void test_what_counts_once_waits(void **state) {
     }
 }
 
+static void test_seasons_wait(void **state) {
+    struct core_fixture *fixture = *state;
+    static const char reset[] = "[{'op':'reset','path':'/b','season':1}]";
+    int answered = 0;
+    for (uint32_t i = 0; i < CORE_AUTHORS; i++) {
+        core_declare(fixture, i, GS_FORM_SEASONS - (i == 1));
+    }
+    struct gs_command *command = core_write_new(1, &answered);
+    core_write_set(command, 0, "a", reset);
+    core_ask(fixture, command);
+    core_settle(fixture);
+    assert_int_equal(command->results[0].error, GS_EOLDREGION);
+    assert_string_equal(command->results[0].problem.field, "/ops/0/season");
+    gs_command_free(command);
+    core_declare(fixture, 1, GS_FORM_SEASONS);
+    core_write(fixture, "a", reset);
+}
+
 /* A bounded counter takes it in a form that is newer. */
 static void test_grants_wait(void **state) {
     struct core_fixture *fixture = *state;
@@ -176,6 +196,32 @@ static void test_a_node_declares_itself(void **state) {
     assert_int_equal(core_seq(fixture, &self), 3);
 }
 
+static void assert_located(const struct core_fixture *fixture, const char *shown) {
+    struct gs_buffer out = {0};
+    gs_json_object(&out, NULL);
+    gs_forms_write_peer(fixture->core, gs_trust_find_key(&fixture->trust, &fixture->config.keys.public_key), &out);
+    gs_buffer_byte(&out, '\0');
+    assert_non_null(strstr((const char *)out.bytes, shown));
+    gs_buffer_close(&out);
+}
+
+/* In the log, so that the other regions know it, too. */
+static void test_a_node_says_where_it_is(void **state) {
+    static const char *const places[] = {"53.3,-6.3 Dublin", "19.1,72.9 Mumbai", ""};
+    static const char *const shown[] = {"\"location\":\"53.3,-6.3 Dublin\"", "\"location\":\"19.1,72.9 Mumbai\"",
+                                        "\"location\":null"};
+    struct core_fixture *fixture = *state;
+    core_write(fixture, "a", "[{'op':'increment','path':'/n','by':1}]");
+    assert_located(fixture, "\"location\":null");
+    for (int i = 0; i < 3; i++) {
+        fixture->config.location = places[i];
+        core_restart(fixture);
+        core_tick(fixture, 500);
+        core_settle(fixture);
+        assert_located(fixture, shown[i]);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_a_form_waits_for_every_member, open_fixture, close_fixture),
@@ -183,8 +229,10 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_notices, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_what_counts_once_waits, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_grants_wait, open_fixture, close_fixture),
+        cmocka_unit_test_setup_teardown(test_seasons_wait, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_a_rollback_goes_on_in_the_older_form, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_a_node_declares_itself, open_fixture, close_fixture),
+        cmocka_unit_test_setup_teardown(test_a_node_says_where_it_is, open_fixture, close_fixture),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -80,6 +80,14 @@ static void test_a_found_event_is_left_to_its_region_for_a_while(void **state) {
     assert_written(taken);
 }
 
+static void test_so_it_is_when_nothing_is_left_of_its_life(void **state) {
+    struct core_fixture *fixture = &((struct taken_out *)*state)->fixture;
+    while (fixture->disk_count > 0) {
+        gs_buffer_close(&fixture->disk[--fixture->disk_count]);
+    }
+    test_a_found_event_is_left_to_its_region_for_a_while(state);
+}
+
 static void test_a_region_that_is_gone_is_not_waited_for(void **state) {
     struct taken_out *taken = *state;
     taken->fixture.trust.entries[1].revoked = true;
@@ -94,6 +102,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_a_found_event_is_left_to_its_region_for_a_while, open_fixture,
                                         close_fixture),
         cmocka_unit_test_setup_teardown(test_a_region_that_is_gone_is_not_waited_for, open_fixture, close_fixture),
+        cmocka_unit_test_setup_teardown(test_so_it_is_when_nothing_is_left_of_its_life, open_fixture, close_fixture),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

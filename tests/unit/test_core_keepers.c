@@ -184,12 +184,35 @@ static void test_another_life_holds_it_up(void **state) {
     gs_arena_close(&arena);
 }
 
+/* It began under a clock that was far ahead, and its disk is lost: the life that goes on seems the earlier one. */
+static void test_a_life_that_is_only_heard_of_holds_nothing_up(void **state) {
+    static const uint8_t random[6] = {9};
+    struct core_fixture *fixture = *state;
+    struct gs_arena arena = {0};
+    struct gs_buffer record = {0};
+    agree(fixture, &arena, 0);
+    struct test_author life = fixture->authors[1];
+    life.clock = gs_hlc_from_ms(fixture->now_ms + 3600000);
+    life.incarnation = gs_incarnation_make(gs_hlc_ms(life.clock), random);
+    life.origin = gs_origin_derive(&life.keys.public_key, &life.incarnation);
+    life.next_seq = 1;
+    memset(&life.last_hash, 0, sizeof life.last_hash);
+    test_author_batch(&life, 1, 0, &record);
+    core_push(fixture, 1, &record);
+    assert_int_equal(core_stats(fixture).held, 1);
+    assert_in_range(count_kept(fixture), 1, 7);
+    gs_buffer_close(&record);
+    gs_arena_close(&arena);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_nothing_is_declared_without_grants, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_one_draws_when_all_agree, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_the_same_set_is_not_enough, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_another_life_holds_it_up, open_fixture, close_fixture),
+        cmocka_unit_test_setup_teardown(test_a_life_that_is_only_heard_of_holds_nothing_up, open_fixture,
+                                        close_fixture),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

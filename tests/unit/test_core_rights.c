@@ -182,13 +182,30 @@ static void test_regions_are_named_and_shown(void **state) {
     gs_command_free(command);
 }
 
+/* Its first batch waits for another one: it may be lost before anybody has applied it. */
+static void test_a_life_that_is_only_heard_of_gets_none(void **state) {
+    struct core_fixture *fixture = *state;
+    struct gs_buffer missing = {0};
+    test_author_batch(&fixture->authors[1], 1, 0, &missing);
+    struct gs_head dep = test_author_head(&fixture->authors[1]);
+    struct gs_buffer record = author_write(fixture, 0, "a", "[{'op':'set','path':'/other','value':1}]", &dep);
+    core_push(fixture, 0, &record);
+    refuse_transfer(fixture, "region-0", "\"region-0\" is no region that has written");
+    gs_buffer_close(&missing);
+    gs_buffer_close(&record);
+}
+
 #define LINKED(name) cmocka_unit_test_setup_teardown(name, open_linked, close_fixture)
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        LINKED(test_a_batch_that_overspends_is_held),          LINKED(test_all_that_is_held_may_be_spent),
-        LINKED(test_an_aggregate_of_debts_is_not_made),        LINKED(test_events_of_a_batch_build_on_each_other),
-        LINKED(test_it_is_tried_again_when_rights_have_moved), LINKED(test_regions_are_named_and_shown),
+        LINKED(test_a_life_that_is_only_heard_of_gets_none),
+        LINKED(test_a_batch_that_overspends_is_held),
+        LINKED(test_all_that_is_held_may_be_spent),
+        LINKED(test_an_aggregate_of_debts_is_not_made),
+        LINKED(test_events_of_a_batch_build_on_each_other),
+        LINKED(test_it_is_tried_again_when_rights_have_moved),
+        LINKED(test_regions_are_named_and_shown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

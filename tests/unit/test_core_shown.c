@@ -2,6 +2,8 @@
 #include "node/core/show/trouble.h"
 #include "tests/unit/core_fixture.h"
 
+#include <stdio.h>
+
 static int open_linked(void **state) {
     struct core_fixture *fixture = calloc(1, sizeof *fixture);
     assert_non_null(fixture);
@@ -85,6 +87,67 @@ static void test_a_list_waits_for_deletions(void **state) {
     assert_int_equal(list->json.length, strlen("{\"items\":[],\"next\":null}"));
     gs_command_free(deletion);
     gs_command_free(list);
+}
+
+/* A part of an aggregate is shown when what it says is stored, as the whole is. */
+static void test_entries_wait_for_the_disk(void **state) {
+    struct core_fixture *fixture = *state;
+    core_write(fixture, "a", "[{'op':'score','path':'/b','member':'ada','to':1}]");
+    int written = 0;
+    int answered = 0;
+    struct gs_command *write = core_write_new(1, &written);
+    core_write_set(write, 0, "a", "[{'op':'score','path':'/b','member':'ada','to':2}]");
+    core_ask(fixture, write);
+    static const struct gs_slice board = {(const uint8_t *)"b", 1};
+    const struct gs_entries_wanted wanted = {.from = 1, .limit = 1};
+    const struct gs_read_key key = {.aggregate_type = gs_slice_make("t", 1), .aggregate_id = gs_slice_make("a", 1)};
+    struct gs_command *read = gs_command_new(GS_COMMAND_READ);
+    read->keys = &key;
+    read->key_count = 1;
+    read->entries = &wanted;
+    read->entries_path = (struct gs_path){1, &board};
+    read->owner = &answered;
+    core_ask(fixture, read);
+    assert_int_equal(answered, 0);
+    core_store(fixture, 0);
+    assert_int_equal(answered, 1);
+    char *json = copy_json(gs_slice_make(read->json.bytes, read->json.length));
+    assert_string_equal(json, "{\"total\":1,\"entries\":[{\"rank\":1,\"member\":\"ada\",\"score\":2}]}");
+    assert_int_equal(read->views[0]->json.length, 0);
+    assert_true(read->views[0]->exists);
+    free(json);
+    gs_command_free(write);
+    gs_command_free(read);
+}
+
+/* Of a large aggregate a reader gets the fields that were asked for, and nobody else does. */
+static void test_some_fields_are_for_who_asks(void **state) {
+    struct core_fixture *fixture = *state;
+    static const struct gs_slice name = {(const uint8_t *)"name", 4};
+    const struct gs_path path = {1, &name};
+    const struct gs_read_key key = {.aggregate_type = gs_slice_make("t", 1), .aggregate_id = gs_slice_make("a", 1)};
+    char *ops = malloc(GS_VIEW_LARGE + 100);
+    assert_non_null(ops);
+    snprintf(ops, GS_VIEW_LARGE + 100,
+             "[{'op':'set','path':'/name','value':'Ada'},{'op':'set','path':'/x','value':'%0*d'}]", GS_VIEW_LARGE, 0);
+    core_write(fixture, "a", ops);
+    free(ops);
+    for (int some = 1; some >= 0; some--) {
+        int answered = 0;
+        struct gs_command *read = gs_command_new(GS_COMMAND_READ);
+        read->keys = &key;
+        read->key_count = 1;
+        read->fields = (struct gs_view_fields){.paths = &path, .count = some ? 1 : 0};
+        read->owner = &answered;
+        core_ask(fixture, read);
+        assert_int_equal(answered, 1);
+        assert_int_equal(fixture->update.publish_count, some ? 0 : 1);
+        char *json = copy_json(read->views[0]->json);
+        assert_non_null(strstr(json, "\"name\":\"Ada\""));
+        assert_int_equal(strstr(json, "\"x\":") == NULL, some);
+        free(json);
+        gs_command_free(read);
+    }
 }
 
 /* What was deleted before a start is stored: nothing is to wait for. */
@@ -182,12 +245,38 @@ static void test_an_empty_region_joins_with_all_that_the_others_had(void **state
     gs_vector_close(&aim);
 }
 
+static bool has_remedy(struct core_fixture *fixture, const char *code, const char *part) {
+    struct gs_trouble troubles[GS_TROUBLES_MAX];
+    uint32_t count = gs_core_troubles(fixture->core, troubles, GS_TROUBLES_MAX);
+    for (uint32_t i = 0; i < count; i++) {
+        if (strcmp(troubles[i].code, code) == 0) {
+            return strstr(troubles[i].remedy, part) != NULL;
+        }
+    }
+    return false;
+}
+
+/* Whoever is called is not told to wait for what will not come by itself. */
+static void test_what_no_log_has_any_more_is_somebodys_to_decide(void **state) {
+    struct core_fixture *fixture = *state;
+    const struct gs_head lacked = {.origin = fixture->authors[0].origin, .seq = 5, .hash = {{7}}};
+    core_write(fixture, "a", "[{'op':'set','path':'/x','value':1}]");
+    core_tell(fixture, 0, GS_VECTOR_TELL, &lacked, 1);
+    assert_true(has_remedy(fixture, "behind", "it catches up by itself"));
+    core_deliver(fixture, 0, GS_BATCHES_GONE, NULL, 0);
+    assert_true(has_remedy(fixture, "behind", "\"A region was away for too long\""));
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_what_no_log_has_any_more_is_somebodys_to_decide, open_linked,
+                                        close_linked),
         cmocka_unit_test_setup_teardown(test_an_empty_region_joins_with_all_that_the_others_had, open_linked,
                                         close_linked),
         cmocka_unit_test_setup_teardown(test_views_are_forgotten_when_a_name_passes_on, open_linked, close_linked),
         cmocka_unit_test_setup_teardown(test_a_list_waits_for_deletions, open_linked, close_linked),
+        cmocka_unit_test_setup_teardown(test_entries_wait_for_the_disk, open_linked, close_linked),
+        cmocka_unit_test_setup_teardown(test_some_fields_are_for_who_asks, open_linked, close_linked),
         cmocka_unit_test_setup_teardown(test_a_list_after_a_start_waits_for_nothing, open_linked, close_linked),
         cmocka_unit_test_setup_teardown(test_a_held_batch_leaves_no_aggregates, open_linked, close_linked),
         cmocka_unit_test_setup_teardown(test_lag_outlives_the_link, open_linked, close_linked),

@@ -85,13 +85,17 @@ static void test_only_what_is_kept(void **state) {
     assert_int_equal(truncation->now_ms, fixture->now_ms);
 }
 
+/* Nothing goes for it; the next one has all that it had. */
 static void test_a_keep_that_failed(void **state) {
     struct core_fixture *fixture = *state;
     core_write(fixture, "a", "[{'op':'set','path':'/x','value':1}]");
     core_tick(fixture, 200);
     core_step(fixture, (struct gs_core_event){.type = GS_CORE_KEPT, .kept = GS_ESTORE});
     assert_null(fixture->update.truncation);
-    assert_null(wait_for(fixture));
+    assert_null(fixture->update.keep);
+    core_tick(fixture, 999);
+    assert_null(fixture->update.keep);
+    assert_non_null(wait_for(fixture));
 }
 
 /* What a member has not acknowledged stays, and what a peer that is linked lacks. */

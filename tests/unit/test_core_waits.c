@@ -409,16 +409,53 @@ static void test_we_say_what_we_have_stored(void **state) {
     assert_int_equal(count, 1);
 }
 
+/* If-Match of a write whose rights come in two gifts, with `between` or nothing between them. */
+static void check_if_match(struct core_fixture *fixture, const char *between, int error) {
+    int answered = 0;
+    push(fixture, 0, CREATE(10));
+    core_settle(fixture);
+    struct gs_command *read = core_read_a(fixture);
+    struct gs_command *command = ask_for(TAKE(3), &answered);
+    struct gs_write_change *change = (struct gs_write_change *)command->writes[0].changes;
+    change->precondition.has_etag = true;
+    memcpy(change->precondition.etag, read->views[0]->etag, GS_ETAG_SIZE);
+    core_ask(fixture, command);
+    give(fixture, 0, 2);
+    if (between != NULL) {
+        push(fixture, 0, between);
+    }
+    give(fixture, 0, 1);
+    core_settle(fixture);
+    assert_answer(command, answered, error);
+    gs_command_free(command);
+    gs_command_free(read);
+}
+
+static void test_if_match_passes_over_rights(void **state) {
+    check_if_match(*state, NULL, 0);
+}
+
+static void test_if_match_passes_over_nothing_else(void **state) {
+    check_if_match(*state, "[{'op':'set','path':'/owner','value':1}]", GS_EPRECONDITION);
+}
+
 #define WAITING(name) cmocka_unit_test_setup_teardown(name, open_fixture, close_fixture)
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        WAITING(test_rights_are_asked_for_and_come), WAITING(test_the_refusal_comes_at_once),
-        WAITING(test_nobody_waits_for_ever),         WAITING(test_a_batch_goes_on_where_it_stopped),
-        WAITING(test_a_deletion_asks_nobody),        WAITING(test_rights_are_given),
-        WAITING(test_the_older_client_comes_first),  WAITING(test_gifts_are_bounded),
-        WAITING(test_a_write_is_stored_elsewhere),   WAITING(test_it_is_not_stored_in_time),
+        WAITING(test_rights_are_asked_for_and_come),
+        WAITING(test_the_refusal_comes_at_once),
+        WAITING(test_nobody_waits_for_ever),
+        WAITING(test_a_batch_goes_on_where_it_stopped),
+        WAITING(test_a_deletion_asks_nobody),
+        WAITING(test_rights_are_given),
+        WAITING(test_the_older_client_comes_first),
+        WAITING(test_gifts_are_bounded),
+        WAITING(test_a_write_is_stored_elsewhere),
+        WAITING(test_it_is_not_stored_in_time),
         WAITING(test_we_say_what_we_have_stored),
+        WAITING(test_if_match_passes_over_rights),
+        WAITING(test_if_match_passes_over_nothing_else),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

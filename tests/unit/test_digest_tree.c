@@ -22,10 +22,15 @@ static struct gs_digest_tree new_tree(void) {
     return tree;
 }
 
+/* Trees borrow names. */
+static struct gs_slice name_of(uint32_t name) {
+    static char names[NAMES][16];
+    (void)snprintf(names[name], sizeof names[name], "t/%u", name);
+    return gs_slice_make(names[name], strlen(names[name]));
+}
+
 static void set(struct gs_digest_tree *tree, uint32_t name, uint32_t value) {
-    char text[32];
-    snprintf(text, sizeof text, "t/%u", name);
-    struct gs_slice slice = gs_slice_make(text, strlen(text));
+    struct gs_slice slice = name_of(name);
     gs_digest_path path = gs_digest_path_of(key, slice);
     gs_hash hash;
     gs_digest_leaf_hash(key, slice, gs_slice_make(&value, sizeof value), &hash);
@@ -90,6 +95,23 @@ static void test_root_is_a_function_of_contents(void **state) {
     gs_digest_tree_close(&tree);
 }
 
+/* Regions compare their roots, whatever version each of them runs. */
+static void test_root_is_that_of_other_versions(void **state) {
+    (void)state;
+    static const uint8_t expected[] = {0x52, 0x36, 0x43, 0x99, 0x92, 0x58, 0xb5, 0xe6, 0xeb, 0x2b, 0xb6,
+                                       0x3d, 0x3b, 0xb4, 0x67, 0x44, 0xe4, 0xd7, 0x2a, 0x2e, 0x9b, 0x64,
+                                       0xcc, 0xa6, 0xad, 0x4e, 0x40, 0xf7, 0x59, 0x4e, 0x9a, 0x44};
+    uint32_t values[NAMES];
+    uint64_t count;
+    for (uint32_t i = 0; i < NAMES; i++) {
+        values[i] = i + 1;
+    }
+    struct gs_digest_tree tree = build(values);
+    gs_hash root = root_of(&tree, &count);
+    assert_memory_equal(root.bytes, expected, sizeof expected);
+    gs_digest_tree_close(&tree);
+}
+
 static void test_empty_and_single(void **state) {
     (void)state;
     struct gs_digest_tree a = new_tree();
@@ -103,6 +125,25 @@ static void test_empty_and_single(void **state) {
     take_out(&b, 1);
     assert_same(&a, &b, true);
     assert_null(b.root);
+}
+
+static void test_emptied_one_by_one(void **state) {
+    (void)state;
+    uint32_t values[NAMES];
+    for (uint32_t i = 0; i < NAMES; i++) {
+        values[i] = i + 1;
+    }
+    struct gs_digest_tree tree = build(values);
+    for (uint32_t i = 0; i < NAMES; i++) {
+        take_out(&tree, i);
+        values[i] = 0;
+        if (i % 50 == 0 || i >= NAMES - 50) {
+            struct gs_digest_tree fresh = build(values);
+            assert_same(&tree, &fresh, true);
+            gs_digest_tree_close(&fresh);
+        }
+    }
+    assert_null(tree.root);
 }
 
 static void test_copies_stay_as_they_were(void **state) {
@@ -125,6 +166,36 @@ static void test_copies_stay_as_they_were(void **state) {
     assert_same(&copy, &fresh, true);
     gs_digest_tree_close(&copy);
     gs_digest_tree_close(&fresh);
+}
+
+/* At once, in any order, or one after the other: the same tree, which changes in the same way afterwards. */
+static void test_built_at_once(void **state) {
+    (void)state;
+    static const uint32_t counts[] = {0, 1, 2, 16, 17, NAMES};
+    static struct gs_digest_leaf leaves[NAMES];
+    for (size_t round = 0; round < sizeof counts / sizeof counts[0]; round++) {
+        struct gs_digest_tree one_by_one = new_tree();
+        struct gs_digest_tree at_once = new_tree();
+        for (uint32_t i = 0; i < counts[round]; i++) {
+            uint32_t name = (i * 293 + 5) % NAMES;
+            struct gs_digest_leaf *leaf = &leaves[i];
+            leaf->name = name_of(name);
+            leaf->path = gs_digest_path_of(key, leaf->name);
+            gs_digest_leaf_hash(key, leaf->name, gs_slice_make(&name, sizeof name), &leaf->hash);
+            set(&one_by_one, name, name);
+        }
+        assert_int_equal(gs_digest_tree_build(&at_once, leaves, counts[round]), 0);
+        assert_same(&at_once, &one_by_one, true);
+        for (uint32_t i = 0; i < NAMES; i += 3) {
+            set(&at_once, i, 9999);
+            set(&one_by_one, i, 9999);
+            take_out(&at_once, i + 1);
+            take_out(&one_by_one, i + 1);
+        }
+        assert_same(&at_once, &one_by_one, true);
+        gs_digest_tree_close(&at_once);
+        gs_digest_tree_close(&one_by_one);
+    }
 }
 
 static int count_leaf(void *context, const struct gs_digest_leaf *leaf) {
@@ -206,9 +277,14 @@ static void test_clusters_do_not_compare(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_root_is_a_function_of_contents), cmocka_unit_test(test_empty_and_single),
-        cmocka_unit_test(test_copies_stay_as_they_were),       cmocka_unit_test(test_children_lead_to_the_difference),
+        cmocka_unit_test(test_root_is_a_function_of_contents),
+        cmocka_unit_test(test_root_is_that_of_other_versions),
+        cmocka_unit_test(test_empty_and_single),
+        cmocka_unit_test(test_emptied_one_by_one),
+        cmocka_unit_test(test_copies_stay_as_they_were),
+        cmocka_unit_test(test_children_lead_to_the_difference),
         cmocka_unit_test(test_clusters_do_not_compare),
+        cmocka_unit_test(test_built_at_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

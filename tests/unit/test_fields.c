@@ -66,7 +66,52 @@ static void test_preview_is_what_comes(void **state) {
     gs_arena_close(&arena);
 }
 
+static struct gs_buffer write_json(const struct gs_aggregate *aggregate) {
+    struct gs_buffer json = {0};
+    assert_int_equal(gs_aggregate_write_json(aggregate, &json), 0);
+    gs_buffer_byte(&json, '\0');
+    return json;
+}
+
+/* Only what was picked is looked at: the rest may be as large as it likes. */
+static void test_picked_fields(void **state) {
+    (void)state;
+    static const struct {
+        const char *paths[4];
+        const char *json;
+    } cases[] = {
+        {{"/name"}, "{\"name\":\"Ada\"}"},
+        {{"/nobody", "/name/first"}, "{\"name\":\"Ada\"}"}, /* no map: it is shown whole */
+        {{"/bag/rope", "/name", "/bag/box/coin"}, "{\"bag\":{\"box\":{\"coin\":3},\"rope\":1},\"name\":\"Ada\"}"},
+        {{"/bag/box", "/bag/box/coin", "/bag/rope"}, "{\"bag\":{\"box\":{\"coin\":3,\"gem\":4},\"rope\":1}}"},
+        {{"/bag/nothing"}, "{\"bag\":{}}"},
+        {{NULL}, "{}"},
+    };
+    struct gs_arena arena = {0};
+    struct replica replica = replica_new(1);
+    (void)replica_write(&replica, 1,
+                        "[{'op':'set','path':'','value':{'name':'Ada','other':1,'bag':{'rope':1,'axe':2,"
+                        "'box':{'coin':3,'gem':4}}}},{'op':'score','path':'/board','member':'ada','to':1}]",
+                        &arena);
+    for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+        struct gs_path paths[4];
+        uint32_t count = 0;
+        for (; count < 4 && cases[i].paths[count]; count++) {
+            const char *text = cases[i].paths[count];
+            assert_int_equal(gs_path_parse(gs_slice_make(text, strlen(text)), &arena, &paths[count]), 0);
+        }
+        struct gs_buffer json = write_json(gs_aggregate_pick(replica.state, paths, count, &arena));
+        assert_string_equal((const char *)json.bytes, cases[i].json);
+        gs_buffer_close(&json);
+    }
+    const struct gs_path all = {0};
+    assert_ptr_equal(gs_aggregate_pick(replica.state, &all, 1, &arena), replica.state);
+    gs_aggregate_free(replica.state);
+    gs_arena_close(&arena);
+}
+
 int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_preview_is_what_comes)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_preview_is_what_comes),
+                                       cmocka_unit_test(test_picked_fields)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -153,6 +153,20 @@ static struct gs_buffer make_message(int kind) {
     case GS_MESSAGE_STORED:
         gs_message_write_stored(&(struct gs_stored_word){.asks = true, .origin = {{6}}, .seq = GS_SEQ_MAX}, &out);
         break;
+    case GS_MESSAGE_HOME:
+        gs_message_write_home(&(struct gs_home_question){.asker = {{5}},
+                                                         .since_ms = 1767225600000,
+                                                         .type = gs_slice_make("shop", 4),
+                                                         .id = gs_slice_make("sword", 5)},
+                              &out);
+        break;
+    case GS_MESSAGE_HEAD:
+        gs_message_write_head(&(struct gs_head_word){.number = 7, .is_home = true, .origin = {{5}}, .seq = GS_SEQ_MAX},
+                              &out);
+        break;
+    case GS_MESSAGE_OWNED:
+        gs_message_write_owned(&(struct gs_owned_word){.type = gs_slice_make("sword", 5), .round = 2}, &out);
+        break;
     case GS_MESSAGE_VOLATILE:
         make_volatile(&out);
         break;
@@ -220,6 +234,15 @@ static void write_again(const struct gs_message *message, struct gs_buffer *out)
         return;
     case GS_MESSAGE_STORED:
         gs_message_write_stored(&message->ask.stored, out);
+        return;
+    case GS_MESSAGE_HOME:
+        gs_message_write_home(&message->ask.home, out);
+        return;
+    case GS_MESSAGE_HEAD:
+        gs_message_write_head(&message->ask.head, out);
+        return;
+    case GS_MESSAGE_OWNED:
+        gs_message_write_owned(&message->ask.owned, out);
         return;
     case GS_MESSAGE_VOLATILE:
         for (uint32_t i = 0; i < message->news.count; i++) {
@@ -430,7 +453,7 @@ static void test_messages_that_are_refused(void **state) {
     REFUSED("\x80", GS_EFORMAT);
     REFUSED("\x90", GS_EFORMAT);
     REFUSED("\x92\x00\x01", GS_EFORMAT);  /* no such kind */
-    REFUSED("\x92\x15\x01", GS_EVERSION); /* … yet */
+    REFUSED("\x92\x7f\x01", GS_EVERSION); /* … yet */
     REFUSED("\x92\x05\x01", GS_EFORMAT);
     REFUSED("\x93\x03\x01\x01", GS_EFORMAT);                 /* a ping of three */
     REFUSED("\x92\x01\xc3", GS_EFORMAT);                     /* a vector of two */

@@ -162,7 +162,7 @@ static void misfits_name_what_fits(void **state) {
     assert_told("[{'op':'increment','path':'/s','by':1}]",
                 "\"/s\" is a set, which takes add, remove; increment needs a counter");
     assert_told("[{'op':'insert','path':'/b','index':0,'values':[1]}]",
-                "\"/b\" is a leaderboard, which takes score, remove; insert needs a list");
+                "\"/b\" is a leaderboard, which takes score, remove, reset; insert needs a list");
     assert_told("[{'op':'increment','path':'/r','by':1}]",
                 "\"/r\" is a register, which takes set; increment needs a counter: unset the field first, in the same "
                 "event");

@@ -52,14 +52,53 @@ static void check_walk(const struct world *world, uint32_t from, uint32_t steps)
     assert_true(steps == 0 || entry == NULL);
 }
 
+/* The other ways in, each from a name that may be there or not. */
+static void check_ends(const struct world *world, uint32_t at) {
+    struct gs_order_place place;
+    uint32_t from = at;
+    int32_t until = (int32_t)at;
+    while (from < NAMES && !world->there[from]) {
+        from++;
+    }
+    assert_ptr_equal(gs_order_from(&world->order, world->entries[at].key, &place),
+                     from < NAMES ? &world->entries[from] : NULL);
+    const struct gs_table_entry *entry = gs_order_until(&world->order, world->entries[at].key, &place);
+    for (int steps = 0; steps < 300; steps++) {
+        while (until >= 0 && !world->there[until]) {
+            until--;
+        }
+        assert_ptr_equal(entry, until >= 0 ? &world->entries[until] : NULL);
+        entry = entry != NULL ? gs_order_previous(&world->order, &place) : NULL;
+        until--;
+    }
+}
+
+static void check_guess(const struct world *world, uint32_t from, uint32_t last) {
+    size_t guess = gs_order_guess(&world->order, world->entries[from].key, world->entries[last].key);
+    size_t exact = gs_order_count(&world->order, world->entries[from].key, world->entries[last].key);
+    assert_true(guess + 2 * (size_t)GS_ORDER_BLOCK >= exact / 2 && guess <= 2 * exact + 2 * (size_t)GS_ORDER_BLOCK);
+}
+
 static void check(const struct world *world) {
     size_t count = 0;
     for (uint32_t i = 0; i < NAMES; i++) {
         count += world->there[i] ? 1 : 0;
     }
     assert_int_equal(world->order.count, count);
+    for (uint32_t from = 0; from < NAMES; from += NAMES / 7) {
+        for (uint32_t last = 0; last < NAMES; last += NAMES / 5) {
+            size_t between = 0;
+            for (uint32_t name = from + 1; name <= last; name++) {
+                between += world->there[name] ? 1 : 0;
+            }
+            assert_int_equal(gs_order_count(&world->order, world->entries[from].key, world->entries[last].key),
+                             between);
+            check_guess(world, from, last);
+        }
+    }
     for (uint32_t from = 0; from < NAMES; from += 97) {
         check_walk(world, from, 40);
+        check_ends(world, from);
     }
     check_walk(world, 0, NAMES);
 }

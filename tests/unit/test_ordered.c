@@ -90,6 +90,22 @@ static void sorted_input_packs_tightly(void **state) {
     assert_int_equal(memory.used, 0);
 }
 
+static void what_is_appended_is_in_order(void **state) {
+    (void)state;
+    struct gs_memory memory = {0};
+    struct gs_ordered ordered = {0};
+    for (uint32_t i = 0; i < 1000; i++) {
+        numbers[i] = i;
+        assert_int_equal(gs_ordered_append(&ordered, &memory, &numbers[i]), 0);
+        if (i < 300 || i == 999) {
+            assert_sorted(&ordered, i + 1);
+        }
+    }
+    assert_true(memory.used < 1000 * sizeof(void *) * 12 / 10);
+    gs_ordered_close(&ordered, &memory);
+    assert_int_equal(memory.used, 0);
+}
+
 static void small_collections_are_small(void **state) {
     (void)state;
     struct gs_memory memory = {0};
@@ -139,9 +155,8 @@ static void random_mix_with_failures(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(keeps_order_at_every_size),
-        cmocka_unit_test(sorted_input_packs_tightly),
-        cmocka_unit_test(small_collections_are_small),
+        cmocka_unit_test(keeps_order_at_every_size),    cmocka_unit_test(sorted_input_packs_tightly),
+        cmocka_unit_test(what_is_appended_is_in_order), cmocka_unit_test(small_collections_are_small),
         cmocka_unit_test(random_mix_with_failures),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -203,13 +203,32 @@ bool gs_closing_inherits(const struct gs_core *core, const gs_origin *origin, co
     return false;
 }
 
-/* How far batches of other regions that wait here depend on the origin. */
+/* The proposal of `by` to close `of`, or NULL. */
+static const struct gs_proposal *find_proposal(const struct gs_core *core, const gs_origin *of, const gs_origin *by) {
+    for (uint32_t i = 0; i < core->closings.proposal_count; i++) {
+        const struct gs_proposal *proposal = &core->closings.proposals[i];
+        if (gs_origin_equal(&proposal->of, of) && gs_origin_equal(&proposal->by, by)) {
+            return proposal;
+        }
+    }
+    return NULL;
+}
+
+/* True if what waits of `other` may ask for more of an origin that is being closed. Of the lives of its own key only
+ * one that has proposed to close it may: what that depends on is in its closing. The others have no vote. */
+static bool may_ask_for(const struct gs_core *core, const struct gs_origin_state *other,
+                        const struct gs_origin_state *of) {
+    return memcmp(&other->key, &of->key, sizeof of->key) != 0 ||
+           find_proposal(core, &of->origin, &other->origin) != NULL;
+}
+
+/* How far batches that wait here depend on the origin. */
 static uint64_t find_limit(const struct gs_core *core, const struct gs_origin_state *of) {
     uint64_t limit = 0;
     for (uint32_t i = 0; i < core->origin_count; i++) {
         const struct gs_origin_state *other = core->origins[i];
         struct gs_batch_head head;
-        if (memcmp(&other->key, &of->key, sizeof of->key) == 0 || !gs_causal_peek(core, other, &head)) {
+        if (!may_ask_for(core, other, of) || !gs_causal_peek(core, other, &head)) {
             continue;
         }
         for (uint32_t j = 0; j < head.dep_count; j++) {
@@ -245,6 +264,20 @@ int gs_closing_takes(const struct gs_core *core, const struct gs_batch_head *hea
     return begun && gs_batch_last_seq(head) > find_limit(core, origin) ? GS_EBUSY : 0;
 }
 
+/* True if a batch waits for an event of the origin whose number is here, in another batch: what follows there proves a
+ * fork, which nobody would notice if it were not asked for. */
+static bool is_contradicted(const struct gs_core *core, const gs_origin *origin, uint64_t seq) {
+    for (uint32_t i = 0; i < core->origin_count; i++) {
+        struct gs_batch_head head;
+        struct gs_head blocker;
+        if (gs_causal_peek(core, core->origins[i], &head) && !gs_causal_unblocked(core, &head, &blocker) &&
+            gs_origin_equal(&blocker.origin, origin) && blocker.seq <= seq) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool gs_closing_wants(const struct gs_core *core, const gs_origin *origin) {
     const struct gs_closed *closed = gs_closing_find(core, origin);
     uint64_t seq = gs_vector_seq(&core->applied, origin);
@@ -252,23 +285,13 @@ bool gs_closing_wants(const struct gs_core *core, const gs_origin *origin) {
         return seq < closed->final;
     }
     const struct gs_origin_state *state = gs_registry_find(core, origin);
-    return state == NULL || !gs_closing_begun(core, origin) || seq < find_limit(core, state);
+    return state == NULL || !gs_closing_begun(core, origin) || seq < find_limit(core, state) ||
+           is_contradicted(core, origin, seq);
 }
 
 static bool waits_beyond(const struct gs_core *core, const struct gs_origin_state *origin) {
     struct gs_batch_head head;
     return gs_causal_peek(core, origin, &head) && gs_closing_takes(core, &head) == GS_EENDED;
-}
-
-/* The proposal of `by` to close `of`, or NULL. */
-static const struct gs_proposal *find_proposal(const struct gs_core *core, const gs_origin *of, const gs_origin *by) {
-    for (uint32_t i = 0; i < core->closings.proposal_count; i++) {
-        const struct gs_proposal *proposal = &core->closings.proposals[i];
-        if (gs_origin_equal(&proposal->of, of) && gs_origin_equal(&proposal->by, by)) {
-            return proposal;
-        }
-    }
-    return NULL;
 }
 
 /* True if the closing follows from its batch's past, whatever is here. */

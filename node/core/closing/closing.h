@@ -47,7 +47,7 @@ struct gs_proposal {
     gs_hlc clock;
     struct gs_vote *votes; /* owned */
     uint32_t vote_count, vote_capacity;
-    bool over; /* it has led to a closing */
+    bool over; /* it has led to a closing: votes that come later are not noted */
 };
 
 struct gs_closed {
@@ -76,6 +76,8 @@ struct gs_closings {
     uint64_t
         orphan_mono_ms;   /* since when there is something that nobody else has, nor will (gs_proof_is_orphaned); 0 */
     bool look_for_rights; /* an origin that has been closed may hold some */
+    bool is_looking;      /* … and somebody is on the way through all aggregates */
+    size_t looked;        /* … so many buckets of core->cells */
     bool self_ended;      /* our own origin is to be closed: it writes nothing more */
     bool key_ended;       /* another key closes what ours has written: ours has given way to it, or is retired */
 };

@@ -3,6 +3,7 @@
 #include "node/core/closing/closing.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/witness.h"
+#include "node/core/peers/forms.h"
 #include "node/core/receive/apply.h"
 #include "node/core/replica.h"
 
@@ -71,6 +72,23 @@ static bool is_live(const struct gs_core *core, const struct gs_past *past, cons
            (past->head == NULL || has_written(core, past, &trusted->key));
 }
 
+/* Votes that come when a proposal has led to a closing already are not noted (closing.c): a region that joins later
+ * votes so. What its batches depend on tells. Older versions ask for the note, so who writes a closing does the same
+ * for as long as there are some. */
+static bool has_voted_late(const struct gs_core *core, const struct gs_past *past, const struct gs_proposal *proposal,
+                           const gs_public_key *key) {
+    bool counts = proposal->over && (past->head != NULL || gs_forms_may_write(core, GS_FORM_VOTES));
+    for (uint32_t i = 0; counts && i < core->origin_count; i++) {
+        const struct gs_origin_state *voter = core->origins[i];
+        uint64_t seq = same_key(&voter->key, key) ? gs_past_seq(core, past, &voter->origin) : 0;
+        uint64_t known = 0;
+        if (seq > 0 && gs_witness_at(core, voter, seq, &proposal->by, &known) && known >= proposal->seq) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* True if a batch of `key` in the past depends on the proposal. */
 static bool has_voted(const struct gs_core *core, const struct gs_past *past, const struct gs_proposal *proposal,
                       const gs_public_key *key) {
@@ -81,7 +99,7 @@ static bool has_voted(const struct gs_core *core, const struct gs_past *past, co
             return true;
         }
     }
-    return false;
+    return has_voted_late(core, past, proposal, key);
 }
 
 static bool all_voted(const struct gs_core *core, const struct gs_past *past, const struct gs_proposal *proposal) {

@@ -2,15 +2,21 @@
  * has any. All that a closed origin ever wrote is here; what others give it later is noticed, and taken over as well.
  *
  * To look for rights is to walk all aggregates: when an origin was closed, at a start after that, and when somebody has
- * given rights to a closed origin. */
+ * given rights to a closed origin, also during a walk. It takes some at a time, and waits for states that are not in
+ * memory. */
 #include "node/core/closing/closing.h"
 #include "node/core/replica.h"
-#include "node/core/tools/table.h"
 #include "node/core/write/write.h"
 
 #include <globalstate/rights.h>
 
 #include <string.h>
+
+enum {
+    AHEAD = 256,           /* states that are loaded for the walk at once, … */
+    BUCKETS_AHEAD = 65536, /* … if there are as many among so many names */
+    BUCKETS_PER_TICK = 16384
+};
 
 struct taking {
     struct gs_core *core;
@@ -65,8 +71,8 @@ static int take_from(struct gs_core *core, const struct gs_cell *cell) {
     struct taking taking = {.core = core};
     int error = gs_aggregate_visit_rights(cell->aggregate, look_at_counter, &taking);
     if (error == 0 && taking.count > 0) {
-        struct gs_write_change change = {.aggregate_type = cell->type,
-                                         .aggregate_id = cell->id,
+        struct gs_write_change change = {.aggregate_type = gs_cell_type(cell),
+                                         .aggregate_id = gs_cell_id(cell),
                                          .kind = GS_WRITE_OPS,
                                          .ops = taking.ops,
                                          .op_count = taking.count};
@@ -92,16 +98,62 @@ static bool are_closings_stored(const struct gs_core *core) {
     return true;
 }
 
+static bool is_to_come(const struct gs_cell *cell) {
+    return cell->aggregate == NULL && cell->has_rights && !cell->unreadable;
+}
+
+/* States that the walk comes to soon, if they may hold rights. */
+static int ask_ahead(struct gs_core *core) {
+    size_t end = core->closings.looked + BUCKETS_AHEAD;
+    int error = 0;
+    end = end < core->cells.bucket_count ? end : core->cells.bucket_count;
+    for (size_t i = core->closings.looked, asked = 0; error == 0 && i < end && asked < AHEAD; i++) {
+        for (struct gs_table_entry *it = gs_table_bucket(&core->cells, i); error == 0 && it != NULL; it = it->next) {
+            if (is_to_come((struct gs_cell *)it)) {
+                error = gs_cold_ask(core, (struct gs_cell *)it);
+                asked++;
+            }
+        }
+    }
+    return error;
+}
+
+/* Looks into the next bucket. `ret_waits`: something of it has to be loaded first. */
+static int look(struct gs_core *core, bool *ret_waits) {
+    struct gs_closings *closings = &core->closings;
+    size_t names = core->cells.count;
+    struct gs_table_entry *it = gs_table_bucket(&core->cells, closings->looked);
+    for (; it != NULL && names == core->cells.count; it = it->next) {
+        struct gs_cell *cell = (struct gs_cell *)it;
+        if (is_to_come(cell)) {
+            *ret_waits = true;
+            return ask_ahead(core);
+        }
+        int error = cell->aggregate != NULL ? take_from(core, cell) : 0;
+        if (error == GS_ENOMEM) {
+            return error;
+        }
+        closings->look_for_rights = closings->look_for_rights || error == GS_EBUSY;
+    }
+    closings->looked += names == core->cells.count ? 1 : 0; /* else what is written there has made a new one: again */
+    return 0;
+}
+
 int gs_takeover_tick(struct gs_core *core) {
-    if (!core->closings.look_for_rights || !are_closings_stored(core)) {
+    struct gs_closings *closings = &core->closings;
+    bool waits = false;
+    int error = 0;
+    if ((!closings->look_for_rights && !closings->is_looking) || !are_closings_stored(core)) {
         return 0;
     }
-    core->closings.look_for_rights = false;
-    int error = 0;
-    for (struct gs_table_entry *entry = gs_table_next(&core->cells, NULL); entry != NULL && error != GS_ENOMEM;
-         entry = gs_table_next(&core->cells, entry)) {
-        error = take_from(core, (struct gs_cell *)entry);
-        core->closings.look_for_rights = core->closings.look_for_rights || error == GS_EBUSY;
+    if (!closings->is_looking) {
+        closings->looked = 0;
+        closings->look_for_rights = false;
+        closings->is_looking = true;
     }
-    return error == GS_ENOMEM ? error : 0;
+    for (int i = 0; error == 0 && !waits && i < BUCKETS_PER_TICK && closings->looked < core->cells.bucket_count; i++) {
+        error = look(core, &waits);
+    }
+    closings->is_looking = closings->looked < core->cells.bucket_count;
+    return error;
 }

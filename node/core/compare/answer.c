@@ -54,6 +54,7 @@ int gs_answer_ask(struct gs_core *core, gs_peer peer, struct gs_compare *ask, st
         struct gs_compare busy = {.op = GS_COMPARE_END, .end = GS_COMPARE_BUSY};
         return gs_comparison_send(&refused, &busy, update);
     }
+    c->fingerprints = ask->fingerprints;
     c->theirs = ask->vector;
     ask->vector = (struct gs_vector){0};
     return gs_compares_tick(core, update);
@@ -144,7 +145,7 @@ static int collect_state(struct gs_core *core, struct gs_comparison *c, const st
         return 0;
     }
     gs_buffer_append(&c->texts[2 * (size_t)item], only.leaf.name.bytes, only.leaf.name.length);
-    const struct gs_aggregate *memory = gs_comparison_memory(core, &only.leaf);
+    const struct gs_aggregate *memory = gs_comparison_memory(core, c, &only.leaf);
     if (memory == NULL) {
         return gs_compares_rebuild(core, c, GS_REBUILD_STATE, item, only.leaf.name, update);
     }

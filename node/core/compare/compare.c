@@ -5,6 +5,7 @@
 #include "node/core/digest/digest_tree.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/forks.h"
+#include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/bootstrap.h"
 #include "node/core/snapshot/giving.h"
@@ -76,7 +77,9 @@ struct gs_comparison *gs_comparison_begin(struct gs_core *core, gs_peer peer, st
     gs_rng_bytes(&core->rng, &session, sizeof session);
     struct gs_comparison *c = gs_comparison_new(core, peer, session, fresh);
     if (c != NULL) {
+        const struct gs_peer_state *other = gs_peer_find(core, peer);
         c->verify = verify;
+        c->fingerprints = other != NULL && gs_forms_may_send(core, &other->key, GS_FORM_FINGERPRINTS);
     }
     return c;
 }
@@ -179,7 +182,10 @@ int gs_compares_ask_slot(struct gs_core *core, struct gs_comparison *comparison,
     struct gs_compares *compares = &core->compares;
     struct gs_core_rebuild rebuild = {.from_log = slot->use == GS_REBUILD_JUDGE || slot->use == GS_REBUILD_MEND,
                                       .has_cut = slot->use != GS_REBUILD_MEND,
-                                      .cut = comparison->cut};
+                                      .cut = comparison->cut,
+                                      .is_leaf = slot->use == GS_REBUILD_CUT,
+                                      .like = {.is_whole = !comparison->fingerprints}};
+    memcpy(rebuild.like.key, core->digest.tree.key, sizeof rebuild.like.key);
     rebuild.number = ++compares->rebuild_numbers * GS_REBUILDS_MAX + (uint64_t)(slot - compares->slots);
     memcpy(rebuild.name, slot->name, sizeof rebuild.name);
     int error = gs_update_rebuild(update, &rebuild);
@@ -205,14 +211,19 @@ int gs_compares_rebuild(struct gs_core *core, struct gs_comparison *comparison, 
     return error;
 }
 
-int gs_rebuilt_hash(const struct gs_core *core, struct gs_slice name, struct gs_slice state, gs_hash *ret_hash) {
+int gs_rebuilt_hash(const struct gs_comparison *c, struct gs_slice name, struct gs_slice state, gs_hash *ret_hash) {
     struct gs_aggregate *aggregate = NULL;
     int error = gs_aggregate_decode(state.bytes, state.length, NULL, &aggregate);
     if (error == 0) {
-        error = gs_digest_hash_aggregate(core, name, aggregate, ret_hash);
+        error = gs_digest_leaf_of(&c->tree, name, aggregate, ret_hash);
     }
     gs_aggregate_free(aggregate);
     return error;
+}
+
+static struct gs_cell *find_cell(const struct gs_core *core, struct gs_slice name) {
+    struct gs_slice type, id;
+    return gs_name_split(name, &type, &id) ? gs_cell_find(core, type, id) : NULL;
 }
 
 static int rebuilt_leaf(struct gs_core *core, struct gs_comparison *c, struct gs_slice name,
@@ -222,13 +233,18 @@ static int rebuilt_leaf(struct gs_core *core, struct gs_comparison *c, struct gs
     if (event->rebuilt.error == 0 && event->rebuilt.version == 0) {
         return gs_digest_tree_remove(&c->tree, &path);
     }
-    int error =
-        event->rebuilt.error != 0 ? event->rebuilt.error : gs_rebuilt_hash(core, name, event->rebuilt.state, &hash);
+    int error = event->rebuilt.error;
+    if (error == 0 && event->rebuilt.leaf != NULL) {
+        hash = *event->rebuilt.leaf;
+    } else if (error == 0) {
+        error = gs_rebuilt_hash(c, name, event->rebuilt.state, &hash);
+    }
     if (error == GS_ENOMEM) {
         return error;
     }
     c->rebuild_error = error != 0 ? error : c->rebuild_error;
-    return error != 0 ? 0 : gs_digest_tree_set(&c->tree, &path, name, &hash);
+    const struct gs_cell *cell = error == 0 ? find_cell(core, name) : NULL;
+    return cell == NULL ? 0 : gs_digest_tree_set(&c->tree, &path, cell->entry.key, &hash);
 }
 
 /* Why a comparison cannot go on, to whoever is at its other end. */
@@ -290,11 +306,11 @@ int gs_compares_rebuilt(struct gs_core *core, const struct gs_core_event *event,
     return give_way(core, c->id, use_rebuilt(core, c, &slot, event, update), update);
 }
 
-const struct gs_aggregate *gs_comparison_memory(struct gs_core *core, const struct gs_digest_leaf *leaf) {
-    struct gs_slice type, id;
+const struct gs_aggregate *gs_comparison_memory(struct gs_core *core, const struct gs_comparison *comparison,
+                                                const struct gs_digest_leaf *leaf) {
     gs_hash hash;
-    struct gs_cell *cell = gs_name_split(leaf->name, &type, &id) ? gs_cell_find(core, type, id) : NULL;
-    if (cell == NULL || gs_digest_hash_aggregate(core, leaf->name, cell->aggregate, &hash) != 0) {
+    struct gs_cell *cell = find_cell(core, leaf->name);
+    if (cell == NULL || cell->aggregate == NULL || gs_digest_hash_cell(core, &comparison->tree, cell, &hash) != 0) {
         return NULL;
     }
     return memcmp(hash.bytes, leaf->hash.bytes, GS_HASH_SIZE) == 0 ? cell->aggregate : NULL;
@@ -302,7 +318,7 @@ const struct gs_aggregate *gs_comparison_memory(struct gs_core *core, const stru
 
 static int got_tree(struct gs_core *core, struct gs_comparison *c, const struct gs_digest_tree *tree,
                     struct gs_update *update) {
-    if (c->giving != NULL && !c->giving->written) {
+    if (tree == NULL || (c->giving != NULL && !c->giving->written)) {
         return 0; /* it came after that tree was sealed: the next one is its */
     }
     gs_digest_tree_share(&c->tree, tree);
@@ -314,7 +330,8 @@ static int got_tree(struct gs_core *core, struct gs_comparison *c, const struct 
         return gs_giving_root(core, c, update);
     }
     if (c->verify != NULL) {
-        struct gs_compare ask = {.op = GS_COMPARE_ASK, .vector = c->vector, .fresh = c->fresh};
+        struct gs_compare ask = {
+            .op = GS_COMPARE_ASK, .vector = c->vector, .fresh = c->fresh, .fingerprints = c->fingerprints};
         c->stage = GS_COMPARING_ASKED;
         c->deadline_mono_ms = core->mono_ms + GS_COMPARE_ANSWER_MS;
         return gs_comparison_send(c, &ask, update);
@@ -326,12 +343,26 @@ static int got_tree(struct gs_core *core, struct gs_comparison *c, const struct 
     return error;
 }
 
-int gs_compares_take(struct gs_core *core, const struct gs_digest_tree *tree, struct gs_update *update) {
+bool gs_compares_want_whole(const struct gs_core *core) {
+    bool wanted = false;
+    for (int i = 0; i < GS_COMPARES_MAX; i++) {
+        const struct gs_comparison *c = core->compares.sessions[i];
+        wanted = wanted || (c != NULL && c->stage == GS_COMPARING_TREE && !c->fingerprints);
+    }
+    return wanted;
+}
+
+const struct gs_digest_tree *gs_comparison_choose(const struct gs_comparison *comparison,
+                                                  const struct gs_digest_trees *trees) {
+    return comparison->fingerprints ? &trees->own : trees->whole.is_whole ? &trees->whole : NULL;
+}
+
+int gs_compares_take(struct gs_core *core, const struct gs_digest_trees *trees, struct gs_update *update) {
     int error = 0;
     for (int i = 0; error == 0 && i < GS_COMPARES_MAX; i++) {
         struct gs_comparison *c = core->compares.sessions[i];
         if (c != NULL && c->stage == GS_COMPARING_TREE) {
-            error = got_tree(core, c, tree, update);
+            error = got_tree(core, c, gs_comparison_choose(c, trees), update);
         }
     }
     return error;
@@ -347,17 +378,15 @@ static int take_trees(struct gs_core *core, struct gs_update *update) {
         }
         wanted = wanted || (c != NULL && c->stage == GS_COMPARING_TREE);
     }
-    struct gs_digest_tree tree;
-    int error = wanted ? gs_digest_take(core, &tree) : GS_EBUSY;
-    if (error == 0) {
-        error = gs_givings_sealed(core);
-    }
+    struct gs_digest_trees trees;
+    int error = wanted ? gs_digest_take(core, &trees) : GS_EBUSY;
     if (error != 0) {
         return error == GS_EBUSY ? 0 : error;
     }
     core->digest.wanted = false;
-    error = gs_compares_take(core, &tree, update);
-    gs_digest_tree_close(&tree);
+    error = gs_givings_sealed(core, &trees);
+    error = error != 0 ? error : gs_compares_take(core, &trees, update);
+    gs_digest_trees_close(&trees);
     return error;
 }
 

@@ -57,6 +57,7 @@ struct gs_comparison {
     uint64_t session; /* on the wire */
     enum gs_compare_stage stage;
     bool fresh;            /* memory is scrubbed (digest.h) before the tree is taken, on both sides */
+    bool fingerprints;     /* both sides know them; else the tree is that of digest/whole.h */
     uint64_t scrub_passes; /* to wait for */
     struct gs_digest_tree tree;
     struct gs_vector vector; /* ours, of the tree */
@@ -109,8 +110,13 @@ int gs_compares_message(struct gs_core *core, struct gs_peer_state *peer, const 
 int gs_compares_rebuilt(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update);
 int gs_compares_tick(struct gs_core *core, struct gs_update *update);
 void gs_compares_peer_down(struct gs_core *core, gs_peer peer);
-/* A tree was taken: `tree` at core->stored. */
-int gs_compares_take(struct gs_core *core, const struct gs_digest_tree *tree, struct gs_update *update);
+/* Does a session wait for a tree without fingerprints? */
+bool gs_compares_want_whole(const struct gs_core *core);
+/* The one that the session takes; NULL if it is not among them. */
+const struct gs_digest_tree *gs_comparison_choose(const struct gs_comparison *comparison,
+                                                  const struct gs_digest_trees *trees);
+/* Trees were taken at core->stored. */
+int gs_compares_take(struct gs_core *core, const struct gs_digest_trees *trees, struct gs_update *update);
 
 /* For verify.c. A session that asks `peer`; it goes on at the next tick. NULL: GS_COMPARES_MAX, or no memory. */
 struct gs_comparison *gs_comparison_begin(struct gs_core *core, gs_peer peer, struct gs_verify *verify, bool fresh);
@@ -126,7 +132,8 @@ int gs_comparison_cut(struct gs_core *core, struct gs_comparison *comparison, st
 int gs_compares_rebuild(struct gs_core *core, struct gs_comparison *comparison, enum gs_rebuild_use use, uint32_t item,
                         struct gs_slice name, struct gs_update *update);
 /* The aggregate as memory has it, if that is what the session's leaf was made of; else NULL. */
-const struct gs_aggregate *gs_comparison_memory(struct gs_core *core, const struct gs_digest_leaf *leaf);
+const struct gs_aggregate *gs_comparison_memory(struct gs_core *core, const struct gs_comparison *comparison,
+                                                const struct gs_digest_leaf *leaf);
 
 /* mend.c: replaces what memory has of `name` by `state`, if it differs. */
 enum gs_mended gs_mend(struct gs_core *core, struct gs_slice name, uint64_t version, struct gs_slice state,

@@ -24,14 +24,14 @@ void gs_verify_note_repaired(struct gs_verify *verify, const char *name) {
     }
 }
 
-static int find_fault(const struct gs_core *core, const struct gs_verify_item *item, const struct gs_core_event *event,
-                      uint32_t *ret_fault) {
+static int find_fault(const struct gs_comparison *c, const struct gs_verify_item *item,
+                      const struct gs_core_event *event, uint32_t *ret_fault) {
     struct gs_slice name = gs_slice_make(item->name, strlen(item->name));
     bool made = event->rebuilt.version > 0;
     gs_hash log = {{0}};
     int error = event->rebuilt.error;
     if (error == 0 && made) {
-        error = gs_rebuilt_hash(core, name, event->rebuilt.state, &log);
+        error = gs_rebuilt_hash(c, name, event->rebuilt.state, &log);
     }
     if (error != 0) {
         *ret_fault = GS_FAULT_LOG;
@@ -53,7 +53,7 @@ static int describe(struct gs_core *core, const struct gs_comparison *c, const s
     struct gs_aggregate *rebuilt = NULL;
     struct gs_aggregate *theirs = NULL;
     const struct gs_aggregate *ours =
-        gs_digest_tree_find(&c->tree, &path, &leaf) ? gs_comparison_memory(core, &leaf) : NULL;
+        gs_digest_tree_find(&c->tree, &path, &leaf) ? gs_comparison_memory(core, c, &leaf) : NULL;
     int error = 0;
     if (ours == NULL && item->here && event->rebuilt.error == 0 && event->rebuilt.version > 0) {
         error = gs_aggregate_decode(event->rebuilt.state.bytes, event->rebuilt.state.length, NULL, &rebuilt);
@@ -94,7 +94,7 @@ int gs_verify_judge(struct gs_core *core, const struct gs_comparison *c, const s
                     const struct gs_core_event *event) {
     struct gs_verify *verify = c->verify;
     uint32_t fault = 0;
-    int error = find_fault(core, item, event, &fault);
+    int error = find_fault(c, item, event, &fault);
     if (error != 0 || fault == 0) {
         return error; /* a few bytes of hash that differed by where they were cut */
     }

@@ -2,6 +2,7 @@
  * state of a peer. */
 #include "node/core/compare/compare.h"
 #include "node/core/digest/digest.h"
+#include "node/core/digest/digest_tree.h"
 #include "node/core/exchange/update.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
@@ -18,13 +19,25 @@ bool gs_name_split(struct gs_slice name, struct gs_slice *ret_type, struct gs_sl
     return gs_id_valid(*ret_type) && gs_id_valid(*ret_id);
 }
 
+/* The hash of what the cell holds; of a cold one, that of what it held. */
+static int hash_cell(const struct gs_core *core, const struct gs_cell *cell, gs_hash *ret_hash) {
+    if (cell->aggregate != NULL) {
+        return gs_digest_leaf_of(&core->digest.tree, cell->entry.key, cell->aggregate, ret_hash);
+    }
+    struct gs_digest_leaf leaf = {.hash = {{0}}};
+    gs_digest_path path = gs_digest_path_of(core->digest.tree.key, cell->entry.key);
+    (void)gs_digest_tree_find(&core->digest.tree, &path, &leaf);
+    *ret_hash = leaf.hash;
+    return 0;
+}
+
 /* True if both have the same canonical form. */
 static int compare(const struct gs_core *core, const struct gs_cell *cell, const struct gs_aggregate *other,
                    bool *ret_equal) {
     gs_hash a, b;
-    int error = gs_digest_hash_aggregate(core, cell->entry.key, cell->aggregate, &a);
+    int error = hash_cell(core, cell, &a);
     if (error == 0) {
-        error = gs_digest_hash_aggregate(core, cell->entry.key, other, &b);
+        error = gs_digest_leaf_of(&core->digest.tree, cell->entry.key, other, &b);
     }
     *ret_equal = error == 0 && memcmp(a.bytes, b.bytes, GS_HASH_SIZE) == 0;
     return error;

@@ -11,7 +11,7 @@ struct gs_comparison *gs_comparison_new(struct gs_core *core, gs_peer peer, uint
 int gs_comparison_fail(struct gs_core *core, struct gs_comparison *c, enum gs_compare_end end, const char *reason,
                        struct gs_update *update);
 /* The leaf that a full encoding makes. GS_ENOMEM, or what the decoder says of it. */
-int gs_rebuilt_hash(const struct gs_core *core, struct gs_slice name, struct gs_slice state, gs_hash *ret_hash);
+int gs_rebuilt_hash(const struct gs_comparison *c, struct gs_slice name, struct gs_slice state, gs_hash *ret_hash);
 
 /* answer.c: the side that answers */
 int gs_answer_ask(struct gs_core *core, gs_peer peer, struct gs_compare *ask, struct gs_update *update);

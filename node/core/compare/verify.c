@@ -321,7 +321,7 @@ static int take_state(struct gs_core *core, struct gs_comparison *c, const struc
         return GS_EFORMAT;
     }
     if (state->state.length > 0) {
-        int error = gs_rebuilt_hash(core, state->name, state->state, &hash);
+        int error = gs_rebuilt_hash(c, state->name, state->state, &hash);
         if (error != 0) {
             return error == GS_ENOMEM ? error : GS_EFORMAT;
         }

@@ -9,10 +9,13 @@
 #include "node/core/snapshot/giving.h"
 
 #include <globalstate/json_document.h>
+#include <globalstate/parts.h>
 
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
+
+enum { DIGESTS_PER_TICK = 1024, BEGIN_MS = 5 /* between ticks after a start */ };
 
 void gs_digest_open(struct gs_core *core) {
     gs_digest_key(&core->config.cluster, core->digest.tree.key);
@@ -21,33 +24,61 @@ void gs_digest_open(struct gs_core *core) {
 void gs_digest_close(struct gs_core *core) {
     struct gs_digest *digest = &core->digest;
     gs_digest_tree_close(&digest->tree);
-    gs_digest_tree_close(&digest->sealed);
+    gs_digest_trees_close(&digest->sealed);
+    free(digest->fingerprinted.cells);
     gs_vector_close(&digest->forgot);
     free(digest->waiting);
+    free(digest->restored);
 }
 
 static void take_from_list(struct gs_digest *digest, struct gs_cell *cell) {
-    if (cell->changed == 0) {
+    struct gs_warm *warm = cell->warm;
+    if (warm->changed == 0) {
         return;
     }
     if (digest->scrub == cell) {
-        digest->scrub = cell->changed_newer;
+        digest->scrub = warm->changed_newer;
     }
-    *(cell->changed_newer != NULL ? &cell->changed_newer->changed_older : &digest->newest) = cell->changed_older;
-    *(cell->changed_older != NULL ? &cell->changed_older->changed_newer : &digest->oldest) = cell->changed_newer;
+    *(warm->changed_newer != NULL ? &warm->changed_newer->warm->changed_older : &digest->newest) = warm->changed_older;
+    *(warm->changed_older != NULL ? &warm->changed_older->warm->changed_newer : &digest->oldest) = warm->changed_newer;
+}
+
+/* The cell is the one that has changed last. */
+static void put_newest(struct gs_digest *digest, struct gs_cell *cell) {
+    struct gs_warm *warm = cell->warm;
+    take_from_list(digest, cell);
+    warm->changed = ++digest->changes;
+    warm->changed_newer = NULL;
+    warm->changed_older = digest->newest;
+    *(digest->newest != NULL ? &digest->newest->warm->changed_newer : &digest->oldest) = cell;
+    digest->newest = cell;
+}
+
+void gs_digest_leaves(struct gs_core *core, struct gs_cell *cell) {
+    struct gs_digest *digest = &core->digest;
+    struct gs_digest_gone *gone = &digest->gone[digest->gone_count++ % GS_DIGEST_GONE];
+    digest->forgot_change = gone->changed > digest->forgot_change ? gone->changed : digest->forgot_change;
+    *gone = (struct gs_digest_gone){.cell = cell, .changed = cell->warm->changed};
+    take_from_list(digest, cell);
+}
+
+/* When it has changed is in `gone`: here it is as old as any. */
+void gs_digest_returned(struct gs_core *core, struct gs_cell *cell) {
+    struct gs_digest *digest = &core->digest;
+    struct gs_warm *warm = cell->warm;
+    warm->changed = digest->oldest != NULL ? digest->oldest->warm->changed : digest->changes;
+    warm->changed_older = NULL;
+    warm->changed_newer = digest->oldest;
+    *(digest->oldest != NULL ? &digest->oldest->warm->changed_older : &digest->newest) = cell;
+    digest->oldest = cell;
 }
 
 void gs_digest_changed(struct gs_core *core, struct gs_cell *cell) {
     struct gs_digest *digest = &core->digest;
-    take_from_list(digest, cell);
-    cell->changed = ++digest->changes;
-    cell->changed_newer = NULL;
-    cell->changed_older = digest->newest;
-    *(digest->newest != NULL ? &digest->newest->changed_newer : &digest->oldest) = cell;
-    digest->newest = cell;
+    put_newest(digest, cell);
     if (!cell->dirty) {
         cell->dirty = true;
-        cell->dirty_next = digest->dirty;
+        cell->warm->dirty_next = digest->dirty;
         digest->dirty = cell;
         digest->dirty_count++;
     }
@@ -73,35 +104,159 @@ int gs_digest_advanced(struct gs_core *core, const struct gs_head *head, bool ow
     return 0;
 }
 
-int gs_digest_hash_aggregate(const struct gs_core *core, struct gs_slice name, const struct gs_aggregate *aggregate,
-                             gs_hash *ret_hash) {
+int gs_digest_leaf_of(const struct gs_digest_tree *tree, struct gs_slice name, const struct gs_aggregate *aggregate,
+                      gs_hash *ret_hash) {
     struct gs_buffer bytes = {0};
-    int error = gs_aggregate_encode(aggregate, GS_ENCODE_CANONICAL, &bytes);
+    int error = tree->is_whole ? gs_aggregate_encode(aggregate, GS_ENCODE_CANONICAL, &bytes)
+                               : gs_aggregate_fingerprint(aggregate, &bytes);
     if (error == 0) {
-        gs_digest_leaf_hash(core->digest.tree.key, name, gs_slice_make(bytes.bytes, bytes.length), ret_hash);
+        gs_digest_leaf_hash(tree->key, name, gs_slice_make(bytes.bytes, bytes.length), ret_hash);
     }
     gs_buffer_close(&bytes);
     return error;
 }
 
-int gs_digest_flush(struct gs_core *core, uint64_t max) {
+int gs_digest_hash_cell(struct gs_core *core, const struct gs_digest_tree *tree, struct gs_cell *cell,
+                        gs_hash *ret_hash) {
+    int error = gs_cell_refresh(core, cell, SIZE_MAX, &(size_t){0});
+    if (error == 0 && gs_aggregate_has_parts(cell->aggregate)) {
+        error = gs_fingerprinted_add(core, cell);
+    }
+    return error != 0 ? error : gs_digest_leaf_of(tree, cell->entry.key, cell->aggregate, ret_hash);
+}
+
+int gs_digest_restored(struct gs_core *core, struct gs_cell *cell, const gs_hash *leaf) {
     struct gs_digest *digest = &core->digest;
-    for (; digest->dirty != NULL && max > 0; max--) {
-        struct gs_cell *cell = digest->dirty;
-        gs_digest_path path = gs_digest_path_of(digest->tree.key, cell->entry.key);
-        gs_hash hash;
-        int error = gs_digest_hash_aggregate(core, cell->entry.key, cell->aggregate, &hash);
-        if (error == 0) {
-            error = gs_digest_tree_set(&digest->tree, &path, cell->entry.key, &hash);
+    if (digest->restored_count == digest->restored_capacity) {
+        size_t capacity = digest->restored_capacity == 0 ? 1024 : 2 * digest->restored_capacity;
+        struct gs_digest_leaf *grown = realloc(digest->restored, capacity * sizeof *grown);
+        if (grown == NULL) {
+            return GS_ENOMEM;
         }
-        if (error != 0) {
-            return error;
-        }
-        digest->dirty = cell->dirty_next;
+        digest->restored = grown;
+        digest->restored_capacity = capacity;
+    }
+    digest->restored[digest->restored_count++] = (struct gs_digest_leaf){
+        .path = gs_digest_path_of(digest->tree.key, cell->entry.key), .hash = *leaf, .name = cell->entry.key};
+    digest->forgot_change = ++digest->changes;
+    return 0;
+}
+
+static int take_restored(struct gs_digest *digest) {
+    bool is_empty = digest->tree.root == NULL;
+    int error = is_empty ? gs_digest_tree_build(&digest->tree, digest->restored, digest->restored_count) : 0;
+    for (size_t i = 0; error == 0 && !is_empty && i < digest->restored_count; i++) {
+        const struct gs_digest_leaf *leaf = &digest->restored[i];
+        error = gs_digest_tree_set(&digest->tree, &leaf->path, leaf->name, &leaf->hash);
+    }
+    free(digest->restored);
+    digest->restored = NULL;
+    digest->restored_count = digest->restored_capacity = 0;
+    return error;
+}
+
+/* The first of the cells that have changed. */
+static int hash_first(struct gs_core *core) {
+    struct gs_digest *digest = &core->digest;
+    struct gs_cell *cell = digest->dirty;
+    gs_digest_path path = gs_digest_path_of(digest->tree.key, cell->entry.key);
+    gs_hash hash;
+    int error = gs_digest_hash_cell(core, &digest->tree, cell, &hash);
+    error = error != 0 ? error : gs_digest_tree_set(&digest->tree, &path, cell->entry.key, &hash);
+    if (error == 0) {
+        digest->dirty = cell->warm->dirty_next;
         digest->dirty_count--;
         cell->dirty = false;
     }
-    return 0;
+    return error;
+}
+
+int gs_digest_flush(struct gs_core *core) {
+    struct gs_digest *digest = &core->digest;
+    int error = digest->restored_count > 0 ? take_restored(digest) : 0;
+    while (error == 0 && digest->dirty != NULL) {
+        error = hash_first(core);
+    }
+    return error;
+}
+
+int gs_digest_start(struct gs_core *core) {
+    struct gs_digest *digest = &core->digest;
+    digest->begins = digest->dirty != NULL;
+    return digest->restored_count > 0 ? take_restored(digest) : 0;
+}
+
+uint64_t gs_digest_deadline(const struct gs_core *core) {
+    const struct gs_digest *digest = &core->digest;
+    return digest->begins ? core->mono_ms + BEGIN_MS : digest->parts_left ? digest->parts_mono_ms : UINT64_MAX;
+}
+
+/* 0 if a tick hashes the cell now; GS_EBUSY if a later one does. `spent`: what this one has done for parts. */
+static int take_turn(struct gs_core *core, struct gs_cell *cell, size_t *spent) {
+    struct gs_digest *digest = &core->digest;
+    bool waits = gs_cell_waits(core, cell, digest->large_mono_ms);
+    if (waits && !gs_aggregate_has_parts(cell->aggregate)) {
+        return GS_EBUSY;
+    }
+    size_t most = core->mono_ms >= digest->parts_mono_ms ? GS_PARTS_STEP_BYTES : 0;
+    gs_aggregate_doubt(cell->aggregate, *spent < most ? 1 : 0); /* what goes on to change is never scrubbed */
+    int error = gs_cell_refresh(core, cell, most, spent);
+    digest->parts_left = digest->parts_left || error == GS_EBUSY;
+    if (error != 0 || gs_aggregate_has_fingerprint(cell->aggregate)) {
+        return error;
+    }
+    if (!waits) {
+        gs_cell_looked(core, cell, &digest->large_mono_ms);
+    }
+    return waits ? GS_EBUSY : 0;
+}
+
+int gs_digest_tick(struct gs_core *core) {
+    struct gs_digest *digest = &core->digest;
+    struct gs_cell *waiting = NULL;
+    uint32_t hashed = 0;
+    size_t spent = 0;
+    int error = digest->restored_count > 0 ? take_restored(digest) : 0;
+    digest->parts_left = false;
+    while (error == 0 && digest->dirty != NULL && hashed < DIGESTS_PER_TICK) {
+        struct gs_cell *cell = digest->dirty;
+        int turn = take_turn(core, cell, &spent);
+        if (turn == GS_EBUSY) {
+            digest->dirty = cell->warm->dirty_next;
+            cell->warm->dirty_next = waiting;
+            waiting = cell;
+        } else {
+            error = turn != 0 ? turn : hash_first(core);
+            hashed++;
+        }
+    }
+    if (spent > 0) {
+        digest->parts_mono_ms = core->mono_ms + 1 + spent / GS_PARTS_BYTES_A_MS;
+    }
+    digest->begins = digest->begins && hashed == DIGESTS_PER_TICK;
+    while (waiting != NULL) {
+        struct gs_cell *cell = waiting;
+        waiting = cell->warm->dirty_next;
+        cell->warm->dirty_next = digest->dirty;
+        digest->dirty = cell;
+    }
+    return error;
+}
+
+int gs_digest_refresh(struct gs_core *core, struct gs_cell *cell) {
+    struct gs_digest *digest = &core->digest;
+    struct gs_cell **at = &digest->dirty;
+    int error = digest->restored_count > 0 ? take_restored(digest) : 0;
+    while (*at != cell) {
+        at = &(*at)->warm->dirty_next;
+    }
+    *at = cell->warm->dirty_next;
+    cell->warm->dirty_next = digest->dirty;
+    digest->dirty = cell;
+    if (!gs_aggregate_has_fingerprint(cell->aggregate)) {
+        gs_cell_looked(core, cell, &digest->large_mono_ms);
+    }
+    return error != 0 ? error : hash_first(core);
 }
 
 void gs_digest_take_tree(struct gs_core *core, struct gs_digest_tree *tree) {
@@ -109,23 +264,46 @@ void gs_digest_take_tree(struct gs_core *core, struct gs_digest_tree *tree) {
     gs_digest_tree_close(&digest->tree);
     digest->tree.root = tree->root;
     tree->root = NULL;
-    for (; digest->dirty != NULL; digest->dirty = digest->dirty->dirty_next) {
-        digest->dirty->dirty = false;
+    for (struct gs_cell **at = &digest->dirty; *at != NULL;) {
+        struct gs_cell *cell = *at;
+        if (gs_aggregate_has_fingerprint(cell->aggregate)) { /* its leaf may be of the other form */
+            at = &cell->warm->dirty_next;
+        } else {
+            *at = cell->warm->dirty_next;
+            cell->dirty = false;
+            digest->dirty_count--;
+        }
     }
-    digest->dirty_count = 0;
     digest->changes_batch = digest->changes_own = digest->changes;
 }
 
-int gs_digest_take(struct gs_core *core, struct gs_digest_tree *ret_tree) {
+void gs_digest_trees_close(struct gs_digest_trees *trees) {
+    gs_digest_tree_close(&trees->own);
+    gs_digest_tree_close(&trees->whole);
+    *trees = (struct gs_digest_trees){0};
+}
+
+/* Of memory as it is. */
+static int take_trees(struct gs_core *core, struct gs_digest_trees *ret_trees) {
+    struct gs_digest_trees trees = {0};
+    int error = gs_digest_flush(core);
+    bool is_free = core->digest.fingerprinted.count == 0;
+    if (error == 0 && (is_free || gs_compares_want_whole(core) || gs_whole_is_common(core))) {
+        error = gs_whole_tree(core, &trees.whole) == GS_ENOMEM ? GS_ENOMEM : 0;
+    }
+    if (error == 0) {
+        gs_digest_tree_share(&trees.own, &core->digest.tree);
+        *ret_trees = trees;
+    }
+    return error;
+}
+
+int gs_digest_take(struct gs_core *core, struct gs_digest_trees *ret_trees) {
     if (core->in_flight || !gs_group_is_empty(core)) {
         core->digest.wanted = true;
         return GS_EBUSY;
     }
-    int error = gs_digest_flush(core, UINT64_MAX);
-    if (error == 0) {
-        gs_digest_tree_share(ret_tree, &core->digest.tree);
-    }
-    return error;
+    return take_trees(core, ret_trees);
 }
 
 int gs_digest_sealed(struct gs_core *core) {
@@ -133,11 +311,10 @@ int gs_digest_sealed(struct gs_core *core) {
     if (!digest->wanted) {
         return 0;
     }
-    int error = gs_digest_flush(core, UINT64_MAX);
-    error = error != 0 ? error : gs_givings_sealed(core);
+    gs_digest_trees_close(&digest->sealed);
+    int error = take_trees(core, &digest->sealed);
+    error = error != 0 ? error : gs_givings_sealed(core, &digest->sealed);
     if (error == 0) {
-        gs_digest_tree_close(&digest->sealed);
-        gs_digest_tree_share(&digest->sealed, &digest->tree);
         digest->wanted = false;
         digest->taken = true;
     }
@@ -161,7 +338,11 @@ static uint64_t first_beyond(const struct gs_core *core, const struct gs_vector 
     return first;
 }
 
+/* Of a cold one nobody knows: it may be. */
 static bool is_beyond(const struct gs_cell *cell, const struct gs_vector *cut) {
+    if (cell->aggregate == NULL) {
+        return true;
+    }
     const struct gs_context *context = gs_aggregate_context(cell->aggregate);
     for (uint32_t i = 0; i < context->count; i++) {
         const gs_origin *origin = &context->entries[i].origin;
@@ -172,17 +353,46 @@ static bool is_beyond(const struct gs_cell *cell, const struct gs_vector *cut) {
     return false;
 }
 
-int gs_digest_visit_beyond(const struct gs_core *core, const struct gs_vector *cut,
-                           int (*visit)(void *context, struct gs_cell *cell), void *context) {
+typedef int (*visit_fn)(void *context, struct gs_cell *cell);
+
+static bool is_listed(const struct gs_cell *cell, uint64_t after) {
+    return cell->warm != NULL && cell->warm->changed > after;
+}
+
+/* Those that were out of memory since they changed, and are not in the list for a later change. */
+static int visit_gone(const struct gs_core *core, uint64_t first, const struct gs_vector *cut, visit_fn visit,
+                      void *context) {
+    const struct gs_digest *digest = &core->digest;
+    uint64_t count = digest->gone_count < GS_DIGEST_GONE ? digest->gone_count : GS_DIGEST_GONE;
+    int result = 0;
+    if (first >= digest->forgot_change) {
+        for (uint64_t i = 0; result == 0 && i < count; i++) {
+            struct gs_cell *cell = digest->gone[i].changed > first ? digest->gone[i].cell : NULL;
+            result = cell != NULL && !is_listed(cell, first) && is_beyond(cell, cut) ? visit(context, cell) : 0;
+        }
+        return result;
+    }
+    if (core->stats.cold > GS_DIGEST_GONE) {
+        return GS_EOVERLOADED;
+    }
+    for (struct gs_table_entry *it = gs_table_next(&core->cells, NULL); result == 0 && it != NULL;
+         it = gs_table_next(&core->cells, it)) {
+        struct gs_cell *cell = (struct gs_cell *)it;
+        result = !is_listed(cell, first) && is_beyond(cell, cut) ? visit(context, cell) : 0;
+    }
+    return result;
+}
+
+int gs_digest_visit_beyond(const struct gs_core *core, const struct gs_vector *cut, visit_fn visit, void *context) {
     uint64_t first = first_beyond(core, cut);
     int result = 0;
-    for (struct gs_cell *cell = core->digest.newest; result == 0 && cell != NULL && cell->changed > first;
-         cell = cell->changed_older) {
+    for (struct gs_cell *cell = core->digest.newest; result == 0 && cell != NULL && cell->warm->changed > first;
+         cell = cell->warm->changed_older) {
         if (is_beyond(cell, cut)) {
             result = visit(context, cell);
         }
     }
-    return result;
+    return result != 0 ? result : visit_gone(core, first, cut, visit, context);
 }
 
 void gs_digest_write_statement(const struct gs_core *core, const struct gs_attestation *attestation,
@@ -215,8 +425,10 @@ int gs_digest_attest(const struct gs_core *core, const struct gs_digest_tree *tr
     return gs_attestation_sign(ret_attestation, &core->config.cluster, &core->config.keys);
 }
 
-static int answer(struct gs_core *core, struct gs_command *command, const struct gs_digest_tree *tree,
+/* With the root that all regions can make. */
+static int answer(struct gs_core *core, struct gs_command *command, const struct gs_digest_trees *trees,
                   struct gs_update *update) {
+    const struct gs_digest_tree *tree = trees->whole.is_whole && gs_whole_is_common(core) ? &trees->whole : &trees->own;
     struct gs_attestation attestation;
     struct gs_buffer *out = &command->json;
     command->error = gs_digest_attest(core, tree, &core->stored, &attestation);
@@ -237,11 +449,11 @@ static int answer(struct gs_core *core, struct gs_command *command, const struct
 
 int gs_digest_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     struct gs_digest *digest = &core->digest;
-    struct gs_digest_tree tree;
-    int error = gs_digest_take(core, &tree);
+    struct gs_digest_trees trees;
+    int error = gs_digest_take(core, &trees);
     if (error == 0) {
-        error = answer(core, command, &tree, update);
-        gs_digest_tree_close(&tree);
+        error = answer(core, command, &trees, update);
+        gs_digest_trees_close(&trees);
         return error;
     }
     if (error == GS_EBUSY) {
@@ -260,25 +472,25 @@ int gs_digest_command(struct gs_core *core, struct gs_command *command, struct g
 
 int gs_digest_stored(struct gs_core *core, struct gs_update *update) {
     struct gs_digest *digest = &core->digest;
-    struct gs_digest_tree tree = digest->sealed;
+    struct gs_digest_trees trees = digest->sealed;
     int error = 0;
     if (digest->taken) {
         digest->taken = false;
-        digest->sealed.root = NULL;
+        digest->sealed = (struct gs_digest_trees){0};
     } else if (digest->wanted && gs_group_is_empty(core)) {
         digest->wanted = false;
-        error = gs_digest_take(core, &tree);
-        error = error != 0 ? error : gs_givings_sealed(core);
+        error = gs_digest_take(core, &trees);
+        error = error != 0 ? error : gs_givings_sealed(core, &trees);
     } else {
         return 0;
     }
     while (error == 0 && digest->waiting_count > 0) {
-        error = answer(core, digest->waiting[--digest->waiting_count], &tree, update);
+        error = answer(core, digest->waiting[--digest->waiting_count], &trees, update);
     }
     if (error == 0) {
-        error = gs_compares_take(core, &tree, update);
+        error = gs_compares_take(core, &trees, update);
     }
-    gs_digest_tree_close(&tree);
+    gs_digest_trees_close(&trees);
     return error;
 }
 

@@ -11,6 +11,7 @@
 
 #include "gossip/vector.h"
 #include "node/core/digest/digest_tree.h"
+#include "node/core/digest/whole.h"
 #include "node/core/exchange/command.h"
 
 struct gs_aggregate;
@@ -21,35 +22,56 @@ struct gs_group;
 struct gs_update;
 
 enum {
+    GS_DIGEST_GONE = 8192,    /* aggregates that left memory, and when they had changed, for the same */
     GS_DIGEST_BATCHES = 1024, /* applied batches that are remembered, to find what changed since a cut */
     GS_SCRUB_FRESH_MS = 600000
+};
+
+/* The trees of one moment. */
+struct gs_digest_trees {
+    struct gs_digest_tree own;
+    struct gs_digest_tree whole; /* `is_whole` unless nobody wanted it then, or it could not be made */
 };
 
 struct gs_digest {
     struct gs_digest_tree tree; /* as of the last flush */
     struct gs_cell *dirty;      /* cells whose leaves are out of date; a list */
     uint64_t dirty_count;
-    struct gs_cell *newest, *oldest; /* all cells ever changed, by their last change; a list */
-    uint64_t changes;                /* of cells, counted */
-    uint64_t changes_batch;          /* … when the last batch was complete */
-    uint64_t changes_own;            /* … when the last one of our own was */
-    struct gs_vector forgot;         /* what was applied by the batches that are remembered no more */
-    uint64_t batch_count;            /* ever; the last GS_DIGEST_BATCHES of them are in `batches`, a ring */
+    uint64_t large_mono_ms; /* until then no tick hashes all of a large one, … */
+    uint64_t parts_mono_ms; /* … nor any parts */
+    struct gs_fingerprinted fingerprinted;
+    struct gs_cell *newest, *oldest; /* cells in memory, by their last change; a list */
+    struct gs_digest_gone {
+        struct gs_cell *cell;
+        uint64_t changed;
+    } gone[GS_DIGEST_GONE];  /* those that left it last; a ring */
+    uint64_t gone_count;     /* ever */
+    uint64_t forgot_change;  /* the newest one of those that left before them */
+    uint64_t changes;        /* of cells, counted */
+    uint64_t changes_batch;  /* … when the last batch was complete */
+    uint64_t changes_own;    /* … when the last one of our own was */
+    struct gs_vector forgot; /* what was applied by the batches that are remembered no more */
+    uint64_t batch_count;    /* ever; the last GS_DIGEST_BATCHES of them are in `batches`, a ring */
     struct {
         gs_origin origin;
         uint64_t last_seq;
         uint64_t changes; /* those of this batch come after it */
     } batches[GS_DIGEST_BATCHES];
-    struct gs_cell *scrub;     /* the next cell of the pass under way, see scrub.c */
-    uint64_t scrub_last;       /* the pass ends after the cell with this change; 0: none is under way */
-    uint64_t scrub_passes;     /* completed */
-    uint64_t scrubbed_mono_ms; /* when the last pass began; 0: there was none */
+    struct gs_digest_leaf *restored; /* owned: leaves that a start has found, until the tree is made of them */
+    size_t restored_count, restored_capacity;
+    struct gs_cell *scrub;         /* the next cell of the pass under way, see scrub.c */
+    const struct gs_cell *doubted; /* it, if its parts are being made anew */
+    uint64_t scrub_last;           /* the pass ends after the cell with this change; 0: none is under way */
+    uint64_t scrub_passes;         /* completed */
+    uint64_t scrubbed_mono_ms;     /* when the last pass began; 0: there was none */
     struct {
         uint64_t mono_ms, changes;
-    } looked[2]; /* what `changes` was at two moments, the older one first */
-    bool wanted; /* a tree must be taken at the next seal */
-    bool taken;  /* … and was: it is the flying group's */
-    struct gs_digest_tree sealed;
+    } looked[2];     /* what `changes` was at two moments, the older one first */
+    bool wanted;     /* a tree must be taken at the next seal */
+    bool taken;      /* … and was: it is the flying group's */
+    bool begins;     /* a start has left leaves to be hashed: ticks come soon until they are */
+    bool parts_left; /* so has a tick, of parts */
+    struct gs_digest_trees sealed;
     struct gs_command **waiting; /* DIGEST commands; owned array */
     uint32_t waiting_count, waiting_capacity;
 };
@@ -57,16 +79,34 @@ struct gs_digest {
 void gs_digest_open(struct gs_core *core);
 void gs_digest_close(struct gs_core *core);
 
+/* A start finds a cell whose leaf is known; the tree has it once it is flushed. 0 or GS_ENOMEM. */
+int gs_digest_restored(struct gs_core *core, struct gs_cell *cell, const gs_hash *leaf);
+/* The start is over: known leaves make the tree, those of what was replayed follow while the core serves. 0 or
+ * GS_ENOMEM. */
+int gs_digest_start(struct gs_core *core);
+/* When a tick should come for it. */
+uint64_t gs_digest_deadline(const struct gs_core *core);
+/* A cell is about to leave memory; it is back, as it was. */
+void gs_digest_leaves(struct gs_core *core, struct gs_cell *cell);
+void gs_digest_returned(struct gs_core *core, struct gs_cell *cell);
 /* A cell has changed, a batch is complete. 0 or GS_ENOMEM. */
 void gs_digest_changed(struct gs_core *core, struct gs_cell *cell);
 int gs_digest_advanced(struct gs_core *core, const struct gs_head *head, bool own);
-/* Hashes up to `max` of the cells that have changed. 0 or GS_ENOMEM. */
-int gs_digest_flush(struct gs_core *core, uint64_t max);
-/* Takes a tree whose leaves are exactly what the core's cells hash to: what has changed so far is in it. */
+/* Hashes all cells that have changed. 0 or GS_ENOMEM. */
+int gs_digest_flush(struct gs_core *core);
+/* Hashes some of them, so that few are left when a tree is wanted; large ones by parts, or rarely (cells.h). 0 or
+ * GS_ENOMEM. */
+int gs_digest_tick(struct gs_core *core);
+/* Hashes this one, which has changed. 0 or GS_ENOMEM. */
+int gs_digest_refresh(struct gs_core *core, struct gs_cell *cell);
+/* Takes a tree, of either form, whose leaves are exactly what the core's cells hash to. */
 void gs_digest_take_tree(struct gs_core *core, struct gs_digest_tree *tree);
-/* Hash of an aggregate as a leaf. 0 or GS_ENOMEM. */
-int gs_digest_hash_aggregate(const struct gs_core *core, struct gs_slice name, const struct gs_aggregate *aggregate,
-                             gs_hash *ret_hash);
+/* Hash of an aggregate as a leaf of a tree with this one's key and form; on any thread. 0 or GS_ENOMEM. */
+int gs_digest_leaf_of(const struct gs_digest_tree *tree, struct gs_slice name, const struct gs_aggregate *aggregate,
+                      gs_hash *ret_hash);
+/* … of a cell that is in memory, by its parts. */
+int gs_digest_hash_cell(struct gs_core *core, const struct gs_digest_tree *tree, struct gs_cell *cell,
+                        gs_hash *ret_hash);
 
 /* Scrubbing: aggregates that were not hashed for GS_SCRUB_FRESH_MS are hashed again, a few a tick, so that the tree
  * says what memory is, not what it was when it was last written. Returns the number of passes to wait for
@@ -78,16 +118,18 @@ void gs_scrub_tick(struct gs_core *core);
 int gs_scrub_step(struct gs_core *core);
 bool gs_scrub_busy(const struct gs_core *core);
 
-/* The tree at core->stored: shared to `ret_tree`. GS_EBUSY: memory is ahead of what is stored; then gs_digest_stored is
+/* The trees at core->stored, to be closed. GS_EBUSY: memory is ahead of what is stored; then gs_digest_stored is
  * going to hand one out. GS_ENOMEM. */
-int gs_digest_take(struct gs_core *core, struct gs_digest_tree *ret_tree);
+int gs_digest_take(struct gs_core *core, struct gs_digest_trees *ret_trees);
+void gs_digest_trees_close(struct gs_digest_trees *trees);
 /* A group is sealed: memory is what its heads say. */
 int gs_digest_sealed(struct gs_core *core);
 /* The flying group is stored, core->stored says what it says: those who wait for a tree get it. */
 int gs_digest_stored(struct gs_core *core, struct gs_update *update);
 void gs_digest_fail_all(struct gs_core *core, int error, struct gs_update *update);
 
-/* Visits the cells with an event beyond the cut (and none else); stops at the first non-zero result and returns it. */
+/* Visits the cells with an event beyond the cut, and those that are not in memory and may have one; stops at the first
+ * non-zero result and returns it. GS_EOVERLOADED: they are too many. */
 int gs_digest_visit_beyond(const struct gs_core *core, const struct gs_vector *cut,
                            int (*visit)(void *context, struct gs_cell *cell), void *context);
 

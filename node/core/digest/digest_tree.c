@@ -3,29 +3,40 @@
 #include "gossip/bytes.h"
 
 #include <sodium.h>
+#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
 /* First byte of what is hashed: kinds never pass for one another. */
 enum { TAG_LEAF = 0, TAG_INNER = 1, TAG_PATH = 2 };
 
+enum {
+    BUCKET_MAX = 32, /* leaves; more are parted by their next nibble */
+    HEAD_NIBBLES = 8
+};
+
+struct leaf {
+    gs_hash hash;
+    uint32_t head; /* the first HEAD_NIBBLES of the path; the name tells the rest */
+    uint32_t name_length;
+    const uint8_t *name;
+};
+
+/* Most of a tree is leaves, and there may be many millions of them: those that are near each other share one piece of
+ * memory, and what the tree has between them is made when it is asked for. */
 struct gs_digest_node {
     uint32_t references;
-    bool is_leaf;
-    bool hashed; /* inner: `hash` is up to date */
+    bool is_bucket;
+    bool hashed; /* `hash` is up to date: that of the subtree that begins here */
     gs_hash hash;
-    union {
-        struct {
-            gs_digest_path path;
-            uint32_t name_length;
-            uint8_t *name; /* behind the node */
-        } leaf;
-        struct {
-            uint64_t count;
-            struct gs_digest_node *children[GS_DIGEST_FANOUT];
-        } inner;
-    };
+    uint64_t count;                    /* leaves below; of a bucket at least one, else at least BUCKET_MAX / 2 */
+    struct gs_digest_node *children[]; /* GS_DIGEST_FANOUT of them. A bucket has `count` leaves in their place, in the
+                                          order of their paths */
 };
+
+static struct leaf *leaves_of(const struct gs_digest_node *bucket) {
+    return (struct leaf *)(uintptr_t)bucket->children;
+}
 
 void gs_digest_key(const gs_cluster *cluster, uint8_t ret_key[GS_DIGEST_KEY_SIZE]) {
     gs_hash hash;
@@ -68,12 +79,17 @@ struct gs_digest_prefix gs_digest_child(const struct gs_digest_prefix *prefix, u
     return child;
 }
 
+static size_t size_of(const struct gs_digest_node *node) {
+    return sizeof *node +
+           (node->is_bucket ? node->count * sizeof(struct leaf) : GS_DIGEST_FANOUT * sizeof(struct gs_digest_node *));
+}
+
 static void release(struct gs_digest_node *node) {
     if (node == NULL || --node->references > 0) {
         return;
     }
-    for (int i = 0; !node->is_leaf && i < GS_DIGEST_FANOUT; i++) {
-        release(node->inner.children[i]); /* as deep as the tree at most */
+    for (int i = 0; !node->is_bucket && i < GS_DIGEST_FANOUT; i++) {
+        release(node->children[i]); /* as deep as the tree at most */
     }
     free(node);
 }
@@ -95,146 +111,293 @@ void gs_digest_tree_share(struct gs_digest_tree *tree, const struct gs_digest_tr
     retain(tree->root);
 }
 
-static struct gs_digest_node *new_leaf(const gs_digest_path *path, struct gs_slice name, const gs_hash *hash) {
-    struct gs_digest_node *node = malloc(sizeof *node + name.length);
+/* Makes the node at `*at` one that nobody else refers to. 0 or GS_ENOMEM. */
+static int own(struct gs_digest_node **at) {
+    struct gs_digest_node *node = *at;
+    if (node->references == 1) {
+        return 0;
+    }
+    struct gs_digest_node *copy = malloc(size_of(node));
+    if (copy == NULL) {
+        return GS_ENOMEM;
+    }
+    memcpy(copy, node, size_of(node));
+    copy->references = 1;
+    for (int i = 0; !copy->is_bucket && i < GS_DIGEST_FANOUT; i++) {
+        retain(copy->children[i]);
+    }
+    node->references--;
+    *at = copy;
+    return 0;
+}
+
+static uint32_t head_of(const gs_digest_path *path) {
+    return (uint32_t)gs_get_be(path->bytes, HEAD_NIBBLES / 2);
+}
+
+static struct gs_slice name_at(const struct gs_digest_node *bucket, uint64_t at) {
+    const struct leaf *leaf = &leaves_of(bucket)[at];
+    return gs_slice_make(leaf->name, leaf->name_length);
+}
+
+static struct gs_digest_leaf show_leaf(const uint8_t *key, const struct gs_digest_node *bucket, uint64_t at) {
+    struct gs_slice name = name_at(bucket, at);
+    return (struct gs_digest_leaf){
+        .path = gs_digest_path_of(key, name), .hash = leaves_of(bucket)[at].hash, .name = name};
+}
+
+static uint8_t nibble_at(const uint8_t *key, const struct gs_digest_node *bucket, uint64_t at, uint32_t depth) {
+    if (depth < HEAD_NIBBLES) {
+        return leaves_of(bucket)[at].head >> 4 * (HEAD_NIBBLES - 1 - depth) & 15;
+    }
+    gs_digest_path path = gs_digest_path_of(key, name_at(bucket, at));
+    return gs_digest_nibble(&path, depth);
+}
+
+/* The place of a path in a bucket, or where it would be. */
+static uint64_t place_of(const uint8_t *key, const struct gs_digest_node *bucket, const gs_digest_path *path,
+                         bool *ret_found) {
+    uint32_t head = head_of(path);
+    uint64_t at = 0;
+    int order = 1;
+    while (at < bucket->count && leaves_of(bucket)[at].head < head) {
+        at++;
+    }
+    for (; at < bucket->count && leaves_of(bucket)[at].head == head; at++) {
+        gs_digest_path other = gs_digest_path_of(key, name_at(bucket, at));
+        order = memcmp(other.bytes, path->bytes, GS_DIGEST_PATH_SIZE);
+        if (order >= 0) {
+            break;
+        }
+    }
+    *ret_found = at < bucket->count && order == 0;
+    return at;
+}
+
+static struct gs_digest_node *new_bucket(uint64_t count) {
+    struct gs_digest_node *node = malloc(sizeof *node + count * sizeof(struct leaf));
     if (node != NULL) {
-        *node = (struct gs_digest_node){.references = 1, .is_leaf = true, .hashed = true, .hash = *hash};
-        node->leaf.path = *path;
-        node->leaf.name_length = (uint32_t)name.length;
-        node->leaf.name = (uint8_t *)(node + 1);
-        memcpy(node->leaf.name, name.bytes, name.length);
+        node->references = 1;
+        node->is_bucket = true;
+        node->hashed = false;
+        node->count = count;
     }
     return node;
 }
 
-/* The node itself if nobody else refers to it, else a copy in its place. */
-static struct gs_digest_node *own(struct gs_digest_node *node) {
-    if (node->references == 1) {
-        return node;
-    }
-    struct gs_digest_node *copy = malloc(sizeof *copy);
-    if (copy == NULL) {
-        return NULL;
-    }
-    *copy = *node;
-    copy->references = 1;
-    for (int i = 0; i < GS_DIGEST_FANOUT; i++) {
-        retain(copy->inner.children[i]);
-    }
-    node->references--;
-    return copy;
+static struct leaf make_leaf(const struct gs_digest_leaf *leaf) {
+    return (struct leaf){.hash = leaf->hash,
+                         .head = head_of(&leaf->path),
+                         .name_length = (uint32_t)leaf->name.length,
+                         .name = leaf->name.bytes};
 }
 
-static uint64_t count_of(const struct gs_digest_node *node) {
-    return node == NULL ? 0 : node->is_leaf ? 1 : node->inner.count;
-}
+/* A leaf among others, in the order of paths. */
+struct ordered {
+    uint32_t head;
+    uint32_t at;
+};
 
-static bool same_path(const gs_digest_path *a, const gs_digest_path *b) {
-    return memcmp(a->bytes, b->bytes, GS_DIGEST_PATH_SIZE) == 0;
-}
-
-/* A chain of inner nodes from `depth` down to where two leaves part. Both leaves are taken, or neither. */
-static struct gs_digest_node *join_leaves(struct gs_digest_node *a, struct gs_digest_node *b, uint32_t depth) {
-    struct gs_digest_node *node = calloc(1, sizeof *node);
+/* As deep as the tree at most. NULL: out of memory. */
+static struct gs_digest_node *build(const struct gs_digest_leaf *leaves, const struct ordered *order, size_t count,
+                                    uint32_t depth) {
+    if (count <= BUCKET_MAX) {
+        struct gs_digest_node *bucket = new_bucket(count);
+        for (size_t i = 0; bucket != NULL && i < count; i++) {
+            leaves_of(bucket)[i] = make_leaf(&leaves[order[i].at]);
+        }
+        return bucket;
+    }
+    struct gs_digest_node *node =
+        calloc(1, sizeof(struct gs_digest_node) + GS_DIGEST_FANOUT * sizeof node->children[0]);
     if (node == NULL) {
         return NULL;
     }
     node->references = 1;
-    node->inner.count = 2;
-    uint8_t at_a = gs_digest_nibble(&a->leaf.path, depth);
-    uint8_t at_b = gs_digest_nibble(&b->leaf.path, depth);
-    if (at_a != at_b) {
-        node->inner.children[at_a] = a;
-        node->inner.children[at_b] = b;
-        return node;
-    }
-    node->inner.children[at_a] = join_leaves(a, b, depth + 1); /* paths differ: at most GS_DIGEST_DEPTH_MAX deep */
-    if (node->inner.children[at_a] == NULL) {
-        free(node);
-        return NULL;
+    node->count = count;
+    for (size_t begin = 0, end = 0; begin < count; begin = end) {
+        uint8_t nibble = gs_digest_nibble(&leaves[order[begin].at].path, depth);
+        while (end < count && gs_digest_nibble(&leaves[order[end].at].path, depth) == nibble) {
+            end++;
+        }
+        node->children[nibble] = build(leaves, order + begin, end - begin, depth + 1);
+        if (node->children[nibble] == NULL) {
+            release(node);
+            return NULL;
+        }
     }
     return node;
 }
 
-/* Puts a leaf (taken on success) below `*at`. */
-static int insert(struct gs_digest_node **at, struct gs_digest_node *leaf, uint32_t depth) {
-    struct gs_digest_node *node = *at;
-    if (node == NULL || (node->is_leaf && same_path(&node->leaf.path, &leaf->leaf.path))) {
-        release(node);
-        *at = leaf;
-        return 0;
+/* Those that are in order by their heads alone, fully. */
+static void settle(const struct gs_digest_leaf *leaves, struct ordered *order, size_t count) {
+    for (size_t i = 1; i < count; i++) {
+        struct ordered moved = order[i];
+        size_t at = i;
+        for (; at > 0 && order[at - 1].head == moved.head &&
+               memcmp(leaves[order[at - 1].at].path.bytes, leaves[moved.at].path.bytes, GS_DIGEST_PATH_SIZE) > 0;
+             at--) {
+            order[at] = order[at - 1];
+        }
+        order[at] = moved;
     }
-    if (node->is_leaf) {
-        struct gs_digest_node *joined = join_leaves(node, leaf, depth);
-        *at = joined != NULL ? joined : node;
-        return joined != NULL ? 0 : GS_ENOMEM;
+}
+
+/* By heads, byte by byte from the last one (a radix sort); `room` is as large as `order`. */
+static void sort(struct ordered *order, size_t count, struct ordered *room) {
+    for (uint32_t shift = 0; shift < 32; shift += 8) {
+        size_t ends[257] = {0};
+        for (size_t i = 0; i < count; i++) {
+            ends[(order[i].head >> shift & 255) + 1]++;
+        }
+        for (int i = 0; i < 256; i++) {
+            ends[i + 1] += ends[i];
+        }
+        for (size_t i = 0; i < count; i++) {
+            room[ends[order[i].head >> shift & 255]++] = order[i];
+        }
+        struct ordered *sorted = room; /* after four rounds each is where it was */
+        room = order;
+        order = sorted;
     }
-    node = own(node);
-    if (node == NULL) {
+}
+
+int gs_digest_tree_build(struct gs_digest_tree *tree, const struct gs_digest_leaf *leaves, size_t count) {
+    struct ordered *order = count < UINT32_MAX ? malloc((2 * count + 1) * sizeof *order) : NULL;
+    if (order == NULL) {
         return GS_ENOMEM;
     }
-    *at = node;
-    struct gs_digest_node **child = &node->inner.children[gs_digest_nibble(&leaf->leaf.path, depth)];
-    uint64_t before = count_of(*child);
-    int error = insert(child, leaf, depth + 1);
-    node->inner.count = node->inner.count - before + count_of(*child);
-    node->hashed = node->hashed && error != 0;
+    for (size_t i = 0; i < count; i++) {
+        order[i] = (struct ordered){.head = head_of(&leaves[i].path), .at = (uint32_t)i};
+    }
+    sort(order, count, order + count);
+    settle(leaves, order, count);
+    tree->root = count > 0 ? build(leaves, order, count, 0) : NULL;
+    free(order);
+    return count > 0 && tree->root == NULL ? GS_ENOMEM : 0;
+}
+
+/* A node that stands at `depth` and has these few leaves, which are in order; NULL: out of memory. */
+static struct gs_digest_node *build_few(const struct gs_digest_leaf *leaves, uint32_t count, uint32_t depth) {
+    struct ordered order[BUCKET_MAX + 1];
+    for (uint32_t i = 0; i < count; i++) {
+        order[i] = (struct ordered){.head = head_of(&leaves[i].path), .at = i};
+    }
+    return build(leaves, order, count, depth);
+}
+
+/* A full bucket with one leaf more. */
+static struct gs_digest_node *part(const uint8_t *key, const struct gs_digest_node *bucket, uint64_t at,
+                                   const struct gs_digest_leaf *leaf, uint32_t depth) {
+    struct gs_digest_leaf leaves[BUCKET_MAX + 1];
+    for (uint64_t i = 0; i < bucket->count; i++) {
+        leaves[i < at ? i : i + 1] = show_leaf(key, bucket, i);
+    }
+    leaves[at] = *leaf;
+    return build_few(leaves, BUCKET_MAX + 1, depth);
+}
+
+static struct gs_digest_node *with_leaf(const struct gs_digest_node *bucket, uint64_t at,
+                                        const struct gs_digest_leaf *leaf) {
+    struct gs_digest_node *wider = new_bucket(bucket->count + 1);
+    if (wider != NULL) {
+        struct leaf *leaves = leaves_of(wider);
+        memcpy(leaves, leaves_of(bucket), at * sizeof *leaves);
+        leaves[at] = make_leaf(leaf);
+        memcpy(leaves + at + 1, leaves_of(bucket) + at, (bucket->count - at) * sizeof *leaves);
+    }
+    return wider;
+}
+
+static int set_in_bucket(const uint8_t *key, struct gs_digest_node **node, const struct gs_digest_leaf *leaf,
+                         uint32_t depth) {
+    bool found;
+    uint64_t at = place_of(key, *node, &leaf->path, &found);
+    if (found) {
+        int error = own(node);
+        if (error == 0) {
+            leaves_of(*node)[at].hash = leaf->hash;
+            (*node)->hashed = false;
+        }
+        return error;
+    }
+    struct gs_digest_node *wider =
+        (*node)->count < BUCKET_MAX ? with_leaf(*node, at, leaf) : part(key, *node, at, leaf, depth);
+    if (wider == NULL) {
+        return GS_ENOMEM;
+    }
+    release(*node);
+    *node = wider;
+    return 0;
+}
+
+/* Puts a leaf below `*node`. */
+static int insert(const uint8_t *key, struct gs_digest_node **node, const struct gs_digest_leaf *leaf, uint32_t depth) {
+    if (*node == NULL) {
+        *node = build_few(leaf, 1, depth);
+        return *node != NULL ? 0 : GS_ENOMEM;
+    }
+    if ((*node)->is_bucket) {
+        return set_in_bucket(key, node, leaf, depth);
+    }
+    if (own(node) != 0) {
+        return GS_ENOMEM;
+    }
+    struct gs_digest_node **child = &(*node)->children[gs_digest_nibble(&leaf->path, depth)];
+    uint64_t before = *child != NULL ? (*child)->count : 0;
+    int error = insert(key, child, leaf, depth + 1);
+    (*node)->count += error == 0 ? (*child)->count - before : 0;
+    (*node)->hashed = (*node)->hashed && error != 0;
     return error;
 }
 
 int gs_digest_tree_set(struct gs_digest_tree *tree, const gs_digest_path *path, struct gs_slice name,
                        const gs_hash *leaf) {
-    struct gs_digest_node *node = new_leaf(path, name, leaf);
-    int error = node == NULL ? GS_ENOMEM : insert(&tree->root, node, 0);
-    if (error != 0) {
-        release(node);
-    }
-    return error;
+    const struct gs_digest_leaf added = {.path = *path, .hash = *leaf, .name = name};
+    return insert(tree->key, &tree->root, &added, 0);
 }
 
-/* An inner node with one leaf below it is replaced by the leaf; the root stays what it is made of. */
-static void collapse(struct gs_digest_node **at) {
-    struct gs_digest_node *node = *at;
-    if (node->inner.count == 0) {
-        release(node);
-        *at = NULL;
-        return;
+struct rest {
+    const gs_digest_path *without;
+    struct gs_digest_leaf leaves[BUCKET_MAX];
+    uint32_t count;
+};
+
+static int take_rest(void *context, const struct gs_digest_leaf *leaf) {
+    struct rest *rest = context;
+    if (memcmp(leaf->path.bytes, rest->without->bytes, GS_DIGEST_PATH_SIZE) != 0) {
+        rest->leaves[rest->count++] = *leaf;
     }
-    struct gs_digest_node *only = NULL;
-    for (int i = 0; node->inner.count == 1 && i < GS_DIGEST_FANOUT; i++) {
-        only = node->inner.children[i] != NULL ? node->inner.children[i] : only;
-    }
-    if (only != NULL && only->is_leaf) {
-        retain(only);
-        release(node);
-        *at = only;
-    }
+    return 0;
 }
 
-static int take_out(struct gs_digest_node **at, const gs_digest_path *path, uint32_t depth) {
-    struct gs_digest_node *node = *at;
-    if (node->is_leaf) {
-        release(node);
-        *at = NULL;
+static int visit_node(const uint8_t *key, const struct gs_digest_node *node, gs_digest_leaf_fn visit, void *context);
+
+/* The leaf is there. */
+static int take_out(const uint8_t *key, struct gs_digest_node **node, const gs_digest_path *path, uint32_t depth) {
+    if ((*node)->is_bucket || (*node)->count <= BUCKET_MAX / 2) {
+        struct rest rest = {.without = path};
+        (void)visit_node(key, *node, take_rest, &rest);
+        struct gs_digest_node *left = rest.count > 0 ? build_few(rest.leaves, rest.count, depth) : NULL;
+        if (rest.count > 0 && left == NULL) {
+            return GS_ENOMEM;
+        }
+        release(*node);
+        *node = left;
         return 0;
     }
-    node = own(node);
-    if (node == NULL) {
+    if (own(node) != 0) {
         return GS_ENOMEM;
     }
-    *at = node;
-    int error = take_out(&node->inner.children[gs_digest_nibble(path, depth)], path, depth + 1);
-    if (error == 0) {
-        node->inner.count--;
-        node->hashed = false;
-        collapse(at);
-    }
+    int error = take_out(key, &(*node)->children[gs_digest_nibble(path, depth)], path, depth + 1);
+    (*node)->count -= error == 0 ? 1 : 0;
+    (*node)->hashed = (*node)->hashed && error != 0;
     return error;
 }
 
 int gs_digest_tree_remove(struct gs_digest_tree *tree, const gs_digest_path *path) {
     struct gs_digest_leaf leaf;
-    return gs_digest_tree_find(tree, path, &leaf) ? take_out(&tree->root, path, 0) : 0;
+    return gs_digest_tree_find(tree, path, &leaf) ? take_out(tree->key, &tree->root, path, 0) : 0;
 }
 
 void gs_digest_inner_hash(const uint8_t key[GS_DIGEST_KEY_SIZE], const struct gs_digest_entry *children,
@@ -260,114 +423,147 @@ void gs_digest_inner_hash(const uint8_t key[GS_DIGEST_KEY_SIZE], const struct gs
     *ret_count = count;
 }
 
-static void hash_inner(const uint8_t key[GS_DIGEST_KEY_SIZE], struct gs_digest_node *node) {
-    struct gs_digest_entry children[GS_DIGEST_FANOUT];
-    uint64_t count = 0;
-    for (uint32_t i = 0; i < GS_DIGEST_FANOUT; i++) {
-        struct gs_digest_node *child = node->inner.children[i];
-        children[i] = (struct gs_digest_entry){.kind = GS_DIGEST_NONE};
-        if (child != NULL) {
-            if (!child->hashed) {
-                hash_inner(key, child);
-            }
-            children[i].kind = child->is_leaf ? GS_DIGEST_LEAF : GS_DIGEST_INNER;
-            children[i].hash = child->hash;
-            children[i].count = count_of(child);
-        }
+/* What leaves `begin` to `end` of a bucket are as a subtree at `depth`. As deep as the tree at most. */
+static struct gs_digest_entry entry_of_some(const uint8_t *key, const struct gs_digest_node *bucket, uint64_t begin,
+                                            uint64_t end, uint32_t depth) {
+    struct gs_digest_entry children[GS_DIGEST_FANOUT] = {{.kind = GS_DIGEST_NONE}};
+    struct gs_digest_entry entry = {.kind = GS_DIGEST_NONE};
+    if (end - begin <= 1) {
+        return end == begin ? entry
+                            : (struct gs_digest_entry){
+                                  .kind = GS_DIGEST_LEAF, .hash = leaves_of(bucket)[begin].hash, .count = 1};
     }
-    gs_digest_inner_hash(key, children, &node->hash, &count);
+    for (uint64_t i = begin; i < end; begin = i) {
+        uint8_t nibble = nibble_at(key, bucket, begin, depth);
+        while (i < end && nibble_at(key, bucket, i, depth) == nibble) {
+            i++;
+        }
+        children[nibble] = entry_of_some(key, bucket, begin, i, depth + 1);
+    }
+    entry.kind = GS_DIGEST_INNER;
+    gs_digest_inner_hash(key, children, &entry.hash, &entry.count);
+    return entry;
+}
+
+static struct gs_digest_entry entry_of(const uint8_t *key, struct gs_digest_node *node, uint32_t depth) {
+    struct gs_digest_entry children[GS_DIGEST_FANOUT];
+    if (node == NULL) {
+        return (struct gs_digest_entry){.kind = GS_DIGEST_NONE};
+    }
+    if (!node->hashed && node->is_bucket) {
+        node->hash = entry_of_some(key, node, 0, node->count, depth).hash;
+    } else if (!node->hashed) {
+        uint64_t count;
+        for (int i = 0; i < GS_DIGEST_FANOUT; i++) {
+            children[i] = entry_of(key, node->children[i], depth + 1);
+        }
+        gs_digest_inner_hash(key, children, &node->hash, &count);
+    }
     node->hashed = true;
+    return (struct gs_digest_entry){
+        .kind = node->count == 1 ? GS_DIGEST_LEAF : GS_DIGEST_INNER, .hash = node->hash, .count = node->count};
 }
 
 void gs_digest_tree_root(const struct gs_digest_tree *tree, gs_hash *ret_root, uint64_t *ret_count) {
-    struct gs_digest_node empty = {.references = 1};
-    struct gs_digest_node *root = tree->root != NULL ? tree->root : &empty;
-    if (!root->hashed) {
-        hash_inner(tree->key, root);
+    static const struct gs_digest_entry nothing[GS_DIGEST_FANOUT];
+    if (tree->root == NULL) {
+        gs_digest_inner_hash(tree->key, nothing, ret_root, ret_count);
+        return;
     }
-    *ret_root = root->hash;
-    *ret_count = count_of(tree->root);
-}
-
-static void show_leaf(const struct gs_digest_node *node, struct gs_digest_leaf *ret_leaf) {
-    ret_leaf->path = node->leaf.path;
-    ret_leaf->hash = node->hash;
-    ret_leaf->name = gs_slice_make(node->leaf.name, node->leaf.name_length);
+    struct gs_digest_entry root = entry_of(tree->key, tree->root, 0);
+    *ret_root = root.hash;
+    *ret_count = root.count;
 }
 
 bool gs_digest_tree_find(const struct gs_digest_tree *tree, const gs_digest_path *path,
                          struct gs_digest_leaf *ret_leaf) {
     const struct gs_digest_node *node = tree->root;
-    for (uint32_t depth = 0; node != NULL && !node->is_leaf; depth++) {
-        node = node->inner.children[gs_digest_nibble(path, depth)];
+    bool found = false;
+    for (uint32_t depth = 0; node != NULL && !node->is_bucket; depth++) {
+        node = node->children[gs_digest_nibble(path, depth)];
     }
-    if (node == NULL || !same_path(&node->leaf.path, path)) {
-        return false;
+    uint64_t at = node != NULL ? place_of(tree->key, node, path, &found) : 0;
+    if (found) {
+        *ret_leaf = (struct gs_digest_leaf){.path = *path, .hash = leaves_of(node)[at].hash, .name = name_at(node, at)};
     }
-    show_leaf(node, ret_leaf);
-    return true;
+    return found;
 }
 
-static bool has_prefix(const gs_digest_path *path, const struct gs_digest_prefix *prefix) {
+static bool has_prefix(const uint8_t *key, const struct gs_digest_node *bucket, uint64_t at,
+                       const struct gs_digest_prefix *prefix) {
     for (uint32_t i = 0; i < prefix->depth; i++) {
-        if (gs_digest_nibble(path, i) != gs_digest_nibble(&prefix->path, i)) {
+        if (nibble_at(key, bucket, at, i) != gs_digest_nibble(&prefix->path, i)) {
             return false;
         }
     }
     return true;
 }
 
-/* The node at a prefix: an inner one that stands there, or a leaf that stands there or higher up; or NULL. */
-static struct gs_digest_node *node_at(const struct gs_digest_tree *tree, const struct gs_digest_prefix *prefix) {
-    struct gs_digest_node *node = tree->root;
-    for (uint32_t depth = 0; node != NULL && !node->is_leaf && depth < prefix->depth; depth++) {
-        node = node->inner.children[gs_digest_nibble(&prefix->path, depth)];
-    }
-    return node != NULL && node->is_leaf && !has_prefix(&node->leaf.path, prefix) ? NULL : node;
-}
+/* What lies below a prefix: a node that stands there, or some leaves of a bucket that stands there or higher up. */
+struct below {
+    struct gs_digest_node *node; /* NULL: nothing */
+    uint64_t begin, end;
+};
 
-static struct gs_digest_entry entry_of(const uint8_t key[GS_DIGEST_KEY_SIZE], struct gs_digest_node *node) {
-    if (node == NULL) {
-        return (struct gs_digest_entry){.kind = GS_DIGEST_NONE};
+static struct below find_below(const struct gs_digest_tree *tree, const struct gs_digest_prefix *prefix) {
+    struct below below = {.node = tree->root};
+    for (uint32_t depth = 0; below.node != NULL && !below.node->is_bucket && depth < prefix->depth; depth++) {
+        below.node = below.node->children[gs_digest_nibble(&prefix->path, depth)];
     }
-    if (!node->hashed) {
-        hash_inner(key, node);
+    if (below.node == NULL || !below.node->is_bucket) {
+        return below;
     }
-    return (struct gs_digest_entry){
-        .kind = node->is_leaf ? GS_DIGEST_LEAF : GS_DIGEST_INNER, .hash = node->hash, .count = count_of(node)};
+    for (uint64_t i = 0; i < below.node->count; i++) {
+        if (has_prefix(tree->key, below.node, i, prefix)) {
+            below.begin = below.end == 0 ? i : below.begin;
+            below.end = i + 1;
+        }
+    }
+    return below;
 }
 
 void gs_digest_tree_children(const struct gs_digest_tree *tree, const struct gs_digest_prefix *prefix,
                              struct gs_digest_entry ret_children[GS_DIGEST_FANOUT]) {
-    struct gs_digest_node *node = node_at(tree, prefix);
+    struct below below = find_below(tree, prefix);
     for (uint8_t i = 0; i < GS_DIGEST_FANOUT; i++) {
-        struct gs_digest_node *child = NULL;
-        if (node != NULL && !node->is_leaf) {
-            child = node->inner.children[i];
-        } else if (node != NULL && gs_digest_nibble(&node->leaf.path, prefix->depth) == i) {
-            child = node;
+        ret_children[i] = below.node != NULL && !below.node->is_bucket
+                              ? entry_of(tree->key, below.node->children[i], prefix->depth + 1U)
+                              : (struct gs_digest_entry){.kind = GS_DIGEST_NONE};
+    }
+    for (uint64_t i = below.begin; i < below.end; below.begin = i) {
+        uint8_t nibble = nibble_at(tree->key, below.node, below.begin, prefix->depth);
+        while (i < below.end && nibble_at(tree->key, below.node, i, prefix->depth) == nibble) {
+            i++;
         }
-        ret_children[i] = entry_of(tree->key, child);
+        ret_children[nibble] = entry_of_some(tree->key, below.node, below.begin, i, prefix->depth + 1U);
     }
 }
 
-static int visit_node(const struct gs_digest_node *node, gs_digest_leaf_fn visit, void *context) {
-    if (node == NULL) {
-        return 0;
-    }
-    if (node->is_leaf) {
-        struct gs_digest_leaf leaf;
-        show_leaf(node, &leaf);
-        return visit(context, &leaf);
-    }
+static int visit_some(const uint8_t *key, const struct gs_digest_node *bucket, uint64_t begin, uint64_t end,
+                      gs_digest_leaf_fn visit, void *context) {
     int result = 0;
+    for (uint64_t i = begin; result == 0 && i < end; i++) {
+        struct gs_digest_leaf leaf = show_leaf(key, bucket, i);
+        result = visit(context, &leaf);
+    }
+    return result;
+}
+
+static int visit_node(const uint8_t *key, const struct gs_digest_node *node, gs_digest_leaf_fn visit, void *context) {
+    int result = 0;
+    if (node == NULL || node->is_bucket) {
+        return node == NULL ? 0 : visit_some(key, node, 0, node->count, visit, context);
+    }
     for (int i = 0; result == 0 && i < GS_DIGEST_FANOUT; i++) {
-        result = visit_node(node->inner.children[i], visit, context);
+        result = visit_node(key, node->children[i], visit, context);
     }
     return result;
 }
 
 int gs_digest_tree_visit(const struct gs_digest_tree *tree, const struct gs_digest_prefix *prefix,
                          gs_digest_leaf_fn visit, void *context) {
-    return visit_node(node_at(tree, prefix), visit, context);
+    struct below below = find_below(tree, prefix);
+    return below.node != NULL && below.node->is_bucket
+               ? visit_some(tree->key, below.node, below.begin, below.end, visit, context)
+               : visit_node(tree->key, below.node, visit, context);
 }

@@ -5,7 +5,7 @@
  * the order of changes (a Merkle trie; compare Auvolat & Taïani, "Merkle Search Trees", SRDS 2019).
  *
  *     path  = BLAKE2b-128(key; 2 ‖ "type/id")
- *     leaf  = BLAKE2b-256(key; 0 ‖ length of "type/id", 4 bytes ‖ "type/id" ‖ canonical state)
+ *     leaf  = BLAKE2b-256(key; 0 ‖ length of "type/id", 4 bytes ‖ "type/id" ‖ canonical state, or its fingerprint)
  *     inner = BLAKE2b-256(key; 1 ‖ leaves below, 8 bytes ‖ set of children, 2 bytes ‖ the children's hashes)
  *     root  = that of the topmost node; an empty tree is an inner node without children
  *
@@ -44,6 +44,7 @@ struct gs_digest_node;
 struct gs_digest_tree {
     uint8_t key[GS_DIGEST_KEY_SIZE];
     struct gs_digest_node *root; /* shared; NULL: empty */
+    bool is_whole;               /* no leaf is made of a fingerprint: whole.h */
 };
 
 void gs_digest_key(const gs_cluster *cluster, uint8_t ret_key[GS_DIGEST_KEY_SIZE]);
@@ -59,7 +60,8 @@ void gs_digest_tree_close(struct gs_digest_tree *tree);
 /* `tree` is overwritten without being closed. */
 void gs_digest_tree_share(struct gs_digest_tree *tree, const struct gs_digest_tree *from);
 
-/* Adds or replaces the leaf of `name` (copied). 0 or GS_ENOMEM, and the tree is as it was. */
+/* Adds the leaf of `name`, which is borrowed for as long as a tree has it: names are those of aggregates, and there may
+ * be many of them. Or replaces it, with the name that it has. 0 or GS_ENOMEM, and the tree is as it was. */
 int gs_digest_tree_set(struct gs_digest_tree *tree, const gs_digest_path *path, struct gs_slice name,
                        const gs_hash *leaf);
 /* Takes a leaf out, if it is there. 0 or GS_ENOMEM, and the tree is as it was. */
@@ -67,12 +69,16 @@ int gs_digest_tree_remove(struct gs_digest_tree *tree, const gs_digest_path *pat
 
 void gs_digest_tree_root(const struct gs_digest_tree *tree, gs_hash *ret_root, uint64_t *ret_count);
 
-/* A leaf; `name` is borrowed from the tree. */
+/* A leaf; `name` is as it was set. */
 struct gs_digest_leaf {
     gs_digest_path path;
     gs_hash hash;
     struct gs_slice name;
 };
+
+/* Fills an empty tree with these: no two have one path. Takes a fraction of what it costs to set one after the other. 0
+ * or GS_ENOMEM, and it is still empty. */
+int gs_digest_tree_build(struct gs_digest_tree *tree, const struct gs_digest_leaf *leaves, size_t count);
 
 /* False if there is no such leaf. */
 bool gs_digest_tree_find(const struct gs_digest_tree *tree, const gs_digest_path *path,

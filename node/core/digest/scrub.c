@@ -4,6 +4,8 @@
 #include "node/core/digest/digest_tree.h"
 #include "node/core/replica.h"
 
+#include <globalstate/parts.h>
+
 #include <string.h>
 
 enum { CELLS_PER_STEP = 512 };
@@ -36,16 +38,20 @@ uint64_t gs_scrub_begin(struct gs_core *core) {
     return digest->scrub_passes + 1;
 }
 
-/* Memory that is not what it was hashed as has changed by itself: from now on the tree says so. */
-static int check_cell(struct gs_core *core, struct gs_cell *cell) {
+/* Memory that is not what it was hashed as has changed by itself: from now on the tree says so. GS_EBUSY: the next step
+ * goes on with its parts. */
+static int check_cell(struct gs_core *core, struct gs_cell *cell, size_t *spent) {
     struct gs_digest_tree *tree = &core->digest.tree;
     gs_digest_path path = gs_digest_path_of(tree->key, cell->entry.key);
     struct gs_digest_leaf leaf;
     gs_hash hash;
-    if (cell->dirty) {
+    if (cell->dirty || cell->aggregate == NULL) { /* what is on the disk has a hash of its own */
         return 0;
     }
-    int error = gs_digest_hash_aggregate(core, cell->entry.key, cell->aggregate, &hash);
+    gs_aggregate_doubt(cell->aggregate, core->digest.doubted != cell ? UINT32_MAX : 0);
+    int error = gs_cell_refresh(core, cell, GS_PARTS_STEP_BYTES, spent);
+    core->digest.doubted = error == GS_EBUSY ? cell : NULL;
+    error = error != 0 ? error : gs_digest_hash_cell(core, tree, cell, &hash);
     if (error != 0 ||
         (gs_digest_tree_find(tree, &path, &leaf) && memcmp(leaf.hash.bytes, hash.bytes, GS_HASH_SIZE) == 0)) {
         return error;
@@ -58,15 +64,17 @@ int gs_scrub_step(struct gs_core *core) {
     if (!gs_scrub_busy(core)) {
         return 0;
     }
-    for (int i = 0; i < CELLS_PER_STEP && digest->scrub != NULL && digest->scrub->changed <= digest->scrub_last; i++) {
+    size_t spent = 0;
+    for (int i = 0; i < CELLS_PER_STEP && digest->scrub != NULL && digest->scrub->warm->changed <= digest->scrub_last;
+         i++) {
         struct gs_cell *cell = digest->scrub;
-        int error = check_cell(core, cell);
+        int error = check_cell(core, cell, &spent);
         if (error != 0) {
-            return error;
+            return error == GS_EBUSY ? 0 : error;
         }
-        digest->scrub = cell->changed_newer;
+        digest->scrub = cell->warm->changed_newer;
     }
-    if (digest->scrub == NULL || digest->scrub->changed > digest->scrub_last) {
+    if (digest->scrub == NULL || digest->scrub->warm->changed > digest->scrub_last) {
         digest->scrub = NULL;
         digest->scrub_last = 0;
         digest->scrub_passes++;

@@ -10,7 +10,7 @@
 #include "node/core/exchange/sync_request.h"
 #include "node/core/exchange/view.h"
 
-#include <globalstate/delta.h>
+#include <globalstate/entries.h>
 
 struct gs_fork_choice;
 struct gs_idempotency_entry;
@@ -29,7 +29,9 @@ enum gs_command_kind {
     GS_COMMAND_REWRITE,        /* not for the core: records that take the place of stored ones */
     GS_COMMAND_FORKS,          /* forked origins and what was decided about them, as JSON; or one of them */
     GS_COMMAND_CONTRADICTIONS, /* aggregates that a schema would refuse if they were made now */
-    GS_COMMAND_QUARANTINE      /* batches that are held and forks, as JSON; or one of them, with its bytes */
+    GS_COMMAND_INDEXES,        /* how far the index of list_type is, as JSON */
+    GS_COMMAND_HOME,      /* who decides about aggregates of list_type, or about list_id of it; as JSON. GS_ENOTFOUND */
+    GS_COMMAND_QUARANTINE /* batches that are held and forks, as JSON; or one of them, with its bytes */
 };
 
 enum gs_write_kind {
@@ -68,6 +70,8 @@ struct gs_write_change {
 
 /* Aggregates in which regions say that they are about to change another one: node/http/routes/rollback_turn.h. */
 #define GS_TURN_TYPE "gs.turn"
+/* Where named subscriptions stand: node/subscriptions/queues.h. */
+#define GS_SUBSCRIPTION_TYPE "gs.subscription"
 
 /* One event to be. */
 struct gs_write {
@@ -103,6 +107,13 @@ struct gs_rights_shown {
 struct gs_write_before {
     uint64_t version;
     uint32_t moves;
+    bool etag_held; /* the change has If-Match, and that named it */
+};
+
+/* GS_EHOME: the region that decides, and when it was last heard of. */
+struct gs_home_shown {
+    char region[GS_REGION_NAME_MAX + 1]; /* "": there is none yet */
+    uint64_t heard_ms;                   /* wall clock; 0: never */
 };
 
 /* What became of one write. `error` 0: accepted and stored. */
@@ -114,9 +125,11 @@ struct gs_write_result {
     struct gs_rights_shown *others; /* GS_EBOUND: in the command's arena; NULL: nobody, or it is not known */
     struct gs_slice violations;     /* GS_ERULE: all that is broken, as a JSON array; in `arena` */
     struct gs_arena *arena;         /* the command's */
-    const char *current_tag; /* 409, 412: the ETag of what is there, if the write is about it alone; in the arena */
-    bool replayed;           /* the idempotency key was known: this is the earlier event */
-    bool is_volatile;        /* nothing of it is stored: seq is 0 */
+    const char *current_tag;   /* 409, 412: the ETag of what is there, if the write is about it alone; in the arena */
+    bool replayed;             /* the idempotency key was known: this is the earlier event */
+    bool is_volatile;          /* nothing of it is stored: seq is 0 */
+    bool at_home;              /* one region decides about what it changes: this one did */
+    struct gs_home_shown home; /* GS_EHOME */
     bool unchanged; /* nothing to do: no event was written (PUT of the same state, DELETE of nothing); seq is 0 */
     gs_origin origin;
     char *region; /* the origin's name, as the API prints it; in the command's arena. NULL if there is no event */
@@ -140,12 +153,28 @@ struct gs_origin_name {
     bool is_inherited;                   /* it has ended, and this region answers for what it wrote */
 };
 
+/* An event, by its origin's number. */
+struct gs_conflict_writer {
+    gs_origin origin;
+    uint64_t seq; /* 0: not known */
+};
+
 /* An entry of the conflict ledger. */
 struct gs_conflict_item {
     uint64_t number;
     struct gs_slice type; /* of its aggregate */
     struct gs_slice id;
     struct gs_slice json;
+    struct gs_conflict_writer *writers; /* the events that met, in the arena */
+    uint32_t writer_count;
+};
+
+enum { GS_TYPES_MAX = 1000 };
+
+struct gs_type_count {
+    struct gs_slice type; /* in the arena */
+    uint64_t aggregates;
+    bool is_volatile;
 };
 
 struct gs_command {
@@ -160,6 +189,8 @@ struct gs_command {
     const struct gs_idempotency_entry *const *recalled;
     bool atomic;                     /* all or none */
     bool want_views;                 /* fill in gs_change_result.view */
+    struct gs_view_fields fields;    /* READ, LIST, WRITE: of views and items */
+    bool want_tags;                  /* … with a view that has all but the document, which may be large */
     bool in_parts;                   /* set by the core: first parts of the write are written (write_parts.c) */
     struct gs_write_result *results; /* as many as writes; set by the core, in the arena */
     uint32_t wait_ms; /* for so long it may wait for other regions (node/core/waits): for rights that they hold, … */
@@ -171,18 +202,46 @@ struct gs_command {
         uint32_t next;                  /* the first write that is not carried out yet */
         uint64_t group;                 /* to be stored before the answer */
         struct gs_write_before *before; /* of each change: what its aggregate was at when the command began to wait */
+        uint64_t home_until_mono_ms;    /* for its homes (home.h) it waits no longer */
+        uint64_t home_mono_ms;          /* since when it waits for homes; 0: it does not */
+        uint64_t home_ask_mono_ms;      /* when all that are missing are asked for again */
+        uint64_t home_counted_mono_ms;  /* its wait is in the metrics up to then; 0: all of it is */
+        uint64_t home_who;              /* who had them when they were asked for */
     } waiting;
 
     /* READ */
     const struct gs_read_key *keys;
     uint32_t key_count;
+    struct gs_newest {
+        bool wanted;               /* the newest state of the one key: what its home has written by now is waited for */
+        struct gs_home_shown home; /* set by the core with GS_EHOME */
+        bool is_home;              /* the core's own: */
+        uint64_t since_mono_ms, until_mono_ms, ask_mono_ms, number;
+        gs_origin asked;
+        struct gs_head said;
+    } newest;
+    uint8_t level; /* set by the core: where the farthest of them came from. 1: memory, 2: Redis, 3: the store */
     struct gs_view **views; /* as many as keys; references, set by the core; an aggregate never written has a view too
                                (exists = false) */
+    /* Not NULL: of the one aggregate these entries of what lies at `entries_path`, as `json`; its view has no document.
+     * GS_ETYPE, with a problem. */
+    const struct gs_entries_wanted *entries;
+    struct gs_path entries_path;
 
     /* LIST */
     struct gs_slice list_type;
     struct gs_slice list_after; /* ids greater than this */
     uint32_t list_limit;
+    struct gs_slice list_prefix; /* ids that begin so */
+    /* Filters and an order as clients write them (node/core/index/where.h): then list_after is a cursor of it */
+    const struct gs_slice *list_where;
+    uint32_t list_where_count;
+    struct gs_slice list_order;
+    bool list_counts;            /* only says how many there are; list_type empty: of all types but the nodes' own */
+    uint64_t list_count;         /* … set by the core */
+    bool list_types;             /* only says which types there are, without the nodes' own */
+    struct gs_type_count *types; /* … set by the core, in the arena; GS_TYPES_MAX at most */
+    uint32_t type_count;
 
     /* ORIGINS; in the arena */
     const struct gs_origin_name *origins; /* sorted by origin */
@@ -190,8 +249,9 @@ struct gs_command {
     uint64_t final_ms; /* no event stamped before this millisecond can still arrive */
     bool takes_over;   /* rights of bounded counters that ended origins held may be on their way to this region */
 
-    /* CONFLICTS: of all aggregates, or of list_type/list_id; list_limit at most */
+    /* CONFLICTS: of all aggregates, of a type, or of list_type/list_id; list_limit at most */
     struct gs_slice list_id;
+    uint64_t list_from_ms, list_to_ms;  /* that met within this time, both included; to 0: at any */
     uint64_t list_before;               /* numbers less than this; 0: from the newest */
     struct gs_conflict_item *conflicts; /* set by the core, in the arena */
     uint32_t conflict_count;
@@ -201,6 +261,7 @@ struct gs_command {
     struct gs_slice held_id;     /* empty: all of them; GS_ENOTFOUND if there is no such one */
     int held_reason;             /* set by the core: GS_E… of the one */
     bool held_releasable;        /* … */
+    bool with_changes;           /* FORKS: events that are not written again are shown with what they did */
     struct gs_slice importer;    /* FORKS of one: a region that may be asked to import; may be empty */
     struct gs_fork_choice *fork; /* FORKS of one: what may be decided about it; the command's arena's */
 

@@ -11,9 +11,12 @@
  *
  * Which aggregates: those whose first event that is in no kept state is the oldest, so that `low` moves on (bounded in
  * events and in time), and those with so many events since their last kept state that looking back at them would take
- * long. A keep is bounded in number and bytes, so that it costs no more than a group commit. */
+ * long. A keep is bounded in number and bytes, so that it costs no more than a group commit; it grows while writes to
+ * many aggregates go on faster than they are kept. */
 #ifndef GS_NODE_CORE_KEEP_H
 #define GS_NODE_CORE_KEEP_H
+
+#include "gossip/identity.h"
 
 #include <globalstate/hlc.h>
 #include <globalstate/memory.h>
@@ -24,10 +27,12 @@ enum {
     GS_KEEP_SPACING = 256,         /* events between two states that are kept for looking back, if they are small */
     GS_KEEP_SPACING_MAX = 4096,    /* … however large they are */
     GS_KEEP_BYTES_AN_EVENT = 64,   /* states are spaced so that they take no more than this */
+    GS_KEEP_LARGE = 256 * 1024,    /* a state of so many bytes is stored in pieces, and the core has no hash of it */
     GS_KEEP_BEHIND_EVENTS = 50000, /* changes that a start may have to replay, before `low` is moved on */
     GS_KEEP_BEHIND_MS = 30000,     /* … and how old they may be */
     GS_KEEP_INTERVAL_MS = 50,      /* between two keeps */
-    GS_KEEP_STATES_MAX = 256,      /* in one keep */
+    GS_KEEP_STATES = 256,          /* in one keep, … */
+    GS_KEEP_STATES_MAX = 1024,     /* … and where a start would have to replay more than it should */
     GS_KEEP_BYTES_MAX = 512 * 1024 /* of its states; one more may go past it */
 };
 
@@ -41,14 +46,32 @@ struct gs_keep_policy {
 
 enum gs_keep_journal { GS_KEEP_IDEMPOTENCY, GS_KEEP_LEDGER, GS_KEEP_JOURNALS };
 
+/* What a core wants to know of an aggregate while its state is not in memory (node/core/cold). */
+struct gs_keep_marks {
+    bool known; /* earlier versions kept none: then only the state itself says it */
+    bool exists;
+    bool has_rights;      /* of bounded counters, … */
+    bool leaves_rights;   /* … one of which was taken away */
+    bool has_fingerprint; /* its leaf may be made of a fingerprint */
+    uint64_t ends_ms;     /* when it ends, 0: never */
+    gs_hash leaf;         /* in the digest tree */
+};
+
+enum { GS_KEEP_HASH_SIZE = 16 };
+
 struct gs_keep_state {
     struct gs_slice type; /* in the keep's arena */
     struct gs_slice id;
     uint64_t version;
     uint64_t position;
     gs_hlc updated;
-    struct gs_buffer state; /* GS_ENCODE_FULL; owned */
+    struct gs_buffer state;          /* what gs_aggregate_decode reads; owned */
+    uint8_t hash[GS_KEEP_HASH_SIZE]; /* gs_keep_state_hash */
+    struct gs_keep_marks marks;
 };
+
+/* Names all of the above but for the marks: whoever remembers it can tell the state from every other one. */
+void gs_keep_state_hash(struct gs_keep_state *state);
 
 struct gs_keep_entries {
     uint64_t first, last;     /* numbers of `entries`; last < first: none */

@@ -69,6 +69,15 @@ int gs_update_log_read(struct gs_update *update, gs_peer peer, const struct gs_v
     return 0;
 }
 
+int gs_update_load(struct gs_update *update, const struct gs_core_load *load) {
+    if (gs_array_reserve((void **)&update->loads, &update->load_capacity, update->load_count, sizeof *update->loads) !=
+        0) {
+        return GS_ENOMEM;
+    }
+    update->loads[update->load_count++] = *load;
+    return 0;
+}
+
 int gs_update_rebuild(struct gs_update *update, const struct gs_core_rebuild *rebuild) {
     if (gs_array_reserve((void **)&update->rebuilds, &update->rebuild_capacity, update->rebuild_count,
                          sizeof *update->rebuilds) != 0) {
@@ -159,6 +168,7 @@ void gs_update_clear(struct gs_update *update) {
         gs_vector_close(&update->rebuilds[i].cut);
     }
     free(update->rebuilds);
+    free(update->loads);
     free(update->repaired);
     free(update->notes);
     free(update->publishes);

@@ -19,6 +19,7 @@ int gs_update_stage(struct gs_update *update, struct gs_buffer *bytes);
 /* Takes the buffer's contents; empty: forget the note. */
 int gs_update_note(struct gs_update *update, const char *name, struct gs_buffer *bytes);
 int gs_update_log_read(struct gs_update *update, gs_peer peer, const struct gs_vector *have);
+int gs_update_load(struct gs_update *update, const struct gs_core_load *load);
 /* Copies the request, its cut too. */
 int gs_update_rebuild(struct gs_update *update, const struct gs_core_rebuild *rebuild);
 /* `name`: at most GS_CORE_NAME_MAX bytes. */

@@ -5,7 +5,7 @@
 #ifndef GS_NODE_CORE_VIEW_H
 #define GS_NODE_CORE_VIEW_H
 
-#include <globalstate/memory.h>
+#include <globalstate/delta.h>
 
 #include <stdatomic.h>
 #include <stdbool.h>
@@ -13,15 +13,25 @@
 enum { GS_ETAG_SIZE = 35 }; /* '"' + 32 hex digits + '"' + NUL */
 
 struct gs_view {
-    atomic_uint references;
-    bool exists;      /* false: nothing visible (never written, or deleted) */
-    bool is_volatile; /* of a type that lives in memory alone: there is no past of it */
     uint64_t version;
+    struct gs_slice tag;  /* the ETag as clients get it (gs_document_tag): the name in `etag`, and the context itself */
+    struct gs_slice key;  /* "type/id" */
+    struct gs_slice json; /* the `state` document of the API; empty if nobody wanted it */
+    atomic_uint references;
+    bool exists;             /* false: nothing visible (never written, or deleted) */
+    bool is_volatile;        /* of a type that lives in memory alone: there is no past of it */
+    bool is_part;            /* its document has some fields only: for who asked for these */
     char etag[GS_ETAG_SIZE]; /* names the exact causal context: equal everywhere at equal clocks; quotes included */
-    struct gs_slice tag;     /* the ETag as clients get it (gs_document_tag): the same name, and the context itself */
-    struct gs_slice key;     /* "type/id" */
-    struct gs_slice json;    /* the `state` document of the API */
 };
+
+/* Fields that a reader wants, as they are named to clients; `count` 0: all. Of a large aggregate a view has these
+ * alone, of a small one all. Borrowed. */
+struct gs_view_fields {
+    const struct gs_path *paths;
+    uint32_t count;
+};
+
+enum { GS_VIEW_LARGE = 64 * 1024 /* bytes of a document that is better written in part */ };
 
 /* A view with one reference and copies of the slices; NULL when out of memory. */
 struct gs_view *gs_view_new(struct gs_slice key, struct gs_slice json, struct gs_slice tag);

@@ -7,7 +7,8 @@
  *           batch that holds an event and halve the distance, until two batches stand side by side that begin with the
  *           same event and name the same one before it: the *point* (seq and hash of the last common batch) and the
  *           *branches*, each named by the hash of its first batch (fork_point.c). These two are a proof, too, and take
- *           the place of the first one.
+ *           the place of the first one. Where the other history has gone with its disk, nothing can be compared: the
+ *           one that all members have is *alone*, and its batch of the proof stands for its beginning.
  * Decided   An operator keeps one branch under the origin's id, and says what becomes of the others: dropped, or
  *           imported by a region. The decision is an event on gs.fork/ORIGIN, in the log like any other. Whoever
  * decides has as a rule applied a branch that others do not take before they know of the decision; so its batch also
@@ -97,6 +98,7 @@ struct gs_decision {
 /* What may be decided about a fork, as this node sees it; for who asks on behalf of a person. */
 struct gs_fork_choice {
     bool located;
+    bool alone; /* it is not, and no member has another branch than the one that is here: only that can be kept */
     bool decided;
     uint64_t seq;
     gs_hash point;
@@ -140,11 +142,12 @@ struct gs_fork_search {
 /* An event that waits to be written again, or could not be. */
 struct gs_import_item {
     gs_origin origin; /* of the record */
-    uint32_t note;    /* index */
-    uint32_t record;  /* in the note */
-    uint32_t event;   /* in the record */
-    int error;        /* 0, or why it was refused */
-    char *detail;     /* owned; of a refusal */
+    gs_incarnation incarnation;
+    uint32_t note;   /* index */
+    uint32_t record; /* in the note */
+    uint32_t event;  /* in the record */
+    int error;       /* 0, or why it was refused */
+    char *detail;    /* owned; of a refusal */
     bool done;
 };
 

@@ -296,21 +296,18 @@ int gs_decision_recover(struct gs_core *core, const char *name, struct gs_slice 
 }
 
 /* What the state says, where the log before it was not replayed and the note is lost. */
-static int find_in_state(void *context, struct gs_slice type, struct gs_slice id, uint64_t version,
-                         const struct gs_aggregate *aggregate) {
-    struct gs_core *core = context;
+static int find_in_state(struct gs_core *core, const struct gs_cell *cell) {
     struct gs_decided decided = {0};
     struct gs_buffer value = {0};
     gs_origin origin;
-    (void)version;
-    if (!is_on_fork(type) || !read_id(id, &origin) || gs_decision_find(core, &origin) != NULL) {
+    if (!read_id(gs_cell_id(cell), &origin) || gs_decision_find(core, &origin) != NULL) {
         return 0;
     }
-    int error = gs_aggregate_write_value(aggregate, &value);
+    int error = gs_aggregate_write_value(cell->aggregate, &value);
     struct gs_slice found =
         error == 0 ? gs_map_get(gs_slice_make(value.bytes, value.length), "decision") : (struct gs_slice){0};
     if (found.length > 0 && gs_fork_verdict_read(found, &decided.verdict)) {
-        decided.clock = gs_cell_find(core, type, id)->updated;
+        decided.clock = cell->updated;
         error = adopt(core, &origin, &decided);
     }
     gs_buffer_close(&value);
@@ -318,7 +315,14 @@ static int find_in_state(void *context, struct gs_slice type, struct gs_slice id
 }
 
 int gs_decisions_start(struct gs_core *core) {
-    int error = gs_core_visit(core, find_in_state, core);
+    static const char before[] = GS_FORK_TYPE "/";
+    struct gs_order_place place;
+    struct gs_table_entry *entry = gs_order_after(&core->listed, gs_slice_make(before, sizeof before - 1), &place);
+    int error = 0;
+    for (; error == 0 && entry != NULL && is_on_fork(gs_cell_type((struct gs_cell *)entry));
+         entry = gs_order_next(&core->listed, &place)) {
+        error = find_in_state(core, (struct gs_cell *)entry);
+    }
     for (uint32_t i = 0; i < core->decision_count; i++) {
         struct gs_origin_state *origin = gs_registry_find(core, &core->decisions[i].origin);
         if (origin != NULL) { /* until it is known which branch is ours */

@@ -77,8 +77,11 @@ static int add_record(struct gs_core *core, uint32_t note_index, struct gs_slice
         error = gs_array_reserve((void **)&import->items, &import->item_capacity, import->item_count,
                                  sizeof *import->items);
         if (error == 0) {
-            import->items[import->item_count++] = (struct gs_import_item){
-                .origin = head.origin, .note = note_index, .record = note->record_count, .event = i};
+            import->items[import->item_count++] = (struct gs_import_item){.origin = head.origin,
+                                                                          .incarnation = head.incarnation,
+                                                                          .note = note_index,
+                                                                          .record = note->record_count,
+                                                                          .event = i};
         }
     }
     gs_arena_close(&arena);
@@ -148,9 +151,14 @@ static struct gs_slice make_number(struct gs_arena *arena, int64_t number) {
 static uint64_t count_elements(const struct gs_core *core, const struct gs_event_change *change,
                                const struct gs_path *path) {
     const struct gs_cell *cell = gs_cell_find(core, change->aggregate_type, change->aggregate_id);
+    struct gs_aggregate *read = NULL;
     struct gs_buffer value = {0};
     uint64_t count = 0;
-    if (cell != NULL && gs_aggregate_write_value(cell->aggregate, &value) == 0) {
+    if (cell != NULL && cell->aggregate == NULL) {
+        (void)gs_cold_read(core, cell, &read); /* else it goes to the front */
+    }
+    const struct gs_aggregate *aggregate = cell != NULL && read == NULL ? cell->aggregate : read;
+    if (aggregate != NULL && gs_aggregate_write_value(aggregate, &value) == 0) {
         struct gs_slice at = slice_of(&value);
         for (uint32_t i = 0; i < path->depth && at.length > 0; i++) {
             char name[GS_NAME_BYTES_MAX + 1];
@@ -163,6 +171,7 @@ static uint64_t count_elements(const struct gs_core *core, const struct gs_event
         count = at.length > 0 && gs_value_kind(at) == GS_KIND_ARRAY ? gs_read_array(&reader, UINT32_MAX) : 0;
     }
     gs_buffer_close(&value);
+    gs_aggregate_free(read);
     return count;
 }
 
@@ -198,7 +207,8 @@ static int make_op(const struct gs_core *core, const struct gs_event_change *on,
                          .path = change->path,
                          .value = change->value,
                          .member = change->member,
-                         .type = change->type};
+                         .type = change->type,
+                         .again = change};
     const struct gs_origin_state *target = NULL;
     switch (change->kind) {
     case GS_OP_INCREMENT:
@@ -308,6 +318,16 @@ static int make_write(const struct gs_core *core, const struct gs_batch_head *he
     return 0;
 }
 
+/* What else has become of the only thing of its kind is known to its home alone: a person has to look.
+ * Also when the type has homes no more: what was listed must not be written by itself then. */
+static bool has_home(const struct gs_core *core, const struct gs_event *event) {
+    bool any = false;
+    for (uint32_t i = 0; i < event->change_count && !any; i++) {
+        any = gs_home_type_find(core, event->changes[i].aggregate_type) != NULL;
+    }
+    return any;
+}
+
 static void refuse(struct gs_import *import, struct gs_import_item *item, int error, const char *detail) {
     import->refused += item->error == 0 ? 1 : 0;
     free(item->detail);
@@ -334,6 +354,12 @@ static int make_command(struct gs_core *core, uint32_t first, bool again, struct
             break; /* where a list ends is known once those before are written */
         }
         if (item->done || (item->error != 0 && !again)) {
+            continue;
+        }
+        if (has_home(core, event)) {
+            refuse(import, item, GS_EHOME,
+                   "it changes what one region decides about, which has gone on without it: write it again if it is to "
+                   "count");
             continue;
         }
         error = make_write(core, &head, event, &command->arena, &writes[command->write_count]);
@@ -389,12 +415,12 @@ static int settle_note(struct gs_core *core, uint32_t number) {
 /* Of events that were found, those of other regions: their authors may have found them, too. They would write them
  * under the same keys, so what arrives from them is known for what it is; two that cross would both count. */
 static bool is_for_others(const struct gs_core *core, const struct gs_import_item *item) {
-    const struct gs_origin_state *origin = gs_registry_find(core, &item->origin);
-    if (!core->import.notes[item->note].found || origin == NULL) {
+    if (!core->import.notes[item->note].found) {
         return false;
     }
-    const struct gs_trust_entry *author = gs_trust_find_key(core->config.trust, &origin->key);
-    const struct gs_peer_state *peer = gs_members_link(core, &origin->key);
+    /* Not by the registry: the cut may have left nothing of that life. */
+    const struct gs_trust_entry *author = gs_trust_find_origin(core->config.trust, &item->origin, &item->incarnation);
+    const struct gs_peer_state *peer = author != NULL ? gs_members_link(core, &author->key) : NULL;
     return author != NULL && gs_stable_counts(core, author) &&
            (peer == NULL || !peer->heard || core->mono_ms - peer->up_mono_ms < OTHERS_MS);
 }
@@ -406,7 +432,7 @@ static uint32_t find_next(const struct gs_core *core, bool again) {
     uint32_t next = 0;
     for (; next < import->item_count; next++) {
         const struct gs_import_item *item = &import->items[next];
-        if (item->done || (item->error != 0 && !again) ||
+        if (item->done || item->error == GS_EHOME || (item->error != 0 && !again) ||
             (other != NULL && other->note == item->note && gs_origin_equal(&other->origin, &item->origin))) {
             continue;
         }

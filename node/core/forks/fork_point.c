@@ -7,6 +7,8 @@
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/forks.h"
 #include "node/core/origins/registry.h"
+#include "node/core/origins/stable.h"
+#include "node/core/peers/members.h"
 #include "node/core/peers/peer.h"
 #include "node/core/replica.h"
 
@@ -73,6 +75,11 @@ static int ask(struct gs_core *core, uint64_t seq, struct gs_update *update) {
 static int ask_next(struct gs_core *core, struct gs_update *update) {
     struct gs_fork_search *search = &core->fork_search;
     if (search->low >= search->high) {
+        struct gs_peer_state *peer = gs_peer_find(core, search->peer);
+        if (peer != NULL) {
+            peer->compared = search->origin;
+            peer->same_seq = search->low;
+        }
         end_search(core);
         return 0;
     }
@@ -142,39 +149,44 @@ static int answer_peer(struct gs_core *core, const struct gs_fork_read *read, st
     return gs_update_send(update, read->peer, &message);
 }
 
-/* Which branch is ours: its first batch. */
-static void note_branch(struct gs_core *core, const struct gs_fork_read *read, struct gs_slice bytes) {
-    struct gs_origin_state *origin = gs_registry_find(core, &read->origin);
-    struct gs_record record;
-    struct gs_batch_head head;
-    if (origin != NULL && bytes.length > 0 && parse(bytes, &record, &head) == 0 &&
-        holds(&head, &read->origin, read->seq)) {
-        origin->has_here = true;
-        origin->here = head.hash;
+/* The event of ours whose batch is one of the proof's, or names one as the one before it; 0: there is none. */
+static uint64_t telling_seq(const struct gs_core *core, const struct gs_origin_state *origin) {
+    struct gs_message message;
+    struct gs_batch_head heads[2];
+    if (!gs_forks_read_proof(origin, &message, heads)) {
+        return 0;
     }
+    gs_message_close(&message);
+    uint64_t stored = gs_vector_seq(&core->stored, &origin->origin);
+    int later = heads[1].first_seq > heads[0].first_seq ? 1 : 0;
+    uint64_t seq = heads[later].first_seq < stored ? heads[later].first_seq : stored;
+    return seq >= heads[1 - later].first_seq ? seq : 0;
 }
 
-/* The event after the point of a fork that is located; 0: it is not. */
-static uint64_t first_apart(const struct gs_origin_state *origin) {
-    struct gs_message message = {0};
+/* Which branch is ours. */
+static void note_branch(struct gs_core *core, const struct gs_fork_read *read, struct gs_slice bytes) {
+    struct gs_origin_state *origin = gs_registry_find(core, &read->origin);
+    struct gs_message message;
     struct gs_record record;
-    struct gs_batch_head head;
-    uint64_t seq = 0;
-    if (origin->located && gs_message_decode(origin->proof.bytes, origin->proof.length, &message) == 0) {
-        bool parsed = parse(message.records[0], &record, &head) == 0;
-        seq = parsed ? head.first_seq : 0;
-        gs_message_close(&message);
+    struct gs_batch_head head, heads[2];
+    if (origin == NULL || bytes.length == 0 || parse(bytes, &record, &head) != 0 ||
+        !holds(&head, &read->origin, telling_seq(core, origin)) || !gs_forks_read_proof(origin, &message, heads)) {
+        return;
     }
-    return seq;
+    bool follows = memcmp(&head.prev_hash, &heads[0].hash, GS_HASH_SIZE) == 0 ||
+                   memcmp(&head.prev_hash, &heads[1].hash, GS_HASH_SIZE) == 0;
+    origin->has_here = true;
+    origin->here = follows ? head.prev_hash : head.hash;
+    gs_message_close(&message);
 }
 
 static int learn_branches(struct gs_core *core, struct gs_update *update) {
     for (uint32_t i = 0; i < core->origin_count; i++) {
         const struct gs_origin_state *origin = core->origins[i];
-        if (!origin->located || origin->has_here || !origin->forked) {
+        if (origin->has_here || !origin->forked) {
             continue;
         }
-        uint64_t seq = first_apart(origin);
+        uint64_t seq = telling_seq(core, origin);
         int error = seq > 0 ? gs_fork_read_begin(core, GS_FORK_READS_FOR_BRANCH, &origin->origin, seq, 0, update) : 0;
         if (error != 0 && error != GS_EBUSY) {
             return error;
@@ -255,17 +267,37 @@ int gs_fork_told(struct gs_core *core, const struct gs_peer_state *peer, const s
     return error == GS_EBUSY ? 0 : error;
 }
 
-/* The next peer that has told of the origin, and does not say that it has what we have. */
+/* It has told of the origin, and does not say that it has what we have. */
+static bool may_differ(const struct gs_peer_state *peer, const struct gs_head *ours) {
+    const struct gs_head *told = gs_vector_find(&peer->told, &ours->origin);
+    return told != NULL && (told->seq != ours->seq || memcmp(&told->hash, &ours->hash, GS_HASH_SIZE) != 0);
+}
+
 static const struct gs_peer_state *choose_peer(struct gs_core *core, const struct gs_head *ours) {
     for (uint32_t i = 0; i < core->peer_count; i++) {
         const struct gs_peer_state *peer = &core->peers[core->fork_search.turn++ % core->peer_count];
-        const struct gs_head *told = gs_vector_find(&peer->told, &ours->origin);
-        bool same = told != NULL && told->seq == ours->seq && memcmp(&told->hash, &ours->hash, GS_HASH_SIZE) == 0;
-        if (told != NULL && !same) {
+        if (may_differ(peer, ours)) {
             return peer;
         }
     }
     return NULL;
+}
+
+static bool has_our_history(const struct gs_peer_state *peer, const struct gs_head *ours) {
+    bool compared = gs_origin_equal(&peer->compared, &ours->origin) &&
+                    (peer->same_seq >= ours->seq || peer->same_seq >= gs_vector_seq(&peer->told, &ours->origin));
+    return gs_forks_known_by(peer, &ours->origin) && (compared || !may_differ(peer, ours));
+}
+
+bool gs_fork_has_one_history(const struct gs_core *core, const struct gs_origin_state *origin) {
+    const struct gs_head *ours = gs_vector_find(&core->stored, &origin->origin);
+    bool one = ours != NULL && origin->forked && !origin->located;
+    for (uint32_t i = 0; one && i < core->config.trust->count; i++) {
+        const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
+        const struct gs_peer_state *peer = gs_members_link(core, &trusted->key);
+        one = !gs_stable_counts(core, trusted) || (peer != NULL && has_our_history(peer, ours));
+    }
+    return one;
 }
 
 int gs_fork_search_tick(struct gs_core *core, struct gs_update *update) {

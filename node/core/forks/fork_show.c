@@ -1,6 +1,7 @@
 /* Forks, for people: where the histories part, which one is here, who waits, what was decided, what is imported. */
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_decision.h"
+#include "node/core/forks/fork_point.h"
 #include "node/core/forks/forks.h"
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
@@ -14,25 +15,6 @@ static void write_region(const struct gs_core *core, const gs_origin *origin, st
     gs_json_open_text(out, "region");
     gs_registry_write_name(core, origin, out);
     gs_json_close_text(out);
-}
-
-/* The two batches of a proof. */
-static bool read_proof(const struct gs_origin_state *origin, struct gs_message *message,
-                       struct gs_batch_head heads[2]) {
-    struct gs_record record;
-    *message = (struct gs_message){0};
-    if (origin == NULL || origin->proof.length == 0 ||
-        gs_message_decode(origin->proof.bytes, origin->proof.length, message) != 0) {
-        return false;
-    }
-    for (int i = 0; i < 2; i++) {
-        if (gs_record_parse(message->records[i], &record) != 0 ||
-            gs_batch_parse_head(record.batch.bytes, record.batch.length, &heads[i]) != 0) {
-            gs_message_close(message);
-            return false;
-        }
-    }
-    return true;
 }
 
 static bool is_here(const struct gs_core *core, const struct gs_origin_state *origin,
@@ -51,6 +33,9 @@ static void write_branch(const struct gs_core *core, const struct gs_origin_stat
     gs_json_uint(out, "lastSeq", gs_batch_last_seq(branch));
     gs_json_bool(out, "here", here);
     gs_json_uint(out, "eventsHere", here ? stored - branch->first_seq + 1 : 0);
+    if (here && gs_fork_has_one_history(core, origin)) {
+        gs_json_bool(out, "alone", true);
+    }
     if (!here && origin->has_here && origin->other_holder[0] != '\0') {
         gs_json_text(out, "heldBy", origin->other_holder);
     }
@@ -60,7 +45,7 @@ static void write_branch(const struct gs_core *core, const struct gs_origin_stat
 static void write_branches(const struct gs_core *core, const struct gs_origin_state *origin, struct gs_buffer *out) {
     struct gs_message message;
     struct gs_batch_head heads[2];
-    bool known = read_proof(origin, &message, heads);
+    bool known = gs_forks_read_proof(origin, &message, heads);
     gs_json_bool(out, "located", known && origin->located);
     if (known && origin->located) {
         gs_json_uint(out, "pointSeq", heads[0].first_seq - 1);
@@ -150,10 +135,45 @@ static void write_fork(const struct gs_core *core, const gs_origin *of, struct g
     gs_json_end_object(out);
 }
 
-static void write_imports(const struct gs_core *core, struct gs_buffer *out) {
+/* The batch that was decoded last: items of one follow each other. */
+struct decoded {
+    const struct gs_buffer *bytes;
+    struct gs_arena arena;
+    struct gs_event *events; /* NULL: it cannot be */
+};
+
+/* What an event did that is in no log any more, for the person who may write it again. */
+static void write_event(struct decoded *decoded, const struct gs_buffer *bytes, const struct gs_batch_head *head,
+                        uint32_t index, struct gs_buffer *out) {
+    if (decoded->bytes != bytes) {
+        gs_arena_close(&decoded->arena);
+        *decoded = (struct decoded){.bytes = bytes};
+        (void)gs_batch_decode(head, &decoded->arena, &decoded->events);
+    }
+    if (decoded->events == NULL) {
+        return;
+    }
+    const struct gs_event *event = &decoded->events[index];
+    gs_json_clock(out, "timestamp", event->clock);
+    gs_json_slice(out, "eventType", event->event_type);
+    gs_json_slice(out, "actor", event->actor);
+    gs_json_array(out, "changes");
+    for (uint32_t i = 0; i < event->change_count; i++) {
+        gs_json_object(out, NULL);
+        gs_json_slice(out, "aggregateType", event->changes[i].aggregate_type);
+        gs_json_slice(out, "aggregateId", event->changes[i].aggregate_id);
+        gs_json_name(out, "ops");
+        gs_delta_write_json(&event->changes[i].delta, out);
+        gs_json_end_object(out);
+    }
+    gs_json_end_array(out);
+}
+
+static void write_imports(const struct gs_core *core, bool with_changes, struct gs_buffer *out) {
     const struct gs_import *import = &core->import;
     uint32_t waiting = 0;
     uint32_t shown = 0;
+    struct decoded decoded = {0};
     for (uint32_t i = 0; i < import->item_count; i++) {
         waiting += import->items[i].done ? 0 : 1;
     }
@@ -176,8 +196,12 @@ static void write_imports(const struct gs_core *core, struct gs_buffer *out) {
         write_region(core, &head.origin, out);
         gs_json_uint(out, "seq", head.first_seq + item->event);
         gs_json_text(out, "detail", item->detail != NULL ? item->detail : gs_error_message(item->error));
+        if (with_changes) {
+            write_event(&decoded, bytes, &head, item->event, out);
+        }
         gs_json_end_object(out);
     }
+    gs_arena_close(&decoded.arena);
     gs_json_end_array(out);
     gs_json_end_object(out);
 }
@@ -201,7 +225,7 @@ static int answer_all(const struct gs_core *core, struct gs_command *command) {
         }
     }
     gs_json_end_array(out);
-    write_imports(core, out);
+    write_imports(core, command->with_changes, out);
     gs_json_end_object(out);
     return out->failed;
 }
@@ -214,14 +238,16 @@ static int make_choice(const struct gs_core *core, const struct gs_origin_state 
         return GS_ENOMEM;
     }
     *choice = (struct gs_fork_choice){.decided = gs_decision_find(core, &origin->origin) != NULL};
-    if (origin->located && read_proof(origin, &message, heads)) {
-        choice->located = true;
-        choice->seq = heads[0].first_seq - 1;
-        choice->point = heads[0].prev_hash;
+    if (gs_forks_read_proof(origin, &message, heads)) {
         for (int i = 0; i < 2; i++) {
             choice->branches[i] = heads[i].hash;
             choice->here[i] = is_here(core, origin, &heads[i]);
         }
+        int ours = choice->here[1] ? 1 : 0; /* once it is located, both begin at the point */
+        choice->located = origin->located;
+        choice->alone = choice->here[ours] && gs_fork_has_one_history(core, origin);
+        choice->seq = heads[ours].first_seq - 1;
+        choice->point = heads[ours].prev_hash;
         gs_message_close(&message);
     }
     memcpy(choice->other_holder, origin->other_holder, sizeof choice->other_holder);

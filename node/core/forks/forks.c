@@ -36,6 +36,23 @@ void gs_forks_write_bare(const struct gs_record *record, struct gs_buffer *out) 
     gs_write_array(out, 0);
 }
 
+bool gs_forks_read_proof(const struct gs_origin_state *origin, struct gs_message *message,
+                         struct gs_batch_head heads[2]) {
+    struct gs_record record;
+    *message = (struct gs_message){0};
+    if (origin == NULL || origin->proof.length == 0 ||
+        gs_message_decode(origin->proof.bytes, origin->proof.length, message) != 0) {
+        return false;
+    }
+    for (int i = 0; i < 2; i++) {
+        if (parse(message->records[i], &record, &heads[i]) != 0) {
+            gs_message_close(message);
+            return false;
+        }
+    }
+    return true;
+}
+
 void gs_forks_freeze(struct gs_core *core, struct gs_origin_state *origin) {
     core->stats.forks += origin->forked ? 0 : 1;
     origin->forked = true;
@@ -126,6 +143,7 @@ static int keep_proof(struct gs_core *core, struct gs_origin_state *origin, cons
     struct gs_buffer records[2] = {{0}, {0}};
     gs_buffer_close(&origin->proof);
     origin->located = stand_at_point(a, b);
+    origin->has_here = false;
     gs_forks_write_bare(a, &records[0]);
     gs_forks_write_bare(b, &records[1]);
     gs_message_write_fork(gs_slice_make(records[0].bytes, records[0].length),

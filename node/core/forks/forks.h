@@ -36,5 +36,8 @@ bool gs_forks_known_by(const struct gs_peer_state *peer, const gs_origin *origin
 /* Sends a peer the proofs that it does not know of. */
 int gs_forks_tell(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update);
 int gs_forks_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
+/* The two batches of its proof, with a message for the caller to close; false: there is none. `origin` may be NULL. */
+bool gs_forks_read_proof(const struct gs_origin_state *origin, struct gs_message *message,
+                         struct gs_batch_head heads[2]);
 
 #endif

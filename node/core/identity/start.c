@@ -35,11 +35,16 @@ static bool has_vouched(const struct gs_core *core, const gs_public_key *key) {
     return false;
 }
 
+/* A retired region has links, and takes batches, until its origins are closed. */
+static bool takes_nothing(const struct gs_core *core, const gs_public_key *key) {
+    return gs_closing_is_succeeded(core, key) || gs_closing_is_over(core, key);
+}
+
 /* True if every key that may have taken a batch of ours has answered. */
 static bool all_vouched(const struct gs_core *core) {
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *entry = &core->config.trust->entries[i];
-        if (!entry->revoked && !is_ours(core, &entry->key) && !gs_closing_is_ended(core, &entry->key) &&
+        if (!entry->revoked && !is_ours(core, &entry->key) && !takes_nothing(core, &entry->key) &&
             !has_vouched(core, &entry->key)) {
             return false;
         }

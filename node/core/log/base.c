@@ -22,16 +22,13 @@ bool gs_base_matters(const struct gs_core *core) {
            (core->config.retention != NULL && gs_retention_is_bounded(core->config.retention));
 }
 
-int gs_base_write_attestation(struct gs_core *core, struct gs_buffer *out) {
+int gs_base_write_attestation(const struct gs_core *core, const struct gs_digest_tree *tree, struct gs_buffer *out) {
     struct gs_attestation attestation;
-    if (!gs_base_matters(core)) {
+    if (tree == NULL) {
         gs_write_nil(out);
         return out->failed;
     }
-    int error = gs_digest_flush(core, UINT64_MAX);
-    if (error == 0) {
-        error = gs_digest_attest(core, &core->digest.tree, &core->applied, &attestation);
-    }
+    int error = gs_digest_attest(core, tree, &core->applied, &attestation);
     if (error != 0) {
         return error;
     }
@@ -67,18 +64,28 @@ int gs_base_read_attestation(struct gs_core *core, struct gs_reader *reader) {
     return error == GS_ESIGNATURE ? GS_ECORRUPT : error;
 }
 
-int gs_base_check_root(struct gs_core *core) {
+static bool is_attested(const struct gs_core *core, const struct gs_digest_tree *tree) {
     gs_hash root;
     uint64_t count = 0;
+    gs_digest_tree_root(tree, &root, &count);
+    return count == core->attested_count && memcmp(&root, &core->attested_root, sizeof root) == 0;
+}
+
+int gs_base_check_root(struct gs_core *core) {
+    struct gs_digest_tree whole; /* what an earlier version attests */
     if (!core->attested) {
         return core->base_position > 0 ? GS_ECORRUPT : 0;
     }
-    int error = gs_digest_flush(core, UINT64_MAX);
+    int error = gs_digest_flush(core);
+    if (error != 0 || is_attested(core, &core->digest.tree)) {
+        return error;
+    }
+    error = gs_whole_tree(core, &whole);
     if (error != 0) {
         return error;
     }
-    gs_digest_tree_root(&core->digest.tree, &root, &count);
-    bool same = count == core->attested_count && memcmp(&root, &core->attested_root, sizeof root) == 0;
+    bool same = is_attested(core, &whole);
+    gs_digest_tree_close(&whole);
     return same ? 0 : GS_ECORRUPT;
 }
 

@@ -6,15 +6,16 @@
 #include "gossip/vector.h"
 
 struct gs_core;
+struct gs_digest_tree;
 struct gs_reader;
 
 /* a log that begins at a base; see node/store/log/base.h */
 int gs_base_restore(struct gs_core *core, const struct gs_vector *heads, uint64_t position);
 /* Are kept states the only copy of anything, now or soon? Then checkpoints are attested. */
 bool gs_base_matters(const struct gs_core *core);
-/* The attestation of a checkpoint: by this region, of the states at core->applied; nil if it does not matter. Reading:
- * GS_ECORRUPT, GS_EUNTRUSTED, GS_ENOMEM. */
-int gs_base_write_attestation(struct gs_core *core, struct gs_buffer *out);
+/* The attestation of a checkpoint: by this region, of the states at core->applied, which make `tree`; nil without one.
+ * Reading: GS_ECORRUPT, GS_EUNTRUSTED, GS_ENOMEM. */
+int gs_base_write_attestation(const struct gs_core *core, const struct gs_digest_tree *tree, struct gs_buffer *out);
 int gs_base_read_attestation(struct gs_core *core, struct gs_reader *reader);
 /* Memory is as it was at the checkpoint: does it make the root that was attested? GS_ECORRUPT, GS_ENOMEM. */
 int gs_base_check_root(struct gs_core *core);

@@ -14,17 +14,19 @@
 #include "node/core/log/checkpoint.h"
 #include "node/core/closing/closing.h"
 #include "node/core/log/base.h"
+#include "node/core/log/keeping.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/witness.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/state/ledger.h"
+#include "node/core/write/spend.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-enum { CHECKPOINT_VERSION = 5, CHECKPOINT_VERSION_OPEN = 4, CHECKPOINT_VERSION_BARE = 3 };
+enum { CHECKPOINT_VERSION = 5, CHECKPOINT_VERSION_OPEN = 4, CHECKPOINT_VERSION_BARE = 3, COLD_AT_ONCE = 64 };
 
 static void write_bin(struct gs_buffer *out, const void *bytes, size_t size) {
     gs_write_bin(out, bytes, size);
@@ -96,7 +98,7 @@ static void write_ledger(struct gs_core *core, struct gs_keep_entries *journal) 
     core->kept_ledger = core->ledger.recorded;
 }
 
-int gs_checkpoint_write(struct gs_core *core, struct gs_keep *keep) {
+int gs_checkpoint_write(struct gs_core *core, const struct gs_digest_tree *attested, struct gs_keep *keep) {
     struct gs_buffer *out = &keep->core;
     gs_write_array(out, 6);
     gs_write_uint(out, CHECKPOINT_VERSION);
@@ -108,7 +110,7 @@ int gs_checkpoint_write(struct gs_core *core, struct gs_keep *keep) {
             write_origin(core, core->origins[i], out);
         }
     }
-    int error = gs_base_write_attestation(core, out);
+    int error = gs_base_write_attestation(core, attested, out);
     gs_closing_write(&core->closings, out);
     write_idempotency(core, &keep->journals[GS_KEEP_IDEMPOTENCY]);
     write_ledger(core, &keep->journals[GS_KEEP_LEDGER]);
@@ -240,20 +242,42 @@ static int read_ledger(struct gs_core *core, struct gs_reader *reader, uint64_t 
     return gs_ledger_restore(&core->ledger, fingerprint, type_length, id_length, bytes);
 }
 
+static void pass_over(struct gs_reader *reader, enum gs_keep_journal journal) {
+    struct gs_arena arena = {0};
+    if (journal == GS_KEEP_IDEMPOTENCY) {
+        (void)gs_idempotency_read(reader, &arena);
+    } else {
+        gs_read_array_exact(reader, 4);
+        for (int i = 0; i < 3; i++) {
+            (void)gs_read_uint(reader);
+        }
+        (void)gs_read_bin(reader, SIZE_MAX);
+    }
+    gs_arena_close(&arena);
+}
+
 int gs_checkpoint_read_journal(struct gs_core *core, enum gs_keep_journal journal, uint64_t first, uint64_t last,
                                struct gs_slice entries) {
     struct gs_reader reader;
+    /* A keep that failed may be there all the same: the one after it has its entries once more. */
+    uint64_t known = journal == GS_KEEP_IDEMPOTENCY ? core->kept_idempotency : core->kept_ledger;
     gs_reader_init(&reader, entries.bytes, entries.length);
     reader.nodes_left = UINT32_MAX;
     int error = 0;
     for (uint64_t number = first; error == 0 && number <= last; number++) {
-        if (journal == GS_KEEP_IDEMPOTENCY) {
+        if (number <= known) {
+            pass_over(&reader, journal);
+            error = reader.error;
+        } else if (journal == GS_KEEP_IDEMPOTENCY) {
             core->idempotency_number = number - 1;
             error = gs_idempotency_restore(core, &reader);
             core->idempotency_number = number;
         } else {
             error = read_ledger(core, &reader, number);
         }
+    }
+    if (last <= known) {
+        return error != 0 ? GS_ECORRUPT : gs_reader_finish(&reader);
     }
     if (error == 0 && journal == GS_KEEP_IDEMPOTENCY) {
         core->kept_idempotency = last;
@@ -265,11 +289,41 @@ int gs_checkpoint_read_journal(struct gs_core *core, enum gs_keep_journal journa
     return error == 0 || error == GS_ENOMEM ? error : GS_ECORRUPT;
 }
 
-int gs_checkpoint_read_state(struct gs_core *core, const struct gs_keep_state *state) {
+static void note_kept(struct gs_cell *cell, const struct gs_keep_state *state) {
+    cell->version = state->version;
+    cell->updated = state->updated;
+    cell->kept_position = state->position;
+    memcpy(cell->kept_hash, state->hash, sizeof cell->kept_hash);
+}
+
+static bool is_valid(const struct gs_keep_state *state) {
+    return gs_id_valid(state->type) && gs_id_valid(state->id);
+}
+
+/* Up to COLD_AT_ONCE that stay where they are until somebody asks for them; `ret_count`: how many. */
+static int begin_cold(struct gs_core *core, const struct gs_keep_state *states, uint32_t most, uint32_t *ret_count) {
+    struct gs_cell *cells[COLD_AT_ONCE];
+    uint32_t count = 0;
+    while (count < most && count < COLD_AT_ONCE && gs_cold_may_begin(core, &states[count]) &&
+           is_valid(&states[count])) {
+        count++;
+    }
+    *ret_count = count;
+    int error = gs_cells_add_cold(core, states, count, cells);
+    for (uint32_t i = 0; error == 0 && i < count; i++) {
+        note_kept(cells[i], &states[i]);
+        error = gs_cold_restore(core, cells[i], &states[i]);
+        error = error != 0 ? error : gs_spend_restored(core, cells[i]);
+    }
+    core->digest.changes_batch = core->digest.changes_own = core->digest.changes;
+    return error == GS_EINVAL ? GS_ECORRUPT : error;
+}
+
+static int read_state(struct gs_core *core, const struct gs_keep_state *state) {
     struct gs_cell *cell = gs_cell_get(core, state->type, state->id);
     struct gs_aggregate *aggregate = NULL;
     if (cell == NULL) {
-        return gs_id_valid(state->type) && gs_id_valid(state->id) ? GS_ENOMEM : GS_ECORRUPT;
+        return is_valid(state) ? GS_ENOMEM : GS_ECORRUPT;
     }
     int error = gs_aggregate_decode(state->state.bytes, state->state.length, NULL, &aggregate);
     if (error != 0) {
@@ -279,11 +333,26 @@ int gs_checkpoint_read_state(struct gs_core *core, const struct gs_keep_state *s
     gs_aggregate_free(cell->aggregate);
     cell->aggregate = aggregate;
     core->stats.aggregate_bytes += gs_aggregate_bytes(aggregate);
-    cell->version = cell->kept_version = state->version;
-    cell->updated = state->updated;
-    cell->kept_position = state->position;
-    cell->kept_bytes = (uint32_t)state->state.length;
+    note_kept(cell, state);
+    cell->warm->kept_version = state->version;
+    cell->warm->kept_bytes = (uint32_t)state->state.length;
     error = gs_cell_changed(core, cell);
+    if (!state->marks.known && !gs_cold_is_off(core)) {
+        gs_keep_touch(core, cell); /* so that the next start need not read it */
+    }
     core->digest.changes_batch = core->digest.changes_own = core->digest.changes;
+    return error != 0 ? error : gs_spend_restored(core, cell);
+}
+
+int gs_checkpoint_read_states(struct gs_core *core, const struct gs_keep_state *states, uint32_t count) {
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && i < count;) {
+        uint32_t cold = 0;
+        error = begin_cold(core, states + i, count - i, &cold);
+        i += cold;
+        if (error == 0 && cold == 0) {
+            error = read_state(core, &states[i++]);
+        }
+    }
     return error;
 }

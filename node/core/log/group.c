@@ -154,7 +154,7 @@ int gs_group_keep_order(struct gs_core *core, const struct gs_event *events, uin
         for (uint32_t j = 0; !ours && j < events[i].change_count; j++) {
             const struct gs_event_change *change = &events[i].changes[j];
             const struct gs_cell *cell = gs_cell_find(core, change->aggregate_type, change->aggregate_id);
-            ours = cell != NULL && cell->last_own_seq >= core->writer.first_seq;
+            ours = cell != NULL && cell->warm->last_own_seq >= core->writer.first_seq;
         }
     }
     return ours ? seal_own(core, &core->open) : 0;
@@ -197,8 +197,8 @@ int gs_group_seal(struct gs_core *core, struct gs_update *update) {
 static int publish(const struct gs_group *group, struct gs_update *update) {
     for (uint32_t i = 0; i < group->touched_count; i++) {
         struct gs_cell *cell = group->touched[i];
-        bool current = cell->last_group == group->number && cell->view != NULL;
-        struct gs_view *view = current ? gs_view_retain(cell->view) : NULL;
+        bool current = cell->last_group == group->number && cell->warm != NULL && cell->warm->view != NULL;
+        struct gs_view *view = current ? gs_view_retain(cell->warm->view) : NULL;
         if (gs_update_publish(update, view, cell->entry.key) != 0) {
             gs_view_release(view);
             return GS_ENOMEM;
@@ -210,7 +210,7 @@ static int publish(const struct gs_group *group, struct gs_update *update) {
 /* True if the commit changed an aggregate of the type: it may have released a batch, or decided about a fork. */
 static bool touches(const struct gs_group *group, const char *type) {
     for (uint32_t i = 0; i < group->touched_count; i++) {
-        if (gs_slice_compare(group->touched[i]->type, gs_slice_make(type, strlen(type))) == 0) {
+        if (gs_slice_compare(gs_cell_type(group->touched[i]), gs_slice_make(type, strlen(type))) == 0) {
             return true;
         }
     }
@@ -300,6 +300,8 @@ void gs_group_fail_all(struct gs_core *core, int error, struct gs_update *update
     fail_commands(&core->open, error, update);
     gs_digest_fail_all(core, error, update);
     gs_waits_fail(core, error, true, update);
+    gs_cold_fail_all(core, error, update);
+    gs_indexes_fail_all(core, error, update);
     while (core->backlog_count > 0) {
         struct gs_command *command = gs_backlog_pop(core);
         command->error = error;

@@ -7,8 +7,15 @@
 #include "node/core/receive/vouch.h"
 #include "node/core/replica.h"
 
+#include <globalstate/parts.h>
+
 #include <stdlib.h>
 #include <string.h>
+
+enum {
+    RETRY_MS = 1000, /* after a keep that failed */
+    PRESSED = 5      /* so many times as often where there is no room in memory */
+};
 
 void gs_keep_policy_fill(struct gs_keep_policy *policy) {
     policy->spacing = policy->spacing != 0 ? policy->spacing : GS_KEEP_SPACING;
@@ -36,8 +43,10 @@ static void unlink_cell(struct gs_core *core, struct gs_cell *cell) {
     if (!cell->behind) {
         return;
     }
-    *(cell->behind_older != NULL ? &cell->behind_older->behind_newer : &core->behind_oldest) = cell->behind_newer;
-    *(cell->behind_newer != NULL ? &cell->behind_newer->behind_older : &core->behind_newest) = cell->behind_older;
+    *(cell->warm->behind_older != NULL ? &cell->warm->behind_older->warm->behind_newer : &core->behind_oldest) =
+        cell->warm->behind_newer;
+    *(cell->warm->behind_newer != NULL ? &cell->warm->behind_newer->warm->behind_older : &core->behind_newest) =
+        cell->warm->behind_older;
     cell->behind = false;
 }
 
@@ -47,33 +56,69 @@ void gs_keep_touch(struct gs_core *core, struct gs_cell *cell) {
         return;
     }
     cell->behind = true;
-    cell->behind_position = core->position;
-    cell->behind_changes = core->changes;
-    cell->behind_mono_ms = core->mono_ms;
-    cell->behind_older = core->behind_newest;
-    cell->behind_newer = NULL;
-    *(core->behind_newest != NULL ? &core->behind_newest->behind_newer : &core->behind_oldest) = cell;
+    cell->warm->behind_position = core->position;
+    cell->warm->behind_changes = core->changes;
+    cell->warm->behind_mono_ms = core->mono_ms;
+    cell->warm->behind_older = core->behind_newest;
+    cell->warm->behind_newer = NULL;
+    *(core->behind_newest != NULL ? &core->behind_newest->warm->behind_newer : &core->behind_oldest) = cell;
     core->behind_newest = cell;
 }
 
 /* Would looking back from here take long? */
 static bool is_far(const struct gs_core *core, const struct gs_cell *cell) {
-    uint64_t events = cell->version - cell->kept_version;
-    return (events >= core->config.keep.spacing && events * GS_KEEP_BYTES_AN_EVENT >= cell->kept_bytes) ||
+    uint64_t events = cell->version - cell->warm->kept_version;
+    return (events >= core->config.keep.spacing && events * GS_KEEP_BYTES_AN_EVENT >= cell->warm->kept_bytes) ||
            events >= GS_KEEP_SPACING_MAX;
 }
 
+/* Large ones are kept rarely. Where there is no room in memory each has a turn of its own: one that goes on to change
+ * would not leave, however often it were kept. */
+static bool waits(const struct gs_core *core, const struct gs_cell *cell) {
+    uint64_t own_ms = cell->warm->behind_mono_ms + gs_aggregate_bytes(cell->aggregate) / GS_LARGE_BYTES_A_MS / PRESSED;
+    bool is_sooner = core->cold.is_pressed && own_ms < core->keep_large_mono_ms;
+    return gs_cell_waits(core, cell, is_sooner ? own_ms : core->keep_large_mono_ms);
+}
+
+/* The first of those that are behind and do not wait. */
+static struct gs_cell *first_behind(const struct gs_core *core) {
+    struct gs_cell *cell = core->behind_oldest;
+    while (cell != NULL && waits(core, cell)) {
+        cell = cell->warm->behind_newer;
+    }
+    return cell;
+}
+
 static bool is_late(const struct gs_core *core) {
-    const struct gs_cell *oldest = core->behind_oldest;
-    return oldest != NULL && (core->changes - oldest->behind_changes >= core->config.keep.behind_events ||
-                              core->mono_ms - oldest->behind_mono_ms >= core->config.keep.behind_ms);
+    const struct gs_cell *first = first_behind(core);
+    return first != NULL &&
+           (core->cold.is_pressed || core->changes - first->warm->behind_changes >= core->config.keep.behind_events ||
+            core->mono_ms - first->warm->behind_mono_ms >= core->config.keep.behind_ms);
+}
+
+/* How many states go into the next keep. */
+static uint32_t states_at_once(const struct gs_core *core) {
+    const struct gs_cell *first = first_behind(core);
+    uint64_t behind = first != NULL ? core->changes - first->warm->behind_changes : 0;
+    uint64_t count = GS_KEEP_STATES * behind / core->config.keep.behind_events;
+    return count < GS_KEEP_STATES ? GS_KEEP_STATES : count < GS_KEEP_STATES_MAX ? (uint32_t)count : GS_KEEP_STATES_MAX;
+}
+
+/* If the keep fails, the cell is behind again, as far as it was. */
+static void note_undo(struct gs_core *core, struct gs_cell *cell) {
+    struct gs_keep_undo *undo = &core->undo;
+    uint64_t position = cell->behind ? cell->warm->behind_position : core->position;
+    undo->position = undo->count == 0 || position < undo->position ? position : undo->position;
+    undo->cells[undo->count++] = cell;
 }
 
 static int add_state(struct gs_core *core, struct gs_keep *keep, struct gs_cell *cell, size_t *bytes) {
     struct gs_keep_state *state = &keep->states[keep->count];
     *state = (struct gs_keep_state){
-        .type = gs_slice_make(gs_arena_copy(&keep->arena, cell->type.bytes, cell->type.length), cell->type.length),
-        .id = gs_slice_make(gs_arena_copy(&keep->arena, cell->id.bytes, cell->id.length), cell->id.length),
+        .type = gs_slice_make(gs_arena_copy(&keep->arena, gs_cell_type(cell).bytes, gs_cell_type(cell).length),
+                              gs_cell_type(cell).length),
+        .id = gs_slice_make(gs_arena_copy(&keep->arena, gs_cell_id(cell).bytes, gs_cell_id(cell).length),
+                            gs_cell_id(cell).length),
         .version = cell->version,
         .position = core->position,
         .updated = cell->updated,
@@ -82,35 +127,47 @@ static int add_state(struct gs_core *core, struct gs_keep *keep, struct gs_cell 
         return GS_ENOMEM;
     }
     keep->count++;
-    int error = gs_aggregate_encode(cell->aggregate, GS_ENCODE_FULL, &state->state);
+    int error = gs_cell_refresh(core, cell, SIZE_MAX, &(size_t){0});
+    error = error != 0 ? error : gs_aggregate_encode_parts(cell->aggregate, &state->state);
     if (error != 0) {
         return error;
     }
     *bytes += state->state.length;
-    cell->kept_version = cell->version;
+    cell->warm->kept_version = cell->version;
     cell->kept_position = core->position;
-    cell->kept_bytes = (uint32_t)state->state.length;
+    cell->warm->kept_in = core->cold.keeps + 1;
+    note_undo(core, cell);
+    cell->warm->kept_bytes = (uint32_t)state->state.length;
+    if (state->state.length < GS_KEEP_LARGE) {
+        gs_keep_state_hash(state);
+    }
+    memcpy(cell->kept_hash, state->hash, sizeof cell->kept_hash);
     unlink_cell(core, cell);
-    return 0;
+    if (!gs_aggregate_has_parts(cell->aggregate)) {
+        gs_cell_looked(core, cell, &core->keep_large_mono_ms);
+    } else if (gs_aggregate_bytes(cell->aggregate) >= GS_LARGE_BYTES) { /* its bytes were only copied */
+        core->keep_large_mono_ms = core->mono_ms + state->state.length / GS_LARGE_BYTES_A_MS;
+    }
+    return gs_cold_mark(core, cell, &state->marks);
 }
 
-static int add_states(struct gs_core *core, struct gs_keep *keep) {
+static int add_states(struct gs_core *core, struct gs_keep *keep, uint32_t most) {
     size_t bytes = 0;
     int error = 0;
-    for (uint32_t i = 0; error == 0 && i < core->far_count && keep->count < GS_KEEP_STATES_MAX; i++) {
+    for (uint32_t i = 0; error == 0 && i < core->far_count && keep->count < most; i++) {
         if (is_far(core, core->far[i])) {
             error = add_state(core, keep, core->far[i], &bytes);
         }
     }
     core->far_count = 0;
-    while (error == 0 && is_late(core) && keep->count < GS_KEEP_STATES_MAX && bytes < GS_KEEP_BYTES_MAX) {
-        error = add_state(core, keep, core->behind_oldest, &bytes);
+    while (error == 0 && is_late(core) && keep->count < most && bytes < GS_KEEP_BYTES_MAX) {
+        error = add_state(core, keep, first_behind(core), &bytes);
     }
     return error;
 }
 
 void gs_keep_note_far(struct gs_core *core, struct gs_cell *cell) {
-    if (is_far(core, cell) && core->far_count < GS_KEEP_STATES_MAX) {
+    if (is_far(core, cell) && !waits(core, cell) && core->far_count < GS_KEEP_STATES) {
         for (uint32_t i = core->far_count; i-- > 0;) {
             if (core->far[i] == cell) {
                 return;
@@ -122,15 +179,17 @@ void gs_keep_note_far(struct gs_core *core, struct gs_cell *cell) {
 
 /* Something to keep, and neither an earlier keep under way nor one a moment ago? */
 static bool is_due(const struct gs_core *core) {
-    return !core->keeping && !core->keep_failed && !core->waiting_for_peers && core->mono_ms >= core->keep_mono_ms &&
+    return !core->keeping && !core->waiting_for_peers && core->mono_ms >= core->keep_mono_ms &&
            (core->far_count > 0 || is_late(core));
 }
 
 uint64_t gs_keep_deadline(const struct gs_core *core) {
-    if (core->keeping || core->keep_failed || core->behind_oldest == NULL) {
+    if (core->keeping || core->behind_oldest == NULL) {
         return UINT64_MAX;
     }
-    uint64_t late = core->behind_oldest->behind_mono_ms + core->config.keep.behind_ms;
+    const struct gs_cell *first = first_behind(core);
+    uint64_t late =
+        first != NULL ? first->warm->behind_mono_ms + core->config.keep.behind_ms : core->keep_large_mono_ms;
     bool now = core->far_count > 0 || is_late(core);
     return now || late < core->keep_mono_ms ? core->keep_mono_ms : late;
 }
@@ -143,27 +202,59 @@ int gs_keep_consider(struct gs_core *core, struct gs_update *update) {
     if (keep == NULL) {
         return GS_ENOMEM;
     }
-    keep->states = gs_arena_alloc(&keep->arena, GS_KEEP_STATES_MAX * sizeof *keep->states);
-    int error = keep->states == NULL ? GS_ENOMEM : add_states(core, keep);
+    core->undo = (struct gs_keep_undo){.idempotency = core->kept_idempotency, .ledger = core->kept_ledger};
+    uint32_t most = states_at_once(core);
+    keep->states = gs_arena_alloc(&keep->arena, most * sizeof *keep->states);
+    int error = keep->states == NULL ? GS_ENOMEM : add_states(core, keep, most);
     keep->position = core->position;
-    keep->low = core->behind_oldest != NULL ? core->behind_oldest->behind_position : core->position;
+    keep->low = core->behind_oldest != NULL ? core->behind_oldest->warm->behind_position : core->position;
+    const struct gs_digest_tree *attested = gs_base_matters(core) ? &core->digest.tree : NULL;
+    error = error == 0 && attested != NULL ? gs_digest_flush(core) : error;
     if (error == 0) {
-        error = gs_checkpoint_write(core, keep);
+        error = gs_checkpoint_write(core, attested, keep);
     }
     if (error != 0) {
         gs_keep_free(keep);
         return error;
     }
     core->keeping = true;
+    core->cold.keeps++;
     core->keeping_low = gs_base_matters(core) ? keep->low : 0;
-    core->keep_mono_ms = core->mono_ms + core->config.keep.interval_ms;
+    /* Nothing leaves memory before it is kept: that is worth more of the store's time. */
+    core->keep_mono_ms = core->mono_ms + core->config.keep.interval_ms / (core->cold.is_pressed ? PRESSED : 1);
     update->keep = keep;
     return 0;
 }
 
-/* What was not kept is still in the log: this core keeps no more, its successor begins from the last good keep. */
+/* What was not kept is still in the log, and is kept with the next one. All of its cells are behind as far as the one
+ * that was the farthest: those that are behind stand in the order of their positions. */
+static void undo(struct gs_core *core) {
+    const struct gs_keep_undo *undo = &core->undo;
+    for (uint32_t i = 0; i < undo->count; i++) {
+        struct gs_cell *cell = undo->cells[i];
+        unlink_cell(core, cell);
+        cell->behind = true;
+        cell->warm->behind_position = undo->position;
+        cell->warm->behind_changes = cell->warm->behind_mono_ms = 0;
+        cell->warm->behind_older = NULL;
+        cell->warm->behind_newer = core->behind_oldest;
+        *(core->behind_oldest != NULL ? &core->behind_oldest->warm->behind_older : &core->behind_newest) = cell;
+        core->behind_oldest = cell;
+    }
+    core->kept_idempotency = undo->idempotency;
+    core->kept_ledger = undo->ledger;
+    core->idempotency_unkept = core->idempotency_oldest;
+    while (core->idempotency_unkept != NULL && core->idempotency_unkept->number <= undo->idempotency) {
+        core->idempotency_unkept = core->idempotency_unkept->newer;
+    }
+    core->keep_mono_ms = core->mono_ms + RETRY_MS;
+}
+
 void gs_keep_done(struct gs_core *core, int error) {
     core->keeping = false;
-    core->keep_failed = error != 0;
+    if (error != 0) {
+        undo(core);
+    }
+    core->cold.written = error == 0 ? core->cold.keeps : core->cold.written;
     core->truncate_low = error == 0 && core->keeping_low > 0 ? core->keeping_low : core->truncate_low;
 }

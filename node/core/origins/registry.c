@@ -53,6 +53,17 @@ static void settle_latest(struct gs_core *core, struct gs_origin_state *added) {
     }
 }
 
+bool gs_registry_is_present(const struct gs_core *core, const struct gs_origin_state *state) {
+    bool present = gs_vector_seq(&core->applied, &state->origin) > 0;
+    for (uint32_t i = 0; present && !state->is_latest && i < core->origin_count; i++) {
+        const struct gs_origin_state *other = core->origins[i];
+        present = strcmp(other->region, state->region) != 0 ||
+                  memcmp(other->incarnation.bytes, state->incarnation.bytes, GS_INCARNATION_SIZE) <= 0 ||
+                  (other != core->self && gs_vector_seq(&core->applied, &other->origin) == 0);
+    }
+    return present;
+}
+
 struct gs_origin_state *gs_registry_add(struct gs_core *core, const gs_origin *origin,
                                         const gs_incarnation *incarnation, const struct gs_trust_entry *trusted) {
     if (core->origin_count >= GS_VECTOR_MAX || gs_array_reserve((void **)&core->origins, &core->origin_capacity,

@@ -43,7 +43,7 @@ struct gs_origin_state {
     uint64_t stuck_seq;     /* the first that waits, when stuck queues were last looked for; 0: none */
     bool forked;            /* nothing of it is taken any more */
     bool located;           /* the proof is of the two batches after the point */
-    bool has_here;          /* `here` is the first batch of the branch that we have applied */
+    bool has_here;          /* `here` is the batch that we have applied where the proof has two */
     gs_hash here;
     char other_holder[GS_REGION_NAME_MAX + 1]; /* who has the branch that we have not; "": nobody has said so */
     struct gs_buffer evidence;                 /* a record that contradicts ours, until ours is read from the log */
@@ -59,6 +59,9 @@ struct gs_origin_state {
 };
 
 struct gs_origin_state *gs_registry_find(const struct gs_core *core, const gs_origin *origin);
+/* True for the latest of a region's lives of which something is applied. A later one that has only been heard of may
+ * never come to more: its first batch is held, or waits, and its disk is lost. */
+bool gs_registry_is_present(const struct gs_core *core, const struct gs_origin_state *state);
 /* Adds an origin. NULL when out of memory or past GS_VECTOR_MAX. */
 struct gs_origin_state *gs_registry_add(struct gs_core *core, const gs_origin *origin,
                                         const gs_incarnation *incarnation, const struct gs_trust_entry *trusted);

@@ -41,6 +41,12 @@ void gs_clocks_hear(struct gs_core *core, struct gs_peer_state *peer, uint64_t s
         return;
     }
     uint64_t wall = (stamp & ~STAMP_MARK) >> STAMP_MONO_BITS << STAMP_WALL_UNIT_BITS;
+    /* A region has one vote, also while its last link is not known to be down yet. */
+    for (uint32_t i = 0; heard->count == 0 && i < core->peer_count; i++) {
+        if (memcmp(&core->peers[i].key, &peer->key, sizeof peer->key) == 0) {
+            core->peers[i].clock.count = 0;
+        }
+    }
     heard->ms[heard->count++ % GS_CLOCK_SAMPLES] = (int64_t)wall - (int64_t)core->mono_ms;
     core->clocks.news = true;
     gs_clocks_look(core);

@@ -15,12 +15,13 @@
 #include <sodium.h>
 #include <string.h>
 
-enum { KEY_TEXT_SIZE = 2 * GS_PUBLIC_KEY_SIZE + 1, VERSION_MAX = 64 };
+enum { KEY_TEXT_SIZE = 2 * GS_PUBLIC_KEY_SIZE + 1, VERSION_MAX = 64, LOCATION_MAX = 64 };
 
 struct declared {
     bool present;
     uint32_t reads;
-    char version[VERSION_MAX + 1]; /* "" if there is none, or it is no plain text */
+    char version[VERSION_MAX + 1];   /* "" if there is none, or it is no plain text */
+    char location[LOCATION_MAX + 1]; /* "" if there is none, or it has control characters */
 };
 
 static struct gs_slice name_member(const gs_public_key *key, char ret_id[KEY_TEXT_SIZE]) {
@@ -28,22 +29,33 @@ static struct gs_slice name_member(const gs_public_key *key, char ret_id[KEY_TEX
     return gs_slice_make(ret_id, KEY_TEXT_SIZE - 1);
 }
 
-static void read_version(struct gs_slice value, char ret_version[VERSION_MAX + 1]) {
+/* At most `max` bytes, and a NUL. */
+static void read_text(struct gs_slice value, size_t max, char *ret_text) {
     struct gs_reader reader;
-    ret_version[0] = '\0';
+    ret_text[0] = '\0';
     if (value.length == 0 || gs_value_kind(value) != GS_KIND_STR) {
         return;
     }
     gs_reader_init(&reader, value.bytes, value.length);
-    struct gs_slice text = gs_read_str(&reader, VERSION_MAX);
+    struct gs_slice text = gs_read_str(&reader, max);
     for (size_t i = 0; i < text.length; i++) {
-        if (text.bytes[i] <= ' ' || text.bytes[i] > '~' || text.bytes[i] == '"' || text.bytes[i] == '\\') {
+        if (text.bytes[i] < ' ' || text.bytes[i] == 0x7f) {
             return;
         }
     }
     if (reader.error == 0 && text.length > 0) {
-        memcpy(ret_version, text.bytes, text.length);
-        ret_version[text.length] = '\0';
+        memcpy(ret_text, text.bytes, text.length);
+        ret_text[text.length] = '\0';
+    }
+}
+
+static void read_version(struct gs_slice value, char ret_version[VERSION_MAX + 1]) {
+    read_text(value, VERSION_MAX, ret_version);
+    for (const char *at = ret_version; *at != '\0'; at++) {
+        if (*at <= ' ' || *at > '~' || *at == '"' || *at == '\\') {
+            ret_version[0] = '\0';
+            return;
+        }
     }
 }
 
@@ -62,6 +74,7 @@ static struct declared find_declared(const struct gs_core *core, const gs_public
             declared.reads = gs_read_u32(&reader, UINT32_MAX);
             declared.present = reader.error == 0;
             read_version(gs_map_get(all, "version"), declared.version);
+            read_text(gs_map_get(all, "location"), LOCATION_MAX, declared.location);
         }
     }
     gs_buffer_close(&value);
@@ -114,16 +127,21 @@ bool gs_forms_may_write(const struct gs_core *core, uint32_t form) {
     return form <= core->config.reads && gs_forms_who_lacks(core, form) == NULL;
 }
 
-/* An event of ours that sets both members. */
-static int declare(struct gs_core *core) {
+static const char *own_location(const struct gs_core *core) {
+    return core->config.location != NULL ? core->config.location : "";
+}
+
+/* An event of ours that sets the members; the last one only if `moved`. */
+static int declare(struct gs_core *core, bool moved) {
     static const char type[] = "gs.member.reads";
-    struct gs_slice paths[2] = {gs_slice_make("reads", 5), gs_slice_make("version", 7)};
-    struct gs_buffer values[2] = {{0}, {0}};
-    struct gs_op ops[2];
+    struct gs_slice paths[3] = {gs_slice_make("reads", 5), gs_slice_make("version", 7), gs_slice_make("location", 8)};
+    struct gs_buffer values[3] = {{0}, {0}, {0}};
+    struct gs_op ops[3];
     char id[KEY_TEXT_SIZE];
     gs_write_uint(&values[0], core->config.reads);
     gs_write_str(&values[1], core->config.version, strlen(core->config.version));
-    for (int i = 0; i < 2; i++) {
+    gs_write_str(&values[2], own_location(core), strlen(own_location(core)));
+    for (int i = 0; i < 3; i++) {
         ops[i] = (struct gs_op){.kind = GS_OP_SET, .path = {.depth = 1, .names = &paths[i]}};
         ops[i].value = gs_slice_make(values[i].bytes, values[i].length);
     }
@@ -132,7 +150,7 @@ static int declare(struct gs_core *core) {
         .aggregate_id = name_member(&core->config.keys.public_key, id),
         .kind = GS_WRITE_OPS,
         .ops = ops,
-        .op_count = 2,
+        .op_count = moved ? 3 : 2,
     };
     struct gs_write write = {
         .event_type = gs_slice_make(type, sizeof type - 1),
@@ -140,18 +158,20 @@ static int declare(struct gs_core *core) {
         .change_count = 1,
         .changes = &change,
     };
-    bool failed = values[0].failed != 0 || values[1].failed != 0;
+    bool failed = values[0].failed != 0 || values[1].failed != 0 || values[2].failed != 0;
     int error = failed ? GS_ENOMEM : gs_write_own(core, &write);
     gs_buffer_close(&values[0]);
     gs_buffer_close(&values[1]);
+    gs_buffer_close(&values[2]);
     return error == GS_EBUSY || error == GS_EINVAL ? 0 : error; /* another time */
 }
 
 static int declare_unless_current(struct gs_core *core) {
     struct declared ours = find_declared(core, &core->config.keys.public_key);
+    bool moved = strcmp(ours.location, own_location(core)) != 0;
     core->declared =
-        ours.present && ours.reads == core->config.reads && strcmp(ours.version, core->config.version) == 0;
-    return core->declared ? 0 : declare(core);
+        ours.present && ours.reads == core->config.reads && strcmp(ours.version, core->config.version) == 0 && !moved;
+    return core->declared ? 0 : declare(core, moved);
 }
 
 int gs_forms_join(struct gs_core *core) {
@@ -195,4 +215,5 @@ void gs_forms_write_peer(const struct gs_core *core, const struct gs_trust_entry
     bool known = declared.version[0] != '\0' && !went_back(core, &trusted->key);
     gs_json_text(out, "version", known ? declared.version : NULL);
     gs_json_text(out, "notice", gs_forms_notice(core, trusted));
+    gs_json_text(out, "location", declared.location[0] != '\0' ? declared.location : NULL);
 }

@@ -2,8 +2,8 @@
  *
  * A *form* is anything in the log, or between peers, that an older version does not know. Forms are numbered in the
  * order in which they came to be, and a version reads all up to its newest. Each member declares that number, with its
- * version, in the log: an event of its own sets /reads and /version of gs.member/KEY. Versions before 0.2 take that
- * event like any other, declare nothing, and read no form.
+ * version, in the log: an event of its own sets /reads and /version of gs.member/KEY, and /location if it was told
+ * where it is. Versions before 0.2 take that event like any other, declare nothing, and read no form.
  *
  * To add one: a line in enum gs_form, and wherever it would be written
  *
@@ -18,12 +18,16 @@
 #include "gossip/trust.h"
 
 enum gs_form {
-    GS_FORM_BASE = 0,     /* all that version 0.1 reads */
-    GS_FORM_ASKS = 1,     /* messages 18 and 19: what regions ask of each other for a client that waits */
-    GS_FORM_ONCE = 2,     /* increments that count once: GS_OP_INCREMENT_ONCE */
-    GS_FORM_VOLATILE = 3, /* message 20, and types that schemas declare volatile */
-    GS_FORM_GRANTS = 4,   /* GS_FORM_ONCE of bounded counters, and who draws it: GS_OP_GRANT_ONCE, GS_OP_DRAW */
-    GS_FORM_NEWEST = GS_FORM_GRANTS
+    GS_FORM_BASE = 0,         /* all that version 0.1 reads */
+    GS_FORM_ASKS = 1,         /* messages 18 and 19: what regions ask of each other for a client that waits */
+    GS_FORM_ONCE = 2,         /* increments that count once: GS_OP_INCREMENT_ONCE */
+    GS_FORM_VOLATILE = 3,     /* message 20, and types that schemas declare volatile */
+    GS_FORM_GRANTS = 4,       /* GS_FORM_ONCE of bounded counters, and who draws it: GS_OP_GRANT_ONCE, GS_OP_DRAW */
+    GS_FORM_VOTES = 5,        /* closings that count votes which came after an earlier closing: closing_proof.c */
+    GS_FORM_HOMES = 6,        /* messages 21 to 23, and types whose schemas give each aggregate one home */
+    GS_FORM_FINGERPRINTS = 7, /* digests by the fingerprints of large aggregates: node/core/digest/whole.h */
+    GS_FORM_SEASONS = 8,      /* of leaderboards: GS_OP_RESET, and all that is written behind one */
+    GS_FORM_NEWEST = GS_FORM_SEASONS
 };
 
 struct gs_core;
@@ -48,7 +52,7 @@ int gs_forms_tick(struct gs_core *core);
 const char *gs_forms_notice(const struct gs_core *core, const struct gs_trust_entry *trusted);
 /* True if a batch of the member is held because this version cannot read it. */
 bool gs_forms_are_too_new(const struct gs_core *core, const struct gs_trust_entry *trusted);
-/* ,"version":…,"notice":… of a member, as GET /peers shows it: null where there is nothing to say. */
+/* ,"version":…,"notice":…,"location":… of a member, as GET /peers shows it: null where there is nothing to say. */
 void gs_forms_write_peer(const struct gs_core *core, const struct gs_trust_entry *trusted, struct gs_buffer *out);
 
 #endif

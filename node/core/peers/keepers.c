@@ -73,8 +73,8 @@ static const struct gs_origin_state *find_present(const struct gs_core *core, co
     const struct gs_origin_state *present = NULL;
     for (uint32_t i = 0; i < core->origin_count; i++) {
         const struct gs_origin_state *origin = core->origins[i];
-        bool same = origin->is_latest && memcmp(&origin->key, key, sizeof *key) == 0;
-        present = same && gs_vector_seq(&core->applied, &origin->origin) > 0 ? origin : present;
+        bool same = memcmp(&origin->key, key, sizeof *key) == 0;
+        present = same && gs_registry_is_present(core, origin) ? origin : present;
     }
     return present;
 }
@@ -206,7 +206,7 @@ void gs_keepers_notice(struct gs_core *core, const struct gs_cell *cell, const s
         granted = granted || delta->changes[i].kind == GS_OP_GRANT_ONCE;
     }
     core->keepers.wanted = core->keepers.wanted || granted;
-    if (granted || gs_slice_compare(cell->type, gs_slice_make(GS_MEMBER_TYPE, strlen(GS_MEMBER_TYPE))) == 0) {
+    if (granted || gs_slice_compare(gs_cell_type(cell), gs_slice_make(GS_MEMBER_TYPE, strlen(GS_MEMBER_TYPE))) == 0) {
         core->keepers.look_mono_ms = 0;
     }
 }
@@ -277,7 +277,7 @@ int gs_keepers_tick(struct gs_core *core) {
     bool all = error == 0 && all_closed(core, &view, &keeper) && all_declared(core, &view, &keeper);
     uint64_t agreed = all ? find_declared(core, &core->config.keys.public_key).number : 0;
     if (agreed > 0 && agreed != keepers->agreed) {
-        core->spend_looked = core->spend_looked && !keepers->left; /* it may be ours to draw now */
+        core->spend_again = core->spend_again || keepers->left; /* it may be ours to draw now */
         keepers->left = false;
         core->waits.news = true;
     }

@@ -67,6 +67,8 @@ struct gs_peer_state {
     uint32_t gifts;             /* … so many transfers went to it */
     uint64_t forks_mono_ms;     /* when we last sent it proofs of forks */
     uint64_t decisions_mono_ms; /* … and decisions about them */
+    gs_origin compared;         /* a forked origin, of which it has what we have … */
+    uint64_t same_seq;          /* … up to here */
     struct {                    /* ranges.c: its question about one origin */
         bool reading;
         uint64_t session;

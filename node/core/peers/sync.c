@@ -126,7 +126,9 @@ int gs_sync_peer_up(struct gs_core *core, const struct gs_core_event *event, str
     if (length > 0) {
         memcpy(peer->address, event->peer.address.bytes, length);
     }
-    int error = send_ping(core, peer, update); /* before all else: a start that is answered knows the time */
+    /* Before all else: a start that is answered knows which types have homes, and the time. */
+    int error = gs_homes_tell(core, peer, update);
+    error = error != 0 ? error : send_ping(core, peer, update);
     error = error != 0 ? error : gs_instances_tell(core, peer, update);
     error = error != 0 ? error : gs_members_peer_up(core, peer, update);
     return error != 0 ? error : send_vector(core, peer, GS_VECTOR_URGENT, update);
@@ -158,8 +160,10 @@ static bool base_is_old(const struct gs_core *core, const struct gs_peer_state *
 }
 
 /* What the peer says it has, merged with what is on its way to it. What was on its way when the base was taken and has
- * not moved is lost. */
-static int update_known(const struct gs_core *core, struct gs_peer_state *peer, const struct gs_vector *told) {
+ * not moved is lost. Our first push after a rest is younger than the base: were it taken for lost because a vector has
+ * crossed it that asks for nothing, no push would follow until the next exchange. */
+static int update_known(const struct gs_core *core, struct gs_peer_state *peer, const struct gs_vector *told,
+                        bool asks) {
     struct gs_vector known = {0};
     bool old = base_is_old(core, peer);
     int error = gs_vector_copy(&known, told);
@@ -167,7 +171,9 @@ static int update_known(const struct gs_core *core, struct gs_peer_state *peer, 
         const struct gs_head *head = &peer->known.heads[i];
         uint64_t now = gs_vector_seq(told, &head->origin);
         bool stalled = old && now == gs_vector_seq(&peer->base_told, &head->origin);
-        if (head->seq > now && !stalled) {
+        bool young = !asks && gs_origin_equal(&head->origin, &core->self->origin) &&
+                     now >= gs_vector_seq(&peer->base_stored, &head->origin);
+        if (head->seq > now && (!stalled || young)) {
             error = gs_vector_set(&known, head);
         }
     }
@@ -266,14 +272,30 @@ static bool has_news(const struct gs_core *core, const struct gs_vector *told) {
     return false;
 }
 
-/* As many events, but another hash: one of the two has not yet met the batch that proves it. Ours goes to the peer. */
+/* The peer's end of an origin is none of ours, and it will not ask for what proves that: it has as many events, or
+ * takes no more of them. */
+static bool ends_elsewhere(const struct gs_core *core, const struct gs_peer_state *peer, const struct gs_head *told) {
+    const struct gs_head *ours = gs_vector_find(&core->stored, &told->origin);
+    const struct gs_origin_state *origin = gs_registry_find(core, &told->origin);
+    if (ours == NULL || origin->forked || ours->seq < told->seq) {
+        return false;
+    }
+    if (ours->seq == told->seq) {
+        return memcmp(&ours->hash, &told->hash, sizeof ours->hash) != 0;
+    }
+    for (uint32_t i = 0; i < peer->spared_count; i++) {
+        if (gs_origin_equal(&peer->spared[i].origin, &told->origin)) {
+            return !peer->spared[i].forked && gs_registry_check_end(origin, told->seq, &told->hash) != 0;
+        }
+    }
+    return false;
+}
+
+/* One of the two has not yet met the batch that proves a fork. Ours goes to the peer. */
 static int show_other_end(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
     for (uint32_t i = 0; i < peer->told.count && !peer->reading; i++) {
         const struct gs_head *told = &peer->told.heads[i];
-        const struct gs_head *ours = gs_vector_find(&core->stored, &told->origin);
-        const struct gs_origin_state *origin = gs_registry_find(core, &told->origin);
-        if (ours == NULL || origin->forked || ours->seq != told->seq ||
-            memcmp(&ours->hash, &told->hash, sizeof ours->hash) == 0) {
+        if (!ends_elsewhere(core, peer, told)) {
             continue;
         }
         struct gs_vector have = {0};
@@ -303,7 +325,7 @@ static int receive_vector(struct gs_core *core, struct gs_peer_state *peer, stru
     peer->spared = message->spared;
     peer->spared_count = message->spared_count;
     message->spared = NULL;
-    int error = update_known(core, peer, &message->vector);
+    int error = update_known(core, peer, &message->vector, message->want != GS_VECTOR_TELL);
     if (error == 0) {
         error = gs_bootstrap_consider(core, peer, update);
     }
@@ -429,6 +451,12 @@ static int take(struct gs_core *core, struct gs_peer_state *peer, struct gs_mess
         return gs_rights_asked(core, peer, &message->ask.rights);
     case GS_MESSAGE_STORED:
         return gs_elsewhere_message(core, peer, &message->ask.stored, update);
+    case GS_MESSAGE_HOME:
+        return gs_home_asked(core, peer, &message->ask.home);
+    case GS_MESSAGE_OWNED:
+        return gs_homes_told(core, &message->ask.owned);
+    case GS_MESSAGE_HEAD:
+        return gs_home_head_word(core, peer, &message->ask.head, update);
     case GS_MESSAGE_VOLATILE:
         return gs_volatile_message(core, peer, message, update);
     case GS_MESSAGE_PROBE_ANSWER:

@@ -56,14 +56,14 @@ static int check_change(struct gs_core *core, struct claims *claims, const struc
     if (cell == NULL) {
         return GS_ENOMEM;
     }
-    if (cell->check_round != core->check_round) {
-        cell->check_round = core->check_round;
-        cell->check_seq = gs_context_seq(gs_aggregate_context(cell->aggregate), &claims->head->origin);
+    if (cell->warm->check_round != core->check_round) {
+        cell->warm->check_round = core->check_round;
+        cell->warm->check_seq = gs_context_seq(gs_aggregate_context(cell->aggregate), &claims->head->origin);
     }
-    if (change->delta.previous != cell->check_seq) {
+    if (change->delta.previous != cell->warm->check_seq) {
         return GS_EOVERCLAIM;
     }
-    cell->check_seq = seq;
+    cell->warm->check_seq = seq;
     claims->seen = gs_aggregate_context(cell->aggregate);
     return gs_delta_visit_claims(&change->delta, check_claim, claims);
 }

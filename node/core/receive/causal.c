@@ -54,6 +54,8 @@ int gs_causal_put(struct gs_core *core, struct gs_origin_state *origin, const st
     waiting->last_seq = gs_batch_last_seq(head);
     waiting->length = record.length;
     waiting->blocker = (struct gs_head){0};
+    waiting->is_cold = false;
+    waiting->arrivals = 0;
     memcpy(waiting->record, record.bytes, record.length);
     waiting->next = *link;
     *link = waiting;
@@ -76,6 +78,9 @@ static void pop(struct gs_core *core, struct gs_origin_state *origin) {
 static bool is_ready(const struct gs_core *core, const struct gs_origin_state *origin) {
     struct gs_waiting *first = origin->waiting;
     uint64_t seq = gs_vector_seq(&core->applied, &origin->origin);
+    if (first->is_cold && first->arrivals == core->cold.arrivals) {
+        return false;
+    }
     if (first->first_seq > seq + 1 || gs_vector_seq(&core->applied, &first->blocker.origin) < first->blocker.seq) {
         return false;
     }
@@ -93,6 +98,11 @@ static int drain_origin(struct gs_core *core, struct gs_origin_state *origin, bo
         int error = gs_remote_apply_waiting(core, origin, gs_slice_make(first->record, first->length));
         if (error == GS_ENOMEM) {
             return error;
+        }
+        if (error == GS_EGAP) {
+            first->is_cold = true;
+            first->arrivals = core->cold.arrivals;
+            return 0;
         }
         pop(core, origin);
         if (error != 0) {
@@ -116,6 +126,11 @@ int gs_causal_drain(struct gs_core *core) {
         }
     }
     return 0;
+}
+
+int gs_causal_look_again(struct gs_core *core) {
+    core->cold.batches_wait = false;
+    return gs_causal_drain(core);
 }
 
 void gs_causal_clear(struct gs_core *core, struct gs_origin_state *origin) {

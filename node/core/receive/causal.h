@@ -18,6 +18,8 @@ struct gs_waiting {
     uint64_t last_seq;
     size_t length;
     struct gs_head blocker; /* a dep that was not applied when last looked, if its seq is not 0 */
+    bool is_cold;           /* a state that it changes was not in memory, when … */
+    uint32_t arrivals;      /* … so many loads had come (cold.h) */
     uint8_t record[];
 };
 
@@ -26,6 +28,8 @@ int gs_causal_put(struct gs_core *core, struct gs_origin_state *origin, const st
                   struct gs_slice record);
 /* Applies whatever has become applicable. */
 int gs_causal_drain(struct gs_core *core);
+/* The same, after states were loaded or could not be. */
+int gs_causal_look_again(struct gs_core *core);
 void gs_causal_clear(struct gs_core *core, struct gs_origin_state *origin);
 /* The first batch of the origin that waits, if it is the next one. */
 bool gs_causal_peek(const struct gs_core *core, const struct gs_origin_state *origin, struct gs_batch_head *ret_head);

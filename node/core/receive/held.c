@@ -178,6 +178,7 @@ static bool is_worth_trying(const struct gs_core *core, const struct gs_held *he
 
 int gs_held_retry(struct gs_core *core) {
     bool moved = false;
+    bool waits = false; /* for a state that is on its way into memory */
     struct gs_held **link = &core->held;
     while (*link != NULL) {
         struct gs_held *held = *link;
@@ -185,8 +186,9 @@ int gs_held_retry(struct gs_core *core) {
         bool gone = origin == NULL || origin->forked || !is_next(core, held);
         int error = gone ? 0 : GS_EBUSY;
         if (!gone && is_worth_trying(core, held)) {
-            held->rights_moves = core->rights_moves;
             error = gs_remote_apply_held(core, origin, held);
+            held->rights_moves = error == GS_EGAP ? held->rights_moves : core->rights_moves;
+            waits = waits || error == GS_EGAP;
             moved = moved || error == 0;
         }
         if (error == GS_ENOMEM) {
@@ -202,7 +204,7 @@ int gs_held_retry(struct gs_core *core) {
             return error;
         }
     }
-    core->look_at_releases = false;
+    core->look_at_releases = core->look_at_releases && waits;
     return moved ? gs_causal_drain(core) : 0;
 }
 

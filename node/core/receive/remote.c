@@ -44,8 +44,8 @@ static int place_in_chain(const struct gs_core *core, const struct gs_origin_sta
 }
 
 /* Decodes, checks and applies a batch whose signature, chain and deps are in order. GS_EOVERCLAIM and GS_EFORMAT: it
- * must not be applied. GS_ESIGNATURE: what travels beside it is not what its origin signed. `checked`: its own
- * signature was. */
+ * must not be applied. GS_EGAP: not yet, what it changes is on its way into memory. GS_ESIGNATURE: what travels beside
+ * it is not what its origin signed. `checked`: its own signature was. */
 static int apply_record(struct gs_core *core, struct gs_origin_state *origin, const struct gs_batch_head *head,
                         const struct gs_record *record, struct gs_slice bytes, bool checked) {
     struct gs_arena arena = {0};
@@ -54,6 +54,9 @@ static int apply_record(struct gs_core *core, struct gs_origin_state *origin, co
     if (error == 0) {
         error = gs_record_attach(record, events, head->count);
         error = error != 0 ? GS_ESIGNATURE : 0; /* what the origin signed is whole: the list is the sender's work */
+    }
+    if (error == 0 && !gs_cold_has_events(core, events, head->count, &error)) {
+        error = error != 0 ? error : GS_EGAP;
     }
     if (error == 0) {
         error = gs_events_admit(core, origin, head, events);
@@ -152,6 +155,9 @@ static int take(struct gs_core *core, struct gs_peer_state *peer, struct gs_orig
     if (error == GS_ESIGNATURE) {
         return refuse(core, peer, update); /* the detached data is not the one that was signed */
     }
+    if (error == GS_EGAP) {
+        return gs_causal_put(core, origin, &arrival->head, arrival->bytes);
+    }
     return error != 0 ? gs_held_put(core, &arrival->head, arrival->bytes, error) : gs_causal_drain(core);
 }
 
@@ -230,7 +236,7 @@ int gs_remote_apply_waiting(struct gs_core *core, struct gs_origin_state *origin
     if (error == 0) {
         error = apply_record(core, origin, &head, &record, bytes, false);
     }
-    if (error == GS_ENOMEM || error == 0) {
+    if (error == GS_ENOMEM || error == GS_EGAP || error == 0) {
         return error;
     }
     if (error == GS_ESIGNATURE) {

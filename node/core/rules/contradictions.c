@@ -19,7 +19,7 @@ static int judge(struct gs_command *command, const struct gs_schema *schema, con
     if (violations.count > 0 && command->against.found++ < command->against.show) {
         struct gs_buffer *out = &command->json;
         gs_json_object(out, NULL);
-        gs_json_slice(out, "aggregateId", cell->id);
+        gs_json_slice(out, "aggregateId", gs_cell_id(cell));
         gs_json_array(out, "violations");
         gs_rules_write(&violations, out);
         gs_json_end_array(out);
@@ -52,6 +52,7 @@ static int look(struct gs_core *core, struct gs_command *command) {
     int error =
         key.bytes == NULL ? GS_ENOMEM : gs_rules_read(command->against.document, &command->arena, &rules, &problem);
     error = error != 0 ? error : gs_volatile_admit(core, command->list_type, rules.volatile_ttl_ms, &command->problem);
+    error = error != 0 ? error : gs_homes_admit(core, command->list_type, rules.at_home, &command->problem);
     if (error != 0) {
         return error;
     }
@@ -64,21 +65,27 @@ static int look(struct gs_core *core, struct gs_command *command) {
     const struct gs_cell *cell = (const struct gs_cell *)gs_order_after(&core->listed, key, &place);
     const struct gs_cell *last = NULL;
     while (error == 0 && cell != NULL && command->against.looked < command->list_limit &&
-           gs_slice_compare(cell->type, command->list_type) == 0) {
+           gs_slice_compare(gs_cell_type(cell), command->list_type) == 0) {
         error = judge(command, &rules.schema, cell);
         command->against.looked++;
         last = cell;
         cell = (const struct gs_cell *)gs_order_next(&core->listed, &place);
     }
     if (last != NULL && command->against.looked == command->list_limit) {
-        const void *id = gs_arena_copy(&command->arena, last->id.bytes, last->id.length);
-        command->against.last = gs_slice_make(id, last->id.length);
+        const void *id = gs_arena_copy(&command->arena, gs_cell_id(last).bytes, gs_cell_id(last).length);
+        command->against.last = gs_slice_make(id, gs_cell_id(last).length);
         error = id == NULL ? GS_ENOMEM : error;
     }
     return error != 0 ? error : command->json.failed;
 }
 
 int gs_contradictions_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    struct gs_slice key = make_key(command);
+    int lost = 0;
+    if (key.bytes != NULL &&
+        (gs_cold_holds_page(core, command, key, command->list_limit, update, &lost) || lost != 0)) {
+        return lost;
+    }
     command->error = look(core, command);
     return gs_update_answer(update, command);
 }

@@ -4,6 +4,7 @@
 #include "node/core/exchange/command.h"
 #include "node/core/replica.h"
 #include "node/core/rules/checks.h"
+#include "node/core/rules/parted.h"
 #include "node/core/state/cells.h"
 #include "node/script/script.h"
 
@@ -34,7 +35,8 @@ static int refuse_unknown(struct gs_slice name, struct gs_problem *problem) {
     char member[72];
     snprintf(member, sizeof member, "/%.*s", (int)(name.length < 64 ? name.length : 64), (const char *)name.bytes);
     return gs_problem_set(problem, GS_EINVAL, member,
-                          "is unknown: a schema may have fields, closed, lifetime, writes, check and onRemoteBreach");
+                          "is unknown: a schema may have fields, closed, lifetime, writes, check, onRemoteBreach and "
+                          "public");
 }
 
 static bool is_text(struct gs_slice value, const char *wanted) {
@@ -66,11 +68,11 @@ static int read_lifetime(struct gs_slice value, uint32_t *ret_volatile_ttl_ms, s
     return 0;
 }
 
-static int read_writes(struct gs_slice value, struct gs_problem *problem) {
-    if (is_text(value, "home")) {
-        return gs_problem_set(problem, GS_EINVAL, "/writes", "\"home\" is not built yet");
-    }
-    return is_text(value, "anywhere") ? 0 : gs_problem_set(problem, GS_EINVAL, "/writes", "must be \"anywhere\"");
+static int read_writes(struct gs_slice value, struct gs_rules *rules, struct gs_problem *problem) {
+    rules->at_home = is_text(value, "home");
+    return rules->at_home || is_text(value, "anywhere")
+               ? 0
+               : gs_problem_set(problem, GS_EINVAL, "/writes", "must be \"anywhere\" or \"home\"");
 }
 
 static int read_check(struct gs_slice value, struct gs_rules *rules, struct gs_problem *problem) {
@@ -91,8 +93,28 @@ static int read_breach(struct gs_slice value, struct gs_rules *rules, struct gs_
                : gs_problem_set(problem, GS_EINVAL, "/onRemoteBreach", "must be \"flag\" or \"compensate\"");
 }
 
+static int read_public(struct gs_slice value, struct gs_rules *rules, struct gs_problem *problem) {
+    struct gs_slice age = gs_map_get(value, "maxAgeSeconds");
+    struct gs_reader reader;
+    gs_reader_init(&reader, value.bytes, value.length);
+    uint32_t members = gs_value_kind(value) == GS_KIND_MAP ? gs_read_map(&reader, UINT32_MAX) : 0;
+    if (members != 1 || age.length == 0) {
+        return gs_problem_set(problem, GS_EINVAL, "/public", "must be {\"maxAgeSeconds\":5}");
+    }
+    gs_reader_init(&reader, age.bytes, age.length);
+    rules->public_s = gs_read_u32(&reader, GS_PUBLIC_MAX_S);
+    if (reader.error != 0 || rules->public_s == 0) {
+        return gs_problem_set(problem, GS_EINVAL, "/public/maxAgeSeconds", "must be an integer from 1 to %d",
+                              GS_PUBLIC_MAX_S);
+    }
+    return 0;
+}
+
 /* What only events can have. */
 static int check_volatile(const struct gs_rules *rules, struct gs_problem *problem) {
+    if (rules->volatile_ttl_ms > 0 && rules->at_home) {
+        return gs_problem_set(problem, GS_EINVAL, "/writes", "a volatile type has no homes");
+    }
     if (rules->volatile_ttl_ms == 0 || (!rules->counts_gains && !rules->compensates)) {
         return 0;
     }
@@ -112,12 +134,14 @@ int gs_rules_read(struct gs_slice document, struct gs_arena *arena, struct gs_ru
         if (gs_slice_is(name, "lifetime")) {
             error = read_lifetime(value, &rules.volatile_ttl_ms, problem);
         } else if (gs_slice_is(name, "writes")) {
-            error = read_writes(value, problem);
+            error = read_writes(value, &rules, problem);
         } else if (gs_slice_is(name, "check")) {
             error = read_check(value, &rules, problem);
         } else if (gs_slice_is(name, "onRemoteBreach")) {
             error = read_breach(value, &rules, problem);
-        } else if (!gs_slice_is(name, "fields") && !gs_slice_is(name, "closed")) {
+        } else if (gs_slice_is(name, "public")) {
+            error = read_public(value, &rules, problem);
+        } else if (!gs_slice_is(name, "fields") && !gs_slice_is(name, "closed") && !gs_schema_adds(name)) {
             error = refuse_unknown(name, problem);
         }
     }
@@ -139,6 +163,26 @@ const struct gs_rules *gs_rules_find(const struct gs_core *core, struct gs_slice
     return page != NULL && page->readable ? &page->rules : NULL;
 }
 
+void gs_rules_visit_public(const struct gs_core *core, gs_public_fn visit, void *context) {
+    for (const struct gs_table_entry *it = gs_table_next(&core->rules.types, NULL); it != NULL;
+         it = gs_table_next(&core->rules.types, it)) {
+        const struct page *page = (const struct page *)it;
+        if (page->readable && page->rules.public_s > 0) {
+            visit(context, it->key, page->rules.public_s);
+        }
+    }
+}
+
+int gs_rules_visit(struct gs_core *core, gs_rules_fn visit) {
+    int result = 0;
+    for (const struct gs_table_entry *it = gs_table_next(&core->rules.types, NULL); it != NULL && result == 0;
+         it = gs_table_next(&core->rules.types, it)) {
+        const struct page *page = (const struct page *)it;
+        result = page->readable ? visit(core, it->key, &page->rules) : 0;
+    }
+    return result;
+}
+
 static void free_page(struct gs_core *core, struct page *page) {
     gs_check_free(core, page->rules.script);
     gs_arena_close(&page->arena);
@@ -147,30 +191,33 @@ static void free_page(struct gs_core *core, struct page *page) {
 
 /* The document that the aggregate has, in the arena; empty if there is none. 0 or GS_ENOMEM. */
 static int copy_document(const struct gs_aggregate *aggregate, struct gs_arena *arena, struct gs_slice *ret_document) {
-    const struct gs_slice name = gs_slice_make("schema", 6);
+    const struct gs_slice names[2] = {gs_slice_make("schema", 6), gs_slice_make("index", 5)};
     struct gs_buffer value = {0};
-    *ret_document = (struct gs_slice){0};
-    if (gs_aggregate_field(aggregate, &(struct gs_path){.depth = 1, .names = &name}, &value) == 0) {
-        return 0;
-    }
+    struct gs_buffer index = {0};
+    struct gs_buffer document = {0};
     struct gs_reader reader;
-    const void *copy = value.failed != 0 ? NULL : gs_arena_copy(arena, value.bytes, value.length);
-    gs_reader_init(&reader, copy, copy != NULL ? value.length : 0);
+    *ret_document = (struct gs_slice){0};
+    (void)gs_aggregate_field(aggregate, &(struct gs_path){.depth = 1, .names = &names[0]}, &value);
+    (void)gs_aggregate_field(aggregate, &(struct gs_path){.depth = 1, .names = &names[1]}, &index);
+    gs_reader_init(&reader, value.bytes, value.length);
+    if (value.length > 0 && gs_read_array(&reader, 1) == 1) {
+        gs_schema_unite(gs_read_value(&reader), gs_slice_make(index.bytes, index.length), &document);
+    }
+    bool failed = value.failed != 0 || index.failed != 0 || document.failed != 0;
+    const void *copy = failed ? NULL : gs_arena_copy(arena, document.bytes, document.length);
+    *ret_document = gs_slice_make(copy, copy != NULL ? document.length : 0);
     gs_buffer_close(&value);
-    if (copy == NULL) {
-        return GS_ENOMEM;
-    }
-    if (gs_read_array(&reader, 1) == 1) {
-        *ret_document = gs_read_value(&reader);
-    }
-    return 0;
+    gs_buffer_close(&index);
+    gs_buffer_close(&document);
+    return copy != NULL ? 0 : GS_ENOMEM;
 }
 
 int gs_rules_follow(struct gs_core *core, const struct gs_cell *cell) {
-    if (!gs_slice_is(cell->type, GS_SCHEMA_TYPE)) {
+    if (!gs_slice_is(gs_cell_type(cell), GS_SCHEMA_TYPE)) {
         return 0;
     }
-    struct page *old = (struct page *)gs_table_find(&core->rules.types, cell->id);
+    struct page *old = (struct page *)gs_table_find(&core->rules.types, gs_cell_id(cell));
+    core->indexes.look = true;
     if (old != NULL) {
         core->names_changed = core->names_changed || old->rules.schema.has_aliases;
         gs_table_remove(&core->rules.types, &old->entry);
@@ -183,7 +230,7 @@ int gs_rules_follow(struct gs_core *core, const struct gs_cell *cell) {
     if (page == NULL) {
         return gs_aggregate_exists(cell->aggregate) ? GS_ENOMEM : 0;
     }
-    page->entry.key = cell->id;
+    page->entry.key = gs_cell_id(cell);
     page->version = cell->version;
     page->readable = document.length > 0 && gs_rules_read(document, &page->arena, &page->rules, &problem) == 0;
     core->names_changed = core->names_changed || (page->readable && page->rules.schema.has_aliases);
@@ -203,8 +250,8 @@ bool gs_rules_are_current(const struct gs_core *core) {
     for (struct gs_table_entry *it = gs_table_next(&core->cells, NULL); it != NULL;
          it = gs_table_next(&core->cells, it)) {
         const struct gs_cell *cell = (const struct gs_cell *)it;
-        if (cell->listed && gs_slice_is(cell->type, GS_SCHEMA_TYPE)) {
-            const struct page *page = (const struct page *)gs_table_find(&core->rules.types, cell->id);
+        if (cell->listed && gs_slice_is(gs_cell_type(cell), GS_SCHEMA_TYPE)) {
+            const struct page *page = (const struct page *)gs_table_find(&core->rules.types, gs_cell_id(cell));
             count++;
             if (page == NULL || page->version != cell->version) {
                 return false;
@@ -215,7 +262,7 @@ bool gs_rules_are_current(const struct gs_core *core) {
 }
 
 int gs_rules_count(struct gs_core *core, const struct gs_cell *cell, const struct gs_delta *delta) {
-    const struct gs_rules *rules = gs_rules_find(core, cell->type);
+    const struct gs_rules *rules = gs_rules_find(core, gs_cell_type(cell));
     return rules != NULL && rules->counts_gains
                ? gs_gains_note(&core->rules.gains, &rules->schema, cell->entry.key, delta)
                : 0;

@@ -20,6 +20,7 @@ struct gs_write_result;
 
 /* Its aggregates have one register, "schema": an array whose one element is the document. */
 #define GS_SCHEMA_TYPE "gs.schema"
+enum { GS_PUBLIC_MAX_S = 86400 };
 /* Its aggregates are verdicts on events that broke rules once regions had merged (node/serve/verdicts.h): one register,
  * "violation", an array whose one element is the verdict. */
 #define GS_VIOLATION_TYPE "gs.violation"
@@ -32,6 +33,8 @@ struct gs_rules {
     bool counts_gains;        /* some field has a greatest gain */
     bool compensates;         /* an event that breaks them together with others is taken back: node/serve/verdicts.h */
     uint32_t volatile_ttl_ms; /* 0: aggregates of the type are durable */
+    bool at_home;             /* each aggregate has one region that decides about it: node/core/home */
+    uint32_t public_s;        /* anybody may read it, and keep the answer so many seconds; 0: only who has a token */
     struct gs_slice check;    /* the text of a function in Lua, or empty */
     struct gs_script *script; /* … compiled, once the rules are in force (checks.h) */
 };
@@ -50,6 +53,12 @@ struct gs_rulebook {
 
 /* The rules of a type, or NULL. Borrowed until its schema changes. */
 const struct gs_rules *gs_rules_find(const struct gs_core *core, struct gs_slice type);
+/* Calls `visit` for each type that anybody may read, in no order. */
+typedef void (*gs_public_fn)(void *context, struct gs_slice type, uint32_t seconds);
+void gs_rules_visit_public(const struct gs_core *core, gs_public_fn visit, void *context);
+/* Calls `visit` for each type that has rules, in no order; stops at the first non-zero result and returns it. */
+typedef int (*gs_rules_fn)(struct gs_core *core, struct gs_slice type, const struct gs_rules *rules);
+int gs_rules_visit(struct gs_core *core, gs_rules_fn visit);
 /* To be called after each change of a cell: follows those that are schemas. 0 or GS_ENOMEM. */
 int gs_rules_follow(struct gs_core *core, const struct gs_cell *cell);
 /* To be called for each delta that is applied: counts gains that rules cap. 0 or GS_ENOMEM. */

@@ -15,8 +15,8 @@ static int visit_cell(const struct gs_core *core, const struct gs_cell *cell, gs
     }
     int error = gs_aggregate_write_value(cell->aggregate, &state);
     if (error == 0) {
-        (void)gs_ban_read(cell->id, gs_map_get(gs_slice_make(state.bytes, state.length), GS_BAN_MEMBER), &ban);
-        error = visit(context, cell->id, &ban);
+        (void)gs_ban_read(gs_cell_id(cell), gs_map_get(gs_slice_make(state.bytes, state.length), GS_BAN_MEMBER), &ban);
+        error = visit(context, gs_cell_id(cell), &ban);
     }
     gs_buffer_close(&state);
     return error;
@@ -33,7 +33,7 @@ int gs_core_visit_bans(const struct gs_core *core, struct gs_slice id, gs_ban_fn
     int result = 0;
     const struct gs_table_entry *entry =
         gs_order_after(&core->listed, gs_slice_make(before, sizeof before - 1), &place);
-    while (entry != NULL && result == 0 && gs_slice_compare(((const struct gs_cell *)entry)->type, type) == 0) {
+    while (entry != NULL && result == 0 && gs_slice_compare(gs_cell_type((const struct gs_cell *)entry), type) == 0) {
         result = visit_cell(core, (const struct gs_cell *)entry, visit, context);
         entry = gs_order_next(&core->listed, &place);
     }

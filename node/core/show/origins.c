@@ -81,6 +81,6 @@ int gs_origins_command(struct gs_core *core, struct gs_command *command, struct 
     command->origins = origins;
     command->origin_count = command->error == 0 ? core->origin_count : 0;
     command->final_ms = final_ms(core);
-    command->takes_over = core->closings.look_for_rights;
+    command->takes_over = core->closings.look_for_rights || core->closings.is_looking;
     return gs_update_answer(update, command);
 }

@@ -11,17 +11,19 @@
 
 #include <string.h>
 
-enum { LIST_MAX = 1000 };
+enum { LIST_MAX = 1000, LIST_BYTES_MAX = 4 * 1024 * 1024 /* the item that goes past it is the last */ };
 
 /* A view of now: it may show the open group's events, so it leaves when they are stored. */
-static int take_view(struct gs_core *core, struct gs_slice type, struct gs_slice id, struct gs_view **ret_view,
-                     uint64_t *group) {
+static int take_view(struct gs_core *core, struct gs_slice type, struct gs_slice id,
+                     const struct gs_view_fields *fields, struct gs_view **ret_view, uint64_t *group, uint8_t *level) {
     if (gs_volatile_ttl_ms(core, type) > 0) {
         *ret_view = gs_volatile_view(core, gs_volatile_find(core, type, id), type, id);
         return *ret_view != NULL ? 0 : GS_ENOMEM;
     }
     struct gs_cell *cell = gs_cell_find(core, type, id);
-    *ret_view = gs_cell_view(core, cell, type, id);
+    bool was_cold = cell != NULL && cell->warm->loaded_mono_ms != 0; /* and nobody has used it since */
+    *level = was_cold && cell->warm->level > *level ? cell->warm->level : *level;
+    *ret_view = gs_cell_show(core, cell, type, id, fields);
     if (cell != NULL && cell->last_group > *group) {
         *group = cell->last_group;
     }
@@ -46,7 +48,7 @@ static const struct gs_table_entry *publishable(struct gs_core *core, const stru
 static int publish_stored(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     for (uint32_t i = 0; i < command->key_count; i++) {
         const struct gs_table_entry *entry = publishable(core, &command->keys[i], command->views[i]);
-        if (entry == NULL) {
+        if (entry == NULL || command->views[i]->is_part) {
             continue;
         }
         struct gs_view *view = gs_view_retain(command->views[i]);
@@ -58,18 +60,65 @@ static int publish_stored(struct gs_core *core, struct gs_command *command, stru
     return 0;
 }
 
+/* The aggregate that a key names, and a view that may lack its document; the aggregate is NULL where nothing was ever
+ * written. */
+static const struct gs_aggregate *find_whole(struct gs_core *core, const struct gs_read_key *key, uint64_t *ret_group,
+                                             struct gs_view **ret_view) {
+    struct gs_slice type = key->aggregate_type;
+    struct gs_slice id = key->aggregate_id;
+    if (gs_volatile_ttl_ms(core, type) > 0) {
+        const struct gs_volatile_cell *cell = gs_volatile_find(core, type, id);
+        *ret_view = gs_volatile_view(core, cell, type, id);
+        return cell != NULL ? cell->aggregate : NULL;
+    }
+    struct gs_cell *cell = gs_cell_find(core, type, id);
+    *ret_view = cell != NULL ? gs_cell_tag(cell) : gs_cell_view(core, NULL, type, id);
+    *ret_group = cell != NULL ? cell->last_group : 0;
+    return cell != NULL ? cell->aggregate : NULL;
+}
+
+static int read_entries(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    const struct gs_read_key *key = &command->keys[0];
+    const struct gs_rules *rules = gs_rules_find(core, key->aggregate_type);
+    const struct gs_cell *cell = gs_cell_find(core, key->aggregate_type, key->aggregate_id);
+    uint64_t group = 0;
+    command->level = cell != NULL && cell->warm->loaded_mono_ms != 0 ? cell->warm->level : 1;
+    const struct gs_aggregate *aggregate = find_whole(core, key, &group, &command->views[0]);
+    command->error = command->views[0] != NULL ? 0 : GS_ENOMEM;
+    if (command->error == 0 && command->views[0]->exists) {
+        command->error =
+            gs_aggregate_write_entries(aggregate, rules != NULL ? &rules->schema : NULL, &command->entries_path,
+                                       command->entries, &command->json, &command->problem);
+    }
+    if (cell != NULL) {
+        cell->warm->loaded_mono_ms = 0;
+    }
+    return gs_group_answer(core, command, group, update);
+}
+
 int gs_read_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    int lost = 0;
+    if (gs_home_holds_read(core, command, update, &lost)) {
+        return lost;
+    }
+    if (gs_cold_holds_keys(core, command, update, &lost) || lost != 0) {
+        return lost;
+    }
     size_t size = command->key_count * sizeof(struct gs_view *);
     struct gs_view **views = gs_arena_alloc(&command->arena, size + 1);
     uint64_t group = 0;
+    command->level = 1;
     command->error = views != NULL ? 0 : GS_ENOMEM;
     if (views != NULL) {
         memset(views, 0, size);
         command->views = views;
     }
+    if (views != NULL && command->entries != NULL) {
+        return read_entries(core, command, update);
+    }
     for (uint32_t i = 0; command->error == 0 && i < command->key_count; i++) {
-        command->error =
-            take_view(core, command->keys[i].aggregate_type, command->keys[i].aggregate_id, &command->views[i], &group);
+        command->error = take_view(core, command->keys[i].aggregate_type, command->keys[i].aggregate_id,
+                                   &command->fields, &command->views[i], &group, &command->level);
     }
     if (command->error != 0) {
         return gs_update_answer(update, command);
@@ -78,11 +127,14 @@ int gs_read_command(struct gs_core *core, struct gs_command *command, struct gs_
     return error != 0 ? error : gs_group_answer(core, command, group, update);
 }
 
-/* "type/id", which is how the names are ordered; NULL: no memory. */
+/* "type/id", which is how the names are ordered: the first of the page is the first name after it. NULL: no memory. */
 static const uint8_t *list_key(struct gs_command *command, size_t *ret_length) {
     struct gs_slice type = command->list_type;
-    struct gs_slice after = command->list_after;
-    uint8_t *key = gs_arena_alloc(&command->arena, type.length + 1 + after.length);
+    struct gs_slice prefix = command->list_prefix;
+    bool at_prefix = prefix.length > 0 && gs_slice_compare(command->list_after, prefix) < 0;
+    struct gs_slice after = at_prefix ? prefix : command->list_after;
+    uint8_t *key = gs_arena_alloc(&command->arena, type.length + 1 + after.length + 1);
+    *ret_length = type.length + 1 + after.length + (at_prefix ? 1 : 0);
     if (key != NULL) {
         memcpy(key, type.bytes, type.length);
         key[type.length] = '/';
@@ -90,23 +142,58 @@ static const uint8_t *list_key(struct gs_command *command, size_t *ret_length) {
             memcpy(key + type.length + 1, after.bytes, after.length);
         }
     }
-    *ret_length = type.length + 1 + after.length;
+    if (key != NULL && at_prefix) { /* the greatest below it: no id has such a byte */
+        key[*ret_length - 2]--;
+        key[*ret_length - 1] = 0xff;
+    }
     return key;
 }
 
-/* The id in the entry's name if it is of the type that is listed; else empty. */
+/* The id in the entry's name if it is one that is listed; else empty. */
 static struct gs_slice id_in(const struct gs_command *command, const struct gs_table_entry *entry) {
     size_t length = command->list_type.length;
-    if (entry == NULL || entry->key.length <= length || entry->key.bytes[length] != '/' ||
-        memcmp(entry->key.bytes, command->list_type.bytes, length) != 0) {
+    struct gs_slice prefix = command->list_prefix;
+    if (entry == NULL || entry->key.length <= length + prefix.length || entry->key.bytes[length] != '/' ||
+        memcmp(entry->key.bytes, command->list_type.bytes, length) != 0 ||
+        (prefix.length > 0 && memcmp(entry->key.bytes + length + 1, prefix.bytes, prefix.length) != 0)) {
         return (struct gs_slice){0};
     }
     return gs_slice_make(entry->key.bytes + length + 1, entry->key.length - length - 1);
 }
 
+uint32_t gs_list_limit(const struct gs_command *command) {
+    return command->list_limit < LIST_MAX ? command->list_limit : LIST_MAX;
+}
+
+static int write_item(struct gs_core *core, struct gs_command *command, struct gs_slice id, uint64_t *group) {
+    struct gs_view *view = NULL;
+    int error = take_view(core, command->list_type, id, &command->fields, &view, group, &command->level);
+    if (error == 0) {
+        gs_json_raw(&command->json, NULL, gs_slice_make(view->json.bytes, view->json.length));
+        gs_view_release(view);
+    }
+    return error;
+}
+
+int gs_list_found(struct gs_core *core, struct gs_command *command, const char *next, uint64_t group,
+                  struct gs_update *update) {
+    command->level = 1;
+    gs_json_object(&command->json, NULL);
+    gs_json_array(&command->json, "items");
+    for (uint32_t i = 0; i < command->key_count && command->error == 0; i++) {
+        command->error = write_item(core, command, command->keys[i].aggregate_id, &group);
+    }
+    gs_json_end_array(&command->json);
+    gs_json_text(&command->json, "next", next);
+    gs_json_end_object(&command->json);
+    command->error = command->error != 0 ? command->error : command->json.failed;
+    command->key_count = 0; /* no views belong to them */
+    return gs_group_answer(core, command, command->error == 0 ? group : 0, update);
+}
+
 /* `group`: what is shown, or is shown no more, may be lost until that is stored. */
 static int write_items(struct gs_core *core, struct gs_command *command, uint64_t *group) {
-    uint32_t limit = command->list_limit < LIST_MAX ? command->list_limit : LIST_MAX;
+    uint32_t limit = gs_list_limit(command);
     size_t length = 0;
     const uint8_t *key = list_key(command, &length);
     if (key == NULL) {
@@ -120,14 +207,11 @@ static int write_items(struct gs_core *core, struct gs_command *command, uint64_
     struct gs_buffer *out = &command->json;
     gs_json_object(out, NULL);
     gs_json_array(out, "items");
-    for (uint32_t shown = 0; id.length > 0 && shown < limit; shown++) {
-        struct gs_view *view = NULL;
-        int error = take_view(core, command->list_type, id, &view, group);
+    for (uint32_t shown = 0; id.length > 0 && shown < limit && out->length < LIST_BYTES_MAX; shown++) {
+        int error = write_item(core, command, id, group);
         if (error != 0) {
             return error;
         }
-        gs_json_raw(out, NULL, gs_slice_make(view->json.bytes, view->json.length));
-        gs_view_release(view);
         last = id;
         id = id_in(command, gs_order_next(listed, &place));
     }
@@ -141,7 +225,83 @@ static int write_items(struct gs_core *core, struct gs_command *command, uint64_
     return command->json.failed;
 }
 
+/* Names have a '/' behind the type, so all those of a type lie between the type with a '/' and with what comes next. */
+int gs_list_count(const struct gs_core *core, struct gs_command *command) {
+    static const struct gs_slice own[2] = {{(const uint8_t *)"gs.", 3}, {(const uint8_t *)"gs/", 3}};
+    struct gs_slice type = command->list_type;
+    struct gs_slice prefix = command->list_prefix;
+    bool is_volatile = type.length > 0 && gs_volatile_ttl_ms(core, type) > 0;
+    const struct gs_order *listed = is_volatile ? &core->volatiles.listed : &core->listed;
+    if (type.length == 0) {
+        command->list_count = listed->count - gs_order_count(listed, own[0], own[1]);
+        return 0;
+    }
+    size_t length = 0;
+    const uint8_t *first = list_key(command, &length);
+    uint8_t *last = gs_arena_alloc(&command->arena, type.length + 1 + prefix.length + 1);
+    if (first == NULL || last == NULL) {
+        return GS_ENOMEM;
+    }
+    memcpy(last, type.bytes, type.length);
+    last[type.length] = '/';
+    if (prefix.length > 0) {
+        memcpy(last + type.length + 1, prefix.bytes, prefix.length);
+    }
+    last[type.length + 1 + prefix.length] = 0xff;
+    command->list_count =
+        gs_order_count(listed, gs_slice_make(first, length), gs_slice_make(last, type.length + 1 + prefix.length + 1));
+    return 0;
+}
+
+/* Names are in their order: behind a type's '/' comes what is greater than all of its aggregates. */
+static int add_types(struct gs_command *command, const struct gs_order *listed, bool is_volatile) {
+    struct gs_order_place place;
+    const struct gs_table_entry *entry = gs_order_after(listed, gs_slice_make("", 0), &place);
+    while (entry != NULL && command->type_count < GS_TYPES_MAX) {
+        const uint8_t *slash = memchr(entry->key.bytes, '/', entry->key.length);
+        size_t length = slash != NULL ? (size_t)(slash - entry->key.bytes) : entry->key.length;
+        uint8_t *last = gs_arena_alloc(&command->arena, length + 1);
+        if (last == NULL) {
+            return GS_ENOMEM;
+        }
+        memcpy(last, entry->key.bytes, length);
+        last[length] = '/' + 1;
+        if (length < 3 || memcmp(last, "gs.", 3) != 0) {
+            command->types[command->type_count++] = (struct gs_type_count){
+                .type = gs_slice_make(last, length),
+                .aggregates = 1 + gs_order_count(listed, entry->key, gs_slice_make(last, length + 1)),
+                .is_volatile = is_volatile};
+        }
+        entry = gs_order_after(listed, gs_slice_make(last, length + 1), &place);
+    }
+    return 0;
+}
+
+static int list_types(const struct gs_core *core, struct gs_command *command) {
+    command->types = gs_arena_alloc(&command->arena, GS_TYPES_MAX * sizeof *command->types);
+    if (command->types == NULL) {
+        return GS_ENOMEM;
+    }
+    int error = add_types(command, &core->listed, false);
+    return error != 0 ? error : add_types(command, &core->volatiles.listed, true);
+}
+
 int gs_list_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    if (command->list_where_count > 0 || command->list_order.length > 0) {
+        return gs_index_command(core, command, update);
+    }
+    if (command->list_counts || command->list_types) {
+        command->error = command->list_types ? list_types(core, command) : gs_list_count(core, command);
+        return gs_group_answer(core, command, 0, update);
+    }
+    size_t length = 0;
+    int lost = 0;
+    const uint8_t *key = list_key(command, &length);
+    if (key != NULL &&
+        (gs_cold_holds_page(core, command, gs_slice_make(key, length), gs_list_limit(command), update, &lost) ||
+         lost != 0)) {
+        return lost;
+    }
     uint64_t group = gs_volatile_ttl_ms(core, command->list_type) > 0 ? 0 : core->unlisted_group;
     command->error = write_items(core, command, &group);
     return gs_group_answer(core, command, command->error == 0 ? group : 0, update);

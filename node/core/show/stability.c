@@ -101,6 +101,10 @@ static int look_at_keys(struct explanation *all) {
 }
 
 int gs_stability_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    int lost = 0;
+    if (gs_cold_holds_keys(core, command, update, &lost) || lost != 0) {
+        return lost;
+    }
     const struct gs_read_key *key = &command->keys[0];
     const struct gs_cell *cell = gs_cell_find(core, key->aggregate_type, key->aggregate_id);
     struct gs_buffer *out = &command->json;

@@ -209,6 +209,8 @@ int gs_status_command(struct gs_core *core, struct gs_command *command, struct g
     gs_json_hex(out, "origin", core->self->origin.bytes, GS_ORIGIN_SIZE);
     gs_json_bool(out, "started", core->stats.started);
     gs_json_bool(out, "retired", core->retired);
+    bool located = core->config.location != NULL && core->config.location[0] != '\0';
+    gs_json_text(out, "location", located ? core->config.location : NULL);
     gs_json_name(out, "vector");
     gs_registry_write_vector(core, &core->stored, out);
     write_origins(core, out);

@@ -135,9 +135,13 @@ static void add_peer(struct list *list, const struct gs_trust_entry *peer) {
     struct gs_trouble *trouble = lacking > 0 ? add(list, "behind", peer->region) : NULL;
     if (trouble != NULL) {
         trouble->patience_ms = BEHIND_MS;
-        DETAIL(trouble, "this region lacks events that %s has: %llu now", peer->region, (unsigned long long)lacking);
-        REMEDY(trouble,
-               "it catches up by itself if nothing else is wrong; globalstate status says who lacks what and why");
+        DETAIL(trouble, "this region lacks events that %s has%s: %llu now", peer->region,
+               link->has_lost ? ", though not in its log any more" : "", (unsigned long long)lacking);
+        REMEDY(trouble, link->has_lost
+                            ? "another region's log may have them; otherwise this region begins anew, by itself or by "
+                              "your hand: docs/operations.md, \"A region was away for too long\""
+                            : "it catches up by itself if nothing else is wrong; globalstate status says who lacks "
+                              "what and why");
     }
 }
 

@@ -17,6 +17,7 @@ enum { GS_TROUBLES_MAX = 24, GS_TROUBLE_DETAIL_MAX = 240, GS_TROUBLE_REMEDY_MAX 
 struct gs_trouble {
     char code[24];                       /* one word that stays the same: "held", "peer_dead" … */
     char region[GS_REGION_NAME_MAX + 1]; /* that it is about; "" for this one */
+    uint32_t number;                     /* tells those of one code apart that are about no region */
     bool unready;                        /* the node should get no requests while it lasts */
     bool harmless;                       /* it is logged, and changes nobody's health */
     uint64_t patience_ms; /* it is shown and logged only once it has lasted so long; not ready is not ready at once */

@@ -31,6 +31,7 @@ void gs_bootstrap_close(struct gs_core *core) {
     gs_snapshot_close(&core->bootstrap.root);
     gs_staged_close(&core->bootstrap.staged);
     gs_buffer_close(&core->bootstrap.besides);
+    gs_buffer_close(&core->bootstrap.leaf);
     free(core->bootstrap.nodes);
 }
 
@@ -58,6 +59,8 @@ static void let_go(struct gs_bootstrap *bootstrap) {
     bootstrap->root = (struct gs_snapshot){0};
     bootstrap->besides.length = 0;
     bootstrap->parts = 0;
+    bootstrap->in_parts = false;
+    gs_buffer_close(&bootstrap->leaf);
     bootstrap->node_count = 0;
     bootstrap->asked = false;
     bootstrap->ahead_count = 0;
@@ -125,6 +128,7 @@ static int begin_with(struct gs_core *core, const struct gs_peer_state *peer, st
     bootstrap->key = peer->key;
     memcpy(bootstrap->region, peer->region, sizeof bootstrap->region);
     gs_rng_bytes(&core->rng, &bootstrap->session, sizeof bootstrap->session);
+    bootstrap->session = GS_SNAPSHOT_KNOWS_FINGERPRINTS << 32 | (uint32_t)bootstrap->session;
     bootstrap->phase = GS_BOOTSTRAP_ASKING;
     return ask(core, &question, update);
 }
@@ -156,6 +160,12 @@ int gs_bootstrap_consider(struct gs_core *core, struct gs_peer_state *peer, stru
     return error != 0 ? error : begin_with(core, peer, update);
 }
 
+static struct gs_compare_prefix wire_prefix(const struct gs_digest_prefix *prefix) {
+    struct gs_compare_prefix result = {.depth = prefix->depth};
+    memcpy(result.path, prefix->path.bytes, sizeof result.path);
+    return result;
+}
+
 static int take_root(struct gs_core *core, const struct gs_peer_state *peer, struct gs_snapshot *answer,
                      struct gs_update *update) {
     struct gs_bootstrap *bootstrap = &core->bootstrap;
@@ -174,6 +184,8 @@ static int take_root(struct gs_core *core, const struct gs_peer_state *peer, str
         return error != 0 ? error : give_up(core, "the log is shorter than a snapshot", update);
     }
     bootstrap->root = *answer;
+    bootstrap->staged.tree.is_whole =
+        !answer->fingerprints; /* leaves of the other form do not fit, and are fetched anew */
     answer->vector = (struct gs_vector){0};
     bootstrap->phase = GS_BOOTSTRAP_FETCHING;
     bootstrap->second_mono_ms = 0;
@@ -207,15 +219,56 @@ static int take_part(struct gs_core *core, const struct gs_snapshot *answer, str
     return bootstrap->besides.failed;
 }
 
+/* The next part of the leaf. The last one is not full, and ends with the signature of the chunk that all make. */
+static int take_leaf_part(struct gs_core *core, const struct gs_snapshot *answer, struct gs_update *update) {
+    struct gs_bootstrap *bootstrap = &core->bootstrap;
+    struct gs_buffer *leaf = &bootstrap->leaf;
+    struct gs_compare_prefix prefix = wire_prefix(&bootstrap->asked_nodes[0].prefix);
+    struct gs_snapshot chunk = {.op = GS_SNAPSHOT_CHUNK, .count = 1, .prefixes = &prefix};
+    if (answer->part != bootstrap->root.part_count + bootstrap->leaf_parts ||
+        answer->body.length > GS_SNAPSHOT_PART_BYTES) {
+        return lies(core, "a part of an aggregate that was not asked for", update);
+    }
+    gs_buffer_append(leaf, answer->body.bytes, answer->body.length);
+    bootstrap->leaf_parts++;
+    if (leaf->failed != 0 || answer->body.length == GS_SNAPSHOT_PART_BYTES) {
+        return leaf->failed;
+    }
+    if (leaf->length < sizeof chunk.signature) {
+        return lies(core, "an aggregate without a signature", update);
+    }
+    chunk.body = gs_slice_make(leaf->bytes, leaf->length - sizeof chunk.signature);
+    memcpy(chunk.signature, leaf->bytes + chunk.body.length, sizeof chunk.signature);
+    bootstrap->in_parts = false;
+    int error = take_chunk(core, &chunk, update);
+    gs_buffer_close(leaf);
+    return error;
+}
+
+/* What was asked for is more than a chunk: it is opened, or is one leaf. Of those parts are asked for when no other
+ * answer is to come. */
+static int take_large(struct gs_bootstrap *bootstrap) {
+    struct gs_bootstrap_node node = bootstrap->asked_nodes[0];
+    if (node.count == 1 && bootstrap->ahead_count == 0) {
+        bootstrap->in_parts = true;
+        bootstrap->leaf_parts = 0;
+        return 0;
+    }
+    node.open = node.count > 1;
+    node.alone = node.count == 1;
+    return gs_bootstrap_push(bootstrap, &node);
+}
+
 /* END: it cannot, or this is more than a chunk. */
 static int take_end(struct gs_core *core, enum gs_snapshot_end end, struct gs_update *update) {
     struct gs_bootstrap *bootstrap = &core->bootstrap;
-    if (end == GS_SNAPSHOT_LARGE && bootstrap->question == GS_SNAPSHOT_WANT && bootstrap->asked_nodes[0].count > 1) {
-        struct gs_bootstrap_node node = bootstrap->asked_nodes[0];
-        node.open = true;
-        return gs_bootstrap_push(bootstrap, &node);
+    if (end == GS_SNAPSHOT_LARGE && bootstrap->question == GS_SNAPSHOT_WANT) {
+        return take_large(bootstrap);
     }
-    return end == GS_SNAPSHOT_LARGE  ? give_up(core, "an aggregate is too large for a snapshot", update)
+    if (bootstrap->in_parts) { /* of a version that knows no such parts */
+        return give_up(core, "an aggregate is too large for its snapshot", update);
+    }
+    return end == GS_SNAPSHOT_LARGE  ? give_up(core, "what a start needs is too large for a snapshot", update)
            : end == GS_SNAPSHOT_BUSY ? fail(core, "it has no room for another snapshot", 2000, update)
                                      : fail(core, "it cannot read its log", 2000, update);
 }
@@ -242,7 +295,7 @@ int gs_bootstrap_answer(struct gs_core *core, struct gs_peer_state *peer, struct
     } else if (answer->op == GS_SNAPSHOT_CHUNK) {
         error = take_chunk(core, answer, update);
     } else if (answer->op == GS_SNAPSHOT_CORE) {
-        error = take_part(core, answer, update);
+        error = bootstrap->in_parts ? take_leaf_part(core, answer, update) : take_part(core, answer, update);
     } else {
         error = gs_bootstrap_take_nodes(bootstrap, answer);
         error = error == GS_EFORMAT ? lies(core, "its nodes do not hash to the root it signed", update) : error;
@@ -266,12 +319,6 @@ static uint64_t leaves_of_chunk(const struct gs_bootstrap *bootstrap) {
     return leaves < GS_SNAPSHOT_CHUNK_LEAVES ? leaves : GS_SNAPSHOT_CHUNK_LEAVES;
 }
 
-static struct gs_compare_prefix wire_prefix(const struct gs_digest_prefix *prefix) {
-    struct gs_compare_prefix result = {.depth = prefix->depth};
-    memcpy(result.path, prefix->path.bytes, sizeof result.path);
-    return result;
-}
-
 static bool is_chunk(const struct gs_bootstrap *bootstrap, const struct gs_bootstrap_node *node) {
     return (node->count <= leaves_of_chunk(bootstrap) && !node->open) || node->count == 1;
 }
@@ -281,6 +328,9 @@ static int ask_ahead(struct gs_core *core, struct gs_update *update) {
     struct gs_bootstrap *bootstrap = &core->bootstrap;
     uint32_t max = bootstrap->rate > 0 ? 1 : GS_SNAPSHOT_AHEAD; /* under a cap they would come all at once */
     int error = 0;
+    if (bootstrap->asked_nodes[0].alone) {
+        return 0;
+    }
     while (error == 0 && bootstrap->asked && bootstrap->question == GS_SNAPSHOT_WANT && bootstrap->node_count > 0 &&
            bootstrap->ahead_count < max) {
         const struct gs_bootstrap_node *node = &bootstrap->nodes[bootstrap->node_count - 1];
@@ -295,6 +345,15 @@ static int ask_ahead(struct gs_core *core, struct gs_update *update) {
         error = gs_snapshot_send(bootstrap->link, &question, update);
     }
     return error;
+}
+
+static int ask_leaf_part(struct gs_core *core, struct gs_update *update) {
+    const struct gs_bootstrap *bootstrap = &core->bootstrap;
+    uint32_t part = bootstrap->root.part_count + bootstrap->leaf_parts;
+    struct gs_snapshot question = {.op = GS_SNAPSHOT_PART, .part = part};
+    return bootstrap->leaf_parts < GS_SNAPSHOT_LEAF_PARTS_MAX && part < GS_SNAPSHOT_PARTS_MAX
+               ? ask(core, &question, update)
+               : give_up(core, "an aggregate is too large for a snapshot", update);
 }
 
 /* The next subtree: a chunk, or several that are opened at once. */
@@ -340,7 +399,8 @@ static int ask_second(struct gs_core *core, struct gs_update *update) {
             memcmp(&peer->key, &bootstrap->key, sizeof peer->key) == 0) {
             continue;
         }
-        struct gs_compare question = {.op = GS_COMPARE_ASK, .vector = bootstrap->root.vector};
+        struct gs_compare question = {
+            .op = GS_COMPARE_ASK, .vector = bootstrap->root.vector, .fingerprints = bootstrap->root.fingerprints};
         gs_rng_bytes(&core->rng, &bootstrap->second_session, sizeof bootstrap->second_session);
         const struct gs_comparison session = {.peer = peer->id, .session = bootstrap->second_session};
         bootstrap->second_link = peer->id;
@@ -471,7 +531,9 @@ int gs_bootstrap_tick(struct gs_core *core, struct gs_update *update) {
         return error;
     }
     if (!bootstrap->asked) {
-        error = bootstrap->node_count > 0 ? ask_next(core, update) : go_on(core, update);
+        error = bootstrap->in_parts         ? ask_leaf_part(core, update)
+                : bootstrap->node_count > 0 ? ask_next(core, update)
+                                            : go_on(core, update);
     }
     return error == 0 ? ask_ahead(core, update) : error;
 }

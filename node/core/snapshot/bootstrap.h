@@ -4,7 +4,8 @@
  *     an empty node hears of more than GS_BOOTSTRAP_EVENTS events
  *       → ASK: root and cut, signed by the sender     cheaper than the log? else the log it is
  *       → another member, if one is linked, is asked for its root at the same cut
- *       → from the root down: what the stage does not have yet is opened, or fetched as a chunk, and staged
+ *       → from the root down: what the stage does not have yet is opened, or fetched as a chunk, and staged; an
+ *         aggregate that is larger than a chunk comes in parts
  *       → what a start needs besides, checked by a start of its own
  *       → update.install: the store becomes one that begins at a base; then the core is made anew, of the states that
  *         are in memory already (staged.h) or of the store
@@ -55,7 +56,8 @@ struct gs_bootstrap_node {
     struct gs_digest_prefix prefix;
     gs_hash hash;
     uint64_t count;
-    bool open; /* as a chunk it is too large */
+    bool open;  /* as a chunk it is too large */
+    bool alone; /* it is one leaf, and larger than a chunk */
 };
 
 struct gs_bootstrap {
@@ -84,6 +86,9 @@ struct gs_bootstrap {
     uint32_t ahead_count;
     struct gs_buffer besides; /* parts so far; owned */
     uint32_t parts;
+    bool in_parts;         /* asked_nodes[0] is one leaf that comes in parts */
+    struct gs_buffer leaf; /* … so far; owned */
+    uint32_t leaf_parts;
     gs_hash parts_hash;
     /* The other member. */
     bool confirmed;

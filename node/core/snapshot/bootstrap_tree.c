@@ -128,7 +128,7 @@ static int take_leaf(const struct gs_core *core, struct gs_reader *reader, const
     struct gs_slice name = gs_read_bin(reader, GS_CORE_NAME_MAX);
     uint64_t version = gs_read_uint(reader);
     gs_hlc updated = gs_read_uint(reader);
-    struct gs_slice state = gs_read_bin(reader, GS_SNAPSHOT_BODY_MAX);
+    struct gs_slice state = gs_read_bin(reader, GS_SNAPSHOT_LEAF_MAX);
     if (reader->error != 0 || !gs_name_split(name, &type, &id) || !gs_id_valid(type) || !gs_id_valid(id)) {
         return GS_EFORMAT;
     }
@@ -141,7 +141,7 @@ static int take_leaf(const struct gs_core *core, struct gs_reader *reader, const
     }
     int error = gs_aggregate_decode(state.bytes, state.length, NULL, &aggregate);
     if (error == 0) {
-        error = gs_digest_hash_aggregate(core, name, aggregate, &hash);
+        error = gs_digest_leaf_of(&core->bootstrap.staged.tree, name, aggregate, &hash);
     }
     if (error != 0) {
         gs_aggregate_free(aggregate);
@@ -153,7 +153,7 @@ static int take_leaf(const struct gs_core *core, struct gs_reader *reader, const
     }
     cell->version = version;
     cell->updated = updated;
-    cell->kept_bytes = (uint32_t)state.length;
+    cell->warm->kept_bytes = (uint32_t)state.length;
     return gs_staged_set(staged, &path, cell, &hash);
 }
 

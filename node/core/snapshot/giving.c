@@ -10,6 +10,8 @@
 #include "node/core/snapshot/ranges.h"
 #include "node/core/state/cells.h"
 
+#include <globalstate/parts.h>
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -27,6 +29,7 @@ void gs_giving_free(struct gs_giving *giving) {
         drop_leaves(giving);
         free(giving->leaves);
         gs_buffer_close(&giving->besides);
+        gs_buffer_close(&giving->large);
         free(giving);
     }
 }
@@ -62,21 +65,18 @@ int gs_giving_ask(struct gs_core *core, struct gs_peer_state *peer, const struct
     if (c->giving == NULL) {
         return GS_ENOMEM;
     }
-    if (!core->in_flight && gs_group_is_empty(core)) {
-        int error = gs_givings_sealed(core);
-        if (error != 0) {
-            return error;
-        }
-    }
+    /* A second region has to make the same root. */
+    c->fingerprints = ask->session >> 32 == GS_SNAPSHOT_KNOWS_FINGERPRINTS && !gs_whole_is_common(core);
     return gs_compares_tick(core, update);
 }
 
-int gs_givings_sealed(struct gs_core *core) {
+int gs_givings_sealed(struct gs_core *core, const struct gs_digest_trees *trees) {
     int error = 0;
     for (int i = 0; error == 0 && i < GS_COMPARES_MAX; i++) {
         struct gs_comparison *c = core->compares.sessions[i];
-        if (c != NULL && c->giving != NULL && c->stage == GS_COMPARING_TREE && !c->giving->written) {
-            error = gs_giving_write(core, &c->giving->besides);
+        const struct gs_digest_tree *tree = c != NULL && c->giving != NULL ? gs_comparison_choose(c, trees) : NULL;
+        if (tree != NULL && c->stage == GS_COMPARING_TREE && !c->giving->written) {
+            error = gs_giving_write(core, tree, &c->giving->besides);
             c->giving->written = true;
         }
     }
@@ -87,15 +87,15 @@ static uint32_t part_count(const struct gs_giving *giving) {
     return (uint32_t)((giving->besides.length + GS_SNAPSHOT_PART_BYTES - 1) / GS_SNAPSHOT_PART_BYTES);
 }
 
-static struct gs_slice part_of(const struct gs_giving *giving, uint32_t number) {
+static struct gs_slice part_of(const struct gs_buffer *whole, uint32_t number) {
     size_t start = (size_t)number * GS_SNAPSHOT_PART_BYTES;
-    size_t left = giving->besides.length - start;
-    return gs_slice_make(giving->besides.bytes + start, left < GS_SNAPSHOT_PART_BYTES ? left : GS_SNAPSHOT_PART_BYTES);
+    size_t left = whole->length - start;
+    return gs_slice_make(whole->bytes + start, left < GS_SNAPSHOT_PART_BYTES ? left : GS_SNAPSHOT_PART_BYTES);
 }
 
 int gs_giving_root(struct gs_core *core, struct gs_comparison *c, struct gs_update *update) {
     struct gs_giving *giving = c->giving;
-    struct gs_snapshot root = {.op = GS_SNAPSHOT_ROOT, .session = c->session};
+    struct gs_snapshot root = {.op = GS_SNAPSHOT_ROOT, .session = c->session, .fingerprints = c->fingerprints};
     if (giving->besides.length > GS_GIVING_BESIDES_MAX) {
         int error = send_end(c->peer, c->session, GS_SNAPSHOT_LARGE, update);
         gs_comparison_end(core, c);
@@ -107,7 +107,7 @@ int gs_giving_root(struct gs_core *core, struct gs_comparison *c, struct gs_upda
     root.bytes = core->stats.aggregate_bytes / 2; /* memory takes about twice what the encoding does */
     root.part_count = part_count(giving);
     for (uint32_t i = 0; i < root.part_count; i++) {
-        gs_snapshot_parts_add(&root.parts, part_of(giving, i));
+        gs_snapshot_parts_add(&root.parts, part_of(&giving->besides, i));
     }
     error = error != 0 ? error : gs_snapshot_sign(&root, &core->config.cluster, &core->config.keys, &giving->root_hash);
     error = error != 0 ? error : gs_snapshot_send(c->peer, &root, update);
@@ -157,29 +157,53 @@ void gs_snapshot_write_leaf(struct gs_slice name, uint64_t version, gs_hlc updat
     gs_write_bin(out, state.bytes, state.length);
 }
 
-/* The chunk is complete. */
-static int send_chunk(struct gs_core *core, struct gs_comparison *c, struct gs_update *update) {
+/* All leaves that were collected, which go, as one signed chunk over `body`. */
+static int make_chunk(struct gs_core *core, struct gs_comparison *c, struct gs_buffer *body,
+                      struct gs_snapshot *ret_chunk) {
     struct gs_giving *giving = c->giving;
-    struct gs_snapshot chunk = {
-        .op = GS_SNAPSHOT_CHUNK, .session = c->session, .count = 1, .prefixes = &giving->prefix};
-    struct gs_buffer body = {0};
-    c->answering = false;
-    if (giving->too_large || c->rebuild_error != 0) {
-        enum gs_snapshot_end end = giving->too_large ? GS_SNAPSHOT_LARGE : GS_SNAPSHOT_DAMAGED;
-        c->rebuild_error = 0;
-        drop_leaves(giving);
-        return send_end(c->peer, c->session, end, update);
-    }
-    gs_write_array(&body, 4 * giving->leaf_count);
+    gs_write_array(body, 4 * giving->leaf_count);
     for (uint32_t i = 0; i < giving->leaf_count; i++) {
         const struct gs_giving_leaf *leaf = &giving->leaves[i];
         gs_snapshot_write_leaf(leaf->name, leaf->version, leaf->updated,
-                               gs_slice_make(leaf->state.bytes, leaf->state.length), &body);
+                               gs_slice_make(leaf->state.bytes, leaf->state.length), body);
     }
     drop_leaves(giving);
-    chunk.body = gs_slice_make(body.bytes, body.length);
-    gs_snapshot_sign_chunk(&chunk, &giving->root_hash, &core->config.keys);
-    int error = body.failed != 0 ? body.failed : gs_snapshot_send(c->peer, &chunk, update);
+    *ret_chunk = (struct gs_snapshot){.op = GS_SNAPSHOT_CHUNK,
+                                      .session = c->session,
+                                      .count = 1,
+                                      .prefixes = &giving->prefix,
+                                      .body = gs_slice_make(body->bytes, body->length)};
+    gs_snapshot_sign_chunk(ret_chunk, &giving->root_hash, &core->config.keys);
+    return body->failed;
+}
+
+/* The one leaf is more than a chunk: whoever takes it asks for its parts. */
+static int hold_leaf(struct gs_core *core, struct gs_comparison *c) {
+    struct gs_giving *giving = c->giving;
+    struct gs_snapshot chunk;
+    gs_buffer_close(&giving->large);
+    int error = make_chunk(core, c, &giving->large, &chunk);
+    gs_buffer_append(&giving->large, chunk.signature, sizeof chunk.signature);
+    giving->large_prefix = giving->prefix;
+    return error != 0 ? error : giving->large.failed;
+}
+
+/* The chunk is complete. */
+static int send_chunk(struct gs_core *core, struct gs_comparison *c, struct gs_update *update) {
+    struct gs_giving *giving = c->giving;
+    struct gs_snapshot chunk;
+    struct gs_buffer body = {0};
+    int error = 0;
+    c->answering = false;
+    if (giving->too_large || c->rebuild_error != 0) {
+        enum gs_snapshot_end end = giving->too_large ? GS_SNAPSHOT_LARGE : GS_SNAPSHOT_DAMAGED;
+        error = giving->too_large && giving->leaf_count == 1 ? hold_leaf(core, c) : 0;
+        c->rebuild_error = 0;
+        drop_leaves(giving);
+        return error != 0 ? error : send_end(c->peer, c->session, end, update);
+    }
+    error = make_chunk(core, c, &body, &chunk);
+    error = error != 0 ? error : gs_snapshot_send(c->peer, &chunk, update);
     gs_buffer_close(&body);
     return error;
 }
@@ -205,13 +229,14 @@ static int fill(struct gs_core *core, struct gs_comparison *c, uint32_t item, st
     struct gs_slice type, id;
     gs_digest_path path = gs_digest_path_of(c->tree.key, leaf->name);
     const struct gs_aggregate *memory =
-        gs_digest_tree_find(&c->tree, &path, &found) ? gs_comparison_memory(core, &found) : NULL;
+        gs_digest_tree_find(&c->tree, &path, &found) ? gs_comparison_memory(core, c, &found) : NULL;
     struct gs_cell *cell =
         memory != NULL && gs_name_split(leaf->name, &type, &id) ? gs_cell_find(core, type, id) : NULL;
     if (cell == NULL) {
         return gs_compares_rebuild(core, c, GS_REBUILD_GIVE, item, leaf->name, update);
     }
-    int error = gs_aggregate_encode(memory, GS_ENCODE_FULL, &leaf->state);
+    int error = c->fingerprints ? gs_aggregate_encode_parts(memory, &leaf->state)
+                                : gs_aggregate_encode(memory, GS_ENCODE_FULL, &leaf->state);
     leaf->version = cell->version;
     leaf->updated = cell->updated;
     c->giving->bytes += leaf->state.length;
@@ -223,6 +248,10 @@ static int answer_want(struct gs_core *core, struct gs_comparison *c, const stru
                        struct gs_update *update) {
     struct gs_giving *giving = c->giving;
     struct gs_digest_prefix prefix = prefix_of(question->prefixes);
+    if (giving->large.length > 0 &&
+        memcmp(&giving->large_prefix, question->prefixes, sizeof giving->large_prefix) == 0) {
+        return send_end(c->peer, c->session, GS_SNAPSHOT_LARGE, update);
+    }
     drop_leaves(giving);
     giving->prefix = *question->prefixes;
     c->answering = true;
@@ -271,15 +300,23 @@ int gs_giving_rebuilt(struct gs_core *core, struct gs_comparison *c, const struc
     return error != 0 ? error : answer_next(core, c, update);
 }
 
+/* Parts of what a start needs, and behind them those of the leaf that is held: one that is not full is the last. */
 static int answer_part(const struct gs_comparison *c, const struct gs_snapshot *question, struct gs_update *update) {
-    if (question->part >= part_count(c->giving)) {
+    struct gs_giving *giving = c->giving;
+    uint32_t count = part_count(giving);
+    bool is_leaf = question->part >= count;
+    const struct gs_buffer *whole = is_leaf ? &giving->large : &giving->besides;
+    uint32_t number = is_leaf ? question->part - count : question->part;
+    if (whole->length / GS_SNAPSHOT_PART_BYTES < number || whole->length == 0) {
         return send_end(c->peer, c->session, GS_SNAPSHOT_BUSY, update);
     }
-    const struct gs_snapshot part = {.op = GS_SNAPSHOT_CORE,
-                                     .session = c->session,
-                                     .part = question->part,
-                                     .body = part_of(c->giving, question->part)};
-    return gs_snapshot_send(c->peer, &part, update);
+    const struct gs_snapshot part = {
+        .op = GS_SNAPSHOT_CORE, .session = c->session, .part = question->part, .body = part_of(whole, number)};
+    int error = gs_snapshot_send(c->peer, &part, update);
+    if (is_leaf && part.body.length < GS_SNAPSHOT_PART_BYTES) {
+        gs_buffer_close(&giving->large);
+    }
+    return error;
 }
 
 static struct gs_comparison *find(struct gs_core *core, gs_peer peer, uint64_t session) {
@@ -319,20 +356,17 @@ int gs_giving_question(struct gs_core *core, struct gs_peer_state *peer, const s
 }
 
 /* Everything, not only what no keep has yet; and attested, whether our own log needs that or not. */
-int gs_giving_write(struct gs_core *core, struct gs_buffer *out) {
+int gs_giving_write(struct gs_core *core, const struct gs_digest_tree *tree, struct gs_buffer *out) {
     struct gs_keep keep = {0};
     uint64_t kept_idempotency = core->kept_idempotency;
     uint64_t kept_ledger = core->kept_ledger;
     struct gs_idempotency_entry *unkept = core->idempotency_unkept;
-    bool attest = core->config.attest_keeps;
     core->kept_idempotency = core->kept_ledger = 0;
     core->idempotency_unkept = core->idempotency_oldest;
     for (uint32_t skip = GS_GIVING_KEYS_MAX; skip < core->idempotency.count; skip++) {
         core->idempotency_unkept = core->idempotency_unkept->newer;
     }
-    core->config.attest_keeps = true;
-    int error = gs_checkpoint_write(core, &keep);
-    core->config.attest_keeps = attest;
+    int error = gs_checkpoint_write(core, tree, &keep);
     core->kept_idempotency = kept_idempotency;
     core->kept_ledger = kept_ledger;
     core->idempotency_unkept = unkept;

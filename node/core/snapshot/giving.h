@@ -3,8 +3,9 @@
  * A snapshot is a session of compare.h with a tree at what was stored when it was asked for. What a start needs besides
  * the states (checkpoint.c: heads, what origins had witnessed, idempotency keys, conflicts) is written down at the very
  * moment at which memory was what the tree says, and cut into parts. A leaf is given from memory if that is still what
- * the leaf was made of, else the log makes it again at the cut. Root and chunks are signed. One question at a time, and
- * a few that wait for it; a bounded number of snapshots at once, each of a bounded size. */
+ * the leaf was made of, else the log makes it again at the cut. Root and chunks are signed. A leaf that is larger than
+ * a chunk is held, and taken in parts. One question at a time, and a few that wait for it; a bounded number of
+ * snapshots at once. */
 #ifndef GS_NODE_CORE_GIVING_H
 #define GS_NODE_CORE_GIVING_H
 
@@ -36,6 +37,9 @@ struct gs_giving {
     uint32_t leaf_count, leaf_capacity;
     size_t bytes;
     bool too_large;
+    /* The last leaf that was one by itself: as the chunk would be, and its signature behind it; owned. */
+    struct gs_buffer large;
+    struct gs_compare_prefix large_prefix;
 };
 
 int gs_giving_ask(struct gs_core *core, struct gs_peer_state *peer, const struct gs_snapshot *ask,
@@ -43,7 +47,7 @@ int gs_giving_ask(struct gs_core *core, struct gs_peer_state *peer, const struct
 int gs_giving_question(struct gs_core *core, struct gs_peer_state *peer, const struct gs_snapshot *question,
                        struct gs_update *update);
 /* Memory is what a tree taken now says: snapshots that wait for one write down the rest. */
-int gs_givings_sealed(struct gs_core *core);
+int gs_givings_sealed(struct gs_core *core, const struct gs_digest_trees *trees);
 /* The session has its tree. */
 int gs_giving_root(struct gs_core *core, struct gs_comparison *c, struct gs_update *update);
 int gs_giving_rebuilt(struct gs_core *core, struct gs_comparison *c, const struct gs_rebuild_slot *slot,
@@ -52,7 +56,7 @@ void gs_giving_free(struct gs_giving *giving);
 
 /* What a start needs besides the states, as one canonical array: [checkpoint, (first, last, entries) of each journal].
  */
-int gs_giving_write(struct gs_core *core, struct gs_buffer *out);
+int gs_giving_write(struct gs_core *core, const struct gs_digest_tree *tree, struct gs_buffer *out);
 
 /* The same read back; borrowed from the bytes. GS_EFORMAT. */
 struct gs_besides {

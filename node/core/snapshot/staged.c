@@ -5,6 +5,7 @@
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/tools/table.h"
+#include "node/core/write/spend.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -30,9 +31,10 @@ static void forget(struct gs_staged *staged, struct gs_slice name) {
     }
 }
 
+/* Leaves borrow their names from cells: one goes before the other. */
 int gs_staged_set(struct gs_staged *staged, const gs_digest_path *path, struct gs_cell *cell, const gs_hash *hash) {
-    forget(staged, cell->entry.key);
-    int error = gs_table_insert(&staged->cells, &cell->entry);
+    int error = gs_staged_remove(staged, path, cell->entry.key);
+    error = error != 0 ? error : gs_table_insert(&staged->cells, &cell->entry);
     if (error != 0) {
         gs_cell_free(cell);
         return error;
@@ -81,11 +83,11 @@ int gs_staged_restore(struct gs_core *core, struct gs_staged *staged, uint64_t p
     for (struct gs_table_entry *entry = gs_table_next(&core->cells, NULL); entry != NULL;
          entry = gs_table_next(&core->cells, entry)) {
         struct gs_cell *cell = (struct gs_cell *)entry;
-        cell->kept_version = cell->version;
+        cell->warm->kept_version = cell->version;
         cell->kept_position = position;
         core->stats.aggregates++;
         core->stats.aggregate_bytes += gs_aggregate_bytes(cell->aggregate);
-        if (gs_cell_changed(core, cell) != 0) {
+        if (gs_cell_changed(core, cell) != 0 || gs_spend_restored(core, cell) != 0) {
             return GS_ENOMEM;
         }
     }

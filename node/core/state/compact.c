@@ -17,6 +17,8 @@
 #include "node/core/origins/stable.h"
 #include "node/core/replica.h"
 
+#include <globalstate/parts.h>
+
 enum {
     LOOK_MS = 1000,          /* between two looks, if the first cell is not stable */
     STEP_MS = 20,            /* between two steps, if there is more to do */
@@ -29,8 +31,10 @@ void gs_compact_forget(struct gs_core *core, struct gs_cell *cell) {
     if (!cell->unclean) {
         return;
     }
-    *(cell->unclean_older != NULL ? &cell->unclean_older->unclean_newer : &compaction->oldest) = cell->unclean_newer;
-    *(cell->unclean_newer != NULL ? &cell->unclean_newer->unclean_older : &compaction->newest) = cell->unclean_older;
+    *(cell->warm->unclean_older != NULL ? &cell->warm->unclean_older->warm->unclean_newer : &compaction->oldest) =
+        cell->warm->unclean_newer;
+    *(cell->warm->unclean_newer != NULL ? &cell->warm->unclean_newer->warm->unclean_older : &compaction->newest) =
+        cell->warm->unclean_older;
     cell->unclean = false;
     core->stats.unclean--;
 }
@@ -39,9 +43,9 @@ void gs_compact_changed(struct gs_core *core, struct gs_cell *cell) {
     struct gs_compaction *compaction = &core->compaction;
     gs_compact_forget(core, cell);
     cell->unclean = true;
-    cell->unclean_older = compaction->newest;
-    cell->unclean_newer = NULL;
-    *(compaction->newest != NULL ? &compaction->newest->unclean_newer : &compaction->oldest) = cell;
+    cell->warm->unclean_older = compaction->newest;
+    cell->warm->unclean_newer = NULL;
+    *(compaction->newest != NULL ? &compaction->newest->warm->unclean_newer : &compaction->oldest) = cell;
     compaction->newest = cell;
     core->stats.unclean++;
 }
@@ -66,10 +70,10 @@ static bool is_stable(const struct gs_cell *cell, const struct gs_vector *stable
     return true;
 }
 
-static int clean(struct gs_core *core, struct gs_cell *cell) {
+/* GS_EBUSY: there are more parts than one step takes. */
+static int clean(struct gs_core *core, struct gs_cell *cell, size_t *bytes) {
     size_t before = gs_aggregate_bytes(cell->aggregate);
-    const struct gs_stability stability = {.stable = gs_aggregate_context(cell->aggregate), .keep_places = true};
-    int error = gs_aggregate_compact(cell->aggregate, &stability);
+    int error = gs_aggregate_compact_parts(cell->aggregate, true, *bytes + GS_PARTS_STEP_BYTES, bytes);
     size_t after = gs_aggregate_bytes(cell->aggregate);
     core->stats.aggregate_bytes = core->stats.aggregate_bytes - before + after;
     core->stats.compacted_bytes += before > after ? before - after : 0;
@@ -87,15 +91,27 @@ int gs_compact_consider(struct gs_core *core) {
     int error = gs_stable_everywhere(core, &stable, &known);
     size_t bytes = 0;
     uint32_t cells = 0;
-    while (error == 0 && known && compaction->oldest != NULL && cells < CELLS_MAX && bytes < BYTES_MAX &&
-           is_stable(compaction->oldest, &stable)) {
+    const struct gs_cell *waiting = NULL;
+    while (error == 0 && known && compaction->oldest != NULL && compaction->oldest != waiting && cells < CELLS_MAX &&
+           bytes < BYTES_MAX && is_stable(compaction->oldest, &stable)) {
         struct gs_cell *cell = compaction->oldest;
-        bytes += gs_aggregate_bytes(cell->aggregate);
+        if (!gs_aggregate_has_parts(cell->aggregate) && gs_cell_waits(core, cell, compaction->large_mono_ms)) {
+            waiting = waiting != NULL ? waiting : cell;
+            gs_compact_changed(core, cell); /* to the end */
+            continue;
+        }
         cells++;
-        gs_compact_forget(core, cell);
-        error = clean(core, cell);
+        error = clean(core, cell, &bytes);
+        if (!gs_aggregate_has_parts(cell->aggregate)) {
+            gs_cell_looked(core, cell, &compaction->large_mono_ms);
+        }
+        if (error != GS_EBUSY) {
+            gs_compact_forget(core, cell);
+        }
     }
-    compaction->mono_ms = core->mono_ms + (cells == CELLS_MAX || bytes >= BYTES_MAX ? STEP_MS : LOOK_MS);
+    bool more = cells == CELLS_MAX || bytes >= BYTES_MAX || error == GS_EBUSY;
+    compaction->mono_ms = core->mono_ms + (more ? STEP_MS : LOOK_MS);
+    error = error == GS_EBUSY ? 0 : error;
     gs_vector_close(&stable);
     return error;
 }

@@ -10,7 +10,8 @@ struct gs_cell;
 /* Cells that changed since they were cleaned, by their last change. */
 struct gs_compaction {
     struct gs_cell *oldest, *newest;
-    uint64_t mono_ms; /* the next step not before */
+    uint64_t mono_ms;       /* the next step not before */
+    uint64_t large_mono_ms; /* a large aggregate is not cleaned before */
 };
 
 /* An aggregate has changed; its cell goes. */

@@ -1,6 +1,7 @@
 #include "node/core/state/document.h"
 
 #include <globalstate/expiry.h>
+#include <globalstate/fields.h>
 #include <globalstate/json_document.h>
 #include <globalstate/rights.h>
 
@@ -182,19 +183,20 @@ int gs_document_write_open(const struct gs_document *document, struct gs_namer n
     const struct gs_context nothing = {0};
     gs_document_write_vector(document->is_volatile ? &nothing : gs_aggregate_context(document->aggregate), namer, out);
     gs_json_name(out, "state");
-    int error = gs_schema_write_json(document->schema, document->aggregate, out);
+    const struct gs_aggregate *shown = document->shown != NULL ? document->shown : document->aggregate;
+    int error = gs_schema_write_json(document->schema, shown, out);
     if (error != 0) {
         return error;
     }
     gs_json_array(out, "conflicts");
     struct conflict_writer writer = {.document = document, .namer = namer, .out = out};
-    error = gs_aggregate_visit_conflicts(document->aggregate, write_conflict, &writer);
+    error = gs_aggregate_visit_conflicts(shown, write_conflict, &writer);
     if (error != 0) {
         return error;
     }
     gs_json_end_array(out);
     struct rights_writer rights = {.namer = namer, .out = out};
-    error = document->is_volatile ? 0 : gs_aggregate_visit_rights(document->aggregate, write_rights, &rights);
+    error = document->is_volatile ? 0 : gs_aggregate_visit_rights(shown, write_rights, &rights);
     if (error != 0) {
         return error;
     }
@@ -207,6 +209,11 @@ int gs_document_write_open(const struct gs_document *document, struct gs_namer n
         gs_json_time(out, "expiresAt", expiry.at_ms);
     }
     gs_json_text(out, "region", document->region);
+    if (document->home != NULL) {
+        gs_json_object(out, "home");
+        gs_json_text(out, "region", document->home);
+        gs_json_end_object(out);
+    }
     return out->failed;
 }
 

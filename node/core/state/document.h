@@ -23,9 +23,11 @@ struct gs_document {
     uint64_t version;
     gs_hlc updated;
     const char *region; /* that shows it */
+    const char *home;   /* the region that decides about it; NULL: none does */
     const struct gs_aggregate *aggregate;
-    const struct gs_schema *schema; /* whose aliases are shown; NULL: none */
-    bool is_volatile;               /* in no log: its vector is empty, and rights are not anybody's */
+    const struct gs_aggregate *shown; /* whose fields the document has: gs_aggregate_pick; NULL: the aggregate's */
+    const struct gs_schema *schema;   /* whose aliases are shown; NULL: none */
+    bool is_volatile;                 /* in no log: its vector is empty, and rights are not anybody's */
 };
 
 /* Appends the whole object. GS_ENOMEM. */

@@ -17,7 +17,9 @@
 enum {
     PER_TICK = 256,      /* deletions, so that a thousand at once hold nobody up */
     RETRY_MS = 20,       /* there was no room in the open group */
+    LOADING_MS = 50,     /* for a state to come into memory */
     BUSY_MS = 250,       /* this node takes no writes */
+    ELSEWHERE_MS = 1000, /* another region decides about it */
     START_MS = 5000,     /* others may have moved the moment while this node was away: it hears of that first */
     REFUSED_MS = 60000,  /* the state did not allow it: this should not be */
     TURNS_MAX = 8,       /* regions that wait for one another */
@@ -69,13 +71,22 @@ static bool find_end(const struct gs_cell *cell, struct gs_expiry *ret_expiry) {
     return has;
 }
 
-int gs_expiry_follow(struct gs_core *core, struct gs_cell *cell) {
-    struct gs_expiries *expiries = &core->expiries;
+uint64_t gs_expiry_at(const struct gs_cell *cell) {
     struct gs_expiry expiry;
-    if (!find_end(cell, &expiry)) {
-        gs_expiry_forget(core, cell);
-        return 0;
+    return find_end(cell, &expiry) ? expiry.at_ms : 0;
+}
+
+int gs_expiry_follow(struct gs_core *core, struct gs_cell *cell) {
+    struct gs_expiry expiry;
+    if (find_end(cell, &expiry)) {
+        return gs_expiry_put(core, cell, expiry.at_ms);
     }
+    gs_expiry_forget(core, cell);
+    return 0;
+}
+
+int gs_expiry_put(struct gs_core *core, struct gs_cell *cell, uint64_t at_ms) {
+    struct gs_expiries *expiries = &core->expiries;
     if (cell->expiry == 0) {
         if (gs_array_reserve((void **)&expiries->heap, &expiries->capacity, expiries->count, sizeof *expiries->heap) !=
             0) {
@@ -83,7 +94,7 @@ int gs_expiry_follow(struct gs_core *core, struct gs_cell *cell) {
         }
         cell->expiry = ++expiries->count;
     }
-    settle(expiries, cell->expiry - 1, (struct gs_due){.ms = expiry.at_ms, .cell = cell});
+    settle(expiries, cell->expiry - 1, (struct gs_due){.ms = at_ms, .cell = cell});
     return 0;
 }
 
@@ -125,11 +136,14 @@ static int delete_parts(struct gs_core *core, const struct gs_cell *cell, const 
         paths[i] = gs_read_str(&reader, SIZE_MAX);
         ops[i] = (struct gs_op){.kind = GS_OP_UNSET, .path = {.depth = 1, .names = &paths[i]}, .leaves_rights = true};
     }
-    const struct gs_write_change fields = {
-        .aggregate_type = cell->type, .aggregate_id = cell->id, .kind = GS_WRITE_BACK, .ops = ops, .op_count = count};
+    const struct gs_write_change fields = {.aggregate_type = gs_cell_type(cell),
+                                           .aggregate_id = gs_cell_id(cell),
+                                           .kind = GS_WRITE_BACK,
+                                           .ops = ops,
+                                           .op_count = count};
     struct gs_write parts = *whole;
     parts.changes = &fields;
-    error = error != 0 ? error : gs_write_parts(core, &parts);
+    error = error != 0 ? error : gs_write_parts(core, &parts, true);
     gs_buffer_close(&names);
     gs_arena_close(&arena);
     return error == GS_EBUSY || error == GS_ETOOBIG ? 0 : error;
@@ -138,14 +152,26 @@ static int delete_parts(struct gs_core *core, const struct gs_cell *cell, const 
 /* 0, GS_EBUSY, GS_EINVAL, or a failure of the core. */
 static int delete_cell(struct gs_core *core, const struct gs_cell *cell) {
     static const char type[] = "gs.expired";
-    const struct gs_write_change change = {
-        .aggregate_type = cell->type, .aggregate_id = cell->id, .kind = GS_WRITE_DELETE, .leaves_pool = true};
+    const struct gs_write_change change = {.aggregate_type = gs_cell_type(cell),
+                                           .aggregate_id = gs_cell_id(cell),
+                                           .kind = GS_WRITE_DELETE,
+                                           .leaves_pool = true};
     const struct gs_write write = {
         .event_type = gs_slice_make(type, sizeof type - 1), .internal = true, .change_count = 1, .changes = &change};
     int error = gs_write_own(core, &write);
     if (error == GS_EBUSY) {
         int failed = delete_parts(core, cell, &write);
         error = failed != 0 ? failed : error;
+    }
+    return error;
+}
+
+/* Those at the top of the heap whose states are not in memory. */
+static int ask_for_due(struct gs_core *core) {
+    const struct gs_expiries *expiries = &core->expiries;
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && core->stats.cold > 0 && i < expiries->count && i < 2 * PER_TICK; i++) {
+        error = expiries->heap[i].ms <= core->now_ms ? gs_cold_ask(core, expiries->heap[i].cell) : 0;
     }
     return error;
 }
@@ -160,10 +186,22 @@ int gs_expiry_tick(struct gs_core *core) {
         expiries->not_before_mono_ms = core->mono_ms + (core->waiting_for_peers ? START_MS : BUSY_MS);
         return 0;
     }
+    if (ask_for_due(core) != 0) {
+        return GS_ENOMEM;
+    }
     for (int i = 0; i < PER_TICK && expiries->count > 0 && expiries->heap[0].ms <= core->now_ms; i++) {
         struct gs_cell *cell = expiries->heap[0].cell;
+        if (cell->aggregate == NULL) { /* it is on its way; one that cannot be read holds nobody up */
+            uint64_t later_ms = core->now_ms + (cell->unreadable ? REFUSED_MS : LOADING_MS);
+            settle(expiries, 0, (struct gs_due){.ms = later_ms, .cell = cell});
+            continue;
+        }
         struct gs_expiry expiry;
         bool has = find_end(cell, &expiry);
+        if (!gs_home_is_here(core, gs_cell_type(cell), gs_cell_id(cell))) { /* its home does, wherever that goes */
+            settle(expiries, 0, (struct gs_due){.ms = core->now_ms + ELSEWHERE_MS, .cell = cell});
+            continue;
+        }
         uint64_t turn_ms = has ? expiry.at_ms + patience(core, &expiry.by) : UINT64_MAX;
         int error = turn_ms <= core->now_ms ? delete_cell(core, cell) : 0;
         if (error == GS_EBUSY) {

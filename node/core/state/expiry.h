@@ -31,6 +31,9 @@ struct gs_expiries {
 
 /* An aggregate has changed. 0 or GS_ENOMEM. */
 int gs_expiry_follow(struct gs_core *core, struct gs_cell *cell);
+/* When the cell's aggregate ends, 0: never; and one that is not in memory ends then. 0 or GS_ENOMEM. */
+uint64_t gs_expiry_at(const struct gs_cell *cell);
+int gs_expiry_put(struct gs_core *core, struct gs_cell *cell, uint64_t at_ms);
 /* The cell is about to go. */
 void gs_expiry_forget(struct gs_core *core, struct gs_cell *cell);
 /* The core starts: what is due waits until others had time to tell of later moments. */

@@ -28,13 +28,13 @@ struct gs_leaving_requests {
 struct gs_idempotency_entry {
     struct gs_table_entry entry; /* key: `name` */
     struct gs_idempotency_entry *newer;
-    uint64_t number;  /* 1, 2, 3 … */
+    uint64_t number; /* 1, 2, 3 … */
+    uint32_t version_count;
     uint8_t name[20]; /* key ‖ item, big-endian */
     uint8_t request[16];
     gs_origin origin;
     uint64_t seq;
     gs_hlc clock;
-    uint32_t version_count;
     uint64_t versions[]; /* of the aggregates it changed, after it */
 };
 

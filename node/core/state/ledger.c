@@ -177,8 +177,8 @@ static void write_entry(const struct meeting *meeting, struct gs_slice path, con
                         struct gs_buffer *out) {
     const struct gs_cell *cell = meeting->cell;
     uint32_t count = conflict->count < VALUES_MAX ? conflict->count : VALUES_MAX;
-    gs_buffer_append(out, cell->type.bytes, cell->type.length);
-    gs_buffer_append(out, cell->id.bytes, cell->id.length);
+    gs_buffer_append(out, gs_cell_type(cell).bytes, gs_cell_type(cell).length);
+    gs_buffer_append(out, gs_cell_id(cell).bytes, gs_cell_id(cell).length);
     gs_write_array(out, 5);
     gs_write_str(out, path.bytes, path.length);
     gs_write_uint(out, (uint64_t)conflict->type);
@@ -213,8 +213,8 @@ int gs_ledger_restore(struct gs_ledger *ledger, uint64_t fingerprint, size_t typ
 
 static int add(const struct meeting *meeting, uint64_t fingerprint, const struct gs_buffer *bytes) {
     struct gs_ledger *ledger = &meeting->core->ledger;
-    int error = gs_ledger_restore(ledger, fingerprint, meeting->cell->type.length, meeting->cell->id.length,
-                                  gs_slice_make(bytes->bytes, bytes->length));
+    int error = gs_ledger_restore(ledger, fingerprint, gs_cell_type(meeting->cell).length,
+                                  gs_cell_id(meeting->cell).length, gs_slice_make(bytes->bytes, bytes->length));
     if (error == 0) {
         ledger->newest->group = meeting->core->recovering ? 0 : meeting->core->open.number;
     }
@@ -245,7 +245,7 @@ int gs_ledger_meet(struct gs_core *core, struct gs_cell *cell, const struct gs_d
     if (!alone && gs_aggregate_context(cell->aggregate)->count < 2) {
         return 0; /* only one origin has ever written here */
     }
-    return gs_aggregate_visit_conflicts(cell->aggregate, record, &meeting);
+    return gs_aggregate_visit_met(cell->aggregate, delta, record, &meeting);
 }
 
 /* An event as a value: its id, as the API shows it. */

@@ -101,13 +101,53 @@ void gs_ledger_write_entry(const struct gs_core *core, const struct gs_ledger_en
     gs_json_end_object(out);
 }
 
-static bool is_wanted(const struct gs_ledger_entry *entry, const struct gs_command *command) {
-    return (command->list_before == 0 || entry->number < command->list_before) &&
-           (command->list_type.length == 0 || (gs_slice_compare(entry->type, command->list_type) == 0 &&
-                                               gs_slice_compare(entry->id, command->list_id) == 0));
+/* Who wrote the values, and when they met; `ret_writers` (optional) has room for `max`. */
+static uint32_t read_writers(const struct gs_ledger_entry *entry, struct gs_conflict_writer *ret_writers, uint32_t max,
+                             gs_hlc *ret_met) {
+    struct gs_reader reader;
+    size_t names = entry->type.length + entry->id.length;
+    gs_hlc met = 0;
+    gs_reader_init(&reader, entry->bytes + names, entry->length - names);
+    gs_read_array_exact(&reader, 5);
+    (void)gs_skip_value(&reader); /* path, type and rule */
+    (void)gs_skip_value(&reader);
+    (void)gs_skip_value(&reader);
+    gs_hlc updated = gs_read_uint(&reader);
+    uint32_t count = gs_read_array(&reader, UINT32_MAX);
+    for (uint32_t i = 0; i < count; i++) {
+        struct gs_conflict_writer writer;
+        gs_read_array_exact(&reader, VALUE_MEMBERS);
+        gs_read_bin_exact(&reader, writer.origin.bytes, GS_ORIGIN_SIZE);
+        writer.seq = gs_read_uint(&reader);
+        met = gs_hlc_observe(met, gs_read_uint(&reader));
+        for (int left = VALUE_MEMBERS - 3; left > 0; left--) {
+            (void)gs_skip_value(&reader);
+        }
+        if (ret_writers != NULL && i < max) {
+            ret_writers[i] = writer;
+        }
+    }
+    *ret_met = met != 0 ? met : updated;
+    return count;
 }
 
-/* One item: the names, for whoever may not see them all, and the document. */
+static bool is_of_time(const struct gs_ledger_entry *entry, const struct gs_command *command) {
+    gs_hlc met = 0;
+    if (command->list_to_ms == 0) {
+        return true;
+    }
+    (void)read_writers(entry, NULL, 0, &met);
+    return gs_hlc_ms(met) >= command->list_from_ms && gs_hlc_ms(met) <= command->list_to_ms;
+}
+
+static bool is_wanted(const struct gs_ledger_entry *entry, const struct gs_command *command) {
+    return (command->list_before == 0 || entry->number < command->list_before) &&
+           (command->list_type.length == 0 || gs_slice_compare(entry->type, command->list_type) == 0) &&
+           (command->list_id.length == 0 || gs_slice_compare(entry->id, command->list_id) == 0) &&
+           is_of_time(entry, command);
+}
+
+/* One item: the names, for whoever may not see them all or looks for others, and the document. */
 static int write_item(struct gs_core *core, struct gs_command *command, const struct gs_ledger_entry *entry,
                       struct gs_conflict_item *item) {
     struct gs_buffer json = {0};
@@ -116,12 +156,20 @@ static int write_item(struct gs_core *core, struct gs_command *command, const st
     const void *copy = error == 0 ? gs_arena_copy(&command->arena, json.bytes, json.length) : NULL;
     const void *type = gs_arena_copy(&command->arena, entry->type.bytes, entry->type.length);
     const void *id = gs_arena_copy(&command->arena, entry->id.bytes, entry->id.length);
+    gs_hlc met = 0;
+    uint32_t count = read_writers(entry, NULL, 0, &met);
+    struct gs_conflict_writer *writers = gs_arena_alloc(&command->arena, (count + 1) * sizeof *writers);
+    if (writers != NULL) {
+        (void)read_writers(entry, writers, count, &met);
+    }
     *item = (struct gs_conflict_item){.number = entry->number,
                                       .type = gs_slice_make(type, entry->type.length),
                                       .id = gs_slice_make(id, entry->id.length),
-                                      .json = gs_slice_make(copy, json.length)};
+                                      .json = gs_slice_make(copy, json.length),
+                                      .writers = writers,
+                                      .writer_count = count};
     gs_buffer_close(&json);
-    return error != 0 ? error : copy == NULL || type == NULL || id == NULL ? GS_ENOMEM : 0;
+    return error != 0 ? error : copy == NULL || type == NULL || id == NULL || writers == NULL ? GS_ENOMEM : 0;
 }
 
 int gs_ledger_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {

@@ -25,6 +25,10 @@ static bool is_after(const struct gs_table_entry *entry, struct gs_slice key) {
 
 /* The place of the first key that is greater than `key`: after everything else, it is one past the last block's end. */
 static struct gs_order_place place_after(const struct gs_order *order, struct gs_slice key) {
+    const struct gs_order_block *last = order->block_count > 0 ? order->blocks[order->block_count - 1] : NULL;
+    if (last != NULL && !is_after(last->entries[last->count - 1], key)) { /* names that come in order */
+        return (struct gs_order_place){.block = order->block_count - 1, .index = last->count};
+    }
     uint32_t low = 0;
     uint32_t high = order->block_count; /* the first block that begins after `key` */
     while (low < high) {
@@ -170,4 +174,51 @@ struct gs_table_entry *gs_order_after(const struct gs_order *order, struct gs_sl
 struct gs_table_entry *gs_order_next(const struct gs_order *order, struct gs_order_place *place) {
     place->index++;
     return entry_at(order, place);
+}
+
+struct gs_table_entry *gs_order_from(const struct gs_order *order, struct gs_slice key,
+                                     struct gs_order_place *ret_place) {
+    *ret_place = place_after(order, key);
+    if (ret_place->index > 0 &&
+        gs_slice_compare(order->blocks[ret_place->block]->entries[ret_place->index - 1]->key, key) == 0) {
+        ret_place->index--;
+    }
+    return entry_at(order, ret_place);
+}
+
+struct gs_table_entry *gs_order_previous(const struct gs_order *order, struct gs_order_place *place) {
+    if (place->index == 0) {
+        if (place->block == 0) {
+            return NULL;
+        }
+        place->block--;
+        place->index = order->blocks[place->block]->count;
+    }
+    place->index--;
+    return order->blocks[place->block]->entries[place->index];
+}
+
+struct gs_table_entry *gs_order_until(const struct gs_order *order, struct gs_slice key,
+                                      struct gs_order_place *ret_place) {
+    *ret_place = place_after(order, key);
+    return gs_order_previous(order, ret_place);
+}
+
+size_t gs_order_guess(const struct gs_order *order, struct gs_slice after, struct gs_slice last) {
+    struct gs_order_place from = place_after(order, after);
+    struct gs_order_place to = place_after(order, last);
+    if (to.block <= from.block + 1) {
+        return gs_order_count(order, after, last);
+    }
+    return (size_t)((double)(to.block - from.block) * (double)order->count / order->block_count);
+}
+
+size_t gs_order_count(const struct gs_order *order, struct gs_slice after, struct gs_slice last) {
+    struct gs_order_place from = place_after(order, after);
+    struct gs_order_place to = place_after(order, last);
+    size_t count = to.index;
+    for (uint32_t i = from.block; i < to.block; i++) {
+        count += order->blocks[i]->count;
+    }
+    return to.block >= from.block && count > from.index ? count - from.index : 0;
 }

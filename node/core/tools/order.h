@@ -35,5 +35,16 @@ void gs_order_remove(struct gs_order *order, struct gs_slice key);
 struct gs_table_entry *gs_order_after(const struct gs_order *order, struct gs_slice key,
                                       struct gs_order_place *ret_place);
 struct gs_table_entry *gs_order_next(const struct gs_order *order, struct gs_order_place *place);
+/* The same from the first entry whose key is not less than `key`. */
+struct gs_table_entry *gs_order_from(const struct gs_order *order, struct gs_slice key,
+                                     struct gs_order_place *ret_place);
+/* Backwards: the last entry whose key is not greater than `key`, or NULL; then the one before it, and so on. */
+struct gs_table_entry *gs_order_until(const struct gs_order *order, struct gs_slice key,
+                                      struct gs_order_place *ret_place);
+struct gs_table_entry *gs_order_previous(const struct gs_order *order, struct gs_order_place *place);
+/* How many keys are greater than `after` and not greater than `last`; O(blocks between them). */
+size_t gs_order_count(const struct gs_order *order, struct gs_slice after, struct gs_slice last);
+/* About as many, in O(log n): for who compares costs. Exact where they are few. */
+size_t gs_order_guess(const struct gs_order *order, struct gs_slice after, struct gs_slice last);
 
 #endif

@@ -3,10 +3,11 @@
 #include <globalstate/error.h>
 
 #include <sodium.h>
+#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { BUCKETS_MIN = 64 };
+enum { BUCKETS_MIN = 64, AHEAD = 8 /* buckets whose entries memory fetches before they are looked at */ };
 
 static uint64_t hash_key(const struct gs_table *table, struct gs_slice key) {
     _Static_assert(sizeof table->secret == crypto_shorthash_KEYBYTES, "the secret is SipHash's key");
@@ -17,14 +18,20 @@ static uint64_t hash_key(const struct gs_table *table, struct gs_slice key) {
     return hash;
 }
 
+/* What belongs into a bucket that is not in use yet is in the one that it will be parted from. */
+static size_t place_of(const struct gs_table *table, uint64_t hash) {
+    size_t place = hash & (table->bucket_capacity - 1);
+    return place < table->bucket_count ? place : place - table->bucket_capacity / 2;
+}
+
 static struct gs_table_entry **bucket_of(const struct gs_table *table, uint64_t hash) {
-    return &table->buckets[hash & (table->bucket_count - 1)];
+    return &table->buckets[place_of(table, hash)];
 }
 
 void gs_table_close(struct gs_table *table) {
     free(table->buckets);
     table->buckets = NULL;
-    table->bucket_count = 0;
+    table->bucket_count = table->bucket_capacity = 0;
     table->count = 0;
 }
 
@@ -41,27 +48,78 @@ struct gs_table_entry *gs_table_find(const struct gs_table *table, struct gs_sli
 }
 
 static int grow(struct gs_table *table) {
-    size_t old_count = table->bucket_count;
-    size_t count = old_count == 0 ? BUCKETS_MIN : old_count * 2;
-    struct gs_table_entry **old = table->buckets;
-    struct gs_table_entry **buckets = calloc(count, sizeof *buckets);
-    if (buckets == NULL) {
-        return GS_ENOMEM;
+    if (table->bucket_count == table->bucket_capacity) {
+        size_t capacity = table->bucket_capacity == 0 ? BUCKETS_MIN : table->bucket_capacity * 2;
+        struct gs_table_entry **buckets = realloc(table->buckets, capacity * sizeof(struct gs_table_entry *));
+        if (buckets == NULL) {
+            return GS_ENOMEM;
+        }
+        table->buckets = buckets;
+        table->bucket_capacity = capacity;
     }
-    table->buckets = buckets;
-    table->bucket_count = count;
-    for (size_t i = 0; i < old_count; i++) {
-        struct gs_table_entry *entry = old[i];
-        while (entry != NULL) {
-            struct gs_table_entry *next = entry->next;
-            struct gs_table_entry **bucket = bucket_of(table, entry->hash);
-            entry->next = *bucket;
-            *bucket = entry;
-            entry = next;
+    if (table->bucket_count == 0) {
+        memset(table->buckets, 0, BUCKETS_MIN * sizeof(struct gs_table_entry *));
+        table->bucket_count = BUCKETS_MIN;
+        return 0;
+    }
+    size_t fresh = table->bucket_count++;
+    struct gs_table_entry **link = &table->buckets[fresh - table->bucket_capacity / 2];
+    __builtin_prefetch(link[AHEAD]); /* BUCKETS_MIN are there at least */
+    table->buckets[fresh] = NULL;
+    while (*link != NULL) {
+        struct gs_table_entry *entry = *link;
+        if ((entry->hash & (table->bucket_capacity - 1)) == fresh) {
+            *link = entry->next;
+            entry->next = table->buckets[fresh];
+            table->buckets[fresh] = entry;
+        } else {
+            link = &entry->next;
         }
     }
-    free(old);
     return 0;
+}
+
+/* Its hash is known. */
+static int insert_new(struct gs_table *table, struct gs_table_entry *entry, struct gs_table_entry **ret_there) {
+    if (table->count >= table->bucket_count && grow(table) != 0 && table->bucket_count == 0) {
+        return GS_ENOMEM;
+    }
+    struct gs_table_entry **bucket = bucket_of(table, entry->hash);
+    struct gs_table_entry *there = *bucket;
+    while (there != NULL && (there->hash != entry->hash || gs_slice_compare(there->key, entry->key) != 0)) {
+        there = there->next;
+    }
+    *ret_there = there;
+    if (there == NULL) {
+        entry->next = *bucket;
+        *bucket = entry;
+        table->count++;
+    }
+    return 0;
+}
+
+int gs_table_insert_new(struct gs_table *table, struct gs_table_entry *entry, struct gs_table_entry **ret_there) {
+    entry->hash = hash_key(table, entry->key);
+    return insert_new(table, entry, ret_there);
+}
+
+int gs_table_insert_all(struct gs_table *table, struct gs_table_entry *const *entries, size_t count) {
+    bool is_empty = table->bucket_count == 0;
+    struct gs_table_entry *there = NULL;
+    int error = 0;
+    for (size_t i = 0; i < count; i++) {
+        entries[i]->hash = hash_key(table, entries[i]->key);
+        if (!is_empty) {
+            __builtin_prefetch(bucket_of(table, entries[i]->hash));
+        }
+    }
+    for (size_t i = 0; !is_empty && i < count; i++) {
+        __builtin_prefetch(*bucket_of(table, entries[i]->hash));
+    }
+    for (size_t i = 0; error == 0 && there == NULL && i < count; i++) {
+        error = insert_new(table, entries[i], &there);
+    }
+    return there != NULL ? GS_EINVAL : error;
 }
 
 int gs_table_insert(struct gs_table *table, struct gs_table_entry *entry) {
@@ -86,16 +144,23 @@ void gs_table_remove(struct gs_table *table, struct gs_table_entry *entry) {
     table->count--;
 }
 
+struct gs_table_entry *gs_table_bucket(const struct gs_table *table, size_t bucket) {
+    return table->buckets[bucket];
+}
+
 struct gs_table_entry *gs_table_next(const struct gs_table *table, const struct gs_table_entry *entry) {
     size_t bucket = 0;
     if (entry != NULL) {
         if (entry->next != NULL) {
             return entry->next;
         }
-        bucket = (entry->hash & (table->bucket_count - 1)) + 1;
+        bucket = place_of(table, entry->hash) + 1;
     }
     while (bucket < table->bucket_count && table->buckets[bucket] == NULL) {
         bucket++;
+    }
+    if (bucket + AHEAD < table->bucket_count) {
+        __builtin_prefetch(table->buckets[bucket + AHEAD]);
     }
     return bucket < table->bucket_count ? table->buckets[bucket] : NULL;
 }

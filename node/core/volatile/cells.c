@@ -95,11 +95,10 @@ static void count_bytes(struct gs_volatile *all, struct gs_volatile_cell *cell) 
     all->bytes += cell->bytes;
 }
 
-/* Request threads forget what they have of it. */
+/* Request threads forget what they have of it. Also where they have nothing: whoever follows it hears of it by this. */
 static int unpublish(struct gs_volatile_cell *cell, struct gs_update *update) {
-    bool published = cell->published;
     cell->published = false;
-    return published ? gs_update_publish(update, NULL, cell->entry.key) : 0;
+    return gs_update_publish(update, NULL, cell->entry.key);
 }
 
 static struct gs_volatile_cell *add_cell(struct gs_volatile *all, struct gs_slice type, struct gs_slice id,
@@ -165,6 +164,8 @@ int gs_volatile_put(struct gs_core *core, struct gs_volatile_state *state, struc
         gs_volatile_send_soon(core);
     }
     int error = list(all, cell, was_listed);
+    error =
+        error != 0 ? error : gs_indexes_follow(core, cell->type, cell->id, exists(cell) ? cell->aggregate : NULL, true);
     return error != 0 ? error : unpublish(cell, update);
 }
 
@@ -204,7 +205,8 @@ int gs_volatile_expire(struct gs_core *core, struct gs_update *update) {
     while (error == 0 && all->cells.count > 0 && all->due[0]->due_mono_ms <= core->mono_ms) {
         struct gs_volatile_cell *cell = all->due[0];
         if (cell->until_mono_ms <= core->mono_ms) {
-            error = remove_first(all, update);
+            error = gs_indexes_follow(core, cell->type, cell->id, NULL, true);
+            error = error != 0 ? error : remove_first(all, update);
         } else {
             cell->due_mono_ms = cell->until_mono_ms;
             sink(all, cell, all->cells.count);

@@ -246,7 +246,7 @@ static int fill_result(struct gs_core *core, struct gs_command *command, uint32_
     result->region = gs_arena_copy(&command->arena, core->self->region, strlen(core->self->region) + 1);
     for (uint32_t i = 0; i < write->change_count && result->region != NULL; i++) {
         const struct gs_write_change *change = &write->changes[i];
-        if (command->want_views) {
+        if (command->want_views || command->want_tags) {
             const struct gs_volatile_cell *cell = gs_volatile_find(core, change->aggregate_type, change->aggregate_id);
             result->changes[i].view = gs_volatile_view(core, cell, change->aggregate_type, change->aggregate_id);
             if (result->changes[i].view == NULL) {

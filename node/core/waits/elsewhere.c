@@ -18,11 +18,13 @@ static int need(struct gs_vector *needed, const gs_origin *origin, uint64_t seq)
     return seq > gs_vector_seq(needed, origin) ? gs_vector_set(needed, &head) : 0;
 }
 
-static int need_shown(const struct gs_core *core, const struct gs_write *write, struct gs_vector *needed) {
+static int need_shown(struct gs_core *core, const struct gs_write *write, struct gs_vector *needed) {
     int error = 0;
     for (uint32_t i = 0; i < write->change_count; i++) {
-        const struct gs_cell *cell =
-            gs_cell_find(core, write->changes[i].aggregate_type, write->changes[i].aggregate_id);
+        struct gs_cell *cell = gs_cell_find(core, write->changes[i].aggregate_type, write->changes[i].aggregate_id);
+        if (cell != NULL && gs_cold_fetch(core, cell) != 0) {
+            return gs_vector_copy(needed, &core->stored); /* what it shows is among that */
+        }
         const struct gs_context *context = cell != NULL ? gs_aggregate_context(cell->aggregate) : NULL;
         for (uint32_t j = 0; context != NULL && error == 0 && j < context->count; j++) {
             const gs_origin *origin = &context->entries[j].origin;
@@ -32,7 +34,7 @@ static int need_shown(const struct gs_core *core, const struct gs_write *write, 
     return error;
 }
 
-static int list_needed(const struct gs_core *core, const struct gs_command *command, struct gs_vector *needed) {
+static int list_needed(struct gs_core *core, const struct gs_command *command, struct gs_vector *needed) {
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < command->write_count; i++) {
         const struct gs_write_result *result = &command->results[i];

@@ -65,7 +65,8 @@ static int64_t count_gift(const struct gs_core *core, const struct gs_rights_que
     bool first = false;
     bool wanted = is_wanted_here(core, question, path, &first);
     int error = gs_aggregate_visit_rights(cell->aggregate, find_held, &holding);
-    if (error == 0 && holding.pool > 0 && gs_keeper_is_self(core, cell->type, cell->id)) { /* the transfer draws it */
+    if (error == 0 && holding.pool > 0 &&
+        gs_keeper_is_self(core, gs_cell_type(cell), gs_cell_id(cell))) { /* the transfer draws it */
         holding.held = holding.held < INT64_MAX - holding.pool ? holding.held + holding.pool : INT64_MAX;
     }
     if (error != 0 || holding.held <= 0 || first) {
@@ -95,8 +96,11 @@ static int give(struct gs_core *core, const struct gs_cell *cell, const struct g
     gs_write_int(&number, gift);
     struct gs_op op = {.kind = GS_OP_TRANSFER, .path = *path, .target = *to, .has_target = true};
     op.value = gs_slice_make(number.bytes, number.length);
-    struct gs_write_change change = {
-        .aggregate_type = cell->type, .aggregate_id = cell->id, .kind = GS_WRITE_OPS, .ops = &op, .op_count = 1};
+    struct gs_write_change change = {.aggregate_type = gs_cell_type(cell),
+                                     .aggregate_id = gs_cell_id(cell),
+                                     .kind = GS_WRITE_OPS,
+                                     .ops = &op,
+                                     .op_count = 1};
     struct gs_write write = {
         .event_type = gs_slice_make(type, sizeof type - 1), .internal = true, .change_count = 1, .changes = &change};
     int error = number.failed != 0 ? GS_ENOMEM : gs_write_own(core, &write);
@@ -106,12 +110,15 @@ static int give(struct gs_core *core, const struct gs_cell *cell, const struct g
 
 int gs_rights_asked(struct gs_core *core, struct gs_peer_state *peer, const struct gs_rights_question *question) {
     const struct gs_origin_state *asker = gs_registry_find(core, &question->asker);
-    const struct gs_cell *cell = gs_cell_find(core, question->type, question->id);
+    struct gs_cell *cell = gs_cell_find(core, question->type, question->id);
     const struct gs_path path = {.depth = question->depth, .names = question->names};
     bool writes = !core->store_away && !core->waiting_for_peers && !core->retired && !core->bootstrap.active;
     bool known = asker != NULL && asker->is_latest && memcmp(&asker->key, &peer->key, sizeof peer->key) == 0;
     if (!writes || !known || cell == NULL || !may_give(core, peer)) {
         return 0;
+    }
+    if (cell->aggregate == NULL) { /* it asks again */
+        return gs_cold_ask(core, cell);
     }
     int64_t gift = count_gift(core, question, cell, &path);
     if (gift <= 0) {

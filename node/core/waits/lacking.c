@@ -91,7 +91,7 @@ static int compare_sources(const void *a, const void *b) {
 /* What nobody has drawn counts as its keeper's, who draws it to give it. */
 static void add_pool(struct search *search, struct counter *counter) {
     struct gs_keeper *keeper = &counter->keeper;
-    gs_keeper_find(search->core, search->cell->type, search->cell->id, keeper);
+    gs_keeper_find(search->core, gs_cell_type(search->cell), gs_cell_id(search->cell), keeper);
     if (keeper->origin == search->core->self) {
         counter->held = add(counter->held, keeper->draws ? counter->pool : 0);
     }
@@ -132,7 +132,7 @@ static int add_sources(struct search *search, const struct gs_rights *rights, st
 /* The counter as it is known from an earlier change, or new. NULL: there are too many, or no memory. */
 static struct counter *obtain(struct search *search, const struct gs_rights *rights) {
     uint8_t name[16];
-    gs_rights_name(search->cell->type, search->cell->id, &rights->path, name);
+    gs_rights_name(gs_cell_type(search->cell), gs_cell_id(search->cell), &rights->path, name);
     for (uint32_t i = 0; i < search->count; i++) {
         if (memcmp(search->counters[i].lacking.counter, name, sizeof name) == 0) {
             return &search->counters[i];
@@ -183,7 +183,7 @@ static int find_counters(struct search *search, const struct gs_command *command
         for (uint32_t j = 0; j < write->change_count && error != GS_ENOMEM; j++) {
             const struct gs_write_change *change = &write->changes[j];
             search->cell = gs_cell_find(search->core, change->aggregate_type, change->aggregate_id);
-            if (search->cell == NULL) {
+            if (search->cell == NULL || search->cell->aggregate == NULL) { /* the write waits for that first */
                 continue;
             }
             error = gs_write_resolve_ops(search->core, search->cell->aggregate, change, search->arena, &search->ops,
@@ -231,8 +231,8 @@ static int64_t count_missing(const struct gs_core *core, const struct counter *c
 static int ask(struct gs_core *core, const struct gs_command *command, const struct counter *counter,
                struct gs_update *update) {
     struct gs_rights_question question = {.asker = core->self->origin,
-                                          .type = counter->cell->type,
-                                          .id = counter->cell->id,
+                                          .type = gs_cell_type(counter->cell),
+                                          .id = gs_cell_id(counter->cell),
                                           .depth = counter->path.depth,
                                           .since_ms = command->waiting.since_ms};
     int64_t missing = count_missing(core, counter);

@@ -1,6 +1,7 @@
 #include "node/core/waits/waits.h"
 #include "node/core/exchange/update.h"
 #include "node/core/replica.h"
+#include "node/core/show/show.h"
 #include "node/core/write/write.h"
 
 #include <stdlib.h>
@@ -17,8 +18,12 @@ int gs_waits_add(struct gs_core *core, const struct gs_wait *wait, struct gs_upd
         return GS_ENOMEM;
     }
     uint64_t look = core->mono_ms + GS_WAIT_LOOK_MS;
-    uint64_t until = wait->command->waiting.until_mono_ms;
+    uint64_t until = wait->reads           ? wait->command->newest.until_mono_ms
+                     : wait->homes_end > 0 ? wait->command->waiting.home_until_mono_ms
+                                           : wait->command->waiting.until_mono_ms;
+    waits->any_reads = waits->any_reads || wait->reads;
     look = until < look ? until : look;
+    look = wait->look_mono_ms != 0 && wait->look_mono_ms < look ? wait->look_mono_ms : look;
     waits->look_mono_ms = waits->count == 0 || look < waits->look_mono_ms ? look : waits->look_mono_ms;
     waits->list[waits->count++] = *wait;
     return 0;
@@ -34,13 +39,15 @@ int gs_waits_step(struct gs_core *core, struct gs_update *update) {
     uint32_t count = waits->count;
     int error = 0;
     waits->count = 0;
-    waits->news = false;
+    waits->news = waits->any_reads = false;
     for (uint32_t i = 0; i < count; i++) {
         struct gs_wait wait = waits->list[i];
         if (error != 0) {
             waits->list[waits->count++] = wait;
         } else if (wait.is_stored) {
             error = gs_elsewhere_look(core, &wait, update);
+        } else if (wait.reads) {
+            error = gs_read_command(core, wait.command, update);
         } else {
             error = gs_write_command(core, wait.command, update);
         }
@@ -57,6 +64,7 @@ void gs_waits_notice(struct gs_core *core, const struct gs_delta *delta) {
     if (core->waits.count == 0) {
         return;
     }
+    core->waits.news = core->waits.news || core->waits.any_reads;
     bool ours = gs_origin_equal(&delta->origin, &core->self->origin);
     for (uint32_t i = 0; !core->waits.news && i < delta->count; i++) {
         const struct gs_change *change = &delta->changes[i];

@@ -1,5 +1,5 @@
-/* Writes that found no room in the open group, or came before the node may write: a bounded ring, first in, first out.
- */
+/* Writes that found no room in the open group, or came before the node may write: a bounded ring, first in, first out,
+ * but that those which go in parts let others pass. */
 #include "node/core/write/backlog.h"
 #include "node/core/exchange/update.h"
 #include "node/core/replica.h"
@@ -58,7 +58,7 @@ int gs_backlog_drain(struct gs_core *core, struct gs_update *update) {
         if (error != 0) {
             return error;
         }
-        if (core->backlog_count == before) {
+        if (core->backlog_count == before && !command->in_parts) {
             /* No room again: it went to the back; keep the order. */
             gs_backlog_unpop(core, command);
             return 0;

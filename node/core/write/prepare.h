@@ -27,12 +27,13 @@ int gs_write_resolve_ops(const struct gs_core *core, const struct gs_aggregate *
                          const struct gs_write_change *change, struct gs_arena *arena, const struct gs_op **ret_ops,
                          uint32_t *ret_count, struct gs_problem *problem);
 /* the ops as every live member can read them: while one cannot read what counts once, an op that a client named is
- * refused (GS_EOLDREGION, at PREFIX/N/once), and what leads a counter back is a plain increment. */
-int gs_once_admit(const struct gs_core *core, const struct gs_write_change *change, struct gs_arena *arena,
-                  const struct gs_op **ops, uint32_t count, struct gs_problem *problem);
+ * refused (GS_EOLDREGION, at PREFIX/N/once), and what leads a counter back is a plain increment. So is a reset refused
+ * while one cannot read seasons. */
+int gs_readable_admit(const struct gs_core *core, const struct gs_write_change *change, struct gs_arena *arena,
+                      const struct gs_op **ops, uint32_t count, struct gs_problem *problem);
 /* The same for what they became: a bounded counter takes them in a form of its own. */
-int gs_once_check(const struct gs_core *core, const struct gs_write_change *change, const struct gs_op *ops,
-                  uint32_t count, const struct gs_delta *delta, struct gs_problem *problem);
+int gs_readable_check(const struct gs_core *core, const struct gs_write_change *change, const struct gs_op *ops,
+                      uint32_t count, const struct gs_delta *delta, struct gs_problem *problem);
 /* What a change is prepared against. */
 struct gs_write_target {
     const struct gs_aggregate *aggregate; /* borrowed */
@@ -64,9 +65,10 @@ int gs_write_prepare_part(struct gs_core *core, const struct gs_write *write, si
 
 /* For an event that is too large for the writer. True if it is so by what it takes away. */
 bool gs_write_has_parts(const struct gs_event *event);
-/* Writes the first of what goes as events of their own, until the rest fits into one. 0; GS_EBUSY: go on in the next
- * group; GS_ETOOBIG: there was nothing to part; else a failure of the core. */
-int gs_write_parts(struct gs_core *core, const struct gs_write *write);
+/* Writes the first of what goes as events of their own, until the rest fits into one; one alone if the write
+ * `may_wait`. 0; GS_EBUSY: go on in the next group; GS_ETOOBIG: there was nothing to part; else a failure of the core.
+ */
+int gs_write_parts(struct gs_core *core, const struct gs_write *write, bool may_wait);
 /* Applies an event of the node's own that is in the group. 0 or a failure of the core. */
 int gs_write_apply(struct gs_core *core, const struct gs_event *event);
 

@@ -10,6 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum { READS_PER_TICK = 16 /* of states that are not in memory: everything else waits for them */ };
+
 struct gs_spend_note {
     struct gs_spend_note *next;
     size_t type_length, id_length;
@@ -172,31 +174,40 @@ static bool may_leave_rights(const struct gs_aggregate *aggregate, const struct 
     return false;
 }
 
-int gs_spend_notice(struct gs_core *core, const struct gs_cell *cell, const struct gs_delta *delta) {
-    if (core->recovering || !may_leave_rights(cell->aggregate, delta) || !gs_aggregate_exists(cell->aggregate)) {
-        return 0; /* after a start all are looked at */
-    }
-    struct gs_spend_note *note = malloc(sizeof *note + cell->type.length + cell->id.length);
+static int note(struct gs_core *core, const struct gs_cell *cell) {
+    struct gs_spend_note *note = malloc(sizeof *note + gs_cell_type(cell).length + gs_cell_id(cell).length);
     if (note == NULL) {
         return GS_ENOMEM;
     }
     *note = (struct gs_spend_note){
-        .next = core->spend_notes, .type_length = cell->type.length, .id_length = cell->id.length};
-    memcpy(note->bytes, cell->type.bytes, cell->type.length);
-    memcpy(note->bytes + cell->type.length, cell->id.bytes, cell->id.length);
+        .next = core->spend_notes, .type_length = gs_cell_type(cell).length, .id_length = gs_cell_id(cell).length};
+    memcpy(note->bytes, gs_cell_type(cell).bytes, gs_cell_type(cell).length);
+    memcpy(note->bytes + gs_cell_type(cell).length, gs_cell_id(cell).bytes, gs_cell_id(cell).length);
     core->spend_notes = note;
     return 0;
+}
+
+int gs_spend_notice(struct gs_core *core, const struct gs_cell *cell, const struct gs_delta *delta) {
+    bool left = may_leave_rights(cell->aggregate, delta) && gs_aggregate_exists(cell->aggregate);
+    return left ? note(core, cell) : 0;
+}
+
+int gs_spend_restored(struct gs_core *core, const struct gs_cell *cell) {
+    bool left =
+        cell->aggregate != NULL ? gs_aggregate_visit_rights(cell->aggregate, is_there, NULL) != 0 : cell->leaves_rights;
+    return left ? note(core, cell) : 0;
 }
 
 static int spend_of(struct gs_core *core, const struct gs_cell *cell) {
     static const char type[] = "gs.rights.spent";
     struct gs_arena arena = {0};
-    struct spending spending = {.core = core, .type = cell->type, .id = cell->id, .arena = &arena, .only_unset = true};
+    struct spending spending = {
+        .core = core, .type = gs_cell_type(cell), .id = gs_cell_id(cell), .arena = &arena, .only_unset = true};
     int error = gs_aggregate_visit_rights(cell->aggregate, look_at_counter, &spending);
     core->keepers.left = core->keepers.left || spending.left;
     if (error == 0 && spending.count > 0) {
-        struct gs_write_change change = {.aggregate_type = cell->type,
-                                         .aggregate_id = cell->id,
+        struct gs_write_change change = {.aggregate_type = gs_cell_type(cell),
+                                         .aggregate_id = gs_cell_id(cell),
                                          .kind = GS_WRITE_BACK,
                                          .ops = spending.ops,
                                          .op_count = spending.count};
@@ -210,14 +221,26 @@ static int spend_of(struct gs_core *core, const struct gs_cell *cell) {
     return error;
 }
 
+/* 0, GS_EBUSY, or a failure of the core. */
+static int spend_if_left(struct gs_core *core, struct gs_cell *cell) {
+    if (cell->aggregate == NULL && !cell->leaves_rights) {
+        return 0;
+    }
+    int error = gs_cold_fetch(core, cell);
+    if (error != 0) {
+        return error == GS_ENOMEM ? error : error == GS_ESTORE ? GS_EBUSY : 0; /* a damaged one holds nobody up */
+    }
+    error = spend_of(core, cell);
+    return error == GS_EINVAL ? 0 : error;
+}
+
 static int look_everywhere(struct gs_core *core) {
     int error = 0;
     for (struct gs_table_entry *entry = gs_table_next(&core->cells, NULL); entry != NULL && error == 0;
          entry = gs_table_next(&core->cells, entry)) {
-        error = spend_of(core, (struct gs_cell *)entry);
-        error = error == GS_EINVAL ? 0 : error;
+        error = gs_spend_restored(core, (struct gs_cell *)entry);
     }
-    core->spend_looked = error == 0;
+    core->spend_again = error != 0;
     return error;
 }
 
@@ -226,13 +249,13 @@ int gs_spend_tick(struct gs_core *core) {
         core->retired || core->must_reload || core->halted) {
         return 0;
     }
-    int error = core->spend_looked ? 0 : look_everywhere(core);
-    while (error == 0 && core->spend_notes != NULL) {
+    int error = core->spend_again ? look_everywhere(core) : 0;
+    for (int reads = 0; error == 0 && core->spend_notes != NULL && reads < READS_PER_TICK;) {
         struct gs_spend_note *note = core->spend_notes;
-        const struct gs_cell *cell = gs_cell_find(core, gs_slice_make(note->bytes, note->type_length),
-                                                  gs_slice_make(note->bytes + note->type_length, note->id_length));
-        error = cell != NULL ? spend_of(core, cell) : 0;
-        error = error == GS_EINVAL ? 0 : error;
+        struct gs_cell *cell = gs_cell_find(core, gs_slice_make(note->bytes, note->type_length),
+                                            gs_slice_make(note->bytes + note->type_length, note->id_length));
+        reads += cell != NULL && cell->aggregate == NULL ? 1 : 0;
+        error = cell != NULL ? spend_if_left(core, cell) : 0;
         if (error == 0) {
             core->spend_notes = note->next;
             free(note);

@@ -26,7 +26,9 @@ int gs_spend_unset_ops(const struct gs_core *core, const struct gs_write_change 
 
 /* A delta was applied: notes the aggregate if rights of ours may be left of what it took away. 0 or GS_ENOMEM. */
 int gs_spend_notice(struct gs_core *core, const struct gs_cell *cell, const struct gs_delta *delta);
-/* Spends what is left of those that were noted; once after a start, of all. 0 or a failure of the core. */
+/* The same of a cell that a start has found. */
+int gs_spend_restored(struct gs_core *core, const struct gs_cell *cell);
+/* Spends what is left of those that were noted. 0 or a failure of the core. */
 int gs_spend_tick(struct gs_core *core);
 void gs_spend_close(struct gs_core *core);
 

@@ -21,10 +21,11 @@ static const struct gs_origin_state *find_region(const struct gs_core *core, str
 
 /* NULL if the region may get the rights; else why not. */
 static const char *why_not(const struct gs_core *core, const struct gs_origin_state *state) {
-    if (state == NULL) {
+    /* A life whose first batch has only been heard of may be lost before anybody has it, and the rights with it. */
+    if (state == NULL || gs_vector_seq(&core->applied, &state->origin) == 0) {
         return "is no region that has written anything here yet";
     }
-    if (!state->is_latest) {
+    if (!gs_registry_is_present(core, state)) {
         return "is an origin that its region has given up: nobody could spend the rights";
     }
     if (state->forked) {

@@ -77,9 +77,12 @@ static int fill_change(struct gs_core *core, struct gs_cell *cell, struct gs_com
     ret_change->vector_json = vector.failed == 0 ? gs_arena_copy(&command->arena, vector.bytes, vector.length) : NULL;
     gs_buffer_close(&vector);
     if (command->want_views) {
-        ret_change->view = gs_cell_view(core, cell, cell->type, cell->id);
+        ret_change->view = gs_cell_show(core, cell, gs_cell_type(cell), gs_cell_id(cell), &command->fields);
+    } else if (command->want_tags) {
+        ret_change->view = gs_cell_tag(cell);
     }
-    bool complete = ret_change->vector_json != NULL && (!command->want_views || ret_change->view != NULL);
+    bool wanted = command->want_views || command->want_tags;
+    bool complete = ret_change->vector_json != NULL && (!wanted || ret_change->view != NULL);
     return complete ? 0 : GS_ENOMEM;
 }
 
@@ -186,7 +189,7 @@ static int accept_write(struct gs_core *core, struct gs_command *command, const 
         if (error != 0) {
             return error;
         }
-        cell->last_own_seq = event->seq;
+        cell->warm->last_own_seq = event->seq;
         versions[i] = cell->version;
     }
     result->origin = core->self->origin;
@@ -231,8 +234,8 @@ static int remember_answer(struct gs_core *core, const struct gs_write *write, i
 
 /* Is this the request's own fault? What the node could not do at the moment may be asked for again. */
 static bool is_final(int error) {
-    static const int passing[] = {GS_ENOMEM,     GS_EOVERLOADED, GS_ESTORE, GS_EIO,      GS_EBUSY,
-                                  GS_EUNCERTAIN, GS_ESHUTDOWN,   GS_ECLOCK, GS_ERETIRED, GS_EIDEMPOTENCY};
+    static const int passing[] = {GS_ENOMEM,    GS_EOVERLOADED, GS_ESTORE,   GS_EIO,          GS_EBUSY, GS_EUNCERTAIN,
+                                  GS_ESHUTDOWN, GS_ECLOCK,      GS_ERETIRED, GS_EIDEMPOTENCY, GS_EHOME};
     for (size_t i = 0; i < sizeof passing / sizeof passing[0]; i++) {
         if (error == passing[i]) {
             return false;
@@ -283,7 +286,7 @@ static int carry_out(struct gs_core *core, struct gs_command *command, uint32_t 
 /* A write that takes away too much for one event. GS_EBUSY: the rest waits for the next group. */
 static int carry_out_parts(struct gs_core *core, struct gs_command *command, uint32_t index, uint64_t *group) {
     int error = waive_preconditions(command, index);
-    error = error != 0 ? error : gs_write_parts(core, &command->writes[index]);
+    error = error != 0 ? error : gs_write_parts(core, &command->writes[index], command->write_count == 1);
     if (error == GS_ETOOBIG && command->in_parts) {
         error = 0; /* what is left fits */
     }
@@ -407,6 +410,13 @@ int gs_write_own(struct gs_core *core, const struct gs_write *write) {
     if (gs_clocks_are_off(core)) {
         return GS_EBUSY;
     }
+    for (uint32_t i = 0; i < write->change_count; i++) {
+        struct gs_cell *cell = gs_cell_find(core, write->changes[i].aggregate_type, write->changes[i].aggregate_id);
+        int cold = cell != NULL ? gs_cold_fetch(core, cell) : 0;
+        if (cold != 0) {
+            return cold == GS_ENOMEM ? cold : GS_EBUSY;
+        }
+    }
     struct gs_arena arena = {0};
     struct gs_prepared prepared = {0};
     struct gs_write_result result = {0};
@@ -428,7 +438,7 @@ int gs_write_apply(struct gs_core *core, const struct gs_event *event) {
         struct gs_cell *cell = gs_cell_get(core, event->changes[i].aggregate_type, event->changes[i].aggregate_id);
         error = cell == NULL ? GS_ENOMEM : gs_cell_apply(core, cell, &event->changes[i].delta);
         if (error == 0) {
-            cell->last_own_seq = event->seq;
+            cell->warm->last_own_seq = event->seq;
         }
     }
     return error != 0 ? error : gs_closing_apply(core, &core->self->origin, event);
@@ -437,7 +447,9 @@ int gs_write_apply(struct gs_core *core, const struct gs_event *event) {
 void gs_write_begin(const struct gs_core *core, struct gs_command *command) {
     memset(&command->waiting, 0, sizeof command->waiting);
     command->waiting.until_mono_ms = core->mono_ms + command->wait_ms;
-    command->waiting.since_ms = core->now_ms;
+    command->waiting.home_until_mono_ms =
+        core->mono_ms + (command->wait_ms > GS_HOME_WAIT_MS ? command->wait_ms : GS_HOME_WAIT_MS);
+    command->waiting.since_ms = gs_homes_turn_ms(core);
     command->results = NULL;
     command->problem.code = 0;
 }
@@ -452,6 +464,11 @@ static void note_before(const struct gs_core *core, struct gs_command *command) 
             *before = (struct gs_write_before){0};
             if (cell != NULL) {
                 *before = (struct gs_write_before){.version = cell->version, .moves = cell->moves};
+            }
+            if (cell != NULL && change->precondition.has_etag) {
+                char etag[GS_ETAG_SIZE];
+                gs_cell_etag(cell, etag);
+                before->etag_held = strcmp(etag, change->precondition.etag) == 0;
             }
         }
     }
@@ -468,7 +485,9 @@ static void pass_over_moves(const struct gs_core *core, struct gs_command *comma
             uint32_t moves = cell != NULL ? cell->moves - before->moves : 0;
             if (moves > 0 && cell->version == before->version + moves) {
                 change->precondition.version += moves;
-                change->precondition.has_etag = false;
+                if (before->etag_held) {
+                    gs_cell_etag(cell, change->precondition.etag);
+                }
             }
         }
     }
@@ -527,6 +546,31 @@ static bool stops_asking(struct gs_command *command, uint32_t index) {
     return asked;
 }
 
+/* The writes from `first` to `end` wait for their homes (`*ret_waits`), or one is refused for lack of them: then
+ * `*ret_failed` is its number, and else `end`. */
+static int gather_homes(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end, bool *ret_waits,
+                        uint32_t *ret_failed, struct gs_update *update) {
+    enum gs_home_ready ready = GS_HOME_HERE;
+    *ret_failed = end;
+    int error = gs_homes_gather(core, command, first, end, &ready, ret_failed, update);
+    *ret_waits = ready == GS_HOME_COMING;
+    if (*ret_waits && command->waiting.before != NULL) { /* it may be at another write than when it lacked rights */
+        note_before(core, command);
+    }
+    return error;
+}
+
+/* Homes that came for writes of which nothing was written. 0 or GS_ENOMEM. */
+static int leave_homes(struct gs_core *core, const struct gs_command *command) {
+    int error = 0;
+    for (uint32_t i = 0; core->homes.types.count > 0 && i < command->write_count && error == 0; i++) {
+        if (command->results[i].at_home && command->results[i].seq == 0) {
+            error = gs_homes_look_at_unused(core, &command->writes[i]);
+        }
+    }
+    return error;
+}
+
 /* One after another. `*ret_waits`: the command goes on when rights have come. */
 static int carry_out_all(struct gs_core *core, struct gs_command *command, bool *ret_waits, struct gs_update *update) {
     for (uint32_t i = command->waiting.next; i < command->write_count; i++) {
@@ -537,7 +581,16 @@ static int carry_out_all(struct gs_core *core, struct gs_command *command, bool 
             }
             continue;
         }
-        int error = carry_out(core, command, i, &command->waiting.group);
+        uint32_t refused = i + 1;
+        bool known = core->homes.types.count == 0 || gs_idempotency_known(core, command, i) != NULL;
+        int error = known ? 0 : gather_homes(core, command, i, i + 1, ret_waits, &refused, update);
+        if (error != 0 || *ret_waits) {
+            return error;
+        }
+        if (refused == i) {
+            continue;
+        }
+        error = carry_out(core, command, i, &command->waiting.group);
         if (error == 0 && command->results[i].error == GS_EBOUND) {
             error = await_rights(core, command, i, i + 1, ret_waits, update);
             if (error == 0 && !*ret_waits && stops_asking(command, i)) {
@@ -584,12 +637,25 @@ int gs_write_command(struct gs_core *core, struct gs_command *command, struct gs
     if (core->waiting_for_peers || (full && core->writer.count > 0)) {
         return gs_backlog_push(core, command, update);
     }
+    int lost = 0;
+    if (gs_cold_holds_write(core, command, update, &lost) || lost != 0) {
+        return lost;
+    }
     if (open_results(core, command) != 0) {
         return refuse(command, GS_ENOMEM, update);
     }
     uint32_t failing = 0;
     bool waits = false;
-    int error = rehearse(core, command, &failing);
+    int error = 0;
+    if (command->atomic && command->write_count > 1 && core->homes.types.count > 0 &&
+        count_known(core, command, &failing) == 0) {
+        error = gather_homes(core, command, 0, command->write_count, &waits, &failing, update);
+        if (error != 0 || waits) {
+            return error;
+        }
+        error = failing < command->write_count ? GS_EHOME : 0;
+    }
+    error = error != 0 ? error : rehearse(core, command, &failing);
     if (error == GS_EBUSY) {
         command->results = NULL;
         return gs_backlog_push(core, command, update);
@@ -615,6 +681,7 @@ int gs_write_command(struct gs_core *core, struct gs_command *command, struct gs
         return failed;
     }
     int unremembered = error == 0 ? remember_refusals(core, command, &command->waiting.group) : 0;
+    unremembered = unremembered != 0 ? unremembered : leave_homes(core, command);
     if (unremembered != 0) {
         command->error = unremembered;
         (void)gs_update_answer(update, command);

@@ -1,6 +1,6 @@
 /* All or nothing: an atomic command is carried out on copies of the aggregates first. If every write would be accepted,
- * the same writes on the real ones are bound to be: nothing else runs in between. Only atomic commands with several
- * writes pay for the copies. */
+ * the same writes on the real ones are bound to be: nothing else runs in between. An aggregate is copied when a second
+ * write comes to it. */
 #include "node/core/exchange/update.h"
 #include "node/core/log/group.h"
 #include "node/core/replica.h"
@@ -13,7 +13,9 @@
 struct copy {
     struct gs_slice type;
     struct gs_slice id;
-    struct gs_aggregate *aggregate; /* owned */
+    const struct gs_aggregate *real;
+    const struct gs_delta *first;   /* of the first write, until there is a copy to apply it to */
+    struct gs_aggregate *aggregate; /* owned; NULL until then */
     uint64_t version;
 };
 
@@ -37,13 +39,25 @@ const struct gs_aggregate *gs_scratch_aggregate(const struct gs_write_scratch *s
                                                 const struct gs_write_change *change, uint64_t *ret_version) {
     const struct copy *copy = find_copy(scratch, change);
     *ret_version = copy->version;
-    return copy->aggregate;
+    return copy->aggregate != NULL ? copy->aggregate : copy->real;
+}
+
+static int catch_up(struct copy *copy) {
+    if (copy->aggregate != NULL || copy->first == NULL) {
+        return 0;
+    }
+    copy->aggregate = gs_aggregate_clone(copy->real, NULL);
+    return copy->aggregate != NULL ? gs_aggregate_apply(copy->aggregate, copy->first) : GS_ENOMEM;
 }
 
 static int add_copies(struct gs_write_scratch *scratch, const struct gs_write *write) {
     for (uint32_t i = 0; i < write->change_count; i++) {
         const struct gs_write_change *change = &write->changes[i];
-        if (find_copy(scratch, change) != NULL) {
+        struct copy *copy = find_copy(scratch, change);
+        if (copy != NULL) {
+            if (catch_up(copy) != 0) {
+                return GS_ENOMEM;
+            }
             continue;
         }
         if (gs_array_reserve((void **)&scratch->copies, &scratch->capacity, scratch->count, sizeof *scratch->copies) !=
@@ -51,15 +65,10 @@ static int add_copies(struct gs_write_scratch *scratch, const struct gs_write *w
             return GS_ENOMEM;
         }
         const struct gs_cell *cell = gs_cell_find(scratch->core, change->aggregate_type, change->aggregate_id);
-        struct copy *copy = &scratch->copies[scratch->count];
-        copy->type = change->aggregate_type;
-        copy->id = change->aggregate_id;
-        copy->version = cell != NULL ? cell->version : 0;
-        copy->aggregate = gs_aggregate_clone(cell != NULL ? cell->aggregate : scratch->core->empty, NULL);
-        if (copy->aggregate == NULL) {
-            return GS_ENOMEM;
-        }
-        scratch->count++;
+        scratch->copies[scratch->count++] = (struct copy){.type = change->aggregate_type,
+                                                          .id = change->aggregate_id,
+                                                          .real = cell != NULL ? cell->aggregate : scratch->core->empty,
+                                                          .version = cell != NULL ? cell->version : 0};
     }
     return 0;
 }
@@ -78,7 +87,9 @@ static int rehearse_one(struct gs_core *core, struct gs_write_scratch *scratch, 
     }
     for (uint32_t i = 0; error == 0 && i < write->change_count; i++) {
         struct copy *copy = find_copy(scratch, &write->changes[i]);
-        error = gs_aggregate_apply(copy->aggregate, &prepared.event.changes[i].delta);
+        const struct gs_delta *delta = &prepared.event.changes[i].delta;
+        copy->first = copy->aggregate == NULL ? delta : NULL;
+        error = copy->aggregate != NULL ? gs_aggregate_apply(copy->aggregate, delta) : 0;
         copy->version++;
     }
     if (error == 0) {

@@ -1,12 +1,14 @@
 /* Writes that take away more than one event holds: a DELETE of a board of 100,000 members, a document without them. The
- * first parts of what goes become events of their own, in as many groups as they need; the write itself takes the rest
- * and is answered. Each part is an unset like any other, which every version reads and beside which new writes stay.
- * Who reads in between sees the collection shrink. */
+ * first parts of what goes become events of their own, one in a group, so that others write in between; the write
+ * itself takes the rest and is answered. Each part is an unset like any other, which every version reads and beside
+ * which new writes stay. Who reads in between sees the collection shrink. */
 #include "node/core/replica.h"
 #include "node/core/write/prepare.h"
 
-/* Half of what an event may have: sizes are estimated, and the write has something to bring, too. */
-enum { PART_BYTES = GS_EVENT_BYTES_MAX / 2 };
+enum {
+    PART_BYTES = GS_EVENT_BYTES_MAX / 2, /* sizes are estimated, and the write has something to bring, too */
+    TURN_BYTES = GS_EVENT_BYTES_MAX / 4  /* for so much others wait */
+};
 
 /* The size of a delta without what it takes away; SIZE_MAX when out of memory. */
 static size_t measure_brought(const struct gs_delta *delta) {
@@ -57,12 +59,12 @@ static int apply_to_bases(const struct gs_write *write, const struct gs_event *e
     return error;
 }
 
-int gs_write_parts(struct gs_core *core, const struct gs_write *write) {
+int gs_write_parts(struct gs_core *core, const struct gs_write *write, bool may_wait) {
     int error = 0;
     for (uint32_t parts = 0; error == 0; parts++) {
         struct gs_arena arena = {0};
         struct gs_event event = {0};
-        error = gs_write_prepare_part(core, write, PART_BYTES, &arena, &event);
+        error = gs_write_prepare_part(core, write, may_wait ? TURN_BYTES : PART_BYTES, &arena, &event);
         bool last = error == 0 && event.change_count == 0;
         if (error == 0 && !last) {
             error = gs_batch_writer_add(&core->writer, &event);
@@ -73,6 +75,7 @@ int gs_write_parts(struct gs_core *core, const struct gs_write *write) {
         if (last) {
             return parts > 0 ? 0 : GS_ETOOBIG;
         }
+        error = error == 0 && may_wait ? GS_EBUSY : error;
     }
     return error;
 }

@@ -163,7 +163,7 @@ static int prepare_ops(const struct gs_core *core, const struct gs_write_change 
         stamp->adds_initial = true;
         error = gs_aggregate_prepare(aggregate, ops, count, stamp, prefix, arena, ret_delta, problem);
     }
-    return error != 0 ? error : gs_once_check(core, change, ops, count, ret_delta, problem);
+    return error != 0 ? error : gs_readable_check(core, change, ops, count, ret_delta, problem);
 }
 
 /* What each aggregate of the type begins with stays when a document leaves it out: so the same one makes an aggregate,
@@ -219,7 +219,7 @@ int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *
     stamp->base = change->base;
     stamp->schema = schema;
     if (error == 0) {
-        error = gs_once_admit(core, change, arena, &ops, count, &result->problem);
+        error = gs_readable_admit(core, change, arena, &ops, count, &result->problem);
     }
     if (error == 0) {
         const char *prefix = change->kind == GS_WRITE_OPS && change->prefix != NULL ? change->prefix : "";
@@ -264,10 +264,16 @@ static int check_ops(const struct gs_write_change *change, struct gs_problem *pr
 }
 
 static int check_reserved(const struct gs_write *write, struct gs_problem *problem) {
-    static const char *const reserved[] = {GS_QUARANTINE_TYPE, GS_ORIGIN_TYPE, GS_MEMBER_TYPE, GS_REQUEST_TYPE,
-                                           GS_TURN_TYPE,       GS_BAN_TYPE,    GS_SCHEMA_TYPE, GS_VIOLATION_TYPE};
+    static const char *const reserved[] = {GS_QUARANTINE_TYPE,   GS_ORIGIN_TYPE, GS_MEMBER_TYPE, GS_REQUEST_TYPE,
+                                           GS_TURN_TYPE,         GS_BAN_TYPE,    GS_SCHEMA_TYPE, GS_VIOLATION_TYPE,
+                                           GS_SUBSCRIPTION_TYPE, GS_HOMES_TYPE};
     for (uint32_t i = 0; i < write->change_count && !write->internal; i++) {
         struct gs_slice type = write->changes[i].aggregate_type;
+        struct gs_slice home_of;
+        if (gs_home_names(type, &home_of)) {
+            return gs_problem_set(problem, GS_EINVAL, "aggregateType", "aggregates of types %s… are the node's own",
+                                  GS_HOME_PREFIX);
+        }
         for (size_t j = 0; j < sizeof reserved / sizeof reserved[0]; j++) {
             if (gs_slice_compare(type, gs_slice_make(reserved[j], strlen(reserved[j]))) == 0) {
                 return gs_problem_set(problem, GS_EINVAL, "aggregateType", "aggregates of type %s are the node's own",

@@ -47,6 +47,11 @@ static void name_rules(struct gs_slice violations, struct gs_buffer *out) {
     gs_buffer_close(&list);
 }
 
+void gs_http_audit_remark(struct gs_http_request *request, struct gs_slice text) {
+    const void *copy = text.length > 0 ? gs_arena_copy(&request->arena, text.bytes, text.length) : NULL;
+    request->remark = gs_slice_make(copy, copy != NULL ? text.length : 0);
+}
+
 void gs_http_audit(const struct gs_http_request *request, int status, const struct gs_http_fault *fault) {
     const struct gs_http_route *route = request->route;
     struct gs_audit *audit = request->context->audit;
@@ -54,11 +59,13 @@ void gs_http_audit(const struct gs_http_request *request, int status, const stru
         return; /* health, metrics, the document: nobody's doing; and what is to cost no disk */
     }
     const char *method = request->info->request_method != NULL ? request->info->request_method : "?";
-    struct gs_buffer action = {0};
+    struct gs_buffer action = {.memory = request->memory};
     char address[INET6_ADDRSTRLEN];
     gs_buffer_printf(&action, "%.16s %s", method, route != NULL ? route->path : "?");
     if (fault != NULL && fault->violations.length > 0) {
         name_rules(fault->violations, &action);
+    } else if (status < 400 && request->remark.length > 0) {
+        gs_buffer_printf(&action, " (%.*s)", (int)request->remark.length, (const char *)request->remark.bytes);
     }
     struct gs_audit_entry entry = {
         .kind = route != NULL ? kind_of(route, status) : GS_AUDIT_REFUSAL,

@@ -7,5 +7,7 @@
 /* A request is about to be answered: with this problem, or NULL. Of a write that breaks the game's rules, the action
  * names them: "PATCH /state/{}/{} (max, closed)". */
 void gs_http_audit(const struct gs_http_request *request, int status, const struct gs_http_fault *fault);
+/* What the path does not say, as where to or why: it stands behind the action, if the request succeeds. Copied. */
+void gs_http_audit_remark(struct gs_http_request *request, struct gs_slice text);
 
 #endif

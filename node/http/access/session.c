@@ -65,6 +65,7 @@ void gs_http_session_free(struct gs_http_context *context, struct gs_http_sessio
         end_await(context, session);
         gs_connections_remove(&context->connections, &session->connection);
         gs_principal_close(&session->principal);
+        gs_recycler_close(&session->connection.recycler);
         free(session->token);
         free(session);
     }
@@ -126,6 +127,11 @@ static int session_learn(struct gs_http_session *session, struct gs_http_keyring
     session->principal = principal;
     session->bans_seen = 0;
     return 0;
+}
+
+struct gs_slice gs_http_session_token(const struct gs_http_request *request) {
+    const struct gs_http_session *session = mg_get_user_connection_data(request->connection);
+    return session != NULL ? gs_slice_make(session->token, session->token_length) : (struct gs_slice){0};
 }
 
 /* What was found stands until the bans change, or it is over. */

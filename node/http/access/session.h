@@ -28,6 +28,9 @@ void gs_http_session_end(struct gs_http_session *session);
  * GS_HTTP_EFORBIDDEN if Host is not a name of this machine (DNS rebinding). */
 int gs_http_session_authenticate(struct gs_http_request *request, struct gs_http_fault *fault);
 
+/* The token of a request that was authenticated; empty where auth is off. Borrowed like request->principal. */
+struct gs_slice gs_http_session_token(const struct gs_http_request *request);
+
 /* Of a request that was authenticated and goes on, as streams do: would its token still be let in? Not after it has
  * expired, has been revoked, or its key is gone; nor while its subject is banned. */
 bool gs_http_session_still_good(struct gs_http_request *request);

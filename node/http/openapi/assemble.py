@@ -96,10 +96,12 @@ class Assembler:
     def finish_operation(self, operation, where):
         """What all operations have in common."""
         scope = operation.pop("x-scope", None)
+        shared = operation.pop("x-shared", False)
         refusals = self.refusals({**operation, **({"x-scope": scope} if scope else {})}, where)
         operation.pop("x-problems", None)
         for response in operation["responses"].values():
-            response.setdefault("headers", {})["X-Request-Id"] = ref("headers", "RequestId")
+            if not shared:
+                response.setdefault("headers", {})["X-Request-Id"] = ref("headers", "RequestId")
             if scope:
                 response["headers"].update({"Causal-Token": ref("headers", "CausalToken"), **RATE})
         for status, response in refusals.items():

@@ -22,6 +22,7 @@ tags:
   - {name: state, description: Aggregates as they are now}
   - {name: events, description: Changes as they happen}
   - {name: rules, description: "What a game says of its own state"}
+  - {name: analytics, description: "What changes, how fast, and what is odd"}
   - {name: cluster, description: "Other regions, and how far behind they are"}
   - {name: operations, description: "Health, metrics, and this document"}
 components:

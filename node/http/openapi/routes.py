@@ -6,8 +6,10 @@ import re
 from typing import Any, NamedTuple
 
 METHODS = ("get", "post", "put", "patch", "delete")  # HEAD comes with GET
+# Statuses of answers to what no operation gets: no such path, no such method, OPTIONS; faults that nobody has foreseen.
+OUTSIDE = {"204", "404", "405", "500", "501"}
 INTEGER_MAX = 10 ** 18 - 1  # what a parameter's 18 digits hold
-FORMS = {"time": "GS_QUERY_TIME", "version-or-time": "GS_QUERY_VERSION_OR_TIME"}
+FORMS = {"score": "GS_QUERY_SCORE", "time": "GS_QUERY_TIME", "version-or-time": "GS_QUERY_VERSION_OR_TIME"}
 # What is said of a parameter beside its form; anything else would be a promise that nobody checks.
 WORDS = {"type", "format", "description", "example", "default", "minimum", "maximum", "enum", "pattern"}
 
@@ -95,6 +97,12 @@ def write_row(route: Route, parameters: str) -> str:
             f"     .handle = {route.handler}}},\n")
 
 
+def find_codes(document: dict[str, Any]) -> list[str]:
+    """Every status that an answer may have."""
+    operations = [item[method] for item in document["paths"].values() for method in METHODS if method in item]
+    return sorted({status for operation in operations for status in operation["responses"]} | OUTSIDE)
+
+
 def write_source(document: dict[str, Any]) -> str:
     """The program's table of routes."""
     rows, tables = [], []
@@ -113,6 +121,9 @@ def write_source(document: dict[str, Any]) -> str:
             "const size_t gs_http_route_count = sizeof gs_http_routes / sizeof gs_http_routes[0];\n"
             "static_assert(sizeof gs_http_routes / sizeof gs_http_routes[0] <= GS_METRIC_ROUTES,\n"
             "              \"each route has its metrics\");\n\n"
+            "const uint16_t gs_http_codes[] = {" + ", ".join(find_codes(document)) + "};\n"
+            "const size_t gs_http_code_count = sizeof gs_http_codes / sizeof gs_http_codes[0];\n"
+            "static_assert(sizeof gs_http_codes / sizeof gs_http_codes[0] <= GS_METRIC_CODES, \"and each status\");\n\n"
             "const char *const gs_http_query_patterns[] = {" + ", ".join(map(text, patterns)) + ", NULL};\n")
 
 

@@ -13,6 +13,9 @@
       - {name: kind, in: query, schema: {type: string, enum: [write, admin, read, refusal]}}
       - {name: since, in: query, description: "From this time on: RFC 3339.", x-form: time, schema: {type: string}}
       - {name: until, in: query, description: "Up to this time: RFC 3339.", x-form: time, schema: {type: string}}
+      - {name: actor, in: query, description: "`subject`, as history and conflicts name it.", schema: {type: string}}
+      - {name: from, in: query, description: "`since`, as history and conflicts name it.", x-form: time, schema: {type: string}}
+      - {name: to, in: query, description: "`until`, as history and conflicts name it.", x-form: time, schema: {type: string}}
       - {$ref: "#/components/parameters/Limit"}
       - {name: cursor, in: query, description: "`next` of the page before.", schema: {type: string, pattern: "^[1-9][0-9]{0,17}$"}}
     responses:
@@ -39,7 +42,7 @@ AuditEntry:
     kind: {type: string, enum: [write, admin, read, refusal]}
     subject: {type: string, description: Of the token; empty where there was no good one.}
     address: {type: string, description: "The client's; of a sum, the last one's."}
-    action: {type: string, description: "Method and route; with `rule_violated` the rules, too.", example: "PUT /state/{}/{}"}
+    action: {type: string, description: "Method and route; with `rule_violated` the rules, too; of a home that is moved the region, of a retirement the reason.", example: "PUT /state/{}/{}"}
     target: {type: string, description: The path.}
     status: {type: integer}
     code: {type: string, description: Why it was refused.}

@@ -45,12 +45,13 @@
 Cluster:
   type: object
   additionalProperties: false
-  required: [region, origin, started, retired, vector, origins, closed, stable, counters, log, peers]
+  required: [region, origin, started, retired, location, vector, origins, closed, stable, counters, log, peers]
   properties:
     region: {$ref: "#/components/schemas/Region"}
     origin: {type: string, pattern: "^[0-9a-f]{32}$", description: Names this life of the node's log.}
     started: {type: boolean, description: Writes are taken.}
     retired: {type: boolean, description: "This region has been retired for good: it takes no writes."}
+    location: &location {type: string, nullable: true, description: "Its `GS_LOCATION`: latitude and longitude in degrees, and the place.", example: "53.3,-6.3 Dublin"}
     vector: {$ref: "#/components/schemas/VectorClock"}
     origins:
       type: object
@@ -91,7 +92,7 @@ Peers:
 Peer:
   type: object
   additionalProperties: false
-  required: [region, address, state, retired, reach, via, silentMs, addresses, version, notice, roundTripMs, lag, vector]
+  required: [region, address, state, retired, reach, via, silentMs, addresses, version, notice, location, roundTripMs, lag, vector]
   properties:
     region: {$ref: "#/components/schemas/Region"}
     address: {type: string, description: "Where its link comes from or goes to; without a link, where it says that it can be dialed, or empty."}
@@ -113,6 +114,7 @@ Peer:
     addresses: {type: array, maxItems: 4, description: "Where it says that it can be dialed (its GS_ADVERTISE_ADDR).", items: {type: string}}
     version: {type: string, nullable: true, description: "Of its program, as it has declared itself; null: before 0.2, or not heard yet."}
     notice: {type: string, nullable: true, description: "What stands between its version and this region's, in a sentence."}
+    location: *location
     roundTripMs: {type: number, nullable: true, minimum: 0}
     lag:
       type: object

@@ -7,9 +7,14 @@
     description: |
       Each entry is a meeting of concurrent writes that this region has seen, of the aggregates that the token covers.
       The ledger keeps the newest 10,000 (16 MiB at most).
-    parameters: &page
-      - {$ref: "#/components/parameters/Limit"}
-      - {name: cursor, in: query, description: "`next` of the page before; good as long as the node runs.", schema: {type: string, pattern: "^[1-9][0-9]{0,17}$"}}
+    parameters:
+      - {name: type, in: query, description: Only of aggregates of this type., schema: {type: string, pattern: "^[A-Za-z0-9_.:-]{1,128}$"}}
+      - &actor {name: actor, in: query, description: "Only where one of the values is this subject's. Needs the scope `events:read`, too.", schema: {type: string}}
+      - &eventType {name: eventType, in: query, description: "Only where an event of this type wrote one of the values. Needs the scope `events:read`, too.", schema: {type: string, pattern: "^[A-Za-z0-9_.:-]{1,128}$"}}
+      - &from {name: from, in: query, description: "What met from this time on: RFC 3339.", x-form: time, schema: {type: string}}
+      - &to {name: to, in: query, description: "What met up to this time: RFC 3339.", x-form: time, schema: {type: string}}
+      - &limit {$ref: "#/components/parameters/Limit"}
+      - &cursor {name: cursor, in: query, description: "`next` of the page before; good as long as the node runs.", schema: {type: string, pattern: "^[1-9][0-9]{0,17}$"}}
     responses: &ledger
       "200":
         description: A page.
@@ -21,7 +26,7 @@
     tags: [state]
     x-scope: state:read
     summary: The conflicts of one aggregate, newest first
-    parameters: *page
+    parameters: [*actor, *eventType, *from, *to, *limit, *cursor]
     responses: *ledger
     x-problems: [volatile_type]
 

@@ -11,21 +11,35 @@ static int make_op(struct gs_arena *arena, const char *name, struct gs_slice val
         return GS_ENOMEM;
     }
     *path = gs_text_slice(name);
-    *ret_op = (struct gs_op){
-        .kind = GS_OP_SET, .path = {.depth = 1, .names = path}, .value = gs_slice_make(copy, value.length)};
+    *ret_op = (struct gs_op){.kind = value.length > 0 ? GS_OP_SET : GS_OP_UNSET,
+                             .path = {.depth = 1, .names = path},
+                             .value = gs_slice_make(copy, value.length)};
     return 0;
+}
+
+/* What the event sets, in `ret_ops`, which has room for three. 0 or GS_ENOMEM. */
+static int make_ops(struct gs_arena *arena, const struct gs_http_decision *decision, struct gs_op *ret_ops,
+                    uint32_t *ret_count) {
+    uint32_t count = 1;
+    int error = make_op(arena, decision->member, decision->value, &ret_ops[0]);
+    if (error == 0 && decision->beside != NULL) {
+        error = make_op(arena, decision->beside, decision->extra, &ret_ops[count++]);
+    }
+    if (error == 0 && decision->reason.length > 0) {
+        error = make_op(arena, "reason", decision->reason, &ret_ops[count++]);
+    }
+    *ret_count = count;
+    return error;
 }
 
 static int make_write(const struct gs_http_request *request, const struct gs_http_decision *decision,
                       struct gs_command *command) {
     struct gs_arena *arena = &command->arena;
-    struct gs_op *ops = gs_arena_alloc(arena, 2 * sizeof *ops);
+    struct gs_op *ops = gs_arena_alloc(arena, 3 * sizeof *ops);
     struct gs_write_change *change = gs_arena_alloc(arena, sizeof *change);
     struct gs_write *write = gs_arena_alloc(arena, sizeof *write);
-    const bool has_reason = decision->reason.length > 0;
-    if (ops == NULL || change == NULL || write == NULL ||
-        make_op(arena, decision->member, decision->value, &ops[0]) != 0 ||
-        (has_reason && make_op(arena, "reason", decision->reason, &ops[1]) != 0)) {
+    uint32_t count = 0;
+    if (ops == NULL || change == NULL || write == NULL || make_ops(arena, decision, ops, &count) != 0) {
         return GS_ENOMEM;
     }
     *change = (struct gs_write_change){
@@ -33,7 +47,7 @@ static int make_write(const struct gs_http_request *request, const struct gs_htt
         .aggregate_id = decision->id,
         .kind = decision->value.length > 0 ? GS_WRITE_OPS : GS_WRITE_DELETE,
         .ops = ops,
-        .op_count = has_reason ? 2 : 1,
+        .op_count = count,
         .prefix = "",
         .precondition = decision->precondition,
     };

@@ -12,6 +12,8 @@ struct gs_http_decision {
     const char *event_type;
     const char *member;     /* that the event sets … */
     struct gs_slice value;  /* … to this, in canonical encoding; empty: the aggregate is deleted */
+    const char *beside;     /* NULL, or another member, … */
+    struct gs_slice extra;  /* … which the event sets to this; empty: it is taken away */
     struct gs_slice reason; /* set as the member `reason`: a text, in canonical encoding; empty: nobody gave one */
     struct gs_precondition precondition;
 };

@@ -6,18 +6,28 @@
     summary: Everything that this region applied
     description: |
       All events, of all regions, in the order in which this one applied them. Each answer has a cursor; asked again
-      with it, the feed goes on there, and skips and repeats nothing. A cursor belongs to one region.
+      with it, the feed goes on there, and skips and repeats nothing. In another region, it goes on with what the cursor
+      does not stand for, once that region has what it does; events that were shown last may come again.
+
+      With `Accept: text/event-stream` the answer goes on: server-sent events, each an event of the feed with its cursor
+      as `id`; `Last-Event-ID` resumes. When the token ends, an `end` event with the code `unauthorized` or `banned` is
+      the last one.
     parameters:
       - name: since
         in: query
         description: "`next` of an earlier answer; `now` for the end of the feed. Without it, the feed begins at the first event, or, where old ones are no longer kept, at the first from which on it is whole."
-        schema: {type: string, pattern: "^(now|[1-9][0-9]{0,17}[.][0-9]{1,18})?$"}
+        schema: {type: string, pattern: "^(now|[1-9][0-9]{0,17}[.][0-9]{1,18}([.][0-9a-f]{8}[.][A-Za-z0-9_-]+)?)?$"}
+      - {name: type, in: query, description: Only what changed aggregates of this type., schema: {type: string, pattern: "^[A-Za-z0-9_.:-]{1,128}$"}}
+      - {name: id, in: query, description: "With `type`: only what changed this aggregate.", schema: {type: string, pattern: "^[A-Za-z0-9_.:-]{1,128}$"}}
+      - {name: wait, in: query, description: "Milliseconds that an answer without events is held back for the next one.", schema: {type: integer, minimum: 0, maximum: 60000, default: 0}}
       - {name: actor, in: query, description: Only what this subject wrote., schema: {type: string}}
       - {$ref: "#/components/parameters/Limit"}
     responses:
       "200":
         description: The next events, and where to go on.
-        content: {application/json: {schema: {$ref: "#/components/schemas/Feed"}}}
+        content:
+          application/json: {schema: {$ref: "#/components/schemas/Feed"}}
+          text/event-stream: {schema: {type: string}}
     x-problems: [gone]
   post:
     operationId: postEvents
@@ -50,17 +60,17 @@
     responses:
       "200":
         description: All of it was applied before; the same events again.
-        headers: {Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}}
+        headers: {Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/WrittenEvents"}}}
       "201":
         description: Written.
-        headers: {Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}}
+        headers: {Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/WrittenEvents"}}}
       "207":
         description: Some events of the batch were refused; each has its problem in its place.
-        headers: {Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}}
+        headers: {Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/EventBatch"}}}
-    x-problems: [version_conflict, idempotency_key_reused, too_large, invalid_path, type_mismatch, counter_overflow, insufficient_rights, rights_left, not_yet_stored, unknown_op, guard_failed, rule_violated, rule_failed, volatile_type, region_retired, region_too_old, starting, store_outcome_unknown]
+    x-problems: [version_conflict, idempotency_key_reused, too_large, invalid_path, type_mismatch, counter_overflow, insufficient_rights, home_unreachable, rights_left, not_yet_stored, unknown_op, guard_failed, rule_violated, rule_failed, volatile_type, region_retired, region_too_old, starting, store_outcome_unknown]
 
 # The documents that it takes and gives.
 NewEvents:

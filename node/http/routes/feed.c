@@ -2,6 +2,7 @@
 
 #include "node/http/query.h"
 #include "node/http/server/text.h"
+#include "node/serve/cursor.h"
 
 enum { RECORDS_MAX = 20000 /* looked through by one request: none of their events may be wanted */ };
 
@@ -19,12 +20,28 @@ bool gs_feed_place_parse(struct gs_slice text, struct gs_feed_place *ret_place) 
 }
 
 static bool is_wanted(const struct gs_feed *feed) {
-    return feed->actor.length == 0 || gs_slice_compare(feed->record.events[feed->place.event].actor, feed->actor) == 0;
+    const struct gs_event *event = &feed->record.events[feed->place.event];
+    return (feed->actor.length == 0 || gs_slice_compare(event->actor, feed->actor) == 0) &&
+           (feed->known == NULL || gs_causal_token_seq(feed->known, &feed->record.head.origin) < event->seq);
+}
+
+static bool covers(const void *context, struct gs_slice type, struct gs_slice id) {
+    const struct gs_feed *feed = context;
+    return (feed->type.length == 0 || gs_slice_compare(feed->type, type) == 0) &&
+           (feed->id.length == 0 || gs_slice_compare(feed->id, id) == 0) &&
+           gs_principal_covers(feed->request->principal, type, id);
+}
+
+static void pass_event(struct gs_feed *feed) {
+    if (feed->cut != NULL) {
+        gs_causal_token_raise(feed->cut, &feed->record.head.origin, feed->record.events[feed->place.event].seq);
+    }
+    feed->place.event++;
 }
 
 /* Events of the record at the place; moves it. */
 static int show_record(struct gs_feed *feed, struct gs_http_fault *fault) {
-    struct gs_past_filter filter = gs_look_filter(feed->request);
+    const struct gs_past_filter filter = {.covers = covers, .context = feed};
     int error = gs_past_record_load(&feed->look->past, feed->place.position, &feed->record, &fault->problem);
     if (error == GS_ENOTFOUND && feed->skips_gone) {
         fault->problem.code = 0;
@@ -35,13 +52,13 @@ static int show_record(struct gs_feed *feed, struct gs_http_fault *fault) {
            feed->out->length <= GS_LOOK_BODY_MAX) {
         bool shown = false;
         if (!is_wanted(feed)) {
-            feed->place.event++;
+            pass_event(feed);
             continue;
         }
         error = gs_past_event_write(&feed->look->past, &feed->record, (uint32_t)feed->place.event, NULL, &filter,
                                     feed->out, &shown);
         feed->shown += shown ? 1 : 0;
-        feed->place.event++;
+        pass_event(feed);
     }
     if (error == 0 && feed->place.event >= feed->record.head.count) {
         feed->place = (struct gs_feed_place){.position = feed->place.position + 1};

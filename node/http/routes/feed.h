@@ -20,11 +20,14 @@ struct gs_feed {
     struct gs_buffer *out;
     struct gs_feed_place place; /* where it stands */
     uint32_t limit;
-    struct gs_slice actor; /* only what this one wrote; empty: all */
-    bool skips_gone;       /* records that the log does not have any more are passed over; else they are an error */
+    struct gs_slice actor;               /* only what this one wrote; empty: all */
+    struct gs_slice type, id;            /* only what changed these aggregates; empty: all */
+    const struct gs_causal_token *known; /* events that are passed over; NULL: none */
+    struct gs_causal_token *cut;         /* NULL, or what the log holds before the place: kept up with it */
+    uint32_t shown;                      /* events, so far */
+    bool skips_gone; /* records that the log does not have any more are passed over; else they are an error */
     /* Its own. */
     struct gs_past_record record;
-    uint32_t shown;
 };
 
 /* Appends events up to the record `last` as JSON values with commas between, and moves the place: it ends at the limit,

@@ -35,6 +35,7 @@ static int ask(struct gs_http_request *request, struct gs_slice id, struct gs_sl
     }
     command->held_id = id;
     command->importer = importer;
+    command->with_changes = gs_principal_has(request->principal, GS_SCOPE_EVENTS_READ) && !request->principal->limited;
     gs_gateway_call(request->context->gateway, command);
     int error = gs_http_command_fault(command, fault);
     if (error != 0) {
@@ -149,6 +150,20 @@ static int choose_branch(const struct wish *wish, const struct gs_fork_choice *c
                : gs_problem_set(&fault->problem, GS_EINVAL, "/keep", "must be %s or %s", hashes[0], hashes[1]);
 }
 
+/* No region has the other branch: it can neither be kept nor written again. */
+static int choose_the_one(const struct wish *wish, const struct gs_fork_choice *choice, int *ret_branch,
+                          struct gs_http_fault *fault) {
+    char hash[2 * GS_HASH_SIZE + 1];
+    *ret_branch = choice->here[1] ? 1 : 0;
+    sodium_bin2hex(hash, sizeof hash, choice->branches[*ret_branch].bytes, GS_HASH_SIZE);
+    if (wish->imports || !says(wish->keep, hash)) {
+        return gs_problem_set(
+            &fault->problem, GS_HTTP_ENOTLOCATED, "",
+            "no region has the other history: link the machine that has it, or keep %s and drop the others", hash);
+    }
+    return 0;
+}
+
 static int choose_importer(const struct wish *wish, const struct gs_fork_choice *choice, int kept,
                            struct gs_fork_verdict *verdict, struct gs_http_fault *fault) {
     if (!wish->imports) {
@@ -181,6 +196,8 @@ static int make_verdict(struct gs_http_request *request, struct gs_slice id, con
     int kept = 0;
     if (choice->decided) {
         error = gs_fault_set(fault, GS_HTTP_EDECIDED);
+    } else if (choice->alone) {
+        error = choose_the_one(wish, choice, &kept, fault);
     } else if (!choice->located) {
         error = gs_fault_set(fault, GS_HTTP_ENOTLOCATED);
     } else {

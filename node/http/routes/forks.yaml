@@ -87,6 +87,20 @@ Forks:
               region: {$ref: "#/components/schemas/Region"}
               seq: {$ref: "#/components/schemas/Count"}
               detail: {type: string, description: Why it cannot be written again now.}
+              timestamp: {$ref: "#/components/schemas/Time"}
+              eventType: {type: string}
+              actor: {type: string}
+              changes:
+                type: array
+                description: What it did. This and the three before it are for tokens with `events:read` of all aggregates.
+                items:
+                  type: object
+                  additionalProperties: false
+                  required: [aggregateType, aggregateId, ops]
+                  properties:
+                    aggregateType: {type: string}
+                    aggregateId: {type: string}
+                    ops: {type: array, items: {type: object}}
 Fork:
   type: object
   additionalProperties: false
@@ -116,6 +130,7 @@ Fork:
           lastSeq: {allOf: [{$ref: "#/components/schemas/Count"}], description: Of the batch with this hash.}
           here: {type: boolean, description: Whether this region has applied it.}
           eventsHere: {allOf: [{$ref: "#/components/schemas/Count"}], description: "How many of its events this region has applied."}
+          alone: {type: boolean, description: "It is not located, and no region has another branch: this one can be kept, with `others: drop`."}
           heldBy: {allOf: [{$ref: "#/components/schemas/Region"}], description: A region that is known to have applied it.}
     waiting:
       type: array

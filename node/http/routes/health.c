@@ -2,14 +2,14 @@
  *
  * /health: everything, 503 only when the node is down. /health/live: is it worth keeping this process? /health/ready:
  * should it get requests? */
+#include "node/http/routes/health.h"
+
 #include "node/clock.h"
 #include "node/http/handlers.h"
 
 #include <globalstate/json_document.h>
 
 #include <string.h>
-
-enum { LOOP_SLOW_MS = 2000, LOOP_STUCK_MS = 10000 };
 
 struct health {
     struct gs_node_status node;
@@ -20,22 +20,33 @@ struct health {
     bool few_peers; /* fewer links than addresses, and than regions that are to be linked */
 };
 
+uint64_t gs_health_loop_age_ms(const struct gs_node_status *node) {
+    uint64_t now_ms = gs_mono_ms();
+    return node->loop_mono_ms != 0 && now_ms > node->loop_mono_ms ? now_ms - node->loop_mono_ms : 0;
+}
+
+bool gs_health_is_ready(const struct gs_node_status *node, uint64_t loop_age_ms) {
+    bool ready = loop_age_ms < GS_LOOP_STUCK_MS && node->core.started && node->store_ok;
+    for (uint32_t i = 0; i < node->trouble_count; i++) {
+        ready = ready && !node->troubles[i].unready;
+    }
+    return ready;
+}
+
+static bool lacks_redis(const struct gs_node_status *node) {
+    return node->has_redis && (!node->redis.connected || node->redis.breaker.state != GS_BREAKER_CLOSED);
+}
+
 static void look(struct gs_http_request *request, struct health *ret_health) {
     struct health health = {0};
     gs_gateway_status(request->context->gateway, &health.node);
-    uint64_t now_ms = gs_mono_ms();
     const struct gs_node_status *node = &health.node;
-    if (node->loop_mono_ms != 0 && now_ms > node->loop_mono_ms) {
-        health.loop_age_ms = now_ms - node->loop_mono_ms;
-    }
-    health.live = health.loop_age_ms < LOOP_STUCK_MS;
-    health.ready = health.live && node->core.started && node->store_ok;
-    for (uint32_t i = 0; i < node->trouble_count; i++) {
-        health.ready = health.ready && !node->troubles[i].unready;
-    }
+    health.loop_age_ms = gs_health_loop_age_ms(node);
+    health.live = health.loop_age_ms < GS_LOOP_STUCK_MS;
+    health.ready = gs_health_is_ready(node, health.loop_age_ms);
     health.few_peers = node->peers_alive < node->peers_configured && node->peers_alive < node->peer_count;
-    health.degraded =
-        !health.ready || health.few_peers || node->trouble_count > 0 || health.loop_age_ms >= LOOP_SLOW_MS;
+    health.degraded = !health.ready || lacks_redis(node) || health.few_peers || node->trouble_count > 0 ||
+                      health.loop_age_ms >= GS_LOOP_SLOW_MS;
     *ret_health = health;
 }
 
@@ -90,16 +101,41 @@ static void write_clock(const struct gs_core_stats *core, struct gs_buffer *out)
     gs_json_end_object(out);
 }
 
-static void write_checks(const struct health *health, struct gs_buffer *out) {
+/* Without Redis there is nothing that could be wrong with it: states come from the store. */
+static void write_cache(const struct gs_node_status *node, struct gs_buffer *out) {
+    uint64_t hits = node->cache_hits + node->reads_from[1];
+    uint64_t all = hits + node->reads_from[2] + node->reads_from[3];
+    gs_json_object(out, "cache");
+    gs_json_text(out, "status", !node->has_redis ? "off" : lacks_redis(node) ? "degraded" : "ok");
+    if (node->has_redis) {
+        gs_json_object(out, "redis");
+        gs_json_text(out, "breaker", gs_breaker_name(node->redis.breaker.state));
+        gs_json_decimal(out, "roundTripMs", (double)node->redis.round_trip_us / 1e3, 3);
+        gs_json_end_object(out);
+    }
+    gs_json_decimal(out, "hitRate", all > 0 ? (double)hits / (double)all : 1, 4);
+    gs_json_end_object(out);
+}
+
+/* Pages ask here where to connect to. */
+static void write_stream(unsigned port, struct gs_buffer *out) {
+    gs_json_object(out, "stream");
+    gs_json_text(out, "status", port == 0 ? "off" : "ok");
+    if (port != 0) {
+        gs_json_uint(out, "port", port);
+    }
+    gs_json_end_object(out);
+}
+
+static void write_checks(const struct health *health, unsigned stream_port, struct gs_buffer *out) {
     const struct gs_node_status *node = &health->node;
     gs_json_object(out, "checks");
     write_store(node, out);
     write_core(health, out);
-    gs_json_object(out, "cache");
-    gs_json_text(out, "status", "off");
-    gs_json_end_object(out);
+    write_cache(node, out);
     write_gossip(health, out);
     write_clock(&node->core, out);
+    write_stream(stream_port, out);
     gs_json_end_object(out);
 }
 
@@ -128,7 +164,7 @@ int gs_handle_get_health(struct gs_http_request *request, struct gs_http_respons
     (void)fault;
     look(request, &health);
     write_head(request, level(&health), &response->body);
-    write_checks(&health, &response->body);
+    write_checks(&health, atomic_load_explicit(&request->context->stream_port, memory_order_relaxed), &response->body);
     write_problems(&health.node, false, &response->body);
     gs_json_end_object(&response->body);
     response->status = health.live ? 200 : 503;

@@ -1,5 +1,6 @@
 #include "node/http/routes/look.h"
 
+#include "node/history/finding.h"
 #include "node/http/routes/writing.h"
 
 int gs_look_open(struct gs_http_request *request, struct gs_look *look, struct gs_http_fault *fault) {
@@ -30,6 +31,21 @@ void gs_look_close(struct gs_look *look) {
         gs_history_return(look->pool, look->past.reader);
     }
     gs_command_free(look->names);
+}
+
+int gs_look_settle(const struct gs_http_request *request, const struct gs_look *look, struct gs_finder **ret_finder,
+                   struct gs_http_fault *fault) {
+    uint64_t left = 0;
+    if (request->context->finding == NULL) {
+        return gs_fault_set(fault, GS_EUNSUPPORTED);
+    }
+    int error = gs_finding_settle(request->context->finding, look->past.reader, ret_finder, &left);
+    return error == 0 ? 0
+           : error != GS_EINDEXING
+               ? gs_fault_set(fault, error)
+               : gs_problem_set(&fault->problem, error, NULL,
+                                "who wrote what is being noted for the first time: %llu records are left",
+                                (unsigned long long)left);
 }
 
 static bool covers(const void *context, struct gs_slice type, struct gs_slice id) {

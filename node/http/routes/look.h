@@ -19,6 +19,11 @@ struct gs_look {
 int gs_look_open(struct gs_http_request *request, struct gs_look *look, struct gs_http_fault *fault);
 void gs_look_close(struct gs_look *look);
 
+/* The finder, with all that the look has. GS_EINDEXING: it has a long way to go; GS_EUNSUPPORTED: there is none. */
+struct gs_finder;
+int gs_look_settle(const struct gs_http_request *request, const struct gs_look *look, struct gs_finder **ret_finder,
+                   struct gs_http_fault *fault);
+
 /* After GS_EGONE: says in the fault from where on the past of the aggregate, or the feed, is kept. Returns GS_EGONE. */
 int gs_look_gone(const struct gs_look *look, struct gs_slice type, struct gs_slice id, struct gs_http_fault *fault);
 int gs_look_feed_gone(const struct gs_base *base, struct gs_http_fault *fault);

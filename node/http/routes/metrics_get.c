@@ -1,6 +1,11 @@
-/* GET /metrics: the node in the text format of Prometheus. Never waits for the core; needs no token. */
+/* GET /metrics: the node in the text format of Prometheus. Never waits for the core; needs no token.
+ *
+ * A function a subject. Names, types and labels stay as they are once published: rules and dashboards ask for them. */
 #include "node/http/handlers.h"
+#include "node/http/routes/health.h"
 #include "node/http/server/metrics.h"
+#include "node/insight/feed.h"
+#include "node/subscriptions/queues.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -35,12 +40,22 @@ static void write_core(const struct gs_core_stats *core, struct gs_buffer *out) 
         {"gs_fork_import_waiting", "gauge", "Events that are to be written again.", core->import_waiting},
         {"gs_fork_import_refused", "gauge", "Those of them that cannot be, for now.", core->import_refused},
         {"gs_incarnations_total", "counter", "New lives of this node's log.", core->incarnations},
-        {"gs_aggregates", "gauge", "Aggregates in memory.", core->aggregates},
-        {"gs_aggregate_bytes", "gauge", "Memory of aggregates.", core->aggregate_bytes},
+        {"gs_aggregates", "gauge", "Aggregates, in memory or not.", core->aggregates},
+        {"gs_aggregate_bytes", "gauge", "Memory of those whose state is in it.", core->aggregate_bytes},
         {"gs_volatile_aggregates", "gauge", "Volatile aggregates in memory.", core->volatiles},
         {"gs_volatile_bytes", "gauge", "Memory of volatile aggregates.", core->volatile_bytes},
         {"gs_volatile_refused_total", "counter",
          "States of volatile aggregates that other regions sent and this one did not take.", core->volatiles_refused},
+        {"gs_homes_came_total", "counter", "Aggregates about which this region decides instead of another one.",
+         core->homes_came},
+        {"gs_homes_went_total", "counter", "Aggregates about which another region decides instead of this one.",
+         core->homes_went},
+        {"gs_homes_inherited_total", "counter", "Homes taken over from a retired region, or from an earlier life.",
+         core->homes_inherited},
+        {"gs_homes_waiting", "gauge", "Requests that wait for a home.", core->homes_waiting},
+        {"gs_homes_waits_total", "counter", "Writing requests that have waited for a home.", core->homes_waits},
+        {"gs_homes_refused_total", "counter", "Requests refused because a home was away, or busy for too long.",
+         core->homes_refused},
         {"gs_compacted_aggregates_total", "counter", "Times that bookkeeping of an aggregate went out of memory.",
          core->compacted},
         {"gs_compacted_bytes_total", "counter", "Memory of bookkeeping that went.", core->compacted_bytes},
@@ -58,6 +73,8 @@ static void write_core(const struct gs_core_stats *core, struct gs_buffer *out) 
         {"gs_member_suspicions_total", "counter", "Regions that began to be suspected.", core->suspicions},
     };
     write_numbers(numbers, sizeof numbers / sizeof numbers[0], out);
+    gs_metric_write_head(out, "gs_homes_wait_seconds_total", "counter", "Time that writes have waited for homes.");
+    gs_buffer_printf(out, "gs_homes_wait_seconds_total %.3f\n", (double)core->homes_waited_ms / 1e3);
 }
 
 static void write_checks(const struct gs_node_status *node, struct gs_buffer *out) {
@@ -80,7 +97,7 @@ static void write_checks(const struct gs_node_status *node, struct gs_buffer *ou
 /* One metric, a line for each peer. */
 static void write_peers(const struct gs_node_status *node, const char *name, const char *help,
                         double (*value)(const struct gs_peer_lag *peer), bool linked_only, struct gs_buffer *out) {
-    gs_buffer_printf(out, "# HELP %s %s\n# TYPE %s gauge\n", name, help, name);
+    gs_metric_write_head(out, name, "gauge", help);
     for (uint32_t i = 0; i < node->peer_count; i++) {
         if (node->peers[i].linked || !linked_only) {
             gs_buffer_printf(out, "%s{peer=\"%s\"} %.15g\n", name, node->peers[i].region, value(&node->peers[i]));
@@ -132,9 +149,6 @@ static void write_node(const struct gs_node_status *node, struct gs_buffer *out)
         {"gs_links_established_total", "counter", "Links that came about.", node->links_established},
         {"gs_frames_refused_total", "counter", "Frames of peers that did not verify; each ended its link.",
          node->frames_refused},
-        {"gs_view_cache_hits_total", "counter", "Reads answered from the cache.", node->cache_hits},
-        {"gs_view_cache_misses_total", "counter", "Reads that asked the core.", node->cache_misses},
-        {"gs_view_cache_bytes", "gauge", "Views in the cache.", node->cache_bytes},
         {"gs_core_calls_waiting", "gauge", "Requests that wait for the core or the disk.", node->calls_waiting},
         {"gs_core_calls_refused_total", "counter", "Requests refused because others waited too long.",
          node->calls_refused},
@@ -148,10 +162,57 @@ static void write_node(const struct gs_node_status *node, struct gs_buffer *out)
     write_numbers(numbers, sizeof numbers / sizeof numbers[0], out);
 }
 
+static void write_level(const char *name, const char *type, const char *help, const uint64_t values[3], bool has_redis,
+                        struct gs_buffer *out) {
+    gs_metric_write_head(out, name, type, help);
+    for (int i = 0; i < 3; i++) {
+        if (values[i] != UINT64_MAX && (i != 1 || has_redis)) {
+            gs_buffer_printf(out, "%s{level=\"l%d\"} %" PRIu64 "\n", name, i + 1, values[i]);
+        }
+    }
+}
+
+/* l1: this process; l2: Redis, if there is one; l3: the store. What one level does not have is asked of the next. */
+static void write_levels(const struct gs_node_status *node, struct gs_buffer *out) {
+    const struct gs_redis_stats *redis = &node->redis;
+    const struct gs_core_stats *core = &node->core;
+    const uint64_t hits[] = {node->cache_hits + node->reads_from[1], redis->hits, node->loads.from_store};
+    const uint64_t misses[] = {node->reads_from[2] + node->reads_from[3],
+                               redis->misses + redis->away + redis->timed_out, node->loads.rebuilt};
+    const uint64_t bytes[] = {node->cache_bytes + core->aggregate_bytes, redis->memory_bytes, UINT64_MAX};
+    const uint64_t evictions[] = {node->views_evicted + core->cold_left, redis->evictions, UINT64_MAX};
+    write_level("gs_cache_hits_total", "counter", "Of l1: reads that were answered from it; of the others: states.",
+                hits, node->has_redis, out);
+    write_level("gs_cache_misses_total", "counter", "What the level did not have, and was asked for.", misses,
+                node->has_redis, out);
+    write_level("gs_cache_bytes", "gauge", "What the level holds; of l2: all that its Redis holds.", bytes,
+                node->has_redis, out);
+    write_level("gs_cache_evictions_total", "counter",
+                "What had to make room; of l2: all that its Redis has ever let go.", evictions, node->has_redis, out);
+}
+
+static void write_caches(const struct gs_node_status *node, struct gs_buffer *out) {
+    const struct number numbers[] = {
+        {"gs_view_cache_hits_total", "counter", "Reads answered from the cache.", node->cache_hits},
+        {"gs_view_cache_misses_total", "counter", "Reads that asked the core.", node->cache_misses},
+        {"gs_view_cache_bytes", "gauge", "Views in the cache.", node->cache_bytes},
+        {"gs_index_bytes", "gauge", "What the indexes of types take.", node->core.index_bytes},
+        {"gs_cold_aggregates", "gauge", "Aggregates whose state is not in memory.", node->core.cold},
+        {"gs_cold_loads_total", "counter", "States that came back into memory.", node->core.cold_loaded},
+        {"gs_cold_loads_blocking_total", "counter", "Those of them for which everything else had to wait.",
+         node->core.cold_fetched},
+        {"gs_cold_loads_failed_total", "counter", "States that could not be read.", node->core.cold_failed},
+        {"gs_cold_loads_rebuilt_total", "counter", "States that had to be made again from the log.",
+         node->loads.rebuilt},
+    };
+    write_numbers(numbers, sizeof numbers / sizeof numbers[0], out);
+    write_levels(node, out);
+}
+
 /* The problems that /health explains, for alerts. */
 static void write_problems(const struct gs_node_status *node, struct gs_buffer *out) {
-    gs_buffer_printf(out, "# HELP gs_problem 1 while /health names this problem, of this other region if it has one.\n"
-                          "# TYPE gs_problem gauge\n");
+    gs_metric_write_head(out, "gs_problem", "gauge",
+                         "1 while /health names this problem, of this other region if it has one.");
     for (uint32_t i = 0; i < node->trouble_count; i++) {
         const struct gs_trouble *trouble = &node->troubles[i];
         bool known = false; /* two seeds may be wrong in the same way */
@@ -166,18 +227,31 @@ static void write_problems(const struct gs_node_status *node, struct gs_buffer *
 }
 
 /* In seconds, as Prometheus has it. */
-static void write_seconds(const char *name, const char *help, uint64_t ms, struct gs_buffer *out) {
-    gs_buffer_printf(out, "# HELP %s %s\n# TYPE %s gauge\n%s %.3f\n", name, help, name, name, (double)ms / 1e3);
+static void write_seconds(const char *name, const char *help, double ms, struct gs_buffer *out) {
+    gs_metric_write_head(out, name, "gauge", help);
+    gs_buffer_printf(out, "%s %.3f\n", name, ms / 1e3);
+}
+
+/* As /health/ready says it, and what it looks at. */
+static void write_readiness(const struct gs_node_status *node, struct gs_buffer *out) {
+    uint64_t loop_age_ms = gs_health_loop_age_ms(node);
+    gs_metric_write(out, "gs_ready", "gauge", "1 while /health/ready answers that the node should get requests.",
+                    gs_health_is_ready(node, loop_age_ms) ? 1 : 0);
+    write_seconds("gs_core_turn_age_seconds", "Since the core's thread last turned: from 10 on, the node is down.",
+                  (double)loop_age_ms, out);
+    write_seconds("gs_clock_ahead_seconds",
+                  "How far this machine's clock is ahead of what most regions have; negative: behind.",
+                  (double)node->core.clock_ahead_ms, out);
 }
 
 static void write_waits(const struct gs_node_status *node, struct gs_buffer *out) {
     write_seconds("gs_core_wait_seconds", "How long the oldest call has waited for the core or the disk.",
-                  node->oldest_call_ms, out);
+                  (double)node->oldest_call_ms, out);
     write_seconds("gs_processor_wait_seconds", "What a thread of this node waits for a processor.",
-                  node->processor_wait_ms, out);
+                  (double)node->processor_wait_ms, out);
     if (node->verified_ago_ms != UINT64_MAX) {
         write_seconds("gs_verify_age_seconds", "Since a comparison with a peer last came to an end; absent before.",
-                      node->verified_ago_ms, out);
+                      (double)node->verified_ago_ms, out);
     }
 }
 
@@ -186,29 +260,52 @@ static unsigned level_of(const struct gs_breaker *breaker) {
     return breaker->state == GS_BREAKER_CLOSED ? 0 : breaker->state == GS_BREAKER_HALF_OPEN ? 1 : 2;
 }
 
+/* `dependency`: one a program that this one depends on, as /health has it. `path`: the store's two, by what waits. */
 static void write_breakers(const struct gs_node_status *node, struct gs_buffer *out) {
-    gs_buffer_printf(out,
-                     "# HELP gs_breaker_state Of the store's circuit breakers: 0 closed, 1 half-open, 2 open.\n"
-                     "# TYPE gs_breaker_state gauge\n"
-                     "gs_breaker_state{path=\"write\"} %u\ngs_breaker_state{path=\"history\"} %u\n",
-                     level_of(&node->store_breaker), level_of(&node->history_breaker));
-    gs_buffer_printf(out,
-                     "# HELP gs_breaker_opened_total How often they opened since the store was last read.\n"
-                     "# TYPE gs_breaker_opened_total counter\n"
-                     "gs_breaker_opened_total{path=\"write\"} %" PRIu64
-                     "\ngs_breaker_opened_total{path=\"history\"} %" PRIu64 "\n",
-                     node->store_breaker.opened, node->history_breaker.opened);
+    const struct {
+        const char *label, *value;
+        const struct gs_breaker *breaker;
+    } rows[] = {
+        {"dependency", "store", &node->store_breaker},
+        {"path", "write", &node->store_breaker},
+        {"path", "history", &node->history_breaker},
+        {"dependency", "redis", &node->redis.breaker},
+    };
+    size_t count = sizeof rows / sizeof rows[0] - (node->has_redis ? 0 : 1);
+    gs_metric_write_head(out, "gs_breaker_state", "gauge", "Of circuit breakers: 0 closed, 1 half-open, 2 open.");
+    for (size_t i = 0; i < count; i++) {
+        gs_buffer_printf(out, "gs_breaker_state{%s=\"%s\"} %u\n", rows[i].label, rows[i].value,
+                         level_of(rows[i].breaker));
+    }
+    gs_metric_write_head(out, "gs_breaker_opened_total", "counter",
+                         "How often they opened since the store was last read.");
+    for (size_t i = 0; i < count; i++) {
+        gs_buffer_printf(out, "gs_breaker_opened_total{%s=\"%s\"} %" PRIu64 "\n", rows[i].label, rows[i].value,
+                         rows[i].breaker->opened);
+    }
+}
+
+static void write_disk(const struct gs_node_status *node, struct gs_buffer *out) {
+    gs_metric_write_head(out, "gs_store_commit_seconds", "histogram", "What the store took for a commit.");
+    gs_metric_write_durations(out, "gs_store_commit_seconds", "", &node->commits);
+    if (node->disk_size > 0) {
+        gs_metric_write(out, "gs_disk_free_bytes", "gauge",
+                        "Room that the node has on the disk of its log, or of its data folder with PostgreSQL.",
+                        node->disk_free);
+        gs_metric_write(out, "gs_disk_size_bytes", "gauge", "All that this disk holds.", node->disk_size);
+    }
 }
 
 static void write_process(const struct gs_http_context *context, struct gs_buffer *out) {
     struct rusage usage = {0};
     struct gs_connections *connections = (struct gs_connections *)(uintptr_t)&context->connections;
     getrusage(RUSAGE_SELF, &usage);
-    gs_buffer_printf(out,
-                     "# HELP process_cpu_seconds_total CPU time.\n# TYPE process_cpu_seconds_total counter\n"
-                     "process_cpu_seconds_total %.3f\n",
+    gs_metric_write_head(out, "process_cpu_seconds_total", "counter", "CPU time.");
+    gs_buffer_printf(out, "process_cpu_seconds_total %.3f\n",
                      (double)(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) +
                          (double)(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) / 1e6);
+    gs_metric_write_head(out, "process_start_time_seconds", "gauge", "When the process began to serve, since 1970.");
+    gs_buffer_printf(out, "process_start_time_seconds %.3f\n", (double)context->started_ms / 1e3);
     const struct number numbers[] = {
         {"gs_http_connections", "gauge", "Connections that have a thread.", atomic_load(&connections->count)},
         {"gs_http_connections_most", "gauge", "More than these, and idle ones end.", connections->most},
@@ -217,23 +314,37 @@ static void write_process(const struct gs_http_context *context, struct gs_buffe
     write_numbers(numbers, sizeof numbers / sizeof numbers[0], out);
 }
 
+static void write_names(const struct gs_http_context *context, const struct gs_node_status *node,
+                        struct gs_buffer *out) {
+    gs_metric_write_head(out, "gs_info", "gauge", "This node.");
+    gs_buffer_printf(out, "gs_info{region=\"%s\",store=\"%s\",version=\"%s\"} 1\n", context->region, node->store_name,
+                     context->version);
+    gs_metric_write_head(out, "gs_build_info", "gauge",
+                         "The program, and the commit of the sources it was built from.");
+    gs_buffer_printf(out, "gs_build_info{version=\"%s\",commit=\"%s\"} 1\n", context->version, context->commit);
+}
+
 int gs_handle_get_metrics(struct gs_http_request *request, struct gs_http_response *response,
                           struct gs_http_fault *fault) {
     struct gs_node_status node;
     struct gs_buffer *out = &response->body;
     (void)fault;
     gs_gateway_status(request->context->gateway, &node);
-    gs_buffer_printf(out,
-                     "# HELP gs_info This node.\n# TYPE gs_info gauge\ngs_info{region=\"%s\",store=\"%s\","
-                     "version=\"%s\"} 1\n",
-                     request->context->region, node.store_name, request->context->version);
+    write_names(request->context, &node, out);
+    write_readiness(&node, out);
     write_core(&node.core, out);
     write_checks(&node, out);
     write_problems(&node, out);
     write_lags(&node, out);
     write_node(&node, out);
+    write_caches(&node, out);
+    gs_metric_write(out, "gs_anomalies_total", "counter",
+                    "Who gained or changed far more than is usual, in this region: GET /analytics/state names them.",
+                    gs_insight_feed_alarms(gs_gateway_insight(request->context->gateway)));
     write_waits(&node, out);
     write_breakers(&node, out);
+    write_disk(&node, out);
+    gs_queues_write_metrics(request->context->queues, out);
     write_process(request->context, out);
     gs_metrics_write(&request->context->metrics, out);
     response->status = 200;

@@ -1,5 +1,6 @@
 /* POST /peers/{region}/retire: a region is retired for good. The decision is an event on gs.member/KEY: it travels to
  * every region, and stays in the history with who made it. */
+#include "node/http/access/audit.h"
 #include "node/http/handlers.h"
 #include "node/http/routes/members.h"
 #include "node/http/routes/writing.h"
@@ -45,6 +46,7 @@ static int read_body(struct gs_http_request *request, struct gs_command *command
     if (error == 0) {
         error = read_text(values[REASON], "/reason", REASON_BYTES_MAX, &reason, fault);
     }
+    gs_http_audit_remark(request, reason);
     command->retire.reason = values[REASON];
     return error;
 }

@@ -6,6 +6,7 @@
  * other aggregates share an event with them: those are not rolled back. */
 #include "node/http/handlers.h"
 #include "node/http/query.h"
+#include "node/http/routes/home.h"
 #include "node/http/routes/look.h"
 #include "node/http/routes/members.h"
 #include "node/http/routes/rollback_show.h"
@@ -288,7 +289,11 @@ static int recognise(struct rollback *rollback, int refusal, struct gs_http_resp
 
 /* Plans and writes until nothing came in between. */
 static int roll_back(struct rollback *rollback, struct gs_http_response *response, struct gs_http_fault *fault) {
-    int error = GS_EVERSIONCONFLICT;
+    int error = rollback->dry ? 0 : gs_http_await_newest(rollback->request, rollback->type, rollback->id, fault);
+    if (error != 0) {
+        return error == GS_EHOME ? recognise(rollback, error, response, fault) : error;
+    }
+    error = GS_EVERSIONCONFLICT;
     for (int i = 0; error == GS_EVERSIONCONFLICT && i < ATTEMPTS_MAX; i++) {
         *fault = (struct gs_http_fault){0};
         error = make_plan(rollback, fault);

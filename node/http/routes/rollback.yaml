@@ -25,12 +25,12 @@
     responses:
       "200":
         description: What would happen (`dryRun`), or the event that an earlier request with this key became.
-        headers: {Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}}
+        headers: {Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/RollbackShown"}}}
       "201":
         description: The event.
         content: {application/json: {schema: {$ref: "#/components/schemas/PastEvent"}}}
-    x-problems: [not_found, gone, already_rolled_back, idempotency_key_reused, too_large, insufficient_rights, not_yet_stored, region_retired, volatile_type]
+    x-problems: [not_found, gone, already_rolled_back, idempotency_key_reused, too_large, insufficient_rights, home_unreachable, not_yet_stored, region_retired, volatile_type]
 
 # The documents that it takes and gives.
 Rollback:

@@ -8,6 +8,7 @@
 #include "node/http/server/text.h"
 
 #include "node/clock.h"
+#include "node/core/rules/parted.h"
 #include "node/core/rules/rules.h"
 
 #include <globalstate/json.h>
@@ -37,6 +38,39 @@ static int parse(struct gs_slice json, struct gs_buffer *out) {
     return gs_json_parse((const char *)json.bytes, json.length, GS_VALUE_DEPTH_MAX + 8, out, &problem);
 }
 
+/* The document of a schema's state, as it was sent. 0 or GS_ENOMEM. */
+static int write_schema(struct gs_slice state, struct gs_buffer *out) {
+    struct gs_buffer document = {0};
+    gs_schema_show(state, &document);
+    int error = document.failed;
+    if (error == 0) {
+        gs_json_value(out, NULL, gs_slice_make(document.bytes, document.length));
+    }
+    gs_buffer_close(&document);
+    return error;
+}
+
+/* How far the type's indexes or homes are, as the last member of the schema (gs_schema_adds). */
+static int add_progress(struct gs_http_request *request, enum gs_command_kind kind, struct gs_slice type,
+                        struct gs_buffer *out, struct gs_http_fault *fault) {
+    struct gs_command *command = gs_command_new(kind);
+    if (command == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    command->list_type = type;
+    gs_gateway_call(request->context->gateway, command);
+    bool gone = command->error == GS_ENOTFOUND; /* the schema is another one by now */
+    int error = gone ? 0 : gs_http_command_fault(command, fault);
+    if (error == 0 && !gone && out->length > 0) {
+        out->length--; /* the object goes on */
+        gs_json_raw(out, kind == GS_COMMAND_INDEXES ? "indexes" : "homes",
+                    gs_slice_make(command->json.bytes, command->json.length));
+        gs_json_end_object(out);
+    }
+    gs_command_free(command);
+    return error;
+}
+
 int gs_handle_get_schema(struct gs_http_request *request, struct gs_http_response *response,
                          struct gs_http_fault *fault) {
     struct gs_slice type = {0};
@@ -58,7 +92,14 @@ int gs_handle_get_schema(struct gs_http_request *request, struct gs_http_respons
             gs_http_response_header(response, "ETag", tag);
         }
         response->status = 200;
-        gs_json_write(gs_rules_entry(gs_slice_make(state.bytes, state.length), "schema"), &response->body);
+        struct gs_slice all = gs_slice_make(state.bytes, state.length);
+        error = write_schema(all, &response->body) != 0 ? gs_fault_set(fault, GS_ENOMEM) : 0;
+        if (error == 0 && gs_map_get(gs_map_get(all, "state"), "index").length > 0) {
+            error = add_progress(request, GS_COMMAND_INDEXES, type, &response->body, fault);
+        }
+        if (error == 0 && gs_slice_is(gs_map_text(gs_rules_entry(all, "schema"), "writes"), "home")) {
+            error = add_progress(request, GS_COMMAND_HOME, type, &response->body, fault);
+        }
     }
     gs_buffer_close(&state);
     gs_view_release(view);
@@ -90,7 +131,8 @@ static int write_page(struct gs_http_request *request, struct gs_slice after, st
         struct gs_slice item = gs_skip_value(&reader);
         gs_json_object(out, NULL);
         gs_json_value(out, "aggregateType", gs_map_get(item, "aggregateId"));
-        gs_json_value(out, "schema", gs_rules_entry(item, "schema"));
+        gs_json_name(out, "schema");
+        error = write_schema(item, out) != 0 ? gs_fault_set(fault, GS_ENOMEM) : error;
         gs_json_end_object(out);
     }
     struct gs_slice next = gs_map_get(gs_slice_make(page.bytes, page.length), "next");
@@ -178,19 +220,23 @@ static void write_answer(const struct against *against, bool dry, struct gs_buff
 static int decide(struct gs_http_request *request, struct gs_slice type, struct gs_slice document,
                   struct gs_http_fault *fault) {
     struct gs_buffer value = {0};
+    struct gs_buffer index = {0};
     if (document.length > 0) { /* an object would become fields; an element of an array stays one value */
         gs_write_array(&value, 1);
-        gs_buffer_append(&value, document.bytes, document.length);
+        gs_schema_part(document, &value, &index);
     }
     struct gs_http_decision decision = {.type = GS_SCHEMA_TYPE,
                                         .id = type,
                                         .event_type = "gs.schema",
                                         .member = "schema",
-                                        .value = gs_slice_make(value.bytes, value.length)};
-    int error = value.failed != 0 ? gs_fault_set(fault, GS_ENOMEM)
-                                  : gs_http_precondition(request, &decision.precondition, fault);
+                                        .value = gs_slice_make(value.bytes, value.length),
+                                        .beside = "index",
+                                        .extra = gs_slice_make(index.bytes, index.length)};
+    int error = value.failed != 0 || index.failed != 0 ? gs_fault_set(fault, GS_ENOMEM)
+                                                       : gs_http_precondition(request, &decision.precondition, fault);
     error = error != 0 ? error : gs_http_decide(request, &decision, fault);
     gs_buffer_close(&value);
+    gs_buffer_close(&index);
     return error;
 }
 

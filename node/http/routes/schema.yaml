@@ -17,7 +17,7 @@
     summary: The schema of a type
     responses:
       "200":
-        description: As it was sent.
+        description: As it was sent, and how far its indexes and homes are.
         headers: {ETag: {$ref: "#/components/headers/ETag"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/Schema"}}}
     x-problems: [not_found]
@@ -80,7 +80,13 @@ Schema:
       properties:
         kind: {type: string, enum: [durable, volatile]}
         ttlSeconds: {type: integer, minimum: 1, maximum: 86400, description: "Of volatile types, which need it."}
-    writes: {type: string, enum: [anywhere]}
+    writes:
+      type: string
+      enum: [anywhere, home]
+      description: |
+        `home`: each aggregate has one region that decides about it at any moment. A write that comes to another region
+        waits until that region is its home. It takes effect when all regions have agreed: `homes` names those that have
+        not.
     check:
       type: string
       maxLength: 16384
@@ -94,6 +100,33 @@ Schema:
       description: |
         What becomes of an event that was right where it was written, and breaks the schema together with what other
         regions wrote. `flag`, if absent: it stays. `compensate`: it is taken back. `GET /violations` has both.
+    public:
+      type: object
+      additionalProperties: false
+      required: [maxAgeSeconds]
+      description: Anybody may read its aggregates at `/public/{type}/{id}`, without a token.
+      properties:
+        maxAgeSeconds: {type: integer, minimum: 1, maximum: 86400, description: "How old an answer of a cache in front may be."}
+    indexes:
+      type: object
+      description: How far the index of each field is in this region. A PUT may have it, and it counts for nothing.
+      additionalProperties: {$ref: "#/components/schemas/IndexProgress"}
+    homes:
+      type: object
+      additionalProperties: false
+      required: [agreed, missing]
+      description: Of a type that says `"writes":"home"`. A PUT may have it, and it counts for nothing.
+      properties:
+        agreed: {type: boolean, description: "Each aggregate has its home. Until then writes go on in all regions."}
+        missing: {type: array, items: {$ref: "#/components/schemas/Region"}, description: Regions that have not agreed yet.}
+IndexProgress:
+  type: object
+  additionalProperties: false
+  required: [ready, percent]
+  properties:
+    ready: {type: boolean, description: "`false`: it is being built, and questions to it are refused (503 `index_not_ready`) unless an earlier one answers them."}
+    percent: {type: integer, minimum: 0, maximum: 100}
+    problem: {type: string, description: "Why there is none: no room for it. It is tried again when a schema changes, and after a start."}
 SchemaField:
   type: object
   additionalProperties: false
@@ -109,6 +142,9 @@ SchemaField:
     max: {type: number}
     initial: {type: integer, format: int64, description: "Of a bounded_counter: what it begins with, counted once however many regions make it."}
     was: {type: string, description: "Another name of this field of the root, under which it is stored: clients may use either, and there is no copy."}
+    index:
+      type: boolean
+      description: "`true`: aggregates are found by it: `GET /state/{type}?where=/price:lte:100&order=-/price`. Of fields with a name of their own that hold one value, or elements that are values; 16 at most."
     maxGain:
       type: object
       description: A counter may gain so much in so many seconds, in all regions together, as far as this one has heard.

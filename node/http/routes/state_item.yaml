@@ -5,6 +5,9 @@
     tags: [state]
     x-scope: state:read
     summary: An aggregate as it is now, or as it was
+    description: |
+      With `Accept: text/event-stream` the answer goes on: the state as it is, then after each change, as server-sent
+      events. Their `id` is a cursor of `GET /events`.
     parameters:
       - {$ref: "#/components/parameters/IfMatchRead"}
       - {$ref: "#/components/parameters/IfNoneMatchRead"}
@@ -14,15 +17,20 @@
         in: query
         description: "With `at`: as this region had it, at the cut that its newest batch up to that time names."
         schema: {$ref: "#/components/schemas/Region"}
+      - {name: newest, in: query, description: "`true` asks the aggregate's home, and answers with what it has written by now. Only types with `\"writes\":\"home\"` have one.", schema: {type: string, enum: ["true", "false"]}}
+      - {$ref: "#/components/parameters/Fields"}
+      - {$ref: "#/components/parameters/Outline"}
     responses:
       "200":
         description: The aggregate. A state of the past has no ETag.
-        headers: {ETag: {$ref: "#/components/headers/PresentETag"}}
-        content: {application/json: {schema: {$ref: "#/components/schemas/StateShown"}}}
+        headers: {Cache-Status: {$ref: "#/components/headers/CacheStatus"}, ETag: {$ref: "#/components/headers/PresentETag"}}
+        content:
+          application/json: {schema: {$ref: "#/components/schemas/StateShown"}}
+          text/event-stream: {schema: {type: string}}
       "304":
         description: The client has it already.
-        headers: {ETag: {$ref: "#/components/headers/ETag"}}
-    x-problems: [not_found, gone, precondition_failed, volatile_type]
+        headers: {Cache-Status: {$ref: "#/components/headers/CacheStatus"}, ETag: {$ref: "#/components/headers/ETag"}}
+    x-problems: [not_found, gone, precondition_failed, volatile_type, home_unreachable]
   put:
     operationId: putState
     tags: [state]
@@ -39,6 +47,8 @@
       - {$ref: "#/components/parameters/Wait"}
       - {$ref: "#/components/parameters/StoredIn"}
       - {$ref: "#/components/parameters/BaseVersion"}
+      - {$ref: "#/components/parameters/Fields"}
+      - {$ref: "#/components/parameters/Prefer"}
     requestBody:
       required: true
       content:
@@ -48,16 +58,16 @@
     responses:
       "200":
         description: Changed, or it was this already.
-        headers: {ETag: {$ref: "#/components/headers/ETag"}, Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}}
+        headers: {ETag: {$ref: "#/components/headers/ETag"}, Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/State"}}}
       "201":
         description: There was no such aggregate before.
-        headers: {ETag: {$ref: "#/components/headers/ETag"}, Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}}
+        headers: {ETag: {$ref: "#/components/headers/ETag"}, Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/State"}}}
       "204":
-        description: Done, and there is no aggregate. What the document changed since its `Base-Version` leaves nothing of it.
-        headers: {Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}}
-    x-problems: [version_conflict, gone, idempotency_key_reused, precondition_failed, too_large, counter_overflow, insufficient_rights, rights_left, rule_violated, rule_failed, volatile_type, not_yet_stored, region_retired, starting, store_outcome_unknown]
+        description: "Done. With an ETag: `Prefer: return=minimal` was sent, and the state is left out. Without: there is no aggregate. What the document changed since its `Base-Version` leaves nothing of it."
+        headers: {ETag: {$ref: "#/components/headers/PresentETag"}, Preference-Applied: {$ref: "#/components/headers/PreferenceApplied"}, Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
+    x-problems: [version_conflict, gone, idempotency_key_reused, precondition_failed, too_large, counter_overflow, insufficient_rights, home_unreachable, rights_left, rule_violated, rule_failed, volatile_type, not_yet_stored, region_retired, starting, store_outcome_unknown]
   patch:
     operationId: patchState
     tags: [state]
@@ -69,6 +79,8 @@
       - {$ref: "#/components/parameters/IdempotencyKey"}
       - {$ref: "#/components/parameters/Wait"}
       - {$ref: "#/components/parameters/StoredIn"}
+      - {$ref: "#/components/parameters/Fields"}
+      - {$ref: "#/components/parameters/Prefer"}
     requestBody:
       required: true
       content:
@@ -78,12 +90,12 @@
     responses:
       "200":
         description: The state after it.
-        headers: {ETag: {$ref: "#/components/headers/ETag"}, Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}}
+        headers: {ETag: {$ref: "#/components/headers/ETag"}, Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/State"}}}
       "204":
-        description: Done, and there is no aggregate. Nothing was there, and the ops have made nothing.
-        headers: {Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}}
-    x-problems: [version_conflict, idempotency_key_reused, precondition_failed, too_large, invalid_path, type_mismatch, counter_overflow, insufficient_rights, rights_left, not_yet_stored, unknown_op, guard_failed, rule_violated, rule_failed, volatile_type, region_retired, region_too_old, starting, store_outcome_unknown]
+        description: "Done. With an ETag: `Prefer: return=minimal` was sent, and the state is left out. Without: there is no aggregate. Nothing was there, and the ops have made nothing."
+        headers: {ETag: {$ref: "#/components/headers/PresentETag"}, Preference-Applied: {$ref: "#/components/headers/PreferenceApplied"}, Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
+    x-problems: [version_conflict, idempotency_key_reused, precondition_failed, too_large, invalid_path, type_mismatch, counter_overflow, insufficient_rights, home_unreachable, rights_left, not_yet_stored, unknown_op, guard_failed, rule_violated, rule_failed, volatile_type, region_retired, region_too_old, starting, store_outcome_unknown]
   delete:
     operationId: deleteState
     tags: [state]
@@ -102,5 +114,5 @@
     responses:
       "204":
         description: It is gone.
-        headers: {Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}}
-    x-problems: [not_found, version_conflict, gone, idempotency_key_reused, precondition_failed, not_yet_stored, region_retired, starting, store_outcome_unknown, volatile_type]
+        headers: {Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
+    x-problems: [home_unreachable, not_found, version_conflict, gone, idempotency_key_reused, precondition_failed, not_yet_stored, region_retired, starting, store_outcome_unknown, volatile_type]

@@ -1,5 +1,6 @@
 #include "node/http/routes/state_past.h"
 
+#include "node/http/outline.h"
 #include "node/http/query.h"
 #include "node/http/routes/look.h"
 #include "node/http/server/text.h"
@@ -15,10 +16,12 @@ struct wanted {
     struct gs_slice as;   /* a region's name; empty: ours */
     struct gs_vector cut; /* what `as` had; owned */
     uint64_t cut_ms;
+    uint64_t outline; /* 0: none is asked for */
 };
 
 bool gs_state_past_wanted(const struct gs_http_request *request) {
-    return request->target.parameter_count > 0;
+    return gs_query_text(request, "at").bytes != NULL || gs_query_text(request, "atVersion").bytes != NULL ||
+           gs_query_text(request, "as").bytes != NULL;
 }
 
 static int read_wanted(const struct gs_http_request *request, struct wanted *wanted, struct gs_http_fault *fault) {
@@ -34,6 +37,7 @@ static int read_wanted(const struct gs_http_request *request, struct wanted *wan
     }
     wanted->point.kind = by_version ? GS_POINT_VERSION : GS_POINT_TIME;
     wanted->point.version = gs_query_uint(request, "atVersion");
+    wanted->outline = gs_query_uint(request, "outline");
     wanted->point.ms = gs_query_time(request, "at", 0);
     return 0;
 }
@@ -89,6 +93,9 @@ static int write_state(const struct gs_look *look, const struct wanted *wanted, 
     }
     if (wanted->as.bytes != NULL) {
         gs_json_slice(out, "as", wanted->as);
+    }
+    if (error == 0 && wanted->outline > 0) {
+        error = gs_outline_write_types(state->aggregate, wanted->outline, out);
     }
     gs_json_bool(out, "exists", gs_aggregate_exists(state->aggregate));
     gs_json_bool(out, "final", final);

@@ -137,15 +137,31 @@ static int make_delete(struct gs_http_request *request, struct making *making, s
     return error != 0 ? error : make_idempotency(request, making, (struct gs_slice){0}, fault);
 }
 
+/* Whether the client has asked for less (RFC 7240): Prefer: return=minimal. */
+static bool prefers_minimal(const struct gs_http_request *request) {
+    for (int i = 0; i < request->info->num_headers; i++) {
+        struct gs_slice rest = gs_text_slice(request->info->http_headers[i].value);
+        struct gs_slice wish;
+        while (strcasecmp(request->info->http_headers[i].name, "Prefer") == 0 && gs_slice_next(&rest, ',', &wish)) {
+            if (gs_slice_is_nocase(wish, "return=minimal") || gs_slice_is_nocase(wish, "return=\"minimal\"")) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 /* The state after the write; 204 if that is none. A replayed answer comes without one: then it is the state now. */
 static int answer_view(struct gs_http_request *request, const struct making *making, struct gs_http_response *response,
                        struct gs_http_fault *fault) {
     const struct gs_change_result *result = &making->command->results[0].changes[0];
     const struct gs_write_change *change = making->change;
+    uint8_t level = 0;
     int error = 0;
-    struct gs_view *view = result->view != NULL ? gs_view_retain(result->view)
-                                                : gs_gateway_view(request->context->gateway, change->aggregate_type,
-                                                                  change->aggregate_id, &error);
+    struct gs_view *view = result->view != NULL
+                               ? gs_view_retain(result->view)
+                               : gs_gateway_view_from(request->context->gateway, change->aggregate_type,
+                                                      change->aggregate_id, &request->fields, &level, &error);
     if (view == NULL) {
         return gs_fault_set(fault, error != 0 ? error : GS_ENOMEM);
     }
@@ -156,6 +172,10 @@ static int answer_view(struct gs_http_request *request, const struct making *mak
     }
     bool created = result->created && request->method == GS_HTTP_PUT;
     gs_http_response_view(response, created ? 201 : 200, view);
+    if (making->command->want_tags) {
+        response->status = 204; /* with the ETag of what is there now */
+        gs_http_response_header(response, "Preference-Applied", "return=minimal");
+    }
     return 0;
 }
 
@@ -237,7 +257,11 @@ static int handle_write(struct gs_http_request *request, struct gs_http_response
     if (error == 0) {
         error = make(request, &making, fault);
     }
-    command->want_views = error == 0 && making.change->kind != GS_WRITE_DELETE;
+    if (error == 0 && making.change->kind != GS_WRITE_DELETE) {
+        command->want_tags = prefers_minimal(request);
+        command->want_views = !command->want_tags;
+        command->fields = request->fields;
+    }
     if (error == 0) {
         error = answer_write(request, &making, response, fault);
     }

@@ -86,6 +86,7 @@ int gs_handle_read_states(struct gs_http_request *request, struct gs_http_respon
         return gs_fault_set(fault, GS_ENOMEM);
     }
     int error = read_keys(request, command, fault);
+    command->fields = request->fields;
     if (error == 0 && command->key_count > 0) {
         gs_gateway_call(request->context->gateway, command);
         error = gs_http_command_fault(command, fault);

@@ -4,6 +4,9 @@
     tags: [state]
     x-scope: state:read
     summary: Several aggregates at one point in time
+    parameters:
+      - {$ref: "#/components/parameters/Fields"}
+      - {$ref: "#/components/parameters/Outline"}
     requestBody:
       required: true
       content:

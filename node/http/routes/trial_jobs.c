@@ -67,7 +67,7 @@ void gs_trial_jobs_free(struct gs_trial_jobs *jobs) {
 static void *run(void *context) {
     struct gs_trial_job *job = context;
     struct gs_problem problem;
-    gs_priority_background();
+    (void)gs_priority_background();
     (void)gs_trial_run(&job->trial, &problem);
     pthread_mutex_lock(&job->jobs->lock);
     job->problem = problem;

@@ -1,6 +1,7 @@
 #include "node/http/routes/writing.h"
 
 #include "node/http/access/causal.h"
+#include "node/http/routes/home.h"
 #include "node/http/routes/members.h"
 #include "node/http/server/text.h"
 
@@ -65,12 +66,16 @@ static bool strip_weak(struct gs_slice *tag) {
 }
 
 /* The one of several tags that the aggregate is at now, or the first. The core looks again when it writes. */
-static int choose_tag(const struct gs_http_request *request, struct gs_slice list, struct gs_slice *ret_tag) {
+static int choose_tag(struct gs_http_request *request, struct gs_slice list, struct gs_slice *ret_tag) {
     int error = 0;
     struct gs_slice tag;
     (void)gs_slice_next(&list, ',', ret_tag);
     if (list.bytes == NULL) {
         return 0;
+    }
+    if (gs_slice_is(request->target.segments[0], "state")) {
+        struct gs_http_fault ignored = {0}; /* the write is refused for it, unless it is a repetition */
+        (void)gs_http_await_newest(request, request->target.segments[1], request->target.segments[2], &ignored);
     }
     struct gs_view *view =
         gs_gateway_view(request->context->gateway, request->target.segments[1], request->target.segments[2], &error);
@@ -86,8 +91,8 @@ static int choose_tag(const struct gs_http_request *request, struct gs_slice lis
 
 /* A tag that cannot be ours (another length, or weak: If-Match compares strongly) never matches; the core is asked
  * nevertheless, for the current version that goes into the refusal. */
-static int read_if_match(const struct gs_http_request *request, struct gs_slice list,
-                         struct gs_precondition *precondition, struct gs_http_fault *fault) {
+static int read_if_match(struct gs_http_request *request, struct gs_slice list, struct gs_precondition *precondition,
+                         struct gs_http_fault *fault) {
     if (gs_slice_is(list, "*")) {
         precondition->must_exist = true;
         return 0;
@@ -109,7 +114,7 @@ static int read_if_match(const struct gs_http_request *request, struct gs_slice 
     return 0;
 }
 
-int gs_http_precondition(const struct gs_http_request *request, struct gs_precondition *ret_precondition,
+int gs_http_precondition(struct gs_http_request *request, struct gs_precondition *ret_precondition,
                          struct gs_http_fault *fault) {
     struct gs_precondition precondition = {0};
     struct gs_slice match = {0};
@@ -278,6 +283,9 @@ int gs_http_write(struct gs_http_request *request, struct gs_command *command, s
     }
     command->waits_max = request->context->waits_max;
     gs_gateway_call(request->context->gateway, command);
+    for (uint32_t i = 0; command->error == 0 && i < command->write_count && !request->at_home; i++) {
+        request->at_home = command->results[i].at_home && command->results[i].error != GS_EHOME;
+    }
     request->leaves_no_trace = command->error == 0 && command->write_count > 0;
     for (uint32_t i = 0; i < command->write_count && request->leaves_no_trace; i++) {
         request->leaves_no_trace = command->results[i].is_volatile;
@@ -309,6 +317,7 @@ int gs_http_result_fault(struct gs_http_request *request, const struct gs_write_
     fault->problem.code = result->error;
     fault->has_current_version = result->has_current_version;
     fault->current_version = result->current_version;
+    fault->home = result->home;
     if (result->others != NULL) {
         fault->others = *result->others;
     }

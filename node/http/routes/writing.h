@@ -12,7 +12,7 @@ int gs_http_idempotency(const struct gs_http_request *request, uint32_t item, st
                         struct gs_idempotency *ret_idempotency, struct gs_http_fault *fault);
 
 /* From If-Match ("*" or one entity tag) and If-None-Match ("*"). GS_EINVAL. */
-int gs_http_precondition(const struct gs_http_request *request, struct gs_precondition *ret_precondition,
+int gs_http_precondition(struct gs_http_request *request, struct gs_precondition *ret_precondition,
                          struct gs_http_fault *fault);
 
 /* Does a read's If-Match, if there is one, name this ETag? Weak tags never do. */

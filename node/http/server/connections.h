@@ -10,6 +10,7 @@
 #ifndef GS_NODE_HTTP_CONNECTIONS_H
 #define GS_NODE_HTTP_CONNECTIONS_H
 
+#include "node/http/server/recycler.h"
 #include "node/http/server/sockets.h"
 
 #include <pthread.h>
@@ -24,11 +25,12 @@ static inline uint32_t gs_connections_reserve(uint32_t threads) {
 }
 
 /* One connection: the first member of its session. */
-struct gs_http_connection {
+struct gs_http_connection { /* CivetWeb's user data of a connection begins with it (access/session.h) */
     struct gs_http_connection *next, *previous;
     struct gs_peer peer;
-    atomic_bool known; /* who `peer` is */
-    atomic_bool busy;  /* between a request's head and its answer */
+    atomic_bool known;           /* who `peer` is */
+    atomic_bool busy;            /* between a request's head and its answer */
+    struct gs_recycler recycler; /* for its requests */
 };
 
 struct gs_connections {

@@ -4,6 +4,7 @@
 
 #include "node/http/access/keyring.h"
 #include "node/http/access/rate_limit.h"
+#include "node/http/access/tickets.h"
 #include "node/http/query_patterns.h"
 #include "node/http/server/access_log.h"
 #include "node/http/server/connections.h"
@@ -16,16 +17,21 @@
 
 #include <stdatomic.h>
 
+struct gs_finding_log;
+struct gs_queues;
 struct gs_script_calls;
 struct gs_trial_jobs;
 
 struct gs_http_context {
-    struct gs_gateway *gateway; /* borrowed */
-    struct gs_audit *audit;     /* borrowed; NULL: none is kept */
+    struct gs_gateway *gateway;     /* borrowed */
+    struct gs_audit *audit;         /* borrowed; NULL: none is kept */
+    struct gs_finding_log *finding; /* borrowed; NULL: there is no finder (node/history/finding.h) */
     struct gs_http_keyring keyring;
     bool auth_off;
     char region[GS_REGION_NAME_MAX + 1];
-    char version[32];            /* of the program */
+    char version[32];            /* of the program … */
+    char commit[48];             /* … and of its sources */
+    uint64_t started_ms;         /* wall clock */
     struct gs_priority priority; /* of the threads that serve */
     uint32_t request_timeout_ms; /* for a body to arrive as a whole */
     struct gs_watchdog watchdog;
@@ -42,9 +48,14 @@ struct gs_http_context {
     uint32_t waits_max;                               /* requests that may wait for causal tokens at once */
     uint64_t request_id_seed;
     atomic_uint_fast64_t request_count;
+    struct gs_tickets *tickets;            /* access/tickets.h */
     const struct gs_script_calls *scripts; /* borrowed; NULL: none is run */
     struct gs_trial_jobs *trials;          /* of rules on the past: see trial_jobs.h */
+    struct gs_queues *queues;              /* named subscriptions: see node/subscriptions/queues.h */
+    atomic_uint followers;                 /* requests that wait for changes: server/event_stream.h */
     atomic_uint sync_watchers;             /* see sync_watch.h */
+    atomic_uint index_waiters;             /* requests that wait for an index: routes/state_list.c */
+    atomic_uint stream_port;               /* where `WS /stream` is served; 0: nowhere */
 };
 
 #endif

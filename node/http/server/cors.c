@@ -59,9 +59,9 @@ void gs_cors_write(const struct gs_http_request *request, struct gs_buffer *head
     const char *origin = origin_of(request);
     if (origin != NULL) {
         gs_buffer_printf(headers,
-                         "Access-Control-Allow-Origin: %s\r\nAccess-Control-Expose-Headers: ETag, Causal-Token, "
+                         "Access-Control-Allow-Origin: %s\r\nAccess-Control-Expose-Headers: ETag, Causal-Token, Home, "
                          "X-Request-Id, Retry-After, RateLimit-Limit, RateLimit-Remaining, RateLimit-Reset, "
-                         "Idempotency-Replayed\r\n",
+                         "Idempotency-Replayed, Preference-Applied\r\n",
                          origin);
     }
 }
@@ -78,7 +78,7 @@ bool gs_cors_preflight(const struct gs_http_request *request, const char *method
     gs_http_response_header(response, "Access-Control-Allow-Methods", methods);
     gs_http_response_header(response, "Access-Control-Allow-Headers",
                             "Authorization, Content-Type, If-Match, If-None-Match, Idempotency-Key, Base-Version, "
-                            "Causal-Token, Causal-Wait, Wait, Stored-In, X-Request-Id");
+                            "Causal-Token, Causal-Wait, Wait, Stored-In, Prefer, X-Request-Id");
     gs_http_response_header(response, "Access-Control-Max-Age", "600");
     return true;
 }

@@ -32,6 +32,7 @@ static int library_status(int code) {
     case GS_ERULE:
     case GS_ECHECK:
     case GS_EVOLATILE:
+    case GS_ENOTINDEXED:
         return 422;
     case GS_ENOMEM:
     case GS_EOVERLOADED:
@@ -41,6 +42,8 @@ static int library_status(int code) {
     case GS_EIO:
     case GS_ESHUTDOWN:
     case GS_ECLOCK:
+    case GS_EINDEXING:
+    case GS_EHOME:
         return 503;
     case GS_ENOTSTORED:
         return 504;

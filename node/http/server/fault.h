@@ -61,6 +61,7 @@ struct gs_http_fault {
     struct gs_http_oldest oldest;
     struct gs_rights_shown others; /* GS_EBOUND: who holds how many */
     struct gs_slice violations;    /* GS_ERULE: a JSON array, in the request's arena */
+    struct gs_home_shown home;     /* GS_EHOME; the region empty: it is not known */
     bool has_stored;
     uint32_t stored_count; /* GS_ENOTSTORED: regions */
     bool has_lag;

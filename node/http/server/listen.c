@@ -151,7 +151,7 @@ int gs_listen_open(struct gs_listen *where, const char *text, struct gs_listen_s
         gs_listen_close(&sockets);
     }
     if (reason == EADDRINUSE) {
-        return gs_problem_set(problem, GS_EBUSY, NULL, "HTTP port %u is busy: something else listens on %s",
+        return gs_problem_set(problem, GS_EBUSY, NULL, "port %u is busy: something else listens on %s",
                               (unsigned)gs_listen_port(&found), text);
     }
     return gs_problem_set(problem, GS_EIO, NULL, "cannot listen on %s: %s", text, strerror(reason));

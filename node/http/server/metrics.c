@@ -1,25 +1,26 @@
 #include "node/http/server/metrics.h"
 
 #include "node/http/route.h"
-#include "node/http/server/text.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 
-/* Upper bounds in microseconds. */
-static const uint32_t bounds_us[GS_METRIC_BUCKETS] = {100,   250,   500,    1000,   2500,    5000,
-                                                      10000, 25000, 100000, 500000, 2500000, 10000000};
+enum { LABELS_SIZE = 256 };
+
+static size_t place_of(int status) {
+    size_t place = 0;
+    while (place < gs_http_code_count && gs_http_codes[place] != status) {
+        place++;
+    }
+    return place < gs_http_code_count ? place : GS_METRIC_CODES;
+}
 
 void gs_metrics_count(struct gs_http_metrics *metrics, size_t route, int status, uint64_t duration_us) {
     struct gs_route_metrics *one = &metrics->routes[route < GS_METRIC_ROUTES ? route : GS_METRIC_ROUTES];
-    size_t bucket = 0;
-    while (bucket < GS_METRIC_BUCKETS && duration_us > bounds_us[bucket]) {
-        bucket++;
-    }
     int class = status / 100 - 2;
     class = class < 0 ? 0 : class >= GS_METRIC_CLASSES ? GS_METRIC_CLASSES - 1 : class;
     atomic_fetch_add_explicit(&one->answers[class], 1, memory_order_relaxed);
-    atomic_fetch_add_explicit(&one->buckets[bucket], 1, memory_order_relaxed);
-    atomic_fetch_add_explicit(&one->sum_us, duration_us, memory_order_relaxed);
+    gs_durations_add(&one->took[place_of(status)], duration_us);
     if (status == 429) {
         atomic_fetch_add_explicit(&metrics->limited, 1, memory_order_relaxed);
     }
@@ -37,65 +38,73 @@ static uint64_t answers_of(const struct gs_route_metrics *one) {
     return all;
 }
 
-/* route="/state/{}/{}",method="GET" */
-static void write_labels(size_t index, struct gs_buffer *out) {
+static const char *method_of(size_t index) {
     static const char *const names[] = {"GET", "HEAD", "POST", "PUT", "PATCH", "DELETE"};
-    if (index >= gs_http_route_count) {
-        gs_buffer_text(out, "route=\"none\",method=\"\"");
-        return;
-    }
     size_t method = 0;
-    while ((gs_http_routes[index].methods >> method & 1) == 0) {
+    while (index < gs_http_route_count && (gs_http_routes[index].methods >> method & 1) == 0) {
         method++;
     }
-    gs_buffer_printf(out, "route=\"%s\",method=\"%s\"", gs_http_routes[index].path, names[method]);
+    return index < gs_http_route_count ? names[method] : "";
 }
 
 static void write_answers(const struct gs_http_metrics *metrics, struct gs_buffer *out) {
-    gs_buffer_text(out, "# HELP gs_http_requests_total Requests answered (GET includes HEAD).\n"
-                        "# TYPE gs_http_requests_total counter\n");
+    gs_metric_write_head(out, "gs_http_requests_total", "counter", "Requests answered (GET includes HEAD).");
     for (size_t i = 0; i <= GS_METRIC_ROUTES; i++) {
+        const char *path = i < gs_http_route_count ? gs_http_routes[i].path : "none";
         for (int class = 0; class < GS_METRIC_CLASSES && answers_of(&metrics->routes[i]) > 0; class ++) {
-            gs_buffer_text(out, "gs_http_requests_total{");
-            write_labels(i, out);
-            gs_buffer_printf(out, ",status=\"%dxx\"} %" PRIu64 "\n", class + 2,
-                             read_count(&metrics->routes[i].answers[class]));
+            gs_buffer_printf(out, "gs_http_requests_total{route=\"%s\",method=\"%s\",status=\"%dxx\"} %" PRIu64 "\n",
+                             path, method_of(i), class + 2, read_count(&metrics->routes[i].answers[class]));
         }
     }
 }
 
-static void write_histogram(size_t index, const struct gs_route_metrics *one, struct gs_buffer *out) {
-    uint64_t sum = 0;
-    for (size_t i = 0; i <= GS_METRIC_BUCKETS; i++) {
-        sum += read_count(&one->buckets[i]);
-        gs_buffer_text(out, "gs_http_request_seconds_bucket{");
-        write_labels(index, out);
-        if (i < GS_METRIC_BUCKETS) {
-            gs_buffer_printf(out, ",le=\"%g\"} %" PRIu64 "\n", bounds_us[i] / 1e6, sum);
-        } else {
-            gs_buffer_printf(out, ",le=\"+Inf\"} %" PRIu64 "\n", sum);
+static void write_times(const struct gs_http_metrics *metrics, struct gs_buffer *out) {
+    gs_metric_write_head(out, "gs_http_request_seconds", "histogram",
+                         "From a request's head to the end of its answer (GET includes HEAD).");
+    for (size_t i = 0; i <= GS_METRIC_ROUTES; i++) {
+        const char *path = i < gs_http_route_count ? gs_http_routes[i].path : "none";
+        for (size_t k = 0; k <= GS_METRIC_CODES; k++) {
+            struct gs_duration_counts took = gs_durations_read(&metrics->routes[i].took[k]);
+            char labels[LABELS_SIZE], code[8] = "other";
+            if (k < gs_http_code_count) {
+                snprintf(code, sizeof code, "%u", gs_http_codes[k]);
+            }
+            if (took.all > 0) {
+                snprintf(labels, sizeof labels, "route=\"%s\",method=\"%s\",code=\"%s\"", path, method_of(i), code);
+                gs_metric_write_durations(out, "gs_http_request_seconds", labels, &took);
+            }
         }
     }
-    gs_buffer_text(out, "gs_http_request_seconds_sum{");
-    write_labels(index, out);
-    gs_buffer_printf(out, "} %.6f\ngs_http_request_seconds_count{", (double)read_count(&one->sum_us) / 1e6);
-    write_labels(index, out);
-    gs_buffer_printf(out, "} %" PRIu64 "\n", sum);
+}
+
+void gs_metric_write_head(struct gs_buffer *out, const char *name, const char *type, const char *help) {
+    gs_buffer_printf(out, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, type);
 }
 
 void gs_metric_write(struct gs_buffer *out, const char *name, const char *type, const char *help, uint64_t value) {
-    gs_buffer_printf(out, "# HELP %s %s\n# TYPE %s %s\n%s %" PRIu64 "\n", name, help, name, type, name, value);
+    gs_metric_write_head(out, name, type, help);
+    gs_buffer_printf(out, "%s %" PRIu64 "\n", name, value);
+}
+
+void gs_metric_write_durations(struct gs_buffer *out, const char *name, const char *labels,
+                               const struct gs_duration_counts *durations) {
+    const char *comma = labels[0] != '\0' ? "," : "";
+    const char *open = labels[0] != '\0' ? "{" : "";
+    const char *close = labels[0] != '\0' ? "}" : "";
+    uint64_t sum = 0;
+    for (size_t i = 0; i < GS_DURATION_BOUNDS; i++) {
+        sum += durations->counts[i];
+        gs_buffer_printf(out, "%s_bucket{%s%sle=\"%g\"} %" PRIu64 "\n", name, labels, comma,
+                         gs_duration_bounds_us[i] / 1e6, sum);
+    }
+    gs_buffer_printf(out, "%s_bucket{%s%sle=\"+Inf\"} %" PRIu64 "\n", name, labels, comma, durations->all);
+    gs_buffer_printf(out, "%s_sum%s%s%s %.6f\n", name, open, labels, close, (double)durations->sum_us / 1e6);
+    gs_buffer_printf(out, "%s_count%s%s%s %" PRIu64 "\n", name, open, labels, close, durations->all);
 }
 
 void gs_metrics_write(const struct gs_http_metrics *metrics, struct gs_buffer *out) {
     write_answers(metrics, out);
-    gs_buffer_text(out, "# HELP gs_http_request_seconds From a request's head to the end of its answer.\n"
-                        "# TYPE gs_http_request_seconds histogram\n");
-    for (size_t i = 0; i <= GS_METRIC_ROUTES; i++) {
-        if (answers_of(&metrics->routes[i]) > 0) {
-            write_histogram(i, &metrics->routes[i], out);
-        }
-    }
+    write_times(metrics, out);
     gs_metric_write(out, "gs_http_requests_under_way", "gauge", "Requests that are being answered.",
                     atomic_load((atomic_uint *)(uintptr_t)&metrics->under_way));
     gs_metric_write(out, "gs_http_requests_limited_total", "counter", "Requests refused for their rate (429).",

@@ -1,7 +1,9 @@
-/* What /metrics says of HTTP: requests by route and class of status, how long they took, how many are under way.
+/* What /metrics says of HTTP: requests by route and status, how long they took, how many are under way.
  * Counters that any thread adds to without a lock. */
 #ifndef GS_NODE_HTTP_METRICS_H
 #define GS_NODE_HTTP_METRICS_H
+
+#include "node/durations.h"
 
 #include <globalstate/memory.h>
 
@@ -9,12 +11,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { GS_METRIC_ROUTES = 64, GS_METRIC_CLASSES = 4, GS_METRIC_BUCKETS = 12 };
+enum { GS_METRIC_ROUTES = 96, GS_METRIC_CLASSES = 4, GS_METRIC_CODES = 32 };
 
 struct gs_route_metrics {
-    atomic_ullong answers[GS_METRIC_CLASSES]; /* 2xx … 5xx */
-    atomic_ullong buckets[GS_METRIC_BUCKETS + 1];
-    atomic_ullong sum_us;
+    atomic_ullong answers[GS_METRIC_CLASSES];      /* 2xx … 5xx */
+    struct gs_durations took[GS_METRIC_CODES + 1]; /* by place in gs_http_codes; the last: a status that is not there */
 };
 
 struct gs_http_metrics {
@@ -29,7 +30,12 @@ void gs_metrics_count(struct gs_http_metrics *metrics, size_t route, int status,
 /* Appends all of them in the text format of Prometheus. */
 void gs_metrics_write(const struct gs_http_metrics *metrics, struct gs_buffer *out);
 
-/* "# HELP", "# TYPE" and one value. `type`: "counter" or "gauge". */
+/* "# HELP" and "# TYPE". `type`: "counter", "gauge" or "histogram". */
+void gs_metric_write_head(struct gs_buffer *out, const char *name, const char *type, const char *help);
+/* Both, and one value. */
 void gs_metric_write(struct gs_buffer *out, const char *name, const char *type, const char *help, uint64_t value);
+/* One series of a histogram, in seconds. `labels`: `a="b",c="d"`, or "". */
+void gs_metric_write_durations(struct gs_buffer *out, const char *name, const char *labels,
+                               const struct gs_duration_counts *durations);
 
 #endif

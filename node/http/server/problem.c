@@ -36,6 +36,15 @@ static void write_others(const struct gs_rights_shown *others, struct gs_buffer 
     gs_json_end_object(out);
 }
 
+static void write_home(const struct gs_home_shown *home, struct gs_buffer *out) {
+    gs_json_object(out, "home");
+    gs_json_text(out, "region", home->region);
+    if (home->heard_ms > 0) {
+        gs_json_time(out, "heard", home->heard_ms);
+    }
+    gs_json_end_object(out);
+}
+
 static void write_oldest(const struct gs_http_oldest *oldest, struct gs_buffer *out) {
     gs_json_object(out, "oldest");
     if (oldest->version > 0) {
@@ -72,6 +81,9 @@ void gs_http_problem_write(const struct gs_http_fault *fault, const char *reques
     if (fault->others.count > 0) {
         write_others(&fault->others, out);
     }
+    if (fault->home.region[0] != '\0') {
+        write_home(&fault->home, out);
+    }
     if (fault->has_stored) {
         gs_json_uint(out, "storedIn", fault->stored_count);
     }
@@ -83,7 +95,9 @@ void gs_http_problem_write(const struct gs_http_fault *fault, const char *reques
     } else if (info.status == 422) {
         write_violation(problem, info, detail, out);
     }
-    gs_json_text(out, "requestId", request_id);
+    if (request_id != NULL) {
+        gs_json_text(out, "requestId", request_id);
+    }
     gs_json_end_object(out);
 }
 

@@ -8,6 +8,7 @@
 
 #include "node/http/server/response.h"
 
+/* `request_id` NULL: it answers no request. */
 void gs_http_problem_write(const struct gs_http_fault *fault, const char *request_id, struct gs_buffer *out);
 
 /* Makes the answer a problem document, with the headers that belong to its status (Retry-After, WWW-Authenticate);

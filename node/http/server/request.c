@@ -80,6 +80,9 @@ int gs_http_request_open(struct gs_http_request *request, struct gs_http_context
                          struct mg_connection *connection, struct gs_http_fault *fault) {
     *request = (struct gs_http_request){
         .context = context, .connection = connection, .info = mg_get_request_info(connection), .close = true};
+    struct gs_http_connection *own = mg_get_user_connection_data(connection);
+    request->memory = own != NULL ? gs_recycler_memory(&own->recycler) : NULL;
+    request->arena.memory = request->memory;
     request->method = parse_method(request->info->request_method);
     set_id(request);
     int error = gs_http_framing_check(request->info, &request->framing, fault);

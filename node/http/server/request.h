@@ -32,12 +32,16 @@ struct gs_http_request {
     struct gs_http_target target;
     const struct gs_http_route *route;    /* NULL: none fits */
     bool close;                           /* do not keep the connection after this */
+    bool at_home;                         /* this region has decided, as the home of what was written */
+    struct gs_slice remark;               /* gs_http_audit_remark; in the arena */
     bool leaves_no_trace;                 /* it wrote volatile aggregates alone: the audit log is not told */
     bool body_read;                       /* or there is none */
     struct gs_slice body;                 /* in the arena */
     struct in6_addr client;               /* address.h; found by access/client.h */
     struct gs_rate_answer rate;           /* what is left of the tighter rate limit; limit 0: there is none */
     const struct gs_principal *principal; /* NULL on routes that ask for no token */
+    struct gs_view_fields fields;         /* that the states in the answer are to have */
+    struct gs_memory *memory;             /* for what does not outlive it (recycler.h); NULL: libc's */
     struct gs_arena arena;                /* lives as long as the request */
 };
 

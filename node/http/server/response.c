@@ -83,6 +83,12 @@ void gs_http_response_view(struct gs_http_response *response, int status, struct
     response->view = view;
 }
 
+struct gs_slice gs_http_response_body(const struct gs_http_response *response) {
+    return response->view != NULL && response->body.length == 0
+               ? response->view->json
+               : gs_slice_make(response->body.bytes, response->body.length);
+}
+
 /* printf takes as long as all the rest of an answer from the cache. */
 static void write_number(uint64_t value, struct gs_buffer *out) {
     char digits[20];
@@ -133,6 +139,14 @@ void gs_http_date_write(uint64_t wall_ms, struct gs_buffer *out) {
     gs_buffer_text(out, " GMT\r\n");
 }
 
+/* RFC 9211. What has gone out of memory comes from Redis or the store. */
+static void write_cache_status(uint8_t level, struct gs_buffer *out) {
+    static const char *const lines[] = {"", "Cache-Status: globalstate; hit; detail=l1\r\n",
+                                        "Cache-Status: globalstate; hit; detail=l2\r\n",
+                                        "Cache-Status: globalstate; hit; detail=l3\r\n"};
+    gs_buffer_text(out, lines[level & 3]);
+}
+
 static void write_head(const struct gs_http_request *request, const struct gs_http_response *response,
                        struct gs_slice body, struct gs_buffer *out) {
     bool has_body = response->status != 204 && response->status != 304;
@@ -157,14 +171,28 @@ static void write_head(const struct gs_http_request *request, const struct gs_ht
         gs_causal_gate_write_token(gs_gateway_causal_gate(request->context->gateway), out);
         gs_buffer_text(out, "\r\n");
     }
+    if (request->at_home) {
+        gs_buffer_text(out, "Home: ");
+        gs_buffer_text(out, request->context->region);
+        gs_buffer_text(out, "\r\n");
+    }
+    write_cache_status(response->cache_level, out);
     gs_buffer_append(out, response->headers.bytes, response->headers.length);
     if (request->rate.limit != 0) {
         write_rate(&request->rate, out);
     }
-    gs_cors_write(request, out);
-    gs_buffer_text(out, "Cache-Control: no-store\r\n" GS_HTTP_SECURITY_HEADERS "X-Request-Id: ");
-    gs_buffer_text(out, request->id);
-    gs_buffer_text(out, request->close ? "\r\nConnection: close\r\n\r\n" : "\r\nConnection: keep-alive\r\n\r\n");
+    if (response->shared == NULL) {
+        gs_cors_write(request, out);
+        gs_buffer_text(out, "X-Request-Id: ");
+        gs_buffer_text(out, request->id);
+        gs_buffer_text(out, "\r\n");
+    }
+    gs_buffer_text(out, "Cache-Control: ");
+    gs_buffer_text(out, response->shared != NULL ? response->shared : "no-store");
+    gs_buffer_text(out, "\r\n" GS_HTTP_SECURITY_HEADERS_BUT_POLICY "Content-Security-Policy: ");
+    gs_buffer_text(out, response->policy != NULL ? response->policy : GS_HTTP_POLICY);
+    gs_buffer_text(out, "\r\n");
+    gs_buffer_text(out, request->close ? "Connection: close\r\n\r\n" : "Connection: keep-alive\r\n\r\n");
     if (has_body && request->method != GS_HTTP_HEAD) {
         gs_buffer_append(out, body.bytes, body.length);
     }
@@ -218,9 +246,8 @@ void gs_http_response_send(struct gs_http_request *request, struct gs_http_respo
         settle(request);
         return;
     }
-    struct gs_slice body =
-        response->view != NULL ? response->view->json : gs_slice_make(response->body.bytes, response->body.length);
-    struct gs_buffer out = {0};
+    struct gs_slice body = gs_http_response_body(response);
+    struct gs_buffer out = {.memory = request->memory};
     if (response->body.failed == 0 && response->headers.failed == 0) {
         write_head(request, response, body, &out);
     }

@@ -1,5 +1,6 @@
 #include "node/http/server/server.h"
 
+#include "node/clock.h"
 #include "node/http/access/client.h"
 #include "node/http/access/session.h"
 #include "node/http/router.h"
@@ -8,6 +9,7 @@
 #include "node/http/server/futex_slots.h"
 #include "node/http/server/listen.h"
 #include "node/http/server/problem.h"
+#include "node/subscriptions/queues.h"
 
 #include <arpa/inet.h>
 #include <sodium.h>
@@ -233,6 +235,7 @@ static int open_context(struct gs_http_server *server, const struct gs_http_conf
     uint32_t threads = config->threads != 0 ? config->threads : GS_HTTP_THREADS_DEFAULT;
     context->gateway = config->gateway;
     context->audit = config->audit;
+    context->finding = config->finding;
     context->scripts = config->scripts;
     context->priority = config->priority;
     context->auth_off = config->auth.off;
@@ -241,13 +244,17 @@ static int open_context(struct gs_http_server *server, const struct gs_http_conf
     context->waits_max = threads / WAITS_SHARE;
     snprintf(context->region, sizeof context->region, "%s", config->region);
     snprintf(context->version, sizeof context->version, "%s", config->version != NULL ? config->version : "");
+    snprintf(context->commit, sizeof context->commit, "%s", config->commit != NULL ? config->commit : "");
+    context->started_ms = gs_wall_ms();
     gs_connections_open(&context->connections, threads);
     if (sodium_init() < 0) {
         return gs_problem_set(problem, GS_EIO, NULL, "libsodium does not work on this machine");
     }
     randombytes_buf(&context->request_id_seed, sizeof context->request_id_seed);
     context->trials = gs_trial_jobs_new();
-    if (context->trials == NULL) {
+    context->tickets = gs_tickets_new();
+    context->queues = gs_queues_new(context->gateway, context->region);
+    if (context->trials == NULL || context->tickets == NULL || context->queues == NULL) {
         return gs_problem_set(problem, GS_ENOMEM, NULL, "no memory for the HTTP server");
     }
     if (gs_watchdog_start(&context->watchdog, relieve, &context->connections) != 0) {
@@ -294,16 +301,23 @@ uint16_t gs_http_server_port(const struct gs_http_server *server) {
     return server->port;
 }
 
+struct gs_http_context *gs_http_server_context(struct gs_http_server *server) {
+    return &server->context;
+}
+
 void gs_http_server_stop(struct gs_http_server *server) {
     if (server == NULL) {
         return;
     }
     gs_trial_jobs_end(server->context.trials); /* or who waits for one would hold us up */
+    gs_queues_end(server->context.queues);
     if (server->civetweb != NULL) {
         mg_stop(server->civetweb);
     }
     mg_exit_library();
     gs_trial_jobs_free(server->context.trials);
+    gs_queues_free(server->context.queues);
+    gs_tickets_free(server->context.tickets);
     gs_ipv6_door_close(&server->context.ipv6_door);
     gs_watchdog_stop(&server->context.watchdog);
     gs_connections_close(&server->context.connections);

@@ -11,6 +11,8 @@
 #include "node/serve/priority.h"
 
 struct gs_http_server;
+struct gs_http_context;
+struct gs_finding_log;
 struct gs_script_calls;
 
 enum {
@@ -33,9 +35,10 @@ struct gs_http_config {
     enum gs_access_log_level log;
     struct gs_priority priority; /* of the threads that serve */
     const char *region;
-    const char *version;                   /* of the program; NULL: none is shown */
+    const char *version, *commit;          /* of the program, and of its sources; NULL: none is shown */
     struct gs_gateway *gateway;            /* borrowed until gs_http_server_stop returns */
     struct gs_audit *audit;                /* borrowed likewise; NULL: no audit log is kept */
+    struct gs_finding_log *finding;        /* borrowed likewise; NULL: history is not searched */
     const struct gs_script_calls *scripts; /* for checks of rules on the past; NULL: no script is run */
 };
 
@@ -48,6 +51,8 @@ int gs_http_server_set_keys(struct gs_http_server *server, const struct gs_auth_
                             struct gs_problem *problem);
 /* The port it listens on. */
 uint16_t gs_http_server_port(const struct gs_http_server *server);
+/* What its requests may use: for the server of streams, which lets in whom this one does. Borrowed until it stops. */
+struct gs_http_context *gs_http_server_context(struct gs_http_server *server);
 /* Closes all connections and waits for the threads (up to two seconds, or as long as a call of the gateway lasts). NULL
  * is allowed. */
 void gs_http_server_stop(struct gs_http_server *server);

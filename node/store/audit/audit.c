@@ -220,6 +220,9 @@ static void *run(void *argument) {
         pthread_mutex_lock(&audit->writing);
         away = write_all(audit) != 0;
         uint64_t now = gs_wall_ms();
+        if (!away && audit->engine->methods->tend != NULL) {
+            audit->engine->methods->tend(audit->engine);
+        }
         if (!away && audit->retention_ms != 0 && now > audit->retention_ms && turns++ % TRIM_EVERY == 0) {
             audit->engine->methods->trim(audit->engine, now - audit->retention_ms);
         }

@@ -1,4 +1,5 @@
 /* The audit log in a SQLite database of its own. */
+#include "node/store/audit/blocks.h"
 #include "node/store/audit/engine.h"
 
 #include <limits.h>
@@ -26,12 +27,13 @@ static const char *const insert_text =
     "minute) "
     "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12) ON CONFLICT (minute, subject, kind, action, status, "
     "code) WHERE minute IS NOT NULL DO UPDATE SET count = count + excluded.count, last = excluded.last, address = "
-    "excluded.address";
+    "excluded.address RETURNING number";
 
 struct sqlite_engine {
     struct gs_audit_engine base;
     sqlite3 *db;
     sqlite3_stmt *insert;
+    struct gs_audit_blocks blocks;
 };
 
 static struct sqlite_engine *engine_of(struct gs_audit_engine *engine) {
@@ -43,7 +45,8 @@ static void bind_text(sqlite3_stmt *statement, int at, struct gs_slice text) {
     (void)sqlite3_bind_text(statement, at, bytes, (int)text.length, SQLITE_STATIC); /* a failure shows at the step */
 }
 
-static int write_one(sqlite3_stmt *insert, const struct gs_audit_row *row) {
+static int write_one(struct sqlite_engine *engine, const struct gs_audit_row *row) {
+    sqlite3_stmt *insert = engine->insert;
     const struct gs_audit_entry *entry = &row->kept;
     (void)sqlite3_bind_int64(insert, 1, (int64_t)entry->time_ms);
     (void)sqlite3_bind_int64(insert, 2, (int64_t)row->last_ms);
@@ -62,8 +65,9 @@ static int write_one(sqlite3_stmt *insert, const struct gs_audit_row *row) {
         (void)sqlite3_bind_null(insert, 12);
     }
     int result = sqlite3_step(insert);
+    int64_t number = result == SQLITE_ROW ? sqlite3_column_int64(insert, 0) : 0;
     (void)sqlite3_reset(insert); /* repeats the error of the step */
-    return result == SQLITE_DONE ? SQLITE_OK : result;
+    return result == SQLITE_ROW ? gs_audit_blocks_note(&engine->blocks, number, (int64_t)row->last_ms, entry) : result;
 }
 
 /* A full disk is waited for by the region's log, not here. */
@@ -72,9 +76,13 @@ static int write_rows(struct gs_audit_engine *base, const struct gs_audit_row *f
     int result = sqlite3_exec(engine->db, "BEGIN IMMEDIATE", NULL, NULL, NULL);
     (void)batch;
     for (const struct gs_audit_row *row = first; row != NULL; row = row->next) {
-        result = result == SQLITE_OK ? write_one(engine->insert, row) : result;
+        result = result == SQLITE_OK ? write_one(engine, row) : result;
     }
+    result = result == SQLITE_OK ? gs_audit_blocks_write(&engine->blocks) : result;
     result = result == SQLITE_OK ? sqlite3_exec(engine->db, "COMMIT", NULL, NULL, NULL) : result;
+    if (result != SQLITE_OK) {
+        gs_audit_blocks_forget(&engine->blocks);
+    }
     if (result != SQLITE_OK && !sqlite3_get_autocommit(engine->db)) {
         (void)sqlite3_exec(engine->db, "ROLLBACK", NULL, NULL, NULL); /* the next BEGIN tells if it failed */
     }
@@ -88,6 +96,11 @@ static void trim(struct gs_audit_engine *engine, uint64_t before_ms) {
                      "DELETE FROM audit_log WHERE number IN (SELECT number FROM audit_log WHERE time < %lld LIMIT %d)",
                      (long long)before_ms, TRIM_ROWS);
     (void)sqlite3_exec(engine_of(engine)->db, sql, NULL, NULL, NULL); /* the next turn tries again */
+    gs_audit_blocks_trim(&engine_of(engine)->blocks);
+}
+
+static void tend(struct gs_audit_engine *engine) {
+    (void)gs_audit_blocks_go_on(&engine_of(engine)->blocks); /* at the next turn, too */
 }
 
 static struct gs_slice column(sqlite3_stmt *statement, int index) {
@@ -123,18 +136,16 @@ static int prepare_query(sqlite3 *db, const struct gs_audit_query *query, sqlite
     char sql[640];
     sqlite3_snprintf(sizeof sql, sql,
                      "SELECT number, time, last, kind, subject, address, action, target, status, code, request_id, "
-                     "count FROM audit_log WHERE number < ?1 AND last >= ?2 AND time <= ?3%s%s%s "
-                     "ORDER BY number DESC LIMIT ?4",
+                     "count FROM audit_log WHERE number >= ?1 AND number < ?2 AND last >= ?3 AND time <= ?4%s%s%s "
+                     "ORDER BY number DESC",
                      query->kind >= 0 ? " AND kind = ?5" : "", query->subject.length > 0 ? " AND subject = ?6" : "",
                      query->target.length > 0 ? " AND substr(target, 1, length(?7)) = ?7" : "");
     sqlite3_stmt *statement = NULL;
     if (sqlite3_prepare_v2(db, sql, -1, &statement, NULL) != SQLITE_OK) {
         return GS_EIO;
     }
-    (void)sqlite3_bind_int64(statement, 1, query->before != 0 ? clamp(query->before) : INT64_MAX);
-    (void)sqlite3_bind_int64(statement, 2, clamp(query->since_ms));
-    (void)sqlite3_bind_int64(statement, 3, clamp(query->until_ms));
-    (void)sqlite3_bind_int64(statement, 4, (int64_t)query->limit + 1);
+    (void)sqlite3_bind_int64(statement, 3, clamp(query->since_ms)); /* a failure shows at the step */
+    (void)sqlite3_bind_int64(statement, 4, clamp(query->until_ms));
     if (query->kind >= 0) {
         (void)sqlite3_bind_int(statement, 5, query->kind);
     }
@@ -148,38 +159,66 @@ static int prepare_query(sqlite3 *db, const struct gs_audit_query *query, sqlite
     return 0;
 }
 
-static int query_rows(struct gs_audit_engine *engine, const struct gs_audit_query *query, struct gs_buffer *out,
-                      uint64_t *ret_next) {
-    sqlite3_stmt *statement = NULL;
-    uint64_t next = 0;
-    uint64_t last = 0;
-    uint32_t count = 0;
+struct answer {
+    sqlite3_stmt *statement;
+    uint32_t limit, count;
+    uint64_t last; /* number of the last entry that is shown */
+    bool more;
+    struct gs_buffer *out;
+};
+
+/* Those with numbers from `from` on, but less than `end`. */
+static int show_rows(struct answer *answer, int64_t from, int64_t end) {
     int result = SQLITE_DONE;
-    int error = prepare_query(engine_of(engine)->db, query, &statement);
-    while (error == 0 && (result = sqlite3_step(statement)) == SQLITE_ROW) {
-        if (count == query->limit) {
-            next = last;
+    (void)sqlite3_bind_int64(answer->statement, 1, from); /* a failure shows at the step */
+    (void)sqlite3_bind_int64(answer->statement, 2, end);
+    while (!answer->more && (result = sqlite3_step(answer->statement)) == SQLITE_ROW) {
+        if (answer->count == answer->limit) {
+            answer->more = true;
             break;
         }
-        last = (uint64_t)sqlite3_column_int64(statement, 0);
-        show(statement, out);
-        count++;
+        answer->last = (uint64_t)sqlite3_column_int64(answer->statement, 0);
+        answer->count++;
+        show(answer->statement, answer->out);
     }
-    error = error == 0 && result != SQLITE_ROW && result != SQLITE_DONE ? GS_EIO : error;
-    (void)sqlite3_finalize(statement); /* repeats the error of the step */
-    *ret_next = next;
+    (void)sqlite3_reset(answer->statement); /* repeats the error of the step */
+    return result == SQLITE_ROW || result == SQLITE_DONE ? 0 : GS_EIO;
+}
+
+/* Block by block, and all of what is not in blocks yet. */
+static int query_rows(struct gs_audit_engine *base, const struct gs_audit_query *query, struct gs_buffer *out,
+                      uint64_t *ret_next) {
+    struct sqlite_engine *engine = engine_of(base);
+    struct answer answer = {.limit = query->limit, .out = out};
+    int64_t end = query->before != 0 ? clamp(query->before) : INT64_MAX;
+    int64_t block = (end - 1) / GS_AUDIT_BLOCK;
+    int error = prepare_query(engine->db, query, &answer.statement);
+    while (error == 0 && !answer.more && block >= 0) {
+        error = gs_audit_blocks_find(&engine->blocks, query, block, &block) == SQLITE_OK ? 0 : GS_EIO;
+        if (error == 0 && block >= 0) {
+            int64_t after = (block + 1) * GS_AUDIT_BLOCK;
+            error = show_rows(&answer, block * GS_AUDIT_BLOCK, after < end ? after : end);
+            block--;
+        }
+    }
+    if (error == 0 && !answer.more && engine->blocks.covered > 0) {
+        error = show_rows(&answer, 0, engine->blocks.covered < end ? engine->blocks.covered : end);
+    }
+    (void)sqlite3_finalize(answer.statement); /* repeats the error of the step */
+    *ret_next = answer.more ? answer.last : 0;
     return error;
 }
 
 static void close_engine(struct gs_audit_engine *base) {
     struct sqlite_engine *engine = engine_of(base);
+    gs_audit_blocks_close(&engine->blocks);
     (void)sqlite3_finalize(engine->insert); /* repeats the error of the last step */
     (void)sqlite3_close(engine->db);        /* without statements it cannot be busy */
     free(engine);
 }
 
 static const struct gs_audit_engine_methods methods = {
-    .local = true, .write = write_rows, .trim = trim, .query = query_rows, .close = close_engine};
+    .local = true, .write = write_rows, .trim = trim, .query = query_rows, .tend = tend, .close = close_engine};
 
 static int open_database(struct sqlite_engine *engine, const char *path, struct gs_problem *problem) {
     int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX;
@@ -193,6 +232,7 @@ static int open_database(struct sqlite_engine *engine, const char *path, struct 
     if (result == SQLITE_OK) {
         result = sqlite3_prepare_v3(engine->db, insert_text, -1, SQLITE_PREPARE_PERSISTENT, &engine->insert, NULL);
     }
+    result = result == SQLITE_OK ? gs_audit_blocks_open(&engine->blocks, engine->db) : result;
     if (result == SQLITE_OK) {
         return 0;
     }

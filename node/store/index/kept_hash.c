@@ -1,35 +1,73 @@
 #include "node/store/index/kept_hash.h"
 
-#include <string.h>
+#include "gossip/bytes.h"
 
-static void put_be64(uint8_t *to, uint64_t value) {
-    for (int i = 7; i >= 0; i--) {
-        to[i] = (uint8_t)(value & 0xff);
-        value >>= 8;
-    }
-}
+#include <string.h>
 
 void gs_kept_state_hash(struct gs_slice type, struct gs_slice id, const struct gs_kept_state *state,
                         uint8_t ret_hash[GS_LOG_CHECKSUM_SIZE]) {
-    uint8_t head[2 * GS_ID_BYTES_MAX + 2 + 3 * 8];
-    size_t length = 0;
-    memcpy(head, type.bytes, type.length);
-    length += type.length;
-    head[length++] = '/';
-    memcpy(head + length, id.bytes, id.length);
-    length += id.length;
-    head[length++] = '\0';
-    put_be64(head + length, state->version);
-    put_be64(head + length + 8, state->position);
-    put_be64(head + length + 16, state->updated);
-    gs_hash16("gs-state-row-v1", head, length + 24, state->state.bytes, state->state.length, ret_hash);
+    struct gs_keep_state keep = {.type = type,
+                                 .id = id,
+                                 .version = state->version,
+                                 .position = state->position,
+                                 .updated = state->updated,
+                                 .state = state->state};
+    gs_keep_state_hash(&keep);
+    memcpy(ret_hash, keep.hash, GS_LOG_CHECKSUM_SIZE);
+}
+
+enum {
+    MARK_EXISTS = 1,
+    MARK_RIGHTS = 2,
+    MARK_LEAVES_RIGHTS = 4,
+    MARK_FINGERPRINT = 8,
+    CHECK_AT = GS_HASH_SIZE + 9,
+    CHECK_SIZE = 8
+};
+
+static void check_marks(const struct gs_keep_state *state, const uint8_t *marks, uint8_t ret_check[CHECK_SIZE]) {
+    uint8_t hash[16];
+    gs_hash16("gs-marks-v2", state->hash, sizeof state->hash, marks, CHECK_AT, hash);
+    memcpy(ret_check, hash, CHECK_SIZE);
+}
+
+void gs_kept_marks_write(const struct gs_keep_state *state, uint8_t ret_marks[GS_KEPT_MARKS_SIZE]) {
+    const struct gs_keep_marks *marks = &state->marks;
+    memcpy(ret_marks, marks->leaf.bytes, GS_HASH_SIZE);
+    gs_put_be(ret_marks + GS_HASH_SIZE, marks->ends_ms, 8);
+    ret_marks[GS_HASH_SIZE + 8] =
+        (uint8_t)((marks->exists ? MARK_EXISTS : 0) | (marks->has_rights ? MARK_RIGHTS : 0) |
+                  (marks->leaves_rights ? MARK_LEAVES_RIGHTS : 0) | (marks->has_fingerprint ? MARK_FINGERPRINT : 0));
+    check_marks(state, ret_marks, ret_marks + CHECK_AT);
+}
+
+void gs_kept_marks_read(struct gs_slice bytes, struct gs_keep_state *state) {
+    uint8_t check[CHECK_SIZE];
+    state->marks = (struct gs_keep_marks){.known = false};
+    if (bytes.length != GS_KEPT_MARKS_SIZE) {
+        return;
+    }
+    check_marks(state, bytes.bytes, check);
+    if (memcmp(check, bytes.bytes + CHECK_AT, CHECK_SIZE) != 0) {
+        return;
+    }
+    uint8_t flags = bytes.bytes[GS_HASH_SIZE + 8];
+    state->marks = (struct gs_keep_marks){
+        .known = true,
+        .exists = (flags & MARK_EXISTS) != 0,
+        .has_rights = (flags & MARK_RIGHTS) != 0,
+        .leaves_rights = (flags & MARK_LEAVES_RIGHTS) != 0,
+        .has_fingerprint = (flags & MARK_FINGERPRINT) != 0,
+        .ends_ms = gs_get_be(bytes.bytes + GS_HASH_SIZE, 8),
+    };
+    memcpy(state->marks.leaf.bytes, bytes.bytes, GS_HASH_SIZE);
 }
 
 void gs_kept_row_hash(const char *personal, const uint64_t *numbers, size_t count, struct gs_slice bytes,
                       uint8_t ret_hash[GS_LOG_CHECKSUM_SIZE]) {
     uint8_t head[3 * 8];
     for (size_t i = 0; i < count; i++) {
-        put_be64(head + 8 * i, numbers[i]);
+        gs_put_be(head + 8 * i, numbers[i], 8);
     }
     gs_hash16(personal, head, 8 * count, bytes.bytes, bytes.length, ret_hash);
 }

@@ -3,12 +3,19 @@
 #ifndef GS_NODE_STORE_INDEX_KEPT_HASH_H
 #define GS_NODE_STORE_INDEX_KEPT_HASH_H
 
+#include "node/core/exchange/keep.h"
 #include "node/store/history.h"
 #include "node/store/log/row.h"
 
 /* Type and id of at most GS_ID_BYTES_MAX bytes each. */
 void gs_kept_state_hash(struct gs_slice type, struct gs_slice id, const struct gs_kept_state *state,
                         uint8_t ret_hash[GS_LOG_CHECKSUM_SIZE]);
+
+/* The marks of a kept state, with a check that binds them to it by its hash. */
+enum { GS_KEPT_MARKS_SIZE = GS_HASH_SIZE + 8 + 1 + 8 };
+void gs_kept_marks_write(const struct gs_keep_state *state, uint8_t ret_marks[GS_KEPT_MARKS_SIZE]);
+/* Fills in `state->marks`. Bytes that are missing or damaged are no marks: the state itself says what they would. */
+void gs_kept_marks_read(struct gs_slice bytes, struct gs_keep_state *state);
 
 /* At most three numbers, and bytes. */
 void gs_kept_row_hash(const char *personal, const uint64_t *numbers, size_t count, struct gs_slice bytes,

@@ -90,8 +90,12 @@ static int entries(struct gs_history_reader *base, struct gs_slice type, struct 
 }
 
 static int origin_record(struct gs_history_reader *base, const gs_origin *wanted, uint64_t seq,
-                         struct gs_buffer *ret_record) {
-    const struct gs_memory_row *row = seq > 0 ? gs_memory_find_row(data_of(base), wanted, seq - 1) : NULL;
+                         struct gs_buffer *ret_record, uint64_t *ret_position) {
+    const struct gs_memory_data *data = data_of(base);
+    const struct gs_memory_row *row = seq > 0 ? gs_memory_find_row(data, wanted, seq - 1) : NULL;
+    if (row != NULL && ret_position != NULL) {
+        *ret_position = (uint64_t)(row - data->rows) + 1;
+    }
     return row != NULL ? append(row->bytes, row->length, ret_record) : GS_ENOTFOUND;
 }
 

@@ -19,7 +19,11 @@ static int copy_state(struct gs_arena *arena, const struct gs_keep_state *from, 
     to->state = (struct gs_buffer){0};
     to->type = gs_slice_make(gs_arena_copy(arena, from->type.bytes, from->type.length), from->type.length);
     to->id = gs_slice_make(gs_arena_copy(arena, from->id.bytes, from->id.length), from->id.length);
-    return to->type.bytes == NULL || to->id.bytes == NULL ? GS_ENOMEM : copy_buffer(&from->state, &to->state);
+    int error = to->type.bytes == NULL || to->id.bytes == NULL ? GS_ENOMEM : copy_buffer(&from->state, &to->state);
+    if (error == 0) {
+        gs_keep_state_hash(to);
+    }
+    return error;
 }
 
 static void kept_free(struct gs_memory_kept *kept) {

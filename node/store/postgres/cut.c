@@ -7,11 +7,11 @@
  * beginning. */
 static int forget_after(struct gs_postgres *postgres, uint64_t after) {
     char sql[320];
-    (void)snprintf(
-        sql, sizeof sql,
-        "DELETE FROM delta_log WHERE position > %" PRIu64 "; TRUNCATE event_store, event_versions, "
-        "aggregates, origins, checkpoints, kept_entries, aggregate_states; UPDATE projection SET position = 0",
-        after);
+    (void)snprintf(sql, sizeof sql,
+                   "DELETE FROM delta_log WHERE position > %" PRIu64 "; TRUNCATE event_store, event_versions, "
+                   "aggregates, origins, checkpoints, kept_entries, aggregate_states, state_pieces, state_piece_uses; "
+                   "UPDATE projection SET position = 0",
+                   after);
     return gs_pg_link_command(&postgres->link, sql);
 }
 

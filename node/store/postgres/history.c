@@ -109,12 +109,15 @@ static int log_base(struct gs_history_reader *base, struct gs_base *ret_base) {
 }
 
 /* Appends the record of the only row, once its checksum matches. */
-static int take_record(PGresult *result, struct gs_buffer *ret_record) {
+static int take_record(PGresult *result, struct gs_buffer *ret_record, uint64_t *ret_position) {
     struct gs_log_row row;
     int error = PQntuples(result) == 1 ? gs_pg_row_load(result, 0, &row) : GS_ENOTFOUND;
     if (error == 0) {
         gs_buffer_append(ret_record, row.record.bytes, row.record.length);
         error = ret_record->failed;
+    }
+    if (error == 0 && ret_position != NULL) {
+        *ret_position = row.position;
     }
     PQclear(result);
     return error;
@@ -167,7 +170,7 @@ static int record(struct gs_history_reader *base, uint64_t position, struct gs_b
     }
     turn_page(reader, NULL);
     int error = run_number(reader, "row", clamp(position), &result);
-    return error != 0 ? error : take_record(result, ret_record);
+    return error != 0 ? error : take_record(result, ret_record, NULL);
 }
 
 static int versions(struct gs_history_reader *base, uint64_t position, struct gs_buffer *ret_list) {
@@ -323,13 +326,13 @@ static int entries_from(struct gs_history_reader *base, gs_hlc clock, uint64_t *
 }
 
 static int origin_record(struct gs_history_reader *base, const gs_origin *wanted, uint64_t seq,
-                         struct gs_buffer *ret_record) {
+                         struct gs_buffer *ret_record, uint64_t *ret_position) {
     struct gs_pg_parameters parameters = {.count = 0};
     PGresult *result = NULL;
     gs_pg_add_bytes(&parameters, wanted->bytes, GS_ORIGIN_SIZE);
     gs_pg_add_number(&parameters, seq > 0 ? clamp(seq) - 1 : 0);
     int error = run(reader_of(base), "event", &parameters, &result);
-    return error != 0 ? error : take_record(result, ret_record);
+    return error != 0 ? error : take_record(result, ret_record, ret_position);
 }
 
 static int state(struct gs_history_reader *base, struct gs_slice type, struct gs_slice id, uint64_t version_max,
@@ -340,6 +343,14 @@ static int state(struct gs_history_reader *base, struct gs_slice type, struct gs
     gs_pg_add_bytes(&parameters, id.bytes, id.length);
     gs_pg_add_number(&parameters, clamp(version_max));
     int error = run(reader_of(base), "state", &parameters, &result);
+    if (error == 0 && PQntuples(result) == 1 &&
+        gs_pieces_is_list(gs_slice_make(PQgetvalue(result, 0, 4), (size_t)PQgetlength(result, 0, 4)))) {
+        /* Prepared here: a store that is only looked at may be older than pieces are. */
+        PQclear(result);
+        result = NULL;
+        error = shown(gs_pg_link_prepare(&reader_of(base)->link, "", GS_PG_WITH_PIECES(GS_PG_STATE)));
+        error = error != 0 ? error : run(reader_of(base), "", &parameters, &result);
+    }
     if (error == 0) {
         error = PQntuples(result) == 1 ? gs_pg_kept_state(result, type, id, ret_state) : GS_ENOTFOUND;
     }

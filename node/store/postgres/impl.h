@@ -114,12 +114,20 @@ int gs_postgres_read_event(struct gs_store *store, const gs_origin *origin, uint
 int gs_postgres_replay_after(struct gs_store *store, uint64_t after, gs_store_record_fn visit, void *context);
 
 /* postgres/keep.c */
+#define GS_PG_STATE                                                                                                 \
+    "SELECT version, position, updated, hash, state FROM aggregate_states WHERE type = $1::text AND id = $2::text " \
+    "AND version <= $3::bigint ORDER BY version DESC LIMIT 1"
+#define GS_PG_WITH_PIECES(states) \
+    "SELECT *, CASE WHEN substring(state FOR 1) = '\\xc1' THEN joined_pieces(state) END FROM (" states ") AS states"
 /* Sends all of a keep in pipeline mode; the caller ends it with gs_pg_link_sync. 0 or GS_ESTORE. */
 int gs_pg_send_keep(struct gs_pg_link *link, const struct gs_base *base, const struct gs_keep *keep);
 int gs_postgres_keep(struct gs_store *store, const struct gs_keep *keep);
+int gs_postgres_add_pieces(struct gs_store *store, const struct gs_keep_state *state, const struct gs_pieces *pieces);
+int gs_postgres_sweep_pieces(struct gs_store *store, bool *ret_more);
 int gs_postgres_visit_kept(struct gs_store *store, const struct gs_kept_visitor *visitor, struct gs_problem *problem);
 int gs_postgres_forget_kept(struct gs_store *store);
-/* The first row: version, position, updated, hash, state. GS_ECORRUPT, GS_ENOMEM. */
+/* The first row: version, position, updated, hash, state, and, last, its pieces if it has any. GS_ECORRUPT, GS_ENOMEM.
+ */
 int gs_pg_kept_state(const PGresult *row, struct gs_slice type, struct gs_slice id, struct gs_kept_state *ret_state);
 
 /* Runs a prepared statement without parameters, row by row, until `row` does not return 0, which is returned; then the

@@ -18,19 +18,20 @@ static void add_slice(struct gs_pg_parameters *parameters, struct gs_slice bytes
 }
 
 static int send_state(struct gs_pg_link *link, const struct gs_base *base, const struct gs_keep_state *state) {
-    const struct gs_kept_state kept = {
-        .version = state->version, .position = state->position, .updated = state->updated, .state = state->state};
+    struct gs_keep_state named = *state;
     struct gs_pg_parameters add = {.count = 0};
     struct gs_pg_parameters thin = {.count = 0};
-    uint8_t hash[GS_LOG_CHECKSUM_SIZE];
-    gs_kept_state_hash(state->type, state->id, &kept, hash);
+    uint8_t marks[GS_KEPT_MARKS_SIZE];
+    gs_keep_state_hash(&named);
+    gs_kept_marks_write(&named, marks);
     add_slice(&add, state->type);
     add_slice(&add, state->id);
     gs_pg_add_number(&add, state->version);
     gs_pg_add_number(&add, state->position);
     gs_pg_add_number(&add, state->updated);
-    gs_pg_add_bytes(&add, hash, sizeof hash);
+    gs_pg_add_bytes(&add, named.hash, sizeof named.hash);
     add_slice(&add, slice_of(&state->state));
+    gs_pg_add_bytes(&add, marks, state->marks.known ? sizeof marks : 0);
     int error = gs_pg_link_send(link, "keep_state", &add);
     if (error != 0) {
         return error;
@@ -38,7 +39,7 @@ static int send_state(struct gs_pg_link *link, const struct gs_base *base, const
     add_slice(&thin, state->type);
     add_slice(&thin, state->id);
     gs_pg_add_number(&thin, state->version);
-    gs_pg_add_number(&thin, GS_KEEP_SPACING);
+    gs_pg_add_number(&thin, gs_pieces_spacing(slice_of(&state->state)));
     /* Where the first events are gone, the oldest state stands for them. */
     gs_pg_add_number(&thin, gs_base_floor(base, state->type) > 0 ? 2 : 1);
     return gs_pg_link_send(link, "thin_out", &thin);
@@ -90,6 +91,51 @@ int gs_pg_send_keep(struct gs_pg_link *link, const struct gs_base *base, const s
     return error == 0 && keep->core.length > 0 ? send_checkpoint(link, keep) : error;
 }
 
+static int begin_unsynced(struct gs_postgres *postgres) {
+    struct gs_pg_link *link = &postgres->link;
+    int error = gs_pg_connect(postgres, NULL);
+    if (error == 0 && PQenterPipelineMode(link->conn) == 0) {
+        error = gs_pg_link_lose(link, "the connection is lost");
+    }
+    const struct gs_pg_parameters none = {.count = 0};
+    return error == 0 ? gs_pg_link_send(link, "unsynced", &none) : error;
+}
+
+int gs_postgres_add_pieces(struct gs_store *store, const struct gs_keep_state *state, const struct gs_pieces *pieces) {
+    struct gs_postgres *postgres = gs_postgres_of(store);
+    if (postgres->failed) {
+        return GS_EIO;
+    }
+    int error = begin_unsynced(postgres);
+    for (uint32_t i = 0; error == 0 && i < pieces->count; i++) {
+        struct gs_pg_parameters add = {.count = 0};
+        add_slice(&add, state->type);
+        add_slice(&add, state->id);
+        gs_pg_add_number(&add, state->version);
+        gs_pg_add_bytes(&add, pieces->pieces[i].hash, GS_PIECE_HASH_SIZE);
+        add_slice(&add, pieces->pieces[i].bytes);
+        error = gs_pg_link_send(&postgres->link, "add_piece", &add);
+    }
+    error = error != 0 ? error : gs_pg_link_sync(&postgres->link);
+    return error != 0 ? gs_pg_trouble(postgres, GS_ESTORE) : 0;
+}
+
+int gs_postgres_sweep_pieces(struct gs_store *store, bool *ret_more) {
+    struct gs_postgres *postgres = gs_postgres_of(store);
+    struct gs_pg_parameters most = {.count = 0};
+    PGresult *swept = NULL;
+    if (postgres->failed || postgres->link.conn == NULL) { /* nothing to wait for a server for */
+        return postgres->failed ? GS_EIO : GS_ESTORE;
+    }
+    gs_pg_add_number(&most, GS_PIECES_AT_ONCE);
+    if (gs_pg_link_run(&postgres->link, "sweep_pieces", &most, &swept) != 0) {
+        return gs_pg_trouble(postgres, GS_ESTORE);
+    }
+    *ret_more = PQntuples(swept) == GS_PIECES_AT_ONCE;
+    PQclear(swept);
+    return 0;
+}
+
 int gs_postgres_keep(struct gs_store *store, const struct gs_keep *keep) {
     struct gs_postgres *postgres = gs_postgres_of(store);
     struct gs_pg_link *link = &postgres->link;
@@ -99,14 +145,7 @@ int gs_postgres_keep(struct gs_store *store, const struct gs_keep *keep) {
     if (keep->position >= postgres->next_position) {
         return GS_ESTORE; /* the commit that it goes with has failed */
     }
-    int error = gs_pg_connect(postgres, NULL);
-    if (error == 0 && PQenterPipelineMode(link->conn) == 0) {
-        error = gs_pg_link_lose(link, "the connection is lost");
-    }
-    const struct gs_pg_parameters none = {.count = 0};
-    if (error == 0) {
-        error = gs_pg_link_send(link, "unsynced", &none);
-    }
+    int error = begin_unsynced(postgres);
     if (error == 0) {
         error = gs_pg_send_keep(link, &store->log_base, keep);
         GS_FAILPOINT("keep.commit");
@@ -171,7 +210,16 @@ int gs_pg_kept_state(const PGresult *row, struct gs_slice type, struct gs_slice 
         return ret_state->state.failed;
     }
     gs_kept_state_hash(type, id, ret_state, hash);
-    return hash_matches(row, 3, hash) ? 0 : GS_ECORRUPT;
+    if (!hash_matches(row, 3, hash)) {
+        return GS_ECORRUPT;
+    }
+    if (!gs_pieces_is_list(bytes)) {
+        return 0;
+    }
+    struct gs_slice joined = value_of(row, PQnfields(row) - 1);
+    ret_state->state.length = 0;
+    gs_buffer_append(&ret_state->state, joined.bytes, joined.length);
+    return gs_pieces_make(bytes, joined) ? ret_state->state.failed : GS_ECORRUPT;
 }
 
 static int visit_state(void *context, const PGresult *row) {
@@ -184,6 +232,8 @@ static int visit_state(void *context, const PGresult *row) {
         state.position = kept.position;
         state.updated = kept.updated;
         state.state = kept.state;
+        memcpy(state.hash, PQgetvalue(row, 0, 3), sizeof state.hash); /* it matches */
+        gs_kept_marks_read(value_of(row, 7), &state);
         error = visit->visitor->state(visit->visitor->context, &state);
     }
     if (error == GS_ECORRUPT) {
@@ -248,7 +298,8 @@ int gs_postgres_forget_kept(struct gs_store *store) {
     struct gs_postgres *postgres = gs_postgres_of(store);
     int error = gs_pg_connect(postgres, NULL);
     if (error == 0) {
-        error = gs_pg_link_command(&postgres->link, "TRUNCATE checkpoints, kept_entries, aggregate_states");
+        error = gs_pg_link_command(
+            &postgres->link, "TRUNCATE checkpoints, kept_entries, aggregate_states, state_pieces, state_piece_uses");
     }
     return error != 0 ? gs_pg_trouble(postgres, GS_ESTORE) : 0;
 }

@@ -59,7 +59,7 @@ static int load_origins(struct gs_pg_projector *projector) {
 }
 
 static int load_state(struct gs_pg_projector *projector) {
-    if (projector->known) {
+    if (projector->known && projector->position > 0) { /* an empty store may have taken a snapshot since */
         return 0;
     }
     projector->months.length = 0;

@@ -55,9 +55,11 @@ static const struct {
 
     {"unsynced", "SELECT set_config('synchronous_commit', 'off', true)", GS_PG_WRITER},
     {"keep_state",
-     "INSERT INTO aggregate_states (type, id, version, position, updated, hash, state) VALUES ($1::text, $2::text, "
-     "$3::bigint, $4::bigint, $5::bigint, $6::bytea, $7::bytea) ON CONFLICT (type, id, version) DO UPDATE SET "
-     "position = excluded.position, updated = excluded.updated, hash = excluded.hash, state = excluded.state",
+     "INSERT INTO aggregate_states (type, id, version, position, updated, hash, state, marks) VALUES ($1::text, "
+     "$2::text, $3::bigint, $4::bigint, $5::bigint, $6::bytea, $7::bytea, $8::bytea) ON CONFLICT (type, id, version) "
+     "DO "
+     "UPDATE SET position = excluded.position, updated = excluded.updated, hash = excluded.hash, "
+     "state = excluded.state, marks = excluded.marks",
      GS_PG_WRITER},
     /* A state that is near enough to the one before it serves nobody who looks back, once a newer one is there for
      * starts. */
@@ -67,6 +69,16 @@ static const struct {
      "id = $2::text AND version = (SELECT max(version) FROM before) AND $3::bigint - "
      "CASE WHEN (SELECT count(*) FROM before) = 2 THEN (SELECT min(version) FROM before) ELSE 0 END <= $4::bigint AND "
      "(SELECT count(*) FROM before) >= $5::bigint",
+     GS_PG_WRITER},
+    /* One that is there is written only if it is damaged. */
+    {"add_piece",
+     "WITH use AS (INSERT INTO state_piece_uses VALUES ($1::text, $2::text, $3::bigint, $4::bytea, false) "
+     "ON CONFLICT DO NOTHING) INSERT INTO state_pieces VALUES ($4::bytea, $5::bytea) ON CONFLICT (hash) "
+     "DO UPDATE SET bytes = excluded.bytes WHERE state_pieces.bytes <> excluded.bytes",
+     GS_PG_WRITER},
+    {"sweep_pieces",
+     "DELETE FROM state_piece_uses WHERE ctid = ANY (ARRAY (SELECT ctid FROM state_piece_uses WHERE NOT held "
+     "LIMIT $1::bigint)) RETURNING set_config('synchronous_commit', 'off', true)",
      GS_PG_WRITER},
     {"keep_entries",
      "INSERT INTO kept_entries (journal, last, first, hash, entries) VALUES ($1::bigint, $2::bigint, $3::bigint, "
@@ -107,14 +119,16 @@ static const struct {
     {"kept_entries", "SELECT journal, last, first, hash, entries FROM kept_entries ORDER BY journal, last",
      GS_PG_WRITER},
     {"kept_states",
-     "SELECT DISTINCT ON (type, id) version, position, updated, hash, state, type, id FROM aggregate_states "
-     "ORDER BY type, id, version DESC",
+     GS_PG_WITH_PIECES(
+         "SELECT DISTINCT ON (type, id) version, position, updated, hash, state, type, id, marks FROM aggregate_states "
+         "ORDER BY type, id, version DESC"),
      GS_PG_WRITER},
 
     {"projected", "SELECT position FROM projection", GS_PG_PROJECTOR},
     {"oldest_states",
-     "SELECT DISTINCT ON (type, id) version, position, updated, hash, state, type, id FROM aggregate_states "
-     "ORDER BY type, id, version",
+     GS_PG_WITH_PIECES(
+         "SELECT DISTINCT ON (type, id) version, position, updated, hash, state, type, id FROM aggregate_states "
+         "ORDER BY type, id, version"),
      GS_PG_PROJECTOR},
     {"next_aggregate", "SELECT coalesce(max(number), 0) + 1 FROM aggregates", GS_PG_PROJECTOR},
     {"origins", "SELECT number, origin FROM origins ORDER BY number", GS_PG_PROJECTOR | GS_PG_READER},
@@ -149,10 +163,7 @@ static const struct {
      "WHERE before < $3::bigint ORDER BY position",
      GS_PG_READER},
     {"versions", "SELECT list FROM event_versions WHERE position = $1::bigint", GS_PG_READER},
-    {"state",
-     "SELECT version, position, updated, hash, state FROM aggregate_states WHERE type = $1::text AND id = $2::text AND "
-     "version <= $3::bigint ORDER BY version DESC LIMIT 1",
-     GS_PG_READER},
+    {"state", GS_PG_STATE, GS_PG_READER},
     {"aggregate", "SELECT number, version FROM aggregates WHERE type = $1::text AND id = $2::text", GS_PG_READER},
     {"entries_up",
      "SELECT version, position, event, clock FROM event_store WHERE aggregate = $1::bigint AND version >= $2::bigint "

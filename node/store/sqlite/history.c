@@ -108,12 +108,15 @@ static int log_base(struct gs_history_reader *reader, struct gs_base *ret_base) 
 }
 
 /* Appends the record on which `statement` stands, once its checksum matches. */
-static int take_record(sqlite3_stmt *statement, struct gs_buffer *ret_record) {
+static int take_record(sqlite3_stmt *statement, struct gs_buffer *ret_record, uint64_t *ret_position) {
     struct gs_log_row row;
     int error = gs_sqlite_row_load(statement, &row);
     if (error == 0) {
         gs_buffer_append(ret_record, row.record.bytes, row.record.length);
         error = ret_record->failed;
+    }
+    if (error == 0 && ret_position != NULL) {
+        *ret_position = row.position;
     }
     return error;
 }
@@ -122,7 +125,7 @@ static int record(struct gs_history_reader *base, uint64_t position, struct gs_b
     sqlite3_stmt *statement = reader_of(base)->statements[RECORD];
     int error = step(statement, sqlite3_bind_int64(statement, 1, (int64_t)position));
     if (error == 0) {
-        error = take_record(statement, ret_record);
+        error = take_record(statement, ret_record, NULL);
     }
     release(statement);
     return error;
@@ -243,7 +246,7 @@ static int entries(struct gs_history_reader *base, struct gs_slice type, struct 
 }
 
 static int origin_record(struct gs_history_reader *base, const gs_origin *wanted, uint64_t seq,
-                         struct gs_buffer *ret_record) {
+                         struct gs_buffer *ret_record, uint64_t *ret_position) {
     sqlite3_stmt *statement = reader_of(base)->statements[ORIGIN_RECORD];
     int bound = sqlite3_bind_blob(statement, 1, wanted->bytes, GS_ORIGIN_SIZE, SQLITE_STATIC);
     if (bound == SQLITE_OK) {
@@ -251,7 +254,7 @@ static int origin_record(struct gs_history_reader *base, const gs_origin *wanted
     }
     int error = step(statement, bound);
     if (error == 0) {
-        error = take_record(statement, ret_record);
+        error = take_record(statement, ret_record, ret_position);
     }
     release(statement);
     return error;

@@ -43,6 +43,11 @@ enum gs_sqlite_statement {
     GS_SQLITE_STATE_BEFORE,
     GS_SQLITE_STATES_BEFORE,
     GS_SQLITE_STATE_DROP,
+    GS_SQLITE_PIECE_ADD, /* one that is there is written only if it is damaged */
+    GS_SQLITE_PIECE_USE,
+    GS_SQLITE_PIECES_HOLD,
+    GS_SQLITE_PIECE_LOOSE,
+    GS_SQLITE_PIECES_SWEEP,
     GS_SQLITE_CHECKPOINT_SET,
     GS_SQLITE_ENTRIES_ADD,
     GS_SQLITE_ENTRIES_DROP,
@@ -158,6 +163,19 @@ int gs_sqlite_write_keep(struct gs_sqlite *sqlite, const struct gs_keep *keep, b
 int gs_sqlite_keep(struct gs_store *store, const struct gs_keep *keep);
 int gs_sqlite_visit_kept(struct gs_store *store, const struct gs_kept_visitor *visitor, struct gs_problem *problem);
 int gs_sqlite_forget_kept(struct gs_store *store);
+/* One transaction that is not synced; `write` returns SQLITE_OK or an SQLite error. Errors as gs_sqlite_keep. */
+int gs_sqlite_write_behind(struct gs_sqlite *sqlite, int (*write)(struct gs_sqlite *sqlite, const void *context),
+                           const void *context);
+
+/* sqlite/pieces.c */
+int gs_sqlite_add_pieces(struct gs_store *store, const struct gs_keep_state *state, const struct gs_pieces *pieces);
+int gs_sqlite_sweep_pieces(struct gs_store *store, bool *ret_more);
+/* In the transaction that is open: writes all of a state's; says that its row is there. SQLITE_OK or an SQLite error.
+ */
+int gs_sqlite_write_pieces(struct gs_sqlite *sqlite, const struct gs_keep_state *state, struct gs_buffer *list);
+int gs_sqlite_hold_pieces(struct gs_sqlite *sqlite, const struct gs_keep_state *state);
+/* Fills an empty buffer with the state of a list, on any connection. GS_ECORRUPT, GS_EIO, GS_ENOMEM. */
+int gs_sqlite_join_pieces(sqlite3 *db, struct gs_slice list, struct gs_buffer *out);
 
 /* sqlite/open.c: makes the names in the directory of `path` durable. GS_EIO. */
 int gs_sqlite_sync_directory(const char *path, struct gs_problem *problem);

@@ -29,18 +29,20 @@ static int bind_name(sqlite3_stmt *statement, int at, struct gs_slice name) {
 
 static int insert_state(struct gs_sqlite *sqlite, const struct gs_keep_state *state) {
     sqlite3_stmt *insert = sqlite->statements[GS_SQLITE_STATE_ADD];
-    const struct gs_kept_state kept = {
-        .version = state->version, .position = state->position, .updated = state->updated, .state = state->state};
-    uint8_t hash[GS_LOG_CHECKSUM_SIZE];
-    gs_kept_state_hash(state->type, state->id, &kept, hash);
+    struct gs_keep_state named = *state;
+    uint8_t marks[GS_KEPT_MARKS_SIZE];
+    gs_keep_state_hash(&named);
+    gs_kept_marks_write(&named, marks);
     const int results[] = {
         bind_name(insert, 1, state->type),
         bind_name(insert, 2, state->id),
         sqlite3_bind_int64(insert, 3, (int64_t)state->version),
         sqlite3_bind_int64(insert, 4, (int64_t)state->position),
         sqlite3_bind_int64(insert, 5, (int64_t)state->updated),
-        sqlite3_bind_blob(insert, 6, hash, sizeof hash, SQLITE_STATIC),
+        sqlite3_bind_blob(insert, 6, named.hash, sizeof named.hash, SQLITE_STATIC),
         bind_blob(insert, 7, slice_of(&state->state)),
+        state->marks.known ? sqlite3_bind_blob(insert, 8, marks, sizeof marks, SQLITE_STATIC)
+                           : sqlite3_bind_null(insert, 8),
     };
     int bound = SQLITE_OK;
     for (size_t i = 0; i < sizeof results / sizeof results[0] && bound == SQLITE_OK; i++) {
@@ -79,7 +81,8 @@ static int thin_out(struct gs_sqlite *sqlite, const struct gs_keep_state *state)
     int result = find_before(sqlite, state, before);
     /* Where the first events are gone, the oldest state stands for them. */
     bool is_first = before[1] == 0 && gs_base_floor(&sqlite->base.log_base, state->type) > 0;
-    if (result != SQLITE_OK || before[0] == 0 || is_first || state->version - before[1] > GS_KEEP_SPACING) {
+    if (result != SQLITE_OK || before[0] == 0 || is_first ||
+        state->version - before[1] > gs_pieces_spacing(slice_of(&state->state))) {
         return result;
     }
     sqlite3_stmt *drop = sqlite->statements[GS_SQLITE_STATE_DROP];
@@ -139,13 +142,27 @@ static int write_entries(struct gs_sqlite *sqlite, int journal, const struct gs_
     return result == SQLITE_OK ? finish(drop, result) : result;
 }
 
+/* SQLite reads all of a long row whenever a search passes it: no large state gets into one. */
+static int write_state(struct gs_sqlite *sqlite, struct gs_keep_state state, bool first) {
+    struct gs_buffer list = {0};
+    int result = SQLITE_OK;
+    if (state.state.length >= GS_KEEP_LARGE && !gs_pieces_is_list(slice_of(&state.state))) {
+        result = gs_sqlite_write_pieces(sqlite, &state, &list);
+        state.state = list;
+    }
+    result = result == SQLITE_OK ? insert_state(sqlite, &state) : result;
+    if (result == SQLITE_OK && gs_pieces_is_list(slice_of(&state.state))) {
+        result = gs_sqlite_hold_pieces(sqlite, &state);
+    }
+    result = result == SQLITE_OK && !first ? thin_out(sqlite, &state) : result;
+    gs_buffer_close(&list);
+    return result;
+}
+
 int gs_sqlite_write_keep(struct gs_sqlite *sqlite, const struct gs_keep *keep, bool first) {
     int result = SQLITE_OK;
     for (uint32_t i = 0; i < keep->count && result == SQLITE_OK; i++) {
-        result = insert_state(sqlite, &keep->states[i]);
-        if (result == SQLITE_OK && !first) {
-            result = thin_out(sqlite, &keep->states[i]);
-        }
+        result = write_state(sqlite, keep->states[i], first);
     }
     for (int i = 0; i < GS_KEEP_JOURNALS && result == SQLITE_OK; i++) {
         result = write_entries(sqlite, i, &keep->journals[i]);
@@ -153,29 +170,30 @@ int gs_sqlite_write_keep(struct gs_sqlite *sqlite, const struct gs_keep *keep, b
     return result == SQLITE_OK && keep->core.length > 0 ? write_checkpoint(sqlite, keep) : result;
 }
 
-static int write_all(struct gs_sqlite *sqlite, const struct gs_keep *keep) {
-    int result = gs_sqlite_run(sqlite, GS_SQLITE_BEGIN_WRITE);
-    if (result == SQLITE_OK) {
-        result = gs_sqlite_write_keep(sqlite, keep, false);
+int gs_sqlite_write_behind(struct gs_sqlite *sqlite, int (*write)(struct gs_sqlite *sqlite, const void *context),
+                           const void *context) {
+    if (sqlite->failed) {
+        return GS_EIO;
     }
+    int result = gs_sqlite_sync_lazily(sqlite, true);
+    result = result == SQLITE_OK ? gs_sqlite_run(sqlite, GS_SQLITE_BEGIN_WRITE) : result;
+    result = result == SQLITE_OK ? write(sqlite, context) : result;
     GS_FAILPOINT("keep.commit");
-    return result == SQLITE_OK ? gs_sqlite_run(sqlite, GS_SQLITE_COMMIT) : result;
+    result = result == SQLITE_OK ? gs_sqlite_run(sqlite, GS_SQLITE_COMMIT) : result;
+    int error = result == SQLITE_OK ? 0 : gs_sqlite_undo(sqlite, result, false);
+    return gs_sqlite_sync_lazily(sqlite, false) == SQLITE_OK ? error : gs_sqlite_undo(sqlite, SQLITE_IOERR, false);
+}
+
+static int write_all(struct gs_sqlite *sqlite, const void *keep) {
+    return gs_sqlite_write_keep(sqlite, keep, false);
 }
 
 int gs_sqlite_keep(struct gs_store *store, const struct gs_keep *keep) {
     struct gs_sqlite *sqlite = gs_sqlite_of(store);
-    if (sqlite->failed) {
-        return GS_EIO;
-    }
-    if (keep->position >= sqlite->next_position) {
+    if (!sqlite->failed && keep->position >= sqlite->next_position) {
         return GS_ESTORE; /* the commit that it goes with has failed */
     }
-    int result = gs_sqlite_sync_lazily(sqlite, true);
-    if (result == SQLITE_OK) {
-        result = write_all(sqlite, keep);
-    }
-    int error = result == SQLITE_OK ? 0 : gs_sqlite_undo(sqlite, result, false);
-    return gs_sqlite_sync_lazily(sqlite, false) == SQLITE_OK ? error : gs_sqlite_undo(sqlite, SQLITE_IOERR, false);
+    return gs_sqlite_write_behind(sqlite, write_all, keep);
 }
 
 static bool hash_matches(sqlite3_stmt *statement, int column, const uint8_t hash[GS_LOG_CHECKSUM_SIZE]) {
@@ -222,53 +240,103 @@ static int visit_entries(const struct visiting *visiting, sqlite3_stmt *statemen
                                       numbers[1], bytes);
 }
 
-static int visit_state(const struct visiting *visiting, sqlite3_stmt *statement, struct gs_kept_state *kept) {
-    struct gs_keep_state state = {
-        .type = gs_slice_make(sqlite3_column_text(statement, 5), (size_t)sqlite3_column_bytes(statement, 5)),
-        .id = gs_slice_make(sqlite3_column_text(statement, 6), (size_t)sqlite3_column_bytes(statement, 6))};
-    int error = gs_sqlite_state_load(statement, state.type, state.id, kept);
-    if (error == 0) {
-        state.version = kept->version;
-        state.position = kept->position;
-        state.updated = kept->updated;
-        state.state = kept->state;
-        error = visiting->visitor->state(visiting->visitor->context, &state);
+/* The newest state of an aggregate is the last one before the next aggregate's: it is held until that is seen. */
+struct held {
+    bool full;
+    int error;              /* why it is of no use */
+    struct gs_buffer names; /* type and id */
+    struct gs_kept_state kept;
+    struct gs_keep_state state; /* borrows from the above */
+};
+
+static int give(const struct visiting *visiting, struct held *held) {
+    const struct gs_keep_state *state = &held->state;
+    if (!held->full) {
+        return 0;
     }
+    held->full = false;
+    int error = held->error != 0 ? held->error : visiting->visitor->state(visiting->visitor->context, state);
     if (error == GS_ECORRUPT) {
-        gs_problem_set(visiting->problem, error, NULL, "the kept state of %.*s/%.*s is damaged", (int)state.type.length,
-                       (const char *)state.type.bytes, (int)state.id.length, (const char *)state.id.bytes);
+        gs_problem_set(visiting->problem, error, NULL, "the kept state of %.*s/%.*s is damaged",
+                       (int)state->type.length, (const char *)state->type.bytes, (int)state->id.length,
+                       (const char *)state->id.bytes);
     }
     return error;
 }
 
-typedef int (*row_fn)(const struct visiting *visiting, sqlite3_stmt *statement, struct gs_kept_state *kept);
+static int load_state(const struct visiting *visiting, sqlite3_stmt *statement, struct held *held) {
+    const struct gs_kept_visitor *visitor = visiting->visitor;
+    struct gs_keep_state *state = &held->state;
+    if (sqlite3_column_bytes(statement, 3) != sizeof state->hash) {
+        return GS_ECORRUPT;
+    }
+    memcpy(state->hash, sqlite3_column_blob(statement, 3), sizeof state->hash);
+    gs_kept_marks_read(column_slice(statement, 7), state);
+    bool skips = state->marks.known && visitor->wants_bytes != NULL &&
+                 !visitor->wants_bytes(visitor->context, state->type, state->id);
+    /* Where the log has no copy of it, a start must hear of damage, whether it wants the bytes or not. */
+    if (skips && visiting->sqlite->base.log_base.position == 0) {
+        return 0;
+    }
+    int error = gs_sqlite_state_load(statement, state->type, state->id, &held->kept);
+    state->state = skips ? state->state : held->kept.state;
+    return error;
+}
 
-static int checkpoint_row(const struct visiting *visiting, sqlite3_stmt *statement, struct gs_kept_state *kept) {
-    (void)kept;
+static int visit_state(const struct visiting *visiting, sqlite3_stmt *statement, struct held *held) {
+    struct gs_slice type = column_slice(statement, 5);
+    struct gs_slice id = column_slice(statement, 6);
+    bool is_next = gs_slice_compare(held->state.id, id) != 0 || gs_slice_compare(held->state.type, type) != 0;
+    int error = is_next ? give(visiting, held) : 0;
+    if (error != 0) {
+        return error;
+    }
+    held->names.length = 0;
+    gs_buffer_append(&held->names, type.bytes, type.length);
+    gs_buffer_append(&held->names, id.bytes, id.length);
+    if (held->names.failed != 0) {
+        return held->names.failed;
+    }
+    held->full = true;
+    held->state = (struct gs_keep_state){.type = gs_slice_make(held->names.bytes, type.length),
+                                         .id = gs_slice_make(held->names.bytes + type.length, id.length),
+                                         .version = (uint64_t)sqlite3_column_int64(statement, 0),
+                                         .position = (uint64_t)sqlite3_column_int64(statement, 1),
+                                         .updated = (uint64_t)sqlite3_column_int64(statement, 2)};
+    held->error = load_state(visiting, statement, held);
+    return 0;
+}
+
+typedef int (*row_fn)(const struct visiting *visiting, sqlite3_stmt *statement, struct held *held);
+
+static int checkpoint_row(const struct visiting *visiting, sqlite3_stmt *statement, struct held *held) {
+    (void)held;
     return visit_checkpoint(visiting, statement);
 }
 
-static int entries_row(const struct visiting *visiting, sqlite3_stmt *statement, struct gs_kept_state *kept) {
-    (void)kept;
+static int entries_row(const struct visiting *visiting, sqlite3_stmt *statement, struct held *held) {
+    (void)held;
     return visit_entries(visiting, statement);
 }
 
 /* Walks the rows of `sql`; `ret_count` of them. */
 static int walk(const struct visiting *visiting, const char *sql, row_fn row, uint64_t *ret_count) {
     sqlite3_stmt *statement = NULL;
-    struct gs_kept_state kept = {0};
+    struct held held = {.full = false};
     int result = sqlite3_prepare_v2(visiting->sqlite->db, sql, -1, &statement, NULL);
     int error = result == SQLITE_OK ? 0 : gs_sqlite_error(result);
     uint64_t count = 0;
     while (error == 0 && (result = sqlite3_step(statement)) == SQLITE_ROW) {
-        error = row(visiting, statement, &kept);
+        error = row(visiting, statement, &held);
         count++;
     }
     if (error == 0 && result != SQLITE_DONE) {
         error = gs_sqlite_error(result);
     }
+    error = error == 0 ? give(visiting, &held) : error;
     (void)sqlite3_finalize(statement); /* repeats the error of the step */
-    gs_buffer_close(&kept.state);
+    gs_buffer_close(&held.kept.state);
+    gs_buffer_close(&held.names);
     *ret_count = count;
     return error;
 }
@@ -285,11 +353,11 @@ int gs_sqlite_visit_kept(struct gs_store *store, const struct gs_kept_visitor *v
         error = walk(&visiting, "SELECT journal, last, first, hash, entries FROM kept_entries ORDER BY journal, last",
                      entries_row, &count);
     }
-    /* With max() SQLite takes the other columns from the row that has it (sqlite.org/lang_select.html#bareagg). */
+    /* The order of the table. To let SQLite choose the newest of each aggregate takes three times as long. */
     if (error == 0) {
         error = walk(&visiting,
-                     "SELECT max(version), position, updated, hash, state, type, id FROM aggregate_states GROUP BY "
-                     "type, id",
+                     "SELECT version, position, updated, hash, state, type, id, marks FROM aggregate_states ORDER BY "
+                     "type, id, version",
                      visit_state, &count);
     }
     return error;

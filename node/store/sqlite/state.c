@@ -22,5 +22,13 @@ int gs_sqlite_state_load(sqlite3_stmt *statement, struct gs_slice type, struct g
         return ret_state->state.failed;
     }
     gs_kept_state_hash(type, id, ret_state, hash);
-    return memcmp(hash, stored, sizeof hash) == 0 ? 0 : GS_ECORRUPT;
+    if (memcmp(hash, stored, sizeof hash) != 0) {
+        return GS_ECORRUPT;
+    }
+    struct gs_slice row = gs_slice_make(sqlite3_column_blob(statement, 4), ret_state->state.length);
+    if (!gs_pieces_is_list(row)) {
+        return 0;
+    }
+    ret_state->state.length = 0;
+    return gs_sqlite_join_pieces(sqlite3_db_handle(statement), row, &ret_state->state);
 }

@@ -25,12 +25,19 @@ static const char *const texts[GS_SQLITE_STATEMENT_COUNT] = {
     [GS_SQLITE_ORIGIN_ADD] = "INSERT INTO origins (origin) VALUES (?1)",
     [GS_SQLITE_EVENT_ADD] = "INSERT INTO aggregate_events VALUES (?1, ?2, ?3, ?4, ?5)",
     [GS_SQLITE_VERSIONS_ADD] = "INSERT INTO event_versions VALUES (?1, ?2)",
-    [GS_SQLITE_STATE_ADD] = "INSERT OR REPLACE INTO aggregate_states VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)",
+    [GS_SQLITE_STATE_ADD] = "INSERT OR REPLACE INTO aggregate_states VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8)",
     [GS_SQLITE_STATE_BEFORE] = "SELECT version, position, updated, hash, state FROM aggregate_states WHERE type = ?1 "
                                "AND id = ?2 AND position < ?3 ORDER BY version DESC LIMIT 1",
     [GS_SQLITE_STATES_BEFORE] = "SELECT version FROM aggregate_states WHERE type = ?1 AND id = ?2 AND version < ?3 "
                                 "ORDER BY version DESC LIMIT 2",
     [GS_SQLITE_STATE_DROP] = "DELETE FROM aggregate_states WHERE type = ?1 AND id = ?2 AND version = ?3",
+    [GS_SQLITE_PIECE_ADD] =
+        "INSERT INTO state_pieces VALUES (?4, ?5) ON CONFLICT DO UPDATE SET bytes = ?5 WHERE bytes <> ?5",
+    [GS_SQLITE_PIECE_USE] = "INSERT OR IGNORE INTO state_piece_uses VALUES (?1, ?2, ?3, ?4, 0)",
+    [GS_SQLITE_PIECES_HOLD] = "UPDATE state_piece_uses SET held = 1 WHERE type = ?1 AND id = ?2 AND version = ?3",
+    [GS_SQLITE_PIECE_LOOSE] = "SELECT 1 FROM state_piece_uses WHERE held = 0",
+    [GS_SQLITE_PIECES_SWEEP] = "DELETE FROM state_piece_uses WHERE (type, id, version, hash) IN "
+                               "(SELECT type, id, version, hash FROM state_piece_uses WHERE held = 0 LIMIT ?1)",
     [GS_SQLITE_CHECKPOINT_SET] = "INSERT OR REPLACE INTO checkpoints VALUES (1, ?1, ?2, ?3, ?4)",
     [GS_SQLITE_ENTRIES_ADD] = "INSERT INTO kept_entries VALUES (?1, ?2, ?3, ?4, ?5)",
     [GS_SQLITE_AGGREGATE_VERSION] = "SELECT version FROM aggregates WHERE type = ?1 AND id = ?2",

@@ -69,6 +69,8 @@ struct gs_store_thread {
     char reason[GS_PROBLEM_DETAIL_MAX]; /* why it is */
     struct gs_breaker breaker;          /* of appends */
 
+    struct gs_durations commits; /* anybody's */
+
     struct gs_project_thread *projector; /* writes the index apart; NULL: this thread does */
 
     /* The thread's own. */
@@ -169,20 +171,29 @@ static void give_way(struct gs_store_thread *thread) {
     }
 }
 
+static int append_once(struct gs_store_thread *thread, const struct job *job) {
+    struct gs_store *store = thread->store;
+    uint64_t begun_ns = uv_hrtime();
+    int error = store->methods->append(store, gs_slice_make(job->records.bytes, job->records.length), job->count);
+    if (error == 0) {
+        gs_durations_add(&thread->commits, (uv_hrtime() - begun_ns) / 1000);
+    }
+    return error;
+}
+
 /* Until the store has it, or something else than being away is wrong. */
 static int append(struct gs_store_thread *thread, const struct job *job) {
     struct gs_store *store = thread->store;
-    const struct gs_slice records = gs_slice_make(job->records.bytes, job->records.length);
     give_way(thread);
     GS_FAILPOINT("append.before");
-    int error = store->methods->append(store, records, job->count);
+    int error = append_once(thread, job);
     for (uint64_t ms = GS_STORE_RETRY_FIRST_MS; error == GS_ESTORE; ms *= 2) {
         ms = note_away(thread, store->trouble) && ms < GS_BREAKER_PAUSE_MS ? GS_BREAKER_PAUSE_MS : ms;
         ms = ms < GS_STORE_RETRY_LAST_MS ? ms : GS_STORE_RETRY_LAST_MS;
         if (!pause_append(thread, ms)) {
             return GS_ESHUTDOWN;
         }
-        error = store->methods->append(store, records, job->count);
+        error = append_once(thread, job);
     }
     if (error == 0) {
         GS_FAILPOINT("append.after");
@@ -195,12 +206,30 @@ static int append(struct gs_store_thread *thread, const struct job *job) {
     return error;
 }
 
-static int keep(struct gs_store *store, const struct gs_keep *keep) {
+static void work_on_first(struct gs_store_thread *thread);
+
+/* Between the pieces of a large state. What waits now, and no more: the keep goes on however busy the store is. */
+static void let_pass(void *context) {
+    struct gs_store_thread *thread = context;
+    uv_mutex_lock(&thread->mutex);
+    uint32_t count = 0;
+    for (const struct job *job = thread->waiting.first; job != NULL && job->type != JOB_KEEP && job->type != JOB_CALL;
+         job = job->next) {
+        count++;
+    }
+    for (; count > 0; count--) {
+        work_on_first(thread);
+    }
+    uv_mutex_unlock(&thread->mutex);
+}
+
+static int keep(struct gs_store_thread *thread, struct gs_keep *keep) {
+    struct gs_store *store = thread->store;
     if (store->methods->keep == NULL) {
         return GS_EUNSUPPORTED;
     }
     GS_FAILPOINT("keep.before");
-    int error = store->methods->keep(store, keep);
+    int error = gs_pieces_keep(store, keep, let_pass, thread);
     GS_FAILPOINT("keep.after");
     return error;
 }
@@ -211,7 +240,7 @@ static void perform(struct gs_store_thread *thread, struct job *job, bool stoppi
     if (job->type == JOB_APPEND) {
         job->error = append(thread, job);
     } else if (job->type == JOB_KEEP) {
-        job->error = keep(store, job->keep);
+        job->error = keep(thread, job->keep);
     } else if (stopping) {
         job->error = GS_ESHUTDOWN;
     } else if (job->type == JOB_REWRITE) {
@@ -296,23 +325,28 @@ static void start_projector(struct gs_store_thread *thread) {
     }
 }
 
+/* With the mutex held, which is let go meanwhile. */
+static void work_on_first(struct gs_store_thread *thread) {
+    struct job *job = pop(&thread->waiting);
+    bool stopping = thread->stopping;
+    uv_mutex_unlock(&thread->mutex);
+    perform(thread, job, stopping);
+    if ((job->type == JOB_APPEND || job->type == JOB_CALL) && job->error == 0) {
+        note_append(thread);
+    }
+    uv_mutex_lock(&thread->mutex);
+    push(&thread->done, job);
+    /* Sent under the mutex: after `ended` is seen, nothing of this thread touches the handle. */
+    uv_async_send(&thread->async);
+}
+
 static void run(void *argument) {
     struct gs_store_thread *thread = argument;
     uv_mutex_lock(&thread->mutex);
     start_projector(thread);
     for (;;) {
-        struct job *job = pop(&thread->waiting);
-        if (job != NULL) {
-            bool stopping = thread->stopping;
-            uv_mutex_unlock(&thread->mutex);
-            perform(thread, job, stopping);
-            if ((job->type == JOB_APPEND || job->type == JOB_CALL) && job->error == 0) {
-                note_append(thread);
-            }
-            uv_mutex_lock(&thread->mutex);
-            push(&thread->done, job);
-            /* Sent under the mutex: after `ended` is seen, nothing of this thread touches the handle. */
-            uv_async_send(&thread->async);
+        if (thread->waiting.first != NULL) {
+            work_on_first(thread);
         } else if (thread->stopping) {
             break;
         } else {
@@ -565,6 +599,10 @@ void gs_store_thread_reason(struct gs_store_thread *thread, char ret_reason[GS_P
     uv_mutex_lock(&thread->mutex);
     memcpy(ret_reason, thread->reason, sizeof thread->reason);
     uv_mutex_unlock(&thread->mutex);
+}
+
+const struct gs_durations *gs_store_thread_commits(const struct gs_store_thread *thread) {
+    return &thread->commits;
 }
 
 void gs_store_thread_breaker(struct gs_store_thread *thread, struct gs_breaker *ret_breaker) {

@@ -8,6 +8,7 @@
 #ifndef GS_NODE_STORE_THREAD_STORE_THREAD_H
 #define GS_NODE_STORE_THREAD_STORE_THREAD_H
 
+#include "node/durations.h"
 #include "node/store/breaker.h"
 #include "node/store/store.h"
 
@@ -21,7 +22,8 @@ enum {
     GS_STORE_RETRY_LAST_MS = 2000 /* … up to this */
 };
 
-/* Called on the loop's thread, in the order in which the work was handed over. `records` are borrowed for the call. */
+/* Called on the loop's thread, in the order in which the work was handed over; a keep of large states lets others pass.
+ * `records` are borrowed for the call. */
 struct gs_store_callbacks {
     void *context;
     void (*appended)(void *context, uint64_t tag, int error);
@@ -75,6 +77,9 @@ uint64_t gs_store_thread_behind(const struct gs_store_thread *thread);
 void gs_store_thread_reason(struct gs_store_thread *thread, char ret_reason[GS_PROBLEM_DETAIL_MAX]);
 /* A copy of the breaker of appends. Not after stop. */
 void gs_store_thread_breaker(struct gs_store_thread *thread, struct gs_breaker *ret_breaker);
+
+/* What the store took for each append that succeeded, pauses before it apart. Borrowed; not after stop. */
+const struct gs_durations *gs_store_thread_commits(const struct gs_store_thread *thread);
 
 /* Finishes queued appends (unless the store is away; queued reads are dropped), closes the store, joins the thread;
  * then `closed` is called on the loop. No completion comes after this call, which may be made from within one. A second

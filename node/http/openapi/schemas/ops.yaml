@@ -7,6 +7,7 @@ Op:
     - {$ref: "#/components/schemas/OpElement"}
     - {$ref: "#/components/schemas/OpMax"}
     - {$ref: "#/components/schemas/OpScore"}
+    - {$ref: "#/components/schemas/OpReset"}
     - {$ref: "#/components/schemas/OpObserve"}
     - {$ref: "#/components/schemas/OpCreate"}
     - {$ref: "#/components/schemas/OpTransfer"}
@@ -28,6 +29,7 @@ Op:
       max: "#/components/schemas/OpMax"
       min: "#/components/schemas/OpMax"
       score: "#/components/schemas/OpScore"
+      reset: "#/components/schemas/OpReset"
       observe: "#/components/schemas/OpObserve"
       create: "#/components/schemas/OpCreate"
       transfer: "#/components/schemas/OpTransfer"
@@ -107,6 +109,15 @@ OpScore:
     member: {type: string, description: At most 256 bytes.}
     to: {type: integer, format: int64}
     by: {type: integer, format: int64}
+OpReset:
+  type: object
+  description: Begins a season of a leaderboard, without members. Scores that other regions write before they hear of it belong to the season before. Nothing happens if it is in this season; an earlier one is refused.
+  additionalProperties: false
+  required: [op, path, season]
+  properties:
+    op: {type: string, enum: [reset]}
+    path: {$ref: "#/components/schemas/Pointer"}
+    season: {type: integer, format: int64, minimum: 1, maximum: 4294967295}
 OpObserve:
   type: object
   description: Counts a value in a hyperloglog, which shows about how many distinct ones it was given.

@@ -1,6 +1,34 @@
 StateShown:
   description: The present state, or with `at` and `atVersion` a past one.
   oneOf: [{$ref: "#/components/schemas/State"}, {$ref: "#/components/schemas/PastState"}]
+Entries:
+  type: object
+  additionalProperties: false
+  required: [total, entries]
+  properties:
+    total: {allOf: [{$ref: "#/components/schemas/Count"}], description: "Of the whole collection."}
+    season: {allOf: [{$ref: "#/components/schemas/Count"}], description: "Of a leaderboard that has been reset."}
+    entries: {type: array, maxItems: 1000, items: {$ref: "#/components/schemas/Entry"}}
+    next: {allOf: [{$ref: "#/components/schemas/Count"}], description: "`from` of the next page; absent where there is no more."}
+  example:
+    total: 50000
+    entries: [{rank: 1, member: ada, score: 1200}, {rank: 2, member: bob, score: 900}]
+    next: 3
+Entry:
+  type: object
+  additionalProperties: false
+  description: "Of a leaderboard `rank`, `member` and `score`; of a set `value`; of a map `key` and `value`; of a list, and of an array in a register, `index` and `value`."
+  properties:
+    rank: {allOf: [{$ref: "#/components/schemas/Count"}], description: "From 1 on. Equal scores have ranks of their own, in the order of the members."}
+    member: {type: string}
+    score: {type: integer, format: int64}
+    key: {type: string}
+    index: {allOf: [{$ref: "#/components/schemas/Count"}], description: "From 0 on, as `insert` and `delete` count."}
+    value: {description: Any JSON value.}
+Sizes:
+  type: object
+  description: "With `outline`: how many entries there are where some were left out, by JSON Pointer."
+  additionalProperties: {$ref: "#/components/schemas/Count"}
 State:
   type: object
   additionalProperties: false
@@ -16,9 +44,16 @@ State:
       description: Fields where values that were written concurrently stand side by side until one is overwritten.
       items: {$ref: "#/components/schemas/Conflict"}
     rights: {$ref: "#/components/schemas/Rights"}
+    sizes: {$ref: "#/components/schemas/Sizes"}
     updatedAt: {$ref: "#/components/schemas/Time"}
     expiresAt: {allOf: [{$ref: "#/components/schemas/Time"}], description: "When it disappears: as the op `expire` has said, or for a volatile aggregate unless it is written before. Absent if it stays."}
     region: {$ref: "#/components/schemas/Region"}
+    home:
+      type: object
+      additionalProperties: false
+      required: [region]
+      description: "The region that decides about it, if the type's schema says `\"writes\":\"home\"`."
+      properties: {region: {$ref: "#/components/schemas/Region"}}
   example:
     aggregateType: player
     aggregateId: ada

@@ -1,0 +1,31 @@
+/* Walks through a JSON text without copying it. The text comes from a node: what is wrong in it is not found, and never
+ * leads out of it. */
+#ifndef GS_CLIENTS_C_JSON_H
+#define GS_CLIENTS_C_JSON_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+/* A part of a text that somebody else keeps. */
+struct gs_json_part {
+    const char *at; /* NULL: there is none */
+    size_t length;
+};
+
+struct gs_json_items {
+    struct gs_json_part name;  /* of a member, without its quotes, as it is written; none in an array */
+    struct gs_json_part value; /* its value, or the element */
+    const char *next, *end;    /* private */
+};
+
+/* Before the first member or element of `json`; of anything else there is none. */
+struct gs_json_items gs_json_items(struct gs_json_part json);
+bool gs_json_next(struct gs_json_items *items);
+
+/* The value at a JSON Pointer. */
+struct gs_json_part gs_json_at(struct gs_json_part json, const char *pointer);
+struct gs_json_part gs_json_whole(const char *json);
+/* Is it this text, which needs no escapes? */
+bool gs_json_is_text(struct gs_json_part value, const char *text);
+
+#endif

@@ -1,0 +1,145 @@
+/* Live changes by long polling: a request waits at the node until there is something. */
+#include "clients/c/client.h"
+#include "clients/c/json.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    REMEMBERED = 1024, /* events: another region may tell the last ones again */
+    WAIT_MAX_MS = 30000,
+    ANSWER_MS = 5000
+};
+
+struct gs_live {
+    struct gs_text query;        /* "&type=…&id=…" */
+    struct gs_text cursor;       /* before the page */
+    struct gs_text page;         /* an answer of which not all was heard; else "" */
+    uint32_t heard;              /* events of the page */
+    uint64_t events[REMEMBERED]; /* hashes of their ids */
+    uint32_t event_count;
+};
+
+static int add_parameter(struct gs_text *query, const char *name, const char *value) {
+    char *escaped = value != NULL ? curl_easy_escape(NULL, value, (int)strlen(value)) : NULL;
+    int error = value != NULL && escaped == NULL ? GS_ENOMEM : 0;
+    if (escaped != NULL) {
+        error = gs_text_append(query, name, strlen(name));
+        error = error == 0 ? gs_text_append(query, escaped, strlen(escaped)) : error;
+    }
+    curl_free(escaped);
+    return error;
+}
+
+struct gs_live *gs_live_new(const char *type, const char *id, const char *since) {
+    struct gs_live *live = calloc(1, sizeof *live);
+    if (live == NULL || add_parameter(&live->query, "&type=", type) != 0 ||
+        add_parameter(&live->query, "&id=", id) != 0 || gs_text_set(&live->cursor, since) != 0) {
+        gs_live_free(live);
+        return NULL;
+    }
+    return live;
+}
+
+void gs_live_free(struct gs_live *live) {
+    if (live != NULL) {
+        free(live->query.bytes);
+        free(live->cursor.bytes);
+        free(live->page.bytes);
+        free(live);
+    }
+}
+
+const char *gs_live_cursor(const struct gs_live *live) {
+    return gs_text_or_empty(&live->cursor);
+}
+
+/* The next page, from `since` on. It is kept apart from the client, whom `heard` may use. */
+static int fetch(struct gs_live *live, struct gs_client *client, const char *since, uint32_t wait_ms) {
+    struct gs_text path = {0};
+    struct gs_reply reply;
+    char wait[32];
+    snprintf(wait, sizeof wait, "&wait=%u", wait_ms);
+    int error = gs_text_set(&path, "/events");
+    error = error == 0 ? add_parameter(&path, "?since=", since) : error;
+    error = error == 0 ? gs_text_append(&path, gs_text_or_empty(&live->query), live->query.length) : error;
+    error = error == 0 && wait_ms > 0 ? gs_text_append(&path, wait, strlen(wait)) : error;
+    if (error == 0) {
+        const struct gs_request request = {.method = "GET", .path = path.bytes};
+        error = gs_client_send_for(client, &request, wait_ms, wait_ms + ANSWER_MS, &reply);
+    }
+    free(path.bytes);
+    bool passes =
+        client->answer.status == 429 || client->answer.status == 503 || strcmp(client->code, "not_caught_up") == 0;
+    if (error != 0 && passes) {
+        return GS_ENOANSWER;
+    }
+    if (error == 0) {
+        struct gs_text page = live->page;
+        live->page = client->answer.body;
+        client->answer.body = page;
+        live->heard = 0;
+    }
+    return error;
+}
+
+/* All of the page was heard. */
+static int turn_page(struct gs_live *live) {
+    size_t length = 0;
+    const char *next = gs_json_find(gs_text_or_empty(&live->page), "/next", &length);
+    gs_text_clear(&live->cursor);
+    int error = next != NULL && length > 2 ? gs_text_append(&live->cursor, next + 1, length - 2) : GS_EFORMAT;
+    gs_text_clear(&live->page);
+    return error;
+}
+
+/* False: it was heard before. */
+static bool is_new(const struct gs_live *live, uint64_t event) {
+    for (uint32_t i = 0; i < live->event_count && i < REMEMBERED; i++) {
+        if (live->events[i] == event) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static int hear(struct gs_live *live, int (*heard)(void *context, const char *event), void *context) {
+    struct gs_json_items events = gs_json_items(gs_json_at(gs_json_whole(gs_text_or_empty(&live->page)), "/events"));
+    for (uint32_t i = 0; gs_json_next(&events); i++) {
+        struct gs_json_part id = gs_json_at(events.value, "/eventId");
+        uint64_t event = gs_text_hash(id.at, id.length);
+        if (i < live->heard || !is_new(live, event)) {
+            continue;
+        }
+        char *end = live->page.bytes + (events.value.at - live->page.bytes) + events.value.length;
+        char behind = *end;
+        *end = '\0';
+        int stopped = heard(context, events.value.at);
+        *end = behind;
+        if (stopped != 0) {
+            return stopped;
+        }
+        live->events[live->event_count++ % REMEMBERED] = event;
+        live->heard = i + 1;
+    }
+    return turn_page(live);
+}
+
+int gs_live_listen(struct gs_live *live, struct gs_client *client, uint32_t wait_ms,
+                   int (*heard)(void *context, const char *event), void *context) {
+    int error = 0;
+    if (live->cursor.length == 0) { /* nothing is missed from here on */
+        error = fetch(live, client, "now", 0);
+        error = error == 0 ? turn_page(live) : error;
+    }
+    if (error == 0 && live->page.length == 0) {
+        error = fetch(live, client, live->cursor.bytes, wait_ms < WAIT_MAX_MS ? wait_ms : WAIT_MAX_MS);
+    }
+    if (error == GS_EGONE) {
+        error = fetch(live, client, "now", 0);
+        error = error == 0 ? turn_page(live) : error;
+        return error == 0 ? GS_EGONE : error;
+    }
+    return error != 0 ? error : hear(live, heard, context);
+}

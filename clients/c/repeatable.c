@@ -1,0 +1,53 @@
+#include "clients/c/client.h"
+#include "clients/c/json.h"
+
+#include <string.h>
+
+/* A `set` may be an increment in disguise: of a number on a counter, of an array on a list, of an object on what holds
+ * those. */
+static bool is_harmless(struct gs_json_part op) {
+    static const char *const always[] = {"unset",  "add",     "remove",  "max",    "min",  "observe",
+                                         "enable", "disable", "require", "expire", "reset"};
+    struct gs_json_part name = gs_json_at(op, "/op");
+    struct gs_json_part value = gs_json_at(op, "/value");
+    for (size_t i = 0; i < sizeof always / sizeof always[0]; i++) {
+        if (gs_json_is_text(name, always[i])) {
+            return true;
+        }
+    }
+    return (gs_json_is_text(name, "increment") && gs_json_at(op, "/once").at != NULL) ||
+           (gs_json_is_text(name, "set") && value.at != NULL && strchr("\"tfn", *value.at) != NULL);
+}
+
+static bool are_harmless(struct gs_json_part ops) {
+    struct gs_json_items items = gs_json_items(ops);
+    while (gs_json_next(&items)) {
+        if (!is_harmless(items.value)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* What has `ops`, or a list of those. */
+static bool are_all(struct gs_json_part list) {
+    struct gs_json_items items = gs_json_items(list);
+    while (gs_json_next(&items)) {
+        struct gs_json_items changes = gs_json_items(gs_json_at(items.value, "/changes"));
+        while (gs_json_next(&changes)) {
+            if (!are_harmless(gs_json_at(changes.value, "/ops"))) {
+                return false;
+            }
+        }
+        if (!are_harmless(gs_json_at(items.value, "/ops"))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool gs_is_repeatable(const char *body) {
+    struct gs_json_part event = gs_json_whole(body);
+    return are_harmless(gs_json_at(event, "/ops")) && are_all(gs_json_at(event, "/changes")) &&
+           are_all(gs_json_at(event, "/events"));
+}

@@ -1,0 +1,235 @@
+// The documents of the API, named as /openapi.json names them.
+
+/** A state as a game knows it; `getState<Player>(…)` says which. */
+export type Free = { [key: string]: unknown };
+
+/** Region → number of its last event in here. */
+export type VectorClock = { [region: string]: number };
+
+/** One change of one field, or a word on the whole aggregate. */
+export type Op =
+    | { op: "set"; path: string; value: unknown }
+    | { op: "unset"; path: string }
+    | { op: "increment"; path: string; by: number; once?: string }
+    | { op: "add" | "remove"; path: string; value: unknown }
+    | { op: "max" | "min"; path: string; by: number }
+    | { op: "score"; path: string; member: string; to?: number; by?: number }
+    | { op: "reset"; path: string; season: number }
+    | { op: "observe"; path: string; value: unknown }
+    | { op: "create"; path: string; type: string; bound?: number; initial?: number }
+    | { op: "transfer"; path: string; to: string; by: number }
+    | { op: "require"; path: string; min?: number; max?: number; equals?: unknown; exists?: boolean; contains?: unknown }
+    | { op: "expire"; inSeconds?: number; at?: string | null }
+    | { op: "insert"; path: string; index?: number; value?: unknown; values?: unknown[] }
+    | { op: "delete"; path: string; index?: number; count?: number }
+    | { op: "enable" | "disable"; path: string }
+    | { op: "takeover"; path: string; from: string; by: number }
+    | { op: "draw"; path: string; by: number };
+
+export interface Patch {
+    ops: Op[];
+    eventType?: string;
+    data?: Free;
+    metadata?: Free;
+    expectedVersion?: number;
+}
+
+export interface State<T = Free> {
+    aggregateType: string;
+    aggregateId: string;
+    version: number;
+    vectorClock: VectorClock;
+    state: T;
+    conflicts: Conflict[];
+    rights?: { [path: string]: { bound: number; regions: { [region: string]: number }; pool?: number } };
+    updatedAt: string;
+    expiresAt?: string;
+    region: string;
+}
+
+export interface Conflict {
+    aggregateType: string;
+    aggregateId: string;
+    path: string;
+    type: string;
+    rule: string;
+    winner: ConflictValue;
+    losers: ConflictValue[];
+    detectedAt: string;
+}
+
+export interface ConflictValue {
+    value: unknown;
+    type?: string;
+    region: string;
+    seq: number;
+    timestamp?: string;
+}
+
+export interface StateList<T = Free> {
+    items: State<T>[];
+    /** `cursor` of the next page; null on the last one. */
+    next: string | null;
+}
+
+/** Which entries: of `from`, `top`, `around` and `members` one. */
+export interface EntriesWanted {
+    /** The first place, from 1 on: the rank in a leaderboard. */
+    from?: number;
+    limit?: number;
+    /** So many, from the first on. */
+    top?: number;
+    /** `n` entries (10) with this one in the middle. */
+    around?: string;
+    n?: number;
+    /** These alone, without commas in their names. */
+    members?: string[];
+    /** Of a leaderboard, scores from here on, and up to there. */
+    minScore?: number;
+    maxScore?: number;
+}
+
+export interface Entries {
+    total: number;
+    season?: number;
+    entries: { rank?: number; member?: string; score?: number; key?: string; index?: number; value?: unknown }[];
+    /** `from` of the next page; absent where there is no more. */
+    next?: number;
+}
+
+export interface NewChange {
+    aggregateType: string;
+    aggregateId: string;
+    ops?: Op[];
+    expectedVersion?: number;
+}
+
+/** One event on one aggregate. */
+export interface NewEvent extends NewChange {
+    eventType: string;
+    data?: Free;
+    metadata?: Free;
+}
+
+/** One event on several aggregates: every region shows all of its changes, or none. */
+export interface NewEventOverSeveral {
+    eventType: string;
+    changes: NewChange[];
+    data?: Free;
+    metadata?: Free;
+}
+
+/** Each event stands for itself; with `atomic`, all are written or none. */
+export interface NewEventBatch {
+    events: (NewEvent | NewEventOverSeveral)[];
+    atomic?: boolean;
+}
+
+export interface ProblemDocument {
+    type: string;
+    title: string;
+    status: number;
+    code: string;
+    detail: string;
+    field?: string;
+    requestId: string;
+    currentVersion?: number;
+    currentETag?: string;
+    oldest?: { version?: number; cursor?: string; time: string };
+    behind?: { events: number; regions: { [region: string]: number } };
+    rights?: { [region: string]: number };
+    storedIn?: number;
+    violations?: { rule: string; path: string; detail: string }[];
+}
+
+export interface Change {
+    aggregateType: string;
+    aggregateId: string;
+    version: number;
+    vectorClock: VectorClock;
+    ops: Op[];
+}
+
+interface Written {
+    eventId: string;
+    eventType: string;
+    region: string;
+    seq: number;
+    timestamp: string;
+    actor: string;
+    data: Free;
+    metadata?: Free;
+}
+
+export interface Event extends Written, Change {
+    /** There was nothing to do. */
+    unchanged?: boolean;
+}
+
+export interface EventOverSeveral extends Written {
+    changes: Change[];
+    unchanged?: boolean;
+}
+
+/** In the order sent; a refused event has its problem in its place. */
+export interface EventBatch {
+    events: (Event | EventOverSeveral | { error: ProblemDocument })[];
+}
+
+interface Past {
+    dataErased?: boolean;
+    signature: "valid" | "invalid" | "unknown_key";
+    position: number;
+}
+
+export interface PastEvent extends Written, Change, Past {
+    alsoChanged?: { aggregateType: string; aggregateId: string }[];
+}
+
+export interface PastEventOverSeveral extends Written, Past {
+    changes: Change[];
+}
+
+export interface Feed {
+    events: (PastEvent | PastEventOverSeveral)[];
+    /** `since` of the next request, now or any time later. */
+    next: string;
+    more: boolean;
+}
+
+export interface History {
+    events: PastEvent[];
+    next: string | null;
+    gone: number;
+}
+
+/** What to hear of: one aggregate, all of a type (`id: "*"`), or those whose ids begin so. */
+export type Selector = { type: string; id: string } | { type: string; prefix: string };
+
+export interface Subscribe {
+    aggregates: Selector[];
+    /** `state` (the default): the state after each change; `changes`: its operations; `none`: only that it changed. */
+    content?: "state" | "changes" | "none" | "versions";
+    /** Only changes that touch one of these paths. */
+    fields?: string[];
+    /** Go on after this cursor, instead of with the states as they are. */
+    since?: string;
+}
+
+/** What a subscription hears of one aggregate. */
+export interface LiveChange<T = Free> {
+    aggregateType: string;
+    aggregateId: string;
+    version: number;
+    vectorClock: VectorClock;
+    /** Empty when `deleted`. Absent where operations, or nothing, were asked for and could be told one by one. */
+    state?: T;
+    ops?: Op[];
+    deleted?: boolean;
+    /** The newest 20 of those that it stands for, oldest first. None of them was told before. */
+    events: { eventId: string; eventType: string; actor: string; region: string }[];
+    /** So many events it stands for. */
+    merged: number;
+    /** Go on after this one, some time later: `since`. */
+    cursor: string;
+}

@@ -1,0 +1,40 @@
+import type { ProblemDocument } from "./api.js";
+
+/** A refusal: nothing of the request was applied. `code` is stable; docs/errors.md has advice for each. */
+export class Problem extends Error implements ProblemDocument {
+    declare readonly type: string;
+    declare readonly title: string;
+    declare readonly status: number;
+    declare readonly code: string;
+    declare readonly detail: string;
+    declare readonly field?: string;
+    declare readonly requestId: string;
+    declare readonly currentVersion?: number;
+    declare readonly currentETag?: string;
+    declare readonly oldest?: NonNullable<ProblemDocument["oldest"]>;
+    declare readonly behind?: NonNullable<ProblemDocument["behind"]>;
+    declare readonly rights?: NonNullable<ProblemDocument["rights"]>;
+    declare readonly storedIn?: number;
+    declare readonly violations?: NonNullable<ProblemDocument["violations"]>;
+
+    constructor(document: ProblemDocument) {
+        super(`${document.code}: ${document.detail}`);
+        Object.assign(this, document);
+        this.name = "Problem";
+    }
+}
+
+/** No region has answered in time. */
+export class NoAnswer extends Error {
+    /** True: the write may have been carried out. Send it again with this `idempotencyKey`, and it counts once. */
+    readonly mayHaveCounted: boolean;
+    readonly idempotencyKey: string | undefined;
+
+    constructor(mayHaveCounted: boolean, idempotencyKey: string | undefined, cause: unknown) {
+        const why = cause instanceof Error ? cause.message : String(cause);
+        super(`no answer in time${mayHaveCounted ? ", and the write may have been carried out" : ""}: ${why}`, { cause });
+        this.name = "NoAnswer";
+        this.mayHaveCounted = mayHaveCounted;
+        this.idempotencyKey = idempotencyKey;
+    }
+}

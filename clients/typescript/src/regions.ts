@@ -1,0 +1,93 @@
+// Which region to ask, and what it has to know before it answers.
+
+const REST_MS = 250; // of a region that has failed once; doubled each time
+const REST_MAX_MS = 30_000;
+const STREAM_PORT = 8088;
+
+export interface RegionAddress {
+    /** Where it takes requests: `https://eu.example`. */
+    url: string;
+    /** Where it tells live changes; port 8088 of the same host if it is absent: `wss://eu.example:8088/stream`. */
+    stream?: string;
+}
+
+export class Region {
+    readonly url: string;
+    readonly stream: string;
+    #failures = 0;
+    #restsUntil = 0;
+
+    constructor(address: string | RegionAddress) {
+        const { url, stream } = typeof address === "string" ? { url: address, stream: undefined } : address;
+        this.url = url.replace(/\/+$/, "");
+        const live = new URL("/stream", url.replace(/^http/, "ws"));
+        live.port = String(STREAM_PORT);
+        this.stream = stream ?? live.href;
+    }
+
+    get restsUntil(): number {
+        return this.#restsUntil;
+    }
+
+    answered(): void {
+        this.#failures = this.#restsUntil = 0;
+    }
+
+    /** Others are asked for a while: for `ms`, or for longer each time. */
+    failed(ms = Math.min(REST_MAX_MS, REST_MS * 2 ** this.#failures)): void {
+        this.#failures++;
+        this.#restsUntil = Date.now() + ms;
+    }
+}
+
+/** A Causal-Token that no later one is known to include. */
+interface Mark {
+    region: Region | undefined; // undefined: the caller's
+    token: string;
+    receivedAt: number;
+}
+
+export class Regions {
+    readonly all: Region[];
+    #marks: Mark[] = [];
+    #turn = 0;
+
+    constructor(addresses: (string | RegionAddress)[]) {
+        if (addresses.length === 0) {
+            throw new TypeError("regions: at least one is needed");
+        }
+        this.all = addresses.map((address) => new Region(address));
+    }
+
+    /** The first that does not rest, or the one whose rest ends first. */
+    choose(): Region {
+        const now = Date.now();
+        return this.all.find((region) => region.restsUntil <= now)
+            ?? this.all.reduce((best, region) => (region.restsUntil < best.restsUntil ? region : best));
+    }
+
+    /** Counts requests and answers, so that it is known which came before which. */
+    tick(): number {
+        return ++this.#turn;
+    }
+
+    /** What other regions have answered, and this one has to know first. */
+    foreign(region: Region): string[] {
+        return [...new Set(this.#marks.filter((mark) => mark.region !== region).map((mark) => mark.token))];
+    }
+
+    /** An answer to a request that was sent at `sentAt`, with the token `carried`, includes what was known then. */
+    note(region: Region, token: string, sentAt: number, carried: string | undefined): void {
+        this.#marks = this.#marks.filter((mark) => mark.token !== carried && mark.token !== token &&
+            (mark.region !== region || mark.receivedAt > sentAt));
+        this.#marks.push({ region, token, receivedAt: this.tick() });
+    }
+
+    get causalToken(): string | undefined {
+        return this.#marks.at(-1)?.token;
+    }
+
+    set causalToken(token: string | undefined) {
+        this.#marks = token === undefined ? [] : [...this.#marks, { region: undefined, token, receivedAt: this.tick() }];
+    }
+}

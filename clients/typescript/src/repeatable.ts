@@ -1,0 +1,24 @@
+import type { Op } from "./api.js";
+
+/** The same, however often it is done, and in however many regions. A `set` may be an increment in disguise: of a
+ * number on a counter, of an array on a list, of an object on what holds those. */
+function isHarmless(op: Op): boolean {
+    switch (op.op) {
+        case "unset": case "add": case "remove": case "max": case "min": case "observe": case "enable": case "disable":
+        case "reset": case "require": case "expire":
+            return true;
+        case "set":
+            return op.value === null || typeof op.value === "string" || typeof op.value === "boolean";
+        case "increment":
+            return op.once !== undefined;
+        default:
+            return false;
+    }
+}
+
+/** May a write go to a second region while it is not known what became of it in the first? `body` is that of a PATCH or
+ * of POST /events. */
+export function isRepeatable(body: unknown): boolean {
+    const { ops, changes, events } = body as { ops?: Op[]; changes?: unknown[]; events?: unknown[] };
+    return (ops ?? []).every(isHarmless) && [...(changes ?? []), ...(events ?? [])].every(isRepeatable);
+}

@@ -1,0 +1,274 @@
+#include <globalstate/entries.h>
+
+#include "crdt/aggregate/impl.h"
+#include "crdt/dots/root.h"
+#include "crdt/types/board.h"
+
+#include <globalstate/json.h>
+#include <globalstate/json_document.h>
+
+#include <stdlib.h>
+
+/* A collection: the entries of a field's type, or of what has no such type but shows one. */
+struct collection {
+    const struct gs_type_entries *entries;
+    const union gs_store *store; /* of a field */
+    const struct gs_dot_map *board;
+    uint32_t total;
+    /* The aggregate itself: its fields under all their names. */
+    struct gs_shown_name *names;
+    /* What a register shows: a canonical array. */
+    struct gs_slice array;
+};
+
+struct gs_shown_name {
+    struct gs_slice name;
+    const struct gs_field *field;
+};
+
+static int compare_names(const void *a, const void *b) {
+    return gs_slice_compare(((const struct gs_shown_name *)a)->name, ((const struct gs_shown_name *)b)->name);
+}
+
+/* The fields of the root, and those that have an alias under that, too, unless another field has the name. */
+static int list_root(const struct gs_dot_map *root, const struct gs_schema *schema, struct gs_arena *arena,
+                     struct collection *collection) {
+    size_t room = gs_ordered_count(&root->fields) + GS_SCHEMA_FIELDS_MAX;
+    struct gs_shown_name *names = gs_arena_alloc(arena, room * sizeof(*names));
+    uint32_t count = 0;
+    if (!names) {
+        return GS_ENOMEM;
+    }
+    for (const struct gs_field *f = NULL; (f = gs_root_next_shown(root, f));) {
+        names[count++] = (struct gs_shown_name){.name = gs_field_name(f), .field = f};
+    }
+    for (uint32_t i = 0; schema && schema->has_aliases && i < schema->count; i++) {
+        const struct gs_schema_field *field = &schema->fields[i];
+        const struct gs_field *stored = field->alias.length > 0 ? gs_dot_map_shown(root, field->path.names[0]) : NULL;
+        if (stored && !gs_dot_map_shown(root, field->alias)) {
+            names[count++] = (struct gs_shown_name){.name = field->alias, .field = stored};
+        }
+    }
+    if (count > 0) {
+        qsort(names, count, sizeof(*names), compare_names);
+    }
+    collection->names = names;
+    collection->total = count;
+    return 0;
+}
+
+/* What else shows an array: registers of both kinds. */
+static int read_array(const struct gs_field *field, struct gs_arena *arena, struct collection *collection) {
+    struct gs_buffer value = {0};
+    gs_field_ops(field)->write_value(&field->store, &value);
+    struct gs_slice shown = gs_slice_make(value.bytes, value.length);
+    int error = value.failed != 0 ? GS_ENOMEM : gs_value_kind(shown) == GS_KIND_ARRAY ? 0 : GS_ETYPE;
+    if (error == 0) {
+        const void *copy = gs_arena_copy(arena, shown.bytes, shown.length);
+        struct gs_reader reader;
+        gs_reader_init(&reader, value.bytes, value.length);
+        collection->array = gs_slice_make(copy, shown.length);
+        collection->total = gs_read_array(&reader, UINT32_MAX);
+        error = copy ? 0 : GS_ENOMEM;
+    }
+    gs_buffer_close(&value);
+    return error;
+}
+
+static int open_collection(const struct gs_aggregate *aggregate, const struct gs_schema *schema,
+                           const struct gs_path *path, struct gs_arena *arena, struct collection *collection) {
+    struct gs_path stored = *path;
+    int error = gs_schema_store_path(schema, arena, &stored);
+    if (error != 0 || path->depth == 0) {
+        return error != 0 ? error : list_root(&aggregate->root, schema, arena, collection);
+    }
+    const struct gs_field *field = gs_expiry_is_at(&stored) ? NULL : gs_dot_map_shown_at(&aggregate->root, &stored);
+    if (!field) {
+        return 0;
+    }
+    collection->entries = gs_field_ops(field)->entries;
+    if (!collection->entries) {
+        return read_array(field, arena, collection);
+    }
+    collection->store = &field->store;
+    collection->board = field->type == GS_TYPE_LEADERBOARD ? field->store.map : NULL;
+    collection->total = collection->entries->count(&field->store);
+    return 0;
+}
+
+/* `count` elements from `from` on, which are there. */
+static void write_array(struct gs_slice array, uint32_t from, uint32_t count, struct gs_buffer *out) {
+    struct gs_reader reader;
+    gs_reader_init(&reader, array.bytes, array.length);
+    reader.nodes_left = UINT32_MAX;
+    (void)gs_read_array(&reader, UINT32_MAX);
+    for (uint32_t i = 0; i < from + count; i++) {
+        struct gs_slice value = gs_skip_value(&reader);
+        if (i >= from) {
+            gs_json_object(out, NULL);
+            gs_json_uint(out, "index", i);
+            gs_json_value(out, "value", value);
+            gs_json_end_object(out);
+        }
+    }
+}
+
+static void write_some(const struct collection *collection, uint32_t from, uint32_t count, struct gs_buffer *out) {
+    if (collection->entries) {
+        collection->entries->write(collection->store, from, count, out);
+    } else if (collection->names) {
+        for (uint32_t i = from; i < from + count; i++) {
+            gs_map_write_entry(collection->names[i].name, collection->names[i].field, out);
+        }
+    } else if (count > 0) {
+        write_array(collection->array, from, count, out);
+    }
+}
+
+static bool find_name(const struct collection *collection, struct gs_slice name, uint32_t *ret_place) {
+    const struct gs_shown_name key = {.name = name};
+    const struct gs_shown_name *found =
+        collection->total > 0 ? bsearch(&key, collection->names, collection->total, sizeof(key), compare_names) : NULL;
+    if (found) {
+        *ret_place = (uint32_t)(found - collection->names);
+    }
+    return found != NULL;
+}
+
+/* The place of what a client calls `text`: the text itself, or the number or word that it spells. */
+static int find_member(const struct collection *collection, struct gs_slice text, uint32_t *ret_place) {
+    struct gs_buffer value = {0};
+    if (collection->names) {
+        return find_name(collection, text, ret_place) ? 0 : GS_ENOTFOUND;
+    }
+    gs_write_str(&value, text.bytes, text.length);
+    bool found = value.failed == 0 &&
+                 collection->entries->find(collection->store, gs_slice_make(value.bytes, value.length), ret_place);
+    if (!found && value.failed == 0) {
+        value.length = 0;
+        found = gs_json_parse((const char *)text.bytes, text.length, 1, &value, NULL) == 0 &&
+                collection->entries->find(collection->store, gs_slice_make(value.bytes, value.length), ret_place);
+    }
+    int error = value.failed == GS_ENOMEM ? GS_ENOMEM : found ? 0 : GS_ENOTFOUND;
+    gs_buffer_close(&value);
+    return error;
+}
+
+/* Places `first` up to `end`, without it, counted from 0. */
+struct range {
+    uint32_t first, end;
+};
+
+static struct range range_of_scores(const struct collection *collection, const struct gs_entries_wanted *wanted) {
+    static const struct gs_slice least; /* no name comes before it */
+    struct range range = {.end = collection->total};
+    if (wanted->has_scores && collection->board) {
+        range.first = gs_board_before(collection->board, wanted->max_score, least);
+        range.end = wanted->min_score > INT64_MIN ? gs_board_before(collection->board, wanted->min_score - 1, least)
+                                                  : collection->total;
+        range.end = range.end > range.first ? range.end : range.first;
+    }
+    return range;
+}
+
+/* The part of `all` that is answered. */
+static int choose(const struct collection *collection, const struct gs_entries_wanted *wanted, struct range all,
+                  struct range *ret_some) {
+    uint64_t first = wanted->from - 1;
+    if (wanted->around) {
+        uint32_t place = 0;
+        int error = collection->total > 0 ? find_member(collection, *wanted->around, &place) : GS_ENOTFOUND;
+        if (error != 0 || place < all.first || place >= all.end) {
+            *ret_some = (struct range){.first = all.end, .end = all.end};
+            return error == GS_ENOTFOUND ? 0 : error;
+        }
+        uint32_t before = place - all.first;
+        uint32_t last = all.end - all.first > wanted->limit ? all.end - wanted->limit : all.first;
+        first = place - (before < wanted->limit / 2 ? before : wanted->limit / 2);
+        first = first < last ? first : last;
+    }
+    first = first < all.first ? all.first : first > all.end ? all.end : first;
+    ret_some->first = (uint32_t)first;
+    ret_some->end = all.end - (uint32_t)first > wanted->limit ? (uint32_t)first + wanted->limit : all.end;
+    return 0;
+}
+
+static int compare_places(const void *a, const void *b) {
+    uint32_t x = *(const uint32_t *)a;
+    uint32_t y = *(const uint32_t *)b;
+    return x < y ? -1 : x > y;
+}
+
+static int write_members(const struct collection *collection, const struct gs_entries_wanted *wanted, struct range all,
+                         struct gs_arena *arena, struct gs_buffer *out) {
+    uint32_t *places = gs_arena_alloc(arena, (wanted->member_count + 1) * sizeof(*places));
+    uint32_t count = 0;
+    for (uint32_t i = 0; places && collection->total > 0 && i < wanted->member_count; i++) {
+        int error = find_member(collection, wanted->members[i], &places[count]);
+        if (error == GS_ENOMEM) {
+            return error;
+        }
+        count += error == 0 && places[count] >= all.first && places[count] < all.end;
+    }
+    if (count > 0) {
+        qsort(places, count, sizeof(*places), compare_places);
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        if (i == 0 || places[i] != places[i - 1]) {
+            write_some(collection, places[i], 1, out);
+        }
+    }
+    return places ? 0 : GS_ENOMEM;
+}
+
+/* Whether the collection can be asked this at all. */
+static const char *refusal(const struct collection *collection, const struct gs_entries_wanted *wanted) {
+    bool has_members = collection->names || (collection->entries && collection->entries->find);
+    if (collection->total == 0) {
+        return NULL;
+    }
+    if ((wanted->around || wanted->members) && !has_members) {
+        return "is a list, whose entries have places and no names";
+    }
+    return wanted->has_scores && !collection->board ? "is no leaderboard, and has no scores" : NULL;
+}
+
+static int write_collection(const struct collection *collection, const struct gs_entries_wanted *wanted,
+                            struct gs_arena *arena, struct gs_buffer *out) {
+    struct range all = range_of_scores(collection, wanted);
+    struct range some = {0};
+    gs_json_object(out, NULL);
+    gs_json_uint(out, "total", collection->total);
+    if (collection->board && collection->board->season > 0) {
+        gs_json_uint(out, "season", collection->board->season);
+    }
+    gs_json_array(out, "entries");
+    int error =
+        wanted->members ? write_members(collection, wanted, all, arena, out) : choose(collection, wanted, all, &some);
+    if (error == 0 && some.end > some.first) {
+        write_some(collection, some.first, some.end - some.first, out);
+    }
+    gs_json_end_array(out);
+    if (some.end > some.first && some.end < all.end) {
+        gs_json_uint(out, "next", (uint64_t)some.end + 1);
+    }
+    gs_json_end_object(out);
+    return error;
+}
+
+int gs_aggregate_write_entries(const struct gs_aggregate *aggregate, const struct gs_schema *schema,
+                               const struct gs_path *path, const struct gs_entries_wanted *wanted,
+                               struct gs_buffer *out, struct gs_problem *problem) {
+    struct gs_arena arena = {0};
+    struct collection collection = {0};
+    int error = open_collection(aggregate, schema, path, &arena, &collection);
+    const char *why = error == GS_ETYPE ? "names no leaderboard, set, map or list, and so nothing that has entries"
+                      : error == 0      ? refusal(&collection, wanted)
+                                        : NULL;
+    if (why) {
+        error = gs_problem_set(problem, GS_ETYPE, "path", "%s", why);
+    }
+    error = error != 0 ? error : write_collection(&collection, wanted, &arena, out);
+    gs_arena_close(&arena);
+    return error != 0 ? error : out->failed;
+}

@@ -1,0 +1,224 @@
+/* The scratch on which ops see each other: a copy of what they may look at, and no more. Of maps on their way, and of
+ * leaderboards and sets of which they name members, it has what is named, and one dot of presence that stands for all
+ * the rest. No change names that dot: an op that looks at a collection as a whole gets all of it. A large one that is
+ * emptied before anything else is done to it is lent instead, until its unset is made. */
+#include "crdt/aggregate/preparing.h"
+#include "crdt/delta/path.h"
+#include "crdt/dots/root.h"
+#include "crdt/types/elements.h"
+
+#include <stdlib.h>
+
+enum { OPS_FEW = 16 };
+
+static const gs_dot the_rest;
+
+static struct gs_joining copying(struct gs_memory *memory) {
+    static const struct gs_context nothing;
+    return (struct gs_joining){.memory = memory, .mine = &nothing, .theirs = &nothing};
+}
+
+/* Ops in the order of their paths, which agree in their first `depth` names. */
+struct looking {
+    const struct gs_op *const *ops;
+    uint32_t count;
+    uint32_t depth;
+    bool is_sparing;
+    struct gs_memory *memory;
+    struct gs_loans *loans;
+};
+
+/* An `expire` has no path, and is about a single field. */
+static const struct gs_path *path_of(const struct gs_op *op) {
+    return op->kind == GS_OP_EXPIRE ? &gs_expiry_path : &op->path;
+}
+
+static int compare_ops(const void *a, const void *b) {
+    return gs_path_compare(path_of(*(const struct gs_op *const *)a), path_of(*(const struct gs_op *const *)b));
+}
+
+static bool read_member(const struct gs_op *op, struct gs_slice *ret_name) {
+    *ret_name = op->member;
+    return op->kind == GS_OP_SCORE_TO || op->kind == GS_OP_SCORE_BY || op->kind == GS_OP_REMOVE_MEMBER ||
+           (op->kind == GS_OP_REMOVE && gs_text_read(op->value, ret_name));
+}
+
+/* True if each op is about one thing in the field. */
+static bool look_within(struct looking looking, int type) {
+    bool within = looking.is_sparing;
+    for (uint32_t i = 0; i < looking.count && within; i++) {
+        const struct gs_op *op = looking.ops[i];
+        if (path_of(op)->depth > looking.depth) {
+            within = type == GS_TYPE_MAP;
+        } else if (type == GS_TYPE_SET) {
+            within = op->kind == GS_OP_ADD || op->kind == GS_OP_REMOVE;
+        } else {
+            within = type == GS_TYPE_LEADERBOARD && (op->kind == GS_OP_RESET || read_member(op, &(struct gs_slice){0}));
+        }
+    }
+    return within;
+}
+
+static int copy_below(struct gs_dot_map *copy, const struct gs_dot_map *map, struct looking looking);
+
+static int copy_way(struct gs_dot_map *copy, const struct gs_dot_map *map, struct looking looking) {
+    int error = copy_below(copy, map, looking);
+    bool has_more = map->presence.count > 0;
+    for (const struct gs_field *f = NULL; !has_more && (f = gs_dot_map_next_alive(map, f));) {
+        has_more = !gs_dot_map_find(copy, gs_field_name(f), f->type);
+    }
+    return error == 0 && has_more ? gs_dot_set_add(&copy->presence, looking.memory, &the_rest) : error;
+}
+
+static int copy_members(struct gs_field *copy, const struct gs_field *field, struct looking looking) {
+    const struct gs_type_entries *entries = gs_field_ops(field)->entries;
+    int error = 0;
+    for (uint32_t i = 0; i < looking.count && error == 0; i++) {
+        struct gs_slice name;
+        if (field->type == GS_TYPE_SET) {
+            error = gs_elements_copy_same(&copy->store.elements, looking.memory, &field->store.elements,
+                                          looking.ops[i]->value);
+        } else if (read_member(looking.ops[i], &name) && !gs_dot_map_next_named(copy->store.map, name, NULL)) {
+            error = gs_dot_map_copy_named(copy->store.map, looking.memory, field->store.map, name);
+        }
+    }
+    if (field->type == GS_TYPE_LEADERBOARD) {
+        copy->store.map->season = field->store.map->season;
+    }
+    if (error != 0 || (!field->presence && entries->count(&copy->store) == entries->count(&field->store))) {
+        return error;
+    }
+    struct gs_dot_set *presence = gs_field_obtain_presence(copy, looking.memory);
+    if (!presence) {
+        return GS_ENOMEM;
+    }
+    const struct gs_joining joining = copying(looking.memory);
+    return field->presence ? gs_dot_set_join(presence, field->presence, &joining)
+                           : gs_dot_set_add(presence, looking.memory, &the_rest);
+}
+
+static int copy_field(struct gs_dot_map *into, const struct gs_field *field, struct looking looking) {
+    struct gs_field *copy = gs_dot_map_obtain(into, looking.memory, gs_field_name(field), field->type);
+    if (!copy) {
+        return GS_ENOMEM;
+    }
+    if (!look_within(looking, field->type)) {
+        const struct gs_joining joining = copying(looking.memory);
+        return gs_field_join_with(copy, field, &joining);
+    }
+    int error = field->type == GS_TYPE_MAP ? copy_way(copy->store.map, field->store.map, looking)
+                                           : copy_members(copy, field, looking);
+    gs_dot_map_prune(into, looking.memory, copy);
+    return error;
+}
+
+/* The op that takes all of the field away before any other one looks at it, or NULL. */
+static const struct gs_op *find_emptying(const struct gs_field *field, struct looking looking) {
+    const struct gs_op *first = looking.ops[0];
+    if (!looking.is_sparing || (field->type != GS_TYPE_LEADERBOARD && field->type != GS_TYPE_SET)) {
+        return NULL;
+    }
+    for (uint32_t i = 1; i < looking.count; i++) {
+        first = looking.ops[i] < first ? looking.ops[i] : first;
+    }
+    bool empties = first->kind == GS_OP_UNSET
+                       ? first->type == 0 || first->type == field->type
+                       : first->kind == GS_OP_SET && gs_is_array(first->value) && first->value.length == 1;
+    bool is_large = empties && !first->again && gs_field_ops(field)->count(&field->store) > GS_OPS_PER_EVENT_MAX;
+    return is_large && first->path.depth == looking.depth && gs_field_is_alive(field) ? first : NULL;
+}
+
+static int copy_named(struct gs_dot_map *copy, const struct gs_dot_map *map, struct gs_slice name,
+                      struct looking looking) {
+    struct gs_loans *loans = looking.loans;
+    struct gs_field *field = gs_dot_map_next_named(map, name, NULL);
+    const struct gs_op *emptying = field && loans->count < GS_LOANS_MAX ? find_emptying(field, looking) : NULL;
+    if (emptying && !gs_dot_map_next_named(map, name, field)) {
+        if (gs_dot_map_attach(copy, looking.memory, field) != 0) {
+            return GS_ENOMEM;
+        }
+        loans->list[loans->count++] = (struct gs_loan){.path = &emptying->path, .map = copy, .field = field};
+        return 0;
+    }
+    int error = 0;
+    for (; field && error == 0; field = gs_dot_map_next_named(map, name, field)) {
+        error = copy_field(copy, field, looking);
+    }
+    return error;
+}
+
+/* Of all that its unset leaves, later ops see the season alone. */
+static int end_loan(struct gs_preparing *preparing, uint32_t at) {
+    const struct gs_loan loan = preparing->loans.list[at];
+    preparing->loans.list[at] = preparing->loans.list[--preparing->loans.count];
+    gs_dot_map_detach(loan.map, preparing->memory, loan.field);
+    if (loan.field->type != GS_TYPE_LEADERBOARD || loan.field->store.map->season == 0) {
+        return 0;
+    }
+    struct gs_field *left = gs_dot_map_obtain(loan.map, preparing->memory, gs_field_name(loan.field), loan.field->type);
+    if (!left) {
+        return GS_ENOMEM;
+    }
+    left->store.map->season = loan.field->store.map->season;
+    return 0;
+}
+
+int gs_preparing_see(struct gs_preparing *preparing, const struct gs_applying *applying) {
+    for (uint32_t i = 0; i < preparing->loans.count; i++) {
+        if (gs_path_compare(&applying->change->path, preparing->loans.list[i].path) == 0) {
+            return end_loan(preparing, i);
+        }
+    }
+    return gs_dot_map_apply(preparing->scratch, applying);
+}
+
+void gs_preparing_close(struct gs_preparing *preparing) {
+    for (uint32_t i = 0; i < preparing->loans.count; i++) {
+        gs_dot_map_detach(preparing->loans.list[i].map, preparing->memory, preparing->loans.list[i].field);
+    }
+    if (preparing->scratch) {
+        gs_dot_map_close(preparing->scratch, preparing->memory);
+    }
+}
+
+static int copy_below(struct gs_dot_map *copy, const struct gs_dot_map *map, struct looking looking) {
+    int error = 0;
+    for (uint32_t i = 0, end = 0; i < looking.count && error == 0; i = end) {
+        struct gs_slice name = path_of(looking.ops[i])->names[looking.depth];
+        while (end < looking.count && gs_slice_compare(path_of(looking.ops[end])->names[looking.depth], name) == 0) {
+            end++;
+        }
+        struct looking below = looking;
+        below.ops += i;
+        below.count = end - i;
+        below.depth++;
+        error = copy_named(copy, map, name, below);
+    }
+    return error;
+}
+
+int gs_preparing_copy(struct gs_preparing *preparing, struct gs_dot_map *scratch, const struct gs_op *ops,
+                      uint32_t count, bool is_sparing) {
+    const struct gs_dot_map *root = preparing->view;
+    struct gs_memory *memory = preparing->memory;
+    const struct gs_op *few[OPS_FEW];
+    const struct gs_op **sorted = count > OPS_FEW ? gs_memory_alloc(memory, count * sizeof(struct gs_op *)) : few;
+    if (!sorted) {
+        return GS_ENOMEM;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        sorted[i] = &ops[i];
+    }
+    qsort(sorted, count, sizeof(struct gs_op *), compare_ops);
+    bool is_whole = count > 0 && path_of(sorted[0])->depth == 0;
+    const struct looking looking = {
+        .ops = sorted, .count = count, .is_sparing = is_sparing, .memory = memory, .loans = &preparing->loans};
+    const struct gs_joining joining = copying(memory);
+    int error = is_whole ? gs_dot_map_join(scratch, root, &joining) : copy_below(scratch, root, looking);
+    preparing->rest = is_whole ? NULL : root;
+    preparing->view = preparing->scratch = scratch;
+    if (sorted != few) {
+        gs_memory_free(memory, sorted, count * sizeof(struct gs_op *));
+    }
+    return error;
+}

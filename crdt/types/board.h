@@ -1,0 +1,44 @@
+/* The members of a leaderboard's store, their scores and their order: from the highest score down, equal scores by the
+ * bytes of the names.
+ *
+ * A board with more fields than fit into one chunk has a ranking, which every change of a member keeps up, so that
+ * places are found in O(log n). Without one all members are looked at. */
+#ifndef GS_CRDT_BOARD_H
+#define GS_CRDT_BOARD_H
+
+#include "crdt/types/type.h"
+
+#include <globalstate/leaderboard.h>
+
+struct gs_member {
+    struct gs_slice name;
+    const struct gs_field *to; /* alive, or NULL */
+    const struct gs_field *by; /* alive, or NULL; one of the two is there */
+};
+
+/* Walks over the members that are there, by name. Zero-initialise but for `fields.ordered`. */
+struct gs_member_cursor {
+    struct gs_ordered_cursor fields;
+    const struct gs_field *ahead; /* read, and not yet given out */
+};
+
+bool gs_board_next(struct gs_member_cursor *cursor, struct gs_member *ret_member);
+bool gs_board_find(const struct gs_dot_map *board, struct gs_slice name, struct gs_member *ret_member);
+gs_wide gs_board_score(const struct gs_member *member);
+
+uint32_t gs_board_count(const struct gs_dot_map *board);
+/* How many stand before the member `name` with `score`, whether that is in or not. */
+uint32_t gs_board_before(const struct gs_dot_map *board, int64_t score, struct gs_slice name);
+/* The members from place `from` on, counted from 0: `count` of them, which are there, in memory of `memory`. NULL when
+ * out of memory, or for none. */
+struct gs_leader *gs_board_read(const struct gs_dot_map *board, uint32_t from, uint32_t count,
+                                struct gs_memory *memory);
+
+/* Around every change of a member: it leaves its place, and finds the one that it has then. */
+void gs_board_unrank(struct gs_dot_map *board, struct gs_memory *memory, struct gs_slice name);
+void gs_board_rank(struct gs_dot_map *board, struct gs_memory *memory, struct gs_slice name);
+/* Around a change of many, and at the end of the board. */
+void gs_board_unrank_all(struct gs_dot_map *board, struct gs_memory *memory);
+void gs_board_rank_all(struct gs_dot_map *board, struct gs_memory *memory);
+
+#endif

@@ -1,0 +1,61 @@
+/* The seasons of leaderboards, in ops, changes and encodings. What they do to a board: leaderboard.c. */
+#include "crdt/types/type.h"
+
+#include <stdlib.h>
+
+uint32_t gs_season_decode(struct gs_reader *reader) {
+    uint32_t season = gs_read_u32(reader, UINT32_MAX);
+    if (season == 0) {
+        gs_reader_fail(reader, GS_EFORMAT);
+    }
+    return season;
+}
+
+uint32_t gs_season_of(const struct gs_change *change) {
+    int64_t season = 0;
+    return change->kind == GS_OP_RESET && gs_integer_read(change->value, &season) ? (uint32_t)season : change->season;
+}
+
+static int compare_nodes(const void *a, const void *b) {
+    const struct gs_cleared *left = a;
+    const struct gs_cleared *right = b;
+    int order = gs_slice_compare(left->name, right->name);
+    return order != 0 ? order : (int)left->type - (int)right->type;
+}
+
+uint32_t gs_season_spare(struct gs_cleared *nodes, uint32_t count, const struct gs_cleared *then, uint32_t then_count) {
+    static const struct gs_cleared unseen;
+    uint32_t left = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        struct gs_cleared *node = &nodes[i];
+        const struct gs_cleared *seen =
+            then_count > 0 ? bsearch(node, then, then_count, sizeof(*then), compare_nodes) : NULL;
+        seen = seen ? seen : &unseen;
+        if (node->type == GS_TYPE_MAP) {
+            node->child_count = gs_season_spare((struct gs_cleared *)node->children, node->child_count, seen->children,
+                                                seen->child_count);
+        }
+        if (node->season <= seen->season && !gs_cleared_is_empty(node)) {
+            nodes[left++] = *node;
+        }
+    }
+    return left;
+}
+
+static bool is_season(struct gs_slice value) {
+    int64_t season = 0;
+    return gs_integer_read(value, &season) && season >= 1 && season <= UINT32_MAX;
+}
+
+static const struct gs_op_form form = {.needs = {"season"}};
+
+const struct gs_kind_info gs_kind_reset = {
+    .op = "reset",
+    .type = GS_TYPE_LEADERBOARD,
+    .parts = GS_PART_DOTS | GS_PART_VALUE,
+    .traits = GS_KIND_PRESENT | GS_KIND_MARKS | GS_KIND_WHOLE,
+    .member = "season",
+    .fits = is_season,
+    .misfit = "a season is an integer from 1 to 4294967295",
+    .form = &form,
+};

@@ -1,0 +1,570 @@
+/* The state of the connection, and what is under way on it.
+ *
+ *     WAITING ──back-off over, breaker allows──▶ CONNECTING ──▶ GREETING ──PONG──▶ UP
+ *        ▲                                           │             │               │
+ *        └───────────────── lose() ──────────────────┴─────────────┴───────────────┘
+ *
+ * Only UP serves. The breaker's one attempt is a connection and its greeting, never somebody's read. */
+#include "node/cache/redis.h"
+
+#include "gossip/batch.h"
+#include "node/cache/redis_link.h"
+#include "node/cache/redis_url.h"
+#include "node/clock.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    CONNECT_US = 1000000,      /* nobody waits for it */
+    BACKOFF_FIRST_US = 50000,  /* then doubled … */
+    BACKOFF_LAST_US = 2000000, /* … up to this */
+    LOOK_US = 10000000,        /* between questions how Redis is; they also notice one that is gone while idle */
+    PUT_PAUSE_US = 1000000,    /* after Redis refused a put */
+    PUT_WINDOW = 1024 * 1024,  /* bytes of puts sent and not answered: a read never waits behind more */
+    PREFIX_BYTES_MAX = 2 * GS_CLUSTER_SIZE + GS_REGION_NAME_MAX + 8,
+    KEY_BYTES_MAX = 2 * GS_ID_BYTES_MAX + 1
+};
+
+enum state { WAITING, CONNECTING, GREETING, UP, CLOSING };
+
+/* What was sent, in the order in which the replies come. */
+struct command {
+    enum { HELLO, PING, GET, SET, LOOK } kind;
+    struct gs_redis_read *read; /* GET; NULL: nobody waits any more */
+    size_t bytes;               /* SET: of the command */
+    size_t value_bytes;         /* SET: of the entry */
+    uint64_t sent_us;
+};
+
+struct put {
+    struct put *next;
+    struct gs_buffer command;
+    size_t value_bytes;
+};
+
+struct reads {
+    struct gs_redis_read *first, **end;
+};
+
+struct gs_redis {
+    struct gs_redis_url url;
+    uv_loop_t *loop;
+    uv_timer_t timer;
+    bool in_timer;
+    uint32_t parts; /* the timer, and links that are not closed yet */
+    void (*closed)(void *context);
+    void *closed_context;
+
+    char prefix[PREFIX_BYTES_MAX]; /* of the name of each entry */
+    size_t prefix_length;
+    char expiry[16]; /* "": none */
+    uint64_t timeout_us;
+
+    enum state state;
+    struct gs_redis_link *link; /* NULL: WAITING, CLOSING */
+    uint64_t next_us;           /* WAITING: when to try; UP: when to look; before: when to give up */
+    uint64_t backoff_us;
+    uint32_t attempt;
+
+    struct command commands[GS_REDIS_COMMANDS_MAX]; /* a ring */
+    uint32_t first, count;
+    uint32_t late;      /* of them, the first so many have not been answered in time */
+    uint64_t silent_us; /* some are late: since when nothing has come, or that was last counted as a failure */
+    bool second_look;   /* time is up, and the loop is reading what has come meanwhile */
+
+    struct reads answers; /* reads that ended without a reply; told from the timer */
+    struct put *puts, **puts_end;
+    uint32_t put_count; /* waiting or sent */
+    size_t put_bytes;
+    size_t window;       /* bytes of puts that are sent */
+    uint64_t refused_us; /* when Redis last refused a put; 0: it has not */
+    struct gs_redis_stats stats;
+};
+
+static void on_timer(uv_timer_t *timer);
+
+static struct command *command_at(struct gs_redis *redis, uint32_t index) {
+    return &redis->commands[(redis->first + index) % GS_REDIS_COMMANDS_MAX];
+}
+
+/* When the next failure is to be counted: a command becomes late, or the silence since the last failure has lasted a
+ * time-out more, so that one read is enough to notice a Redis that has stopped. */
+static uint64_t next_failure_us(struct gs_redis *redis) {
+    uint64_t late_us = redis->late < redis->count ? command_at(redis, redis->late)->sent_us : UINT64_MAX / 2;
+    uint64_t silent_us = redis->late > 0 ? redis->silent_us : UINT64_MAX / 2;
+    return (late_us < silent_us ? late_us : silent_us) + redis->timeout_us;
+}
+
+/* Sets the timer to whatever is due next. It may fire early, because the loop's own idea of the time is older. From
+ * within itself a timer is set to 1 ms at least: with 0 libuv would call it again before it looks at any socket. */
+static void arm(struct gs_redis *redis) {
+    uint64_t now_us = gs_mono_us();
+    uint64_t failure_us = next_failure_us(redis);
+    uint64_t due_us = failure_us < redis->next_us ? failure_us : redis->next_us;
+    bool at_once = redis->answers.first != NULL || redis->state == CLOSING || redis->second_look || due_us <= now_us;
+    uint64_t delay_ms = at_once ? (redis->in_timer ? 1 : 0) : (due_us - now_us + 999) / 1000;
+    (void)uv_timer_start(&redis->timer, on_timer, delay_ms, 0);
+}
+
+static void answer_later(struct gs_redis *redis, struct gs_redis_read *read, enum gs_redis_outcome outcome) {
+    read->outcome = outcome;
+    read->next = NULL;
+    *redis->answers.end = read;
+    redis->answers.end = &read->next;
+}
+
+static void drop_put(struct gs_redis *redis, size_t command_bytes) {
+    redis->put_count--;
+    redis->put_bytes -= command_bytes;
+    redis->stats.dropped++;
+}
+
+static void drop_waiting_puts(struct gs_redis *redis) {
+    while (redis->puts != NULL) {
+        struct put *put = redis->puts;
+        redis->puts = put->next;
+        drop_put(redis, put->command.length);
+        gs_buffer_close(&put->command);
+        free(put);
+    }
+    redis->puts_end = &redis->puts;
+}
+
+/* Whatever is under way ends here. */
+static void drop_all(struct gs_redis *redis) {
+    for (uint32_t i = 0; i < redis->count; i++) {
+        struct command *command = command_at(redis, i);
+        if (command->kind == SET) {
+            drop_put(redis, command->bytes);
+        } else if (command->read != NULL) {
+            answer_later(redis, command->read, GS_REDIS_AWAY);
+        }
+    }
+    redis->first = redis->count = redis->late = 0;
+    redis->second_look = false;
+    redis->window = 0;
+    drop_waiting_puts(redis);
+}
+
+static void disconnect(struct gs_redis *redis) {
+    if (redis->link != NULL) {
+        gs_redis_link_close(redis->link);
+        redis->link = NULL;
+    }
+    drop_all(redis);
+}
+
+/* The connection is given up, or could not be made. */
+static void lose(struct gs_redis *redis, const char *reason) {
+    struct gs_problem problem;
+    (void)gs_problem_set(&problem, GS_ESTORE, NULL, "%s", reason); /* as valid UTF-8, whatever Redis said */
+    memcpy(redis->stats.reason, problem.detail, sizeof redis->stats.reason);
+    if (redis->state != UP) {
+        redis->attempt++; /* another address of the name */
+    }
+    disconnect(redis);
+    gs_breaker_failed(&redis->stats.breaker, gs_mono_ms());
+    redis->state = WAITING;
+    /* Half of the back-off to all of it, so that nodes that lost Redis together do not come back together. */
+    uint64_t half_us = redis->backoff_us / 2;
+    redis->next_us = gs_mono_us() + half_us + randombytes_uniform((uint32_t)half_us + 1);
+    redis->backoff_us = redis->backoff_us < BACKOFF_LAST_US / 2 ? redis->backoff_us * 2 : BACKOFF_LAST_US;
+    arm(redis);
+}
+
+/* ---- sending ---- */
+
+static bool send_command(struct gs_redis *redis, struct command command, struct gs_buffer *bytes) {
+    bool sent =
+        bytes->failed == 0 && redis->count < GS_REDIS_COMMANDS_MAX && gs_redis_link_send(redis->link, bytes) == 0;
+    gs_buffer_close(bytes);
+    if (sent) {
+        command.sent_us = gs_mono_us();
+        *command_at(redis, redis->count++) = command;
+    }
+    return sent;
+}
+
+static struct gs_slice word(const char *text) {
+    return gs_slice_make(text, strlen(text));
+}
+
+static bool send_words(struct gs_redis *redis, struct command command, const struct gs_slice *words, size_t count) {
+    struct gs_buffer bytes = {0};
+    gs_redis_write_command(words, count, &bytes);
+    return send_command(redis, command, &bytes);
+}
+
+/* Puts go out a window at a time, so that reads do not wait behind all of them. */
+static void send_puts(struct gs_redis *redis) {
+    while (redis->puts != NULL && redis->state == UP &&
+           (redis->window == 0 || redis->window + redis->puts->command.length <= PUT_WINDOW)) {
+        struct put *put = redis->puts;
+        size_t bytes = put->command.length;
+        redis->puts = put->next;
+        redis->puts_end = redis->puts != NULL ? redis->puts_end : &redis->puts;
+        struct command command = {.kind = SET, .bytes = bytes, .value_bytes = put->value_bytes};
+        if (send_command(redis, command, &put->command)) {
+            redis->window += bytes;
+        } else {
+            drop_put(redis, bytes);
+        }
+        free(put);
+    }
+}
+
+/* How full Redis is, for metrics. It may not let us ask; then nobody knows. */
+static void look(struct gs_redis *redis) {
+    struct gs_slice stats[] = {word("INFO"), word("stats")};
+    struct gs_slice memory[] = {word("INFO"), word("memory")};
+    (void)send_words(redis, (struct command){.kind = LOOK}, stats, 2);
+    (void)send_words(redis, (struct command){.kind = LOOK}, memory, 2);
+    redis->next_us = gs_mono_us() + LOOK_US;
+}
+
+static void on_connected(void *context) {
+    struct gs_redis *redis = context;
+    const struct gs_redis_url *url = &redis->url;
+    char database[16];
+    (void)snprintf(database, sizeof database, "%u", (unsigned)url->database);
+    struct gs_slice auth[] = {word("AUTH"), word(url->user), word(url->password)};
+    struct gs_slice old_auth[] = {word("AUTH"), word(url->password)};
+    struct gs_slice select[] = {word("SELECT"), word(database)};
+    struct gs_slice ping[] = {word("PING")};
+    struct command hello = {.kind = HELLO};
+    redis->state = GREETING;
+    redis->next_us = gs_mono_us() + CONNECT_US;
+    bool sent = url->password[0] == '\0' ||
+                (url->user[0] != '\0' ? send_words(redis, hello, auth, 3) : send_words(redis, hello, old_auth, 2));
+    sent = sent && (url->database == 0 || send_words(redis, hello, select, 2));
+    if (!sent || !send_words(redis, (struct command){.kind = PING}, ping, 1)) {
+        lose(redis, "cannot greet Redis: out of memory");
+        return;
+    }
+    arm(redis);
+}
+
+/* ---- replies ---- */
+
+static bool find_number(struct gs_slice text, const char *name, uint64_t *ret_number) {
+    size_t length = strlen(name);
+    for (size_t i = 0; i + length < text.length; i++) {
+        if (memcmp(text.bytes + i, name, length) == 0) {
+            uint64_t number = 0;
+            for (i += length; i < text.length && text.bytes[i] >= '0' && text.bytes[i] <= '9'; i++) {
+                number = number * 10 + (uint64_t)(text.bytes[i] - '0');
+            }
+            *ret_number = number;
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The last thing that its caller does: `done` may call anything. */
+static void tell(struct gs_redis *redis, struct gs_redis_read *read, enum gs_redis_outcome outcome,
+                 struct gs_slice bytes) {
+    redis->stats.hits += outcome == GS_REDIS_HIT;
+    redis->stats.misses += outcome == GS_REDIS_MISS;
+    redis->stats.away += outcome == GS_REDIS_AWAY;
+    redis->stats.timed_out += outcome == GS_REDIS_TIMED_OUT;
+    redis->stats.read_bytes += bytes.length;
+    read->done(read, outcome, bytes);
+}
+
+static bool is_error(const struct gs_redis_reply *reply, const char *code) {
+    size_t length = strlen(code);
+    return reply->kind == GS_REDIS_ERROR && reply->bytes.length >= length &&
+           memcmp(reply->bytes.bytes, code, length) == 0;
+}
+
+static void lose_to_reply(struct gs_redis *redis, const struct gs_redis_reply *reply) {
+    char reason[GS_PROBLEM_DETAIL_MAX];
+    if (reply->kind == GS_REDIS_ERROR) {
+        int length = reply->bytes.length < 160 ? (int)reply->bytes.length : 160;
+        (void)snprintf(reason, sizeof reason, "Redis refuses: %.*s", length, (const char *)reply->bytes.bytes);
+    } else {
+        (void)snprintf(reason, sizeof reason, "what answers is no Redis: its reply does not fit the command");
+    }
+    lose(redis, reason);
+}
+
+static void on_greeted(struct gs_redis *redis, const struct command *command, const struct gs_redis_reply *reply) {
+    if (reply->kind != GS_REDIS_STATUS) {
+        lose_to_reply(redis, reply);
+    } else if (command->kind == PING) {
+        redis->state = UP;
+        gs_breaker_succeeded(&redis->stats.breaker);
+        look(redis);
+    }
+}
+
+static void on_got(struct gs_redis *redis, struct gs_redis_read *read, const struct gs_redis_reply *reply) {
+    enum gs_redis_outcome outcome = GS_REDIS_MISS;
+    if (reply->kind == GS_REDIS_BYTES) {
+        outcome = read->is_wanted(read, reply->bytes) ? GS_REDIS_HIT : GS_REDIS_MISS;
+        redis->stats.stale += outcome == GS_REDIS_MISS;
+    } else if (reply->kind != GS_REDIS_NIL && !is_error(reply, "WRONGTYPE")) {
+        outcome = GS_REDIS_AWAY;
+        lose_to_reply(redis, reply);
+    }
+    arm(redis);
+    tell(redis, read, outcome, outcome == GS_REDIS_HIT ? reply->bytes : gs_slice_make(NULL, 0));
+}
+
+static void on_put(struct gs_redis *redis, const struct command *command, const struct gs_redis_reply *reply) {
+    redis->window -= command->bytes;
+    redis->put_bytes -= command->bytes;
+    redis->put_count--;
+    if (reply->kind == GS_REDIS_STATUS) {
+        redis->stats.puts++;
+        redis->stats.put_bytes += command->value_bytes;
+        send_puts(redis);
+    } else if (reply->kind == GS_REDIS_ERROR) { /* full, or a replica: it may be read all the same */
+        redis->stats.refused++;
+        redis->refused_us = gs_mono_us();
+        drop_waiting_puts(redis);
+    } else {
+        lose_to_reply(redis, reply);
+    }
+}
+
+static void on_replied(void *context, const struct gs_redis_reply *reply) {
+    struct gs_redis *redis = context;
+    if (redis->count == 0) { /* nobody asked: it has too many clients, or is no Redis */
+        lose_to_reply(redis, reply);
+        return;
+    }
+    struct command command = *command_at(redis, 0);
+    bool in_time = redis->late == 0;
+    redis->first = (redis->first + 1) % GS_REDIS_COMMANDS_MAX;
+    redis->count--;
+    redis->late -= !in_time;
+    redis->second_look = false;
+    redis->silent_us = gs_mono_us();
+    if (command.kind != SET) {
+        uint32_t took_us = (uint32_t)(gs_mono_us() - command.sent_us);
+        uint32_t before_us = redis->stats.round_trip_us;
+        redis->stats.round_trip_us = before_us == 0 ? took_us : before_us - before_us / 8 + took_us / 8;
+    }
+    if (in_time && redis->state == UP && reply->kind != GS_REDIS_ERROR) {
+        gs_breaker_succeeded(&redis->stats.breaker);
+        redis->backoff_us = BACKOFF_FIRST_US;
+    }
+    if (command.kind == HELLO || command.kind == PING) {
+        on_greeted(redis, &command, reply);
+    } else if (command.kind == SET) {
+        on_put(redis, &command, reply);
+    } else if (command.kind == LOOK) {
+        (void)find_number(reply->bytes, "evicted_keys:", &redis->stats.evictions);
+        (void)find_number(reply->bytes, "used_memory:", &redis->stats.memory_bytes);
+    } else if (command.read != NULL) {
+        on_got(redis, command.read, reply);
+        return;
+    }
+    arm(redis);
+}
+
+/* ---- time ---- */
+
+static void on_lost(void *context, const char *reason) {
+    lose(context, reason);
+}
+
+static void part_closed(void *context) {
+    struct gs_redis *redis = context;
+    if (--redis->parts > 0) {
+        return;
+    }
+    void (*closed)(void *context) = redis->closed;
+    void *closed_context = redis->closed_context;
+    sodium_memzero(&redis->url, sizeof redis->url);
+    free(redis);
+    closed(closed_context);
+}
+
+static void connect_now(struct gs_redis *redis) {
+    const struct gs_redis_link_events events = {
+        .context = redis, .connected = on_connected, .replied = on_replied, .lost = on_lost, .closed = part_closed};
+    uint64_t now_ms = gs_mono_ms();
+    if (redis->parts > 1) { /* the last one still waits for its name: look-ups must not pile up */
+        redis->next_us = gs_mono_us() + BACKOFF_FIRST_US;
+        return;
+    }
+    if (!gs_breaker_try(&redis->stats.breaker, now_ms)) {
+        redis->next_us = redis->stats.breaker.next_ms * 1000;
+        return;
+    }
+    redis->state = CONNECTING;
+    redis->next_us = gs_mono_us() + CONNECT_US;
+    redis->link = gs_redis_link_new(redis->loop, redis->url.host[0] == '\0', &events);
+    redis->parts += redis->link != NULL;
+    if (redis->link == NULL || gs_redis_link_connect(redis->link, &redis->url, redis->attempt) != 0) {
+        lose(redis, "cannot connect to Redis: out of memory");
+    }
+}
+
+/* Commands are late in the order in which they were sent. When the loop itself was busy, replies may be there and not
+ * read yet: so time is up only when the loop has looked once more. */
+static void expire(struct gs_redis *redis, uint64_t now_us) {
+    if (next_failure_us(redis) > now_us || !redis->second_look) {
+        redis->second_look = next_failure_us(redis) <= now_us;
+        return;
+    }
+    redis->second_look = false;
+    for (; next_failure_us(redis) <= now_us; redis->silent_us = now_us) {
+        struct command *command = redis->late < redis->count ? command_at(redis, redis->late) : NULL;
+        bool is_late = command != NULL && command->sent_us + redis->timeout_us <= now_us;
+        gs_breaker_failed(&redis->stats.breaker, now_us / 1000);
+        redis->late += is_late;
+        if (is_late && command->read != NULL) {
+            answer_later(redis, command->read, GS_REDIS_TIMED_OUT);
+            command->read = NULL;
+        }
+    }
+    if (redis->state == GREETING || redis->stats.breaker.state != GS_BREAKER_CLOSED) {
+        lose(redis, "Redis does not answer in time");
+    }
+}
+
+static void tell_answers(struct gs_redis *redis) {
+    struct gs_redis_read *read = redis->answers.first;
+    redis->answers = (struct reads){.end = &redis->answers.first};
+    while (read != NULL) {
+        struct gs_redis_read *next = read->next;
+        tell(redis, read, read->outcome, gs_slice_make(NULL, 0));
+        read = next;
+    }
+}
+
+static void on_timer_closed(uv_handle_t *handle) {
+    part_closed(handle->data);
+}
+
+static void on_timer(uv_timer_t *timer) {
+    struct gs_redis *redis = timer->data;
+    uint64_t now_us = gs_mono_us();
+    if (redis->state == CLOSING && redis->answers.first == NULL) {
+        uv_close((uv_handle_t *)timer, on_timer_closed);
+        return;
+    }
+    redis->in_timer = true;
+    expire(redis, now_us);
+    if (now_us >= redis->next_us) {
+        if (redis->state == WAITING) {
+            connect_now(redis);
+        } else if (redis->state == UP) {
+            look(redis);
+        } else if (redis->state != CLOSING) {
+            lose(redis, "cannot connect to Redis: it takes too long");
+        }
+    }
+    tell_answers(redis);
+    arm(redis);
+    redis->in_timer = false;
+}
+
+/* ---- for callers ---- */
+
+struct entry_name {
+    uint8_t bytes[PREFIX_BYTES_MAX + KEY_BYTES_MAX];
+};
+
+/* Empty: the key is longer than any aggregate's. */
+static struct gs_slice name_entry(const struct gs_redis *redis, struct gs_slice key, struct entry_name *ret_name) {
+    if (key.length == 0 || key.length > KEY_BYTES_MAX) {
+        return gs_slice_make(NULL, 0);
+    }
+    memcpy(ret_name->bytes, redis->prefix, redis->prefix_length);
+    memcpy(ret_name->bytes + redis->prefix_length, key.bytes, key.length);
+    return gs_slice_make(ret_name->bytes, redis->prefix_length + key.length);
+}
+
+void gs_redis_get(struct gs_redis *redis, struct gs_redis_read *read) {
+    struct entry_name name;
+    struct gs_slice words[] = {word("GET"), name_entry(redis, read->key, &name)};
+    struct command command = {.kind = GET, .read = read};
+    if (redis->state != UP || words[1].length == 0 || !send_words(redis, command, words, 2)) {
+        answer_later(redis, read, GS_REDIS_AWAY);
+    }
+    arm(redis);
+}
+
+static bool takes_put(const struct gs_redis *redis, size_t length) {
+    return redis->state == UP && length <= GS_REDIS_ENTRY_BYTES_MAX && redis->put_count < GS_REDIS_PUTS_MAX &&
+           redis->put_bytes + length <= GS_REDIS_PUT_BYTES_MAX &&
+           (redis->refused_us == 0 || gs_mono_us() >= redis->refused_us + PUT_PAUSE_US);
+}
+
+void gs_redis_put(struct gs_redis *redis, struct gs_slice key, struct gs_slice bytes) {
+    struct entry_name name;
+    struct gs_slice words[] = {word("SET"), name_entry(redis, key, &name), bytes, word("EX"), word(redis->expiry)};
+    struct put *put = words[1].length > 0 && takes_put(redis, bytes.length) ? calloc(1, sizeof *put) : NULL;
+    if (put == NULL) {
+        redis->stats.dropped++;
+        return;
+    }
+    gs_redis_write_command(words, redis->expiry[0] != '\0' ? 5 : 3, &put->command);
+    if (put->command.failed != 0) {
+        gs_buffer_close(&put->command);
+        free(put);
+        redis->stats.dropped++;
+        return;
+    }
+    put->value_bytes = bytes.length;
+    redis->put_count++;
+    redis->put_bytes += put->command.length;
+    *redis->puts_end = put;
+    redis->puts_end = &put->next;
+    send_puts(redis);
+    arm(redis);
+}
+
+void gs_redis_get_stats(const struct gs_redis *redis, struct gs_redis_stats *ret_stats) {
+    *ret_stats = redis->stats;
+    ret_stats->connected = redis->state == UP;
+}
+
+int gs_redis_open(const struct gs_redis_config *config, struct gs_redis **ret_redis, struct gs_problem *problem) {
+    struct gs_redis_url url;
+    char cluster[2 * GS_CLUSTER_SIZE + 1];
+    int error = gs_redis_url_parse(config->url, &url, problem);
+    if (error != 0) {
+        return error;
+    }
+    struct gs_redis *redis = calloc(1, sizeof *redis);
+    if (redis == NULL || uv_timer_init(config->loop, &redis->timer) != 0) {
+        free(redis);
+        return gs_problem_set(problem, GS_ENOMEM, NULL, "no memory for the connection to Redis");
+    }
+    redis->url = url;
+    redis->loop = config->loop;
+    redis->timer.data = redis;
+    redis->parts = 1;
+    (void)snprintf(redis->prefix, sizeof redis->prefix, "gs/%s/%.*s/",
+                   sodium_bin2hex(cluster, sizeof cluster, config->cluster.bytes, sizeof config->cluster.bytes),
+                   GS_REGION_NAME_MAX, config->region);
+    redis->prefix_length = strlen(redis->prefix);
+    if (config->expiry_s > 0) {
+        (void)snprintf(redis->expiry, sizeof redis->expiry, "%u", (unsigned)config->expiry_s);
+    }
+    redis->timeout_us = 1000 * (uint64_t)(config->timeout_ms > 0 ? config->timeout_ms : GS_REDIS_TIMEOUT_MS);
+    redis->backoff_us = BACKOFF_FIRST_US;
+    redis->answers.end = &redis->answers.first;
+    redis->puts_end = &redis->puts;
+    gs_breaker_set(&redis->stats.breaker, config->breaker_threshold);
+    arm(redis);
+    *ret_redis = redis;
+    return 0;
+}
+
+void gs_redis_close(struct gs_redis *redis, void (*closed)(void *context), void *context) {
+    redis->closed = closed;
+    redis->closed_context = context;
+    disconnect(redis);
+    redis->state = CLOSING;
+    arm(redis);
+}

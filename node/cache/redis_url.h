@@ -1,0 +1,26 @@
+/* Where Redis is, as an operator writes it:
+ *
+ *     redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE]      port 6379, database 0
+ *     unix://[[USER]:PASSWORD@]/PATH[?db=DATABASE]          a Unix socket
+ *
+ * An IPv6 address goes in brackets; in user, password and path %XX stands for a byte. */
+#ifndef GS_NODE_CACHE_REDIS_URL_H
+#define GS_NODE_CACHE_REDIS_URL_H
+
+#include <globalstate/error.h>
+
+#include <stdint.h>
+
+struct gs_redis_url {
+    char host[256]; /* a name or an address; "": a Unix socket */
+    uint16_t port;
+    char path[104]; /* of the Unix socket */
+    char user[128]; /* "": Redis' default user */
+    char password[512];
+    uint32_t database;
+};
+
+/* Pure. 0, or GS_EINVAL with one line that never repeats the password. */
+int gs_redis_url_parse(const char *text, struct gs_redis_url *ret_url, struct gs_problem *problem);
+
+#endif

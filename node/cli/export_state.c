@@ -1,0 +1,265 @@
+/* `globalstate export-state`: all aggregates of a type as a table or as lines of JSON, which `globalstate import` takes
+ * back. For a table the states are kept in a file without a name first: which columns there are is known at the end. */
+#include "node/cli/command_line.h"
+#include "node/cli/export_columns.h"
+#include "node/cli/options.h"
+#include "node/cli/regions.h"
+#include "node/clock.h"
+
+#include <globalstate/json.h>
+#include <globalstate/json_document.h>
+
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+enum { PAGE = 1000, ANSWER_DEPTH = GS_VALUE_DEPTH_MAX + 8, RETRY_MS_MAX = 60000, PAUSE_MS = 200 };
+
+struct exporting {
+    struct gs_region_view region;
+    const char *type;
+    bool is_table;
+    struct gs_export_style style;
+    bool has_mark; /* a byte-order mark, by which Excel knows UTF-8 */
+    FILE *out;
+    uint64_t count;
+    FILE *kept; /* of a table: canonical values, each behind its length */
+    struct gs_export_columns columns;
+};
+
+static int complain(const struct exporting *exporting, int error) {
+    (void)exporting;
+    return gs_cli_fail("export-state", "%s", error == GS_EIO ? strerror(errno) : gs_error_message(error));
+}
+
+/* {"id":…, and the state's members}. */
+static int write_line(struct exporting *exporting, struct gs_slice id, struct gs_slice state) {
+    struct gs_buffer line = {0};
+    struct gs_reader reader;
+    if (gs_map_get(state, exporting->style.id).length > 0) {
+        return gs_cli_fail("export-state", "%s/%.*s has a field \"%s\" of its own: name the ids otherwise with --id",
+                           exporting->type, (int)id.length, (const char *)id.bytes, exporting->style.id);
+    }
+    gs_json_object(&line, NULL);
+    gs_json_key(&line, gs_slice_make(exporting->style.id, strlen(exporting->style.id)));
+    gs_json_slice(&line, NULL, id);
+    gs_reader_init(&reader, state.bytes, state.length);
+    reader.nodes_left = UINT32_MAX;
+    for (uint32_t left = gs_read_map(&reader, UINT32_MAX); left > 0; left--) {
+        gs_json_key(&line, gs_read_str(&reader, SIZE_MAX));
+        gs_json_value(&line, NULL, gs_skip_value(&reader));
+    }
+    gs_json_end_object(&line);
+    gs_cli_print_line(exporting->out, &line);
+    return 0;
+}
+
+static int keep(struct exporting *exporting, struct gs_slice item, struct gs_slice state) {
+    int error = gs_export_columns_see(&exporting->columns, state);
+    if (error == 0 && (fwrite(&item.length, sizeof item.length, 1, exporting->kept) != 1 ||
+                       fwrite(item.bytes, 1, item.length, exporting->kept) != item.length)) {
+        error = GS_EIO;
+    }
+    return error != 0 ? complain(exporting, error) : 0;
+}
+
+static int take_items(struct exporting *exporting, struct gs_slice page) {
+    struct gs_slice items = gs_map_get(page, "items");
+    struct gs_reader reader;
+    gs_reader_init(&reader, items.bytes, items.length);
+    reader.nodes_left = UINT32_MAX;
+    int status = 0;
+    for (uint32_t left = gs_value_kind(items) == GS_KIND_ARRAY ? gs_read_array(&reader, UINT32_MAX) : 0;
+         left > 0 && status == 0; left--) {
+        struct gs_slice item = gs_skip_value(&reader);
+        struct gs_slice state = gs_map_get(item, "state");
+        exporting->count++;
+        status = exporting->is_table ? keep(exporting, item, state)
+                                     : write_line(exporting, gs_map_text(item, "aggregateId"), state);
+    }
+    return status;
+}
+
+/* One page. A node that is away for a moment, once there was a first one, is waited for. */
+static int ask(const struct exporting *exporting, const char *path, struct gs_http_answer *answer,
+               struct gs_problem *problem) {
+    uint64_t end = gs_mono_ms() + (exporting->count > 0 ? RETRY_MS_MAX : 0);
+    int error = 0;
+    while (gs_http_may_try_again(error = gs_http_client_call(exporting->region.client, "GET", path,
+                                                             (struct gs_slice){0}, NULL, answer, problem),
+                                 answer->status) &&
+           gs_mono_ms() < end) {
+        nanosleep(&(struct timespec){.tv_nsec = PAUSE_MS * 1000000L}, NULL);
+    }
+    return error;
+}
+
+/* All pages. */
+static int fetch(struct exporting *exporting) {
+    struct gs_http_answer answer = {0};
+    struct gs_buffer path = {0};
+    struct gs_buffer page = {0};
+    struct gs_slice next = {0};
+    int status = 0;
+    do {
+        struct gs_problem problem = {0};
+        path.length = 0;
+        gs_buffer_printf(&path, "/state/%s?limit=%d%s%.*s", exporting->type, PAGE, next.length > 0 ? "&cursor=" : "",
+                         (int)next.length, next.length > 0 ? (const char *)next.bytes : "");
+        gs_buffer_byte(&path, '\0');
+        page.length = 0;
+        if (path.failed != 0 || ask(exporting, (const char *)path.bytes, &answer, &problem) != 0) {
+            status = gs_cli_fail("export-state", "%s", problem.detail);
+        } else if (answer.status != 200) {
+            char why[GS_PROBLEM_DETAIL_MAX];
+            gs_http_answer_refusal(&answer, why, sizeof why);
+            status = gs_cli_fail("export-state", "%s answers %s", exporting->region.url, why);
+        } else if (gs_json_parse((const char *)answer.body.bytes, answer.body.length, ANSWER_DEPTH, &page, &problem) !=
+                   0) {
+            status =
+                gs_cli_fail("export-state", "%s answers what is not JSON: %s", exporting->region.url, problem.detail);
+        } else {
+            status = take_items(exporting, gs_slice_make(page.bytes, page.length));
+            next = gs_map_text(gs_slice_make(page.bytes, page.length), "next");
+        }
+    } while (status == 0 && next.length > 0);
+    gs_buffer_close(&answer.body);
+    gs_buffer_close(&path);
+    gs_buffer_close(&page);
+    return status;
+}
+
+/* The states that were kept, as rows. */
+static int write_table(struct exporting *exporting) {
+    struct gs_buffer out = {0};
+    struct gs_buffer item = {0};
+    size_t length = 0;
+    int error = gs_export_columns_settle(&exporting->columns);
+    gs_buffer_text(&out, exporting->has_mark ? "\xef\xbb\xbf" : "");
+    if (error == 0) {
+        gs_export_write_header(&exporting->columns, &exporting->style, &out);
+    }
+    error = error == 0 && fseek(exporting->kept, 0, SEEK_SET) != 0 ? GS_EIO : error;
+    while (error == 0 && fread(&length, sizeof length, 1, exporting->kept) == 1) {
+        item.length = 0;
+        uint8_t *to = gs_buffer_reserve(&item, length);
+        if (to == NULL || fread(to, 1, length, exporting->kept) != length) {
+            error = to == NULL ? GS_ENOMEM : GS_EIO;
+            break;
+        }
+        struct gs_slice map = gs_slice_make(item.bytes, item.length);
+        error = gs_export_write_row(&exporting->columns, &exporting->style, gs_map_text(map, "aggregateId"),
+                                    gs_map_get(map, "state"), &out);
+        (void)fwrite(out.bytes, 1, out.length, exporting->out);
+        out.length = 0;
+    }
+    (void)fwrite(out.bytes, 1, out.length, exporting->out);
+    gs_buffer_close(&out);
+    gs_buffer_close(&item);
+    return error != 0 ? complain(exporting, error) : 0;
+}
+
+/* What is written first: a file beside the one that is wanted, so that a failure leaves that as it was. A pipe or a
+ * device is written at once. */
+static bool name_next(const char *path, char *ret_next, size_t size) {
+    struct stat about;
+    bool is_file = stat(path, &about) != 0 || S_ISREG(about.st_mode);
+    int length = snprintf(ret_next, size, "%s%s", path, is_file ? ".next" : "");
+    return length > 0 && (size_t)length < size;
+}
+
+static int run(struct exporting *exporting, const char *path) {
+    char next[PATH_MAX] = "";
+    if (path != NULL && !name_next(path, next, sizeof next)) {
+        return gs_cli_fail("export-state", "%s is too long", path);
+    }
+    exporting->out = path != NULL ? fopen(next, "w") : stdout;
+    if (exporting->out == NULL) {
+        return gs_cli_fail("export-state", "cannot write %s: %s", path, strerror(errno));
+    }
+    exporting->kept = exporting->is_table ? tmpfile() : NULL;
+    int status = exporting->is_table && exporting->kept == NULL ? complain(exporting, GS_EIO) : fetch(exporting);
+    status = status == 0 && exporting->is_table ? write_table(exporting) : status;
+    bool is_written = fflush(exporting->out) == 0 && ferror(exporting->out) == 0;
+    is_written = (path == NULL || fclose(exporting->out) == 0) && is_written;
+    if (path != NULL && strcmp(next, path) != 0) {
+        is_written = is_written && (status != 0 || rename(next, path) == 0);
+        (void)(status != 0 || !is_written ? unlink(next) : 0);
+    }
+    if (status == 0 && exporting->count == 0) {
+        fprintf(stderr, "there is no %s\n", exporting->type);
+    }
+    if (status == 0 && !is_written) {
+        status =
+            gs_cli_fail("export-state", "cannot write %s: %s", path != NULL ? path : "the output", strerror(errno));
+    }
+    if (exporting->kept != NULL) {
+        (void)fclose(exporting->kept);
+    }
+    gs_export_columns_close(&exporting->columns);
+    return status;
+}
+
+/* "point" or "comma": whose spreadsheet the table is for. */
+static bool read_style(const char *format, const char *sheet, struct exporting *exporting) {
+    exporting->is_table = strcmp(format, "csv") == 0;
+    if (!exporting->is_table && strcmp(format, "jsonl") != 0) {
+        gs_cli_usage("export-state", "--format is csv or jsonl, not \"%s\"", format);
+        return false;
+    }
+    bool comma = sheet != NULL && strcmp(sheet, "comma") == 0;
+    if (sheet != NULL && !comma && strcmp(sheet, "point") != 0) {
+        gs_cli_usage("export-state", "--excel is point or comma, not \"%s\"", sheet);
+        return false;
+    }
+    exporting->has_mark = sheet != NULL;
+    exporting->style.separator = comma ? ';' : ',';
+    exporting->style.mark = comma ? ',' : '.';
+    return true;
+}
+
+int gs_cli_export_state(int argc, char **argv) {
+    struct exporting exporting = {.style = {.id = "id"}};
+    const char *url = "http://127.0.0.1:8087";
+    const char *token_file = NULL;
+    const char *format = "csv";
+    const char *sheet = NULL;
+    const char *out = NULL;
+    struct gs_option options[] = {
+        {"type", &exporting.type, 1, 0, "the type of the aggregates (required)"},
+        {"format", &format, 1, 0, "csv (default) or jsonl"},
+        {"excel", &sheet, 1, 0, "for Excel where people write 1.5 (point) or 1,5 (comma)"},
+        {"id", &exporting.style.id, 1, 0, "name of the column with the ids (default: id)"},
+        {"out", &out, 1, 0, "the file to write (default: standard output)"},
+        {"url", &url, 1, 0, "the node (default http://127.0.0.1:8087)"},
+        {"token-file", &token_file, 1, 0, "file with a JWT"},
+        {NULL, NULL, 0, 0, NULL},
+    };
+    uint32_t words = 0;
+    int parsed = gs_options_parse("export-state", "--type TYPE [--format csv|jsonl] [--out FILE] …", argc, argv,
+                                  options, NULL, 0, &words);
+    if (parsed != 0) {
+        return parsed > 0 ? 0 : 2;
+    }
+    if (exporting.type == NULL) {
+        return gs_cli_usage("export-state", "--type is required");
+    }
+    if (!read_style(format, sheet, &exporting)) {
+        return 2;
+    }
+    struct gs_buffer token = {0};
+    if (gs_region_token("export-state", token_file, &token) != 0) {
+        return 1;
+    }
+    int status = gs_region_open(&exporting.region, url, (const char *)token.bytes) != 0
+                     ? gs_cli_fail("export-state", "out of memory")
+                     : run(&exporting, out);
+    gs_region_close(&exporting.region);
+    gs_buffer_close(&token);
+    return status;
+}

@@ -1,0 +1,405 @@
+/* `globalstate import`: a table as people save it becomes state. The file is read twice: what a column means is known
+ * when all of it was seen. */
+#include "node/cli/command_line.h"
+#include "node/cli/import_fields.h"
+#include "node/cli/import_known.h"
+#include "node/cli/import_send.h"
+#include "node/cli/import_show.h"
+#include "node/cli/options.h"
+#include "node/cli/progress.h"
+#include "node/cli/regions.h"
+#include "node/clock.h"
+#include "node/sheet/ids.h"
+#include "node/sheet/spelled.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum {
+    WISHES_MAX = 256,
+    ROWS_SHOWN = 5000, /* fewer are done before a bar is read */
+    SURVEY_SHOWN_BYTES = 32 * 1024 * 1024
+};
+
+struct import {
+    const char *path;
+    const char *type;
+    const char *url;
+    struct gs_buffer token;
+    bool json, dry, again;
+    struct gs_sheet_options options;
+    struct gs_import_wishes wishes;
+
+    int file;
+    uint64_t size;
+    struct gs_sheet sheet;
+    struct gs_import_known known;
+    struct gs_import_fields fields;
+    struct gs_sheet_ids ids;
+    struct gs_import_totals totals;
+};
+
+static ptrdiff_t read_file(void *context, uint64_t at, void *out, size_t size) {
+    const int *file = context;
+    size_t done = 0;
+    while (done < size) {
+        ssize_t got = pread(*file, (char *)out + done, size - done, (off_t)(at + done));
+        if (got < 0 && errno != EINTR) {
+            return GS_EIO;
+        }
+        if (got == 0) {
+            break;
+        }
+        done += got > 0 ? (size_t)got : 0;
+    }
+    return (ptrdiff_t)done;
+}
+
+/* What comes through a pipe is kept in a file without a name: it is read twice. */
+static int spool(int from) {
+    char block[64 * 1024];
+    FILE *kept = tmpfile();
+    if (kept == NULL) {
+        return -1;
+    }
+    int file = dup(fileno(kept));
+    (void)fclose(kept);
+    ssize_t got = 0;
+    while (file >= 0 && (got = read(from, block, sizeof block)) > 0) {
+        if (write(file, block, (size_t)got) != got) {
+            got = -1;
+            break;
+        }
+    }
+    if (got < 0 && file >= 0) {
+        close(file);
+        file = -1;
+    }
+    return file;
+}
+
+static int open_file(struct import *import) {
+    bool is_pipe = strcmp(import->path, "-") == 0;
+    int file = is_pipe ? STDIN_FILENO : open(import->path, O_RDONLY | O_CLOEXEC);
+    struct stat about;
+    if (file < 0 || fstat(file, &about) != 0) {
+        return gs_cli_fail("import", "cannot read %s: %s", import->path, strerror(errno));
+    }
+    if (S_ISDIR(about.st_mode)) {
+        close(file);
+        return gs_cli_fail("import", "%s is a folder", import->path);
+    }
+    import->file = S_ISREG(about.st_mode) ? file : spool(file);
+    if (import->file < 0 || fstat(import->file, &about) != 0) {
+        return gs_cli_fail("import", "cannot keep what comes from %s: %s", import->path, strerror(errno));
+    }
+    import->size = (uint64_t)about.st_size;
+    return 0;
+}
+
+/* A dry run goes on without a node. */
+static int ask_node(struct import *import) {
+    struct gs_problem problem = {0};
+    int error = gs_import_known_read(&import->known, import->url, (const char *)import->token.bytes, import->type,
+                                     &import->ids, &problem);
+    import->wishes.names = &import->known.names;
+    if (error == GS_EIO && import->dry) {
+        fprintf(stderr, "no node answers (%s): shown without the type's schema\n", problem.detail);
+        return 0;
+    }
+    return error != 0 ? gs_cli_fail("import", "%s", problem.code != 0 ? problem.detail : gs_error_message(error)) : 0;
+}
+
+/* The first time through the file: what it has in it. */
+static int survey(struct import *import) {
+    struct gs_progress progress;
+    struct gs_sheet_row row;
+    struct gs_problem problem = {0};
+    const struct gs_schema *schema = import->known.has_schema ? &import->known.schema : NULL;
+    int error = gs_import_fields_follow(&import->fields, &import->sheet, schema, &import->wishes, &problem);
+    int got = 1;
+    gs_progress_start(&progress, "reading", "bytes", import->size, import->json);
+    while (error == 0 && (got = gs_sheet_next(&import->sheet, &row)) == 1) {
+        import->totals.rows++;
+        if (row.problem.code == 0) {
+            error = gs_import_fields_follow(&import->fields, &import->sheet, schema, &import->wishes, &problem);
+            error = error != 0 ? error : gs_sheet_ids_see(&import->ids, &row.cells[import->sheet.id]);
+        }
+        if (error == 0 && row.problem.code == 0) {
+            gs_import_fields_see(&import->fields, &row);
+        }
+        if (import->size > SURVEY_SHOWN_BYTES && import->totals.rows % 1024 == 0) {
+            gs_progress_update(&progress, gs_sheet_position(&import->sheet));
+        }
+    }
+    error = error != 0 ? error : got;
+    if (import->size > SURVEY_SHOWN_BYTES) {
+        gs_progress_finish(&progress, import->size);
+    }
+    import->totals.empty = import->sheet.empty_rows;
+    gs_sheet_ids_decide(&import->ids);
+    error = error != 0 ? error : gs_import_fields_decide(&import->fields, &import->sheet, &import->wishes, &problem);
+    if (error != 0) {
+        return gs_cli_fail("import", "%s: %s", import->path,
+                           problem.code != 0 ? problem.detail : gs_error_message(error));
+    }
+    return 0;
+}
+
+/* Appends a row as an event: 1; 0 if it has nothing but an id; GS_EINVAL with the reason; GS_ENOMEM. */
+static int write_event(const struct import *import, const struct gs_sheet_row *row, struct gs_buffer *out,
+                       struct gs_problem *problem) {
+    size_t begin = out->length;
+    uint32_t count = 0;
+    const struct gs_sheet_cell *id_cell = &row->cells[import->sheet.id];
+    int error = gs_sheet_ids_check(&import->ids, id_cell, problem);
+    if (error != 0) {
+        return error;
+    }
+    struct gs_slice id = gs_sheet_id(id_cell);
+    gs_buffer_text(out, out->length == 0 ? GS_IMPORT_BATCH_BEGIN : ",");
+    gs_buffer_text(out, "{\"aggregateType\":\"");
+    gs_buffer_text(out, import->type);
+    gs_buffer_text(out, "\",\"aggregateId\":\"");
+    gs_buffer_append(out, id.bytes, id.length);
+    gs_buffer_text(out, "\",\"eventType\":\"state.import\",\"ops\":[");
+    error = gs_import_fields_write(&import->fields, &import->sheet, row, out, &count, problem);
+    gs_buffer_text(out, "]}");
+    if (error != 0 || count == 0) {
+        out->length = begin;
+        return error;
+    }
+    return out->failed != 0 ? out->failed : 1;
+}
+
+static void hear_refused(void *context, uint64_t line, const char *why) {
+    const struct import *import = context;
+    gs_import_show_refused(line, why, import->json);
+}
+
+/* Closes a batch and sends it; returns an empty one, or NULL. */
+static struct gs_import_batch *pass_on(struct gs_import_sender *sender, struct gs_import_batch *batch) {
+    if (batch->count == 0) {
+        return batch;
+    }
+    if (sender == NULL) {
+        batch->count = 0;
+        batch->body.length = 0;
+        return batch;
+    }
+    gs_buffer_text(&batch->body, GS_IMPORT_BATCH_END);
+    gs_import_sender_put(sender, batch);
+    return gs_import_sender_take(sender);
+}
+
+/* The second time: every row is written, or refused. `batch` is the first one to fill; the last one is returned. */
+static struct gs_import_batch *write_rows(struct import *import, struct gs_import_sender *sender,
+                                          struct gs_import_batch *batch, int *ret_error) {
+    struct gs_progress progress;
+    struct gs_sheet_row row;
+    uint64_t seen = 0;
+    int got = gs_sheet_rewind(&import->sheet);
+    gs_progress_start(&progress, import->dry ? "checking" : "importing", "rows", import->totals.rows, import->json);
+    while (got >= 0 && batch != NULL && (got = gs_sheet_next(&import->sheet, &row)) == 1) {
+        struct gs_problem problem = row.problem;
+        int written = problem.code != 0 ? problem.code : write_event(import, &row, &batch->body, &problem);
+        if (written == GS_ENOMEM) {
+            got = written;
+            break;
+        }
+        if (written < 0) {
+            import->totals.refused++;
+            gs_import_show_refused(row.line, problem.detail, import->json);
+        } else if (written == 0) {
+            import->totals.bare++;
+        } else {
+            batch->ends[batch->count] = batch->body.length;
+            batch->lines[batch->count++] = row.line;
+        }
+        if (batch->count == GS_IMPORT_BATCH_ROWS || batch->body.length > GS_IMPORT_BATCH_BYTES) {
+            batch = pass_on(sender, batch);
+        }
+        seen++;
+        if (import->totals.rows > ROWS_SHOWN) {
+            gs_progress_update(&progress, seen);
+        }
+    }
+    batch = batch != NULL ? pass_on(sender, batch) : NULL;
+    if (import->totals.rows > ROWS_SHOWN) {
+        gs_progress_finish(&progress, seen);
+    }
+    *ret_error = got < 0 ? got : 0;
+    return batch;
+}
+
+static int transfer(struct import *import) {
+    char salt[33] = "";
+    uint8_t random[16];
+    int error = 0;
+    if (import->again) {
+        randombytes_buf(random, sizeof random);
+        sodium_bin2hex(salt, sizeof salt, random, sizeof random);
+    }
+    if (import->dry) {
+        struct gs_import_batch *batch = calloc(1, sizeof *batch);
+        error = GS_ENOMEM;
+        if (batch != NULL) {
+            (void)write_rows(import, NULL, batch, &error);
+            gs_buffer_close(&batch->body);
+        }
+        free(batch);
+        return error;
+    }
+    struct gs_import_sender *sender =
+        gs_import_sender_open(import->url, (const char *)import->token.bytes, salt, hear_refused, import);
+    if (sender == NULL) {
+        return GS_ENOMEM;
+    }
+    struct gs_import_batch *last = write_rows(import, sender, gs_import_sender_take(sender), &error);
+    gs_import_sender_close(sender, last, &import->totals.sent);
+    return error;
+}
+
+static int run(struct import *import) {
+    struct gs_problem problem = {0};
+    uint64_t begun = gs_mono_ms();
+    int status = open_file(import);
+    if (status != 0) {
+        return status;
+    }
+    const struct gs_sheet_source source = {read_file, &import->file};
+    if (gs_sheet_open(&import->sheet, &source, &import->options, &problem) != 0) {
+        return gs_cli_fail("import", "%s: %s", import->path, problem.detail);
+    }
+    status = ask_node(import);
+    status = status != 0 ? status : survey(import);
+    if (status != 0) {
+        return status;
+    }
+    gs_import_show_plan(import->path, import->type, &import->sheet, &import->fields, import->known.has_schema,
+                        import->totals.rows, import->json);
+    import->totals.is_dry = import->dry;
+    int error = transfer(import);
+    import->totals.seconds = (double)(gs_mono_ms() - begun) / 1000.0;
+    gs_import_show_totals(import->type, &import->totals, import->json);
+    if (import->totals.sent.failure.code != 0) {
+        return gs_cli_fail("import", "%s; the same command goes on where it ended", import->totals.sent.failure.detail);
+    }
+    if (error != 0) {
+        return gs_cli_fail("import", "%s: %s", import->path, gs_error_message(error));
+    }
+    return import->totals.refused + import->totals.sent.refused > 0 ? 1 : 0;
+}
+
+static void close_import(struct import *import) {
+    gs_sheet_close(&import->sheet);
+    gs_import_fields_close(&import->fields);
+    gs_sheet_ids_close(&import->ids);
+    gs_import_known_close(&import->known);
+    gs_buffer_close(&import->token);
+    if (import->file > STDIN_FILENO) {
+        close(import->file);
+    }
+}
+
+/* What the flags say in words. */
+struct words {
+    const char *decimal, *dates, *separator;
+};
+
+static bool read_words(const struct words *words, struct import *import) {
+    import->wishes.said.order = -1;
+    if (words->decimal != NULL) {
+        bool comma = strcmp(words->decimal, "comma") == 0 || strcmp(words->decimal, ",") == 0;
+        if (!comma && strcmp(words->decimal, "point") != 0 && strcmp(words->decimal, ".") != 0) {
+            gs_cli_usage("import", "--decimal is point or comma, not \"%s\"", words->decimal);
+            return false;
+        }
+        import->wishes.said.mark = comma ? ',' : '.';
+    }
+    if (words->dates != NULL) {
+        bool month = strcmp(words->dates, "month-first") == 0;
+        if (!month && strcmp(words->dates, "day-first") != 0) {
+            gs_cli_usage("import", "--dates is day-first or month-first, not \"%s\"", words->dates);
+            return false;
+        }
+        import->wishes.said.order = month ? GS_MONTH_FIRST : GS_DAY_FIRST;
+    }
+    if (words->separator != NULL) {
+        bool tab = strcmp(words->separator, "tab") == 0 || strcmp(words->separator, "\\t") == 0;
+        if (!tab && (strlen(words->separator) != 1 || strchr("\"\r\n", words->separator[0]) != NULL)) {
+            gs_cli_usage("import", "--separator is one character, or tab");
+            return false;
+        }
+        import->options.separator = tab ? '\t' : words->separator[0];
+    }
+    return true;
+}
+
+static bool is_name(const char *text) {
+    size_t length = strlen(text);
+    return length >= 1 && length <= 128 &&
+           strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.:-") == length;
+}
+
+/* Places of those options that are counted. */
+enum { DRY_RUN = 2, COLUMN = 3, TEXT = 4, TRUST_IDS = 10, AGAIN = 11, JSON = 14 };
+
+int gs_cli_import(int argc, char **argv) {
+    struct import import = {.url = "http://127.0.0.1:8087", .options = {.id = "id"}, .file = -1};
+    struct words given = {0};
+    const char *token_file = NULL;
+    const char *columns[WISHES_MAX];
+    const char *texts[WISHES_MAX];
+    struct gs_option options[] = {
+        {"type", &import.type, 1, 0, "the type of the aggregates (required)"},
+        {"id", &import.options.id, 1, 0, "the column with the ids (default: id)"},
+        {"dry-run", NULL, 1, 0, "show what is understood and what would be refused; write nothing"},
+        {"column", columns, WISHES_MAX, 0, "\"NAME=FIELD\": another field for a column; \"NAME=\" leaves it out"},
+        {"text", texts, WISHES_MAX, 0, "a column that is text as it stands, numbers and dates too"},
+        {"decimal", &given.decimal, 1, 0, "point or comma, where the file does not tell"},
+        {"dates", &given.dates, 1, 0, "day-first or month-first, where the file does not tell"},
+        {"encoding", &import.options.encoding, 1, 0, "such as WINDOWS-1250, where the file does not tell"},
+        {"separator", &given.separator, 1, 0, "between cells, where the file does not tell: a character, or tab"},
+        {"empty", &import.options.empty, 1, 0, "a word that stands for an empty cell, such as n/a"},
+        {"trust-ids", NULL, 1, 0, "take ids that look as if a spreadsheet had changed them"},
+        {"again", NULL, 1, 0, "also write what the same file has written within the last day"},
+        {"url", &import.url, 1, 0, "the node (default http://127.0.0.1:8087)"},
+        {"token-file", &token_file, 1, 0, "file with a JWT"},
+        {"json", NULL, 1, 0, "machine-readable"},
+        {NULL, NULL, 0, 0, NULL},
+    };
+    uint32_t words = 0;
+    int parsed = gs_options_parse("import", "FILE --type TYPE [--id COLUMN] [--dry-run] …", argc, argv, options,
+                                  &import.path, 1, &words);
+    if (parsed != 0) {
+        return parsed > 0 ? 0 : 2;
+    }
+    if (import.type != NULL && !is_name(import.type)) {
+        return gs_cli_usage("import", "\"%s\" is no type: up to 128 letters from A to Z, digits, and _ . : -",
+                            import.type);
+    }
+    if (import.path == NULL || import.type == NULL) {
+        return gs_cli_usage("import", "a file (or - for what comes through a pipe) and --type are required");
+    }
+    if (!read_words(&given, &import)) {
+        return 2;
+    }
+    import.dry = options[DRY_RUN].count > 0;
+    import.wishes.columns = columns;
+    import.wishes.column_count = options[COLUMN].count;
+    import.wishes.texts = texts;
+    import.wishes.text_count = options[TEXT].count;
+    import.ids.is_trusted = options[TRUST_IDS].count > 0;
+    import.again = options[AGAIN].count > 0;
+    import.json = options[JSON].count > 0;
+    int status = gs_region_token("import", token_file, &import.token) != 0 ? 1 : run(&import);
+    close_import(&import);
+    return status;
+}

@@ -1,0 +1,370 @@
+#include "node/cli/import_fields.h"
+
+#include <globalstate/json.h>
+
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+static bool is_word(char c, bool is_first) {
+    return ((c | 32) >= 'a' && (c | 32) <= 'z') || c == '_' || (!is_first && ((c >= '0' && c <= '9') || c == '-'));
+}
+
+/* "stats.wins", but not "v1.2" or "No." */
+static bool is_dotted(const char *name) {
+    bool is_first = true;
+    bool has_dot = false;
+    for (; *name != '\0'; name++) {
+        if (*name == '.' && !is_first) {
+            has_dot = true;
+            is_first = true;
+        } else if (!is_word(*name, is_first)) {
+            return false;
+        } else {
+            is_first = false;
+        }
+    }
+    return has_dot && !is_first;
+}
+
+void gs_import_pointer(const char *name, bool is_exact, struct gs_buffer *out) {
+    if (*name == '/' && !is_exact) {
+        gs_buffer_text(out, name);
+        return;
+    }
+    bool dotted = !is_exact && is_dotted(name);
+    gs_buffer_byte(out, '/');
+    for (; *name != '\0'; name++) {
+        if (*name == '~' || *name == '/') {
+            gs_buffer_text(out, *name == '~' ? "~0" : "~1");
+        } else {
+            gs_buffer_byte(out, (uint8_t)(dotted && *name == '.' ? '/' : *name));
+        }
+    }
+}
+
+/* "Max Level", "max_level" and "maxLevel" are one name to people. */
+static bool is_alike(const char *a, const char *b) {
+    for (;;) {
+        while (*a != '\0' && strchr(" _-", *a) != NULL) {
+            a++;
+        }
+        while (*b != '\0' && strchr(" _-", *b) != NULL) {
+            b++;
+        }
+        char x = *a >= 'A' && *a <= 'Z' ? (char)(*a | 32) : *a;
+        char y = *b >= 'A' && *b <= 'Z' ? (char)(*b | 32) : *b;
+        if (x != y || x == '\0') {
+            return x == y;
+        }
+        a++;
+        b++;
+    }
+}
+
+/* What the schema says of a field. A column whose name is alike only gives its name up for the field's. */
+static const struct gs_schema_field *find(const struct gs_schema *schema, struct gs_buffer *pointer, bool may_differ) {
+    struct gs_arena arena = {0};
+    struct gs_path path = {0};
+    const struct gs_schema_field *found = NULL;
+    if (gs_path_parse(gs_slice_make(pointer->bytes, pointer->length - 1), &arena, &path) == 0) {
+        found = gs_schema_find(schema, &path);
+    }
+    for (uint32_t i = 0; found == NULL && i < schema->count; i++) {
+        const struct gs_slice alias = schema->fields[i].alias;
+        found = alias.length > 0 && path.depth == 1 && gs_slice_compare(alias, path.names[0]) == 0 ? &schema->fields[i]
+                                                                                                   : NULL;
+    }
+    struct gs_buffer other = {0};
+    uint32_t alike = 0;
+    for (uint32_t i = 0; may_differ && found == NULL && i < schema->count; i++) {
+        struct gs_buffer name = {0};
+        gs_path_write(&schema->fields[i].path, &name);
+        gs_buffer_byte(&name, '\0');
+        if (name.failed == 0 && is_alike((const char *)name.bytes, (const char *)pointer->bytes)) {
+            alike++;
+            gs_buffer_close(&other);
+            other = name;
+            continue;
+        }
+        gs_buffer_close(&name);
+    }
+    if (alike == 1) {
+        gs_buffer_close(pointer);
+        *pointer = other;
+        other = (struct gs_buffer){0};
+        found = find(schema, pointer, false);
+    }
+    gs_buffer_close(&other);
+    gs_arena_close(&arena);
+    return found;
+}
+
+/* True if the schema has fields below this one, which is a map then. */
+static bool is_above(const struct gs_schema *schema, const struct gs_buffer *pointer) {
+    size_t length = pointer->length - 1;
+    bool found = false;
+    for (uint32_t i = 0; !found && i < schema->count; i++) {
+        struct gs_buffer name = {0};
+        gs_path_write(&schema->fields[i].path, &name);
+        found = name.length > length && memcmp(name.bytes, pointer->bytes, length) == 0 && name.bytes[length] == '/';
+        gs_buffer_close(&name);
+    }
+    return found;
+}
+
+static enum gs_sheet_kind kind_of(const struct gs_schema_field *field) {
+    static const enum gs_sheet_kind values[] = {
+        [GS_SCHEMA_ANY] = GS_SHEET_ANY,         [GS_SCHEMA_STRING] = GS_SHEET_TEXT,
+        [GS_SCHEMA_INTEGER] = GS_SHEET_INTEGER, [GS_SCHEMA_NUMBER] = GS_SHEET_NUMBER,
+        [GS_SCHEMA_BOOLEAN] = GS_SHEET_SWITCH,
+    };
+    switch (field->type) {
+    case GS_TYPE_BOUNDED_COUNTER:
+    case GS_TYPE_COUNTER:
+        return GS_SHEET_INTEGER;
+    case GS_TYPE_FLAG_EW:
+    case GS_TYPE_FLAG_DW:
+        return GS_SHEET_SWITCH;
+    case GS_TYPE_LIST:
+    case GS_TYPE_SET:
+    case GS_TYPE_SET_RW:
+        return GS_SHEET_LIST;
+    case GS_TYPE_MAP:
+    case GS_TYPE_LEADERBOARD:
+        return GS_SHEET_VALUE;
+    case GS_TYPE_MAX:
+    case GS_TYPE_MIN:
+        return field->value == GS_SCHEMA_INTEGER ? GS_SHEET_INTEGER : GS_SHEET_NUMBER;
+    default:
+        return values[field->value];
+    }
+}
+
+static void apply_schema(struct gs_import_field *field, const struct gs_schema *schema, const struct gs_schema *names,
+                         bool is_exact) {
+    const struct gs_schema_field *found = schema != NULL ? find(schema, &field->pointer, !is_exact) : NULL;
+    field->takes_null = found == NULL || (found->type == GS_TYPE_REGISTER && found->value == GS_SCHEMA_ANY);
+    if (found != NULL) {
+        field->type = gs_type_name((int)found->type);
+        field->shows_list = found->type == GS_TYPE_MVREGISTER;
+        field->column.kind = kind_of(found);
+        field->left_out = found->type == GS_TYPE_HYPERLOGLOG ? "counts what was seen, and cannot be set" : NULL;
+    } else if (schema != NULL && is_above(schema, &field->pointer)) {
+        field->type = gs_type_name(GS_TYPE_MAP);
+        field->column.kind = GS_SHEET_VALUE;
+    } else if (schema != NULL && schema->closed) {
+        field->left_out = "is no field of the type";
+    } else if (names != NULL && !is_exact) {
+        found = find(names, &field->pointer, true); /* "Gold" is the /gold that is there */
+        field->column.kind = found != NULL ? kind_of(found) : GS_SHEET_ANY;
+        field->column.is_likely = true;
+    }
+}
+
+static bool is_among(const char *const *names, uint32_t count, const char *name) {
+    for (uint32_t i = 0; i < count; i++) {
+        if (strcmp(names[i], name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* What stands behind "NAME=" in the wishes, or NULL. */
+static const char *wish_for(const struct gs_import_wishes *wishes, const char *name) {
+    size_t length = strlen(name);
+    for (uint32_t i = 0; i < wishes->column_count; i++) {
+        if (strncmp(wishes->columns[i], name, length) == 0 && wishes->columns[i][length] == '=') {
+            return wishes->columns[i] + length + 1;
+        }
+    }
+    return NULL;
+}
+
+static int make_field(struct gs_import_field *field, const struct gs_sheet *sheet, const char *name,
+                      const struct gs_schema *schema, const struct gs_import_wishes *wishes) {
+    name += !sheet->is_json && strncmp(name, "'/", 2) == 0; /* it keeps the blanks at the pointer's ends */
+    static const char json[] = GS_IMPORT_JSON;
+    const char *wish = wish_for(wishes, name);
+    size_t length = strlen(name);
+    bool is_marked =
+        !sheet->is_json && length > sizeof json - 1 && strcmp(name + length - (sizeof json - 1), json) == 0;
+    if (name[0] == '\0' || (wish != NULL && wish[0] == '\0')) {
+        field->left_out = name[0] == '\0' ? "has no name" : "is not wanted";
+        return 0;
+    }
+    char *unmarked = strndup(name, length - (is_marked ? sizeof json - 1 : 0));
+    if (unmarked == NULL) {
+        return GS_ENOMEM;
+    }
+    gs_import_pointer(wish != NULL ? wish : unmarked, sheet->is_json && wish == NULL, &field->pointer);
+    free(unmarked);
+    gs_buffer_byte(&field->pointer, '\0');
+    if (field->pointer.failed != 0) {
+        return GS_ENOMEM;
+    }
+    apply_schema(field, schema, wishes->names, sheet->is_json);
+    field->column.kind = is_marked ? GS_SHEET_VALUE : field->column.kind;
+    if (is_among(wishes->texts, wishes->text_count, name)) {
+        field->column.kind = GS_SHEET_TEXT;
+        field->column.is_literal = true;
+    }
+    gs_buffer_text(&field->op, "{\"op\":\"set\",\"path\":");
+    gs_json_write_string(field->pointer.bytes, field->pointer.length - 1, &field->op);
+    gs_buffer_text(&field->op, ",\"value\":");
+    return field->op.failed;
+}
+
+/* Two columns for one field: nobody knows which of them is meant. */
+static int check_twice(const struct gs_import_fields *fields, uint32_t number, const struct gs_sheet *sheet,
+                       struct gs_problem *problem) {
+    const struct gs_import_field *field = &fields->fields[number];
+    for (uint32_t i = 0; field->left_out == NULL && i < number; i++) {
+        const struct gs_import_field *other = &fields->fields[i];
+        if (i != sheet->id && other->left_out == NULL &&
+            strcmp((const char *)other->pointer.bytes, (const char *)field->pointer.bytes) == 0) {
+            return gs_problem_set(problem, GS_EINVAL, "",
+                                  "columns %u (\"%s\") and %u (\"%s\") are both %s: rename one, or leave it out with "
+                                  "--column 'NAME='",
+                                  i + 1, sheet->names[i], number + 1, sheet->names[number],
+                                  (const char *)field->pointer.bytes);
+        }
+    }
+    return 0;
+}
+
+int gs_import_fields_follow(struct gs_import_fields *fields, const struct gs_sheet *sheet,
+                            const struct gs_schema *schema, const struct gs_import_wishes *wishes,
+                            struct gs_problem *problem) {
+    if (fields->count == sheet->count) {
+        return 0;
+    }
+    struct gs_import_field *longer = realloc(fields->fields, sheet->count * sizeof *longer);
+    if (longer == NULL) {
+        return GS_ENOMEM;
+    }
+    fields->fields = longer;
+    while (fields->count < sheet->count) {
+        uint32_t number = fields->count++;
+        fields->fields[number] = (struct gs_import_field){0};
+        if (number == sheet->id) {
+            continue;
+        }
+        int error = make_field(&fields->fields[number], sheet, sheet->names[number], schema, wishes);
+        error = error != 0 ? error : check_twice(fields, number, sheet, problem);
+        if (error != 0) {
+            return error;
+        }
+    }
+    return 0;
+}
+
+void gs_import_fields_see(struct gs_import_fields *fields, const struct gs_sheet_row *row) {
+    for (uint32_t i = 0; i < row->count && i < fields->count; i++) {
+        gs_sheet_column_see(&fields->fields[i].column, &row->cells[i], row->line);
+    }
+}
+
+/* True for a column that, by its name, has days, and by its cells what a spreadsheet counts them with. */
+static bool has_serials(const struct gs_import_field *field, const char *name) {
+    static const char *const words[] = {"date", "datum",  "day",     "since",   "until",   "birth", "born",
+                                        "seen", "joined", "created", "updated", "release", "expir", "login"};
+    const struct gs_sheet_column *column = &field->column;
+    bool may_be = column->serials > 0 && column->serials == column->filled && !column->is_literal &&
+                  (column->kind == GS_SHEET_TEXT || column->kind == GS_SHEET_ANY);
+    for (size_t i = 0; may_be && i < sizeof words / sizeof words[0]; i++) {
+        for (const char *at = name; *at != '\0'; at++) {
+            if (strncasecmp(at, words[i], strlen(words[i])) == 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+int gs_import_fields_decide(struct gs_import_fields *fields, const struct gs_sheet *sheet,
+                            const struct gs_import_wishes *wishes, struct gs_problem *problem) {
+    struct gs_sheet_said said = wishes->said;
+    for (uint32_t i = 0; i < fields->count; i++) {
+        gs_sheet_column_tell(&fields->fields[i].column, &said);
+    }
+    for (uint32_t i = 0; i < fields->count; i++) {
+        struct gs_import_field *field = &fields->fields[i];
+        if (i == sheet->id || field->left_out != NULL) {
+            continue;
+        }
+        struct gs_problem question = {0};
+        if (has_serials(field, sheet->names[i])) {
+            return gs_problem_set(
+                problem, GS_EINVAL, "",
+                "column \"%s\": %s (line %llu) seems to be a day, as a spreadsheet counts them: show the "
+                "column as dates, and save again, or take it as it is with --text",
+                sheet->names[i], field->column.first.text, (unsigned long long)field->column.first.line);
+        }
+        int error = gs_sheet_column_decide(&field->column, said, &question);
+        if (error != 0) {
+            return gs_problem_set(problem, error, "", "column \"%s\": %s", sheet->names[i], question.detail);
+        }
+    }
+    return 0;
+}
+
+/* Turns what an mvregister shows, the array behind `begin`, into the value that is to be written. */
+static int take_out(struct gs_buffer *out, size_t begin, struct gs_problem *problem) {
+    struct gs_buffer value = {0};
+    struct gs_reader reader;
+    int error =
+        gs_json_parse((const char *)out->bytes + begin, out->length - begin, GS_VALUE_DEPTH_MAX, &value, problem);
+    if (error == 0) {
+        gs_reader_init(&reader, value.bytes, value.length);
+        reader.nodes_left = UINT32_MAX;
+        if (gs_read_array(&reader, UINT32_MAX) == 1) {
+            out->length = begin;
+            gs_json_write(gs_skip_value(&reader), out);
+        } else {
+            error = gs_problem_set(problem, GS_EINVAL, "",
+                                   "is an mvregister, which is written with one value: leave the one that is right");
+        }
+    }
+    gs_buffer_close(&value);
+    return error;
+}
+
+int gs_import_fields_write(const struct gs_import_fields *fields, const struct gs_sheet *sheet,
+                           const struct gs_sheet_row *row, struct gs_buffer *out, uint32_t *ret_count,
+                           struct gs_problem *problem) {
+    *ret_count = 0;
+    for (uint32_t i = 0; i < row->count && i < fields->count; i++) {
+        const struct gs_import_field *field = &fields->fields[i];
+        const struct gs_sheet_cell *cell = &row->cells[i];
+        bool is_null = cell->kind == GS_SHEET_JSON && !field->takes_null && gs_slice_is(cell->text, "null");
+        if (i == sheet->id || field->left_out != NULL || cell->kind == GS_SHEET_EMPTY || is_null ||
+            gs_sheet_column_is_nothing(&field->column, cell)) {
+            continue;
+        }
+        gs_buffer_text(out, *ret_count > 0 ? "," : "");
+        gs_buffer_append(out, field->op.bytes, field->op.length);
+        struct gs_problem found = {0};
+        size_t begin = out->length;
+        int error = gs_sheet_column_write(&field->column, cell, out, &found);
+        if (error == 0 && field->shows_list && out->failed == 0 && out->bytes[begin] == '[') {
+            error = take_out(out, begin, &found);
+        }
+        if (error != 0) {
+            return gs_problem_set(problem, GS_EINVAL, "", "%s: %s", sheet->names[i], found.detail);
+        }
+        gs_buffer_byte(out, '}');
+        *ret_count += 1;
+    }
+    return out->failed;
+}
+
+void gs_import_fields_close(struct gs_import_fields *fields) {
+    for (uint32_t i = 0; i < fields->count; i++) {
+        gs_buffer_close(&fields->fields[i].pointer);
+        gs_buffer_close(&fields->fields[i].op);
+    }
+    free(fields->fields);
+    *fields = (struct gs_import_fields){0};
+}

@@ -1,0 +1,119 @@
+#include "node/cli/import_known.h"
+
+#include "node/cli/http_client.h"
+
+#include <globalstate/json.h>
+
+#include <stdio.h>
+
+enum { ANSWER_S = 10, DEPTH = GS_VALUE_DEPTH_MAX + 8, LOOKED_AT = 20, NAMES_MAX = 256 };
+
+/* GET: the answer as a value, with its status. */
+static int ask(struct gs_http_client *client, const char *url, const char *path, struct gs_buffer *ret_value,
+               long *ret_status, struct gs_problem *problem) {
+    struct gs_http_answer answer = {0};
+    int error = gs_http_client_call(client, "GET", path, (struct gs_slice){0}, NULL, &answer, problem);
+    *ret_status = answer.status;
+    if (error == 0 && answer.status == 200) {
+        error = gs_json_parse((const char *)answer.body.bytes, answer.body.length, DEPTH, ret_value, problem);
+        error = error != 0 ? GS_EINVAL : 0;
+    } else if (error == 0 && answer.status != 404) {
+        char why[GS_PROBLEM_DETAIL_MAX];
+        gs_http_answer_refusal(&answer, why, sizeof why);
+        error = gs_problem_set(problem, GS_EINVAL, "", "%s answers %s", url, why);
+    }
+    gs_buffer_close(&answer.body);
+    return error;
+}
+
+static int read_schema(struct gs_import_known *known, struct gs_http_client *client, const char *url, const char *type,
+                       struct gs_problem *problem) {
+    char path[160];
+    long status = 0;
+    snprintf(path, sizeof path, "/schema/%s", type);
+    int error = ask(client, url, path, &known->document, &status, problem);
+    if (error == 0 && status == 200) {
+        struct gs_slice document = gs_slice_make(known->document.bytes, known->document.length);
+        error = gs_schema_read(document, &known->arena, &known->schema, problem);
+        known->has_schema = error == 0;
+    }
+    return error;
+}
+
+static struct gs_schema_field *find(struct gs_schema_field *fields, uint32_t count, struct gs_slice name) {
+    for (uint32_t i = 0; i < count; i++) {
+        if (gs_slice_compare(fields[i].path.names[0], name) == 0) {
+            return &fields[i];
+        }
+    }
+    return NULL;
+}
+
+/* Adds the fields of a state that are not there yet, and which of them are text everywhere. */
+static int add_names(struct gs_import_known *known, struct gs_schema_field *fields, struct gs_slice state) {
+    struct gs_reader reader;
+    gs_reader_init(&reader, state.bytes, state.length);
+    reader.nodes_left = UINT32_MAX;
+    for (uint32_t left = gs_read_map(&reader, UINT32_MAX); left > 0 && known->names.count < NAMES_MAX; left--) {
+        struct gs_slice name = gs_read_str(&reader, SIZE_MAX);
+        bool is_text = gs_value_kind(gs_skip_value(&reader)) == GS_KIND_STR;
+        struct gs_schema_field *field = find(fields, known->names.count, name);
+        if (field != NULL) {
+            field->value = is_text ? field->value : GS_SCHEMA_ANY;
+            continue;
+        }
+        struct gs_slice *names = gs_arena_alloc(&known->arena, sizeof *names);
+        const void *copy = gs_arena_copy(&known->arena, name.bytes, name.length);
+        if (names == NULL || copy == NULL) {
+            return GS_ENOMEM;
+        }
+        *names = gs_slice_make(copy, name.length);
+        fields[known->names.count] = (struct gs_schema_field){.path = {.depth = 1, .names = names},
+                                                              .type = GS_TYPE_REGISTER,
+                                                              .value = is_text ? GS_SCHEMA_STRING : GS_SCHEMA_ANY};
+        known->names.count++;
+    }
+    return 0;
+}
+
+/* What some aggregates look like. Who may not read them does without. */
+static int look_at_some(struct gs_import_known *known, struct gs_http_client *client, const char *url, const char *type,
+                        struct gs_sheet_ids *ids, struct gs_problem *problem) {
+    char path[160];
+    long status = 0;
+    struct gs_buffer page = {0};
+    struct gs_schema_field *fields = gs_arena_alloc(&known->arena, NAMES_MAX * sizeof *fields);
+    snprintf(path, sizeof path, "/state/%s?limit=%d", type, LOOKED_AT);
+    int error = fields != NULL ? ask(client, url, path, &page, &status, problem) : GS_ENOMEM;
+    struct gs_slice items = gs_map_get(gs_slice_make(page.bytes, page.length), "items");
+    struct gs_reader reader;
+    gs_reader_init(&reader, items.bytes, items.length);
+    reader.nodes_left = UINT32_MAX;
+    known->names.fields = fields;
+    for (uint32_t left = error == 0 && gs_value_kind(items) == GS_KIND_ARRAY ? gs_read_array(&reader, UINT32_MAX) : 0;
+         left > 0 && error == 0; left--) {
+        struct gs_slice item = gs_skip_value(&reader);
+        gs_sheet_ids_know(ids, gs_map_text(item, "aggregateId"));
+        error = add_names(known, fields, gs_map_get(item, "state"));
+    }
+    gs_buffer_close(&page);
+    return error == GS_EINVAL ? 0 : error;
+}
+
+int gs_import_known_read(struct gs_import_known *known, const char *url, const char *token, const char *type,
+                         struct gs_sheet_ids *ids, struct gs_problem *problem) {
+    struct gs_http_client *client = gs_http_client_new(url, token);
+    if (client == NULL) {
+        return GS_ENOMEM;
+    }
+    gs_http_client_limit(client, ANSWER_S);
+    int error = read_schema(known, client, url, type, problem);
+    error = error != 0 ? error : look_at_some(known, client, url, type, ids, problem);
+    gs_http_client_free(client);
+    return error;
+}
+
+void gs_import_known_close(struct gs_import_known *known) {
+    gs_buffer_close(&known->document);
+    gs_arena_close(&known->arena);
+}

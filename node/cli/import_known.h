@@ -1,0 +1,23 @@
+/* What a node knows of a type before an import: its schema, and from some of its aggregates the names of their fields
+ * and what their ids look like. */
+#ifndef GS_NODE_CLI_IMPORT_KNOWN_H
+#define GS_NODE_CLI_IMPORT_KNOWN_H
+
+#include "node/sheet/ids.h"
+
+#include <globalstate/schema.h>
+
+struct gs_import_known {
+    struct gs_arena arena;
+    struct gs_buffer document; /* the schema's */
+    struct gs_schema schema;
+    bool has_schema;
+    struct gs_schema names; /* fields of which nothing is said but that they are there */
+};
+
+/* Zero-initialise `known`, and close it in any case. GS_EIO: no node answers; GS_EINVAL: it refuses; GS_ENOMEM. */
+int gs_import_known_read(struct gs_import_known *known, const char *url, const char *token, const char *type,
+                         struct gs_sheet_ids *ids, struct gs_problem *problem);
+void gs_import_known_close(struct gs_import_known *known);
+
+#endif

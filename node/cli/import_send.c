@@ -1,0 +1,336 @@
+#include "node/cli/import_send.h"
+
+#include "node/cli/http_client.h"
+#include "node/clock.h"
+
+#include "gossip/identity.h"
+
+#include <globalstate/json.h>
+
+#include <pthread.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+enum {
+    CONNECTIONS = 4,
+    BATCHES = 3 * CONNECTIONS,
+    RETRY_MS_MAX = 120000,
+    PAUSE_MS = 200,
+    ANSWER_DEPTH = 24,
+    KEY_SIZE = 33,
+    REFUSALS_MAX = 100
+};
+
+/* A stack of batches. */
+struct pile {
+    struct gs_import_batch *batches[BATCHES];
+    uint32_t count;
+};
+
+struct gs_import_sender {
+    const char *url, *token, *salt;
+    gs_import_refused_fn refused;
+    void *context;
+    pthread_t threads[CONNECTIONS];
+    uint32_t thread_count;
+    pthread_mutex_t lock;
+    pthread_cond_t changed;
+    struct pile empty; /* under the lock, as all that follows */
+    struct gs_import_batch *full[BATCHES];
+    uint32_t first, full_count; /* of `full`, a ring */
+    bool ended;                 /* nothing more comes */
+    struct gs_import_results results;
+};
+
+static void fail(struct gs_import_sender *sender, const struct gs_problem *problem) {
+    pthread_mutex_lock(&sender->lock);
+    if (sender->results.failure.code == 0) {
+        sender->results.failure = *problem;
+    }
+    pthread_cond_broadcast(&sender->changed);
+    pthread_mutex_unlock(&sender->lock);
+}
+
+/* The key of a batch: what it says, where it stands in the file, and how often its rows have been refused. */
+static void make_key(const struct gs_import_sender *sender, const struct gs_import_batch *batch, uint64_t refusals,
+                     char ret_key[KEY_SIZE]) {
+    uint8_t bytes[16];
+    uint64_t place[] = {batch->lines[0], refusals};
+    gs_hash16("gs-import-v1", sender->salt, strlen(sender->salt), place, sizeof place, bytes);
+    gs_hash16("gs-import-v1", bytes, sizeof bytes, batch->body.bytes, batch->body.length, bytes);
+    sodium_bin2hex(ret_key, KEY_SIZE, bytes, sizeof bytes);
+}
+
+/* Until there is an answer that says something of the events. */
+static int post(const struct gs_import_sender *sender, struct gs_http_client *client,
+                const struct gs_import_batch *batch, const char *key, struct gs_http_answer *answer,
+                struct gs_problem *problem) {
+    uint64_t end = gs_mono_ms() + RETRY_MS_MAX;
+    struct gs_slice body = gs_slice_make(batch->body.bytes, batch->body.length);
+    int error = 0;
+    while (gs_http_may_try_again(error = gs_http_client_call(client, "POST", "/events", body, key, answer, problem),
+                                 answer->status) &&
+           gs_mono_ms() < end) {
+        nanosleep(&(struct timespec){.tv_nsec = PAUSE_MS * 1000000L}, NULL);
+    }
+    if (error == 0 && answer->status / 100 != 2) {
+        char why[GS_PROBLEM_DETAIL_MAX];
+        gs_http_answer_refusal(answer, why, sizeof why);
+        error = gs_problem_set(problem, GS_EIO, "", "%s answers %s", sender->url, why);
+    }
+    return error;
+}
+
+/* A problem document in one line: what is wrong, and the first rule that was broken. */
+static void explain(struct gs_slice problem, char *ret_text, size_t size) {
+    struct gs_slice detail = gs_map_text(problem, "detail");
+    struct gs_slice violations = gs_map_get(problem, "violations");
+    struct gs_reader reader;
+    gs_reader_init(&reader, violations.bytes, violations.length);
+    if (gs_value_kind(violations) == GS_KIND_ARRAY && gs_read_array(&reader, UINT32_MAX) > 0) {
+        struct gs_slice first = gs_skip_value(&reader);
+        struct gs_slice path = gs_map_text(first, "path");
+        detail = gs_map_text(first, "detail");
+        snprintf(ret_text, size, "%.*s %.*s", (int)path.length, (const char *)path.bytes, (int)detail.length,
+                 (const char *)detail.bytes);
+        return;
+    }
+    snprintf(ret_text, size, "%.*s", (int)detail.length, (const char *)detail.bytes);
+}
+
+/* Hears of each event of an answer that was refused. */
+typedef void (*visit_fn)(struct gs_import_sender *sender, struct gs_import_batch *batch, uint32_t event,
+                         struct gs_slice problem, void *context);
+
+/* Returns how many there are. */
+static uint32_t visit_refused(struct gs_import_sender *sender, struct gs_import_batch *batch,
+                              const struct gs_http_answer *answer, visit_fn visit, void *context) {
+    struct gs_buffer value = {0};
+    uint32_t refused = 0;
+    if (answer->status == 207 &&
+        gs_json_parse((const char *)answer->body.bytes, answer->body.length, ANSWER_DEPTH, &value, NULL) == 0) {
+        struct gs_slice events = gs_map_get(gs_slice_make(value.bytes, value.length), "events");
+        struct gs_reader reader;
+        gs_reader_init(&reader, events.bytes, events.length);
+        reader.nodes_left = UINT32_MAX;
+        uint32_t count = gs_read_array(&reader, UINT32_MAX);
+        for (uint32_t i = 0; i < count && i < batch->count; i++) {
+            struct gs_slice error = gs_map_get(gs_skip_value(&reader), "error");
+            if (error.length > 0) {
+                visit(sender, batch, i, error, context);
+                refused++;
+            }
+        }
+    }
+    gs_buffer_close(&value);
+    return refused;
+}
+
+static void tell(struct gs_import_sender *sender, struct gs_import_batch *batch, uint32_t event,
+                 struct gs_slice problem, void *context) {
+    char why[GS_PROBLEM_DETAIL_MAX];
+    (void)context;
+    explain(problem, why, sizeof why);
+    sender->refused(sender->context, batch->lines[event], why);
+}
+
+/* Copies the event to the batch that is tried anew. */
+static void copy(struct gs_import_sender *sender, struct gs_import_batch *batch, uint32_t event,
+                 struct gs_slice problem, void *context) {
+    struct gs_import_batch *anew = context;
+    size_t begin = event > 0 ? batch->ends[event - 1] + 1 : strlen(GS_IMPORT_BATCH_BEGIN);
+    (void)sender;
+    (void)problem;
+    gs_buffer_text(&anew->body, anew->count == 0 ? GS_IMPORT_BATCH_BEGIN : ",");
+    gs_buffer_append(&anew->body, batch->body.bytes + begin, batch->ends[event] - begin);
+    anew->ends[anew->count] = anew->body.length;
+    anew->lines[anew->count++] = batch->lines[event];
+}
+
+static void account(struct gs_import_sender *sender, struct gs_import_batch *batch, const struct gs_http_answer *answer,
+                    bool known) {
+    pthread_mutex_lock(&sender->lock);
+    uint32_t refused = visit_refused(sender, batch, answer, tell, NULL);
+    sender->results.refused += refused;
+    *(known ? &sender->results.known : &sender->results.written) += batch->count - refused;
+    pthread_mutex_unlock(&sender->lock);
+}
+
+static int send_batch(struct gs_import_sender *sender, struct gs_http_client *client, struct gs_import_batch *batch,
+                      uint64_t refusals, struct gs_http_answer *answer, struct gs_problem *problem);
+
+/* A node answers a key that it knows as it did the first time. So the rows that an earlier run was refused go under the
+ * next key, until there is one that no run has used. */
+static int try_anew(struct gs_import_sender *sender, struct gs_http_client *client, struct gs_import_batch *batch,
+                    uint64_t refusals, struct gs_http_answer *answer, struct gs_problem *problem) {
+    struct gs_import_batch *anew = calloc(1, sizeof *anew);
+    if (anew == NULL) {
+        return gs_problem_set(problem, GS_ENOMEM, "", "out of memory");
+    }
+    visit_refused(sender, batch, answer, copy, anew);
+    gs_buffer_text(&anew->body, GS_IMPORT_BATCH_END);
+    pthread_mutex_lock(&sender->lock);
+    sender->results.known += batch->count - anew->count;
+    pthread_mutex_unlock(&sender->lock);
+    int error = anew->body.failed != 0 ? gs_problem_set(problem, GS_ENOMEM, "", "out of memory")
+                                       : send_batch(sender, client, anew, refusals + 1, answer, problem);
+    gs_buffer_close(&anew->body);
+    free(anew);
+    return error;
+}
+
+static int send_batch(struct gs_import_sender *sender, struct gs_http_client *client, struct gs_import_batch *batch,
+                      uint64_t refusals, struct gs_http_answer *answer, struct gs_problem *problem) {
+    char key[KEY_SIZE];
+    make_key(sender, batch, refusals, key);
+    int error = post(sender, client, batch, key, answer, problem);
+    if (error != 0) {
+        return error;
+    }
+    bool known = gs_http_client_header(client, "Idempotency-Replayed") != NULL;
+    if (known && answer->status == 207 && refusals < REFUSALS_MAX) {
+        return try_anew(sender, client, batch, refusals, answer, problem);
+    }
+    account(sender, batch, answer, known);
+    return 0;
+}
+
+static struct gs_import_batch *next_full(struct gs_import_sender *sender) {
+    struct gs_import_batch *batch = NULL;
+    pthread_mutex_lock(&sender->lock);
+    while (sender->full_count == 0 && !sender->ended && sender->results.failure.code == 0) {
+        pthread_cond_wait(&sender->changed, &sender->lock);
+    }
+    if (sender->full_count > 0 && sender->results.failure.code == 0) {
+        batch = sender->full[sender->first];
+        sender->first = (sender->first + 1) % BATCHES;
+        sender->full_count--;
+    }
+    pthread_mutex_unlock(&sender->lock);
+    return batch;
+}
+
+static void give_back(struct gs_import_sender *sender, struct gs_import_batch *batch) {
+    pthread_mutex_lock(&sender->lock);
+    sender->empty.batches[sender->empty.count++] = batch;
+    pthread_cond_broadcast(&sender->changed);
+    pthread_mutex_unlock(&sender->lock);
+}
+
+static void *run(void *context) {
+    struct gs_import_sender *sender = context;
+    struct gs_http_client *client = gs_http_client_new(sender->url, sender->token);
+    struct gs_http_answer answer = {0};
+    struct gs_problem problem = {0};
+    if (client == NULL) {
+        gs_problem_set(&problem, GS_ENOMEM, "", "out of memory");
+        fail(sender, &problem);
+        return NULL;
+    }
+    struct gs_import_batch *batch = NULL;
+    while ((batch = next_full(sender)) != NULL) {
+        if (send_batch(sender, client, batch, 0, &answer, &problem) != 0) {
+            fail(sender, &problem);
+        }
+        give_back(sender, batch);
+    }
+    gs_buffer_close(&answer.body);
+    gs_http_client_free(client);
+    return NULL;
+}
+
+static void free_sender(struct gs_import_sender *sender) {
+    for (uint32_t i = 0; i < sender->empty.count; i++) {
+        gs_buffer_close(&sender->empty.batches[i]->body);
+        free(sender->empty.batches[i]);
+    }
+    for (; sender->full_count > 0; sender->full_count--) {
+        struct gs_import_batch *batch = sender->full[sender->first];
+        sender->first = (sender->first + 1) % BATCHES;
+        gs_buffer_close(&batch->body);
+        free(batch);
+    }
+    pthread_cond_destroy(&sender->changed);
+    pthread_mutex_destroy(&sender->lock);
+    free(sender);
+}
+
+struct gs_import_sender *gs_import_sender_open(const char *url, const char *token, const char *salt,
+                                               gs_import_refused_fn refused, void *context) {
+    struct gs_import_sender *sender = calloc(1, sizeof *sender);
+    if (sender == NULL) {
+        return NULL;
+    }
+    sender->url = url;
+    sender->token = token;
+    sender->salt = salt;
+    sender->refused = refused;
+    sender->context = context;
+    pthread_mutex_init(&sender->lock, NULL);
+    pthread_cond_init(&sender->changed, NULL);
+    for (int i = 0; i < BATCHES; i++) {
+        struct gs_import_batch *batch = calloc(1, sizeof *batch);
+        if (batch == NULL) {
+            free_sender(sender);
+            return NULL;
+        }
+        sender->empty.batches[sender->empty.count++] = batch;
+    }
+    while (sender->thread_count < CONNECTIONS &&
+           pthread_create(&sender->threads[sender->thread_count], NULL, run, sender) == 0) {
+        sender->thread_count++;
+    }
+    if (sender->thread_count == 0) {
+        free_sender(sender);
+        return NULL;
+    }
+    return sender;
+}
+
+struct gs_import_batch *gs_import_sender_take(struct gs_import_sender *sender) {
+    struct gs_import_batch *batch = NULL;
+    pthread_mutex_lock(&sender->lock);
+    while (sender->empty.count == 0 && sender->results.failure.code == 0) {
+        pthread_cond_wait(&sender->changed, &sender->lock);
+    }
+    if (sender->results.failure.code == 0) {
+        batch = sender->empty.batches[--sender->empty.count];
+        batch->body.length = 0;
+        batch->count = 0;
+    }
+    pthread_mutex_unlock(&sender->lock);
+    return batch;
+}
+
+void gs_import_sender_put(struct gs_import_sender *sender, struct gs_import_batch *batch) {
+    pthread_mutex_lock(&sender->lock);
+    sender->full[(sender->first + sender->full_count++) % BATCHES] = batch;
+    pthread_cond_broadcast(&sender->changed);
+    pthread_mutex_unlock(&sender->lock);
+}
+
+uint64_t gs_import_sender_done(struct gs_import_sender *sender) {
+    pthread_mutex_lock(&sender->lock);
+    uint64_t done = sender->results.written + sender->results.known + sender->results.refused;
+    pthread_mutex_unlock(&sender->lock);
+    return done;
+}
+
+void gs_import_sender_close(struct gs_import_sender *sender, struct gs_import_batch *left,
+                            struct gs_import_results *ret_results) {
+    pthread_mutex_lock(&sender->lock);
+    if (left != NULL) {
+        sender->empty.batches[sender->empty.count++] = left;
+    }
+    sender->ended = true;
+    pthread_cond_broadcast(&sender->changed);
+    pthread_mutex_unlock(&sender->lock);
+    for (uint32_t i = 0; i < sender->thread_count; i++) {
+        pthread_join(sender->threads[i], NULL);
+    }
+    *ret_results = sender->results;
+    free_sender(sender);
+}

@@ -1,0 +1,171 @@
+#include "node/cli/import_show.h"
+
+#include "node/cli/command_line.h"
+
+#include <globalstate/json.h>
+#include <globalstate/json_document.h>
+
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { CELL = 28, VALUE = 40 };
+
+static const char *form_of(const struct gs_sheet *sheet) {
+    if (sheet->is_json) {
+        return "JSON";
+    }
+    return sheet->separator == ';'    ? "semicolons between cells"
+           : sheet->separator == '\t' ? "tabs between cells"
+           : sheet->separator == '|'  ? "bars between cells"
+           : sheet->separator == ','  ? "commas between cells"
+                                      : "a separator of its own";
+}
+
+/* What becomes of the first cell that a column has. */
+static void write_example(const struct gs_import_field *field, struct gs_buffer *out) {
+    const char *text = field->column.first.text;
+    struct gs_sheet_cell cell = {field->column.first_kind, gs_slice_make(text, strlen(text))};
+    struct gs_problem problem = {0};
+    if (cell.text.length == sizeof field->column.first.text - 1) {
+        out->length = 0; /* it was cut */
+    } else if (gs_sheet_column_write(&field->column, &cell, out, &problem) != 0) {
+        out->length = 0;
+        gs_buffer_text(out, "refused");
+    }
+    gs_buffer_byte(out, '\0');
+}
+
+static const char *kind_of(const struct gs_import_field *field) {
+    return field->column.first_kind == GS_SHEET_JSON && field->column.is_guessed
+               ? "JSON"
+               : gs_sheet_kind_name(field->column.kind);
+}
+
+static void show_column(const char *name, const struct gs_import_field *field) {
+    struct gs_buffer example = {0};
+    if (field->left_out != NULL) {
+        printf("  %-20s left out: %s\n", name[0] != '\0' ? name : "(no name)", field->left_out);
+        return;
+    }
+    if (field->column.filled == 0) {
+        printf("  %-20s %-20s empty\n", name, (const char *)field->pointer.bytes);
+        return;
+    }
+    write_example(field, &example);
+    printf("  %-20s %-20s %s%s%s%s", name, (const char *)field->pointer.bytes, kind_of(field),
+           field->type != NULL ? " (" : "", field->type != NULL ? field->type : "", field->type != NULL ? ")" : "");
+    if (example.failed == 0 && example.length > 1) {
+        printf(": %s becomes %s", field->column.first.text, (const char *)example.bytes);
+    }
+    if (field->column.currency[0] != '\0') {
+        printf("; %s is left out", field->column.currency);
+    }
+    printf("\n");
+    gs_buffer_close(&example);
+}
+
+static void write_plan(const char *file, const char *type, const struct gs_sheet *sheet,
+                       const struct gs_import_fields *fields, uint64_t rows) {
+    struct gs_buffer out = {0};
+    gs_json_object(&out, NULL);
+    gs_json_text(&out, "file", file);
+    gs_json_text(&out, "aggregateType", type);
+    gs_json_text(&out, "form", sheet->is_json ? "json" : "csv");
+    gs_json_text(&out, "encoding", sheet->encoding.name);
+    if (!sheet->is_json) {
+        gs_json_slice(&out, "separator", gs_slice_make(&sheet->separator, 1));
+        gs_json_uint(&out, "headerLine", sheet->header_line);
+    }
+    gs_json_uint(&out, "rows", rows);
+    gs_json_array(&out, "columns");
+    for (uint32_t i = 0; i < fields->count; i++) {
+        const struct gs_import_field *field = &fields->fields[i];
+        gs_json_object(&out, NULL);
+        gs_json_text(&out, "column", sheet->names[i]);
+        if (i == sheet->id) {
+            gs_json_text(&out, "takenFor", "id");
+        } else if (field->left_out != NULL) {
+            gs_json_text(&out, "leftOut", field->left_out);
+        } else {
+            gs_json_text(&out, "field", (const char *)field->pointer.bytes);
+            gs_json_text(&out, "takenFor", kind_of(field));
+            gs_json_uint(&out, "cells", field->column.filled);
+        }
+        gs_json_end_object(&out);
+    }
+    gs_json_end_array(&out);
+    gs_json_end_object(&out);
+    gs_cli_print_line(stdout, &out);
+}
+
+void gs_import_show_plan(const char *file, const char *type, const struct gs_sheet *sheet,
+                         const struct gs_import_fields *fields, bool has_schema, uint64_t rows, bool json) {
+    if (json) {
+        write_plan(file, type, sheet, fields, rows);
+        return;
+    }
+    printf("%s: %s, %s%s", file, form_of(sheet), sheet->encoding.name,
+           sheet->encoding.from_page ? " (by its words)" : "");
+    if (!sheet->is_json) {
+        printf(", header on line %llu", (unsigned long long)sheet->header_line);
+    }
+    printf(", %llu rows\n  %-20s id\n", (unsigned long long)rows, sheet->names[sheet->id]);
+    for (uint32_t i = 0; i < fields->count; i++) {
+        if (i != sheet->id) {
+            show_column(sheet->names[i], &fields->fields[i]);
+        }
+    }
+    if (!has_schema) {
+        printf(
+            "%s has no schema: numbers and lists of new fields become registers, which `increment` and `add` refuse\n",
+            type);
+    }
+    fflush(stdout);
+}
+
+void gs_import_show_refused(uint64_t line, const char *why, bool json) {
+    if (json) {
+        struct gs_buffer out = {0};
+        gs_json_object(&out, NULL);
+        gs_json_uint(&out, "line", line);
+        gs_json_text(&out, "refused", why);
+        gs_json_end_object(&out);
+        gs_cli_print_line(stdout, &out);
+        return;
+    }
+    fprintf(stderr, "%sline %llu: %s\n", isatty(STDERR_FILENO) == 1 ? "\r\033[K" : "", (unsigned long long)line, why);
+}
+
+void gs_import_show_totals(const char *type, const struct gs_import_totals *totals, bool json) {
+    uint64_t refused = totals->refused + totals->sent.refused;
+    if (json) {
+        struct gs_buffer out = {0};
+        gs_json_object(&out, NULL);
+        gs_json_uint(&out, "rows", totals->rows);
+        gs_json_uint(&out, "written", totals->sent.written);
+        gs_json_uint(&out, "writtenBefore", totals->sent.known);
+        gs_json_uint(&out, "refused", refused);
+        gs_json_uint(&out, "withoutValues", totals->bare);
+        gs_json_bool(&out, "dryRun", totals->is_dry);
+        gs_json_decimal(&out, "seconds", totals->seconds, 3);
+        gs_json_end_object(&out);
+        gs_cli_print_line(stdout, &out);
+        return;
+    }
+    if (totals->is_dry) {
+        printf("%llu rows could be written, %llu refused; nothing was written",
+               (unsigned long long)(totals->rows - refused - totals->bare), (unsigned long long)refused);
+    } else {
+        printf("%llu rows written to %s, %llu refused", (unsigned long long)totals->sent.written, type,
+               (unsigned long long)refused);
+    }
+    if (totals->bare > 0) {
+        printf("; %llu have nothing but an id", (unsigned long long)totals->bare);
+    }
+    if (totals->sent.known > 0) {
+        printf("; %llu were written by an earlier run and are left as they are now (--again writes them again)",
+               (unsigned long long)totals->sent.known);
+    }
+    printf("\n");
+}

@@ -1,0 +1,97 @@
+/* Aggregates that are out of memory: a cell stays, with its name, its version and what keep.h calls marks; the state is
+ * where it was kept. So a region can hold far more state than its machine has memory.
+ *
+ * *Cold* is a cell whose `aggregate` is NULL. Only what is stored, kept and hashed goes out, so nothing is lost with
+ * it, and digests, lists and ends know cold ones as they know the others. The node's own aggregates ("gs.…") never go,
+ * but for the many of them.
+ *
+ * Whoever needs a state says so before it does anything: a write, a read, a page of a list or a batch of another region
+ * waits until what it touches has been loaded, and the rest goes on. What is asked for many times is loaded once.
+ * gs_cold_fetch is for what happens rarely and cannot wait: it blocks for as long as the store takes to read a row.
+ *
+ * Who stays is up to evict.h. What was loaded only to be shown leaves first: its view is what the next reader gets. */
+#ifndef GS_NODE_CORE_COLD_H
+#define GS_NODE_CORE_COLD_H
+
+#include "node/core/exchange/command.h"
+#include "node/core/exchange/keep.h"
+#include "node/core/tools/evict.h"
+
+struct gs_cell;
+struct gs_core;
+struct gs_core_event;
+struct gs_update;
+
+enum {
+    GS_COLD_LOADS_MAX = 4096, /* that are under way at once; more wait in the core */
+    GS_COLD_STAY_MS = 250,    /* what was loaded stays so long for whoever has asked, or until it was used, … */
+    GS_COLD_WAITED_MS = 10000 /* … or so long while anybody waits: it may need this one and others */
+};
+
+/* A command that waits for the state of a cell, and maybe others. */
+struct gs_cold_wait {
+    struct gs_command *command;
+    const struct gs_cell *missing;
+};
+
+struct gs_cold {
+    struct gs_evict recent;  /* cells that are not cold and may become so, … */
+    struct gs_evict passing; /* … and those that were loaded and nobody has written to since */
+    size_t room, spare;      /* gs_core_set_room */
+    struct gs_cell **wanted; /* owned: to be asked for with the next update */
+    uint32_t wanted_count, wanted_capacity;
+    struct gs_cold_wait *waits; /* owned; oldest first */
+    uint32_t wait_count, wait_capacity;
+    uint32_t under_way;      /* loads */
+    uint32_t arrivals;       /* events that brought states: a batch that waits looks again after each */
+    bool batches_wait;       /* a batch of another region does */
+    uint64_t keeps, written; /* number of the last keep that was made; of the last one that is on the disk */
+    bool is_pressed;         /* there is no room, and what may not leave yet is to be kept soon */
+    uint64_t again_mono_ms;  /* 0, or when to look again for who may leave */
+    uint64_t retry_mono_ms;  /* 0, or when batches look again although nothing has come */
+};
+
+/* True if nothing ever leaves: there is no way back. */
+bool gs_cold_is_off(const struct gs_core *core);
+/* Asks for the state of a cold cell; once, however often it is called. 0 or GS_ENOMEM. */
+int gs_cold_ask(struct gs_core *core, struct gs_cell *cell);
+/* Reads it now. 0; GS_ESTORE and the like, and it is as cold as before; GS_ENOMEM. */
+int gs_cold_fetch(struct gs_core *core, struct gs_cell *cell);
+
+/* … and leaves it cold: the state is the caller's. */
+int gs_cold_read(const struct gs_core *core, const struct gs_cell *cell, struct gs_aggregate **ret_aggregate);
+
+/* True if the command waits for a state, or has failed: then it is taken, and comes back through gs_cold_go_on.
+ * `*ret_error`: 0 or GS_ENOMEM. */
+bool gs_cold_holds_write(struct gs_core *core, struct gs_command *command, struct gs_update *update, int *ret_error);
+bool gs_cold_holds_keys(struct gs_core *core, struct gs_command *command, struct gs_update *update, int *ret_error);
+/* … of a page of GS_COMMAND_LIST or GS_COMMAND_CONTRADICTIONS: `limit` aggregates after `after`. */
+bool gs_cold_holds_page(struct gs_core *core, struct gs_command *command, struct gs_slice after, uint32_t limit,
+                        struct gs_update *update, int *ret_error);
+/* False: some of what the events change is cold, and was asked for. */
+bool gs_cold_has_events(struct gs_core *core, const struct gs_event *events, uint32_t count, int *ret_error);
+
+/* GS_CORE_LOADED: 0 or GS_ENOMEM. */
+int gs_cold_loaded(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update);
+/* Hands the commands that may go on to `go_on`, which may give them back to wait for more. 0 or its error. */
+typedef int (*gs_cold_command_fn)(struct gs_core *core, struct gs_command *command, struct gs_update *update);
+int gs_cold_go_on(struct gs_core *core, gs_cold_command_fn go_on, struct gs_update *update);
+/* Those that wait hear of an error. */
+void gs_cold_fail_all(struct gs_core *core, int error, struct gs_update *update);
+
+/* A cell has a state from now on, or another one; a cell goes for good. */
+void gs_cold_follow(struct gs_core *core, struct gs_cell *cell);
+void gs_cold_forget(struct gs_core *core, struct gs_cell *cell);
+/* At the end of a step: asks for what is wanted, and lets go what there is no room for. 0 or GS_ENOMEM. */
+int gs_cold_step(struct gs_core *core, struct gs_update *update);
+void gs_cold_make_room(struct gs_core *core);
+uint64_t gs_cold_deadline(const struct gs_core *core);
+void gs_cold_close(struct gs_core *core);
+
+/* What a keep says of a cell whose state it has. 0 or GS_ENOMEM. */
+int gs_cold_mark(struct gs_core *core, struct gs_cell *cell, struct gs_keep_marks *ret_marks);
+/* A start finds a kept state with marks: the cell begins cold. 0 or GS_ENOMEM. */
+int gs_cold_restore(struct gs_core *core, struct gs_cell *cell, const struct gs_keep_state *state);
+bool gs_cold_may_begin(const struct gs_core *core, const struct gs_keep_state *state);
+
+#endif

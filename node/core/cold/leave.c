@@ -1,0 +1,161 @@
+/* Who stays in memory, and what a cell keeps of a state that has left. */
+#include "node/core/cold/cold.h"
+#include "node/core/digest/digest.h"
+#include "node/core/digest/digest_tree.h"
+#include "node/core/replica.h"
+#include "node/core/state/cells.h"
+#include "node/core/state/compact.h"
+#include "node/core/state/expiry.h"
+
+#include <globalstate/rights.h>
+
+#include <string.h>
+
+enum {
+    LOOKS_PER_STEP = 512, /* cells that are asked whether they can leave */
+    AGAIN_MS = 5          /* if there are more */
+};
+
+/* Few, and looked at without asking first. */
+static bool is_permanent(struct gs_slice type) {
+    static const char own[] = "gs.";
+    bool ours = type.length >= sizeof own - 1 && memcmp(type.bytes, own, sizeof own - 1) == 0;
+    return ours && !gs_slice_is(type, GS_VIOLATION_TYPE) && !gs_slice_is(type, GS_TURN_TYPE);
+}
+
+static struct gs_cell *cell_of(struct gs_evict_entry *entry) {
+    return entry == NULL ? NULL : ((struct gs_warm *)((char *)entry - offsetof(struct gs_warm, recent)))->cell;
+}
+
+static struct gs_evict *place_of(struct gs_core *core, const struct gs_cell *cell) {
+    return cell->is_passing ? &core->cold.passing : &core->cold.recent;
+}
+
+void gs_cold_follow(struct gs_core *core, struct gs_cell *cell) {
+    size_t bytes = gs_aggregate_bytes(cell->aggregate);
+    if (gs_cold_is_off(core) || is_permanent(gs_cell_type(cell))) {
+        return;
+    }
+    if (cell->warm->recent.queue == 0) {
+        gs_evict_add(place_of(core, cell), &cell->warm->recent, cell->entry.hash, bytes);
+        return;
+    }
+    if (cell->is_passing && cell->behind) { /* it was loaded to be shown, and somebody writes to it now */
+        gs_evict_remove(&core->cold.passing, &cell->warm->recent, 0);
+        cell->is_passing = false;
+        gs_evict_add(&core->cold.recent, &cell->warm->recent, cell->entry.hash, bytes);
+        return;
+    }
+    gs_evict_use(&cell->warm->recent);
+    gs_evict_resize(place_of(core, cell), &cell->warm->recent, bytes);
+}
+
+void gs_cold_forget(struct gs_core *core, struct gs_cell *cell) {
+    gs_evict_remove(place_of(core, cell), &cell->warm->recent, 0);
+}
+
+/* All of it is on the disk, and who waited for it has had his turn. */
+static bool may_leave(const struct gs_core *core, const struct gs_cell *cell) {
+    const struct gs_cold *cold = &core->cold;
+    bool others = cold->wait_count > 0 || cold->batches_wait || core->backlog_count > 0;
+    uint64_t stay = others ? GS_COLD_WAITED_MS : GS_COLD_STAY_MS;
+    bool awaited = cell->warm->loaded_mono_ms != 0 && core->mono_ms - cell->warm->loaded_mono_ms < stay;
+    /* What was asked for and then fetched: the answer to come is of the state as it was. */
+    return !cell->asked && !cell->behind && !cell->dirty && cell->warm->kept_version == cell->version &&
+           cell->version > 0 && cell->warm->kept_in <= cold->written && cell->last_group <= core->stored_group &&
+           !awaited;
+}
+
+static int look_at_rights(void *context, const struct gs_rights *rights) {
+    struct gs_keep_marks *marks = context;
+    marks->has_rights = true;
+    marks->leaves_rights = marks->leaves_rights || rights->is_unset;
+    return 0;
+}
+
+static void let_go(struct gs_core *core, struct gs_cell *cell) {
+    struct gs_keep_marks marks = {0};
+    if (gs_aggregate_visit_rights(cell->aggregate, look_at_rights, &marks) != 0) {
+        return; /* another time */
+    }
+    cell->has_rights = marks.has_rights;
+    cell->leaves_rights = marks.leaves_rights;
+    gs_cell_drop_view(core, cell);
+    gs_compact_forget(core, cell);
+    gs_digest_leaves(core, cell);
+    gs_evict_remove(place_of(core, cell), &cell->warm->recent, cell->is_passing ? 0 : cell->entry.hash);
+    cell->is_passing = false;
+    core->stats.aggregate_bytes -= gs_aggregate_bytes(cell->aggregate);
+    core->stats.cold++;
+    core->stats.cold_left++;
+    gs_cell_cool(cell);
+}
+
+/* Lets go until no more than `room` is taken, or `*looks` is used up. True: there is more to do. */
+static bool make_room(struct gs_core *core, struct gs_evict *recent, size_t room, uint32_t *looks) {
+    while (core->stats.aggregate_bytes > room && *looks > 0) {
+        struct gs_cell *cell = cell_of(gs_evict_next(recent, room));
+        if (cell == NULL) {
+            return false;
+        }
+        (*looks)--;
+        if (may_leave(core, cell)) {
+            let_go(core, cell);
+        } else {
+            core->cold.is_pressed = core->cold.is_pressed || cell->behind;
+            gs_evict_spare(recent, &cell->warm->recent);
+        }
+    }
+    return core->stats.aggregate_bytes > room;
+}
+
+void gs_cold_make_room(struct gs_core *core) {
+    struct gs_cold *cold = &core->cold;
+    uint32_t looks = LOOKS_PER_STEP;
+    cold->is_pressed = false;
+    if (gs_cold_is_off(core) || core->stats.aggregate_bytes <= cold->spare) {
+        cold->again_mono_ms = 0;
+        return;
+    }
+    (void)make_room(core, &cold->passing, cold->spare, &looks);
+    looks = LOOKS_PER_STEP; /* however many of those are waited for */
+    bool more = make_room(core, &cold->recent, cold->room, &looks);
+    cold->again_mono_ms = more ? core->mono_ms + AGAIN_MS : 0;
+}
+
+int gs_cold_mark(struct gs_core *core, struct gs_cell *cell, struct gs_keep_marks *ret_marks) {
+    const struct gs_digest_tree *tree = &core->digest.tree;
+    struct gs_digest_leaf leaf;
+    gs_digest_path path = gs_digest_path_of(tree->key, cell->entry.key);
+    *ret_marks = (struct gs_keep_marks){
+        .known = true, .exists = gs_aggregate_exists(cell->aggregate), .ends_ms = gs_expiry_at(cell)};
+    int error = gs_aggregate_visit_rights(cell->aggregate, look_at_rights, ret_marks);
+    if (error == 0 && cell->dirty && gs_aggregate_bytes(cell->aggregate) >= GS_LARGE_BYTES) {
+        error = gs_digest_refresh(core, cell); /* it takes long, and would be done again soon */
+    }
+    if (error == 0 && !cell->dirty && gs_digest_tree_find(tree, &path, &leaf)) {
+        ret_marks->leaf = leaf.hash;
+    } else if (error == 0) {
+        error = gs_digest_hash_cell(core, tree, cell, &ret_marks->leaf);
+    }
+    ret_marks->has_fingerprint = cell->has_fingerprint;
+    return error;
+}
+
+bool gs_cold_may_begin(const struct gs_core *core, const struct gs_keep_state *state) {
+    return !gs_cold_is_off(core) && state->marks.known && !is_permanent(state->type);
+}
+
+int gs_cold_restore(struct gs_core *core, struct gs_cell *cell, const struct gs_keep_state *state) {
+    const struct gs_keep_marks *marks = &state->marks;
+    cell->has_rights = marks->has_rights;
+    cell->leaves_rights = marks->leaves_rights;
+    core->stats.cold++;
+    int error = gs_digest_restored(core, cell, &marks->leaf);
+    error = error == 0 && marks->has_fingerprint ? gs_fingerprinted_add(core, cell) : error;
+    if (error == 0 && marks->exists) {
+        error = gs_order_insert(&core->listed, &cell->entry);
+        cell->listed = true;
+    }
+    return error == 0 && marks->ends_ms > 0 ? gs_expiry_put(core, cell, marks->ends_ms) : error;
+}

@@ -1,0 +1,302 @@
+/* States that come back, and who waits for them. */
+#include "node/core/cold/cold.h"
+#include "node/core/core.h"
+#include "node/core/digest/digest.h"
+#include "node/core/exchange/update.h"
+#include "node/core/log/keeping.h"
+#include "node/core/replica.h"
+#include "node/core/state/cells.h"
+#include "node/core/state/compact.h"
+#include "node/core/tools/order.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { RETRY_MS = 250 /* after a load that failed, for what must not fail */ };
+
+bool gs_cold_is_off(const struct gs_core *core) {
+    return core->config.fetch == NULL;
+}
+
+static struct gs_core_load describe(const struct gs_cell *cell) {
+    struct gs_core_load load = {
+        .type = gs_cell_type(cell), .id = gs_cell_id(cell), .version = cell->version, .position = cell->kept_position};
+    load.updated = cell->updated;
+    memcpy(load.hash, cell->kept_hash, sizeof load.hash);
+    return load;
+}
+
+int gs_cold_ask(struct gs_core *core, struct gs_cell *cell) {
+    struct gs_cold *cold = &core->cold;
+    cell->asked_by_index = false;
+    if (cell->aggregate != NULL || cell->asked) {
+        return 0;
+    }
+    if (gs_array_reserve((void **)&cold->wanted, &cold->wanted_capacity, cold->wanted_count, sizeof *cold->wanted) !=
+        0) {
+        return GS_ENOMEM;
+    }
+    cold->wanted[cold->wanted_count++] = cell;
+    cell->asked = true;
+    return 0;
+}
+
+static int hand_out(struct gs_core *core, struct gs_update *update) {
+    struct gs_cold *cold = &core->cold;
+    uint32_t taken = 0;
+    for (; taken < cold->wanted_count && cold->under_way < GS_COLD_LOADS_MAX; taken++) {
+        const struct gs_core_load load = describe(cold->wanted[taken]);
+        if (cold->wanted[taken]->aggregate != NULL) { /* it was fetched meanwhile */
+            cold->wanted[taken]->asked = false;
+            continue;
+        }
+        if (gs_update_load(update, &load) != 0) {
+            return GS_ENOMEM;
+        }
+        cold->under_way++;
+    }
+    cold->wanted_count -= taken;
+    if (cold->wanted_count > 0 && taken > 0) {
+        memmove(cold->wanted, cold->wanted + taken, cold->wanted_count * sizeof(struct gs_cell *));
+    }
+    return 0;
+}
+
+int gs_cold_step(struct gs_core *core, struct gs_update *update) {
+    gs_cold_make_room(core);
+    return core->cold.wanted_count > 0 ? hand_out(core, update) : 0;
+}
+
+uint64_t gs_cold_deadline(const struct gs_core *core) {
+    uint64_t again = core->cold.again_mono_ms != 0 ? core->cold.again_mono_ms : UINT64_MAX;
+    uint64_t retry = core->cold.retry_mono_ms != 0 ? core->cold.retry_mono_ms : UINT64_MAX;
+    return again < retry ? again : retry;
+}
+
+/* The state is back. One that is not what was kept, but was made again from the log, is to be kept anew. */
+static int warm(struct gs_core *core, struct gs_cell *cell, struct gs_slice state, bool is_rebuilt, uint8_t level) {
+    struct gs_aggregate *aggregate = NULL;
+    int error = gs_aggregate_decode(state.bytes, state.length, NULL, &aggregate);
+    if (error != 0) {
+        return error == GS_ENOMEM ? error : GS_ECORRUPT;
+    }
+    if (gs_cell_warm_up(cell, aggregate) != 0) {
+        return GS_ENOMEM;
+    }
+    cell->warm->kept_bytes = (uint32_t)state.length;
+    cell->warm->loaded_mono_ms = core->mono_ms;
+    cell->is_passing = true;
+    cell->unreadable = false;
+    cell->warm->level = level;
+    core->stats.aggregate_bytes += gs_aggregate_bytes(aggregate);
+    core->stats.cold--;
+    core->stats.cold_loaded++;
+    gs_compact_changed(core, cell);
+    gs_digest_returned(core, cell);
+    if (is_rebuilt) {
+        gs_keep_touch(core, cell);
+    }
+    gs_cold_follow(core, cell);
+    return gs_indexes_loaded(core, cell);
+}
+
+int gs_cold_read(const struct gs_core *core, const struct gs_cell *cell, struct gs_aggregate **ret_aggregate) {
+    struct gs_buffer state = {0};
+    bool is_rebuilt = false;
+    const struct gs_core_load load = describe(cell);
+    int error = core->config.fetch(core->config.fetch_context, &load, &state, &is_rebuilt);
+    error = error != 0 ? error : gs_aggregate_decode(state.bytes, state.length, NULL, ret_aggregate);
+    gs_buffer_close(&state);
+    return error;
+}
+
+int gs_cold_fetch(struct gs_core *core, struct gs_cell *cell) {
+    if (cell->aggregate != NULL) {
+        return 0;
+    }
+    struct gs_buffer state = {0};
+    bool is_rebuilt = false;
+    const struct gs_core_load load = describe(cell);
+    int error = core->config.fetch(core->config.fetch_context, &load, &state, &is_rebuilt);
+    error = error != 0 ? error : warm(core, cell, gs_slice_make(state.bytes, state.length), is_rebuilt, 3);
+    core->stats.cold_fetched++;
+    gs_buffer_close(&state);
+    return error;
+}
+
+static void answer_error(struct gs_command *command, int error, struct gs_update *update) {
+    /* Of a batch some may be written already, and stored or not. */
+    bool begun = command->kind == GS_COMMAND_WRITE && command->waiting.next > 0;
+    command->error = begun ? GS_EUNCERTAIN : error;
+    (void)gs_update_answer(update, command);
+}
+
+/* True: the command is taken. */
+static bool hold(struct gs_core *core, struct gs_command *command, const struct gs_cell *missing,
+                 struct gs_update *update) {
+    struct gs_cold *cold = &core->cold;
+    if (missing == NULL) {
+        return false;
+    }
+    if (cold->wait_count >= GS_CORE_COMMANDS_MAX ||
+        gs_array_reserve((void **)&cold->waits, &cold->wait_capacity, cold->wait_count, sizeof *cold->waits) != 0) {
+        answer_error(command, GS_EOVERLOADED, update);
+        return true;
+    }
+    cold->waits[cold->wait_count++] = (struct gs_cold_wait){.command = command, .missing = missing};
+    return true;
+}
+
+/* Asks for it if it is cold; then it is `*missing`. */
+static int look(struct gs_core *core, struct gs_slice type, struct gs_slice id, const struct gs_cell **missing) {
+    struct gs_cell *cell = gs_cell_find(core, type, id);
+    if (cell == NULL || cell->aggregate != NULL) {
+        return 0;
+    }
+    *missing = cell;
+    return gs_cold_ask(core, cell);
+}
+
+/* A write needs to know the home of what it changes, too. */
+static int look_at_change(struct gs_core *core, const struct gs_write_change *change, const struct gs_cell **missing) {
+    struct gs_cell *home =
+        core->homes.types.count > 0 ? gs_home_record(core, change->aggregate_type, change->aggregate_id) : NULL;
+    if (home != NULL && home->aggregate == NULL) {
+        *missing = home;
+        return gs_cold_ask(core, home);
+    }
+    return look(core, change->aggregate_type, change->aggregate_id, missing);
+}
+
+bool gs_cold_holds_write(struct gs_core *core, struct gs_command *command, struct gs_update *update, int *ret_error) {
+    const struct gs_cell *missing = NULL;
+    *ret_error = 0;
+    for (uint32_t i = command->waiting.next; core->stats.cold > 0 && i < command->write_count; i++) {
+        const struct gs_write *write = &command->writes[i];
+        for (uint32_t j = 0; *ret_error == 0 && j < write->change_count; j++) {
+            *ret_error = look_at_change(core, &write->changes[j], &missing);
+        }
+    }
+    return hold(core, command, missing, update);
+}
+
+bool gs_cold_holds_keys(struct gs_core *core, struct gs_command *command, struct gs_update *update, int *ret_error) {
+    const struct gs_cell *missing = NULL;
+    *ret_error = 0;
+    for (uint32_t i = 0; core->stats.cold > 0 && *ret_error == 0 && i < command->key_count; i++) {
+        *ret_error = look(core, command->keys[i].aggregate_type, command->keys[i].aggregate_id, &missing);
+    }
+    return hold(core, command, missing, update);
+}
+
+bool gs_cold_holds_page(struct gs_core *core, struct gs_command *command, struct gs_slice after, uint32_t limit,
+                        struct gs_update *update, int *ret_error) {
+    const struct gs_cell *missing = NULL;
+    struct gs_order_place place;
+    *ret_error = 0;
+    struct gs_table_entry *entry = core->stats.cold > 0 ? gs_order_after(&core->listed, after, &place) : NULL;
+    for (uint32_t i = 0; entry != NULL && i < limit && *ret_error == 0; i++) {
+        struct gs_cell *cell = (struct gs_cell *)entry;
+        struct gs_slice prefix = command->list_prefix;
+        struct gs_slice id = gs_cell_id(cell);
+        if (gs_slice_compare(gs_cell_type(cell), command->list_type) != 0 ||
+            (prefix.length > 0 && (id.length < prefix.length || memcmp(id.bytes, prefix.bytes, prefix.length) != 0))) {
+            break;
+        }
+        if (cell->aggregate == NULL) {
+            missing = cell;
+            *ret_error = gs_cold_ask(core, cell);
+        }
+        entry = gs_order_next(&core->listed, &place);
+    }
+    return hold(core, command, missing, update);
+}
+
+bool gs_cold_has_events(struct gs_core *core, const struct gs_event *events, uint32_t count, int *ret_error) {
+    const struct gs_cell *missing = NULL;
+    *ret_error = 0;
+    for (uint32_t i = 0; core->stats.cold > 0 && i < count; i++) {
+        for (uint32_t j = 0; *ret_error == 0 && j < events[i].change_count; j++) {
+            const struct gs_event_change *change = &events[i].changes[j];
+            *ret_error = look(core, change->aggregate_type, change->aggregate_id, &missing);
+        }
+    }
+    core->cold.batches_wait = core->cold.batches_wait || missing != NULL;
+    return missing == NULL;
+}
+
+static void fail_waits(struct gs_core *core, const struct gs_cell *missing, int error, struct gs_update *update) {
+    struct gs_cold *cold = &core->cold;
+    uint32_t left = 0;
+    for (uint32_t i = 0; i < cold->wait_count; i++) {
+        if (missing == NULL || cold->waits[i].missing == missing) {
+            answer_error(cold->waits[i].command, error, update);
+        } else {
+            cold->waits[left++] = cold->waits[i];
+        }
+    }
+    cold->wait_count = left;
+}
+
+void gs_cold_fail_all(struct gs_core *core, int error, struct gs_update *update) {
+    fail_waits(core, NULL, error, update);
+}
+
+int gs_cold_loaded(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
+    struct gs_cold *cold = &core->cold;
+    cold->arrivals++;
+    for (uint32_t i = 0; i < event->loaded.count; i++) {
+        const struct gs_core_loaded *item = &event->loaded.items[i];
+        struct gs_cell *cell = gs_cell_find(core, item->type, item->id);
+        if (cell == NULL || !cell->asked) {
+            continue; /* asked for by a core that is gone */
+        }
+        cell->asked = false;
+        cold->under_way--;
+        if (cell->aggregate != NULL) {
+            continue;
+        }
+        bool passes_by = cell->asked_by_index && !item->is_rebuilt;
+        int error = item->error != 0 ? item->error
+                    : passes_by      ? gs_indexes_pass(core, cell, item->state)
+                                     : warm(core, cell, item->state, item->is_rebuilt, item->level);
+        if (error == GS_ENOMEM) {
+            return error;
+        }
+        if (error != 0) {
+            core->stats.cold_failed++;
+            cell->unreadable = error != GS_ESTORE && error != GS_EOVERLOADED;
+            fail_waits(core, cell, error, update);
+            cold->retry_mono_ms = core->mono_ms + RETRY_MS;
+        }
+    }
+    return 0;
+}
+
+int gs_cold_go_on(struct gs_core *core, gs_cold_command_fn go_on, struct gs_update *update) {
+    struct gs_cold *cold = &core->cold;
+    struct gs_cold_wait *waits = cold->waits;
+    uint32_t count = cold->wait_count;
+    int error = 0;
+    cold->waits = NULL;
+    cold->wait_count = cold->wait_capacity = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        if (error != 0) {
+            answer_error(waits[i].command, error, update);
+        } else if (waits[i].missing->aggregate == NULL && waits[i].missing->asked) {
+            (void)hold(core, waits[i].command, waits[i].missing, update);
+        } else {
+            error = go_on(core, waits[i].command, update);
+        }
+    }
+    free(waits);
+    return error;
+}
+
+void gs_cold_close(struct gs_core *core) {
+    gs_evict_close(&core->cold.recent);
+    gs_evict_close(&core->cold.passing);
+    free(core->cold.wanted);
+    free(core->cold.waits);
+    core->cold = (struct gs_cold){0};
+}

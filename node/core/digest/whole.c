@@ -1,0 +1,69 @@
+#include "node/core/digest/whole.h"
+
+#include "node/core/peers/forms.h"
+#include "node/core/replica.h"
+#include "node/core/state/cells.h"
+
+#include <string.h>
+
+int gs_fingerprinted_add(struct gs_core *core, struct gs_cell *cell) {
+    struct gs_fingerprinted *fingerprinted = &core->digest.fingerprinted;
+    if (cell->has_fingerprint) {
+        return 0;
+    }
+    if (gs_array_grow(NULL, &fingerprinted->cells, fingerprinted->count, &fingerprinted->capacity, 8,
+                      sizeof *fingerprinted->cells) != 0) {
+        return GS_ENOMEM;
+    }
+    fingerprinted->cells[fingerprinted->count++] = (struct gs_fingerprinted_cell){.cell = cell};
+    cell->has_fingerprint = true;
+    return 0;
+}
+
+bool gs_whole_is_common(const struct gs_core *core) {
+    return core->config.reads < GS_FORM_FINGERPRINTS || gs_forms_who_is_too_old(core, GS_FORM_FINGERPRINTS) != NULL;
+}
+
+static int hash_whole(const struct gs_core *core, const struct gs_digest_tree *tree, const struct gs_cell *cell,
+                      gs_hash *ret_hash) {
+    struct gs_aggregate *read = NULL;
+    int error = cell->aggregate == NULL ? gs_cold_read(core, cell, &read) : 0;
+    if (error == 0) {
+        error = gs_digest_leaf_of(tree, cell->entry.key, read != NULL ? read : cell->aggregate, ret_hash);
+    }
+    gs_aggregate_free(read);
+    return error;
+}
+
+static int replace_leaf(const struct gs_core *core, struct gs_fingerprinted_cell *known, struct gs_digest_tree *tree) {
+    gs_digest_path path = gs_digest_path_of(tree->key, known->cell->entry.key);
+    struct gs_digest_leaf leaf;
+    if (!gs_digest_tree_find(tree, &path, &leaf)) {
+        return 0;
+    }
+    if (memcmp(&leaf.hash, &known->leaf, sizeof leaf.hash) != 0) {
+        int error = hash_whole(core, tree, known->cell, &known->whole);
+        if (error != 0) {
+            return error;
+        }
+        known->leaf = leaf.hash;
+    }
+    return gs_digest_tree_set(tree, &path, leaf.name, &known->whole);
+}
+
+int gs_whole_tree(struct gs_core *core, struct gs_digest_tree *ret_tree) {
+    const struct gs_fingerprinted *fingerprinted = &core->digest.fingerprinted;
+    struct gs_digest_tree tree;
+    int error = 0;
+    gs_digest_tree_share(&tree, &core->digest.tree);
+    tree.is_whole = true;
+    for (uint32_t i = 0; error == 0 && i < fingerprinted->count; i++) {
+        error = replace_leaf(core, &fingerprinted->cells[i], &tree);
+    }
+    if (error != 0) {
+        gs_digest_tree_close(&tree);
+        return error;
+    }
+    *ret_tree = tree;
+    return 0;
+}

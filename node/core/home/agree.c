@@ -1,0 +1,279 @@
+/* How a type changes to homes. Each member declares, in gs.homes/TYPE, what it has done:
+ *
+ *     KNOWS   it has read the schema that says "home"; it goes on writing
+ *     STOPS   all live members know: it writes no more to the type
+ *     OWNED   all live members have stopped: from here on the home writes, which has applied what they wrote before
+ *
+ * Who finds that somebody is at OWNED goes there, too: that was seen of all who lived then. A member that comes later
+ * is at none, and never wrote to the type. When the schema says "anywhere" again, each goes back to NONE, before it
+ * writes; a later change begins a new round, in which nothing counts that was declared in earlier ones. */
+#include "node/core/home/home.h"
+
+#include "node/core/origins/stable.h"
+#include "node/core/peers/forms.h"
+#include "node/core/replica.h"
+#include "node/core/rules/rules.h"
+#include "node/core/state/cells.h"
+#include "node/core/write/write.h"
+
+#include <globalstate/json.h>
+
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { KEY_TEXT_SIZE = 2 * GS_PUBLIC_KEY_SIZE + 1, LOOK_MS = 500 /* trust and membership may have changed */ };
+
+static struct gs_slice name_key(const gs_public_key *key, char ret_text[KEY_TEXT_SIZE]) {
+    sodium_bin2hex(ret_text, KEY_TEXT_SIZE, key->bytes, GS_PUBLIC_KEY_SIZE);
+    return gs_slice_make(ret_text, KEY_TEXT_SIZE - 1);
+}
+
+static struct gs_home_step_taken read_step(struct gs_slice value) {
+    struct gs_home_step_taken taken = {0};
+    struct gs_reader reader;
+    if (value.length == 0 || gs_value_kind(value) != GS_KIND_ARRAY) {
+        return taken;
+    }
+    gs_reader_init(&reader, value.bytes, value.length);
+    gs_read_array_exact(&reader, 2);
+    uint64_t round = gs_read_uint(&reader);
+    uint32_t step = gs_read_u32(&reader, GS_HOME_OWNED);
+    if (reader.error == 0) {
+        taken = (struct gs_home_step_taken){.round = round, .step = (enum gs_home_step)step};
+    }
+    return taken;
+}
+
+static bool is_greater(struct gs_home_step_taken a, struct gs_home_step_taken b) {
+    return a.round != b.round ? a.round > b.round : a.step > b.step;
+}
+
+/* All that was declared of the type, as a map; the caller closes it. */
+static int read_steps(const struct gs_core *core, struct gs_slice type, struct gs_buffer *ret_map) {
+    const struct gs_cell *cell = gs_cell_find(core, gs_slice_make(GS_HOMES_TYPE, strlen(GS_HOMES_TYPE)), type);
+    return cell != NULL && gs_aggregate_exists(cell->aggregate) ? gs_aggregate_write_value(cell->aggregate, ret_map)
+                                                                : 0;
+}
+
+const struct gs_home_type *gs_home_type_find(const struct gs_core *core, struct gs_slice type) {
+    return core->homes.types.count == 0 ? NULL : (const struct gs_home_type *)gs_table_find(&core->homes.types, type);
+}
+
+/* What the schema says is in force for this node once it has taken the step that the log has of it. */
+enum gs_home_step gs_home_step_of(const struct gs_core *core, struct gs_slice type) {
+    const struct gs_home_type *home = gs_home_type_find(core, type);
+    if (home != NULL && gs_home_is_only_told(home)) {
+        return GS_HOME_STOPS;
+    }
+    if (home == NULL || (!home->wanted && home->ours.step < GS_HOME_STOPS)) {
+        return GS_HOME_NONE;
+    }
+    bool current = home->ours.round == home->greatest.round;
+    if (current && home->ours.step == GS_HOME_OWNED) {
+        return GS_HOME_OWNED;
+    }
+    /* Others may write as homes already, or think that we have stopped: the next tick goes there. */
+    bool stopped = home->stopped_round > 0 && home->stopped_round == home->greatest.round;
+    if (home->wanted && (stopped || home->ours.step >= GS_HOME_STOPS || home->greatest.step == GS_HOME_OWNED)) {
+        return GS_HOME_STOPS;
+    }
+    return current ? home->ours.step : GS_HOME_NONE;
+}
+
+struct gs_home_type *gs_home_type_add(struct gs_core *core, struct gs_slice type) {
+    struct gs_home_type *home = calloc(1, sizeof *home + type.length);
+    if (home == NULL) {
+        return NULL;
+    }
+    memcpy(home->name, type.bytes, type.length);
+    home->entry.key = gs_slice_make(home->name, type.length);
+    if (gs_table_insert(&core->homes.types, &home->entry) != 0) {
+        free(home);
+        return NULL;
+    }
+    return home;
+}
+
+/* Names the live members that have not taken the step of this round, up to `max`; all of them count. */
+static uint32_t find_missing(const struct gs_core *core, struct gs_slice map, struct gs_home_step_taken wanted,
+                             uint32_t max, const char **ret_regions) {
+    uint32_t missing = 0;
+    for (uint32_t i = 0; i < core->config.trust->count; i++) {
+        const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
+        char key[KEY_TEXT_SIZE];
+        struct gs_home_step_taken taken = {0};
+        if (!gs_stable_counts(core, trusted)) {
+            continue;
+        }
+        taken = read_step(gs_map_get(map, (const char *)name_key(&trusted->key, key).bytes));
+        if (taken.round != wanted.round || taken.step < wanted.step) {
+            if (missing < max) {
+                ret_regions[missing] = trusted->region;
+            }
+            missing++;
+        }
+    }
+    return missing;
+}
+
+/* Steps are kept by key: what a lost life of ours declared may arrive late, and hide that this one has stopped. That is
+ * declared again with the next tick, and holds until then. After a start, that all know of the round says as much. */
+static void note_stop(const struct gs_core *core, struct gs_home_type *home, struct gs_slice map) {
+    if (home->ours.step >= GS_HOME_STOPS ||
+        (home->ours.step == GS_HOME_KNOWS && find_missing(core, map, home->ours, 0, NULL) == 0)) {
+        home->stopped_round = home->ours.round > home->stopped_round ? home->ours.round : home->stopped_round;
+    }
+}
+
+static int refresh(struct gs_core *core, struct gs_slice type) {
+    const struct gs_rules *rules = gs_rules_find(core, type);
+    struct gs_home_type *home = (struct gs_home_type *)gs_table_find(&core->homes.types, type);
+    struct gs_buffer steps = {0};
+    struct gs_reader reader;
+    char key[KEY_TEXT_SIZE];
+    bool wanted = rules != NULL && rules->at_home;
+    int error = read_steps(core, type, &steps);
+    if (error == 0 && home == NULL && (wanted || steps.length > 0)) {
+        home = gs_home_type_add(core, type);
+        error = home != NULL ? 0 : GS_ENOMEM;
+    }
+    if (error == 0 && home != NULL) {
+        struct gs_slice map = gs_slice_make(steps.bytes, steps.length);
+        home->wanted = wanted;
+        home->ours = read_step(gs_map_get(map, (const char *)name_key(&core->config.keys.public_key, key).bytes));
+        home->greatest = (struct gs_home_step_taken){0};
+        gs_reader_init(&reader, map.bytes, map.length);
+        for (uint32_t left = map.length > 0 ? gs_read_map(&reader, UINT32_MAX) : 0; left > 0; left--) {
+            gs_read_str(&reader, SIZE_MAX);
+            struct gs_home_step_taken taken = read_step(gs_read_value(&reader));
+            home->greatest = is_greater(taken, home->greatest) ? taken : home->greatest;
+        }
+        note_stop(core, home, map);
+        core->homes.look = true;
+        core->keepers.wanted = core->keepers.wanted || wanted;
+        core->waits.news = true;
+    }
+    gs_buffer_close(&steps);
+    return error;
+}
+
+int gs_homes_follow(struct gs_core *core, const struct gs_cell *cell) {
+    struct gs_slice type = gs_cell_type(cell);
+    return gs_slice_is(type, GS_SCHEMA_TYPE) || gs_slice_is(type, GS_HOMES_TYPE) ? refresh(core, gs_cell_id(cell)) : 0;
+}
+
+uint32_t gs_homes_missing(const struct gs_core *core, struct gs_slice type, uint32_t max, const char **ret_regions) {
+    const struct gs_home_type *home = gs_home_type_find(core, type);
+    struct gs_buffer steps = {0};
+    uint32_t missing = 0;
+    if (home != NULL && home->wanted && home->ours.step != GS_HOME_OWNED && read_steps(core, type, &steps) == 0) {
+        struct gs_home_step_taken wanted = home->ours;
+        wanted.step = wanted.step == GS_HOME_NONE ? GS_HOME_KNOWS : wanted.step;
+        wanted.round = home->greatest.round;
+        missing = find_missing(core, gs_slice_make(steps.bytes, steps.length), wanted, max, ret_regions);
+    }
+    gs_buffer_close(&steps);
+    return missing < max ? missing : max;
+}
+
+static int declare(struct gs_core *core, struct gs_slice type, struct gs_home_step_taken taken) {
+    static const char event_type[] = "gs.homes.step";
+    struct gs_buffer value = {0};
+    char key[KEY_TEXT_SIZE];
+    const struct gs_slice path = name_key(&core->config.keys.public_key, key);
+    gs_write_array(&value, 2);
+    gs_write_uint(&value, taken.round);
+    gs_write_uint(&value, taken.step);
+    const struct gs_op op = {
+        .kind = GS_OP_SET, .path = {.depth = 1, .names = &path}, .value = gs_slice_make(value.bytes, value.length)};
+    const struct gs_write_change change = {.aggregate_type = gs_slice_make(GS_HOMES_TYPE, strlen(GS_HOMES_TYPE)),
+                                           .aggregate_id = type,
+                                           .kind = GS_WRITE_OPS,
+                                           .ops = &op,
+                                           .op_count = 1};
+    const struct gs_write write = {.event_type = gs_slice_make(event_type, sizeof event_type - 1),
+                                   .internal = true,
+                                   .change_count = 1,
+                                   .changes = &change};
+    int error = value.failed != 0 ? GS_ENOMEM : gs_write_own(core, &write);
+    gs_buffer_close(&value);
+    return error;
+}
+
+/* The step to take next; the present one if there is none. */
+static struct gs_home_step_taken find_next(const struct gs_core *core, const struct gs_home_type *home,
+                                           struct gs_slice map) {
+    struct gs_home_step_taken ours = home->ours;
+    struct gs_home_step_taken greatest = home->greatest;
+    if (!home->wanted) {
+        ours.round = ours.step != GS_HOME_NONE && greatest.round > ours.round ? greatest.round : ours.round;
+        ours.step = GS_HOME_NONE;
+        return ours;
+    }
+    if (ours.round < greatest.round || ours.step == GS_HOME_NONE) {
+        bool left = ours.round > 0 && ours.round == greatest.round; /* this round is over for us */
+        ours.round = left || greatest.round == 0 ? greatest.round + 1 : greatest.round;
+        ours.step = !left && greatest.step == GS_HOME_OWNED ? GS_HOME_OWNED : GS_HOME_KNOWS;
+        return ours;
+    }
+    if (ours.step < GS_HOME_OWNED && (greatest.step == GS_HOME_OWNED || find_missing(core, map, ours, 0, NULL) == 0)) {
+        ours.step = greatest.step == GS_HOME_OWNED ? GS_HOME_OWNED : ours.step + 1;
+    }
+    return ours;
+}
+
+static int take_step(struct gs_core *core, struct gs_home_type *home) {
+    struct gs_buffer steps = {0};
+    int error = read_steps(core, home->entry.key, &steps);
+    struct gs_home_step_taken next = home->ours;
+    if (error == 0) {
+        next = find_next(core, home, gs_slice_make(steps.bytes, steps.length));
+    }
+    gs_buffer_close(&steps);
+    bool moves = next.round != home->ours.round || next.step != home->ours.step;
+    return error == 0 && moves ? declare(core, home->entry.key, next) : error;
+}
+
+bool gs_homes_may_decide(const struct gs_core *core) {
+    return core->self != NULL && !core->waiting_for_peers && !core->closings.self_ended && !core->retired &&
+           !core->must_reload && !core->halted && !core->bootstrap.active;
+}
+
+int gs_homes_tick(struct gs_core *core) {
+    struct gs_homes *homes = &core->homes;
+    bool due = homes->look || core->mono_ms >= homes->look_mono_ms;
+    int error = 0;
+    if (homes->types.count == 0 || !due || core->store_away || !gs_homes_may_decide(core)) {
+        return 0;
+    }
+    homes->look = false;
+    homes->look_mono_ms = core->mono_ms + LOOK_MS;
+    for (struct gs_table_entry *it = gs_table_next(&homes->types, NULL); it != NULL && error == 0;
+         it = gs_table_next(&homes->types, it)) {
+        error = take_step(core, (struct gs_home_type *)it);
+    }
+    error = error == GS_EBUSY || error == GS_EINVAL ? 0 : error; /* another time */
+    return error != 0 ? error : gs_homes_end_some(core);
+}
+
+uint64_t gs_homes_deadline(const struct gs_core *core) {
+    const struct gs_homes *homes = &core->homes;
+    if (homes->types.count == 0 || core->store_away || !gs_homes_may_decide(core)) {
+        return UINT64_MAX; /* what is due stays so, and is no reason to be called */
+    }
+    uint64_t look = homes->look ? core->mono_ms : homes->look_mono_ms;
+    uint64_t serve = homes->ask_count == 0 ? UINT64_MAX : homes->serve_mono_ms;
+    return look < serve ? look : serve;
+}
+
+int gs_homes_admit(const struct gs_core *core, struct gs_slice type, bool at_home, struct gs_problem *problem) {
+    const char *region = at_home ? gs_forms_who_is_too_old(core, GS_FORM_HOMES) : NULL;
+    if (at_home && type.length > GS_HOME_TYPE_MAX) {
+        return gs_problem_set(problem, GS_EINVAL, "/writes", "\"home\" is for types whose names have at most %d bytes",
+                              GS_HOME_TYPE_MAX);
+    }
+    return region == NULL ? 0
+                          : gs_problem_set(problem, GS_EOLDREGION, "/writes",
+                                           "%s runs a version without homes of aggregates", region);
+}

@@ -1,0 +1,356 @@
+/* Writes whose homes are elsewhere: whom to ask, how long to wait, and what to say when nothing can come. */
+#include "node/core/exchange/update.h"
+#include "node/core/home/home.h"
+#include "node/core/origins/registry.h"
+#include "node/core/peers/clocks.h"
+#include "node/core/peers/forms.h"
+#include "node/core/peers/members.h"
+#include "node/core/peers/peer.h"
+#include "node/core/replica.h"
+#include "node/core/state/cells.h"
+#include "node/core/waits/waits.h"
+
+#include <stdio.h>
+#include <string.h>
+
+enum {
+    HLC_TEXT_SIZE = 25,
+    NAME_SHOWN = 40,
+    GONE_MS = 3000 /* who was last heard of so long ago is not waited for */
+};
+
+/* The home of one aggregate that a write changes. */
+struct home {
+    struct gs_slice type, id;
+    const struct gs_origin_state *holder; /* who is to be asked; NULL: nobody, it comes by itself */
+    bool here;
+    bool away;     /* it cannot come now, … */
+    bool gone;     /* … and will not in a moment */
+    char why[160]; /* … or has not yet */
+    struct gs_home_shown shown;
+    uint64_t patience_mono_ms; /* what is silent or away is waited for until then */
+};
+
+/* The homes of some writes. */
+struct gathering {
+    struct gs_core *core;
+    struct gs_command *command;
+    uint32_t missing;      /* that may come */
+    uint64_t who;          /* … and are with whom, as one number */
+    uint64_t names;        /* gs_wait.homes_names */
+    uint64_t look_mono_ms; /* gs_wait.look_mono_ms */
+    bool refused;          /* one cannot come: its write has an error */
+    uint32_t failed;       /* … which is this one */
+};
+
+struct gs_home_shown gs_home_show_away(const struct gs_core *core, const struct gs_origin_state *holder) {
+    const struct gs_member_entry *member = gs_members_find(core, &holder->key);
+    struct gs_home_shown shown = {0};
+    if (member != NULL && member->news_mono_ms != 0) {
+        shown.heard_ms = core->now_ms - (core->mono_ms - member->news_mono_ms);
+    }
+    snprintf(shown.region, sizeof shown.region, "%s", holder->region);
+    return shown;
+}
+
+static void say_silent(const struct gs_core *core, const struct gs_origin_state *holder, struct home *home) {
+    char since[HLC_TEXT_SIZE] = "this region was started";
+    home->away = true;
+    home->shown = gs_home_show_away(core, holder);
+    if (home->shown.heard_ms != 0) {
+        home->gone = core->now_ms - home->shown.heard_ms >= GONE_MS;
+        gs_hlc_format(gs_hlc_from_ms(home->shown.heard_ms), since);
+    }
+    snprintf(home->why, sizeof home->why, "its home %s has not been heard of since %s", holder->region, since);
+}
+
+/* Whoever is asked has a moment to show that he is there, and again after each word. */
+static void look_at_region(const struct gathering *gathering, const struct gs_origin_state *holder, struct home *home) {
+    const struct gs_core *core = gathering->core;
+    const struct gs_peer_state *peer = gs_members_link(core, &holder->key);
+    bool linked = peer != NULL && gs_detector_hears(core, peer) && gs_forms_may_send(core, &holder->key, GS_FORM_HOMES);
+    home->holder = holder;
+    if (linked && peer->heard_mono_ms + GS_HOME_SILENCE_MS > home->patience_mono_ms) {
+        home->patience_mono_ms = peer->heard_mono_ms + GS_HOME_SILENCE_MS;
+    }
+    if (!linked || core->mono_ms >= home->patience_mono_ms) {
+        say_silent(core, holder, home);
+    }
+}
+
+/* Nobody holds it: it is its keeper's to make. */
+static int look_at_keeper(const struct gathering *gathering, struct home *home) {
+    struct gs_core *core = gathering->core;
+    struct gs_keeper keeper;
+    gs_keeper_find(core, home->type, home->id, &keeper);
+    if (!keeper.draws) {
+        home->away = !keeper.soon;
+        snprintf(home->why, sizeof home->why, "%s", keeper.why);
+    } else if (keeper.origin != core->self) {
+        look_at_region(gathering, keeper.origin, home);
+    } else {
+        int error = gs_home_begin(core, home->type, home->id);
+        home->here = error == 0;
+        return error == GS_EBUSY || error == GS_EINVAL ? 0 : error;
+    }
+    return 0;
+}
+
+static int look_at(const struct gathering *gathering, struct home *home) {
+    struct gs_core *core = gathering->core;
+    uint64_t since = gathering->command->waiting.home_mono_ms;
+    home->patience_mono_ms = (since != 0 ? since : core->mono_ms) + GS_HOME_SILENCE_MS;
+    if (gs_home_step_of(core, home->type) == GS_HOME_STOPS) {
+        const char *region = "";
+        if (gs_home_is_only_told(gs_home_type_find(core, home->type))) {
+            snprintf(home->why, sizeof home->why, "this region has not caught up with the others yet");
+        } else if (gs_homes_missing(core, home->type, 1, &region) > 0) {
+            snprintf(home->why, sizeof home->why, "region %s has not agreed yet that the type has homes", region);
+        }
+        return 0;
+    }
+    const struct gs_origin_state *holder = NULL;
+    int error = gs_home_holder(core, home->type, home->id, &holder);
+    if (error == GS_EBUSY) {
+        snprintf(home->why, sizeof home->why, "nothing has arrived yet of the region that is its home");
+        return 0;
+    }
+    if (error != 0) {
+        home->away = home->gone = true;
+        snprintf(home->why, sizeof home->why, "this region cannot read who its home is");
+        return 0;
+    }
+    home->here = holder != NULL && holder == core->self;
+    if (holder == NULL) {
+        return look_at_keeper(gathering, home);
+    }
+    if (!home->here && gs_registry_is_present(core, holder)) {
+        look_at_region(gathering, holder, home);
+    } else if (!home->here) {
+        home->away = holder->closed == 0;
+        if (home->away) {
+            home->shown = gs_home_show_away(core, holder);
+        }
+        snprintf(home->why, sizeof home->why, "it passes on when an earlier life of its home %s has ended",
+                 holder->region);
+    }
+    return 0;
+}
+
+/* What is away may be back in a moment: a link that broke is made again at once. */
+static bool may_come(const struct gs_core *core, const struct home *home) {
+    return !home->away || (!home->gone && core->mono_ms < home->patience_mono_ms);
+}
+
+bool gs_homes_have_room(const struct gs_core *core, const struct gs_command *command) {
+    uint32_t most = command->waits_max * GS_HOME_WAITS_SHARE;
+    most = most < GS_HOME_WAITS_LEAST ? GS_HOME_WAITS_LEAST : most;
+    return !core->waits.shut && core->waits.count < GS_WAITS_MAX && core->waits.count < most;
+}
+
+static bool may_wait(const struct gs_core *core, const struct gs_command *command) {
+    return gs_homes_have_room(core, command) && core->mono_ms < command->waiting.home_until_mono_ms;
+}
+
+static void refuse(struct gathering *gathering, uint32_t index, const struct home *home) {
+    struct gs_write_result *result = &gathering->command->results[index];
+    const char *busy = gs_homes_have_room(gathering->core, gathering->command)
+                           ? "other regions were before this one for too long"
+                           : "no more requests can wait for homes here";
+    gathering->refused = true;
+    gathering->failed = index;
+    gathering->core->homes.refused++;
+    result->error = GS_EHOME;
+    result->home = home->shown;
+    gs_problem_set(&result->problem, GS_EHOME, "", "%.*s/%.*s was not changed: %s",
+                   home->type.length < NAME_SHOWN ? (int)home->type.length : NAME_SHOWN, (const char *)home->type.bytes,
+                   home->id.length < NAME_SHOWN ? (int)home->id.length : NAME_SHOWN, (const char *)home->id.bytes,
+                   home->why[0] != '\0' ? home->why : busy);
+}
+
+/* True if the change is about an aggregate that has a home: itself, or the one whose home it moves. */
+static bool is_concerned(const struct gs_core *core, const struct gs_write_change *change, struct home *ret_home) {
+    *ret_home = (struct home){.type = change->aggregate_type, .id = change->aggregate_id};
+    (void)gs_home_names(change->aggregate_type, &ret_home->type);
+    return gs_home_step_of(core, ret_home->type) >= GS_HOME_STOPS;
+}
+
+static void count_missing(struct gathering *gathering, const struct home *home) {
+    uint8_t name[16];
+    uint64_t part = 0;
+    const gs_origin nobody = {0};
+    const gs_origin *holder = home->holder != NULL ? &home->holder->origin : &nobody;
+    gs_hash16("gs-home-v1", holder->bytes, GS_ORIGIN_SIZE, home->id.bytes, home->id.length, name);
+    memcpy(&part, name, sizeof part);
+    gathering->missing++;
+    gathering->who ^= part;
+    if (home->patience_mono_ms > gathering->core->mono_ms && home->patience_mono_ms < gathering->look_mono_ms) {
+        gathering->look_mono_ms = home->patience_mono_ms;
+    }
+}
+
+static int look_at_write(struct gathering *gathering, uint32_t index) {
+    const struct gs_write *write = &gathering->command->writes[index];
+    int error = 0;
+    for (uint32_t i = 0; i < write->change_count && error == 0 && !gathering->refused; i++) {
+        struct home home;
+        if (!is_concerned(gathering->core, &write->changes[i], &home)) {
+            continue;
+        }
+        error = look_at(gathering, &home);
+        gathering->command->results[index].at_home = true;
+        gathering->names |= UINT64_C(1) << gs_home_name(home.type, home.id) % 64;
+        if (error == 0 && !home.here &&
+            !(may_come(gathering->core, &home) && may_wait(gathering->core, gathering->command))) {
+            refuse(gathering, index, &home);
+        } else if (error == 0 && !home.here) {
+            count_missing(gathering, &home);
+        }
+    }
+    return error;
+}
+
+static int ask(const struct gathering *gathering, const struct home *home, struct gs_update *update) {
+    struct gs_core *core = gathering->core;
+    const struct gs_peer_state *peer = gs_members_link(core, &home->holder->key);
+    if (peer == NULL) { /* the link is on its way back */
+        return 0;
+    }
+    const struct gs_home_question question = {.asker = core->self->origin,
+                                              .since_ms = gathering->command->waiting.since_ms,
+                                              .type = home->type,
+                                              .id = home->id};
+    struct gs_buffer message = {0};
+    gs_message_write_home(&question, &message);
+    return gs_update_send(update, peer->id, &message);
+}
+
+static int ask_for_write(struct gathering *gathering, uint32_t index, struct gs_update *update) {
+    const struct gs_write *write = &gathering->command->writes[index];
+    int error = 0;
+    for (uint32_t i = 0; i < write->change_count && error == 0; i++) {
+        struct home home;
+        if (is_concerned(gathering->core, &write->changes[i], &home)) {
+            error = look_at(gathering, &home);
+            error =
+                error == 0 && !home.here && !home.away && home.holder != NULL ? ask(gathering, &home, update) : error;
+        }
+    }
+    return error;
+}
+
+/* Who is asked answers the ping, too: so a region that has gone is noticed while its link still stands. */
+static int ping_all(struct gs_core *core, struct gs_update *update) {
+    int error = 0;
+    for (uint32_t i = 0; i < core->peer_count && error == 0; i++) {
+        struct gs_buffer message = {0};
+        gs_message_write_ping(false, gs_clocks_stamp(core), &message);
+        error = gs_update_send(update, core->peers[i].id, &message);
+    }
+    return error;
+}
+
+/* At once where a home has moved, or is missing for the first time; else, and those of later writes, now and then. */
+static int ask_for_all(struct gathering *gathering, uint32_t first, uint32_t end, struct gs_update *update) {
+    struct gs_core *core = gathering->core;
+    struct gs_command *command = gathering->command;
+    bool again = core->mono_ms >= command->waiting.home_ask_mono_ms;
+    int error = 0;
+    if (!again && gathering->who == command->waiting.home_who) {
+        return 0;
+    }
+    for (uint32_t i = first; i < (again ? command->write_count : end) && error == 0; i++) {
+        error = ask_for_write(gathering, i, update);
+    }
+    command->waiting.home_who = gathering->who;
+    if (again) {
+        command->waiting.home_ask_mono_ms = core->mono_ms + GS_WAIT_LOOK_MS;
+        error = error != 0 ? error : ping_all(core, update);
+    }
+    return error;
+}
+
+int gs_homes_gather(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end,
+                    enum gs_home_ready *ret_ready, uint32_t *ret_failed, struct gs_update *update) {
+    struct gathering gathering = {.core = core, .command = command, .look_mono_ms = UINT64_MAX};
+    int error = 0;
+    if (command->waiting.home_counted_mono_ms != 0) {
+        core->homes.waited_ms += core->mono_ms - command->waiting.home_counted_mono_ms;
+        command->waiting.home_counted_mono_ms = 0;
+    }
+    *ret_ready = GS_HOME_HERE;
+    for (uint32_t i = first; i < end && error == 0 && !gathering.refused; i++) {
+        error = core->homes.types.count > 0 ? look_at_write(&gathering, i) : 0;
+    }
+    if (gathering.refused) {
+        *ret_ready = GS_HOME_AWAY;
+        *ret_failed = gathering.failed;
+    }
+    if (error != 0 || gathering.refused || gathering.missing == 0) {
+        return error;
+    }
+    error = ask_for_all(&gathering, first, end, update);
+    if (command->waiting.home_mono_ms == 0) {
+        command->waiting.home_mono_ms = core->mono_ms;
+        core->homes.waits++;
+    }
+    command->waiting.home_counted_mono_ms = core->mono_ms;
+    command->waiting.next = first;
+    const struct gs_wait wait = {
+        .command = command, .homes_end = end, .homes_names = gathering.names, .look_mono_ms = gathering.look_mono_ms};
+    *ret_ready = GS_HOME_COMING;
+    return error != 0 ? error : gs_waits_add(core, &wait, update);
+}
+
+uint32_t gs_homes_waiting(const struct gs_core *core) {
+    uint32_t count = 0;
+    for (uint32_t i = 0; core->homes.types.count > 0 && i < core->waits.count; i++) {
+        count += core->waits.list[i].homes_end > 0 || core->waits.list[i].reads ? 1 : 0;
+    }
+    return count;
+}
+
+/* A logical clock: by the time alone, regions whose clocks are behind would always be first. */
+uint64_t gs_homes_turn_ms(const struct gs_core *core) {
+    return core->now_ms > core->homes.latest_since_ms ? core->now_ms : core->homes.latest_since_ms + 1;
+}
+
+static bool comes_before(const struct gs_core *core, const struct gs_command *ours, const gs_origin *asker,
+                         uint64_t since_ms) {
+    uint64_t since = ours->waiting.since_ms;
+    return since != since_ms ? since < since_ms : gs_origin_compare(&core->self->origin, asker) < 0;
+}
+
+static bool needs(const struct gs_core *core, const struct gs_write *write, const struct gs_home_ask *asked) {
+    for (uint32_t i = 0; i < write->change_count; i++) {
+        struct home home;
+        if (is_concerned(core, &write->changes[i], &home) && gs_slice_compare(home.id, gs_home_ask_id(asked)) == 0 &&
+            gs_slice_compare(home.type, gs_home_ask_type(asked)) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool gs_homes_wants(const struct gs_core *core, const struct gs_home_ask *asked, bool *ret_first) {
+    bool wanted = false;
+    /* What is written in parts, and has begun, cannot be refused any more. */
+    for (uint32_t i = 0; i < core->backlog_count && !wanted; i++) {
+        const struct gs_command *command = core->backlog[(core->backlog_head + i) % core->backlog_capacity];
+        wanted = command->in_parts && needs(core, &command->writes[0], asked);
+    }
+    *ret_first = wanted;
+    for (uint32_t i = 0; i < core->waits.count && !*ret_first; i++) {
+        const struct gs_wait *wait = &core->waits.list[i];
+        if ((wait->homes_names >> asked->name % 64 & 1) == 0) {
+            continue;
+        }
+        for (uint32_t j = wait->command->waiting.next; j < wait->homes_end && !*ret_first; j++) {
+            if (needs(core, &wait->command->writes[j], asked)) {
+                wanted = true;
+                *ret_first = comes_before(core, wait->command, &asked->asker, asked->since_ms);
+            }
+        }
+    }
+    return wanted;
+}

@@ -1,0 +1,210 @@
+/* One owner at a time: of types whose schema says "writes":"home" each aggregate has one region that decides about it,
+ * its *home*. README.md has the argument that there are never two.
+ *
+ * A home is a right that exists once: a bounded counter of 1 in the aggregate gs.home.TYPE/ID, which an origin holds,
+ * transfers and inherits as it does all rights (globalstate/rights.h). Who holds it has applied all that was ever
+ * written to the aggregate. What nobody has written to yet is its keeper's (node/core/peers/keepers.h).
+ *
+ * A write that comes to another region waits while its region takes the home over, and is then judged and carried out
+ * here, as all others are (gather.c). So a home follows its use. Who is asked gives it at once (asked.c), but
+ *   - not while a client waits here that came earlier: of two writes that need the same homes the older one gets all of
+ *     them first, so none waits for ever, and no two for each other;
+ *   - where two regions take a home from each other again and again it stays longer with each: GS_HOME_STAY_MS, doubled
+ *     up to two times. All that wait for it meanwhile are carried out together.
+ *
+ * A type changes to homes in three steps that each member declares (agree.c); types without them cost nothing. */
+#ifndef GS_NODE_CORE_HOME_H
+#define GS_NODE_CORE_HOME_H
+
+#include "gossip/ask_message.h"
+#include "node/core/exchange/command.h"
+#include "node/core/tools/table.h"
+
+struct gs_cell;
+struct gs_core;
+struct gs_origin_state;
+struct gs_peer_state;
+struct gs_update;
+
+/* Who holds the home of TYPE/ID: gs.home.TYPE/ID, in its bounded counter /home. */
+#define GS_HOME_PREFIX "gs.home."
+/* How far each member is with the change of a type: gs.homes/TYPE, {"KEY": [round, step]}. */
+#define GS_HOMES_TYPE "gs.homes"
+
+enum {
+    GS_HOME_TYPE_MAX = GS_ID_BYTES_MAX - 8, /* bytes of a type's name that can have homes */
+    GS_HOME_WAIT_MS = 3000,                 /* a write waits for its homes no longer */
+    GS_HOME_SILENCE_MS = 900,               /* a region that says nothing for so long while it is asked is away */
+    GS_HOME_STAY_MS = 50,
+    GS_HOME_STAY_LEVELS = 3,
+    GS_HOME_WAITS_SHARE = 3,  /* so many times as many requests may wait for homes as for other things … */
+    GS_HOME_WAITS_LEAST = 64, /* … but always these */
+    GS_HOME_BACK_MS = 1500,   /* a home that comes back within that was taken from another one who uses it, too */
+    GS_HOME_ASKS_MAX = 4096,
+    GS_HOME_TOLD_MAX = 4096, /* types that are taken on a peer's word */
+    GS_HOME_MOVES_KEPT = 4096,
+    GS_HOME_ENDED_MAX = 4096,
+    GS_HOME_END_MS = 1000 /* after it was deleted: it may be made anew at once */
+};
+
+/* How far this node is with the change of a type. */
+enum gs_home_step {
+    GS_HOME_NONE,  /* writes go on in all regions */
+    GS_HOME_KNOWS, /* … but this one is ready */
+    GS_HOME_STOPS, /* no writes here, until all have stopped */
+    GS_HOME_OWNED  /* each aggregate has its home */
+};
+
+struct gs_home_step_taken {
+    uint64_t round; /* a type that goes back to "anywhere", and then to "home" again, begins a new one; 0: never */
+    enum gs_home_step step;
+};
+
+struct gs_home_type {
+    struct gs_table_entry entry; /* key: the type */
+    bool wanted;                 /* the schema says "home" */
+    struct gs_home_step_taken ours;
+    struct gs_home_step_taken greatest; /* of all */
+    uint64_t stopped_round;             /* the last one in which this node has stopped writing; 0: none */
+    uint64_t told_round;                /* a peer has said that it has homes in this one; 0: none has */
+    char name[];
+};
+
+/* A region wants a home of ours, or one that is on its way to us. */
+struct gs_home_ask {
+    gs_origin asker;
+    uint64_t since_ms; /* wall clock: when its client came */
+    uint64_t until_mono_ms;
+    uint64_t name; /* gs_home_name */
+    uint8_t type_length, id_length;
+    char names[2 * GS_ID_BYTES_MAX]; /* type, id */
+};
+
+/* An aggregate that was deleted here, which is its home. */
+struct gs_home_ended {
+    uint64_t due_mono_ms;
+    uint8_t type_length, id_length;
+    char names[2 * GS_ID_BYTES_MAX];
+};
+
+/* When a home came or went last; one forgets another now and then, which only lets a home go too early. */
+struct gs_home_moves {
+    uint64_t name;
+    uint8_t level;
+    uint64_t came_mono_ms, went_mono_ms;
+};
+
+struct gs_homes {
+    struct gs_table types; /* those with homes, or that had them */
+    bool look;             /* somebody has taken a step, or a schema is another one */
+    uint64_t look_mono_ms;
+    struct gs_home_ask *asks; /* owned; GS_HOME_ASKS_MAX of them, or NULL */
+    uint32_t ask_count;
+    bool serve;                  /* one of them may be due, … */
+    uint64_t serve_mono_ms;      /* … or is from then on */
+    struct gs_home_moves *moves; /* owned; GS_HOME_MOVES_KEPT, or NULL */
+    struct gs_home_ended *ended; /* owned; a ring of GS_HOME_ENDED_MAX, or NULL: what does not fit keeps its home */
+    uint32_t ended_head, ended_count;
+    uint64_t questions;       /* of the newest state, ever */
+    uint64_t latest_since_ms; /* of all who have asked: clients that come here now stand behind them */
+    uint64_t came, went, inherited, refused, waits, waited_ms; /* since the start */
+};
+
+/* agree.c */
+/* A cell has changed that may be a schema, or the steps of a type. 0 or GS_ENOMEM. */
+int gs_homes_follow(struct gs_core *core, const struct gs_cell *cell);
+/* Takes the next step of each type. 0 or a failure of the core. */
+int gs_homes_tick(struct gs_core *core);
+uint64_t gs_homes_deadline(const struct gs_core *core);
+/* The type's state here, or NULL: it never had homes. */
+const struct gs_home_type *gs_home_type_find(const struct gs_core *core, struct gs_slice type);
+/* A type that is not there yet; the core's. NULL when out of memory. */
+struct gs_home_type *gs_home_type_add(struct gs_core *core, struct gs_slice type);
+/* False while this node does not know whether its life goes on, or knows that it does not. */
+bool gs_homes_may_decide(const struct gs_core *core);
+/* How far this node is with it: who writes looks at this, not at the schema. */
+enum gs_home_step gs_home_step_of(const struct gs_core *core, struct gs_slice type);
+/* The regions that are behind with the type's next step: up to `max` names, static until the trust file changes. */
+uint32_t gs_homes_missing(const struct gs_core *core, struct gs_slice type, uint32_t max, const char **ret_regions);
+/* Whether a schema of the type may say "home": 0, or GS_EINVAL, GS_EOLDREGION with a problem. */
+int gs_homes_admit(const struct gs_core *core, struct gs_slice type, bool at_home, struct gs_problem *problem);
+
+/* told.c */
+/* A link is up: the peer hears which types have homes. 0 or GS_ENOMEM, as the next one. */
+int gs_homes_tell(const struct gs_core *core, const struct gs_peer_state *peer, struct gs_update *update);
+int gs_homes_told(struct gs_core *core, const struct gs_owned_word *word);
+/* True if the type has homes, and our log does not say so yet. */
+bool gs_home_is_only_told(const struct gs_home_type *home);
+
+/* record.c */
+/* The type and id of the aggregate whose home this one is; false: it is no such aggregate. */
+bool gs_home_names(struct gs_slice record_type, struct gs_slice *ret_type);
+/* The aggregate that says who holds the home; NULL: nobody ever did. */
+struct gs_cell *gs_home_record(const struct gs_core *core, struct gs_slice type, struct gs_slice id);
+/* Who holds it; NULL: nobody. 0; GS_EBUSY: an origin does whose log has not begun here yet, as after a crash of this
+ * node; or why a record that is not in memory could not be read. */
+int gs_home_holder(struct gs_core *core, struct gs_slice type, struct gs_slice id,
+                   const struct gs_origin_state **ret_holder);
+/* True if this node may write to the aggregate by itself: it is its home, or the type has none. */
+bool gs_home_is_here(struct gs_core *core, struct gs_slice type, struct gs_slice id);
+/* The name of the home's region, for the state document; NULL: none is known, or the type has no homes. */
+const char *gs_home_region(struct gs_core *core, struct gs_slice type, struct gs_slice id);
+/* A number for it; two homes may have the same, which nothing depends on but who waits a moment longer. */
+uint64_t gs_home_name(struct gs_slice type, struct gs_slice id);
+/* Events of ours: the home is ours, which was nobody's and ours to take; it is the other origin's, and was ours. 0,
+ * GS_EBUSY: another time, or a failure of the core. */
+int gs_home_begin(struct gs_core *core, struct gs_slice type, struct gs_slice id);
+int gs_home_give(struct gs_core *core, struct gs_slice type, struct gs_slice id, const gs_origin *to);
+/* The aggregate is deleted, and its home is nobody's again: who makes it anew asks the keeper. */
+int gs_home_end(struct gs_core *core, struct gs_slice type, struct gs_slice id);
+
+/* gather.c */
+enum gs_home_ready {
+    GS_HOME_HERE,
+    GS_HOME_COMING, /* the command waits for them, and is taken */
+    GS_HOME_AWAY    /* a write was refused: its result says why */
+};
+/* Whether this region is the home of all that the writes from `first` to `end` change. The others are asked for; so are
+ * those of the later writes. `*ret_failed`: the write that was refused. 0 or a failure of the core. */
+int gs_homes_gather(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end,
+                    enum gs_home_ready *ret_ready, uint32_t *ret_failed, struct gs_update *update);
+/* True if a client waits here for the home that somebody has asked for; `*ret_first`: and came before him. */
+bool gs_homes_wants(const struct gs_core *core, const struct gs_home_ask *asked, bool *ret_first);
+/* The place in line of a client that comes now: the time, but behind all who have asked, whatever their clocks say. */
+uint64_t gs_homes_turn_ms(const struct gs_core *core);
+/* True if one more request may wait for a home. */
+bool gs_homes_have_room(const struct gs_core *core, const struct gs_command *command);
+/* How many requests do. */
+uint32_t gs_homes_waiting(const struct gs_core *core);
+/* The region of a home that is away, and when it was heard last. */
+struct gs_home_shown gs_home_show_away(const struct gs_core *core, const struct gs_origin_state *holder);
+
+/* newest.c */
+/* True if a read of the newest state waits for what its home has written, or was refused: it is taken. `*ret_error`: 0
+ * or a failure of the core. */
+bool gs_home_holds_read(struct gs_core *core, struct gs_command *command, struct gs_update *update, int *ret_error);
+int gs_home_head_word(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_head_word *word,
+                      struct gs_update *update);
+
+/* show.c: GS_COMMAND_HOME */
+int gs_home_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
+
+/* asked.c */
+struct gs_slice gs_home_ask_type(const struct gs_home_ask *ask);
+struct gs_slice gs_home_ask_id(const struct gs_home_ask *ask);
+int gs_home_asked(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_home_question *question);
+/* Gives what was asked for and may go. After the commands that wait. 0 or a failure of the core. */
+int gs_homes_serve(struct gs_core *core);
+/* A delta was applied: a home may have come or gone. 0 or GS_ENOMEM. */
+int gs_homes_notice(struct gs_core *core, const struct gs_cell *record, const struct gs_delta *delta);
+void gs_homes_close(struct gs_core *core);
+
+/* ended.c */
+/* An aggregate has changed. 0 or GS_ENOMEM. */
+int gs_homes_look_at(struct gs_core *core, const struct gs_cell *cell);
+/* A write has got its homes, and has changed nothing: they may be those of nothing. 0 or GS_ENOMEM. */
+int gs_homes_look_at_unused(struct gs_core *core, const struct gs_write *write);
+/* Gives up the homes of aggregates that are gone. 0 or a failure of the core. */
+int gs_homes_end_some(struct gs_core *core);
+
+#endif

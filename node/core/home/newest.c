@@ -1,0 +1,141 @@
+/* Reads of the newest state: the home says how far it has written, and the read waits until that is here. Whoever is
+ * asked and is not the home any more has given it away by then, and the read goes on to where it went. */
+#include "node/core/exchange/update.h"
+#include "node/core/home/home.h"
+#include "node/core/origins/registry.h"
+#include "node/core/peers/forms.h"
+#include "node/core/peers/members.h"
+#include "node/core/peers/peer.h"
+#include "node/core/replica.h"
+#include "node/core/waits/waits.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* The home said so much: is it here? */
+static bool has_arrived(const struct gs_core *core, const struct gs_command *command) {
+    const struct gs_newest *newest = &command->newest;
+    return newest->said.seq > 0 && gs_vector_seq(&core->applied, &newest->said.origin) >= newest->said.seq;
+}
+
+/* Who decides about it, or would; NULL: that is not known here. */
+static const struct gs_origin_state *find_home(struct gs_core *core, const struct gs_read_key *key) {
+    const struct gs_origin_state *home = NULL;
+    struct gs_keeper keeper = {0};
+    if (gs_home_step_of(core, key->aggregate_type) == GS_HOME_OWNED &&
+        gs_home_holder(core, key->aggregate_type, key->aggregate_id, &home) == 0 && home == NULL) {
+        gs_keeper_find(core, key->aggregate_type, key->aggregate_id, &keeper);
+        home = keeper.draws ? keeper.origin : NULL;
+    }
+    return home;
+}
+
+/* The home's own events are not all: it may have got the home back since its last one, with what others wrote. That is
+ * here if we know it as the home, or have an event that it wrote after its answer. */
+static bool is_newest(const struct gs_core *core, const struct gs_command *command,
+                      const struct gs_origin_state *home) {
+    const struct gs_head *said = &command->newest.said;
+    if (home == core->self) {
+        return gs_homes_may_decide(core);
+    }
+    bool is_known = home != NULL && gs_origin_equal(&home->origin, &said->origin);
+    return command->newest.is_home && has_arrived(core, command) &&
+           (is_known || gs_vector_seq(&core->applied, &said->origin) > said->seq);
+}
+
+static int refuse(struct gs_core *core, struct gs_command *command, const struct gs_origin_state *home,
+                  struct gs_update *update) {
+    core->homes.refused++;
+    command->error = GS_EHOME;
+    command->newest.home = home != NULL ? gs_home_show_away(core, home) : (struct gs_home_shown){0};
+    gs_problem_set(&command->problem, GS_EHOME, "newest", "its home %s does not answer; without newest it can be read",
+                   home != NULL ? home->region : "(not agreed yet)");
+    return gs_update_answer(update, command);
+}
+
+/* Always under one number: an answer counts however long its way was. */
+static int ask(struct gs_core *core, struct gs_command *command, const struct gs_peer_state *peer,
+               struct gs_update *update) {
+    struct gs_buffer message = {0};
+    struct gs_newest *newest = &command->newest;
+    newest->ask_mono_ms = core->mono_ms + GS_WAIT_LOOK_MS;
+    const struct gs_head_word word = {.asks = true,
+                                      .number = newest->number,
+                                      .type = command->keys[0].aggregate_type,
+                                      .id = command->keys[0].aggregate_id};
+    gs_message_write_head(&word, &message);
+    return gs_update_send(update, peer->id, &message);
+}
+
+/* True: the command is taken. */
+bool gs_home_holds_read(struct gs_core *core, struct gs_command *command, struct gs_update *update, int *ret_error) {
+    struct gs_newest *newest = &command->newest;
+    *ret_error = 0;
+    if (!newest->wanted || gs_home_step_of(core, command->keys[0].aggregate_type) < GS_HOME_STOPS) {
+        return false;
+    }
+    const struct gs_origin_state *home = find_home(core, &command->keys[0]);
+    if (is_newest(core, command, home)) {
+        newest->wanted = false; /* it may come by again, when its state has been loaded */
+        return false;
+    }
+    if (newest->number == 0) {
+        newest->number = ++core->homes.questions;
+        newest->since_mono_ms = core->mono_ms;
+        newest->until_mono_ms =
+            core->mono_ms + (command->wait_ms > GS_HOME_WAIT_MS ? command->wait_ms : GS_HOME_WAIT_MS);
+    }
+    const struct gs_peer_state *peer = home != NULL ? gs_members_link(core, &home->key) : NULL;
+    bool able =
+        peer != NULL && gs_registry_is_present(core, home) && gs_forms_may_send(core, &home->key, GS_FORM_HOMES);
+    if (able && !gs_origin_equal(&home->origin, &newest->asked)) {
+        newest->asked = home->origin;
+        newest->since_mono_ms = newest->ask_mono_ms = core->mono_ms;
+    }
+    uint64_t heard = able && peer->heard_mono_ms > newest->since_mono_ms ? peer->heard_mono_ms : newest->since_mono_ms;
+    const struct gs_wait wait = {.command = command, .reads = true, .look_mono_ms = heard + GS_HOME_SILENCE_MS};
+    if (core->mono_ms >= newest->until_mono_ms || core->mono_ms >= wait.look_mono_ms ||
+        !gs_homes_have_room(core, command)) {
+        *ret_error = refuse(core, command, home, update);
+        return true;
+    }
+    if (able && core->mono_ms >= newest->ask_mono_ms) {
+        *ret_error = ask(core, command, peer, update);
+    }
+    *ret_error = *ret_error != 0 ? *ret_error : gs_waits_add(core, &wait, update);
+    return true;
+}
+
+/* What is in no batch yet included: one of these events may have made the home. */
+static uint64_t last_written(const struct gs_core *core) {
+    return core->writer.first_seq + core->writer.count - 1;
+}
+
+static int answer(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_head_word *question,
+                  struct gs_update *update) {
+    struct gs_buffer message = {0};
+    const struct gs_head_word word = {.number = question->number,
+                                      .is_home = gs_home_step_of(core, question->type) == GS_HOME_OWNED &&
+                                                 gs_home_is_here(core, question->type, question->id),
+                                      .origin = core->self->origin,
+                                      .seq = last_written(core)};
+    gs_message_write_head(&word, &message);
+    return gs_update_send(update, peer->id, &message);
+}
+
+int gs_home_head_word(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_head_word *word,
+                      struct gs_update *update) {
+    if (word->asks) {
+        bool answers = gs_homes_may_decide(core) && last_written(core) > 0;
+        return answers ? answer(core, peer, word, update) : 0;
+    }
+    for (uint32_t i = 0; i < core->waits.count; i++) {
+        struct gs_command *command = core->waits.list[i].command;
+        if (core->waits.list[i].reads && command->newest.number == word->number && !command->newest.is_home) {
+            command->newest.said = (struct gs_head){.origin = word->origin, .seq = word->seq};
+            command->newest.is_home = word->is_home;
+            core->waits.news = true;
+        }
+    }
+    return 0;
+}

@@ -1,0 +1,132 @@
+/* The right that is an aggregate's home: who holds it, and the events that make and move it. */
+#include "node/core/home/home.h"
+
+#include "node/core/origins/registry.h"
+#include "node/core/replica.h"
+#include "node/core/state/cells.h"
+#include "node/core/write/write.h"
+
+#include <globalstate/rights.h>
+
+#include <string.h>
+
+static const struct gs_slice field = {(const uint8_t *)"home", 4};
+
+bool gs_home_names(struct gs_slice record_type, struct gs_slice *ret_type) {
+    enum { LENGTH = sizeof GS_HOME_PREFIX - 1 };
+    if (record_type.length <= LENGTH || memcmp(record_type.bytes, GS_HOME_PREFIX, LENGTH) != 0) {
+        return false;
+    }
+    *ret_type = gs_slice_make(record_type.bytes + LENGTH, record_type.length - LENGTH);
+    return true;
+}
+
+/* gs.home.TYPE; empty if that is too long. */
+static struct gs_slice name_record(struct gs_slice type, char ret_type[GS_ID_BYTES_MAX]) {
+    enum { LENGTH = sizeof GS_HOME_PREFIX - 1 };
+    if (type.length > GS_HOME_TYPE_MAX) {
+        return (struct gs_slice){0};
+    }
+    memcpy(ret_type, GS_HOME_PREFIX, LENGTH);
+    memcpy(ret_type + LENGTH, type.bytes, type.length);
+    return gs_slice_make(ret_type, LENGTH + type.length);
+}
+
+struct gs_cell *gs_home_record(const struct gs_core *core, struct gs_slice type, struct gs_slice id) {
+    char record[GS_ID_BYTES_MAX];
+    return gs_cell_find(core, name_record(type, record), id);
+}
+
+uint64_t gs_home_name(struct gs_slice type, struct gs_slice id) {
+    uint8_t hash[16];
+    uint64_t name = 0;
+    gs_hash16("gs-home-v1", type.bytes, type.length, id.bytes, id.length, hash);
+    memcpy(&name, hash, sizeof name);
+    return name;
+}
+
+struct holding {
+    const struct gs_core *core;
+    const struct gs_origin_state *holder;
+    bool held; /* by somebody, known here or not */
+};
+
+/* There is one right, and so one holder. Of two that regions made who were run apart, and joined later, the first in
+ * the order of origins counts, everywhere. */
+static int find_holder(void *context, const struct gs_rights *rights) {
+    struct holding *holding = context;
+    for (uint32_t i = 0; i < rights->count && !holding->held; i++) {
+        if (rights->holders[i].rights > 0) {
+            holding->held = true;
+            holding->holder = gs_registry_find(holding->core, &rights->holders[i].origin);
+        }
+    }
+    return 0;
+}
+
+int gs_home_holder(struct gs_core *core, struct gs_slice type, struct gs_slice id,
+                   const struct gs_origin_state **ret_holder) {
+    struct holding holding = {.core = core};
+    struct gs_cell *record = gs_home_record(core, type, id);
+    int error = record != NULL ? gs_cold_fetch(core, record) : 0;
+    error = error == 0 && record != NULL ? gs_aggregate_visit_rights(record->aggregate, find_holder, &holding) : error;
+    *ret_holder = holding.holder;
+    return error == 0 && holding.held && holding.holder == NULL ? GS_EBUSY : error;
+}
+
+bool gs_home_is_here(struct gs_core *core, struct gs_slice type, struct gs_slice id) {
+    const struct gs_origin_state *holder = NULL;
+    enum gs_home_step step = gs_home_step_of(core, type);
+    if (step != GS_HOME_OWNED) {
+        return step < GS_HOME_STOPS;
+    }
+    if (gs_home_holder(core, type, id, &holder) != 0) {
+        return false;
+    }
+    return holder != NULL ? holder == core->self : gs_keeper_is_self(core, type, id);
+}
+
+const char *gs_home_region(struct gs_core *core, struct gs_slice type, struct gs_slice id) {
+    const struct gs_origin_state *holder = NULL;
+    bool known = gs_home_step_of(core, type) == GS_HOME_OWNED && gs_home_holder(core, type, id, &holder) == 0;
+    return known && holder != NULL ? holder->region : NULL;
+}
+
+/* `op` NULL: all of it goes, with the right. */
+static int write_op(struct gs_core *core, struct gs_slice type, struct gs_slice id, const char *event_type,
+                    const struct gs_op *op) {
+    char record[GS_ID_BYTES_MAX];
+    const struct gs_write_change change = {.aggregate_type = name_record(type, record),
+                                           .aggregate_id = id,
+                                           .kind = op != NULL ? GS_WRITE_OPS : GS_WRITE_DELETE,
+                                           .ops = op,
+                                           .op_count = op != NULL ? 1 : 0};
+    const struct gs_write write = {.event_type = gs_slice_make(event_type, strlen(event_type)),
+                                   .internal = true,
+                                   .change_count = 1,
+                                   .changes = &change};
+    return gs_write_own(core, &write);
+}
+
+int gs_home_begin(struct gs_core *core, struct gs_slice type, struct gs_slice id) {
+    const struct gs_op op = {.kind = GS_OP_CREATE,
+                             .path = {.depth = 1, .names = &field},
+                             .type = GS_TYPE_BOUNDED_COUNTER,
+                             .bound = 0,
+                             .initial = 1};
+    return write_op(core, type, id, "gs.home.begun", &op);
+}
+
+int gs_home_give(struct gs_core *core, struct gs_slice type, struct gs_slice id, const gs_origin *to) {
+    static const uint8_t one = 1; /* canonical */
+    const struct gs_op op = {.kind = GS_OP_TRANSFER,
+                             .path = {.depth = 1, .names = &field},
+                             .value = {&one, 1},
+                             .target = *to,
+                             .has_target = true};
+    return write_op(core, type, id, "gs.home.moved", &op);
+}
+
+int gs_home_end(struct gs_core *core, struct gs_slice type, struct gs_slice id) {
+    return write_op(core, type, id, "gs.home.ended", NULL);
+}

@@ -1,0 +1,59 @@
+/* What people are told of homes: GS_COMMAND_HOME. */
+#include "node/core/exchange/update.h"
+#include "node/core/home/home.h"
+#include "node/core/origins/registry.h"
+#include "node/core/replica.h"
+#include "node/core/state/cells.h"
+
+#include <globalstate/json_document.h>
+
+#include <string.h>
+
+enum { MISSING_SHOWN = 16 };
+
+/* Who decides about it; or would, if somebody wrote to it now. */
+static void write_home(struct gs_core *core, struct gs_slice type, struct gs_slice id, struct gs_buffer *out) {
+    const struct gs_cell *record = gs_home_record(core, type, id);
+    const struct gs_origin_state *holder = NULL;
+    int error = gs_home_holder(core, type, id, &holder);
+    struct gs_keeper keeper = {0};
+    if (error == 0 && holder == NULL && gs_home_step_of(core, type) == GS_HOME_OWNED) {
+        gs_keeper_find(core, type, id, &keeper);
+        holder = keeper.draws ? keeper.origin : NULL;
+    }
+    gs_json_slice(out, "aggregateType", type);
+    gs_json_slice(out, "aggregateId", id);
+    gs_json_text(out, "region", holder != NULL ? holder->region : NULL);
+    if (record != NULL) {
+        gs_json_clock(out, "since", record->updated);
+    } else {
+        gs_json_text(out, "since", NULL);
+    }
+}
+
+int gs_home_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    const struct gs_home_type *home = gs_home_type_find(core, command->list_type);
+    const char *missing[MISSING_SHOWN];
+    struct gs_cell *record = gs_home_record(core, command->list_type, command->list_id);
+    if (home == NULL || !home->wanted) {
+        command->error = GS_ENOTFOUND;
+        gs_problem_set(&command->problem, GS_ENOTFOUND, "aggregateType",
+                       "aggregates of this type have no homes: its schema does not say \"writes\":\"home\"");
+        return gs_update_answer(update, command);
+    }
+    int error = record != NULL ? gs_cold_fetch(core, record) : 0;
+    uint32_t count = gs_homes_missing(core, command->list_type, MISSING_SHOWN, missing);
+    gs_json_object(&command->json, NULL);
+    if (command->list_id.length > 0) {
+        write_home(core, command->list_type, command->list_id, &command->json);
+    }
+    gs_json_bool(&command->json, "agreed", gs_home_step_of(core, command->list_type) == GS_HOME_OWNED);
+    gs_json_array(&command->json, "missing");
+    for (uint32_t i = 0; i < count; i++) {
+        gs_json_text(&command->json, NULL, missing[i]);
+    }
+    gs_json_end_array(&command->json);
+    gs_json_end_object(&command->json);
+    command->error = error != 0 ? error : command->json.failed;
+    return gs_update_answer(update, command);
+}

@@ -1,0 +1,59 @@
+/* A region that is new, or has lost its disk, takes writes long before the log has brought it all schemas. So the first
+ * thing that it hears on a link is which types have homes, and it writes to none of them until its log says so, too. */
+#include "node/core/exchange/update.h"
+#include "node/core/home/home.h"
+#include "node/core/origins/registry.h"
+#include "node/core/peers/forms.h"
+#include "node/core/peers/peer.h"
+#include "node/core/replica.h"
+
+#include <string.h>
+
+bool gs_home_is_only_told(const struct gs_home_type *home) {
+    /* A round is declared after its schema: who has some of the round, and another schema, has a later one. */
+    return home->told_round > home->greatest.round ||
+           (home->told_round > 0 && home->told_round == home->greatest.round && home->wanted &&
+            home->greatest.step < GS_HOME_OWNED);
+}
+
+/* A region that is new has declared nothing yet, and needs it most. */
+static bool may_hear(const struct gs_core *core, const gs_public_key *key) {
+    for (uint32_t i = 0; i < core->origin_count; i++) {
+        const struct gs_origin_state *origin = core->origins[i];
+        if (memcmp(&origin->key, key, sizeof *key) == 0 && gs_vector_seq(&core->applied, &origin->origin) > 0) {
+            return gs_forms_may_send(core, key, GS_FORM_HOMES);
+        }
+    }
+    return true;
+}
+
+int gs_homes_tell(const struct gs_core *core, const struct gs_peer_state *peer, struct gs_update *update) {
+    const struct gs_table *types = &core->homes.types;
+    int error = 0;
+    if (types->count == 0 || !may_hear(core, &peer->key)) {
+        return 0;
+    }
+    for (struct gs_table_entry *it = gs_table_next(types, NULL); it != NULL && error == 0;
+         it = gs_table_next(types, it)) {
+        const struct gs_home_type *home = (const struct gs_home_type *)it;
+        struct gs_buffer message = {0};
+        if (home->wanted && home->greatest.step == GS_HOME_OWNED) {
+            gs_message_write_owned(&(struct gs_owned_word){.type = it->key, .round = home->greatest.round}, &message);
+            error = gs_update_send(update, peer->id, &message);
+        }
+    }
+    return error;
+}
+
+int gs_homes_told(struct gs_core *core, const struct gs_owned_word *word) {
+    struct gs_home_type *home = (struct gs_home_type *)gs_table_find(&core->homes.types, word->type);
+    if (home == NULL && core->homes.types.count >= GS_HOME_TOLD_MAX) {
+        return 0;
+    }
+    home = home != NULL ? home : gs_home_type_add(core, word->type);
+    if (home == NULL) {
+        return GS_ENOMEM;
+    }
+    home->told_round = word->round > home->told_round ? word->round : home->told_round;
+    return 0;
+}

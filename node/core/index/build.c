@@ -1,0 +1,301 @@
+/* Indexes are made, and made again when schemas ask for other ones. */
+#include "node/core/index/version.h"
+#include "node/core/replica.h"
+#include "node/core/state/cells.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    STEP_MS = 1,         /* between two parts, so that there is time for everything else */
+    LOADS_MS = 20,       /* … if states are awaited */
+    FREED_AT_ONCE = 1024 /* aggregates of a version that is no longer asked */
+};
+
+void gs_index_version_retire(struct gs_core *core, struct gs_index_version *version) {
+    if (version != NULL) {
+        gs_searches_restart(core, &version->index);
+        version->next = core->indexes.old;
+        core->indexes.old = version;
+    }
+}
+
+static bool free_some(struct gs_index_version *version, uint32_t aggregates) {
+    if (gs_index_clear(&version->index, aggregates)) {
+        return false;
+    }
+    gs_order_close(&version->index.ids);
+    gs_arena_close(&version->arena);
+    free(version);
+    return true;
+}
+
+static int copy_path(struct gs_arena *arena, const struct gs_path *path, struct gs_path *ret_path) {
+    struct gs_slice *names = gs_arena_alloc(arena, path->depth * sizeof *names);
+    for (uint32_t i = 0; names != NULL && i < path->depth; i++) {
+        names[i] =
+            gs_slice_make(gs_arena_copy(arena, path->names[i].bytes, path->names[i].length), path->names[i].length);
+        if (names[i].bytes == NULL) {
+            return GS_ENOMEM;
+        }
+    }
+    *ret_path = (struct gs_path){.depth = path->depth, .names = names};
+    return names != NULL ? 0 : GS_ENOMEM;
+}
+
+/* What the rules want; NULL: no memory. */
+static struct gs_index_version *make_version(const struct gs_rules *rules) {
+    struct gs_index_version *version = calloc(1, sizeof *version);
+    int error = version != NULL ? 0 : GS_ENOMEM;
+    for (uint32_t i = 0; i < rules->schema.count && error == 0; i++) {
+        if (rules->schema.fields[i].index) {
+            error = copy_path(&version->arena, &rules->schema.fields[i].path, &version->paths[version->fields.count++]);
+        }
+    }
+    if (error != 0 && version != NULL) {
+        gs_arena_close(&version->arena);
+        free(version);
+        return NULL;
+    }
+    if (version != NULL) {
+        version->fields.paths = version->paths;
+        version->is_volatile = rules->volatile_ttl_ms > 0;
+    }
+    return version;
+}
+
+static bool is_as(const struct gs_index_version *version, const struct gs_rules *rules) {
+    uint32_t count = 0;
+    bool same = version != NULL && version->is_volatile == (rules->volatile_ttl_ms > 0);
+    for (uint32_t i = 0; same && i < rules->schema.count; i++) {
+        const struct gs_schema_field *field = &rules->schema.fields[i];
+        if (field->index) {
+            same = count < version->fields.count && gs_index_is_path(&version->paths[count], &field->path);
+            count++;
+        }
+    }
+    return same && count == version->fields.count;
+}
+
+static struct gs_type_index *add_type(struct gs_core *core, struct gs_slice type) {
+    struct gs_type_index *all = calloc(1, sizeof *all + type.length);
+    if (all == NULL) {
+        return NULL;
+    }
+    memcpy(all->name, type.bytes, type.length);
+    all->entry.key = gs_slice_make(all->name, type.length);
+    if (gs_table_insert(&core->indexes.types, &all->entry) != 0) {
+        free(all);
+        return NULL;
+    }
+    return all;
+}
+
+static bool wants_index(const struct gs_rules *rules) {
+    bool wants = false;
+    for (uint32_t i = 0; i < rules->schema.count; i++) {
+        wants = wants || rules->schema.fields[i].index;
+    }
+    return wants;
+}
+
+static int settle(struct gs_core *core, struct gs_slice type, const struct gs_rules *rules) {
+    struct gs_type_index *all = gs_type_index_find(core, type);
+    if (!wants_index(rules) || (all != NULL && is_as(all->next != NULL ? all->next : all->ready, rules))) {
+        return 0;
+    }
+    all = all != NULL ? all : add_type(core, type);
+    if (all == NULL) {
+        return GS_ENOMEM;
+    }
+    gs_index_version_retire(core, all->next);
+    all->next = is_as(all->ready, rules) ? NULL : make_version(rules);
+    all->at_length = 0;
+    all->is_lacking = all->has_no_room = false;
+    return all->next != NULL || is_as(all->ready, rules) ? 0 : GS_ENOMEM;
+}
+
+/* Types whose schema has gone, or asks for no index any more. */
+static void drop_unwanted(struct gs_core *core) {
+    struct gs_table *types = &core->indexes.types;
+    for (struct gs_table_entry *it = gs_table_next(types, NULL); it != NULL;) {
+        struct gs_type_index *all = (struct gs_type_index *)it;
+        const struct gs_rules *rules = gs_rules_find(core, it->key);
+        it = gs_table_next(types, it);
+        if (rules == NULL || !wants_index(rules)) {
+            gs_index_version_retire(core, all->ready);
+            gs_index_version_retire(core, all->next);
+            gs_table_remove(types, &all->entry);
+            free(all);
+        }
+    }
+}
+
+/* The state to index, or NULL: it is being loaded, or cannot be read. */
+static const struct gs_aggregate *state_of(struct gs_core *core, struct gs_type_index *all,
+                                           struct gs_table_entry *entry, int *ret_error) {
+    struct gs_cell *cell = (struct gs_cell *)entry;
+    if (all->next->is_volatile) {
+        return ((const struct gs_volatile_cell *)entry)->aggregate;
+    }
+    if (cell->aggregate == NULL && !cell->unreadable) { /* where it is damaged, others go on without it, too */
+        bool is_on_its_way = cell->asked;
+        all->is_lacking = true;
+        *ret_error = gs_cold_ask(core, cell);
+        cell->asked_by_index = !is_on_its_way;
+    }
+    return cell->aggregate;
+}
+
+static bool has_room_for_loads(const struct gs_core *core) {
+    return core->cold.under_way + core->cold.wanted_count < GS_INDEX_LOADS_MAX;
+}
+
+/* The next part of a type. `*ret_end`: all of it was looked at. */
+static int build_some(struct gs_core *core, struct gs_type_index *all, bool *ret_end) {
+    const struct gs_order *listed = all->next->is_volatile ? &core->volatiles.listed : &core->listed;
+    struct gs_order_place place;
+    struct gs_slice type = all->entry.key;
+    int error = 0;
+    if (all->at_length == 0) {
+        memcpy(all->at, type.bytes, type.length);
+        all->at[type.length] = '/';
+        all->at_length = type.length + 1;
+    }
+    struct gs_table_entry *entry = gs_order_after(listed, gs_slice_make(all->at, all->at_length), &place);
+    struct gs_table_entry *last = NULL;
+    for (int i = 0; i < GS_INDEX_BUILD && error == 0 && has_room_for_loads(core); i++) {
+        *ret_end = entry == NULL || entry->key.length <= type.length || entry->key.bytes[type.length] != '/' ||
+                   memcmp(entry->key.bytes, type.bytes, type.length) != 0;
+        if (*ret_end) {
+            break;
+        }
+        struct gs_slice id = gs_slice_make(entry->key.bytes + type.length + 1, entry->key.length - type.length - 1);
+        bool changed = false;
+        const struct gs_aggregate *state =
+            gs_index_get(&all->next->index, id) == NULL ? state_of(core, all, entry, &error) : NULL;
+        error = state != NULL ? gs_index_version_put(&core->indexes, all->next, id, state, &changed) : error;
+        last = entry;
+        entry = gs_order_next(listed, &place);
+    }
+    if (last != NULL) {
+        memcpy(all->at, last->key.bytes, last->key.length);
+        all->at_length = last->key.length;
+    }
+    return error;
+}
+
+/* A pass that lacked nothing has found all: those that came meanwhile were told of. */
+static int build(struct gs_core *core) {
+    for (struct gs_table_entry *it = gs_table_next(&core->indexes.types, NULL); it != NULL;
+         it = gs_table_next(&core->indexes.types, it)) {
+        struct gs_type_index *all = (struct gs_type_index *)it;
+        bool end = false;
+        if (all->next == NULL) {
+            continue;
+        }
+        int error = build_some(core, all, &end);
+        if (end && !all->is_lacking) {
+            gs_index_version_retire(core, all->ready);
+            all->ready = all->next;
+            all->next = NULL;
+        }
+        bool waits = end || !has_room_for_loads(core);
+        if (end) {
+            all->at_length = 0;
+            all->is_lacking = false;
+        }
+        core->indexes.next_mono_ms = core->mono_ms + (waits && all->next != NULL ? LOADS_MS : STEP_MS);
+        return error;
+    }
+    return 0;
+}
+
+static size_t bytes_of(const struct gs_type_index *all) {
+    return (all->ready != NULL ? all->ready->index.bytes : 0) + (all->next != NULL ? all->next->index.bytes : 0);
+}
+
+/* One that is being built is given up before those that answer, the largest first. It is tried again when schemas
+ * change, and after a start. */
+static void stay_within_room(struct gs_core *core) {
+    struct gs_type_index *most = NULL;
+    if (core->config.index_bytes == 0 || gs_indexes_bytes(core) <= core->config.index_bytes) {
+        return;
+    }
+    for (struct gs_table_entry *it = gs_table_next(&core->indexes.types, NULL); it != NULL;
+         it = gs_table_next(&core->indexes.types, it)) {
+        struct gs_type_index *all = (struct gs_type_index *)it;
+        bool same = most != NULL && (all->next != NULL) == (most->next != NULL);
+        if (most == NULL || (same ? bytes_of(all) > bytes_of(most) : all->next != NULL)) {
+            most = all;
+        }
+    }
+    if (most != NULL) {
+        struct gs_index_version **version = most->next != NULL ? &most->next : &most->ready;
+        gs_index_version_retire(core, *version);
+        *version = NULL;
+        most->has_no_room = true;
+    }
+}
+
+int gs_indexes_step(struct gs_core *core, struct gs_update *update) {
+    struct gs_indexes *indexes = &core->indexes;
+    int error = 0;
+    if (indexes->look) {
+        indexes->look = false;
+        indexes->touched = NULL;
+        indexes->next_mono_ms = 0; /* of few aggregates it is ready with this step */
+        drop_unwanted(core);
+        error = gs_rules_visit(core, settle);
+    }
+    stay_within_room(core);
+    error = error != 0 ? error : gs_searches_go_on(core, update);
+    if (error != 0 || core->mono_ms < indexes->next_mono_ms) {
+        return error;
+    }
+    struct gs_index_version *old = indexes->old;
+    struct gs_index_version *next = old != NULL ? old->next : NULL;
+    if (old != NULL && free_some(old, FREED_AT_ONCE)) {
+        indexes->old = next;
+    }
+    if (indexes->old != NULL) { /* what is built next may need its room */
+        indexes->next_mono_ms = core->mono_ms + STEP_MS;
+        return 0;
+    }
+    return build(core);
+}
+
+static bool is_busy(const struct gs_indexes *indexes) {
+    bool busy = indexes->old != NULL;
+    for (struct gs_table_entry *it = gs_table_next(&indexes->types, NULL); it != NULL && !busy;
+         it = gs_table_next(&indexes->types, it)) {
+        busy = ((const struct gs_type_index *)it)->next != NULL;
+    }
+    return busy;
+}
+
+uint64_t gs_indexes_deadline(const struct gs_core *core) {
+    uint64_t next = core->indexes.next_mono_ms > core->mono_ms ? core->indexes.next_mono_ms : core->mono_ms + STEP_MS;
+    uint64_t built = is_busy(&core->indexes) ? next : UINT64_MAX;
+    return core->indexes.oldest != NULL && core->indexes.search_mono_ms < built ? core->indexes.search_mono_ms : built;
+}
+
+void gs_indexes_close(struct gs_core *core) {
+    struct gs_indexes *indexes = &core->indexes;
+    for (struct gs_table_entry *it = gs_table_next(&indexes->types, NULL); it != NULL;) {
+        struct gs_type_index *all = (struct gs_type_index *)it;
+        it = gs_table_next(&indexes->types, it);
+        gs_index_version_retire(core, all->ready);
+        gs_index_version_retire(core, all->next);
+        free(all);
+    }
+    gs_table_close(&indexes->types);
+    while (indexes->old != NULL) {
+        struct gs_index_version *next = indexes->old->next;
+        (void)free_some(indexes->old, UINT32_MAX);
+        indexes->old = next;
+    }
+    gs_buffer_close(&indexes->value);
+    gs_buffer_close(&indexes->keys);
+    free(indexes->values);
+}

@@ -1,0 +1,227 @@
+/* Answers by the index. One that takes long is found in parts, between which everything else goes on. */
+#include "node/core/exchange/update.h"
+#include "node/core/index/version.h"
+#include "node/core/log/group.h"
+#include "node/core/replica.h"
+#include "node/core/show/show.h"
+
+#include <globalstate/json_document.h>
+
+#include <string.h>
+
+enum {
+    STEPS = 10000,     /* items that are looked at before others have their turn */
+    SEARCHES_MAX = 64, /* that take more than one part, at a time */
+    SEARCH_MS = 1
+};
+
+/* In its command's arena. */
+struct gs_index_search {
+    struct gs_command *command;
+    struct gs_asked asked;
+    struct gs_index_question question;
+    struct gs_finding finding; /* not open: the index that it asked is gone */
+    struct gs_index_search *newer;
+};
+
+static int refuse(struct gs_command *command, int error, struct gs_update *update) {
+    command->error = error;
+    return gs_update_answer(update, command);
+}
+
+/* The ids that were found, and where the next page begins. 0 or GS_ENOMEM. */
+static int take_found(struct gs_index_search *search, const char **ret_next) {
+    struct gs_command *command = search->command;
+    const struct gs_finding *finding = &search->finding;
+    uint32_t limit = search->question.limit;
+    uint32_t count = finding->found_count < limit ? finding->found_count : limit;
+    struct gs_read_key *keys = gs_arena_alloc(&command->arena, (count + 1) * sizeof *keys);
+    for (uint32_t i = 0; keys != NULL && i < count; i++) {
+        struct gs_slice id = finding->found[i]->entry.key;
+        keys[i] = (struct gs_read_key){command->list_type,
+                                       gs_slice_make(gs_arena_copy(&command->arena, id.bytes, id.length), id.length)};
+        if (keys[i].aggregate_id.bytes == NULL) {
+            return GS_ENOMEM;
+        }
+    }
+    command->keys = keys;
+    command->key_count = keys != NULL ? count : 0;
+    *ret_next = NULL;
+    if (keys != NULL && finding->found_count > limit) {
+        *ret_next = gs_asked_cursor(&search->asked, &search->question, finding->found[limit - 1], &command->arena);
+        return *ret_next != NULL ? 0 : GS_ENOMEM;
+    }
+    return keys != NULL ? 0 : GS_ENOMEM;
+}
+
+static int answer(struct gs_core *core, struct gs_index_search *search, struct gs_update *update) {
+    struct gs_command *command = search->command;
+    const struct gs_type_index *all = gs_type_index_find(core, command->list_type);
+    const char *next = NULL;
+    int lost = 0;
+    command->list_count = search->finding.count;
+    int error = command->list_counts ? 0 : take_found(search, &next);
+    gs_finding_close(&search->finding);
+    if (error != 0) {
+        return refuse(command, error, update);
+    }
+    if (command->list_counts) {
+        return gs_group_answer(core, command, all->group, update);
+    }
+    if (gs_cold_holds_keys(core, command, update, &lost) || lost != 0) {
+        return lost; /* it is asked anew once they are there */
+    }
+    return gs_list_found(core, command, next, all->group, update);
+}
+
+/* True: it is answered, or the core has failed. */
+static bool go_on(struct gs_core *core, struct gs_index_search *search, struct gs_update *update, int *ret_error) {
+    if (search->finding.index == NULL) {
+        *ret_error = gs_index_command(core, search->command, update);
+        return true;
+    }
+    if (!gs_finding_run(&search->finding, STEPS)) {
+        return false;
+    }
+    *ret_error = answer(core, search, update);
+    return true;
+}
+
+static int read_question(struct gs_core *core, struct gs_command *command, struct gs_index_search *search,
+                         const struct gs_index_version *version) {
+    const struct gs_rules *rules = gs_rules_find(core, command->list_type);
+    search->command = command;
+    search->asked = (struct gs_asked){
+        .schema = rules != NULL ? &rules->schema : NULL,
+        .fields = version != NULL ? &version->fields : NULL,
+        .where = command->list_where,
+        .where_count = command->list_where_count,
+        .order = command->list_order,
+        .prefix = command->list_prefix,
+        .cursor = command->list_after,
+    };
+    int error = gs_asked_read(&search->asked, &command->arena, &search->question, &command->problem);
+    search->question.limit = gs_list_limit(command);
+    search->question.counts = command->list_counts;
+    return error;
+}
+
+int gs_index_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    const struct gs_type_index *all = gs_type_index_find(core, command->list_type);
+    struct gs_index_version *version = all != NULL ? all->ready : NULL;
+    struct gs_index_search *search = gs_arena_alloc(&command->arena, sizeof *search);
+    if (search == NULL) {
+        return refuse(command, GS_ENOMEM, update);
+    }
+    *search = (struct gs_index_search){0};
+    int error = read_question(core, command, search, version);
+    if (error == GS_EINDEXING && all != NULL && all->has_no_room) {
+        char field[GS_PROBLEM_FIELD_MAX];
+        memcpy(field, command->problem.field, sizeof field);
+        (void)gs_problem_set(&command->problem, error, field, "\"%s\" has no index: %s", field, GS_INDEX_NO_ROOM);
+    }
+    error = error != 0 ? error : gs_finding_open(&search->finding, &version->index, &search->question);
+    if (error != 0) {
+        return refuse(command, error, update);
+    }
+    if (go_on(core, search, update, &error)) {
+        return error;
+    }
+    uint32_t waiting = 0;
+    struct gs_index_search **last = &core->indexes.oldest;
+    for (; *last != NULL; last = &(*last)->newer) {
+        waiting++;
+    }
+    if (waiting >= SEARCHES_MAX) {
+        gs_finding_close(&search->finding);
+        return refuse(command, GS_EOVERLOADED, update);
+    }
+    *last = search;
+    core->indexes.search_mono_ms = core->mono_ms + SEARCH_MS;
+    return 0;
+}
+
+/* One part of the oldest; then it is the turn of the next one. */
+int gs_searches_go_on(struct gs_core *core, struct gs_update *update) {
+    struct gs_indexes *indexes = &core->indexes;
+    struct gs_index_search *search = indexes->oldest;
+    int error = 0;
+    if (search == NULL || core->mono_ms < indexes->search_mono_ms) {
+        return 0;
+    }
+    indexes->oldest = search->newer;
+    search->newer = NULL;
+    indexes->search_mono_ms = core->mono_ms + SEARCH_MS;
+    if (!go_on(core, search, update, &error)) {
+        struct gs_index_search **last = &indexes->oldest;
+        while (*last != NULL) {
+            last = &(*last)->newer;
+        }
+        *last = search;
+    }
+    return error;
+}
+
+void gs_searches_restart(struct gs_core *core, const struct gs_index *index) {
+    for (struct gs_index_search *it = core->indexes.oldest; it != NULL; it = it->newer) {
+        if (it->finding.index == index) {
+            gs_finding_close(&it->finding);
+        }
+    }
+}
+
+void gs_indexes_fail_all(struct gs_core *core, int error, struct gs_update *update) {
+    while (core->indexes.oldest != NULL) {
+        struct gs_index_search *search = core->indexes.oldest;
+        core->indexes.oldest = search->newer;
+        gs_finding_close(&search->finding);
+        (void)refuse(search->command, error, update);
+    }
+}
+
+/* As the schema names it. */
+static void write_name(const struct gs_schema_field *field, struct gs_buffer *out) {
+    const struct gs_path alias = {.depth = 1, .names = &field->alias};
+    struct gs_buffer text = {0};
+    gs_path_write(field->alias.length > 0 ? &alias : &field->path, &text);
+    gs_json_key(out, gs_slice_make(text.bytes, text.length));
+    gs_buffer_close(&text);
+}
+
+static bool has_field(const struct gs_index_version *version, const struct gs_path *path) {
+    bool has = false;
+    for (uint32_t i = 0; version != NULL && i < version->fields.count; i++) {
+        has = has || gs_index_is_path(&version->fields.paths[i], path);
+    }
+    return has;
+}
+
+static void write_progress(const struct gs_type_index *all, const struct gs_path *path, uint64_t count,
+                           struct gs_buffer *out) {
+    bool ready = has_field(all->ready, path);
+    uint64_t done = all->next != NULL ? all->next->index.ids.count : 0;
+    gs_json_object(out, NULL);
+    gs_json_bool(out, "ready", ready);
+    gs_json_uint(out, "percent", ready ? 100 : all->next == NULL ? 0 : count > done ? 100 * done / count : 99);
+    if (!ready && all->has_no_room) {
+        gs_json_text(out, "problem", GS_INDEX_NO_ROOM);
+    }
+    gs_json_end_object(out);
+}
+
+int gs_indexes_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    const struct gs_type_index *all = gs_type_index_find(core, command->list_type);
+    const struct gs_rules *rules = gs_rules_find(core, command->list_type);
+    struct gs_buffer *out = &command->json;
+    int error = gs_list_count(core, command);
+    gs_json_object(out, NULL);
+    for (uint32_t i = 0; all != NULL && rules != NULL && i < rules->schema.count; i++) {
+        const struct gs_schema_field *field = &rules->schema.fields[i];
+        if (field->index) {
+            write_name(field, out);
+            write_progress(all, &field->path, command->list_count, out);
+        }
+    }
+    gs_json_end_object(out);
+    return refuse(command, error != 0 ? error : out->failed, update);
+}

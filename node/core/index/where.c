@@ -1,0 +1,277 @@
+#include "node/core/index/where.h"
+
+#include "gossip/batch.h"
+#include "gossip/bytes.h"
+#include "gossip/identity.h"
+#include "node/core/index/key.h"
+
+#include <globalstate/json.h>
+
+#include <sodium.h>
+#include <string.h>
+
+enum { CHECK_SIZE = 4, BASE64 = sodium_base64_VARIANT_URLSAFE_NO_PADDING, TEXT_SHOWN_MAX = 64 };
+
+enum how { EQ, LT, LTE, GT, GTE, HAS, OPERATORS };
+static const char *const operators[OPERATORS] = {":eq:", ":lt:", ":lte:", ":gt:", ":gte:", ":has:"};
+
+struct reading {
+    const struct gs_asked *asked;
+    struct gs_arena *arena;
+    struct gs_problem *problem;
+};
+
+static int shown_length(struct gs_slice text) {
+    return (int)(text.length < TEXT_SHOWN_MAX ? text.length : TEXT_SHOWN_MAX);
+}
+
+static int refuse_name(const struct reading *reading, int code, struct gs_slice pointer, const char *text) {
+    char field[GS_PROBLEM_FIELD_MAX];
+    size_t length = pointer.length < sizeof field - 1 ? pointer.length : sizeof field - 1;
+    memcpy(field, pointer.bytes != NULL ? pointer.bytes : (const uint8_t *)"", length);
+    field[length] = '\0';
+    return gs_problem_set(reading->problem, code, field, "\"%.*s\" %s", shown_length(pointer), field, text);
+}
+
+bool gs_index_is_path(const struct gs_path *a, const struct gs_path *b) {
+    bool same = a->depth == b->depth;
+    for (uint32_t i = 0; same && i < a->depth; i++) {
+        same = gs_slice_compare(a->names[i], b->names[i]) == 0;
+    }
+    return same;
+}
+
+/* The number of the field that `pointer` names, and what the schema says of it. */
+static int find_field(const struct reading *reading, const char *parameter, struct gs_slice pointer,
+                      const struct gs_schema_field **ret_field, uint32_t *ret_number) {
+    const struct gs_asked *asked = reading->asked;
+    struct gs_path path = {0};
+    int error = gs_path_parse(pointer, reading->arena, &path);
+    if (error != 0 || path.depth == 0) {
+        return error == GS_ENOMEM ? gs_problem_set(reading->problem, error, NULL, "%s", gs_error_message(error))
+                                  : gs_problem_set(reading->problem, GS_EINVAL, parameter,
+                                                   "must name a field by a JSON Pointer, like /price");
+    }
+    error = gs_schema_store_path(asked->schema, reading->arena, &path);
+    const struct gs_schema_field *field = error == 0 ? gs_schema_find(asked->schema, &path) : NULL;
+    if (error != 0) {
+        return gs_problem_set(reading->problem, error, NULL, "%s", gs_error_message(error));
+    }
+    if (field == NULL || !field->index) {
+        return refuse_name(reading, GS_ENOTINDEXED, pointer,
+                           "has no index: let the schema of the type say \"index\":true of it");
+    }
+    for (uint32_t i = 0; asked->fields != NULL && i < asked->fields->count; i++) {
+        if (gs_index_is_path(&asked->fields->paths[i], &path)) {
+            *ret_field = field;
+            *ret_number = i;
+            return 0;
+        }
+    }
+    return refuse_name(reading, GS_EINDEXING, pointer, "is being indexed: GET /schema/{type} says how far that is");
+}
+
+static bool holds_elements(const struct gs_schema_field *field) {
+    return field->type == GS_TYPE_SET || field->type == GS_TYPE_SET_RW || field->type == GS_TYPE_LIST ||
+           field->type == GS_TYPE_MVREGISTER;
+}
+
+static bool holds_numbers(const struct gs_schema_field *field) {
+    return field->type == GS_TYPE_COUNTER || field->type == GS_TYPE_BOUNDED_COUNTER || field->type == GS_TYPE_MAX ||
+           field->type == GS_TYPE_MIN || field->type == GS_TYPE_HYPERLOGLOG || field->value == GS_SCHEMA_INTEGER ||
+           field->value == GS_SCHEMA_NUMBER;
+}
+
+/* The canonical value that a client means. */
+static int read_operand(const struct reading *reading, const struct gs_schema_field *field, struct gs_slice text,
+                        struct gs_buffer *out) {
+    struct gs_problem ignored;
+    bool quoted = text.length > 0 && text.bytes[0] == '"';
+    bool is_text = field->value == GS_SCHEMA_STRING && !quoted;
+    int error = is_text ? GS_EJSON : gs_json_parse((const char *)text.bytes, text.length, 0, out, &ignored);
+    if (error != 0) {
+        out->length = 0;
+        if (quoted || !gs_utf8_valid(text.bytes, text.length)) {
+            return gs_problem_set(reading->problem, GS_EINVAL, "where", "has a text in quotes that is not valid JSON");
+        }
+        gs_write_str(out, text.bytes, text.length);
+    }
+    enum gs_kind kind = gs_value_kind(gs_slice_make(out->bytes, out->length));
+    if (out->failed == 0 && holds_numbers(field) && kind != GS_KIND_INT && kind != GS_KIND_DOUBLE) {
+        return gs_problem_set(reading->problem, GS_EINVAL, "where", "compares a number with \"%.*s\"",
+                              shown_length(text), (const char *)text.bytes);
+    }
+    return out->failed == 0 ? 0 : gs_problem_set(reading->problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
+}
+
+/* A key and what follows, in the arena; `end`: and every id behind it, but no longer text that begins so (key.h). */
+static struct gs_slice make_bound(const struct reading *reading, struct gs_slice key, struct gs_slice more, bool end) {
+    uint8_t *bytes = gs_arena_alloc(reading->arena, key.length + more.length + 1);
+    if (bytes == NULL) {
+        return (struct gs_slice){0};
+    }
+    memcpy(bytes, key.bytes, key.length);
+    if (more.length > 0) {
+        memcpy(bytes + key.length, more.bytes, more.length);
+    }
+    bytes[key.length + more.length] = 0xfe;
+    return gs_slice_make(bytes, key.length + more.length + (end ? 1 : 0));
+}
+
+static int make_range(const struct reading *reading, enum how how, struct gs_slice key, struct gs_index_range *range) {
+    const struct gs_slice nothing = {0};
+    const uint8_t next_kind = (uint8_t)(key.bytes[0] + 1);
+    bool exact = how == EQ || how == HAS;
+    range->value = make_bound(reading, key, nothing, false);
+    range->from = exact        ? make_bound(reading, key, reading->asked->prefix, false)
+                  : how == GT  ? make_bound(reading, key, nothing, true)
+                  : how == GTE ? range->value
+                               : make_bound(reading, gs_slice_make(key.bytes, 1), nothing, false);
+    range->last = exact        ? make_bound(reading, key, reading->asked->prefix, true)
+                  : how == LT  ? range->value
+                  : how == LTE ? make_bound(reading, key, nothing, true)
+                               : make_bound(reading, gs_slice_make(&next_kind, 1), nothing, false);
+    return range->value.bytes != NULL && range->from.bytes != NULL && range->last.bytes != NULL
+               ? 0
+               : gs_problem_set(reading->problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
+}
+
+/* Where the first operator begins in the text; its length if there is none. */
+static size_t find_operator(struct gs_slice text, enum how *ret_how) {
+    for (size_t at = 0; at < text.length; at++) {
+        for (int i = 0; i < OPERATORS; i++) {
+            size_t length = strlen(operators[i]);
+            if (text.length - at >= length && memcmp(text.bytes + at, operators[i], length) == 0) {
+                *ret_how = (enum how)i;
+                return at;
+            }
+        }
+    }
+    return text.length;
+}
+
+static int read_filter(const struct reading *reading, struct gs_slice text, struct gs_index_range *ret_range) {
+    enum how how = EQ;
+    size_t at = find_operator(text, &how);
+    if (at == text.length) {
+        return gs_problem_set(reading->problem, GS_EINVAL, "where",
+                              "must be like /price:lte:100, with eq, lt, lte, gt, gte or has");
+    }
+    size_t end = at + strlen(operators[how]);
+    const struct gs_schema_field *field = NULL;
+    uint32_t number = 0;
+    struct gs_slice pointer = gs_slice_make(text.bytes, at);
+    int error = find_field(reading, "where", pointer, &field, &number);
+    if (error != 0 || field == NULL) {
+        return error;
+    }
+    if (holds_elements(field) != (how == HAS) && field->type != GS_TYPE_REGISTER) {
+        return gs_problem_set(reading->problem, GS_EINVAL, "where", "asks a %s for \"%.*s\": use %s",
+                              gs_type_name((int)field->type), (int)(end - at - 2), operators[how] + 1,
+                              how == HAS ? "eq, lt, lte, gt or gte" : "has");
+    }
+    struct gs_buffer value = {0};
+    struct gs_buffer key = {0};
+    error = read_operand(reading, field, gs_slice_make(text.bytes + end, text.length - end), &value);
+    if (error == 0) {
+        gs_index_key_write(gs_slice_make(value.bytes, value.length), how == HAS, &key);
+        error = key.failed != 0 ? gs_problem_set(reading->problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM))
+                                : make_range(reading, how, gs_slice_make(key.bytes, key.length), ret_range);
+    }
+    ret_range->place = number | (how == HAS ? GS_INDEX_ELEMENTS : 0);
+    gs_buffer_close(&value);
+    gs_buffer_close(&key);
+    return error;
+}
+
+/* A cursor in the order of a field: a check that it belongs to it, the length of the value, value and id. */
+static void make_check(struct gs_slice order, uint8_t ret_check[CHECK_SIZE]) {
+    uint8_t hash[16];
+    gs_hash16("gs-index-page-v1", order.bytes, order.length, "", 0, hash);
+    memcpy(ret_check, hash, CHECK_SIZE);
+}
+
+static int read_cursor(const struct reading *reading, struct gs_index_question *question) {
+    enum { HEAD = CHECK_SIZE + 2 };
+    struct gs_slice cursor = reading->asked->cursor;
+    uint8_t check[CHECK_SIZE];
+    size_t length = 0;
+    question->goes_on = cursor.length > 0;
+    question->after_id = cursor;
+    if (!question->goes_on || (!question->by_field && gs_id_valid(cursor))) {
+        return 0;
+    }
+    if (!question->by_field) {
+        return gs_problem_set(reading->problem, GS_EINVAL, "cursor", "is not the next of a page in the order of ids");
+    }
+    uint8_t *bytes = gs_arena_alloc(reading->arena, cursor.length + 1);
+    if (bytes == NULL) {
+        return gs_problem_set(reading->problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
+    }
+    make_check(reading->asked->order, check);
+    int malformed =
+        sodium_base642bin(bytes, cursor.length, (const char *)cursor.bytes, cursor.length, NULL, &length, NULL, BASE64);
+    size_t value = malformed == 0 && length > HEAD ? (size_t)gs_get_be(bytes + CHECK_SIZE, 2) : 0;
+    bool fits = value > 0 && length > HEAD + value && length - HEAD <= GS_INDEX_KEY_MAX &&
+                memcmp(bytes, check, CHECK_SIZE) == 0;
+    if (!fits) {
+        return gs_problem_set(reading->problem, GS_EINVAL, "cursor",
+                              "is not the next of a page in this order: leave it out to begin anew");
+    }
+    question->after_value = gs_slice_make(bytes + HEAD, value);
+    question->after_id = gs_slice_make(bytes + HEAD + value, length - HEAD - value);
+    return 0;
+}
+
+const char *gs_asked_cursor(const struct gs_asked *asked, const struct gs_index_question *question,
+                            const struct gs_indexed *last, struct gs_arena *arena) {
+    struct gs_slice id = last->entry.key;
+    if (!question->by_field) {
+        char *copy = gs_arena_alloc(arena, id.length + 1);
+        if (copy != NULL) {
+            memcpy(copy, id.bytes, id.length);
+            copy[id.length] = '\0';
+        }
+        return copy;
+    }
+    const struct gs_index_item *item = gs_indexed_item(last, question->field);
+    size_t length = CHECK_SIZE + 2 + item->entry.key.length;
+    size_t size = sodium_base64_encoded_len(length, BASE64);
+    uint8_t *bytes = gs_arena_alloc(arena, length);
+    char *text = gs_arena_alloc(arena, size);
+    if (bytes == NULL || text == NULL) {
+        return NULL;
+    }
+    make_check(asked->order, bytes);
+    gs_put_be(bytes + CHECK_SIZE, gs_index_item_value(item).length, 2);
+    memcpy(bytes + CHECK_SIZE + 2, item->entry.key.bytes, item->entry.key.length);
+    return sodium_bin2base64(text, size, bytes, length, BASE64);
+}
+
+int gs_asked_read(const struct gs_asked *asked, struct gs_arena *arena, struct gs_index_question *ret_question,
+                  struct gs_problem *problem) {
+    const struct reading reading = {asked, arena, problem};
+    struct gs_index_question question = {.prefix = asked->prefix, .range_count = asked->where_count};
+    struct gs_slice order = asked->order;
+    const struct gs_schema_field *field = NULL;
+    struct gs_index_range *ranges = gs_arena_alloc(arena, (asked->where_count + 1) * sizeof *ranges);
+    if (ranges == NULL) {
+        return gs_problem_set(problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
+    }
+    question.ranges = ranges;
+    int error = 0;
+    for (uint32_t i = 0; i < asked->where_count && error == 0; i++) {
+        error = read_filter(&reading, asked->where[i], &ranges[i]);
+    }
+    if (error == 0 && order.length > 0) {
+        question.by_field = true;
+        question.descending = order.bytes[0] == '-';
+        order = question.descending ? gs_slice_make(order.bytes + 1, order.length - 1) : order;
+        error = find_field(&reading, "order", order, &field, &question.field);
+    }
+    error = error != 0 ? error : read_cursor(&reading, &question);
+    if (error == 0) {
+        *ret_question = question;
+    }
+    return error;
+}

@@ -1,0 +1,60 @@
+/* Ops that some members cannot read yet: increments that count once, and seasons. */
+#include "node/core/peers/forms.h"
+#include "node/core/replica.h"
+#include "node/core/write/prepare.h"
+
+#include <stdio.h>
+
+static int refuse(const struct gs_core *core, const struct gs_write_change *change, uint32_t number, enum gs_form form,
+                  struct gs_problem *problem) {
+    const char *region = gs_forms_who_lacks(core, form);
+    char field[GS_PROBLEM_FIELD_MAX];
+    const char *what = form == GS_FORM_SEASONS  ? "seasons of leaderboards"
+                       : form == GS_FORM_GRANTS ? "increments of bounded counters that count once"
+                                                : "increments that count once";
+    snprintf(field, sizeof field, "%s/%u/%s", change->prefix != NULL ? change->prefix : "", (unsigned)number,
+             form == GS_FORM_SEASONS ? "season" : "once");
+    return gs_problem_set(problem, GS_EOLDREGION, field,
+                          "region %s has not declared yet that it can read %s: upgrade or start it, or retire it",
+                          region != NULL ? region : "this", what);
+}
+
+int gs_readable_admit(const struct gs_core *core, const struct gs_write_change *change, struct gs_arena *arena,
+                      const struct gs_op **ops, uint32_t count, struct gs_problem *problem) {
+    struct gs_op *plain = NULL;
+    for (uint32_t i = 0; i < count; i++) {
+        if ((*ops)[i].kind == GS_OP_RESET && !gs_forms_may_write(core, GS_FORM_SEASONS)) {
+            return refuse(core, change, i, GS_FORM_SEASONS, problem);
+        }
+        if ((*ops)[i].kind != GS_OP_INCREMENT_ONCE || gs_forms_may_write(core, GS_FORM_ONCE)) {
+            continue;
+        }
+        if ((*ops)[i].once == NULL) {
+            return refuse(core, change, i, GS_FORM_ONCE, problem);
+        }
+        plain = plain != NULL ? plain : gs_arena_copy(arena, *ops, count * sizeof *plain);
+        if (plain == NULL) {
+            return GS_ENOMEM;
+        }
+        plain[i].kind = GS_OP_INCREMENT;
+        plain[i].once = NULL;
+    }
+    *ops = plain != NULL ? plain : *ops;
+    return 0;
+}
+
+int gs_readable_check(const struct gs_core *core, const struct gs_write_change *change, const struct gs_op *ops,
+                      uint32_t count, const struct gs_delta *delta, struct gs_problem *problem) {
+    const struct gs_change *granted = NULL;
+    uint32_t number = 0;
+    for (uint32_t i = 0; i < delta->count && granted == NULL; i++) {
+        granted = delta->changes[i].kind == GS_OP_GRANT_ONCE ? &delta->changes[i] : NULL;
+    }
+    if (granted == NULL || gs_forms_may_write(core, GS_FORM_GRANTS)) {
+        return 0;
+    }
+    while (number + 1 < count && gs_slice_compare(ops[number].member, granted->member) != 0) {
+        number++;
+    }
+    return refuse(core, change, number, GS_FORM_GRANTS, problem);
+}

@@ -1,0 +1,196 @@
+// @ts-check
+/** One aggregate: what it is now, what it was at any moment, and for each field why. */
+import { Refused, at, call, get, may } from "./api.js";
+import { ask } from "./ask.js";
+import { h, show } from "./dom.js";
+import { entriesOf } from "./entries.js";
+import { isMap, rows, valueAt } from "./fields.js";
+import { ago, count, list, number, same, time } from "./format.js";
+import { homeOf } from "./home.js";
+import { follow, liveMark } from "./live.js";
+import { largeOf, read, readNow } from "./outline.js";
+import { readPair } from "./pair.js";
+import { momentOf, timeline } from "./timeline.js";
+import { CHIPS, tree, value } from "./tree.js";
+import { why } from "./why.js";
+
+/**
+ * @typedef {import("./fields.js").Event} Event
+ * @typedef {{type: string, id: string, now: any, types: Record<string, string>, events: Event[], gone: number,
+ *   next: string | null, ledger: any[], version: number | null, moment: number | null, shown: any, pinned: any,
+ *   regions: string[] | null, pair: any[] | null, path: string | null, rows: number, live: boolean | null, note: string}} Look
+ *   `version` and `moment` are what is looked at, null for now; `shown`, `pinned` and the `pair` of `regions` are states
+ */
+
+/** Events are asked for so that a page has about OPS operations: one event may have a thousand. */
+const PAGE = 500, FEW = 2, OPS = 2000, KEPT = 5000, ROWS = 300;
+
+/** What was written up to the moment that is shown. @param {Look} look */
+const eventsOf = (look) => look.events.filter((event) => (look.shown.at ? event.timestamp <= look.shown.at : event.version <= look.shown.version));
+
+/** @param {Look} look */
+function limitOf(look) {
+  const some = look.events.slice(-20), ops = some.reduce((sum, event) => sum + event.ops.length, 1);
+  const most = largeOf(look.now).length > 0 ? 10 * look.events.length : PAGE;
+  return Math.max(FEW, Math.min(PAGE, most, some.length > 0 ? Math.floor((OPS * some.length) / ops) : PAGE));
+}
+
+/** The collection to turn pages in: the chosen field, else the first that is too long to be shown. @param {Look} look */
+function pagedOf({ path, now, version, regions }) {
+  if (version !== null || regions) return null;
+  if (path === null) return Object.keys(now.sizes).sort()[0] ?? null;
+  const chosen = valueAt(now.state, path);
+  return now.sizes[path] || (Array.isArray(chosen) && (chosen.length > CHIPS || chosen.some(isMap))) ? path : null;
+}
+
+/** What a rollback would do, before and after. @param {any} plan */
+function preview(plan) {
+  const opens = () => true;
+  const paths = [...new Set([...rows(plan.before, opens), ...rows(plan.after, opens)].filter((row) => !row.branch).map((row) => row.path))].sort();
+  const changed = paths.filter((path) => !same(valueAt(plan.before, path), valueAt(plan.after, path)));
+  const others = new Set(plan.cancels.flatMap((/** @type {any} */ one) => one.alsoChanged.map((/** @type {any} */ other) => `${other.aggregateType}/${other.aggregateId}`)));
+  return [
+    changed.length === 0 ? h("p", null, "Nothing would change: it is as it was then.") : h("div", { class: "scroll", tabindex: "0", role: "region", "aria-label": "Changes" }, h("table", null,
+      h("thead", null, h("tr", null, ["Field", "Now", "After"].map((name) => h("th", { scope: "col" }, name)))),
+      h("tbody", null, changed.slice(0, 40).map((path) => h("tr", null, h("th", { scope: "row" }, path.slice(1)),
+        h("td", { class: "value" }, value(valueAt(plan.before, path))), h("td", { class: "value" }, value(valueAt(plan.after, path)))))))),
+    changed.length > 40 && h("p", null, `… and ${changed.length - 40} more fields.`),
+    h("p", null, `It cancels ${count(plan.cancels.length, "event")} by writing a new one. History keeps them all, and a rollback can be rolled back.`),
+    others.size > 0 && h("p", { class: "warn" }, `These events changed ${list([...others].slice(0, 5).map(String))}${others.size > 5 ? " and others" : ""}, too. That stays as it is.`)];
+}
+
+/** @param {Look} look */
+async function rollBack(look) {
+  const path = `/state/${at(look.type, look.id)}/rollback`;
+  const goal = look.shown.at ? { to: look.shown.at } : { toVersion: look.shown.version };
+  const plan = await call("POST", `${path}?dryRun=true`, goal);
+  const key = crypto.getRandomValues(new Uint32Array(4)).join("-");
+  return ask({ title: `Roll ${look.type} ${look.id} back to ${momentOf(look.shown)}?`, text: preview(plan), danger: true,
+    button: `Roll ${look.id} back`, reason: "Why? History keeps it.",
+    act: (reason) => call("POST", path, { ...goal, reason }, { headers: { "Idempotency-Key": key } }) });
+}
+
+/** Appends earlier events. @param {Look} look @param {AbortSignal} signal */
+async function older(look, signal) {
+  const cursor = look.next;
+  const page = await get(`/events/${at(look.type, look.id)}?order=desc&limit=${limitOf(look)}${cursor ? `&cursor=${cursor}` : ""}`, signal);
+  if (cursor === look.next) [look.events, look.gone, look.next] = [[...look.events, ...page.events], page.gone, page.next];
+}
+
+/** Puts new events in front, and returns them. @param {Look} look @param {AbortSignal} signal @returns {Promise<Event[]>} */
+async function newer(look, signal) {
+  const known = look.events[0]?.version ?? 0;
+  const page = known === 0 ? null : await get(`/events/${at(look.type, look.id)}?order=desc&limit=${PAGE}&from=${known + 1}`, signal);
+  if (page && !page.next && (page.events.length === 0 || look.events.length < KEPT)) {
+    look.events = [...page.events, ...look.events];
+  } else if (look.moment === null) { // the row of events has no gaps: it begins anew
+    const fresh = { ...look, events: [], next: null };
+    await older(fresh, signal);
+    [look.events, look.gone, look.next] = [fresh.events, fresh.gone, fresh.next];
+  }
+  return page?.events ?? [];
+}
+
+/** Brings state, events and conflicts up to now. @param {Look} look @param {string} path @param {AbortSignal} signal */
+async function refresh(look, path, signal) {
+  // The state first, so that all its events are here; but of a large one the events say what is to be read.
+  const before = look.now, whole = largeOf(before).length === 0 && await readNow(path, null, [], signal);
+  look.now ??= whole;
+  const events = look.note ? [] : await newer(look, signal).catch((error) => {
+    if (error.code === "volatile_type") look.note = "It lives in memory alone, and has no history.";
+    else if (!(error instanceof Refused)) throw error;
+    return []; // the state is shown also while history cannot be read
+  });
+  const ops = events.flatMap((event) => event.ops), last = look.events[0];
+  const now = whole || await readNow(path, before, ops.flatMap((op) => op.path || []), signal);
+  if (now.exists === false && !before && !last) throw new Refused(404, { detail: `There is no ${look.type} ${look.id}.` });
+  look.now = now.exists === false && last ? { ...now, version: last.version, updatedAt: last.timestamp } : now;
+  if (look.version === null) look.shown = look.now;
+  for (const op of ops) if (op.op === "unset") delete look.types[op.path ?? ""];
+  if (last && look.now.version !== before?.version) look.ledger = (await get(`${path}/conflicts?limit=100`, signal)).conflicts;
+}
+
+/** Events do not always tell a field's type. A state that is made of the log does. @param {Look} look @param {string} path @param {AbortSignal} signal */
+async function learnTypes(look, path, signal) {
+  const { state, sizes, version, vectorClock = {} } = look.now;
+  const unknown = rows(state, (one) => look.types[one] === "map" && !sizes[one]).filter((row) => look.types[row.path] === undefined);
+  if (unknown.length === 0 || Object.keys(vectorClock).length === 0) return;
+  const { types } = await read(path, `&atVersion=${version}&fields=/gs.nothing`, signal).catch(() => ({}));
+  // An alias is no field of its own, and is not asked about again.
+  if (types) look.types = { ...look.types, ...Object.fromEntries(unknown.map((row) => [row.path, ""])), ...types };
+}
+
+/** @param {HTMLElement} root @param {AbortSignal} signal @param {string[]} parts  type and id; perhaps two regions and a time */
+export async function aggregate(root, signal, [type = "", id = "", one, other, when]) {
+  const path = `/state/${at(type, id)}`;
+  /** @type {Look} */
+  const look = { type, id, now: null, types: {}, events: [], gone: 0, next: null, ledger: [], version: null, moment: null, shown: null, pinned: null,
+    regions: one && other ? [one, other] : null, pair: null, path: null, rows: ROWS, live: null, note: may("events:read") ? "" : "Who wrote what needs a token with events:read." };
+  const home = homeOf(type, id, path, signal, draw), entries = entriesOf(path, signal, draw);
+  let asked = 0, queue = Promise.resolve();
+
+  /** One at a time, and of those that wait the last: a slider asks faster than a node answers. @param {number | null} version @param {number | null} [moment] */
+  function travel(version, moment = null) {
+    const mine = ++asked;
+    [look.version, look.moment] = [version === null || (moment === null && version >= look.now.version) ? null : version, moment];
+    return (queue = queue.catch(() => {}).then(async () => {
+      if (mine !== asked) return;
+      // After a partition the events up to a time are not the first so many of this region.
+      const past = look.version === null ? null : await read(path, moment === null ? `&atVersion=${look.version}` : `&at=${moment}`, signal);
+      const then = moment ?? (past?.updatedAt ? Date.parse(past.updatedAt) : null);
+      const [pair] = await Promise.all([readPair({ ...look, moment: then }, path, signal), entries.look(pagedOf(look))]);
+      if (mine !== asked) return;
+      [look.shown, look.moment, look.pair] = [past ?? look.now, then, pair];
+      draw();
+    }));
+  }
+  /** @param {string} text */
+  async function travelTo(text) {
+    const moment = new Date(text).getTime();
+    await travel((await get(`${path}?at=${moment}&fields=/gs.nothing`, signal)).version, moment);
+  }
+  /** @param {string[] | null} regions */
+  const compare = (regions) => { look.regions = regions; return travel(look.version, look.shown.at ? look.moment : null); };
+  const actions = {
+    travel, travelTo, compare,
+    pin: () => { look.pinned = look.pinned ? null : look.shown; return compare(null); },
+    rollBack: () => rollBack(look).then((done) => (done ? travel(null) : undefined)),
+    more: () => older(look, signal).then(draw),
+  };
+  /** @param {string} selector */
+  const focus = (selector) => /** @type {HTMLElement | null} */ (root.querySelector(selector))?.focus();
+  /** @param {string} field */
+  async function choose(field) {
+    look.path = look.path === field ? null : field;
+    if (look.path === null) focus(".chosen .field");
+    draw();
+    focus(".why");
+    await entries.look(pagedOf(look));
+    draw();
+  }
+
+  function draw() {
+    if (signal.aborted) return;
+    const events = eventsOf(look);
+    show(root,
+      h("header", { class: "top" }, h("h1", null, h("a", { href: `#/state/${encodeURIComponent(type)}`, class: "quiet" }, type), " ", id),
+        h("p", { class: "quiet" }, liveMark(look.live), look.now.updatedAt && ` · version ${number(look.now.version)}, ${ago(look.now.updatedAt)}`, look.now.expiresAt && ` · ends at ${time(look.now.expiresAt)}`)),
+      home.show(),
+      look.events.length > 0 && timeline(look, actions),
+      look.note && h("p", { class: "quiet" }, look.note),
+      h("div", { class: `detail${look.path ? " two" : ""}` },
+        h("div", { class: "stack" }, tree(look, events, choose, () => { look.rows += ROWS; draw(); }), entries.show()),
+        look.path && why(look, events, choose, actions)));
+  }
+
+  await follow({ aggregates: () => [{ type, id }], calmMs: () => (largeOf(look.now).length > 0 ? 1000 : 200) }, signal, async (live) => {
+    look.live = live;
+    await refresh(look, path, signal);
+    await (live === null ? home.look() : home.hear(look.now));
+    if (live === null && when) await travelTo(when);
+    else if (look.version === null) await travel(null);
+    if (live === null) home.watch(); // "3 s ago" goes on, too
+    await learnTypes(look, path, signal);
+    draw();
+  });
+}

@@ -1,0 +1,95 @@
+// @ts-check
+/** Finds an aggregate: by type, then by id or by what it holds. */
+import { Refused, at, get } from "./api.js";
+import { aggregate } from "./aggregate.js";
+import { h, show } from "./dom.js";
+import { isMap, step } from "./fields.js";
+import { find, indexed, query } from "./find.js";
+import { ago, count, json, number } from "./format.js";
+import { follow, liveMark } from "./live.js";
+import { largeOf } from "./outline.js";
+import { PAGE, inPlace, pagesOf } from "./pages.js";
+
+const OUTLINE = 16, CALM_MS = 1000, CALM_LARGE_MS = 60_000, NEAR_PX = 1500;
+
+/** A state in one line, single values first. @param {any} item */
+const glance = ({ state, sizes }) => Object.entries(state).sort(([, a], [, b]) => Number(typeof a === "object") - Number(typeof b === "object"))
+  .slice(0, 8).map(([name, value]) => h("span", { class: "glance" }, h("span", { class: "quiet" }, name), " ",
+  Array.isArray(value) && value.length > 0 && value.length <= 3 && value.every((one) => typeof one === "string") ? value.join(", ").slice(0, 60)
+    : Array.isArray(value) || isMap(value) ? count(sizes[step(name)] ?? Object.keys(value).length, "entry", "entries") : json(value, 40), " "));
+
+/** @param {any} item */
+const row = (item) => h("tr", { "data-key": item.aggregateId },
+  h("th", { scope: "row" }, h("a", { href: `#/state/${at(item.aggregateType, item.aggregateId)}` }, item.aggregateId)),
+  h("td", { class: "clip" }, glance(item)),
+  h("td", { class: "figure" }, number(item.version)), h("td", { class: "nowrap quiet" }, ago(item.updatedAt)));
+
+/** @param {HTMLElement} root @param {AbortSignal} signal @param {string[]} parts  type and id */
+export async function aggregates(root, signal, parts) {
+  if (parts[1]) return aggregate(root, signal, parts);
+  /** @type {{aggregateType: string, aggregates: number, volatile: boolean}[]} */
+  let types = (await get("/state", signal)).types;
+  const type = parts[0] || types[0]?.aggregateType || "";
+  const path = `/state/${encodeURIComponent(type)}?limit=${PAGE}&outline=${OUTLINE}`;
+  /** Which fields it can be found by. @type {any} */
+  const schema = type ? await get(`/schema/${encodeURIComponent(type)}`, signal).catch((problem) => { if (problem instanceof Refused) return null; throw problem; }) : null;
+  /** @type {import("./find.js").Filter[]} */
+  let filters = [];
+  let order = "", prefix = "", error = "", live = /** @type {boolean | null} */ (null);
+  const pages = pagesOf((cursor) => get(`${path}${prefix && `&prefix=${encodeURIComponent(prefix)}`}${query(filters, order)}${cursor && `&cursor=${encodeURIComponent(cursor)}`}`, signal),
+    (turned) => { error = ""; inPlace(root, draw, turned || scrollY > NEAR_PX); });
+  /** @param {boolean} restart */
+  const load = (restart) => pages.look(restart).catch((problem) => {
+    if (!(problem instanceof Refused) || [0, 401].includes(problem.status)) throw problem;
+    error = problem.message;
+    draw();
+  });
+  const named = () => /^[A-Za-z0-9_.:-]*$/.test(prefix);
+  /** @param {Event} event */
+  const search = (event) => {
+    prefix = /** @type {HTMLInputElement} */ (event.target).value.trim();
+    error = named() ? "" : "Ids are made of letters, digits and _ . : -";
+    if (error) draw();
+    else load(true);
+  };
+  /** @param {SubmitEvent} event */
+  const open = (event) => {
+    event.preventDefault();
+    const items = pages.items(), only = items.length === 1 && items[0].aggregateId.startsWith(prefix) ? items[0] : null;
+    if (only || prefix) location.hash = `#/state/${at(type, only?.aggregateId ?? prefix)}`;
+  };
+  function draw() {
+    if (signal.aborted) return;
+    const items = pages.items(), first = pages.first(), total = !prefix && filters.length === 0 && types.find((one) => one.aggregateType === type)?.aggregates;
+    show(root,
+      h("header", { class: "top" }, h("h1", null, "Aggregates"), h("p", { class: "quiet" }, liveMark(live), " · every player, guild, shop: what it is, was, and why")),
+      types.length === 0 ? h("p", null, "Nothing has been written yet.") : [
+        h("nav", { class: "types", "aria-label": "Types" }, types.map((one) =>
+          h("a", { href: `#/state/${encodeURIComponent(one.aggregateType)}`, "aria-current": one.aggregateType === type ? "page" : null },
+            one.aggregateType, " ", h("small", null, number(one.aggregates), one.volatile && ", volatile")))),
+        h("form", { class: "search", role: "search", onsubmit: open },
+          h("label", null, `Id of the ${type}`, h("input", { type: "search", name: "id", oninput: search, placeholder: items[0]?.aggregateId, autocomplete: "off", spellcheck: "false" })),
+          h("button", { class: "main" }, "Open")),
+        indexed(schema).length > 0 && find(schema, filters, order, (next, by) => { [filters, order] = [next, by]; load(true); }),
+        error && h("p", { class: "error", role: "alert", "data-key": "error" }, error),
+        first > 0 && h("button", { "data-key": "back", onclick: () => pages.turn(false) }, "Those before"),
+        h("div", { class: "scroll", tabindex: "0", role: "region", "aria-label": "Aggregates", "data-key": "list" }, h("table", { class: "list" },
+          h("thead", null, h("tr", null, h("th", { scope: "col" }, "Id"), h("th", { scope: "col" }, "State"), h("th", { scope: "col", class: "figure" }, "Version"), h("th", { scope: "col" }, "Changed"))),
+          h("tbody", null, items.map(row)))),
+        items.length === 0 && !error && h("p", { class: "quiet" }, prefix && filters.length === 0 ? `No ${type} begins with ${prefix}.` : "There is none."),
+        pages.goesOn() && h("button", { "data-key": "on", onclick: () => pages.turn(true) }, "More"),
+        (first > 0 || pages.goesOn()) && h("p", { class: "whereabouts", "data-key": "where" }, `${number(first + 1)} to ${number(first + items.length)}${total ? ` of ${number(total)}` : ""}`)]);
+  }
+  addEventListener("scroll", () => {
+    if (document.documentElement.scrollHeight - scrollY - innerHeight < NEAR_PX) pages.turn(true);
+    else if (scrollY < NEAR_PX) pages.turn(false);
+  }, { signal, passive: true });
+  const calmMs = () => (pages.items().some((item) => largeOf(item).length > 0) ? CALM_LARGE_MS : CALM_MS);
+  await follow({ aggregates: () => (type ? [{ type, id: "*" }] : []), calmMs }, signal, async (now) => {
+    live = now;
+    if (live !== null) types = (await get("/state", signal)).types;
+    if (type && named()) await load(false);
+    else if (!type && types[0]) location.replace(`#/state/${encodeURIComponent(types[0].aggregateType)}`);
+    else draw();
+  });
+}

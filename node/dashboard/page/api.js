@@ -1,0 +1,139 @@
+// @ts-check
+/** Requests to this node, with the token that this tab was opened with. */
+import { parse, stringify, time } from "./format.js";
+
+/** @typedef {"state:read"|"state:write"|"events:read"|"events:write"|"sync:read"|"sync:write"|"audit:read"|"admin"} Scope */
+
+const KEY = "globalstate-token";
+
+/** What a refusal says to a person. @param {number} status @param {any} problem @returns {string} */
+function plain(status, { code, home, detail, title }) {
+  if (code !== "home_unreachable" || !home) return detail ?? title ?? `the node answered ${status}`;
+  return `Nothing was written: ${home.region} decides about this, and has not been heard since ${home.heard ? time(home.heard) : "this node was started"}. ` +
+    `Try again when ${home.region} is back. If it is gone for good, retire it, and another region decides.`;
+}
+
+/** A refusal of the node (RFC 9457), or a node that cannot be reached (status 0). */
+export class Refused extends Error {
+  /** @param {number} status @param {any} problem */
+  constructor(status, problem) {
+    super(plain(status, problem));
+    this.status = status;
+    this.code = String(problem.code ?? "");
+    this.problem = problem;
+  }
+}
+
+/** `#token=…` is kept for this tab, and leaves the address at once. */
+export function takeToken() {
+  const found = /[#&]token=([^&]+)/.exec(location.hash);
+  if (found?.[1]) {
+    sessionStorage.setItem(KEY, decodeURIComponent(found[1]));
+    history.replaceState(null, "", location.pathname + location.search + "#/");
+  }
+}
+
+export const token = () => sessionStorage.getItem(KEY);
+
+/** @param {string | null} value */
+export function setToken(value) {
+  if (value) sessionStorage.setItem(KEY, value);
+  else sessionStorage.removeItem(KEY);
+}
+
+/** What the token says of itself; the node is who decides. @returns {{sub?: string, scope?: string, exp?: number, aggregates?: unknown}} */
+export function claims() {
+  try {
+    const part = (token() ?? "").split(".")[1] ?? "";
+    const bytes = Uint8Array.from(atob(part.replace(/-/g, "+").replace(/_/g, "/")), (c) => c.charCodeAt(0));
+    return JSON.parse(new TextDecoder().decode(bytes));
+  } catch {
+    return {};
+  }
+}
+
+/** True where the node wants no tokens. */
+export const open = { value: false };
+
+/** @param {Scope} scope */
+export function may(scope) {
+  const scopes = (claims().scope ?? "").split(" ");
+  return open.value || scopes.includes(scope) || scopes.includes("admin");
+}
+
+/** EventSource cannot send a token. @param {ReadableStream} body @param {(data: any) => void} hear */
+async function listen(body, hear) {
+  const reader = body.pipeThrough(new TextDecoderStream()).getReader();
+  let rest = "";
+  for (let part = await reader.read(); !part.done; part = await reader.read()) {
+    const lines = (rest + part.value).split("\n");
+    rest = lines.pop() ?? "";
+    for (const line of lines) if (line.startsWith("data:")) hear(parse(line.slice(5)));
+  }
+}
+
+/**
+ * @param {string} method @param {string} path @param {unknown} [body]
+ * @param {{signal?: AbortSignal | undefined, headers?: Record<string, string>, hear?: (data: any) => void}} [options]
+ *   `hear` gets each server-sent event, until the answer ends
+ * @returns {Promise<any>}  the JSON, or text where it is none; null for 204
+ */
+export async function call(method, path, body, options = {}) {
+  /** @type {Record<string, string>} */
+  const headers = { ...options.headers };
+  const bearer = token();
+  if (bearer) headers["Authorization"] = `Bearer ${bearer}`;
+  if (body !== undefined) headers["Content-Type"] = "application/json";
+  let answer;
+  try {
+    answer = await fetch(path, {
+      method, headers, cache: "no-store", signal: options.signal ?? null,
+      body: body === undefined ? null : stringify(body),
+    });
+  } catch (error) {
+    if (options.signal?.aborted) throw error;
+    throw new Refused(0, { detail: "this node does not answer" });
+  }
+  const type = answer.headers.get("Content-Type") ?? "";
+  if (options.hear && answer.body && type.includes("event-stream")) return listen(answer.body, options.hear);
+  const text = await answer.text();
+  const value = type.includes("json") && text ? parse(text) : text || null;
+  if (!answer.ok && path !== "/health") throw new Refused(answer.status, value ?? {});
+  return value;
+}
+
+/** @param {string} path @param {AbortSignal} [signal] */
+export const get = (path, signal) => call("GET", path, undefined, { signal });
+
+/** The path of an aggregate. @param {string} type @param {string} id */
+export const at = (type, id) => `${encodeURIComponent(type)}/${encodeURIComponent(id)}`;
+
+/** Until the time is over, or one of the signals ends it. @param {number} ms @param {...AbortSignal} signals */
+export function pause(ms, ...signals) {
+  return new Promise((resolve) => {
+    const timer = setTimeout(done, signals.some((signal) => signal.aborted) ? 0 : ms);
+    function done() {
+      clearTimeout(timer);
+      for (const signal of signals) signal.removeEventListener("abort", done);
+      resolve(null);
+    }
+    for (const signal of signals) signal.addEventListener("abort", done);
+  });
+}
+
+/** Waits until somebody looks at the tab. False: the page was left. @param {AbortSignal} signal */
+export async function visible(signal) {
+  while (document.hidden && !signal.aborted) await pause(250, signal);
+  return !signal.aborted;
+}
+
+/**
+ * Calls `step` now and then every `ms` while the page is looked at, until `signal` ends it; never twice at once.
+ * @param {number} ms @param {AbortSignal} signal @param {() => Promise<void>} step
+ */
+export async function every(ms, signal, step) {
+  while (await visible(signal)) {
+    await step();
+    await pause(ms, signal);
+  }
+}

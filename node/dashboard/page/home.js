@@ -1,0 +1,92 @@
+// @ts-check
+/** The region that decides about an aggregate, where its type has homes; and moving it to another one. */
+import { Refused, call, every, get, may } from "./api.js";
+import { ask } from "./ask.js";
+import { h } from "./dom.js";
+import { list, time } from "./format.js";
+import { describe, hue, level, readCluster } from "./regions.js";
+
+/**
+ * @typedef {import("./dom.js").Child} Child
+ * @typedef {import("./regions.js").Cluster} Cluster
+ * @typedef {{aggregateType: string, aggregateId: string, region: string | null, since: string | null, agreed: boolean, missing: string[]}} Home
+ */
+
+const STEP_MS = 5000;
+
+/** @param {string} region */
+const named = (region) => h("b", { class: `region hue-${hue(region)}` }, region);
+
+/** Regions that writes cannot wait for. @param {Cluster | null} cluster @param {string} region */
+const away = (cluster, region) => cluster?.peers.find((peer) => peer.region === region && ["away", "left"].includes(level(peer)));
+
+/** Who holds the type's change up, and what to do. @param {Home} home @param {Cluster | null} cluster */
+function disagreed({ aggregateType, missing }, cluster) {
+  const running = cluster ? missing.filter((region) => !away(cluster, region)) : [];
+  const stopped = missing.filter((region) => !running.includes(region));
+  return [
+    h("p", null, `Until all regions have agreed that each ${aggregateType} has one home, every region decides by itself.`),
+    stopped.map((region) => h("p", { class: "warn", "data-key": region }, named(region), " has not agreed yet. Start it, or mend the network to it; if it is gone for good, retire it: ", h("code", null, `globalstate retire ${region}`))),
+    running.length > 0 && h("p", { class: "quiet" }, `${list(running)} ${running.length === 1 ? "is" : "are"} about to agree: that takes seconds, with a version that knows homes.`)];
+}
+
+/** @param {Home} home @param {Cluster | null} cluster @returns {Child} */
+function sentence({ region, since }, cluster) {
+  if (region === null) return h("p", { class: "quiet" }, "Which region is its home is not known here yet.");
+  const lost = away(cluster, region);
+  return [h("p", null, "Home ", named(region), h("span", { class: "quiet" }, since ? ` since ${time(since)}` : ", as soon as somebody writes to it")),
+    lost && !lost.retired && h("p", { class: "warn" }, `${region} is out of reach (${describe(lost)}): other regions cannot write to this until ${region} is back. If it is gone for good, retire it, and another region decides.`)];
+}
+
+/**
+ * Looks after an aggregate's home until `signal` ends it.
+ * @param {string} type @param {string} id @param {string} path  of the aggregate @param {AbortSignal} signal @param {() => void} draw
+ */
+export function homeOf(type, id, path, signal, draw) {
+  /** @type {Home | null} */
+  let home = null;
+  /** @type {Cluster | null} */
+  let cluster = null;
+  let moved = "";
+
+  /** Types without homes are asked about once. */
+  async function look() {
+    try {
+      home = await get(`${path}/home`, signal);
+      if (may("sync:read")) cluster = await readCluster(signal);
+    } catch (error) {
+      if (!(error instanceof Refused)) throw error;
+      if (error.status === 404) home = null;
+    }
+    if (moved !== home?.region) moved = "";
+  }
+  /** @param {SubmitEvent} event */
+  const move = async (event) => {
+    event.preventDefault();
+    const region = String(new FormData(/** @type {HTMLFormElement} */ (event.target)).get("region"));
+    const done = await ask({ title: `Make ${region} the home of ${type} ${id}?`, button: `Make ${region} its home`,
+      text: [h("p", null, named(region), " decides about it from then on, instead of ", named(home?.region ?? "nobody"), ". What it holds stays as it is."),
+        h("p", { class: "quiet" }, "Homes follow their use: the next write in another region brings it there.")],
+      act: async () => { home = await call("POST", `${path}/home`, { region }); } });
+    if (done) moved = region;
+    draw();
+  };
+  return {
+    /** @param {any} state  a newer one */
+    hear: async (state) => { if (state.home && state.home.region !== home?.region) await look(); },
+    watch: () => every(STEP_MS, signal, async () => {
+      if (home) await look();
+      draw();
+    }),
+    look,
+    show: () => {
+      const others = may("admin") && home?.agreed && home.region && !away(cluster, home.region) && cluster ?
+        [cluster.region, ...cluster.peers.filter((peer) => !away(cluster, peer.region)).map((peer) => peer.region)].filter((region) => region !== home?.region).sort() : [];
+      return home && h("section", { class: "panel", "aria-label": "Home", "data-key": "home" },
+        h("div", { class: "row" }, h("div", null, home.agreed ? sentence(home, cluster) : disagreed(home, cluster)),
+          others.length > 0 && h("form", { class: "buttons", onsubmit: move },
+            h("label", null, "Move it to ", h("select", { name: "region" }, others.map((region) => h("option", { value: region, "data-key": region }, region)))), h("button", null, "Move …"))),
+        h("p", { class: "quiet", role: "status" }, moved && `${moved} is its home now.`));
+    },
+  };
+}

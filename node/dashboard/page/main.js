@@ -1,0 +1,173 @@
+// @ts-check
+/** The frame: who is signed in, which page is shown, and what happens when one fails. */
+import { Refused, claims, get, may, open, setToken, takeToken, token } from "./api.js";
+import { h, show } from "./dom.js";
+import { remember, readCluster } from "./regions.js";
+import { world } from "./world.js";
+import { now, sampleAside } from "./now.js";
+import { aggregates } from "./aggregates.js";
+import { rules } from "./rules.js";
+import { troubles } from "./troubles.js";
+import { sync } from "./sync.js";
+import { analytics } from "./analytics.js";
+import { audit } from "./audit.js";
+import { events } from "./events.js";
+import { subscriptions } from "./subscriptions.js";
+
+/** @typedef {(root: HTMLElement, signal: AbortSignal, parts: string[]) => Promise<void>} View */
+/** @typedef {{path: string, name: string, scope: import("./api.js").Scope | null, view: View}} Page */
+
+/** @type {Page[]} */
+const PAGES = [
+  { path: "", name: "World", scope: "sync:read", view: world },
+  { path: "now", name: "Now", scope: null, view: now },
+  { path: "state", name: "Aggregates", scope: "state:read", view: aggregates },
+  { path: "events", name: "Events", scope: "events:read", view: events },
+  { path: "troubles", name: "Conflicts", scope: null, view: troubles },
+  { path: "rules", name: "Rules", scope: "audit:read", view: rules },
+  { path: "sync", name: "Sync", scope: "sync:read", view: sync },
+  { path: "analytics", name: "Analytics", scope: "events:read", view: analytics },
+  { path: "subscriptions", name: "Subscriptions", scope: "events:read", view: subscriptions },
+  { path: "audit", name: "Audit", scope: "audit:read", view: audit },
+];
+
+const body = document.body;
+const root = /** @type {HTMLElement} */ (document.getElementById("page"));
+/** @type {any} */
+let health = null;
+let looking = new AbortController();
+/** What is shown follows the address once it is known who asks. */
+let started = false;
+
+function theme() {
+  const dark = matchMedia("(prefers-color-scheme: dark)").matches;
+  const next = (document.documentElement.dataset["theme"] ?? (dark ? "dark" : "light")) === "dark" ? "light" : "dark";
+  document.documentElement.dataset["theme"] = next;
+  localStorage.setItem("globalstate-theme", next);
+}
+
+/** @param {Page | undefined} current */
+function frame(current) {
+  const who = claims().sub;
+  show(/** @type {HTMLElement} */ (document.getElementById("bar")),
+    h("a", { class: "brand", href: "#/" }, "Global State"),
+    h("span", { class: "here" }, health?.region ?? "…"),
+    h("nav", { "aria-label": "Pages" }, PAGES.filter((page) => page.scope === null || may(page.scope)).map((page) =>
+      h("a", { href: `#/${page.path}`, "aria-current": page === current ? "page" : null }, page.name))),
+    h("span", { class: "who" }, open.value ? "no sign-in needed" : who ?? ""),
+    h("button", { class: "plain", onclick: theme, title: "Light or dark", "aria-label": "Light or dark" }, "◐"),
+    token() && !open.value && h("button", { class: "plain", onclick: () => { setToken(null); start(); } }, "Sign out"));
+}
+
+/** @param {string} [why] */
+function signIn(why) {
+  /** @param {SubmitEvent} event */
+  const submit = (event) => {
+    event.preventDefault();
+    const data = new FormData(/** @type {HTMLFormElement} */ (event.target));
+    setToken(String(data.get("token")).trim());
+    start();
+  };
+  show(root, h("form", { class: "sign-in", onsubmit: submit },
+    h("h1", null, "Sign in"), why && h("p", { class: "error", role: "alert" }, why),
+    h("label", null, "Token", h("input", { name: "token", type: "password", required: true, autocomplete: "off", spellcheck: "false" })),
+    h("button", { class: "main" }, "Open"),
+    h("p", { class: "quiet" }, "deploy/up.sh prints an address that is signed in already. ", h("code", null, "globalstate token"), " makes tokens.")));
+}
+
+/** Ends what is shown, with its requests and timers. */
+function begin() {
+  looking.abort();
+  looking = new AbortController();
+  return looking.signal;
+}
+
+const again = () => (started ? route() : start());
+
+/** @param {unknown} error @param {AbortSignal} of  the page that failed */
+function failed(error, of) {
+  if (of.aborted) return;
+  const signal = begin();
+  if (error instanceof Refused && error.status === 401) {
+    signIn(`The node does not take this token: ${error.message}`);
+    return;
+  }
+  const lacks = error instanceof Refused && error.status === 403;
+  const away = error instanceof Refused && [0, 429, 502, 503, 504].includes(error.status);
+  show(root, h("section", { class: "failed", role: "alert" }, h("h1", null, lacks ? "Not with this token" : away ? "This node does not answer" : "That did not work"),
+    h("p", null, error instanceof Error ? error.message : String(error)),
+    away && h("p", { class: "quiet" }, "Trying again every 2 seconds."),
+    !lacks && h("button", { onclick: again }, "Try again")));
+  if (!(error instanceof Refused)) console.error(error);
+  if (away) setTimeout(() => { if (!signal.aborted) again(); }, 2000);
+}
+
+async function route() {
+  const signal = begin();
+  const parts = location.hash.replace(/^#\/?/, "").split("/").map((part) => { try { return decodeURIComponent(part); } catch { return part; } });
+  const current = PAGES.find((page) => page.path === parts[0]) ?? PAGES[0];
+  document.title = `${current?.name} – ${health?.region ?? "Global State"}`;
+  frame(current);
+  if (!current) return;
+  const view = current.path === "" && !may("sync:read") ? PAGES.find((page) => page.scope === null) ?? current : current;
+  body.dataset["page"] = view.path || "world";
+  root.replaceChildren();
+  const link = /** @type {HTMLElement | null} */ (document.querySelector("#bar [aria-current]"));
+  link?.parentElement?.scrollTo(link.offsetLeft - innerWidth / 3, 0); // on a phone the row of pages scrolls
+  if (view.view !== now) sampleAside(signal);
+  try {
+    await view.view(root, signal, parts.slice(1));
+  } catch (error) {
+    failed(error, signal);
+  }
+}
+
+async function start() {
+  const signal = begin();
+  started = false;
+  try {
+    health = await get("/health");
+    if (!token()) open.value = await get("/cluster").then(() => true, () => false);
+    if (!token() && !open.value) {
+      frame(undefined);
+      signIn();
+      return;
+    }
+    if (may("sync:read")) remember(await readCluster(signal));
+  } catch (error) {
+    if (signal.aborted) return;
+    frame(undefined);
+    failed(error, signal);
+    return;
+  }
+  started = true;
+  await route();
+}
+
+/** What a button was refused. What was asked for a page that is left already matters to nobody. */
+addEventListener("unhandledrejection", (event) => {
+  const error = event.reason;
+  if (error?.name === "AbortError") event.preventDefault();
+  if (!(error instanceof Refused)) return;
+  event.preventDefault();
+  const notice = h("p", { class: "notice", role: "alert" }, error.message, h("button", { class: "plain", onclick: () => notice.remove(), "aria-label": "Close" }, "✕"));
+  body.append(notice);
+  setTimeout(() => notice.remove(), 10_000);
+});
+
+// Its address would be taken for that of a page.
+document.querySelector(".skip")?.addEventListener("click", (event) => {
+  event.preventDefault();
+  root.focus();
+});
+
+const chosen = localStorage.getItem("globalstate-theme");
+if (chosen) document.documentElement.dataset["theme"] = chosen;
+takeToken();
+addEventListener("hashchange", () => {
+  const before = token();
+  takeToken();
+  if (token() !== before) start();
+  else if (started) route();
+});
+start();

@@ -1,0 +1,78 @@
+// @ts-check
+/** What the node says of the cluster, and what that means in a sentence. */
+import { get } from "./api.js";
+import { count, duration, list } from "./format.js";
+
+/**
+ * @typedef {{region: string, address: string, state: string, retired: boolean, reach: string, via: string | null,
+ *   silentMs: number | null, roundTripMs: number | null, version: string | null, notice: string | null,
+ *   lag: {events: number, bytes: number, seconds: number}, vector: Record<string, number>, location: string | null}} Peer
+ * @typedef {{region: string, vector: Record<string, number>, retired: boolean, location: string | null, peers: Peer[],
+ *   counters: Record<string, number>}} Cluster
+ * @typedef {"ok" | "late" | "away" | "left"} Level
+ */
+
+const LATE_SECONDS = 3;
+
+/** @param {AbortSignal} signal @returns {Promise<Cluster>} */
+export const readCluster = (signal) => get("/cluster", signal);
+
+/** Regions keep their colour on every page. @type {string[]} */
+let names = [];
+
+/** @param {Cluster} cluster */
+export function remember(cluster) {
+  names = [cluster.region, ...cluster.peers.map((peer) => peer.region)].sort();
+}
+
+export const regionNames = () => names;
+
+/** "0" to "7"; for an earlier life of a region, that of the region. @param {string} region */
+export function hue(region) {
+  const at = names.indexOf(region.split("~")[0] ?? region);
+  return String(at < 0 ? 7 : at % 7);
+}
+
+/** @param {Peer} peer @returns {Level} */
+export function level(peer) {
+  if (peer.retired || peer.state === "left") return "left";
+  if (peer.state !== "alive" || peer.reach === "none") return "away";
+  return peer.lag.seconds > LATE_SECONDS ? "late" : "ok";
+}
+
+/** Events that the peer has and this region has not. @param {Cluster} cluster @param {Peer} peer */
+export function missing(cluster, peer) {
+  return Object.entries(peer.vector).reduce((sum, [name, seq]) => sum + Math.max(0, seq - (cluster.vector[name] ?? seq)), 0);
+}
+
+/** @param {Peer} peer */
+export function describe(peer) {
+  switch (level(peer)) {
+    case "left": return peer.retired ? "retired for good" : "stopped in good order";
+    case "away": return peer.silentMs === null ? "never met" : `silent for ${duration(peer.silentMs / 1000)}`;
+    case "late": return `catching up: ${count(peer.lag.events, "event")} to go`;
+    default: return peer.reach === "indirect" ? `reached through ${peer.via}` : peer.reach === "oneWay" ? "heard, but does not hear us" : "in step";
+  }
+}
+
+/** The state of the world in one line, and what it means in another. @param {Cluster} cluster @returns {{level: Level, title: string, text: string}} */
+export function verdict(cluster) {
+  const of = (/** @type {Level} */ wanted) => cluster.peers.filter((peer) => level(peer) === wanted);
+  const away = of("away"), late = of("late"), ok = of("ok");
+  const here = [cluster.region, ...ok.map((peer) => peer.region)];
+  if (away.length > 0) {
+    const events = Math.max(...away.map((peer) => peer.lag.events));
+    return { level: "away", title: `${list(away.map((peer) => peer.region))} ${away.length === 1 ? "is" : "are"} out of reach`,
+      text: `${here.length > 1 ? `${list(here)} go on` : `${cluster.region} goes on`} without ${away.length === 1 ? "it" : "them"}. ${
+        events > 0 ? `${count(events, "event")} ${events === 1 ? "waits" : "wait"} for its return` : "Nothing waits yet"}; both sides' writes merge by themselves then.` };
+  }
+  if (late.length > 0) {
+    const events = Math.max(...late.map((peer) => peer.lag.events));
+    return { level: "late", title: `${list(late.map((peer) => peer.region))} ${late.length === 1 ? "is" : "are"} catching up`,
+      text: `${count(events, "event")} to go.` };
+  }
+  if (cluster.peers.length === 0) return { level: "ok", title: "One region", text: "It has no others to agree with." };
+  const trips = ok.map((peer) => peer.roundTripMs ?? 0);
+  return { level: "ok", title: `${here.length} regions, one state`,
+    text: `Each has what the others wrote, up to what is on the wire now: a round trip of ${duration(Math.max(1, ...trips) / 1000)} at most.` };
+}

@@ -1,0 +1,98 @@
+#include "node/history/finding.h"
+
+#include "node/clock.h"
+
+#include <pthread.h>
+#include <stdlib.h>
+
+enum {
+    LOOK_MS = 1000,
+    SETTLE_SLICES = 8 /* that who asks waits for */
+};
+
+struct gs_finding_log {
+    struct gs_finder *finder;     /* owned */
+    struct gs_history_pool *pool; /* borrowed */
+    pthread_t thread;
+    bool running;
+    pthread_mutex_t lock; /* guards the rest */
+    pthread_cond_t wake;
+    bool stopping;
+};
+
+/* The next slice; how long to rest after it. Who has a long way to go leaves half of a processor to others. */
+static uint64_t go_on(struct gs_finding_log *finding) {
+    struct gs_history_reader *reader = NULL;
+    uint64_t left = 0;
+    if (gs_history_borrow_early(finding->pool, &reader) != 0) {
+        return LOOK_MS;
+    }
+    uint64_t began_ms = gs_mono_ms();
+    int error = gs_finder_follow(finding->finder, reader, &left);
+    gs_history_return(finding->pool, reader);
+    return error != 0 || left == 0 ? LOOK_MS : gs_mono_ms() - began_ms + 1;
+}
+
+static void *run(void *argument) {
+    struct gs_finding_log *finding = argument;
+    uint64_t rest_ms = 0;
+    pthread_mutex_lock(&finding->lock);
+    while (!finding->stopping) {
+        struct timespec until = gs_mono_after(rest_ms);
+        (void)pthread_cond_timedwait(&finding->wake, &finding->lock, &until); /* whatever woke it */
+        if (!finding->stopping) {
+            pthread_mutex_unlock(&finding->lock);
+            rest_ms = go_on(finding);
+            pthread_mutex_lock(&finding->lock);
+        }
+    }
+    pthread_mutex_unlock(&finding->lock);
+    return NULL;
+}
+
+int gs_finding_start(const char *directory, struct gs_history_pool *pool, struct gs_finding_log **ret_finding,
+                     struct gs_problem *problem) {
+    struct gs_finding_log *finding = calloc(1, sizeof *finding);
+    if (finding == NULL) {
+        return gs_problem_set(problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
+    }
+    pthread_mutex_init(&finding->lock, NULL);
+    gs_mono_cond_init(&finding->wake);
+    finding->pool = pool;
+    int error = gs_finder_open(directory, &finding->finder, problem);
+    finding->running = error == 0 && pthread_create(&finding->thread, NULL, run, finding) == 0;
+    if (!finding->running) {
+        gs_finding_end(finding);
+        return error != 0 ? error : gs_problem_set(problem, GS_EIO, NULL, "cannot start the finder's thread");
+    }
+    *ret_finding = finding;
+    return 0;
+}
+
+void gs_finding_end(struct gs_finding_log *finding) {
+    if (finding == NULL) {
+        return;
+    }
+    pthread_mutex_lock(&finding->lock);
+    finding->stopping = true;
+    pthread_cond_signal(&finding->wake);
+    pthread_mutex_unlock(&finding->lock);
+    if (finding->running) {
+        (void)pthread_join(finding->thread, NULL); /* fails only for a thread that is not there */
+    }
+    gs_finder_close(finding->finder);
+    pthread_cond_destroy(&finding->wake);
+    pthread_mutex_destroy(&finding->lock);
+    free(finding);
+}
+
+int gs_finding_settle(struct gs_finding_log *finding, struct gs_history_reader *reader, struct gs_finder **ret_finder,
+                      uint64_t *ret_left) {
+    int error = 0;
+    *ret_left = 1;
+    for (int i = 0; error == 0 && *ret_left > 0 && i < SETTLE_SLICES; i++) {
+        error = gs_finder_follow(finding->finder, reader, ret_left);
+    }
+    *ret_finder = finding->finder;
+    return error != 0 ? error : *ret_left > 0 ? GS_EINDEXING : 0;
+}

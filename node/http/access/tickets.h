@@ -1,0 +1,22 @@
+/* Tickets: a token for those who cannot send a header, as browsers that open a WebSocket.
+ *
+ * A ticket stands for a token that was good when it was written, for GS_TICKET_MS, once. Any thread may call. */
+#ifndef GS_NODE_HTTP_TICKETS_H
+#define GS_NODE_HTTP_TICKETS_H
+
+#include <globalstate/memory.h>
+
+struct gs_tickets;
+
+enum { GS_TICKET_MS = 30000, GS_TICKET_SIZE = 33, GS_TICKETS_MAX = 4096 };
+
+/* NULL when out of memory; NULL may be freed. */
+struct gs_tickets *gs_tickets_new(void);
+void gs_tickets_free(struct gs_tickets *tickets);
+
+/* GS_ENOMEM, GS_EOVERLOADED: GS_TICKETS_MAX wait to be used. */
+int gs_tickets_write(struct gs_tickets *tickets, struct gs_slice token, char ret_ticket[GS_TICKET_SIZE]);
+/* Appends the ticket's token; it is used up then. False: there is no such ticket. */
+bool gs_tickets_take(struct gs_tickets *tickets, struct gs_slice ticket, struct gs_buffer *ret_token);
+
+#endif

@@ -1,0 +1,283 @@
+#include "node/insight/hottest.h"
+
+#include <globalstate/error.h>
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { CAPACITY_FIRST = 8, NAME_STEP = 16 };
+
+static uint16_t *bucket_of(const struct gs_hottest *hottest, uint64_t hash) {
+    return &hottest->buckets[hash & (hottest->capacity - 1)];
+}
+
+static struct gs_hot *find(const struct gs_hottest *hottest, uint64_t hash) {
+    uint16_t at = hottest->capacity > 0 ? *bucket_of(hottest, hash) : 0;
+    while (at != 0 && hottest->items[at - 1].hash != hash) {
+        at = hottest->items[at - 1].next;
+    }
+    return at != 0 ? &hottest->items[at - 1] : NULL;
+}
+
+const struct gs_hot *gs_hottest_find(const struct gs_hottest *hottest, uint64_t hash) {
+    return find(hottest, hash);
+}
+
+static void link_item(struct gs_hottest *hottest, uint16_t index) {
+    uint16_t *bucket = bucket_of(hottest, hottest->items[index].hash);
+    hottest->items[index].next = *bucket;
+    *bucket = index + 1;
+}
+
+static void unlink_item(struct gs_hottest *hottest, uint16_t index) {
+    uint16_t *at = bucket_of(hottest, hottest->items[index].hash);
+    while (*at != index + 1) {
+        at = &hottest->items[*at - 1].next;
+    }
+    *at = hottest->items[index].next;
+}
+
+static uint64_t count_at(const struct gs_hottest *hottest, uint32_t place) {
+    return hottest->items[hottest->heap[place]].count;
+}
+
+static void put(struct gs_hottest *hottest, uint32_t place, uint16_t index) {
+    hottest->heap[place] = index;
+    hottest->items[index].place = (uint16_t)place;
+}
+
+/* Its count has grown: those that are less now go up. */
+static void sink(struct gs_hottest *hottest, uint16_t index) {
+    uint32_t place = hottest->items[index].place;
+    uint64_t count = hottest->items[index].count;
+    for (;;) {
+        uint32_t child = 2 * place + 1;
+        if (child + 1 < hottest->count && count_at(hottest, child + 1) < count_at(hottest, child)) {
+            child++;
+        }
+        if (child >= hottest->count || count_at(hottest, child) >= count) {
+            break;
+        }
+        put(hottest, place, hottest->heap[child]);
+        place = child;
+    }
+    put(hottest, place, index);
+}
+
+static void rise(struct gs_hottest *hottest, uint16_t index) {
+    uint32_t place = hottest->items[index].place;
+    uint64_t count = hottest->items[index].count;
+    while (place > 0 && count_at(hottest, (place - 1) / 2) > count) {
+        put(hottest, place, hottest->heap[(place - 1) / 2]);
+        place = (place - 1) / 2;
+    }
+    put(hottest, place, index);
+}
+
+static void free_arrays(struct gs_hottest *hottest, struct gs_memory *memory) {
+    gs_memory_free(memory, hottest->items, hottest->capacity * sizeof *hottest->items);
+    gs_memory_free(memory, hottest->buckets, hottest->capacity * sizeof *hottest->buckets);
+    gs_memory_free(memory, hottest->heap, hottest->capacity * sizeof *hottest->heap);
+}
+
+static int grow(struct gs_hottest *hottest, struct gs_memory *memory) {
+    uint32_t capacity = hottest->capacity == 0 ? CAPACITY_FIRST : 2 * hottest->capacity;
+    struct gs_hottest more = {.items = gs_memory_zalloc(memory, capacity * sizeof *more.items),
+                              .buckets = gs_memory_zalloc(memory, capacity * sizeof *more.buckets),
+                              .heap = gs_memory_zalloc(memory, capacity * sizeof *more.heap),
+                              .count = hottest->count,
+                              .capacity = capacity,
+                              .full = hottest->full,
+                              .lost = hottest->lost};
+    if (more.items == NULL || more.buckets == NULL || more.heap == NULL) {
+        free_arrays(&more, memory);
+        return GS_ENOMEM;
+    }
+    if (hottest->count > 0) {
+        memcpy(more.items, hottest->items, hottest->count * sizeof *more.items);
+        memcpy(more.heap, hottest->heap, hottest->count * sizeof *more.heap);
+    }
+    free_arrays(hottest, memory);
+    *hottest = more;
+    for (uint32_t i = 0; i < hottest->count; i++) {
+        link_item(hottest, (uint16_t)i);
+    }
+    return 0;
+}
+
+static int rename_item(struct gs_hot *item, struct gs_memory *memory, struct gs_slice name) {
+    uint16_t length = (uint16_t)(name.length < UINT16_MAX - NAME_STEP ? name.length : UINT16_MAX - NAME_STEP);
+    if (length > item->room || item->name == NULL) {
+        uint16_t room = (uint16_t)(length / NAME_STEP * NAME_STEP + NAME_STEP);
+        char *copy = gs_memory_resize(memory, item->name, item->room, room);
+        if (copy == NULL) {
+            return GS_ENOMEM;
+        }
+        item->name = copy;
+        item->room = room;
+    }
+    if (length > 0) {
+        memcpy(item->name, name.bytes, length);
+    }
+    item->length = length;
+    return 0;
+}
+
+/* A name that is not there, with a count that may be too great by `error`. */
+static int insert(struct gs_hottest *hottest, struct gs_memory *memory, const struct gs_hot *wanted) {
+    struct gs_slice name = gs_slice_make(wanted->name, wanted->length);
+    if (hottest->count == hottest->capacity && grow(hottest, memory) != 0) {
+        return GS_ENOMEM;
+    }
+    uint16_t index = (uint16_t)hottest->count;
+    struct gs_hot *item = &hottest->items[index];
+    *item =
+        (struct gs_hot){.hash = wanted->hash, .count = wanted->count, .error = wanted->error, .bytes = wanted->bytes};
+    if (rename_item(item, memory, name) != 0) {
+        return GS_ENOMEM;
+    }
+    link_item(hottest, index);
+    item->place = index;
+    hottest->count++;
+    rise(hottest, index);
+    return 0;
+}
+
+/* In the place of the least, whose count it takes over. */
+static int replace(struct gs_hottest *hottest, struct gs_memory *memory, const struct gs_hot *wanted) {
+    uint16_t index = hottest->heap[0];
+    struct gs_hot *item = &hottest->items[index];
+    if (rename_item(item, memory, gs_slice_make(wanted->name, wanted->length)) != 0) {
+        return GS_ENOMEM;
+    }
+    unlink_item(hottest, index);
+    hottest->full = true;
+    item->hash = wanted->hash;
+    item->error = item->count + wanted->error;
+    item->count += wanted->count;
+    item->bytes = wanted->bytes;
+    link_item(hottest, index);
+    sink(hottest, index);
+    return 0;
+}
+
+int gs_hottest_add(struct gs_hottest *hottest, struct gs_memory *memory, uint64_t hash, struct gs_slice name,
+                   uint64_t count, uint64_t bytes) {
+    struct gs_hot *item = find(hottest, hash);
+    if (item != NULL) {
+        item->count += count;
+        item->bytes += bytes;
+        sink(hottest, (uint16_t)(item - hottest->items));
+        return 0;
+    }
+    union {
+        const uint8_t *bytes;
+        char *name;
+    } text = {.bytes = name.bytes}; /* it is only read */
+    uint16_t length = (uint16_t)(name.length < UINT16_MAX ? name.length : UINT16_MAX);
+    const struct gs_hot wanted = {.hash = hash, .count = count, .bytes = bytes, .name = text.name, .length = length};
+    int error = hottest->count < GS_HOTTEST_KEPT && !hottest->full ? insert(hottest, memory, &wanted) : GS_ENOMEM;
+    if (error != 0 && hottest->count > 0) {
+        error = replace(hottest, memory, &wanted);
+    }
+    hottest->lost += error != 0 ? count : 0;
+    return error;
+}
+
+/* How often a name may have come that is not there. */
+static uint64_t least(const struct gs_hottest *hottest) {
+    return hottest->lost + (hottest->full ? count_at(hottest, 0) : 0);
+}
+
+static int compare_counts(const void *a, const void *b) {
+    const struct gs_hot *const *left = a;
+    const struct gs_hot *const *right = b;
+    if ((*left)->count != (*right)->count) {
+        return (*left)->count > (*right)->count ? -1 : 1;
+    }
+    return gs_slice_compare(gs_slice_make((*left)->name, (*left)->length),
+                            gs_slice_make((*right)->name, (*right)->length));
+}
+
+/* Both, as one: names are borrowed from the two. */
+static uint32_t join(const struct gs_hottest *a, const struct gs_hottest *b, struct gs_hot *ret_items) {
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < a->count; i++) {
+        struct gs_hot *item = &ret_items[count++];
+        const struct gs_hot *same = find(b, a->items[i].hash);
+        *item = a->items[i];
+        item->count += same != NULL ? same->count : least(b);
+        item->error += same != NULL ? same->error : least(b);
+        item->bytes += same != NULL ? same->bytes : 0;
+    }
+    for (uint32_t i = 0; i < b->count; i++) {
+        if (find(a, b->items[i].hash) == NULL) {
+            struct gs_hot *item = &ret_items[count++];
+            *item = b->items[i];
+            item->count += least(a);
+            item->error += least(a);
+        }
+    }
+    return count;
+}
+
+/* What is in both and what is in one are both as good as the names that came, so the greatest of all are kept. */
+static int merge(struct gs_hottest *hottest, struct gs_memory *memory, const struct gs_hottest *other,
+                 struct gs_hot *items, const struct gs_hot **order) {
+    struct gs_hottest merged = {.lost = hottest->lost + other->lost};
+    uint32_t count = join(hottest, other, items);
+    bool full = hottest->full || other->full || count > GS_HOTTEST_KEPT;
+    for (uint32_t i = 0; i < count; i++) {
+        order[i] = &items[i];
+    }
+    qsort(order, count, sizeof(*order), compare_counts);
+    int error = 0;
+    for (uint32_t i = 0; i < count && i < GS_HOTTEST_KEPT && error == 0; i++) {
+        error = insert(&merged, memory, order[i]);
+    }
+    if (error != 0) {
+        gs_hottest_close(&merged, memory);
+        return error;
+    }
+    merged.full = full;
+    gs_hottest_close(hottest, memory);
+    *hottest = merged;
+    return 0;
+}
+
+int gs_hottest_merge(struct gs_hottest *hottest, struct gs_memory *memory, const struct gs_hottest *other) {
+    if (other->count == 0) {
+        hottest->lost += other->lost;
+        return 0;
+    }
+    size_t most = hottest->count + other->count;
+    struct gs_hot *items = gs_memory_alloc(memory, most * sizeof *items);
+    const struct gs_hot **order = gs_memory_alloc(memory, most * sizeof *order);
+    int error = items == NULL || order == NULL ? GS_ENOMEM : merge(hottest, memory, other, items, order);
+    hottest->lost += error != 0 ? other->lost : 0;
+    for (uint32_t i = 0; error != 0 && i < other->count; i++) {
+        hottest->lost += other->items[i].count;
+    }
+    gs_memory_free(memory, items, most * sizeof *items);
+    gs_memory_free(memory, order, most * sizeof *order);
+    return error;
+}
+
+uint32_t gs_hottest_list(const struct gs_hottest *hottest, const struct gs_hot **ret_items, uint32_t max) {
+    const struct gs_hot *items[GS_HOTTEST_KEPT];
+    for (uint32_t i = 0; i < hottest->count; i++) {
+        items[i] = &hottest->items[i];
+    }
+    qsort(items, hottest->count, sizeof items[0], compare_counts);
+    uint32_t count = hottest->count < max ? hottest->count : max;
+    memcpy(ret_items, items, count * sizeof items[0]);
+    return count;
+}
+
+void gs_hottest_close(struct gs_hottest *hottest, struct gs_memory *memory) {
+    for (uint32_t i = 0; i < hottest->count; i++) {
+        gs_memory_free(memory, hottest->items[i].name, hottest->items[i].room);
+    }
+    free_arrays(hottest, memory);
+    *hottest = (struct gs_hottest){0};
+}

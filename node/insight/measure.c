@@ -1,0 +1,57 @@
+#include "node/insight/measure.h"
+
+#include <globalstate/schema.h>
+
+#include <math.h>
+
+static enum gs_measure_kind moved(double by, double *ret_size) {
+    *ret_size = fabs(by);
+    return by > 0 ? GS_MEASURE_GAIN : by < 0 ? GS_MEASURE_LOSS : GS_MEASURE_NONE;
+}
+
+static enum gs_measure_kind valued(struct gs_slice value, double *ret_size) {
+    struct gs_reader reader;
+    gs_reader_init(&reader, value.bytes, value.length);
+    enum gs_kind kind = value.length > 0 ? gs_peek_kind(&reader) : GS_KIND_NIL;
+    if (kind == GS_KIND_INT || kind == GS_KIND_DOUBLE) {
+        *ret_size = fabs(kind == GS_KIND_INT ? (double)gs_read_int(&reader) : gs_read_double(&reader));
+        return *ret_size > 0 ? GS_MEASURE_NUMBER : GS_MEASURE_NONE;
+    }
+    *ret_size = (double)value.length;
+    return kind == GS_KIND_NIL || kind == GS_KIND_BOOL ? GS_MEASURE_NONE : GS_MEASURE_LENGTH;
+}
+
+enum gs_measure_kind gs_measure(const struct gs_change *change, double *ret_size) {
+    *ret_size = 0;
+    switch (change->kind) {
+    case GS_OP_INCREMENT:
+    case GS_OP_INCREMENT_BC:
+    case GS_OP_SCORE_BY:
+        return moved((double)change->by, ret_size);
+    case GS_OP_INCREMENT_ONCE:
+    case GS_OP_GRANT_ONCE:
+        return moved((double)gs_change_gain(change), ret_size);
+    case GS_OP_GRANT: /* what the counter begins with */
+        return moved((double)change->bound + (double)change->by, ret_size);
+    case GS_OP_SET:
+    case GS_OP_MAX:
+    case GS_OP_MIN:
+    case GS_OP_ADD:
+    case GS_OP_ADD_RW:
+    case GS_OP_WRITE:
+    case GS_OP_INSERT:
+        return valued(change->value, ret_size);
+    case GS_OP_SCORE_TO:
+        *ret_size = fabs((double)change->by);
+        return *ret_size > 0 ? GS_MEASURE_NUMBER : GS_MEASURE_NONE;
+    default:
+        return GS_MEASURE_NONE;
+    }
+}
+
+uint32_t gs_measure_elements(const struct gs_change *change) {
+    if (change->kind == GS_OP_INSERT) {
+        return gs_change_last_index(change) - change->index + 1;
+    }
+    return change->kind == GS_OP_ADD || change->kind == GS_OP_ADD_RW ? 1 : 0;
+}

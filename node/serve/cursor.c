@@ -1,0 +1,177 @@
+#include "node/serve/cursor.h"
+
+#include "node/core/exchange/command.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+struct gs_cursor_log gs_cursor_log_of(const char *region, const struct gs_origin_name *origins, uint32_t count) {
+    struct gs_cursor_log log = {.origins = origins, .origin_count = count};
+    for (uint32_t i = 0; i < count; i++) {
+        if (origins[i].is_latest && strcmp(origins[i].region, region) == 0) {
+            memcpy(log.id, origins[i].origin.bytes, sizeof log.id);
+        }
+    }
+    return log;
+}
+
+/* The text before the next point; false: there is none. */
+static bool cut_part(struct gs_slice *rest, struct gs_slice *ret_part) {
+    const uint8_t *point = rest->length == 0 ? NULL : memchr(rest->bytes, '.', rest->length);
+    size_t length = point == NULL ? rest->length : (size_t)(point - rest->bytes);
+    *ret_part = gs_slice_make(rest->bytes, length);
+    *rest = point == NULL ? (struct gs_slice){0} : gs_slice_make(point + 1, rest->length - length - 1);
+    return length > 0;
+}
+
+static bool read_number(struct gs_slice text, uint64_t *ret_number) {
+    uint64_t number = 0;
+    for (size_t i = 0; i < text.length; i++) {
+        if (text.bytes[i] < '0' || text.bytes[i] > '9') {
+            return false;
+        }
+        number = number * 10 + (uint64_t)(text.bytes[i] - '0');
+    }
+    *ret_number = number;
+    return text.length >= 1 && text.length <= 18;
+}
+
+static bool read_log(struct gs_slice text, uint8_t ret_log[GS_CURSOR_LOG_SIZE]) {
+    static const char digits[] = "0123456789abcdef";
+    for (size_t i = 0; i < 2 * GS_CURSOR_LOG_SIZE && text.length == 2 * GS_CURSOR_LOG_SIZE; i++) {
+        const char *digit = text.bytes[i] == 0 ? NULL : strchr(digits, text.bytes[i]);
+        if (digit == NULL) {
+            return false;
+        }
+        ret_log[i / 2] = (uint8_t)(ret_log[i / 2] << 4 | (digit - digits));
+    }
+    return text.length == 2 * GS_CURSOR_LOG_SIZE;
+}
+
+bool gs_cursor_parse(struct gs_slice text, struct gs_cursor *ret_cursor) {
+    struct gs_slice part;
+    uint64_t position = 0;
+    uint64_t event = 0;
+    if (!cut_part(&text, &part) || !read_number(part, &position) || position == 0 || !cut_part(&text, &part) ||
+        !read_number(part, &event)) {
+        return false;
+    }
+    memset(ret_cursor->log, 0, sizeof ret_cursor->log);
+    ret_cursor->has_cut = text.bytes != NULL;
+    if (ret_cursor->has_cut && (!cut_part(&text, &part) || !read_log(part, ret_cursor->log) ||
+                                gs_causal_token_parse(text, &ret_cursor->cut) != 0)) {
+        return false;
+    }
+    ret_cursor->position = position;
+    ret_cursor->event = event;
+    return true;
+}
+
+void gs_cursor_write(uint64_t position, uint64_t event, const struct gs_cursor_log *log, struct gs_slice token,
+                     struct gs_buffer *out) {
+    gs_buffer_number(out, position);
+    gs_buffer_byte(out, '.');
+    gs_buffer_number(out, event);
+    if (token.length > 0) {
+        gs_buffer_byte(out, '.');
+        gs_buffer_hex(out, log->id, sizeof log->id);
+        gs_buffer_byte(out, '.');
+        gs_buffer_append(out, token.bytes, token.length);
+    }
+}
+
+bool gs_cursor_is_of(const struct gs_cursor *cursor, const struct gs_cursor_log *log) {
+    return !cursor->has_cut || memcmp(cursor->log, log->id, sizeof log->id) == 0;
+}
+
+uint64_t gs_causal_token_seq(const struct gs_causal_token *token, const gs_origin *origin) {
+    for (uint32_t i = 0; i < token->count; i++) {
+        if (gs_origin_equal(&token->heads[i].origin, origin)) {
+            return token->heads[i].seq;
+        }
+    }
+    return 0;
+}
+
+void gs_causal_token_raise(struct gs_causal_token *token, const gs_origin *origin, uint64_t seq) {
+    uint32_t at = 0;
+    while (at < token->count && gs_origin_compare(&token->heads[at].origin, origin) < 0) {
+        at++;
+    }
+    if (at < token->count && gs_origin_equal(&token->heads[at].origin, origin)) {
+        token->heads[at].seq = token->heads[at].seq < seq ? seq : token->heads[at].seq;
+    } else if (token->count < GS_CAUSAL_ORIGINS_MAX) {
+        memmove(&token->heads[at + 1], &token->heads[at], (token->count - at) * sizeof token->heads[0]);
+        token->heads[at].origin = *origin;
+        token->heads[at].seq = seq;
+        token->count++;
+    }
+}
+
+void gs_causal_token_text(const struct gs_causal_token *token, char ret_text[GS_CAUSAL_TOKEN_MAX + 1]) {
+    struct gs_causal_head heads[GS_CAUSAL_ORIGINS_MAX];
+    for (uint32_t i = 0; i < token->count; i++) {
+        heads[i].origin = token->heads[i].origin;
+        heads[i].seq = token->heads[i].seq;
+    }
+    gs_causal_token_write(heads, token->count, ret_text);
+}
+
+/* Where the event after `seq` of the origin is, if that comes before what was found. */
+static int look_for(struct gs_history_reader *reader, const gs_origin *origin, uint64_t seq, uint64_t *position,
+                    uint64_t *event) {
+    struct gs_buffer bytes = {0};
+    struct gs_record parts;
+    struct gs_batch_head head;
+    uint64_t found = 0;
+    int error = reader->methods->origin_record(reader, origin, seq + 1, &bytes, &found);
+    if (error == 0 && found < *position) {
+        error = gs_record_parse(gs_slice_make(bytes.bytes, bytes.length), &parts);
+        error = error == 0 ? gs_batch_parse_head(parts.batch.bytes, parts.batch.length, &head) : error;
+        if (error == 0) {
+            *position = found;
+            *event = seq + 1 > head.first_seq ? seq + 1 - head.first_seq : 0;
+        }
+    }
+    gs_buffer_close(&bytes);
+    return error == GS_ENOTFOUND ? 0 : error;
+}
+
+static int find_by_cut(const struct gs_cursor *cursor, const struct gs_cursor_log *log, const struct gs_base *base,
+                       struct gs_history_reader *reader, uint64_t *position, uint64_t *event) {
+    int error = 0;
+    for (uint32_t i = 0; i < base->heads.count; i++) {
+        if (gs_causal_token_seq(&cursor->cut, &base->heads.heads[i].origin) < base->heads.heads[i].seq) {
+            return GS_EGONE;
+        }
+    }
+    for (uint32_t i = 0; error == 0 && i < log->origin_count; i++) {
+        const gs_origin *origin = &log->origins[i].origin;
+        error = look_for(reader, origin, gs_causal_token_seq(&cursor->cut, origin), position, event);
+    }
+    return error;
+}
+
+int gs_cursor_find(const struct gs_cursor *cursor, const struct gs_cursor_log *log, struct gs_history_reader *reader,
+                   uint64_t *ret_position, uint64_t *ret_event) {
+    uint64_t last = 0;
+    uint64_t indexed = 0;
+    struct gs_base base = {0};
+    int error = reader->methods->extent(reader, &last, &indexed);
+    error = error == 0 ? reader->methods->base(reader, &base) : error;
+    uint64_t position = last + 1;
+    uint64_t event = 0;
+    if (error == 0 && gs_cursor_is_of(cursor, log)) {
+        error = cursor->position <= base.position ? GS_EGONE : cursor->position > last + 1 ? GS_EINVAL : 0;
+        position = cursor->position;
+        event = cursor->event;
+    } else if (error == 0) {
+        error = find_by_cut(cursor, log, &base, reader, &position, &event);
+    }
+    gs_base_close(&base);
+    if (error == 0) {
+        *ret_position = position;
+        *ret_event = event;
+    }
+    return error;
+}

@@ -1,0 +1,41 @@
+/* News: that something has changed, for those who wait for changes.
+ *
+ * The loop tells, after the change can be read. Followers hear no more than that: what has changed is in the log. Only
+ * volatile aggregates, of which the log knows nothing, are named; as long as somebody listens, and up to a bound, past
+ * which the listener hears that names are missing.
+ *
+ * Any thread may wait. One listener is called at once, by the loop: it must only nudge its own thread. */
+#ifndef GS_NODE_SERVE_NEWS_H
+#define GS_NODE_SERVE_NEWS_H
+
+#include <globalstate/memory.h>
+
+struct gs_news;
+
+enum { GS_NEWS_NAMES_BYTES_MAX = 4 * 1024 * 1024 };
+
+/* NULL when out of memory; NULL may be freed. */
+struct gs_news *gs_news_new(void);
+void gs_news_free(struct gs_news *news);
+
+/* The loop's. */
+void gs_news_tell(struct gs_news *news);
+/* The volatile aggregate "type/id" has changed; before the gs_news_tell that goes with it. */
+void gs_news_name(struct gs_news *news, struct gs_slice key);
+/* Nobody waits any longer. */
+void gs_news_shut(struct gs_news *news);
+
+bool gs_news_is_shut(struct gs_news *news);
+
+/* How often something was told. */
+uint64_t gs_news_count(struct gs_news *news);
+/* Waits until the count is not `seen` any more: true. False after `wait_ms`, or when the node stops. */
+bool gs_news_await(struct gs_news *news, uint64_t seen, uint32_t wait_ms);
+
+/* NULL: nobody listens any more; afterwards the one before is not called. */
+void gs_news_listen(struct gs_news *news, void (*heard)(void *context), void *context);
+/* Hands over the names since the last time, each with a NUL after it, in place of what `ret_names` held. True: there
+ * were more than are kept. */
+bool gs_news_take_names(struct gs_news *news, struct gs_buffer *ret_names);
+
+#endif

@@ -1,0 +1,20 @@
+# Tables as people save them: encodings, separators, spellings. Reads from memory or a file that the caller opened.
+sheet_lib = static_library(
+  'gs_sheet',
+  files(
+    'column.c',
+    'encoding.c',
+    'ids.c',
+    'objects.c',
+    'pages.c',
+    'sheet.c',
+    'spelled.c',
+    'spelled_date.c',
+    'spelled_number.c',
+    'split.c',
+    'text.c',
+  ),
+  include_directories: [public_include, root_include],
+  dependencies: [crdt],
+)
+sheet = declare_dependency(link_with: sheet_lib, include_directories: root_include, dependencies: [crdt])

@@ -1,0 +1,40 @@
+/* A row of a sheet, and its cells. */
+#ifndef GS_NODE_SHEET_ROW_H
+#define GS_NODE_SHEET_ROW_H
+
+#include <globalstate/error.h>
+#include <globalstate/memory.h>
+
+#include <stdbool.h>
+#include <string.h>
+
+enum gs_sheet_cell_kind {
+    GS_SHEET_EMPTY,  /* nothing, or blanks */
+    GS_SHEET_TYPED,  /* as a person or a spreadsheet spells a value */
+    GS_SHEET_STRING, /* a string of JSON: text, whatever it looks like */
+    GS_SHEET_JSON    /* another value of JSON, as text */
+};
+
+struct gs_sheet_cell {
+    enum gs_sheet_cell_kind kind;
+    struct gs_slice text; /* UTF-8; valid until the next row is read */
+};
+
+struct gs_sheet_row {
+    uint64_t line;               /* on which it begins, from 1 on */
+    uint32_t count;              /* of cells */
+    struct gs_sheet_cell *cells; /* borrowed, valid until the next row is read */
+    struct gs_problem problem;   /* with a code: the row cannot be read, and why; it has no cells then */
+};
+
+enum {
+    GS_SHEET_ROW_BYTES_MAX = 1024 * 1024, /* as much as an event may have */
+    GS_SHEET_COLUMNS_MAX = 4096
+};
+
+/* True if the byte is one of the characters of `set`. */
+static inline bool gs_sheet_is_among(uint8_t byte, const char *set) {
+    return byte != 0 && strchr(set, byte) != NULL;
+}
+
+#endif

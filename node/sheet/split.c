@@ -1,0 +1,279 @@
+#include "node/sheet/split.h"
+
+#include <globalstate/codec.h>
+
+#include <stdbool.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* How an attempt at a row ended. */
+enum outcome { ROW, MORE, SPOILED };
+
+struct attempt {
+    struct gs_sheet_splitter *splitter;
+    const uint8_t *at, *end;
+    bool last; /* nothing comes behind `end` */
+    uint32_t count;
+    uint64_t lines; /* line ends passed */
+    bool is_beyond_ascii;
+    bool has_nul;
+    bool is_escaped; /* some cell has doubled quotes */
+    const char *why;
+};
+
+static size_t blank(const uint8_t *at, size_t length) {
+    static const char *const wide[] = {"\u00a0", "\u202f", "\u2009", "\u2007", "\u3000", "\ufeff", "\u200b"};
+    if (length > 0 && (*at == ' ' || (*at >= '\t' && *at <= '\r'))) {
+        return 1;
+    }
+    for (size_t i = 0; length > 1 && *at >= 0xc2 && i < sizeof wide / sizeof wide[0]; i++) {
+        size_t size = strlen(wide[i]);
+        if (length >= size && memcmp(at, wide[i], size) == 0) {
+            return size;
+        }
+    }
+    return 0;
+}
+
+struct gs_slice gs_sheet_trim(struct gs_slice text) {
+    size_t size = 0;
+    while ((size = blank(text.bytes, text.length)) > 0) {
+        text = gs_slice_make(text.bytes + size, text.length - size);
+    }
+    for (size_t back = 1; back <= 3 && back <= text.length; back++) {
+        if (blank(text.bytes + text.length - back, back) == back) {
+            text.length -= back;
+            back = 0;
+        }
+    }
+    return text;
+}
+
+/* Until the row is whole, `kind` says whether the cell stood in quotes: STRING, or TYPED. */
+static int add_cell(struct attempt *attempt, const uint8_t *begin, const uint8_t *end, bool is_quoted) {
+    struct gs_sheet_splitter *splitter = attempt->splitter;
+    if (attempt->count == splitter->capacity) {
+        uint32_t capacity = splitter->capacity == 0 ? 64 : splitter->capacity * 2;
+        struct gs_sheet_cell *longer = realloc(splitter->cells, capacity * sizeof *longer);
+        if (longer == NULL) {
+            return GS_ENOMEM;
+        }
+        splitter->cells = longer;
+        splitter->capacity = capacity;
+    }
+    splitter->cells[attempt->count++] = (struct gs_sheet_cell){is_quoted ? GS_SHEET_STRING : GS_SHEET_TYPED,
+                                                               gs_slice_make(begin, (size_t)(end - begin))};
+    return 0;
+}
+
+static void pass_line_end(struct attempt *attempt) {
+    attempt->at += *attempt->at == '\r' && attempt->at + 1 < attempt->end && attempt->at[1] == '\n' ? 2 : 1;
+    attempt->lines++;
+}
+
+/* Behind an opening quote: the cell up to the closing one, with its doubled quotes still in it. */
+static enum outcome quoted(struct attempt *attempt, const uint8_t **ret_begin, const uint8_t **ret_end) {
+    *ret_begin = attempt->at;
+    attempt->why = "a quote is opened and never closed";
+    while (attempt->at < attempt->end) {
+        uint8_t byte = *attempt->at;
+        if (byte == '"' && attempt->at + 1 < attempt->end && attempt->at[1] == '"') {
+            attempt->is_escaped = true;
+            attempt->at += 2;
+        } else if (byte == '"') {
+            if (attempt->at + 1 == attempt->end && !attempt->last) {
+                return MORE;
+            }
+            *ret_end = attempt->at++;
+            attempt->why = NULL;
+            return ROW;
+        } else if (byte == '\n' || byte == '\r') {
+            if (attempt->at + 1 == attempt->end && !attempt->last) {
+                return MORE;
+            }
+            pass_line_end(attempt);
+        } else {
+            attempt->is_beyond_ascii |= byte >= 128;
+            attempt->has_nul |= byte == 0;
+            attempt->at++;
+        }
+    }
+    return attempt->last ? SPOILED : MORE;
+}
+
+/* One cell: up to the separator or line end behind it. */
+static enum outcome take_cell(struct attempt *attempt, const uint8_t **ret_begin, const uint8_t **ret_end,
+                              bool *ret_quoted) {
+    uint8_t separator = attempt->splitter->separator;
+    const uint8_t *at = attempt->at;
+    while (at < attempt->end && *at == ' ') {
+        at++;
+    }
+    bool is_quoted = at < attempt->end && *at == '"';
+    if (is_quoted) {
+        attempt->at = at + 1;
+        enum outcome outcome = quoted(attempt, ret_begin, ret_end);
+        if (outcome != ROW) {
+            return outcome;
+        }
+    } else {
+        *ret_begin = attempt->at;
+    }
+    for (at = attempt->at; at < attempt->end && *at != separator && *at != '\n' && *at != '\r'; at++) {
+        attempt->is_beyond_ascii |= *at >= 128;
+        attempt->has_nul |= *at == 0;
+        if (is_quoted && *at != ' ' && *at != '\t') {
+            attempt->why = "text stands behind a closing quote; within a cell in quotes, a quote is written twice";
+            return SPOILED;
+        }
+    }
+    attempt->at = at;
+    *ret_quoted = is_quoted;
+    *ret_end = is_quoted ? *ret_end : at;
+    bool is_decided = at < attempt->end && (*at != '\r' || at + 1 < attempt->end);
+    return is_decided || attempt->last ? ROW : MORE;
+}
+
+static enum outcome take_row(struct attempt *attempt, int *ret_error) {
+    for (;;) {
+        const uint8_t *begin = NULL;
+        const uint8_t *end = NULL;
+        bool is_quoted = false;
+        enum outcome outcome = take_cell(attempt, &begin, &end, &is_quoted);
+        if (outcome != ROW) {
+            return outcome;
+        }
+        *ret_error = add_cell(attempt, begin, end, is_quoted);
+        if (*ret_error != 0 || attempt->at == attempt->end) {
+            return ROW;
+        }
+        if (*attempt->at == attempt->splitter->separator) {
+            attempt->at++;
+            continue;
+        }
+        pass_line_end(attempt);
+        return ROW;
+    }
+}
+
+/* Doubled quotes become one, where the text stands: the window is ours, and what lies before its next row is free. */
+static void unescape(struct gs_sheet_cell *cell) {
+    uint8_t *to = (uint8_t *)(uintptr_t)cell->text.bytes;
+    const uint8_t *from = cell->text.bytes;
+    const uint8_t *end = from + cell->text.length;
+    bool was_quote = false;
+    for (; from < end; from++) {
+        was_quote = *from == '"' && !was_quote;
+        if (*from != '"' || was_quote) {
+            *to++ = *from;
+        }
+    }
+    cell->text.length = (size_t)(to - cell->text.bytes);
+}
+
+static void finish(struct gs_sheet_splitter *splitter, const struct attempt *attempt, struct gs_sheet_row *row) {
+    bool some = false;
+    for (uint32_t i = 0; i < attempt->count; i++) {
+        struct gs_sheet_cell *cell = &splitter->cells[i];
+        if (attempt->is_escaped && cell->kind == GS_SHEET_STRING) {
+            unescape(cell);
+        }
+        /* An apostrophe in front keeps a text as it is (text.h of the spelled values says when it goes). */
+        cell->text = cell->text.length > 0 && cell->text.bytes[0] == '\'' ? cell->text : gs_sheet_trim(cell->text);
+        bool is_nothing =
+            (cell->text.length == 2 && memcmp(cell->text.bytes, "\\N", 2) == 0) || /* as databases write it */
+            (splitter->nothing != NULL && gs_slice_is(cell->text, splitter->nothing));
+        cell->kind = cell->text.length > 0 && !is_nothing ? GS_SHEET_TYPED : GS_SHEET_EMPTY;
+        some |= cell->kind != GS_SHEET_EMPTY;
+    }
+    row->cells = splitter->cells;
+    row->count = some ? attempt->count : 0;
+}
+
+/* The row is given up: reading goes on behind the line on which it began. */
+static int skip_line(struct gs_sheet_splitter *splitter) {
+    struct gs_sheet_text *text = splitter->text;
+    int error = 0;
+    splitter->line++;
+    while (error == 0 && (text->at < text->end || !text->ended)) {
+        uint8_t byte = text->at < text->end ? text->bytes[text->at] : 0;
+        bool is_pair_cut = byte == '\r' && text->at + 1 == text->end && !text->ended;
+        if (text->at == text->end || is_pair_cut) {
+            error = gs_sheet_text_more(text);
+            continue;
+        }
+        text->at++;
+        if (byte == '\n' || byte == '\r') {
+            text->at += byte == '\r' && text->at < text->end && text->bytes[text->at] == '\n';
+            break;
+        }
+    }
+    return error;
+}
+
+/* Why the row that was tried cannot be taken; 0 if it can. */
+static int judge(const struct attempt *attempt, enum outcome outcome, struct gs_slice row, struct gs_problem *problem) {
+    if (outcome == MORE || row.length > GS_SHEET_ROW_BYTES_MAX) {
+        return gs_problem_set(problem, GS_ETOOBIG, "", "%s",
+                              attempt->why != NULL ? attempt->why : "is longer than 1 MiB");
+    }
+    if (outcome == SPOILED) {
+        return gs_problem_set(problem, GS_EINVAL, "", "%s", attempt->why);
+    }
+    if (attempt->has_nul) {
+        return gs_problem_set(problem, GS_EINVAL, "", "has a zero byte, which is no text");
+    }
+    if (attempt->is_beyond_ascii && !gs_utf8_valid(row.bytes, row.length)) {
+        return gs_problem_set(problem, GS_EUTF8, "", "has bytes that are no text in the file's encoding");
+    }
+    return 0;
+}
+
+/* Tries to read a row from what the window has, and has it read on until that is enough. */
+static int attempt_row(struct gs_sheet_splitter *splitter, struct attempt *ret_attempt, enum outcome *ret_outcome) {
+    struct gs_sheet_text *text = splitter->text;
+    int error = 0;
+    do {
+        error = text->at == text->end && !text->ended ? gs_sheet_text_more(text) : 0;
+        if (error != 0 || text->at == text->end) {
+            break;
+        }
+        *ret_attempt = (struct attempt){
+            .splitter = splitter, .at = text->bytes + text->at, .end = text->bytes + text->end, .last = text->ended};
+        *ret_outcome = take_row(ret_attempt, &error);
+        if (error != 0 || *ret_outcome != MORE || text->end - text->at > GS_SHEET_ROW_BYTES_MAX) {
+            return error;
+        }
+        error = gs_sheet_text_more(text);
+    } while (error == 0);
+    return error;
+}
+
+int gs_sheet_split(struct gs_sheet_splitter *splitter, struct gs_sheet_row *ret_row) {
+    struct gs_sheet_text *text = splitter->text;
+    struct attempt attempt = {0};
+    enum outcome outcome = MORE;
+    *ret_row = (struct gs_sheet_row){.line = splitter->line};
+    int error = attempt_row(splitter, &attempt, &outcome);
+    if (error != 0 || attempt.at == NULL) {
+        return error;
+    }
+    struct gs_slice row = gs_slice_make(text->bytes + text->at, (size_t)(attempt.at - (text->bytes + text->at)));
+    error = judge(&attempt, outcome, row, &ret_row->problem);
+    if (outcome != ROW || error == GS_ETOOBIG) {
+        error = skip_line(splitter);
+        return error != 0 ? error : 1;
+    }
+    text->at += row.length;
+    splitter->line += attempt.lines;
+    if (error == 0) {
+        finish(splitter, &attempt, ret_row);
+    }
+    return 1;
+}
+
+void gs_sheet_splitter_close(struct gs_sheet_splitter *splitter) {
+    free(splitter->cells);
+    splitter->cells = NULL;
+    splitter->capacity = 0;
+}

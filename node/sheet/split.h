@@ -1,0 +1,27 @@
+/* Splits text into rows and cells: RFC 4180 with any separator, any line ends, line breaks within quotes.
+ *
+ * A quote that is never closed, or that is closed in the middle of a cell, spoils one line, not the rest of the file:
+ * reading goes on with the line after the one on which the row began. */
+#ifndef GS_NODE_SHEET_SPLIT_H
+#define GS_NODE_SHEET_SPLIT_H
+
+#include "node/sheet/row.h"
+#include "node/sheet/text.h"
+
+struct gs_sheet_splitter {
+    struct gs_sheet_text *text; /* borrowed */
+    uint8_t separator;
+    uint64_t line;       /* of what comes next, from 1 on */
+    const char *nothing; /* a word that stands for an empty cell, or NULL; borrowed */
+    struct gs_sheet_cell *cells;
+    uint32_t capacity;
+};
+
+/* The next row: 1; 0 at the end; GS_EIO, GS_ENOMEM. Lines without any text are rows of no cells. */
+int gs_sheet_split(struct gs_sheet_splitter *splitter, struct gs_sheet_row *ret_row);
+void gs_sheet_splitter_close(struct gs_sheet_splitter *splitter);
+
+/* Without the blanks around it, of which no-break spaces are some. */
+struct gs_slice gs_sheet_trim(struct gs_slice text);
+
+#endif

@@ -1,0 +1,540 @@
+#include "node/store/finder/finder.h"
+
+#include "node/core/tools/table.h"
+
+#include <limits.h>
+#include <pthread.h>
+#include <sodium.h>
+#include <sqlite3.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum {
+    VERSION = 2,                         /* of what is noted: another one is made anew; it stands in the schema, too */
+    NAME_BYTES = GS_ACTOR_BYTES_MAX + 1, /* with its kind; those of types are shorter */
+    KNOWN_MAX = 65536,                   /* numbers of names that are remembered */
+    SLICE_BYTES = 16 * 1024 * 1024,      /* … of records */
+    CLEAN_EVERY = 256,                   /* turns without anything to note */
+    CLEAN_POSITIONS = 10000,             /* … and how far such a turn looks */
+    CLEAN_NAMES = 1000
+};
+
+static const char *const schema =
+    "CREATE TABLE IF NOT EXISTS names (number INTEGER PRIMARY KEY, name BLOB NOT NULL UNIQUE) STRICT;"
+    "CREATE TABLE IF NOT EXISTS sightings (name INTEGER NOT NULL, position INTEGER NOT NULL, PRIMARY KEY (name, "
+    "position)) STRICT, WITHOUT ROWID;"
+    /* Between which times the events of a block of positions lie. */
+    "CREATE TABLE IF NOT EXISTS blocks (number INTEGER PRIMARY KEY, least INTEGER NOT NULL, greatest INTEGER NOT NULL) "
+    "STRICT;"
+    /* Of the last record that was noted: the hash of its batch, or an empty one where that was gone. One row. */
+    "CREATE TABLE IF NOT EXISTS noted (only_row INTEGER PRIMARY KEY CHECK (only_row = 1), position INTEGER NOT NULL, "
+    "hash BLOB NOT NULL, gone INTEGER NOT NULL) STRICT;"
+    "INSERT OR IGNORE INTO noted VALUES (1, 0, x'', 0); PRAGMA user_version = 2";
+
+enum statement {
+    BEGIN,
+    COMMIT,
+    ROLLBACK,
+    NAME_FIND,
+    NAME_ADD,
+    SIGHT,
+    WIDEN,
+    NOTED,
+    NOTE,
+    UP,
+    DOWN,
+    BLOCK_UP,
+    BLOCK_DOWN,
+    NEXT_NAMES,
+    FORGET,
+    STATEMENT_COUNT
+};
+
+static const char *const texts[STATEMENT_COUNT] = {
+    [BEGIN] = "BEGIN IMMEDIATE",
+    [COMMIT] = "COMMIT",
+    [ROLLBACK] = "ROLLBACK",
+    [NAME_FIND] = "SELECT number FROM names WHERE name = ?1",
+    [NAME_ADD] = "INSERT INTO names (name) VALUES (?1)",
+    [SIGHT] = "INSERT OR IGNORE INTO sightings VALUES (?1, ?2)",
+    [WIDEN] = "INSERT INTO blocks VALUES (?1, ?2, ?3) ON CONFLICT DO UPDATE SET least = min(least, excluded.least), "
+              "greatest = max(greatest, excluded.greatest)",
+    [NOTED] = "SELECT position, hash, gone FROM noted",
+    [NOTE] = "UPDATE noted SET position = ?1, hash = ?2, gone = ?3",
+    [UP] = "SELECT position FROM sightings WHERE name = ?1 AND position >= ?2 ORDER BY position LIMIT 1",
+    [DOWN] = "SELECT position FROM sightings WHERE name = ?1 AND position <= ?2 ORDER BY position DESC LIMIT 1",
+    [BLOCK_UP] =
+        "SELECT number FROM blocks WHERE number >= ?1 AND greatest >= ?2 AND least <= ?3 ORDER BY number LIMIT 1",
+    [BLOCK_DOWN] =
+        "SELECT number FROM blocks WHERE number <= ?1 AND greatest >= ?2 AND least <= ?3 ORDER BY number DESC LIMIT 1",
+    [NEXT_NAMES] = "SELECT number FROM names WHERE number > ?1 ORDER BY number LIMIT 1",
+    [FORGET] = "DELETE FROM sightings WHERE name = ?1 AND position <= ?2",
+};
+
+/* What a name is one of, as its first byte. */
+enum kind { ACTOR = 'a', EVENT_TYPE = 'e', AGGREGATE_TYPE = 't', CHANGE = 'c' /* of anything: the name is empty */ };
+
+struct known {
+    struct gs_table_entry entry; /* key: kind and name */
+    int64_t number;
+    uint64_t seen; /* position of the last record in which it was sighted */
+    uint8_t key[];
+};
+
+struct gs_finder {
+    pthread_mutex_t lock;
+    sqlite3 *db;
+    sqlite3_stmt *statements[STATEMENT_COUNT];
+    char *path; /* owned; NULL: in memory */
+    struct gs_table known;
+    uint64_t position; /* of the last record that was noted */
+    gs_hash hash;      /* of its batch; zeros: it was gone */
+    uint64_t gone;     /* records up to there are not in the log, and forgotten here once `cleaned` is at the end */
+    uint64_t forgets;  /* … up to there, at the moment; 0: nothing */
+    int64_t cleaned;   /* the last name of which they were */
+    uint32_t turns;
+};
+
+static const gs_hash no_hash;
+
+/* Steps a statement with numbers bound; `ret_number`, if it has a row. 0, GS_ENOTFOUND (no row), GS_EIO. */
+static int run(struct gs_finder *finder, enum statement which, const int64_t *numbers, int count, int64_t *ret_number) {
+    sqlite3_stmt *statement = finder->statements[which];
+    for (int i = 0; i < count; i++) {
+        (void)sqlite3_bind_int64(statement, i + 1, numbers[i]); /* a failure shows at the step */
+    }
+    int result = sqlite3_step(statement);
+    if (result == SQLITE_ROW && ret_number != NULL) {
+        *ret_number = sqlite3_column_int64(statement, 0);
+    }
+    (void)sqlite3_reset(statement); /* repeats the error of the step */
+    return result == SQLITE_ROW ? 0 : result != SQLITE_DONE ? GS_EIO : ret_number != NULL ? GS_ENOTFOUND : 0;
+}
+
+static int run_name(struct gs_finder *finder, enum statement which, struct gs_slice name, int64_t *ret_number) {
+    sqlite3_stmt *statement = finder->statements[which];
+    (void)sqlite3_bind_blob(statement, 1, name.bytes, (int)name.length, SQLITE_STATIC);
+    int error = run(finder, which, NULL, 0, ret_number);
+    (void)sqlite3_clear_bindings(statement); /* always SQLITE_OK; the bound bytes end here */
+    return error;
+}
+
+static void forget_known(struct gs_finder *finder) {
+    for (struct gs_table_entry *entry = gs_table_next(&finder->known, NULL); entry != NULL;) {
+        struct gs_table_entry *next = gs_table_next(&finder->known, entry);
+        free(entry);
+        entry = next;
+    }
+    gs_table_close(&finder->known);
+}
+
+/* `name` is no longer than events may have it. */
+static struct gs_slice make_key(enum kind kind, struct gs_slice name, uint8_t bytes[NAME_BYTES]) {
+    bytes[0] = (uint8_t)kind;
+    if (name.length > 0) {
+        memcpy(bytes + 1, name.bytes, name.length);
+    }
+    return gs_slice_make(bytes, name.length + 1);
+}
+
+/* --- noting --- */
+
+static int know(struct gs_finder *finder, struct gs_slice key, struct known **ret_known) {
+    int64_t number = 0;
+    int error = run_name(finder, NAME_FIND, key, &number);
+    if (error == GS_ENOTFOUND) {
+        error = run_name(finder, NAME_ADD, key, NULL);
+        number = sqlite3_last_insert_rowid(finder->db);
+    }
+    if (error == 0 && finder->known.count >= KNOWN_MAX) {
+        forget_known(finder);
+    }
+    struct known *known = error == 0 ? malloc(sizeof *known + key.length) : NULL;
+    if (known == NULL) {
+        return error != 0 ? error : GS_ENOMEM;
+    }
+    *known = (struct known){.number = number};
+    memcpy(known->key, key.bytes, key.length);
+    known->entry.key = gs_slice_make(known->key, key.length);
+    if (gs_table_insert(&finder->known, &known->entry) != 0) {
+        free(known);
+        return GS_ENOMEM;
+    }
+    *ret_known = known;
+    return 0;
+}
+
+static int sight(struct gs_finder *finder, enum kind kind, struct gs_slice name, uint64_t position) {
+    uint8_t bytes[NAME_BYTES];
+    struct gs_slice key = make_key(kind, name, bytes);
+    struct known *known = (struct known *)gs_table_find(&finder->known, key);
+    int error = known == NULL ? know(finder, key, &known) : 0;
+    if (error != 0 || known->seen == position) {
+        return error;
+    }
+    known->seen = position;
+    const int64_t numbers[] = {known->number, (int64_t)position};
+    return run(finder, SIGHT, numbers, 2, NULL);
+}
+
+static int sight_events(struct gs_finder *finder, const struct gs_event *events, uint32_t count, uint64_t position) {
+    int error = 0;
+    for (uint32_t i = 0; i < count && error == 0; i++) {
+        error = sight(finder, ACTOR, events[i].actor, position);
+        error = error != 0 ? error : sight(finder, EVENT_TYPE, events[i].event_type, position);
+        error =
+            error == 0 && events[i].change_count > 0 ? sight(finder, CHANGE, (struct gs_slice){0}, position) : error;
+        for (uint32_t j = 0; j < events[i].change_count && error == 0; j++) {
+            error = sight(finder, AGGREGATE_TYPE, events[i].changes[j].aggregate_type, position);
+        }
+    }
+    return error;
+}
+
+static int read_head(struct gs_slice bytes, struct gs_batch_head *ret_head) {
+    struct gs_record record;
+    int error = gs_record_parse(bytes, &record);
+    error = error == 0 ? gs_batch_parse_head(record.batch.bytes, record.batch.length, ret_head) : error;
+    return error == 0 ? 0 : GS_ECORRUPT;
+}
+
+static int note_record(struct gs_finder *finder, uint64_t position, struct gs_slice bytes) {
+    struct gs_batch_head head;
+    struct gs_arena arena = {0};
+    struct gs_event *events = NULL;
+    int error = read_head(bytes, &head);
+    if (error == 0) {
+        error = gs_batch_decode(&head, &arena, &events);
+        error = error == 0 || error == GS_ENOMEM ? error : GS_ECORRUPT;
+    }
+    if (error == 0 && head.count > 0) {
+        const int64_t block[] = {(int64_t)(position / GS_FINDER_BLOCK), (int64_t)gs_hlc_ms(head.clock_first),
+                                 (int64_t)gs_hlc_ms(head.clock_last)};
+        error = run(finder, WIDEN, block, 3, NULL);
+    }
+    error = error == 0 ? sight_events(finder, events, head.count, position) : error;
+    finder->hash = error == 0 ? head.hash : finder->hash;
+    gs_arena_close(&arena);
+    return error;
+}
+
+/* Reads a record that may be gone: then `record` is empty. */
+static int read_record(struct gs_history_reader *reader, uint64_t position, struct gs_buffer *record) {
+    record->length = 0;
+    int error = reader->methods->record(reader, position, record);
+    return error == GS_ENOTFOUND ? 0 : error;
+}
+
+static int write_noted(struct gs_finder *finder) {
+    sqlite3_stmt *note = finder->statements[NOTE];
+    (void)sqlite3_bind_int64(note, 1, (int64_t)finder->position); /* a failure shows at the step */
+    (void)sqlite3_bind_blob(note, 2, finder->hash.bytes, sizeof finder->hash.bytes, SQLITE_STATIC);
+    (void)sqlite3_bind_int64(note, 3, (int64_t)finder->gone);
+    return run(finder, NOTE, NULL, 0, NULL);
+}
+
+static int note_records(struct gs_finder *finder, struct gs_history_reader *reader, uint64_t last) {
+    struct gs_buffer record = {0};
+    size_t bytes = 0;
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && finder->position < last && i < GS_FINDER_SLICE && bytes < SLICE_BYTES; i++) {
+        error = read_record(reader, finder->position + 1, &record);
+        finder->hash = no_hash;
+        if (error == 0 && record.length > 0) {
+            error = note_record(finder, finder->position + 1, gs_slice_make(record.bytes, record.length));
+        }
+        finder->position += error == 0 ? 1 : 0;
+        bytes += record.length;
+    }
+    gs_buffer_close(&record);
+    return error;
+}
+
+static int read_noted(struct gs_finder *finder) {
+    sqlite3_stmt *noted = finder->statements[NOTED];
+    int result = sqlite3_step(noted);
+    finder->hash = no_hash;
+    if (result == SQLITE_ROW) {
+        finder->position = (uint64_t)sqlite3_column_int64(noted, 0);
+        finder->gone = (uint64_t)sqlite3_column_int64(noted, 2);
+        if (sqlite3_column_bytes(noted, 1) == sizeof finder->hash.bytes) {
+            memcpy(finder->hash.bytes, sqlite3_column_blob(noted, 1), sizeof finder->hash.bytes);
+        }
+    }
+    (void)sqlite3_reset(noted); /* repeats the error of the step */
+    return result == SQLITE_ROW ? 0 : GS_EIO;
+}
+
+/* All or nothing; a name that was added in vain is not remembered. */
+static int end_slice(struct gs_finder *finder, int error) {
+    error = error == 0 ? write_noted(finder) : error;
+    error = error == 0 ? run(finder, COMMIT, NULL, 0, NULL) : error;
+    if (error != 0) {
+        if (!sqlite3_get_autocommit(finder->db)) {
+            (void)run(finder, ROLLBACK, NULL, 0, NULL); /* the next BEGIN tells if it failed */
+        }
+        forget_known(finder);
+        (void)read_noted(finder); /* the next slice tells if it failed */
+    }
+    return error;
+}
+
+/* --- another log, and records that are gone --- */
+
+/* What was noted last is still there; else the log was cut, or is another one. */
+static int is_of_this_log(const struct gs_finder *finder, struct gs_history_reader *reader, uint64_t last,
+                          bool *ret_same) {
+    struct gs_buffer record = {0};
+    struct gs_batch_head head = {0};
+    *ret_same = finder->position == 0;
+    if (finder->position == 0 || finder->position > last) {
+        return 0;
+    }
+    int error = read_record(reader, finder->position, &record);
+    if (error == 0 && record.length > 0) {
+        error = read_head(gs_slice_make(record.bytes, record.length), &head);
+    }
+    *ret_same = error == 0 && memcmp(&head.hash, &finder->hash, sizeof head.hash) == 0;
+    gs_buffer_close(&record);
+    return error;
+}
+
+static int start_anew(struct gs_finder *finder) {
+    forget_known(finder);
+    finder->position = finder->gone = finder->forgets = 0;
+    finder->hash = no_hash;
+    return sqlite3_exec(finder->db, "DELETE FROM sightings; DELETE FROM names; DELETE FROM blocks", NULL, NULL, NULL) ==
+                   SQLITE_OK
+               ? 0
+               : GS_EIO;
+}
+
+/* Looks how far the log's beginning is gone. */
+static int look_for_gone(struct gs_finder *finder, struct gs_history_reader *reader) {
+    struct gs_buffer record = {0};
+    uint64_t gone = finder->gone;
+    int error = 0;
+    for (int i = 0; error == 0 && i < CLEAN_POSITIONS && gone < finder->position; i++) {
+        error = read_record(reader, gone + 1, &record);
+        if (error != 0 || record.length > 0) {
+            break;
+        }
+        gone++;
+    }
+    gs_buffer_close(&record);
+    finder->forgets = gone > finder->gone ? gone : 0;
+    finder->cleaned = 0;
+    return error;
+}
+
+static int forget_some(struct gs_finder *finder) {
+    int error = 0;
+    for (int i = 0; error == 0 && i < CLEAN_NAMES; i++) {
+        int64_t numbers[] = {0, (int64_t)finder->forgets};
+        error = run(finder, NEXT_NAMES, &finder->cleaned, 1, &numbers[0]);
+        error = error == 0 ? run(finder, FORGET, numbers, 2, NULL) : error;
+        finder->cleaned = error == 0 ? numbers[0] : finder->cleaned;
+    }
+    if (error == GS_ENOTFOUND) { /* that was the last name */
+        finder->gone = finder->forgets;
+        finder->forgets = 0;
+        error = 0;
+    }
+    return error;
+}
+
+static int follow(struct gs_finder *finder, struct gs_history_reader *reader, uint64_t last) {
+    bool same = false;
+    int error = is_of_this_log(finder, reader, last, &same);
+    bool looks = same && finder->position == last && finder->forgets == 0 && ++finder->turns % CLEAN_EVERY == 0;
+    if (error != 0 || (same && finder->position == last && finder->forgets == 0 && !looks)) {
+        return error;
+    }
+    if (looks) {
+        return look_for_gone(finder, reader);
+    }
+    error = run(finder, BEGIN, NULL, 0, NULL);
+    error = error == 0 && !same ? start_anew(finder) : error;
+    error = error == 0 && finder->forgets > 0 ? forget_some(finder) : error;
+    error = error == 0 ? note_records(finder, reader, last) : error;
+    return end_slice(finder, error);
+}
+
+int gs_finder_follow(struct gs_finder *finder, struct gs_history_reader *reader, uint64_t *ret_left) {
+    uint64_t last = 0;
+    uint64_t indexed = 0;
+    int error = reader->methods->extent(reader, &last, &indexed);
+    if (error != 0) {
+        return error;
+    }
+    pthread_mutex_lock(&finder->lock);
+    error = follow(finder, reader, indexed);
+    *ret_left = finder->position < indexed ? indexed - finder->position : 0;
+    pthread_mutex_unlock(&finder->lock);
+    return error;
+}
+
+/* --- finding --- */
+
+struct names {
+    int64_t numbers[3];
+    int count;
+};
+
+static int add_name(struct gs_finder *finder, enum kind kind, struct gs_slice name, struct names *names) {
+    uint8_t bytes[NAME_BYTES];
+    return name.length > GS_ACTOR_BYTES_MAX
+               ? GS_ENOTFOUND
+               : run_name(finder, NAME_FIND, make_key(kind, name, bytes), &names->numbers[names->count++]);
+}
+
+/* Who names nothing wants what changed something: a quiet region's log is full of acknowledgements. */
+static int find_names(struct gs_finder *finder, const struct gs_finder_question *question, struct names *ret_names) {
+    int error = question->actor.length > 0 ? add_name(finder, ACTOR, question->actor, ret_names) : 0;
+    if (error == 0 && question->event_type.length > 0) {
+        error = add_name(finder, EVENT_TYPE, question->event_type, ret_names);
+    }
+    if (error == 0 && question->aggregate_type.length > 0) {
+        error = add_name(finder, AGGREGATE_TYPE, question->aggregate_type, ret_names);
+    }
+    return error == 0 && ret_names->count == 0 ? add_name(finder, CHANGE, (struct gs_slice){0}, ret_names) : error;
+}
+
+static int64_t clamp(uint64_t number) {
+    return number > INT64_MAX ? INT64_MAX : (int64_t)number;
+}
+
+/* Moves to the nearest block that may have events of that time. */
+static int move_to_time(struct gs_finder *finder, const struct gs_finder_question *question, bool back, int64_t *at) {
+    const int64_t numbers[] = {*at / GS_FINDER_BLOCK, clamp(question->from_ms), clamp(question->to_ms)};
+    int64_t block = 0;
+    int error = run(finder, back ? BLOCK_DOWN : BLOCK_UP, numbers, 3, &block);
+    if (error == 0 && block != numbers[0]) {
+        *at = back ? (block + 1) * GS_FINDER_BLOCK - 1 : block * GS_FINDER_BLOCK;
+    }
+    return error;
+}
+
+/* Each name in turn moves on to where it is next, until all are in one place. */
+static int find(struct gs_finder *finder, const struct gs_finder_question *question, const struct names *names,
+                bool back, int64_t *at) {
+    int agree = 0;
+    int error = move_to_time(finder, question, back, at);
+    for (int i = 0; error == 0 && agree < names->count; i = (i + 1) % names->count) {
+        const int64_t numbers[] = {names->numbers[i], *at};
+        int64_t next = *at;
+        error = run(finder, back ? DOWN : UP, numbers, 2, &next);
+        agree = next == *at ? agree + 1 : 1;
+        bool other_block = next / GS_FINDER_BLOCK != *at / GS_FINDER_BLOCK;
+        *at = next;
+        if (error == 0 && other_block) {
+            error = move_to_time(finder, question, back, at);
+            agree = *at == next ? agree : 0;
+        }
+    }
+    return error;
+}
+
+int gs_finder_next(struct gs_finder *finder, const struct gs_finder_question *question, uint64_t position, bool back,
+                   uint64_t *ret_position) {
+    struct names names = {.count = 0};
+    pthread_mutex_lock(&finder->lock);
+    bool outside = position == 0 || (!back && position > finder->position);
+    int64_t at = (int64_t)(position < finder->position ? position : finder->position);
+    int error = outside ? GS_ENOTFOUND : find_names(finder, question, &names);
+    error = error == 0 ? find(finder, question, &names, back, &at) : error;
+    error = error == 0 && (at <= 0 || at > (int64_t)finder->position) ? GS_ENOTFOUND : error;
+    pthread_mutex_unlock(&finder->lock);
+    if (error == 0) {
+        *ret_position = (uint64_t)at;
+    }
+    return error;
+}
+
+/* --- its life --- */
+
+/* −1: it cannot be read. */
+static int read_pragma(sqlite3 *db, const char *sql) {
+    sqlite3_stmt *statement = NULL;
+    bool read = sqlite3_prepare_v2(db, sql, -1, &statement, NULL) == SQLITE_OK && sqlite3_step(statement) == SQLITE_ROW;
+    int number = read ? sqlite3_column_int(statement, 0) : -1;
+    (void)sqlite3_finalize(statement); /* repeats the error of the step */
+    return number;
+}
+
+static int open_database(struct gs_finder *finder) {
+    int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX;
+    int result = sqlite3_open_v2(finder->path != NULL ? finder->path : ":memory:", &finder->db, flags, NULL);
+    if (result == SQLITE_OK) {
+        result = sqlite3_exec(finder->db, "PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL", NULL, NULL, NULL);
+    }
+    if (result == SQLITE_OK && read_pragma(finder->db, "PRAGMA user_version") != VERSION &&
+        read_pragma(finder->db, "PRAGMA schema_version") != 0) {
+        return GS_EIO; /* of another version, or of something else */
+    }
+    result = result == SQLITE_OK ? sqlite3_exec(finder->db, schema, NULL, NULL, NULL) : result;
+    for (int i = 0; result == SQLITE_OK && i < STATEMENT_COUNT; i++) {
+        result = sqlite3_prepare_v3(finder->db, texts[i], -1, SQLITE_PREPARE_PERSISTENT, &finder->statements[i], NULL);
+    }
+    return result == SQLITE_OK ? read_noted(finder) : GS_EIO;
+}
+
+static void close_database(struct gs_finder *finder) {
+    for (int i = 0; i < STATEMENT_COUNT; i++) {
+        (void)sqlite3_finalize(finder->statements[i]); /* repeats the error of the last step */
+        finder->statements[i] = NULL;
+    }
+    (void)sqlite3_close(finder->db); /* without statements it cannot be busy */
+    finder->db = NULL;
+}
+
+static void remove_database(const struct gs_finder *finder) {
+    static const char *const ends[] = {"", "-wal", "-shm"};
+    char path[PATH_MAX];
+    for (int i = 0; i < 3; i++) {
+        (void)snprintf(path, sizeof path, "%s%s", finder->path, ends[i]);
+        (void)unlink(path); /* the next open tells if it is still there */
+    }
+}
+
+void gs_finder_close(struct gs_finder *finder) {
+    if (finder == NULL) {
+        return;
+    }
+    close_database(finder);
+    forget_known(finder);
+    pthread_mutex_destroy(&finder->lock);
+    free(finder->path);
+    free(finder);
+}
+
+int gs_finder_open(const char *directory, struct gs_finder **ret_finder, struct gs_problem *problem) {
+    char path[PATH_MAX - 8];
+    int length = directory != NULL ? snprintf(path, sizeof path, "%s/finder.db", directory) : 0;
+    if (length < 0 || (size_t)length >= sizeof path) {
+        return gs_problem_set(problem, GS_EINVAL, NULL, "the path of finder.db is too long");
+    }
+    struct gs_finder *finder = calloc(1, sizeof *finder);
+    if (finder == NULL) {
+        return gs_problem_set(problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
+    }
+    pthread_mutex_init(&finder->lock, NULL);
+    randombytes_buf(finder->known.secret, sizeof finder->known.secret);
+    finder->path = directory != NULL ? strdup(path) : NULL;
+    int error = directory != NULL && finder->path == NULL ? GS_ENOMEM : open_database(finder);
+    if (error == GS_EIO && finder->path != NULL) { /* all of it can be made again */
+        close_database(finder);
+        remove_database(finder);
+        error = open_database(finder);
+    }
+    if (error != 0) {
+        (void)gs_problem_set(problem, error, NULL, "%s: %s", directory != NULL ? path : "the finder",
+                             finder->db != NULL ? sqlite3_errmsg(finder->db) : gs_error_message(error));
+        gs_finder_close(finder);
+        return error;
+    }
+    *ret_finder = finder;
+    return 0;
+}

@@ -1,0 +1,170 @@
+/* The states that a subscription begins with, page by page, each page at one cut. What changes meanwhile comes after
+ * the last page: the versions that were shown are remembered until then. */
+#include "node/stream/catch_up.h"
+
+#include "node/core/exchange/command.h"
+#include "node/http/json_walk.h"
+#include "node/stream/change.h"
+
+#include <globalstate/json_document.h>
+
+#include <string.h>
+
+enum { PAGE = 50 };
+
+static struct gs_slice copy(struct gs_arena *arena, struct gs_slice text) {
+    return gs_slice_make(gs_arena_copy(arena, text.bytes, text.length), text.length);
+}
+
+/* The ids after `after` that begin with the selector's, at most PAGE. A list may end before that, and go on. */
+static int list_ids(struct gs_hub *hub, const struct gs_selector *selector, struct gs_slice after,
+                    struct gs_command *read, bool *ret_more) {
+    struct gs_command *list = gs_command_new(GS_COMMAND_LIST);
+    struct gs_read_key *keys = gs_arena_alloc(&read->arena, PAGE * sizeof *keys);
+    if (list == NULL || keys == NULL) {
+        gs_command_free(list);
+        return GS_ENOMEM;
+    }
+    list->list_type = selector->type;
+    list->list_after = after;
+    list->list_limit = PAGE;
+    list->list_prefix = selector->id;
+    list->fields = read->fields;
+    gs_gateway_call(hub->tail.gateway, list);
+    int error = list->error;
+    struct gs_slice page = gs_slice_make(list->json.bytes, error == 0 ? list->json.length : 0);
+    struct gs_json_walk item = gs_json_walk_into(gs_json_member(page, "items"));
+    while (error == 0 && read->key_count < PAGE && gs_json_walk_next(&item)) {
+        struct gs_slice quoted = gs_json_member(item.open, "aggregateId"); /* ids need no escapes */
+        if (quoted.length > 2) {
+            struct gs_slice id = copy(&read->arena, gs_slice_make(quoted.bytes + 1, quoted.length - 2));
+            error = id.bytes == NULL ? GS_ENOMEM : 0;
+            keys[read->key_count++] = (struct gs_read_key){.aggregate_type = selector->type, .aggregate_id = id};
+        }
+    }
+    read->keys = keys;
+    *ret_more = read->key_count > 0 && !gs_slice_is(gs_json_member(page, "next"), "null");
+    gs_command_free(list);
+    return error;
+}
+
+/* The next page of a pattern, or several selectors that each name one aggregate. */
+static int choose_keys(struct gs_hub *hub, struct gs_subscription *subscription, struct gs_command *read) {
+    const struct gs_selector *selector = &subscription->selectors[subscription->page_selector];
+    if (subscription->from_now) {
+        subscription->from_now = false;
+        subscription->page_selector = subscription->selector_count;
+        return 0;
+    }
+    if (selector->is_prefix) {
+        struct gs_slice after = gs_slice_make(subscription->page_after, strlen(subscription->page_after));
+        bool more = false;
+        int error = list_ids(hub, selector, after, read, &more);
+        if (error == 0 && more) {
+            struct gs_slice last = read->keys[read->key_count - 1].aggregate_id;
+            memcpy(subscription->page_after, last.bytes, last.length);
+            subscription->page_after[last.length] = '\0';
+        } else if (error == 0) {
+            subscription->page_after[0] = '\0';
+            subscription->page_selector++;
+        }
+        return error;
+    }
+    struct gs_read_key *keys = gs_arena_alloc(&read->arena, PAGE * sizeof *keys);
+    while (keys != NULL && read->key_count < PAGE && subscription->page_selector < subscription->selector_count &&
+           !subscription->selectors[subscription->page_selector].is_prefix) {
+        selector = &subscription->selectors[subscription->page_selector++];
+        keys[read->key_count++] = (struct gs_read_key){.aggregate_type = selector->type, .aggregate_id = selector->id};
+    }
+    read->keys = keys;
+    return keys == NULL ? GS_ENOMEM : 0;
+}
+
+static bool shows_states(const struct gs_subscription *subscription) {
+    return subscription->content != GS_CONTENT_NONE &&
+           gs_subscription_takes_states(subscription, &subscription->client->principal);
+}
+
+/* Who does not want states, or may not see them, learns which version there is. */
+static void write_item(const struct gs_subscription *subscription, const struct gs_read_key *key,
+                       const struct gs_view *view, struct gs_buffer *out) {
+    if (shows_states(subscription)) {
+        gs_json_raw(out, NULL, view->json);
+        return;
+    }
+    gs_json_object(out, NULL);
+    gs_json_slice(out, "aggregateType", key->aggregate_type);
+    gs_json_slice(out, "aggregateId", key->aggregate_id);
+    gs_json_uint(out, "version", view->version);
+    gs_json_raw(out, "vectorClock", gs_json_member(view->json, "vectorClock"));
+    gs_json_end_object(out);
+}
+
+static int write_items(struct gs_hub *hub, struct gs_subscription *subscription, const struct gs_command *read,
+                       struct gs_buffer *out) {
+    const struct gs_principal *principal = &subscription->client->principal;
+    int error = 0;
+    for (uint32_t i = 0; i < read->key_count && error == 0; i++) {
+        const struct gs_read_key *key = &read->keys[i];
+        const struct gs_view *view = read->views[i];
+        uint64_t hash = gs_recent_hash(&hub->recent, key->aggregate_type, key->aggregate_id);
+        uint64_t version = 0;
+        if (view == NULL || gs_shown_get(&subscription->shown, hash, &version) ||
+            !gs_principal_covers(principal, key->aggregate_type, key->aggregate_id)) {
+            continue; /* two selectors may name it */
+        }
+        if (view->exists) {
+            write_item(subscription, key, view, out);
+        }
+        error = gs_shown_put(&subscription->shown, hash, view->version);
+    }
+    return error;
+}
+
+static int write_page(struct gs_hub *hub, struct gs_subscription *subscription, struct gs_command *read,
+                      struct gs_buffer *out) {
+    read->fields = shows_states(subscription) ? read->fields : gs_change_no_fields;
+    int error = choose_keys(hub, subscription, read);
+    if (error == 0 && read->key_count > 0) {
+        gs_gateway_call(hub->tail.gateway, read);
+        error = read->error;
+        subscription->shown_turn = hub->turns;
+    }
+    gs_json_object(out, NULL);
+    gs_json_object(out, "snapshot");
+    gs_json_text(out, "id", subscription->id);
+    gs_json_array(out, "items");
+    error = error == 0 ? write_items(hub, subscription, read, out) : error;
+    gs_json_end_array(out);
+    gs_json_bool(out, "more", subscription->page_selector < subscription->selector_count);
+    gs_json_text(out, "cursor", subscription->place->cursor);
+    gs_json_end_object(out);
+    gs_json_end_object(out);
+    return error != 0 ? error : out->failed;
+}
+
+int gs_snapshot_page(struct gs_hub *hub, struct gs_subscription *subscription, struct gs_buffer *out) {
+    if (!subscription->behind) {
+        subscription->behind = true;
+        subscription->place = gs_place_retain(hub->head);
+        subscription->progress = hub->head->tick;
+        subscription->page_selector = 0;
+        subscription->page_after[0] = '\0';
+    }
+    uint32_t selector = subscription->page_selector;
+    char after[GS_ID_BYTES_MAX + 1];
+    memcpy(after, subscription->page_after, sizeof after);
+    struct gs_command *read = gs_command_new(GS_COMMAND_READ);
+    int error = read == NULL ? GS_ENOMEM : write_page(hub, subscription, read, out);
+    gs_command_free(read);
+    if (error != 0) { /* the core is busy, or away: the same page again in a moment */
+        subscription->page_selector = selector;
+        memcpy(subscription->page_after, after, sizeof after);
+        out->length = 0;
+        return error == GS_ENOMEM ? error : GS_EBUSY;
+    }
+    if (subscription->page_selector >= subscription->selector_count) {
+        subscription->step = GS_STEP_FOLLOW;
+    }
+    return 1;
+}

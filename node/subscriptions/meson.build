@@ -1,0 +1,19 @@
+# Named subscriptions. Knows readers of the log and the gateway; which gateway, the executable says.
+subscriptions_lib = static_library(
+  'gs_subscriptions',
+  files(
+    'kept.c',
+    'manage.c',
+    'metrics.c',
+    'queue.c',
+    'reach.c',
+    'registry.c',
+    'settings.c',
+    'statement.c',
+    'take.c',
+    'work.c',
+  ),
+  include_directories: [public_include, root_include],
+  dependencies: [auth, history, gossip, crdt, sodium, dependency('threads')],
+)
+subscriptions = declare_dependency(link_with: subscriptions_lib, include_directories: root_include, dependencies: [auth, history, sodium])

@@ -1,0 +1,54 @@
+/* What /metrics says of subscriptions: as each was when somebody last used it, or the keeper looked. */
+#include "node/subscriptions/registry.h"
+
+#include "node/clock.h"
+
+#include <inttypes.h>
+
+static void write_gauge(struct gs_queues *queues, const char *name, const char *help,
+                        uint64_t (*value)(const struct gs_queue_shown *shown), struct gs_buffer *out) {
+    gs_buffer_printf(out, "# HELP %s %s\n# TYPE %s gauge\n", name, help, name);
+    for (const struct gs_queue *queue = queues->list; queue != NULL; queue = queue->next) {
+        if (queue->shown.ours) {
+            gs_buffer_printf(out, "%s{subscription=\"%s\"} %" PRIu64 "\n", name, queue->name, value(&queue->shown));
+        }
+    }
+}
+
+static uint64_t events_of(const struct gs_queue_shown *shown) {
+    return shown->lag.events;
+}
+
+static uint64_t seconds_of(const struct gs_queue_shown *shown) {
+    uint64_t now_ms = gs_wall_ms();
+    return shown->lag.since_ms == 0 || shown->lag.since_ms > now_ms ? 0 : (now_ms - shown->lag.since_ms) / 1000;
+}
+
+static uint64_t leased_of(const struct gs_queue_shown *shown) {
+    return shown->leased;
+}
+
+static uint64_t parked_of(const struct gs_queue_shown *shown) {
+    return shown->parked;
+}
+
+static uint64_t gone_of(const struct gs_queue_shown *shown) {
+    return shown->gone;
+}
+
+void gs_queues_write_metrics(struct gs_queues *queues, struct gs_buffer *out) {
+    pthread_mutex_lock(&queues->lock);
+    bool any = false;
+    for (const struct gs_queue *queue = queues->list; queue != NULL && !any; queue = queue->next) {
+        any = queue->shown.ours;
+    }
+    if (any) {
+        write_gauge(queues, "gs_subscription_lag_events", "Events that no worker is done with yet.", events_of, out);
+        write_gauge(queues, "gs_subscription_lag_seconds", "How old the oldest of these is.", seconds_of, out);
+        write_gauge(queues, "gs_subscription_leased", "Events that workers have.", leased_of, out);
+        write_gauge(queues, "gs_subscription_parked", "Events that failed too often.", parked_of, out);
+        write_gauge(queues, "gs_subscription_gone", "Events that the region no longer kept when their turn came.",
+                    gone_of, out);
+    }
+    pthread_mutex_unlock(&queues->lock);
+}

@@ -1,0 +1,124 @@
+"""What there is to see on the dashboard: a game that goes on, large things, and regions in trouble."""
+from __future__ import annotations
+
+import gzip
+import itertools
+import json
+import os
+import shutil
+import threading
+from typing import Any
+
+from cluster import REGIONS, Cluster, Node, token, wait_for
+from timed_node import TimedNode
+
+TRACE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "data", "battles.jsonl.gz")
+EU, US, AP = REGIONS
+SECONDS = 120
+AT_ONCE = 1000
+
+
+def event(name: str, kind: str, *ops: dict[str, Any]) -> dict[str, Any]:
+    return {"aggregateType": name.split("/")[0], "aggregateId": name.split("/")[1], "eventType": kind, "ops": ops}
+
+
+def gain(by: int) -> dict[str, Any]:
+    return {"op": "increment", "path": "/gold", "by": by}
+
+
+def post(node: Node, events: list[dict[str, Any]], subject: str = "tester") -> None:
+    """A node that is too busy is asked again."""
+    client, key = node.client(token(subject), timeout=SECONDS), {"Idempotency-Key": os.urandom(8).hex()}
+
+    def taken() -> bool:
+        answer = client.call("POST", "/events", {"events": events}, key)
+        assert answer.status in (201, 503), answer
+        return bool(answer.status == 201)
+    wait_for("the events are taken", taken, SECONDS)
+    client.close()
+
+
+def battles(cluster: Cluster, over: threading.Event) -> None:
+    """The recorded battles, each region its own, until `over`."""
+    with gzip.open(TRACE, "rt", encoding="utf-8") as file:
+        events = [json.loads(line) for line in itertools.islice(file, 30000)]
+    shares: list[list[dict[str, Any]]] = [[] for _ in REGIONS]
+    for one in events:
+        shares[one.pop("region")].append(one)
+    flows = [itertools.cycle(share) for share in shares]
+    while not over.wait(0.25):
+        for number, node in enumerate(cluster):
+            post(node, list(itertools.islice(flows[number], 8)), f"arena-{number + 1}")
+
+
+def board(node: Node, members: int) -> None:
+    """season/winter, where player-N has the rank N."""
+    post(node, [event("season/winter", "season.opened", {"op": "set", "path": "/name", "value": "Winter"},
+                      {"op": "create", "path": "/banned", "type": "set_rw"})])
+    for first in range(1, members + 1, AT_ONCE):
+        post(node, [event("season/winter", "round.scored", *(
+            {"op": "score", "path": "/board", "member": f"player-{n}", "to": 7 * (members - n)}
+            for n in range(first, min(members + 1, first + AT_ONCE))))])
+
+
+def items(node: Node, count: int) -> None:
+    """item/i0000001 and so on."""
+    for first in range(1, count + 1, AT_ONCE):
+        post(node, [event(f"item/i{n:07}", "item.made", {"op": "set", "path": "/level", "value": n % 80})
+                    for n in range(first, min(count + 1, first + AT_ONCE))])
+
+
+def exploit(node: Node) -> None:
+    """Of honest miners, mallory gains far too much; and a service fails at one of their events."""
+    node.call("PUT", "/subscriptions/payouts", {"types": ["miner"], "from": "now", "retries": 0, "ackSeconds": 600})
+    for number in range(20):
+        post(node, [event(f"miner/m{number}", "ore.sold", gain(40 + number + n)) for n in range(3)], f"m{number}")
+    post(node, [event("miner/mallory", "ore.sold", gain(48000))], "mallory")
+    work = node.call("POST", "/subscriptions/payouts/take", {"limit": 1, "waitMs": 10000}).json
+    node.call("POST", "/subscriptions/payouts/done", {"lease": work["lease"], "failed": [work["events"][0]["eventId"]]})
+
+
+def alone(cluster: Cluster, by: int) -> None:
+    """eu-west writes where it knows of nobody whom it would have to ask."""
+    node = cluster[EU]
+    node.extra["GS_TRUST_FILE"] = os.path.join(cluster.directory, "solo")
+    cluster.write(node.extra["GS_TRUST_FILE"], node.trust_line + "\n")
+    node.start()
+    post(node, [event("player/ada", "quest.done", gain(by))])
+    node.stop()
+    del node.extra["GS_TRUST_FILE"]
+
+
+def forked(program: str) -> Cluster:
+    """eu-west's disk was put back: us-east has 11 gold of one history, ap-south 101 of the other."""
+    cluster = Cluster(program, start=False, GS_ACK_INTERVAL="200")
+    data, copy = os.path.join(cluster[EU].directory, "data"), os.path.join(cluster.directory, "copy")
+    alone(cluster, 1)
+    shutil.copytree(data, copy)
+    for region, by in ((US, 10), (AP, 100)):
+        alone(cluster, by)
+        cluster[EU].start(wait=False)
+        cluster[region].start()
+        wait_for(f"{region} has it", lambda: cluster[region].call("GET", "/state/player/ada").json.get("state") == {
+            "gold": 1 + by}, SECONDS)
+        if region == US:
+            cluster[EU].stop()
+            cluster[US].stop()
+            shutil.rmtree(data)
+            shutil.copytree(copy, data)
+    cluster[US].start()
+    return cluster
+
+
+def ahead(program: str) -> Cluster:
+    """us-east holds back 5 gold, which eu-west wrote by a clock that was half an hour ahead."""
+    cluster = Cluster(program, regions=(EU, US), node_type=TimedNode, GS_ACK_INTERVAL="200")
+    post(cluster[EU], [event("player/ada", "quest.done", gain(1))])
+    cluster.wait_converged(SECONDS)
+    cluster[US].stop()
+    cluster[EU].set_clock(1800)
+    bearer = token(exp=2 ** 31)
+    wait_for("nobody tells it the time", lambda: cluster[EU].call(
+        "PATCH", "/state/player/ada", {"ops": [gain(5)]}, bearer=bearer).status == 200, SECONDS)
+    cluster[US].start()
+    return cluster

@@ -1,0 +1,114 @@
+"""The dashboard: its sources pass tsc and eslint, and in a browser it shows a live cluster, lets one go back in time,
+and is for everybody.   usage: test_dashboard.py GLOBALSTATE PAGE FOLDER
+
+Installs what package-lock.json names into FOLDER (once: until the lock changes). Pictures go to FOLDER/shots."""
+import json, os, shutil, subprocess, sys, threading, time
+
+HERE = os.path.dirname(os.path.abspath(__file__))
+sys.path[:0] = [os.path.join(HERE, "..", "integration"), os.path.join(HERE, "..", "support")]
+from cluster import Cluster, token, wait_for  # noqa: E402
+from forwarder import Network  # noqa: E402
+import npm, scenes  # noqa: E402
+
+PROGRAM, PAGE, FOLDER = map(os.path.abspath, sys.argv[1:4])
+PLACES = {"eu-west": "53.3,-6.3 Dublin", "us-east": "39.0,-77.5 Virginia", "ap-south": "19.1,72.9 Mumbai"}
+MARKUP = "<img src=x onerror=alert(1)>"
+
+
+def check_sources():
+    copy = os.path.join(FOLDER, "page")
+    shutil.rmtree(copy, ignore_errors=True)
+    shutil.copytree(PAGE, copy)
+    npm.run(FOLDER, "node_modules/.bin/tsc", "-p", ".")
+    npm.run(FOLDER, "node_modules/.bin/eslint", "page")
+
+
+def write(node, aggregate, *ops, kind="quest.done"):
+    answer = node.call("PATCH", "/state/" + aggregate, {"ops": list(ops), "eventType": kind})
+    assert answer.status == 200, answer
+
+
+def play(cluster, over):
+    """Writes that flow in every region."""
+    number = 0
+    while not over.wait(0.1):
+        for node in cluster:
+            number += 1
+            write(node, "player/" + ("ada", "bob", "kim")[(number + number // 3) % 3],
+                  {"op": "increment", "path": "/gold", "by": number % 7},
+                  {"op": "add", "path": "/items", "value": ("sword", "crown", "potion")[number % 3]})
+
+
+def answer(cluster, network, browser):
+    """Does what the browser's script asks for, until it ends."""
+    troubled = None
+    for line in browser.stdout:
+        if line == "cut\n":
+            network.isolate("ap-south")
+            for region, motto in (("eu-west", "Forward"), ("ap-south", "Onward")):
+                write(cluster[region], "guild/red", {"op": "set", "path": "/motto", "value": motto})
+                write(cluster[region], "bag/ada", {"op": "add", "path": "/items", "value": f"gem of {region}"})
+        elif line == "heal\n":
+            network.heal()
+        elif line in ("forked\n", "ahead\n"):
+            troubled = getattr(scenes, line.strip())(PROGRAM)
+        elif line == "over\n":
+            troubled.close()
+        browser.stdin.write(f"http://127.0.0.1:{troubled['us-east'].http_port}\n" if troubled else "done\n")
+        browser.stdin.flush()
+    return browser.wait()
+
+
+def main():
+    npm.install(HERE, FOLDER, "tsconfig.json", "eslint.config.js", "dashboard.mjs")
+    check_sources()
+    shots = os.path.join(FOLDER, "shots")
+    os.makedirs(shots, exist_ok=True)
+    network = Network()
+    with Cluster(PROGRAM, regions=["alone"], GS_AUTH="off", JWT_SECRET=None) as alone, \
+            Cluster(PROGRAM, network=network, start=False) as cluster:
+        for node in cluster:
+            node.extra["GS_LOCATION"] = PLACES[node.region]
+        cluster.start()
+        cluster.wait_linked()
+        write(cluster["eu-west"], "hero/eve", {"op": "increment", "path": "/gold", "by": 100},
+              {"op": "set", "path": "/name", "value": MARKUP})
+        write(cluster["eu-west"], "hero/eve", {"op": "increment", "path": "/gold", "by": -30}, kind="shop.bought")
+        cluster["eu-west"].call("PUT", "/schema/offer", {"fields": {
+            "/price": {"type": "register", "index": True}, "/tags": {"type": "set", "index": True}}})
+        for number in range(1, 9):
+            write(cluster["eu-west"], f"offer/o{number}", {"op": "set", "path": "/price", "value": 10 * number},
+                  {"op": "add", "path": "/tags", "value": "rare" if number % 2 == 0 else "sword"})
+        cluster["eu-west"].call("PUT", "/schema/bag", {"fields": {"/items": {"type": "set", "maxSize": 1}}})
+        cluster["eu-west"].call("PUT", "/schema/sword", {"writes": "home"})
+        wait_for("swords have homes", lambda: all(
+            node.call("GET", "/state/sword/excalibur/home").json.get("agreed") for node in cluster))
+        for owner in ("the lake", "Arthur"):
+            write(cluster["us-east"], "sword/excalibur", {"op": "set", "path": "/owner", "value": owner})
+        write(cluster["eu-west"], "shield/aegis", {"op": "set", "path": "/owner", "value": MARKUP})
+        scenes.exploit(cluster["eu-west"])
+        scenes.board(alone["alone"], 50000)
+        scenes.items(alone["alone"], 700)
+        over = threading.Event()
+        players = [threading.Thread(target=target, args=(cluster, over)) for target in (play, scenes.battles)]
+        for player in players:
+            player.start()
+        try:
+            lasting = {"exp": int(time.time()) + 3600}
+            question = {"node": f"http://127.0.0.1:{cluster['eu-west'].http_port}", "shots": shots,
+                        "open": f"http://127.0.0.1:{alone['alone'].http_port}", "token": token(**lasting),
+                        "reader": token("reader", "state:read", **lasting),
+                        "watcher": token("watcher", "state:read sync:read", **lasting)}
+            with subprocess.Popen(["node", "dashboard.mjs", json.dumps(question)], cwd=FOLDER, text=True,
+                                  stdin=subprocess.PIPE, stdout=subprocess.PIPE) as browser:
+                status = answer(cluster, network, browser)
+            assert all(player.is_alive() for player in players), "the writes have stopped"
+        finally:
+            over.set()
+            for player in players:
+                player.join()
+    sys.exit(status)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,78 @@
+/* The C client, moved by a test: it reads a command a line, and answers with a line.
+ *
+ *     METHOD PATH [BODY]     → ERROR STATUS CODE KEY JSON, with tabs between
+ *     LISTEN [TYPE [SINCE]]  → each event as it comes, until stdin ends; then the cursor
+ *
+ * usage: client_shell TIMEOUT_MS REGION… (TOKEN in the environment) */
+#include <globalstate/client.h>
+
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { LINE_MAX_BYTES = 65536 };
+
+static int show(void *context, const char *event) {
+    (void)context;
+    printf("%s\n", event);
+    fflush(stdout);
+    return 0;
+}
+
+static bool has_ended(void) {
+    struct pollfd input = {.fd = 0, .events = POLLIN};
+    return poll(&input, 1, 0) > 0;
+}
+
+static void listen_to(struct gs_client *client, const char *type, const char *since) {
+    struct gs_live *live = gs_live_new(type, NULL, since);
+    while (live != NULL && gs_live_listen(live, client, 0, show, NULL) != 0 && !has_ended()) {
+    }
+    printf("listening\n");
+    fflush(stdout);
+    while (live != NULL && !has_ended()) {
+        int error = gs_live_listen(live, client, 500, show, NULL);
+        if (error != 0) {
+            printf("error %d\n", error);
+        }
+        fflush(stdout);
+    }
+    printf("%s\n", live != NULL ? gs_live_cursor(live) : "");
+    gs_live_free(live);
+}
+
+static void send_request(struct gs_client *client, const char *method, const char *path, const char *body) {
+    const struct gs_request request = {.method = method, .path = path, .body = body};
+    struct gs_reply reply;
+    int error = gs_client_send(client, &request, &reply);
+    printf("%d\t%ld\t%s\t%s\t%s\n", error, reply.status, reply.code, reply.key, reply.json);
+    fflush(stdout);
+}
+
+int main(int count, char **arguments) {
+    static char line[LINE_MAX_BYTES];
+    const struct gs_client_options options = {.regions = (const char *const *)arguments + 2,
+                                              .token = getenv("TOKEN"),
+                                              .timeout_ms = (uint32_t)strtoul(arguments[1], NULL, 10)};
+    struct gs_client *client = count > 2 ? gs_client_new(&options) : NULL;
+    while (client != NULL && fgets(line, sizeof line, stdin) != NULL) {
+        char *words[3] = {NULL};
+        char *rest = line;
+        line[strcspn(line, "\n")] = '\0';
+        for (size_t i = 0; i < 3 && rest != NULL; i++) {
+            words[i] = rest;
+            rest = i < 2 ? strchr(rest, ' ') : NULL;
+            if (rest != NULL) {
+                *rest++ = '\0';
+            }
+        }
+        if (strcmp(words[0], "LISTEN") == 0) {
+            listen_to(client, words[1], words[2]);
+            break;
+        }
+        send_request(client, words[0], words[1], words[2]);
+    }
+    gs_client_free(client);
+    return client == NULL;
+}

@@ -1,0 +1,226 @@
+"""The C client: what it does when answers are late, lost or refusals, and its example before regions that are killed.
+
+usage: test_c.py GLOBALSTATE SHELL EXAMPLE BUILD
+"""
+import json, os, shutil, subprocess, sys, tempfile, unittest
+
+HERE = os.path.dirname(os.path.abspath(__file__))
+sys.path.insert(0, os.path.join(HERE, "..", "integration"))
+from cluster import REGIONS, Cluster
+from http_client import token
+from listener import events_of
+from mocks import LOST, Region, refusal
+
+PROGRAM, SHELL, EXAMPLE, BUILD = map(os.path.abspath, sys.argv[1:5])
+del sys.argv[1:5]
+EU, US = REGIONS[:2]
+INCREMENT = '{"ops":[{"op":"increment","path":"/gold","by":1}]}'
+ONCE = '{"ops":[{"op":"increment","path":"/gold","by":1,"once":"w-1"},{"op":"add","path":"/items","value":"sword"}]}'
+UNCERTAIN, VERSION_CONFLICT, NO_ANSWER = -37, -23, -1001
+
+
+class Program:
+    def __init__(self, test, *command):
+        environment = {**os.environ, "TOKEN": token(), "no_proxy": "*"}
+        self.process = subprocess.Popen(command, env=environment, text=True, stdin=subprocess.PIPE,
+                                        stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        self.lines = []
+        test.addCleanup(self.end)
+
+    def end(self):
+        self.process.kill()
+        self.process.wait()
+        self.process.stdin.close()
+        self.process.stdout.close()
+
+    def say(self, line):
+        self.process.stdin.write(line + "\n")
+        self.process.stdin.flush()
+
+    def until(self, wanted):
+        for line in self.process.stdout:
+            self.lines.append(line.rstrip("\n"))
+            if wanted(self.lines[-1]):
+                return self.lines[-1]
+        raise AssertionError("it has ended:\n" + "\n".join(self.lines[-30:]))
+
+
+class Client(Program):
+    def __init__(self, test, *regions, timeout_ms=30000):
+        super().__init__(test, SHELL, str(timeout_ms), *[getattr(region, "url", region) for region in regions])
+
+    def send(self, method, path, body=""):
+        """(error, status, code, key, document)"""
+        self.say(f"{method} {path} {body}" if body else f"{method} {path}")
+        error, status, code, key, text = self.until(lambda _: True).split("\t")
+        return int(error), int(status), code, key, json.loads(text) if text else None
+
+
+class Mocked(unittest.TestCase):
+    def test_lost_answer(self):
+        """It is repeated where it went, under its key."""
+        near, far = Region(self, LOST, refusal(503, "shutting_down"), LOST), Region(self)
+        error, status, _, key, _ = Client(self, near, far).send("PATCH", "/state/player/ada", INCREMENT)
+        self.assertEqual((error, status), (0, 200))
+        self.assertEqual(near.sent("Idempotency-Key"), [key] * 4)
+        self.assertTrue(key)
+        self.assertEqual({body for *_, body, _ in near.heard}, {INCREMENT})
+        self.assertEqual(far.heard, [])
+
+    def test_repeatable(self):
+        """What is the same in however many regions it is done goes on at once."""
+        near, far = Region(self, LOST, LOST), Region(self)
+        client = Client(self, near, far)
+        self.assertEqual(client.send("PATCH", "/state/player/ada", ONCE)[0], 0)
+        self.assertEqual((len(near.heard), len(far.heard)), (1, 1))
+        event = {"eventType": "won", "aggregateType": "player", "aggregateId": "ada", **json.loads(ONCE)}
+        for body in (event, {"eventType": "won", "changes": [event]}, {"events": [event, {"changes": [event]}]}):
+            near, far = Region(self, LOST), Region(self)
+            Client(self, near, far).send("POST", "/events", json.dumps(body))
+            self.assertEqual(len(far.heard), 1, body)
+            unsafe = json.dumps(body).replace("once", "twice")
+            near, far = Region(self, LOST), Region(self)
+            Client(self, near, far).send("POST", "/events", unsafe)
+            self.assertEqual(len(far.heard), 0, body)
+
+    def test_not_written(self):
+        """The next region gets it, and what comes after."""
+        near, far = Region(self, refusal(503, "starting", {"Retry-After": "60"})), Region(self)
+        client = Client(self, near, far)
+        client.send("PATCH", "/state/player/ada", INCREMENT)
+        client.send("GET", "/state/player/ada")
+        self.assertEqual((len(near.heard), len(far.heard)), (1, 2))
+        gone = Region(self)
+        gone.close()
+        self.assertEqual(Client(self, gone, far).send("PATCH", "/state/player/ada", INCREMENT)[0], 0)
+
+    def test_refusals(self):
+        near = Region(self, refusal(429, "rate_limited", {"Retry-After": "1"}))
+        client = Client(self, near)
+        self.assertEqual(client.send("GET", "/state/player/ada")[1], 200)
+        self.assertGreaterEqual(near.heard[1][-1] - near.heard[0][-1], 1)
+        near.replies = [refusal(409, "version_conflict"), refusal(403, "forbidden")]
+        self.assertEqual(client.send("PATCH", "/state/player/ada", INCREMENT)[:3],
+                         (VERSION_CONFLICT, 409, "version_conflict"))
+        self.assertEqual(client.send("GET", "/state/player/ada")[:3], (-1000, 403, "forbidden"))
+        self.assertEqual(len(near.heard), 4)
+
+    def test_no_answer(self):
+        near = Region(self, *[LOST] * 20)
+        client = Client(self, near, timeout_ms=300)
+        self.assertEqual(client.send("PATCH", "/state/player/ada", INCREMENT)[0], UNCERTAIN)
+        near.replies = [LOST] * 20
+        self.assertEqual(client.send("GET", "/state/player/ada")[0], NO_ANSWER)
+
+    def test_volatile(self):
+        near = Region(self, refusal(422, "volatile_type", field="Idempotency-Key"))
+        client = Client(self, near)
+        for _ in range(2):
+            self.assertEqual(client.send("PUT", "/state/position/ada", '{"x":1}')[0], 0)
+        self.assertEqual([key is not None for key in near.sent("Idempotency-Key")], [True, False, False])
+
+    def test_causal_token(self):
+        """Another region gets to know what this one has answered."""
+        near = Region(self, *[(200, {}, {"Causal-Token": name}) for name in ("n1", "n2")],
+                      refusal(503, "shutting_down"))
+        far = Region(self, refusal(409, "not_caught_up", {"Causal-Token": "f0"}),
+                     *[(200, {}, {"Causal-Token": name}) for name in ("f1", "f2")])
+        client = Client(self, near, far)
+        for _ in range(4):
+            client.send("GET", "/state/player/ada")
+        self.assertEqual(near.sent("Causal-Token"), [None] * 3)
+        self.assertEqual(far.sent("Causal-Token"), ["n2", "n2", None])
+
+    def test_listen(self):
+        """What comes again is not told again, a lost answer costs nothing, and lost history is said."""
+        def page(number, *events):
+            return 200, {"events": [{"eventId": event} for event in events], "next": f"{number}.0", "more": False}, {}
+
+        near = Region(self, page(1), page(1), page(2, "e1", "e2"), LOST, page(3, "e2", "e3"), refusal(410, "gone"),
+                      page(9), page(10, "e10"))
+        client = Client(self, near)
+        client.say("LISTEN player")
+        client.until(lambda line: "e10" in line)
+        self.assertEqual([line for line in client.lines if line != "listening"],
+                         ['{"eventId": "e1"}', '{"eventId": "e2"}', '{"eventId": "e3"}', "error -41",
+                          '{"eventId": "e10"}'])
+        self.assertEqual([path.removeprefix("/events?since=") for _, path, *_ in near.heard[:8]], [
+            "now&type=player", "1.0&type=player", *[f"{at}.0&type=player&wait=500" for at in (1, 2, 2, 3)],
+            "now&type=player", "9.0&type=player&wait=500"])
+
+
+@unittest.skipUnless(os.path.isdir(BUILD), "what a sanitizer has built needs its library")
+class Installed(unittest.TestCase):
+    """As README.md says: with pkg-config, the example compiles against what was installed alone; for C++, too."""
+    def test_compile(self):
+        with tempfile.TemporaryDirectory() as folder:
+            def run(*command, **settings):
+                done = subprocess.run(command, cwd=folder, env={**os.environ, **settings}, capture_output=True,
+                                      text=True)
+                self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+                return done.stdout
+
+            run("meson", "install", "-C", BUILD, "--tags", "devel", "--no-rebuild", "--destdir", folder)
+            packages = next(path for path, _, names in os.walk(folder) if "globalstate-client.pc" in names)
+            prefix = os.path.join(folder, run("pkg-config", "--variable=prefix", "globalstate-client",
+                                              PKG_CONFIG_PATH=packages).strip().lstrip("/"))
+            flags = run("pkg-config", f"--define-variable=prefix={prefix}", "--cflags", "--libs", "globalstate-client",
+                        PKG_CONFIG_PATH=packages).split()
+            source = os.path.join(HERE, "..", "..", "clients", "c", "example.c")
+            run("cc", "-Wall", "-Wextra", "-Werror", source, *flags, "-o", "example")
+            if shutil.which("c++"):
+                header = os.path.join(prefix, "include", "globalstate", "client.h")
+                run("c++", "-Wall", "-Wextra", "-Werror", "-fsyntax-only", "-x", "c++", header, *flags[:1])
+
+
+class Played(unittest.TestCase):
+    def setUp(self):
+        self.cluster = self.enterContext(Cluster(PROGRAM, regions=(EU, US)))
+        self.eu, self.us = self.cluster[EU], self.cluster[US]
+        self.cluster.wait_linked()
+
+    def urls(self, *nodes):
+        return [f"http://127.0.0.1:{node.http_port}" for node in nodes]
+
+    def test_restart(self):
+        """Each battle counts once and is seen once, although the only region is killed in the middle of them."""
+        game = Program(self, EXAMPLE, *self.urls(self.eu))
+        for battle in (5, 15):
+            game.until(lambda line: line.startswith(f"battle {battle}:"))
+            self.eu.kill()
+            self.eu.start()
+        game.until(lambda line: line == "30 battles were seen")
+        self.assertEqual(game.process.wait(20), 0)
+        self.assertEqual(self.eu.state("player/ada"), {"gold": 300})
+
+    def test_every_event(self):
+        """Whichever region tells them: each comes once, also after the program has stopped and gone on."""
+        written, cursor, heard = 0, "", []
+        for turn in range(6):
+            client = Client(self, *self.urls(self.eu, self.us))
+            client.say(f"LISTEN player {cursor}".rstrip())
+            client.until(lambda line: line == "listening")
+            for node in (self.eu, self.us):
+                if turn % 2 == 0:
+                    node.kill()
+                for other in filter(lambda node: node.alive(), self.cluster):
+                    answer = other.call("PATCH", f"/state/player/{'abc'[turn % 3]}", json.loads(INCREMENT))
+                    self.assertEqual(answer.status, 200, answer)
+                    written += 1
+                if not node.alive():
+                    node.start()
+                self.cluster.wait_linked()
+            self.cluster.wait_converged()
+            end = self.eu.call("PATCH", "/state/player/end", json.loads(INCREMENT)).json["version"]
+            client.until(lambda line: '"aggregateId":"end"' in line and f'"version":{end}' in line)
+            client.say("")
+            client.process.stdin.close()
+            cursor = client.process.stdout.read().split("\n")[-2]
+            heard += [json.loads(line) for line in client.lines if line.startswith("{")]
+        wanted = [event for name, log in events_of(self.eu).items() if name.startswith("player/") for event in log]
+        self.assertEqual(len(wanted), written + 6)
+        self.assertEqual(sorted(event["eventId"] for event in heard), sorted(wanted))
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,132 @@
+#!/usr/bin/env python3
+"""Each alert of deploy/prometheus fires while its trouble lasts, not before and not after, and says what it should.
+
+usage: alerts.py SOURCE
+
+Prometheus' own promtool checks the rules, the example of a configuration, and what the rules make of the series below.
+"""
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+
+import yaml
+
+NODE = 'job="globalstate",instance="eu"'
+PHASE = 20  # minutes: all is well, the trouble, all is well
+
+
+def gauge(name, well, trouble, labels="", phase=PHASE):
+    """A series that has one value while all is well, and another one while it is not."""
+    return f"{name}{{{NODE}{labels}}}", f"{well}x{phase - 1} {trouble}x{phase - 1} {well}x{phase - 1}"
+
+
+def problem(code, peer=""):
+    """A series that is there only while the trouble lasts."""
+    return f'gs_problem{{{NODE},code="{code}",peer="{peer}"}}', f"_x{PHASE} 1x{PHASE - 1} _x{PHASE}"
+
+
+def counter(name, step, labels="", phase=PHASE):
+    """One that grows by `step` a minute while the trouble lasts."""
+    return (f"{name}{{{NODE}{labels}}}",
+            f"0x{phase - 1} {step}+{step}x{phase - 1} {step * phase}x{phase - 1}")
+
+
+# alert: (the series, what it says, minutes a phase)
+CASES = {
+    "GlobalStateDown": ([gauge("up", 1, 0)], "the node at eu does not answer"),
+    "GlobalStateNotReady": ([gauge("gs_ready", 1, 0)], "eu runs, and should get no requests"),
+    "GlobalStateRestarts": ([(f"process_start_time_seconds{{{NODE}}}", "10x19 20+10x19 210x19")],
+                            "eu was started 15 times in 15 minutes"),
+    "GlobalStateClock": ([gauge("gs_clock_wrong", 0, 0), gauge("gs_clock_ahead_seconds", 0.2, -12)],
+                         "the clock of eu is not that of the other regions"),
+    "GlobalStateOverload": ([counter("gs_core_calls_refused_total", 120)],
+                            "eu refuses requests because others wait too long"),
+    "GlobalStateErrors": ([counter("gs_http_requests_total", 60, ',status="5xx"'),
+                           (f'gs_http_requests_total{{{NODE},status="2xx"}}', "0+540x59")],
+                          "eu answers 10% of its requests with a 5xx"),
+    "GlobalStateProblem": ([problem("versions", "us")], "eu names a problem: versions us"),
+    "GlobalStateAnomaly": ([counter("gs_anomalies_total", 1)],
+                           "somebody at eu gains or changes far more than is usual"),
+    "GlobalStateUnreachable": ([problem("peer_lost", "us")], "eu does not hear of us"),
+    "GlobalStateUntrusted": ([problem("untrusted")], "eu and another region do not trust each other"),
+    "GlobalStateBehind": ([problem("behind", "us")], "eu lacks events that us has"),
+    "GlobalStateLag": ([gauge("gs_peer_lag_seconds", 0.1, 31, ',peer="us"')], "us lacks writes of eu for 31 s"),
+    "GlobalStateWorkers": ([gauge("gs_subscription_lag_seconds", 2, 301, ',subscription="mail"')],
+                           "the workers of mail at eu are 301 s behind"),
+    "GlobalStateParked": ([gauge("gs_subscription_parked", 0, 3, ',subscription="mail"')],
+                          "3 events of mail at eu failed too often"),
+    "GlobalStateQuarantine": ([gauge("gs_quarantine_batches", 0, 3)], "eu holds back 3 batches of another region"),
+    "GlobalStateFork": ([gauge("gs_forked_origins", 0, 1)],
+                        "eu knows two histories of one region, and takes nothing more of either"),
+    "GlobalStateStoreAway": ([gauge("gs_store_up", 1, 1), gauge("gs_breaker_state", 0, 2, ',path="history"')],
+                             "eu cannot reach its store"),
+    "GlobalStateStoreSlow": ([counter("gs_store_commit_seconds_bucket", 0, ',le="0.1"'),
+                              counter("gs_store_commit_seconds_bucket", 60, ',le="0.5"'),
+                              counter("gs_store_commit_seconds_bucket", 60, ',le="+Inf"')],
+                             "writes of eu wait 496ms for its store"),
+    "GlobalStateRedis": ([gauge("gs_breaker_state", 0, 2, ',dependency="redis"')],
+                         "eu does without Redis, which is away or too slow"),
+    "GlobalStateDiskFull": ([gauge("gs_disk_size_bytes", 100, 100), gauge("gs_disk_free_bytes", 60, 5)],
+                            "eu has 5% of its disk left"),
+    "GlobalStateDiskFills": ([gauge("gs_disk_size_bytes", 1000, 1000, phase=200),
+                              (f"gs_disk_free_bytes{{{NODE}}}", "480x199 480-0.5x199 480x199")],
+                             "the disk of eu is full within two days if it goes on like this", 200),
+    "GlobalStateDamaged": ([problem("damaged")], "records on the disk of eu are damaged"),
+    "GlobalStateRepaired": ([counter("gs_log_healed_total", 1, phase=100),
+                             counter("gs_verify_repaired_total", 0, phase=100)],
+                            "eu had damaged memory or a damaged disk, and has put it right", 100),
+    "GlobalStateDiffers": ([counter("gs_verify_repaired_total", 0, phase=100),
+                            counter("gs_verify_differing_total", 2, phase=100)],
+                           "regions hold different states, and none has repaired itself", 100),
+    "GlobalStateUnverified": ([gauge("gs_verify_age_seconds", 300, 3700)],
+                              "eu has compared its state with nobody for an hour"),
+}
+
+
+def labels_of(series):
+    return {name: value for name, value in re.findall(r'(\w+)="([^"]*)"', series) if value and name != "le"}
+
+
+def group(rule, series, summary, phase=PHASE):
+    """A test of promtool: what holds at the end of each phase."""
+    alert = {"exp_labels": {**labels_of(series[-1][0]), **rule["labels"]},
+             "exp_annotations": {"summary": summary, "runbook": rule["annotations"]["runbook"]}}
+    kept = re.search(r"sum by \(([\w, ]+)\) \(", rule["expr"])
+    if kept:
+        alert["exp_labels"] = {name: value for name, value in alert["exp_labels"].items()
+                               if name in (*kept[1].split(", "), "severity")}
+    return {"interval": "1m", "input_series": [{"series": name, "values": values} for name, values in series],
+            "alert_rule_test": [{"alertname": rule["alert"], "eval_time": f"{number * phase - 1}m",
+                                 "exp_alerts": [alert] if number == 2 else []} for number in (1, 2, 3)]}
+
+
+def run(*arguments):
+    done = subprocess.run(["promtool", *arguments], capture_output=True, text=True, check=False)
+    if done.returncode != 0:
+        sys.exit(f"promtool {' '.join(map(str, arguments))}:\n{done.stdout}{done.stderr}")
+
+
+def main():
+    if shutil.which("promtool") is None:
+        sys.exit("alerts.py: promtool is missing: deploy/packages.txt names its package")
+    folder = pathlib.Path(sys.argv[1]).resolve() / "deploy/prometheus"
+    rules = [rule for group in yaml.safe_load((folder / "alerts.yml").read_text(encoding="utf-8"))["groups"]
+             for rule in group["rules"]]
+    names = {rule["alert"] for rule in rules}
+    if names != set(CASES):
+        sys.exit(f"alerts.py: without a case, or without a rule: {sorted(names ^ set(CASES))}")
+    run("check", "rules", folder / "alerts.yml")
+    run("check", "config", folder / "prometheus.yml")
+    with tempfile.TemporaryDirectory() as place:
+        tests = pathlib.Path(place, "tests.yml")
+        tests.write_text(yaml.safe_dump({"rule_files": [str(folder / "alerts.yml")], "evaluation_interval": "1m",
+                                         "tests": [group(rule, *CASES[rule["alert"]]) for rule in rules]}),
+                         encoding="utf-8")
+        run("test", "rules", tests)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,70 @@
+/* Clients of node/cache/redis.h, and reads that remember what became of them. */
+#ifndef GS_TESTS_REDIS_FIXTURE_H
+#define GS_TESTS_REDIS_FIXTURE_H
+
+#include "node/cache/redis.h"
+#include "node/clock.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+enum {
+    TURN_MS = 20000, /* until a condition must hold */
+    TIMEOUT_MS = 500,
+    SLACK_MS = 100,
+    THRESHOLD = 3
+};
+
+struct client {
+    uv_loop_t *loop;
+    struct gs_redis *redis;
+    bool closed;
+};
+
+struct asked {
+    struct gs_redis_read read; /* first, so that the one is the other */
+    const char *remembered;
+    uint32_t answers;
+    const uv_loop_t *loop;
+    uint64_t asked_ms;
+    uint64_t took_ms; /* without the time for which a busy machine held the loop up */
+    enum gs_redis_outcome outcome;
+    char text[64];
+    size_t length;
+};
+
+/* Turns the loop until the condition holds. */
+#define TURN_UNTIL(client, condition)                                    \
+    do {                                                                 \
+        for (uint64_t vain_ms = gs_mono_ms() + TURN_MS; !(condition);) { \
+            if (gs_mono_ms() > vain_ms) {                                \
+                fail_msg("in vain: %s", #condition);                     \
+            }                                                            \
+            uv_run((client)->loop, UV_RUN_ONCE);                         \
+        }                                                                \
+    } while (0)
+
+/* A loop that turns although nothing happens; at its end nothing may be left on it. */
+uv_loop_t *loop_new(void);
+void loop_end(uv_loop_t *loop);
+
+struct client client_open(uv_loop_t *loop, const char *url, const char *region);
+/* `closed` is set later. */
+void client_begin_close(struct client *client);
+void client_close(struct client *client);
+
+struct gs_redis_stats client_stats(const struct client *client);
+struct gs_slice text(const char *text);
+
+/* A read of an entry of which the caller remembers this text. */
+void ask(struct client *client, struct asked *asked, const char *key, const char *remembered);
+/* Its outcome, which comes once and in time, and with the bytes that were remembered or none. */
+enum gs_redis_outcome outcome_of(struct client *client, const char *key, const char *remembered);
+void put(struct client *client, const char *key, const char *value);
+/* Puts `count` entries of so many bytes. */
+void put_many(struct client *client, uint32_t count, size_t bytes);
+
+#endif

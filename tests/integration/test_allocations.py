@@ -1,0 +1,53 @@
+"""How often a request asks the system for memory, in steady state: more is slower, and a number that creeps up is a
+mistake that no clock shows.
+
+usage: test_allocations.py GLOBALSTATE COUNT_ALLOCATIONS.so
+"""
+import os
+import shutil
+import struct
+import sys
+import unittest
+
+from cluster import Cluster
+
+COUNTING = sys.argv.pop(2)
+PROGRAM = sys.argv.pop(1)
+WRITE = {"ops": [{"op": "increment", "path": "/gold", "by": 1}]}
+READS, WRITES = 5000, 1000
+CIVETWEB = 1  # block that it takes for the address of each request
+A_WRITE = 75  # blocks: request, event, batch, commit, view and answer
+
+
+class Allocations(unittest.TestCase):
+    def test_requests(self):
+        with Cluster(PROGRAM, regions=("eu-west",)) as cluster:
+            node = cluster["eu-west"]
+            node.stop()
+            path = os.path.join(node.directory, "count")
+            preload = shutil.copy(COUNTING, node.directory)  # LD_PRELOAD takes no path with a blank in it
+            node.extra.update(LD_PRELOAD=preload, COUNT_ALLOCATIONS=path)
+            node.start()
+            client = node.client()
+
+            def count(times, *call):
+                for _ in range(100):
+                    client.call(*call)
+                with open(path, "rb") as file:
+                    before = struct.unpack("Q", file.read(8))[0]
+                    for _ in range(times):
+                        self.assertEqual(client.call(*call).status, 200)
+                    file.seek(0)
+                    return (struct.unpack("Q", file.read(8))[0] - before) / times
+
+            client.call("PATCH", "/state/player/ada", WRITE)
+            read = count(READS, "GET", "/state/player/ada")
+            write = count(WRITES, "PATCH", "/state/player/ada", WRITE)
+            client.close()
+            print(f"{read:.2f} blocks a read that is cached, {write:.1f} a write", file=sys.stderr)
+            self.assertLess(read, CIVETWEB + 0.5, "beside what the node does by itself")
+            self.assertLess(write, A_WRITE)
+
+
+if __name__ == "__main__":
+    unittest.main()

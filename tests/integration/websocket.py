@@ -1,0 +1,113 @@
+"""A small WebSocket client (RFC 6455) that shows each frame, and does what it is told to: nothing by itself."""
+import base64, json, os, socket, struct
+
+from http_client import token
+
+TEXT, BINARY, CLOSE, PING, PONG = 1, 2, 8, 9, 10
+
+
+class Refused(Exception):
+    """The server did not upgrade: its status, and its problem document."""
+
+    def __init__(self, status, body):
+        super().__init__(status, body)
+        self.status, self.body = status, body
+
+    @property
+    def json(self):
+        return json.loads(self.body)
+
+
+class Closed(Exception):
+    def __init__(self, code, reason):
+        super().__init__(code, reason)
+        self.code, self.reason = code, reason
+
+
+class WebSocket:
+    def __init__(self, port, bearer=None, path="/stream", headers=None, timeout=15, receive_buffer=None):
+        self.socket = socket.socket()
+        if receive_buffer is not None:
+            self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, receive_buffer)
+        self.socket.settimeout(timeout)
+        self.socket.connect(("127.0.0.1", port))
+        self.rest = b""
+        fields = {"Host": f"127.0.0.1:{port}", "Upgrade": "websocket", "Connection": "Upgrade",
+                  "Sec-WebSocket-Key": base64.b64encode(os.urandom(16)).decode(), "Sec-WebSocket-Version": "13",
+                  "Authorization": "Bearer " + (token() if bearer is None else bearer), **(headers or {})}
+        lines = [f"GET {path} HTTP/1.1", *(f"{name}: {value}" for name, value in fields.items() if value is not None)]
+        self.socket.sendall("\r\n".join(lines).encode() + b"\r\n\r\n")
+        while b"\r\n\r\n" not in self.rest:
+            self._fill()
+        head, self.rest = self.rest.split(b"\r\n\r\n", 1)
+        status = int(head.split()[1])
+        if status != 101:
+            length = next((int(line.split(b":")[1]) for line in head.lower().split(b"\r\n")
+                           if line.startswith(b"content-length")), 0)
+            while len(self.rest) < length:
+                self._fill()
+            self.socket.close()
+            raise Refused(status, self.rest)
+
+    def _fill(self):
+        data = self.socket.recv(65536)
+        if not data:
+            raise EOFError(self.rest)
+        self.rest += data
+
+    def _take(self, count):
+        while len(self.rest) < count:
+            self._fill()
+        taken, self.rest = self.rest[:count], self.rest[count:]
+        return taken
+
+    def send_frame(self, opcode, payload, final=True):
+        mask = os.urandom(4)
+        length = len(payload)
+        size = (bytes([0x80 | length]) if length < 126 else
+                b"\xfe" + struct.pack(">H", length) if length < 65536 else b"\xff" + struct.pack(">Q", length))
+        masked = bytes(byte ^ mask[i % 4] for i, byte in enumerate(payload))
+        self.socket.sendall(bytes([(0x80 if final else 0) | opcode]) + size + mask + masked)
+
+    def read_frame(self):
+        first, second = self._take(2)
+        length = second & 0x7f
+        if length == 126:
+            length = struct.unpack(">H", self._take(2))[0]
+        elif length == 127:
+            length = struct.unpack(">Q", self._take(8))[0]
+        return first & 0x0f, self._take(length)
+
+    def send(self, **message):
+        self.send_frame(TEXT, json.dumps(message).encode())
+
+    def receive(self, timeout=None):
+        """The next message; answers pings."""
+        if timeout is not None:
+            self.socket.settimeout(timeout)
+        while True:
+            opcode, payload = self.read_frame()
+            if opcode == TEXT:
+                return json.loads(payload)
+            if opcode == CLOSE:
+                raise Closed(struct.unpack(">H", payload[:2])[0] if payload else None, payload[2:].decode())
+            if opcode == PING:
+                self.send_frame(PONG, payload)
+
+    def subscribe(self, id, *aggregates, **more):
+        """Each is "type/id", "type/*" or "type/prefix*"."""
+        items = []
+        for name in aggregates:
+            kind, rest = name.split("/")
+            items.append({"type": kind, "prefix": rest[:-1]} if rest.endswith("*") and rest != "*"
+                         else {"type": kind, "id": rest})
+        self.send(subscribe={"id": id, "aggregates": items, **more})
+
+    def close(self):
+        self.socket.close()
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.close()

@@ -1,0 +1,383 @@
+/* Worlds with a type whose aggregates have one home each (node/core/home). At any node and any time clients set things,
+ * swap them on a guard, delete them, read the newest state, move homes by hand, and repeat in one region what they have
+ * asked of another; now and then on two things in one event. homes_model.c judges what they were told.
+ *
+ * At the end all nodes write all things at once, and then read them. Each of these calls must succeed: at the first
+ * try, unless a link broke. */
+#include "tests/simulation/homes.h"
+
+#include "node/core/home/home.h"
+#include "node/core/replica.h"
+#include "node/core/write/write.h"
+#include "tests/simulation/checks.h"
+
+#include <globalstate/json.h>
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    EVERY_MS = 40, /* between two calls */
+    RECENT = 8,    /* calls, of which one is repeated */
+    ROUNDS = 6,
+    ROUND_MS = 10000,
+    LAST_CALLS = 2 * ROUNDS * SIM_THINGS * 5,
+    LOOK_MS = 50,
+    SPREAD_MS = 10000 /* until all have what was written */
+};
+
+static const struct gs_slice type = {(const uint8_t *)SIM_THING, sizeof SIM_THING - 1};
+static const char ids[] = "012";
+
+void sim_homes_declare(struct sim_world *world, struct sim_node *node) {
+    static const char schema[] = "[{\"fields\":{},\"writes\":\"home\"}]";
+    const struct gs_core *core = node->core;
+    struct gs_buffer value = {0};
+    struct gs_problem problem;
+    struct gs_slice name = gs_slice_make("schema", 6);
+    bool able = node->index == 0 && !core->waiting_for_peers && !core->store_away && !core->halted &&
+                !core->must_reload && !core->bootstrap.active && !core->retired;
+    if (!able || gs_json_parse(schema, strlen(schema), GS_VALUE_DEPTH_MAX, &value, &problem) != 0) {
+        return;
+    }
+    const struct gs_op op = {
+        .kind = GS_OP_SET, .path = {.depth = 1, .names = &name}, .value = gs_slice_make(value.bytes, value.length)};
+    const struct gs_write_change change = {.aggregate_type = gs_slice_make(GS_SCHEMA_TYPE, strlen(GS_SCHEMA_TYPE)),
+                                           .aggregate_id = type,
+                                           .kind = GS_WRITE_OPS,
+                                           .ops = &op,
+                                           .op_count = 1};
+    (void)gs_write_own(node->core, &(struct gs_write){.event_type = gs_slice_make("gs.schema", 9),
+                                                      .internal = true,
+                                                      .change_count = 1,
+                                                      .changes = &change});
+    gs_buffer_close(&value);
+    sim_node_step(world, node, &(struct gs_core_event){.type = GS_CORE_TICK});
+}
+
+static void write_ops(const struct sim_home_call *made, bool is_first, struct gs_buffer *out) {
+    gs_buffer_text(out, "[");
+    if (made->kind == SIM_HOME_SWAP && is_first && made->value == 0) {
+        gs_buffer_text(out, "{\"op\":\"require\",\"path\":\"/last\",\"exists\":false},");
+    } else if (made->kind == SIM_HOME_SWAP && is_first) {
+        gs_buffer_printf(out, "{\"op\":\"require\",\"path\":\"/last\",\"equals\":%u},", made->value);
+    }
+    if (made->kind == SIM_HOME_MOVE) {
+        gs_buffer_printf(out, "{\"op\":\"transfer\",\"path\":\"/home\",\"by\":1,\"to\":\"region-%u\"}]", made->value);
+    } else {
+        gs_buffer_printf(out, "{\"op\":\"set\",\"path\":\"/%s\",\"value\":%u}]",
+                         made->kind == SIM_HOME_EARLY ? "early" : "last", made->request);
+    }
+}
+
+static struct gs_write_change make_change(const struct sim_home_call *made, uint32_t index, struct gs_arena *arena) {
+    static const char record[] = GS_HOME_PREFIX SIM_THING;
+    struct gs_write_change change = {
+        .aggregate_type = made->kind == SIM_HOME_MOVE ? gs_slice_make(record, sizeof record - 1) : type,
+        .aggregate_id = gs_slice_make(&ids[(made->first + index) % SIM_THINGS], 1),
+        .kind = made->kind == SIM_HOME_DELETE && index == 0 ? GS_WRITE_DELETE : GS_WRITE_OPS};
+    struct gs_buffer text = {0};
+    struct gs_buffer value = {0};
+    struct gs_op *ops = NULL;
+    write_ops(made, index == 0, &text);
+    if (gs_json_parse((const char *)text.bytes, text.length, GS_VALUE_DEPTH_MAX, &value, NULL) != 0 ||
+        gs_ops_parse(gs_slice_make(gs_arena_copy(arena, value.bytes, value.length), value.length), "", arena, &ops,
+                     &change.op_count, NULL) != 0) {
+        abort();
+    }
+    change.ops = ops;
+    gs_buffer_close(&text);
+    gs_buffer_close(&value);
+    return change;
+}
+
+/* Its event has the number of the call for an actor. */
+static struct gs_command *make_write(const struct sim_world *world, const struct sim_home_call *made, uint32_t number) {
+    struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
+    struct gs_write *write = gs_arena_alloc(&command->arena, sizeof *write);
+    struct gs_write_change *changes = gs_arena_alloc(&command->arena, SIM_THINGS * sizeof *changes);
+    char actor[16];
+    size_t length = (size_t)snprintf(actor, sizeof actor, "%u", number);
+    for (uint32_t i = 0; i < made->count; i++) {
+        changes[i] = make_change(made, i, &command->arena);
+    }
+    *write = (struct gs_write){.event_type = type,
+                               .actor = gs_slice_make(gs_arena_copy(&command->arena, actor, length), length),
+                               .internal = made->kind == SIM_HOME_MOVE,
+                               .change_count = made->count,
+                               .changes = changes};
+    if (!sim_requests_are_few(world) && (made->kind == SIM_HOME_SET || made->kind == SIM_HOME_SWAP)) {
+        write->idempotency.present = true;
+        gs_hash16("homes", &made->request, sizeof made->request, "", 0, write->idempotency.key);
+    }
+    command->writes = write;
+    command->write_count = 1;
+    return command;
+}
+
+static struct gs_command *make_read(const struct sim_home_call *made) {
+    struct gs_command *command = gs_command_new(GS_COMMAND_READ);
+    const struct gs_read_key key = {.aggregate_type = type, .aggregate_id = gs_slice_make(&ids[made->first], 1)};
+    command->keys = gs_arena_copy(&command->arena, &key, sizeof key);
+    command->key_count = 1;
+    command->newest.wanted = true;
+    return command;
+}
+
+const struct sim_home_call *sim_homes_call(struct sim_world *world, struct sim_node *node,
+                                           const struct sim_home_call *wanted, uint32_t wait_ms) {
+    struct sim_homes *homes = world->homes;
+    uint32_t number = ++homes->count;
+    struct sim_home_call *made = &homes->calls[number];
+    *made = (struct sim_home_call){.kind = wanted->kind,
+                                   .node = node->index,
+                                   .first = wanted->first,
+                                   .count = wanted->count,
+                                   .value = wanted->value,
+                                   .request = wanted->request != 0 ? wanted->request : number,
+                                   .begun_ms = world->now_ms};
+    if (node->core == NULL) {
+        return made;
+    }
+    made->command = made->kind == SIM_HOME_READ ? make_read(made) : make_write(world, made, number);
+    made->command->wait_ms = wait_ms;
+    made->command->waits_max = 100;
+    made->command->owner = made;
+    sim_node_step(world, node, &(struct gs_core_event){.type = GS_CORE_COMMAND, .command = made->command});
+    return made;
+}
+
+static uint32_t read_value(const struct gs_view *view) {
+    struct gs_buffer document = {0};
+    struct gs_reader reader;
+    uint32_t value = 0;
+    if (view->exists &&
+        gs_json_parse((const char *)view->json.bytes, view->json.length, GS_VALUE_DEPTH_MAX, &document, NULL) == 0) {
+        struct gs_slice last = gs_map_get(gs_map_get(gs_slice_make(document.bytes, document.length), "state"), "last");
+        gs_reader_init(&reader, last.bytes, last.length);
+        value = last.length > 0 ? gs_read_u32(&reader, SIM_HOME_CALLS_MAX) : 0;
+    }
+    gs_buffer_close(&document);
+    return value;
+}
+
+/* A region that is being retired; or one whose old machine runs again, as it was, after another has taken its place. */
+static bool may_be_overruled(const struct sim_world *world, uint32_t node) {
+    return sim_is_out(world, node) || sim_is_cloned(world, node) ||
+           (world->found > 0 && node == world->plan.seed % world->plan.nodes);
+}
+
+static void note_read(struct sim_world *world, const struct gs_command *command, struct sim_home_call *made) {
+    gs_public_key key;
+    bool asked = gs_core_origin_key(world->nodes[made->node].core, &command->newest.said.origin, &key);
+    for (uint32_t i = 0; asked && i < world->plan.nodes; i++) {
+        made->overruled = made->overruled || (may_be_overruled(world, i) &&
+                                              memcmp(&world->nodes[i].keys.public_key, &key, sizeof key) == 0);
+    }
+    made->outcome = SIM_HOME_SAW;
+    made->value = world->homes->told[made->first] = read_value(command->views[0]);
+}
+
+static const struct sim_record *find_record(const struct sim_disk *disk, const struct sim_home_call *made) {
+    for (uint32_t i = disk->count; i-- > 0;) {
+        const struct sim_record *record = &disk->records[i];
+        if (record->first_seq <= made->seq && made->seq <= record->head.seq &&
+            gs_origin_equal(&record->head.origin, &made->origin)) {
+            return record;
+        }
+    }
+    return NULL;
+}
+
+static void note_write(struct sim_world *world, const struct gs_write_result *result, struct sim_home_call *made) {
+    snprintf(made->why, sizeof made->why, "%s", result->problem.detail);
+    if (result->error == GS_EHOME || (result->error == GS_EINVAL && made->kind == SIM_HOME_MOVE)) {
+        made->outcome = SIM_HOME_REFUSED;
+        made->starved = result->home.region[0] == '\0';
+    } else if (result->error == GS_EGUARD || (result->error == 0 && result->unchanged)) {
+        made->outcome = SIM_HOME_SAW;
+    } else if (result->error == 0) {
+        made->outcome = SIM_HOME_WRITTEN;
+        made->origin = result->origin;
+        made->seq = result->seq;
+        const struct sim_record *record = find_record(&world->nodes[made->node].disk, made);
+        if (record == NULL) {
+            sim_fail(world, "homes: node %u acknowledges a write that is not on its disk", made->node);
+            return;
+        }
+        made->batch = record->head.hash;
+        if (made->kind == SIM_HOME_SET || made->kind == SIM_HOME_SWAP) {
+            world->homes->told[made->first] = made->request;
+        }
+    } else {
+        sim_fail(world, "homes: node %u refused a write: %s %s", made->node, gs_error_name(result->error), made->why);
+    }
+}
+
+bool sim_homes_answered(struct sim_world *world, struct gs_command *command) {
+    struct sim_home_call *made = command->owner;
+    if (world->homes == NULL || made < world->homes->calls || made > world->homes->calls + SIM_HOME_CALLS_MAX) {
+        return false;
+    }
+    made->command = NULL;
+    made->ended_ms = world->now_ms;
+    made->overruled = may_be_overruled(world, made->node);
+    if (command->error != 0) {
+        snprintf(made->why, sizeof made->why, "%s", gs_error_name(command->error));
+    } else if (made->kind == SIM_HOME_READ) {
+        note_read(world, command, made);
+    } else {
+        note_write(world, &command->results[0], made);
+    }
+    return true;
+}
+
+void sim_homes_crashed(struct sim_world *world, const struct sim_node *node) {
+    for (uint32_t i = 1; world->homes != NULL && i <= world->homes->count; i++) {
+        struct sim_home_call *made = &world->homes->calls[i];
+        if (made->command != NULL && made->node == node->index) {
+            gs_command_free(made->command);
+            made->command = NULL;
+        }
+    }
+}
+
+/* Of a region that stays. */
+static bool is_on_a_disk(const struct sim_world *world, const struct sim_home_call *made) {
+    for (uint32_t i = 0; i < world->plan.nodes - (world->plan.retires ? 1 : 0); i++) {
+        const struct sim_record *record = find_record(&world->nodes[i].disk, made);
+        if (record != NULL && memcmp(&record->head.hash, &made->batch, sizeof made->batch) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void sim_homes_forgive(struct sim_world *world, const struct sim_node *node) {
+    if (world->homes == NULL) {
+        return;
+    }
+    world->homes->loss_ms[node->index] = world->now_ms;
+    for (uint32_t i = 1; i <= world->homes->count; i++) {
+        struct sim_home_call *made = &world->homes->calls[i];
+        made->lost = made->lost || (made->outcome == SIM_HOME_WRITTEN && !is_on_a_disk(world, made));
+    }
+}
+
+static struct sim_home_call draw_call(struct sim_world *world, const struct sim_node *node) {
+    static const enum sim_home_kind kinds[] = {SIM_HOME_SET,  SIM_HOME_SET,  SIM_HOME_SET,    SIM_HOME_SET,
+                                               SIM_HOME_SWAP, SIM_HOME_SWAP, SIM_HOME_DELETE, SIM_HOME_READ,
+                                               SIM_HOME_READ, SIM_HOME_MOVE};
+    const struct sim_homes *homes = world->homes;
+    struct sim_home_call drawn = {.first = (uint32_t)sim_below(&world->rng, SIM_THINGS)};
+    drawn.count = sim_chance(&world->rng, 30) ? 2 : 1;
+    if (gs_home_step_of(node->core, type) < GS_HOME_STOPS) {
+        return drawn;
+    }
+    if (homes->count > RECENT && !sim_requests_are_few(world) && sim_chance(&world->rng, 20)) {
+        const struct sim_home_call *before = &homes->calls[homes->count - sim_below(&world->rng, RECENT)];
+        if (before->kind == SIM_HOME_SET || before->kind == SIM_HOME_SWAP) {
+            return *before;
+        }
+    }
+    drawn.kind = kinds[sim_below(&world->rng, sizeof kinds / sizeof kinds[0])];
+    drawn.count = drawn.kind == SIM_HOME_READ || drawn.kind == SIM_HOME_MOVE ? 1 : drawn.count;
+    if (drawn.kind == SIM_HOME_SWAP) {
+        drawn.value = homes->told[drawn.first];
+    } else if (drawn.kind == SIM_HOME_MOVE) {
+        drawn.value = (node->index + 1 + (uint32_t)sim_below(&world->rng, world->plan.nodes - 1)) % world->plan.nodes;
+    }
+    return drawn;
+}
+
+static bool is_declared(const struct gs_core *core) {
+    const struct gs_home_type *home = gs_home_type_find(core, type);
+    return home != NULL && home->wanted;
+}
+
+void sim_homes_act(struct sim_world *world) {
+    struct sim_node *node = &world->nodes[sim_below(&world->rng, world->plan.nodes)];
+    if (world->homes == NULL) {
+        world->homes = calloc(1, sizeof *world->homes);
+    }
+    if (world->healed || world->homes->scripted) {
+        return;
+    }
+    if (node->core != NULL && !is_declared(node->core) && sim_chance(&world->rng, 70)) {
+        sim_homes_declare(world, node);
+    } else if (node->core != NULL && world->homes->count < SIM_HOME_CALLS_MAX - LAST_CALLS) {
+        const struct sim_home_call drawn = draw_call(world, node);
+        sim_homes_call(world, node, &drawn, 0);
+    }
+    sim_schedule(world, 1 + sim_below(&world->rng, 2 * EVERY_MS), (struct sim_event){.type = SIM_HOMES});
+}
+
+void sim_homes_close(struct sim_world *world) {
+    for (uint32_t i = 1; world->homes != NULL && i <= world->homes->count; i++) {
+        gs_command_free(world->homes->calls[i].command);
+    }
+    free(world->homes);
+    world->homes = NULL;
+}
+
+/* All calls are answered, all nodes agree, and the type has homes for each. */
+static bool is_calm(const struct sim_world *world) {
+    bool calm = sim_all_agree(world);
+    for (uint32_t i = 1; calm && i <= world->homes->count; i++) {
+        calm = world->homes->calls[i].command == NULL || sim_is_out(world, world->homes->calls[i].node);
+    }
+    for (uint32_t i = 0; calm && i < world->plan.nodes; i++) {
+        calm = sim_is_out(world, i) || gs_home_step_of(world->nodes[i].core, type) == GS_HOME_OWNED;
+    }
+    return calm;
+}
+
+static void calm_down(struct sim_world *world) {
+    uint64_t until_ms = world->now_ms + world->plan.settle_ms;
+    while (!world->failed && !is_calm(world)) {
+        sim_run_for(world, LOOK_MS);
+        if (world->now_ms > until_ms) {
+            sim_fail(world, "homes: everything is well, and a call is not answered, or nodes do not agree");
+        }
+    }
+}
+
+/* Every node on every thing, at the same time. Who is refused tries again, as a client would. */
+static void call_all(struct sim_world *world, enum sim_home_kind kind, uint32_t things) {
+    const struct sim_home_call *last[SIM_NODES_MAX * SIM_THINGS] = {0};
+    bool done[SIM_NODES_MAX * SIM_THINGS] = {0};
+    uint32_t count = SIM_THINGS * world->plan.nodes;
+    bool open = true;
+    for (int round = 1; open && !world->failed; round++) {
+        for (uint32_t i = 0; i < count; i++) {
+            if (!done[i] && !sim_is_out(world, i / SIM_THINGS)) {
+                const struct sim_home_call wanted = {.kind = kind, .first = i % SIM_THINGS, .count = things};
+                last[i] = sim_homes_call(world, &world->nodes[i / SIM_THINGS], &wanted, ROUND_MS);
+            }
+        }
+        calm_down(world);
+        open = false;
+        for (uint32_t i = 0; i < count; i++) {
+            done[i] = last[i] == NULL || last[i]->outcome == SIM_HOME_WRITTEN || last[i]->outcome == SIM_HOME_SAW;
+            open = open || !done[i];
+            if (!done[i] && (last[i]->starved || round == ROUNDS)) {
+                sim_fail(world, "homes: everything is well, and a call in node %u %s: %s", last[i]->node,
+                         last[i]->starved ? "starved" : "is refused", last[i]->why);
+            }
+        }
+        sim_run_for(world, open ? SPREAD_MS : 0);
+    }
+}
+
+void sim_homes_check(struct sim_world *world) {
+    if (world->homes == NULL || world->failed || !is_declared(world->nodes[0].core)) {
+        return; /* nobody has come to declare the type */
+    }
+    calm_down(world);
+    call_all(world, SIM_HOME_SET, 2);
+    call_all(world, SIM_HOME_READ, 1);
+    if (!world->failed) {
+        sim_homes_judge(world, &world->nodes[0]);
+    }
+}

@@ -1,0 +1,256 @@
+/* Homes in worlds without random faults: how long things take, which only virtual time can say exactly. */
+#include "node/core/home/home.h"
+#include "node/core/replica.h"
+#include "node/core/write/write.h"
+#include "tests/simulation/checks.h"
+#include "tests/simulation/homes.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdlib.h>
+
+#include <cmocka.h>
+#include <sodium.h>
+
+enum { NODES = 3, FAR_MS = 40 };
+
+static const struct gs_slice thing = {(const uint8_t *)SIM_THING, sizeof SIM_THING - 1};
+
+static void set_distance(struct sim_world *world, uint32_t ms) {
+    world->links[0][1].slow_ms = world->links[0][2].slow_ms = world->links[1][2].slow_ms = ms;
+}
+
+static int open_plain(void **state) {
+    const struct sim_plan plan = {.seed = 7, .nodes = NODES, .delay_ms_max = 1, .disk_ms_max = 1, .homes = true};
+    struct sim_world *world = calloc(1, sizeof *world);
+    *state = world;
+    sim_world_open(world, &plan);
+    world->homes = calloc(1, sizeof *world->homes);
+    world->homes->scripted = true;
+    sim_run(world, 2000);
+    return 0;
+}
+
+static int open_world(void **state) {
+    open_plain(state);
+    struct sim_world *world = *state;
+    sim_homes_declare(world, &world->nodes[0]);
+    sim_run(world, 3000);
+    set_distance(world, FAR_MS);
+    return 0;
+}
+
+static int close_world(void **state) {
+    struct sim_world *world = *state;
+    assert_string_equal(world->failure, "");
+    sim_world_close(world);
+    free(world);
+    return 0;
+}
+
+static const struct sim_home_call *begin(struct sim_world *world, uint32_t node, enum sim_home_kind kind,
+                                         uint32_t value) {
+    return sim_homes_call(world, &world->nodes[node], &(struct sim_home_call){.kind = kind, .count = 1, .value = value},
+                          0);
+}
+
+/* How long it took. */
+static uint64_t finish(struct sim_world *world, const struct sim_home_call *made, enum sim_home_outcome outcome) {
+    while (made->command != NULL && !world->failed && world->now_ms < made->begun_ms + 2 * GS_HOME_WAIT_MS) {
+        sim_run(world, 1);
+    }
+    assert_null(made->command);
+    assert_int_equal(made->outcome, outcome);
+    return made->ended_ms - made->begun_ms;
+}
+
+/* A write, which all have afterwards. */
+static uint64_t write_at(struct sim_world *world, uint32_t node) {
+    uint64_t ms = finish(world, begin(world, node, SIM_HOME_SET, 0), SIM_HOME_WRITTEN);
+    sim_run(world, 200);
+    return ms;
+}
+
+/* One client in each of the first nodes writes without a rest; the longest that any waited. */
+static uint64_t crowd(struct sim_world *world, uint32_t nodes, uint32_t things, uint64_t for_ms) {
+    const struct sim_home_call *last[NODES] = {0};
+    uint64_t longest_ms = 0;
+    for (uint64_t ms = 0; ms < for_ms; ms += 10) {
+        for (uint32_t i = 0; i < nodes; i++) {
+            if (last[i] == NULL || last[i]->command == NULL) {
+                assert_true(last[i] == NULL || last[i]->outcome == SIM_HOME_WRITTEN);
+                last[i] = sim_homes_call(world, &world->nodes[i],
+                                         &(struct sim_home_call){.kind = SIM_HOME_SET, .count = things}, 0);
+            }
+            uint64_t waits_ms = world->now_ms - last[i]->begun_ms;
+            longest_ms = waits_ms > longest_ms ? waits_ms : longest_ms;
+        }
+        sim_run(world, 10);
+    }
+    return longest_ms;
+}
+
+static void test_one_round_trip_and_then_none(void **state) {
+    struct sim_world *world = *state;
+    write_at(world, 0);
+    assert_in_range(write_at(world, 1), 2 * FAR_MS, 2 * FAR_MS + 10);
+    assert_in_range(write_at(world, 1), 1, 2);
+    assert_int_equal(world->nodes[1].core->homes.waits, 1);
+    assert_in_range(world->nodes[1].core->homes.waited_ms, 2 * FAR_MS, 2 * FAR_MS + 10);
+}
+
+/* Whenever it comes: also when a vector crosses what the home has written just before. */
+static void test_a_home_goes_at_once_after_a_rest(void **state) {
+    struct sim_world *world = *state;
+    write_at(world, 0);
+    for (uint32_t i = 0; i < 60; i++) {
+        sim_run(world, 2 * GS_HOME_BACK_MS);
+        sim_homes_call(world, &world->nodes[1 - i % 2],
+                       &(struct sim_home_call){.kind = SIM_HOME_SET, .first = 1 + i % 2, .count = 1}, 0);
+        sim_run(world, 200);
+        begin(world, i % 2, SIM_HOME_SET, 0);
+        sim_run(world, FAR_MS);
+        assert_in_range(write_at(world, 1 - i % 2), 2 * FAR_MS, 2 * FAR_MS + 10);
+    }
+}
+
+static void test_it_does_not_flap(void **state) {
+    struct sim_world *world = *state;
+    set_distance(world, 0);
+    assert_in_range(crowd(world, 2, 1, 2000), 1, 250);
+    assert_in_range(world->nodes[0].core->homes.came + world->nodes[1].core->homes.came, 10, 16);
+}
+
+static void test_a_clock_that_is_ahead_starves_nobody(void **state) {
+    struct sim_world *world = *state;
+    world->nodes[2].clock_offset_ms = 20000;
+    assert_in_range(crowd(world, NODES, 2, 4000), 1, 1000);
+}
+
+/* Each has one of the two homes that both need. */
+static void test_two_do_not_wait_for_each_other(void **state) {
+    struct sim_world *world = *state;
+    const struct sim_home_call both = {.kind = SIM_HOME_SET, .count = 2};
+    finish(world, sim_homes_call(world, &world->nodes[1], &both, 0), SIM_HOME_WRITTEN);
+    write_at(world, 0);
+    sim_run(world, GS_HOME_BACK_MS);
+    const struct sim_home_call *one = sim_homes_call(world, &world->nodes[0], &both, 0);
+    const struct sim_home_call *other = sim_homes_call(world, &world->nodes[1], &both, 0);
+    assert_in_range(finish(world, one, SIM_HOME_WRITTEN), 1, 4 * FAR_MS);
+    assert_in_range(finish(world, other, SIM_HOME_WRITTEN), 1, 4 * FAR_MS);
+}
+
+/* Its link stands, and nothing comes. */
+static void test_a_dead_home_is_named_within_a_second(void **state) {
+    struct sim_world *world = *state;
+    write_at(world, 0);
+    world->nodes[0].paused_until_ms = world->now_ms + 10000;
+    const struct sim_home_call *write = begin(world, 1, SIM_HOME_SET, 0);
+    const struct sim_home_call *read = begin(world, 2, SIM_HOME_READ, 0);
+    assert_int_equal(gs_homes_waiting(world->nodes[1].core), 1);
+    assert_in_range(finish(world, write, SIM_HOME_REFUSED), 1, 950);
+    assert_false(write->starved);
+    assert_in_range(finish(world, read, SIM_HOME_UNKNOWN), 1, 950);
+}
+
+static void test_the_newest_from_far_away(void **state) {
+    struct sim_world *world = *state;
+    write_at(world, 0);
+    set_distance(world, 200);
+    const struct sim_home_call *write = begin(world, 0, SIM_HOME_SET, 0);
+    const struct sim_home_call *read = begin(world, 1, SIM_HOME_READ, 0);
+    assert_in_range(finish(world, read, SIM_HOME_SAW), 400, 410);
+    assert_int_equal(read->value, write->request);
+}
+
+/* The home's answer is there before its event, which is on its way to the disk. */
+static void test_the_newest_is_waited_for(void **state) {
+    struct sim_world *world = *state;
+    write_at(world, 0);
+    world->plan.disk_ms_max = 100;
+    const struct sim_home_call *read = begin(world, 1, SIM_HOME_READ, 0);
+    sim_run(world, FAR_MS);
+    const struct sim_home_call *write = begin(world, 0, SIM_HOME_SET, 0);
+    finish(world, read, SIM_HOME_SAW);
+    assert_int_equal(read->value, write->request);
+}
+
+/* The home is back at node 0, which has written nothing since, before node 2 has heard that it was away. */
+static void test_the_newest_after_a_way_round(void **state) {
+    struct sim_world *world = *state;
+    write_at(world, 0);
+    sim_run(world, 5000);
+    world->links[0][1].slow_ms = 0;
+    world->links[1][2].slow_ms = 400;
+    const struct sim_home_call *write = begin(world, 1, SIM_HOME_SET, 0);
+    finish(world, write, SIM_HOME_WRITTEN);
+    finish(world, begin(world, 1, SIM_HOME_MOVE, 0), SIM_HOME_WRITTEN);
+    const struct sim_home_call *read = begin(world, 2, SIM_HOME_READ, 0);
+    finish(world, read, SIM_HOME_SAW);
+    assert_int_equal(read->value, write->request);
+}
+
+/* It takes writes one way after its links are up, and has the schema two ways after. */
+static void test_an_empty_disk_is_told(void **state) {
+    struct sim_world *world = *state;
+    struct sim_node *node = &world->nodes[2];
+    write_at(world, 0);
+    sim_node_crash(world, node);
+    node->goes_on = false;
+    sim_disk_clear(&node->disk);
+    sim_node_disk_changed(node);
+    sim_forgive(world, node);
+    sim_node_start(world, node);
+    finish(world, begin(world, 2, SIM_HOME_SWAP, 0), SIM_HOME_SAW);
+}
+
+static void declare_step(struct gs_core *core, enum gs_home_step step) {
+    char key[2 * GS_PUBLIC_KEY_SIZE + 1];
+    const uint8_t value[] = {0x92, 1, (uint8_t)step}; /* [round, step] */
+    sodium_bin2hex(key, sizeof key, core->self->key.bytes, GS_PUBLIC_KEY_SIZE);
+    const struct gs_slice name = gs_slice_make(key, sizeof key - 1);
+    const struct gs_op op = {.kind = GS_OP_SET, .path = {.depth = 1, .names = &name}, .value = {value, sizeof value}};
+    const struct gs_write_change change = {.aggregate_type = gs_slice_make(GS_HOMES_TYPE, sizeof GS_HOMES_TYPE - 1),
+                                           .aggregate_id = thing,
+                                           .ops = &op,
+                                           .op_count = 1};
+    const struct gs_write write = {.event_type = thing, .internal = true, .change_count = 1, .changes = &change};
+    assert_int_equal(gs_write_own(core, &write), 0);
+}
+
+/* As when the first step of a lost life arrives late, with the greater clock. */
+static void test_who_has_stopped_stays_so(void **state) {
+    struct sim_world *world = *state;
+    sim_homes_declare(world, &world->nodes[0]);
+    declare_step(world->nodes[0].core, GS_HOME_STOPS);
+    declare_step(world->nodes[0].core, GS_HOME_KNOWS);
+    assert_int_equal(gs_home_step_of(world->nodes[0].core, thing), GS_HOME_STOPS);
+}
+
+static void test_a_retired_region_rests(void **state) {
+    struct sim_world *world = *state;
+    sim_order_retirement(world, &world->nodes[0]);
+    sim_run(world, 2000);
+    assert_true(world->nodes[2].core->retired);
+    assert_true(gs_homes_deadline(world->nodes[2].core) > world->now_ms);
+}
+
+#define SCENE(name) cmocka_unit_test_setup_teardown(name, open_world, close_world)
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        SCENE(test_one_round_trip_and_then_none),
+        SCENE(test_a_home_goes_at_once_after_a_rest),
+        SCENE(test_it_does_not_flap),
+        SCENE(test_a_clock_that_is_ahead_starves_nobody),
+        SCENE(test_two_do_not_wait_for_each_other),
+        SCENE(test_a_dead_home_is_named_within_a_second),
+        SCENE(test_the_newest_from_far_away),
+        SCENE(test_the_newest_is_waited_for),
+        SCENE(test_the_newest_after_a_way_round),
+        SCENE(test_an_empty_disk_is_told),
+        SCENE(test_a_retired_region_rests),
+        cmocka_unit_test_setup_teardown(test_who_has_stopped_stays_so, open_plain, close_world),
+    };
+    return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
+}

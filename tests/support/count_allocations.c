@@ -1,0 +1,75 @@
+/* Preloaded by tests/integration/test_allocations.py: the number of blocks that the process has ever asked for stands
+ * in the file that COUNT_ALLOCATIONS names, 8 bytes. */
+#include <dlfcn.h>
+#include <fcntl.h>
+#include <stdatomic.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+static _Atomic uint64_t unread;
+static _Atomic uint64_t *_Atomic counter = &unread;
+static uint8_t early[16384]; /* what dlsym asks for while it looks for calloc */
+static size_t early_used;
+
+static void count(void) {
+    atomic_fetch_add_explicit(atomic_load_explicit(&counter, memory_order_relaxed), 1, memory_order_relaxed);
+}
+
+__attribute__((constructor)) static void begin(void) {
+    const char *path = getenv("COUNT_ALLOCATIONS");
+    int file = path != NULL ? open(path, O_RDWR | O_CREAT, 0600) : -1;
+    if (file >= 0 && ftruncate(file, sizeof(uint64_t)) == 0) {
+        void *shared = mmap(NULL, sizeof(uint64_t), PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
+        if (shared != MAP_FAILED) {
+            atomic_store(&counter, (_Atomic uint64_t *)shared);
+        }
+    }
+}
+
+void *malloc(size_t size) {
+    static void *(*real)(size_t);
+    if (real == NULL) {
+        *(void **)&real = dlsym(RTLD_NEXT, "malloc");
+    }
+    count();
+    return real(size);
+}
+
+void *calloc(size_t count_of, size_t size) {
+    static void *(*real)(size_t, size_t);
+    static _Thread_local int looking;
+    if (real == NULL && looking) {
+        void *block = early + early_used;
+        early_used += (count_of * size + 15) & ~(size_t)15;
+        return block;
+    }
+    if (real == NULL) {
+        looking = 1;
+        *(void **)&real = dlsym(RTLD_NEXT, "calloc");
+        looking = 0;
+    }
+    count();
+    return real(count_of, size);
+}
+
+void *realloc(void *block, size_t size) {
+    static void *(*real)(void *, size_t);
+    if (real == NULL) {
+        *(void **)&real = dlsym(RTLD_NEXT, "realloc");
+    }
+    count();
+    return real(block, size);
+}
+
+void free(void *block) {
+    static void (*real)(void *);
+    if ((uint8_t *)block >= early && (uint8_t *)block < early + sizeof early) {
+        return;
+    }
+    if (real == NULL) {
+        *(void **)&real = dlsym(RTLD_NEXT, "free");
+    }
+    real(block);
+}

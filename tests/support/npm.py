@@ -1,0 +1,34 @@
+"""Tools of others from npm, for tests: what a package-lock.json names, by content, in a folder of the build."""
+from __future__ import annotations
+
+import filecmp
+import os
+import shutil
+import subprocess
+import sys
+
+# What this machine trusts; node by itself knows only the authorities that came with it.
+CERTIFICATES = "/etc/ssl/certs/ca-certificates.crt"
+
+
+def run(folder: str, *command: str) -> None:
+    """A command in the folder, to its end; ends the test with what it said if it fails."""
+    done = subprocess.run(command, cwd=folder, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                          stderr=subprocess.STDOUT, text=True, check=False)
+    if done.returncode != 0:
+        said = [line for line in done.stdout.splitlines() if not line.startswith(("npm WARN", "npm notice"))]
+        reasons = [line for line in said if "reason:" in line][:1]
+        sys.exit("\n".join([*said[-40:], f"FAILED: {' '.join(command)} ended with {done.returncode}", *reasons]))
+
+
+def install(source: str, folder: str, *files: str) -> None:
+    """Copies the files, and installs the packages once: until the lock changes."""
+    if os.path.exists(CERTIFICATES):
+        os.environ.setdefault("NODE_EXTRA_CA_CERTS", CERTIFICATES)
+    lock, installed = os.path.join(source, "package-lock.json"), os.path.join(folder, "installed-lock.json")
+    os.makedirs(folder, exist_ok=True)
+    for name in (".npmrc", "package.json", "package-lock.json", *files):
+        shutil.copyfile(os.path.join(source, name), os.path.join(folder, name))
+    if not (os.path.exists(installed) and filecmp.cmp(lock, installed, shallow=False)):
+        run(folder, "npm", "ci", "--ignore-scripts", "--no-progress", "--no-fund", "--no-audit")
+        shutil.copyfile(lock, installed)

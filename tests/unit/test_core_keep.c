@@ -1,0 +1,91 @@
+/* What makes a start short: states are kept, the more at once the more it would have to replay, and what can be done
+ * while the node serves is done then. */
+#include "node/core/replica.h"
+#include "tests/unit/core_fixture.h"
+
+#include <stdio.h>
+
+enum { AGGREGATES = 1200 };
+
+static int open_with_many(void **state) {
+    static char ids[AGGREGATES][8]; /* borrowed */
+    struct core_fixture *fixture = calloc(1, sizeof *fixture);
+    assert_non_null(fixture);
+    core_open(fixture, 0);
+    assert_int_equal(core_start(fixture), 0);
+    int answered = 0;
+    struct gs_command *command = core_write_new(AGGREGATES, &answered);
+    for (uint32_t i = 0; i < AGGREGATES; i++) {
+        (void)snprintf(ids[i], sizeof ids[i], "a%u", i);
+        core_write_set(command, i, ids[i], "[{'op':'increment','path':'/n','by':1}]");
+    }
+    core_ask(fixture, command);
+    core_settle(fixture);
+    assert_int_equal(answered, 1);
+    assert_int_equal(command->error, 0);
+    gs_command_free(command);
+    *state = fixture;
+    return 0;
+}
+
+static int close_fixture(void **state) {
+    core_close(*state);
+    free(*state);
+    return 0;
+}
+
+/* How many states the next keep has. */
+static uint32_t kept(struct core_fixture *fixture) {
+    core_tick(fixture, GS_KEEP_INTERVAL_MS);
+    uint32_t count = fixture->update.keep != NULL ? fixture->update.keep->count : 0;
+    if (count > 0) {
+        core_keep(fixture);
+    }
+    return count;
+}
+
+static void test_what_is_old_is_kept_by_and_by(void **state) {
+    struct core_fixture *fixture = *state;
+    fixture->core->config.keep.behind_ms = 1;
+    assert_int_equal(kept(fixture), GS_KEEP_STATES);
+    assert_int_equal(kept(fixture), GS_KEEP_STATES);
+}
+
+/* The oldest is behind by all changes but its own, which is nearly twice as much as it may be. */
+static void test_a_long_replay_is_shortened(void **state) {
+    struct core_fixture *fixture = *state;
+    fixture->core->config.keep.behind_events = AGGREGATES / 2;
+    assert_in_range(kept(fixture), 2 * GS_KEEP_STATES - 1, 2 * GS_KEEP_STATES);
+}
+
+static void test_a_keep_is_bounded(void **state) {
+    struct core_fixture *fixture = *state;
+    fixture->core->config.keep.behind_events = 1;
+    assert_int_equal(kept(fixture), GS_KEEP_STATES_MAX);
+    assert_in_range(kept(fixture), 1, AGGREGATES - GS_KEEP_STATES_MAX);
+}
+
+static void test_replayed_leaves_follow_a_start(void **state) {
+    struct core_fixture *fixture = *state;
+    core_restart(fixture);
+    uint64_t left = fixture->core->digest.dirty_count;
+    assert_in_range(left, AGGREGATES, AGGREGATES + 1);
+    for (int i = 0; i < 2; i++) {
+        assert_in_range(fixture->update.next_mono_ms, fixture->mono_ms, fixture->mono_ms + 5);
+        core_tick(fixture, 5);
+        assert_true(fixture->core->digest.dirty_count < left);
+        left = fixture->core->digest.dirty_count;
+    }
+    assert_int_equal(left, 0);
+    assert_false(fixture->core->digest.begins);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_what_is_old_is_kept_by_and_by, open_with_many, close_fixture),
+        cmocka_unit_test_setup_teardown(test_a_long_replay_is_shortened, open_with_many, close_fixture),
+        cmocka_unit_test_setup_teardown(test_a_keep_is_bounded, open_with_many, close_fixture),
+        cmocka_unit_test_setup_teardown(test_replayed_leaves_follow_a_start, open_with_many, close_fixture),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

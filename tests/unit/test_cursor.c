@@ -1,0 +1,78 @@
+/* Cursors as text: what a node writes it reads again, and nothing else. */
+#include "node/serve/cursor.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+static struct gs_slice text(const char *bytes) {
+    return gs_slice_make(bytes, strlen(bytes));
+}
+
+static void test_round_trip(void **state) {
+    (void)state;
+    const struct gs_causal_head heads[] = {{.origin.bytes = {1}, .seq = 7}, {.origin.bytes = {2}, .seq = 300}};
+    const struct gs_cursor_log log = {.id = {0xca, 0xfe, 0, 1}};
+    const struct gs_cursor_log other = {.id = {0xca, 0xfe, 0, 2}};
+    static struct gs_cursor cursor;
+    char token[GS_CAUSAL_TOKEN_MAX + 1];
+    struct gs_buffer out = {0};
+    gs_causal_token_write(heads, 2, token);
+    gs_cursor_write(12, 3, &log, text(token), &out);
+    assert_memory_equal(out.bytes, "12.3.cafe0001.", 14);
+    assert_true(gs_cursor_parse(gs_slice_make(out.bytes, out.length), &cursor));
+    assert_true(cursor.position == 12 && cursor.event == 3 && cursor.has_cut);
+    assert_true(gs_causal_token_seq(&cursor.cut, &heads[1].origin) == 300);
+    assert_true(gs_causal_token_seq(&cursor.cut, &(gs_origin){.bytes = {3}}) == 0);
+    assert_true(gs_cursor_is_of(&cursor, &log));
+    assert_false(gs_cursor_is_of(&cursor, &other));
+    gs_buffer_close(&out);
+}
+
+/* Cursors without a token are of the region that is asked: earlier versions gave them out. */
+static void test_plain(void **state) {
+    (void)state;
+    static struct gs_cursor cursor;
+    const struct gs_cursor_log any = {.id = {9}};
+    assert_true(gs_cursor_parse(text("5.0"), &cursor));
+    assert_false(cursor.has_cut);
+    assert_true(gs_cursor_is_of(&cursor, &any));
+}
+
+static void test_refused(void **state) {
+    (void)state;
+    static const char *const wrong[] = {"",
+                                        "now",
+                                        "5",
+                                        "5.",
+                                        "0.0",
+                                        "-1.0",
+                                        "5.0.",
+                                        "5.0.cafe0001",
+                                        "5.0.cafe0001.",
+                                        "5.0.cafe001.AQ",
+                                        "5.0.CAFE0001.AQ",
+                                        "5.0.cafe0001.A!",
+                                        "5.0.cafe0001.AQ.AQ",
+                                        "1111111111111111111.0"};
+    static struct gs_cursor cursor;
+    assert_true(gs_cursor_parse(text("5.0.cafe0001.AQ"), &cursor));
+    for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
+        if (gs_cursor_parse(text(wrong[i]), &cursor)) {
+            fail_msg("taken: %s", wrong[i]);
+        }
+    }
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_round_trip),
+        cmocka_unit_test(test_plain),
+        cmocka_unit_test(test_refused),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

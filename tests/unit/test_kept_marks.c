@@ -1,0 +1,76 @@
+/* Marks of kept states: read back as they were written, and not at all once a bit of them, or of what they belong to,
+ * is another. */
+#include "node/store/index/kept_hash.h"
+#include "tests/unit/random.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+static struct gs_keep_state random_state(struct random *random) {
+    struct gs_keep_state state = {.marks = {.known = true,
+                                            .exists = random_below(random, 2) == 0,
+                                            .has_rights = random_below(random, 2) == 0,
+                                            .leaves_rights = random_below(random, 2) == 0,
+                                            .ends_ms = random_below(random, 2) == 0 ? 0 : random_next(random)}};
+    for (size_t i = 0; i < sizeof state.marks.leaf.bytes; i++) {
+        state.marks.leaf.bytes[i] = (uint8_t)random_next(random);
+    }
+    for (size_t i = 0; i < sizeof state.hash; i++) {
+        state.hash[i] = (uint8_t)random_next(random);
+    }
+    return state;
+}
+
+static bool reads(const uint8_t *marks, size_t length, const struct gs_keep_state *of,
+                  struct gs_keep_marks *ret_marks) {
+    struct gs_keep_state state = *of;
+    state.marks = (struct gs_keep_marks){.known = true, .exists = true}; /* whatever it was before */
+    gs_kept_marks_read(gs_slice_make(marks, length), &state);
+    *ret_marks = state.marks;
+    return state.marks.known;
+}
+
+static void test_round_trip(void **state) {
+    (void)state;
+    struct random random = {1};
+    for (int i = 0; i < 200; i++) {
+        const struct gs_keep_state kept = random_state(&random);
+        uint8_t marks[GS_KEPT_MARKS_SIZE];
+        struct gs_keep_marks found;
+        gs_kept_marks_write(&kept, marks);
+        assert_true(reads(marks, sizeof marks, &kept, &found));
+        assert_int_equal(found.exists, kept.marks.exists);
+        assert_int_equal(found.has_rights, kept.marks.has_rights);
+        assert_int_equal(found.leaves_rights, kept.marks.leaves_rights);
+        assert_int_equal(found.ends_ms, kept.marks.ends_ms);
+        assert_memory_equal(found.leaf.bytes, kept.marks.leaf.bytes, sizeof found.leaf.bytes);
+    }
+}
+
+static void test_damage(void **state) {
+    (void)state;
+    struct random random = {2};
+    struct gs_keep_state kept = random_state(&random);
+    uint8_t marks[GS_KEPT_MARKS_SIZE + 1] = {0};
+    struct gs_keep_marks found;
+    gs_kept_marks_write(&kept, marks);
+    for (size_t bit = 0; bit < 8 * GS_KEPT_MARKS_SIZE; bit++) {
+        marks[bit / 8] ^= (uint8_t)(1 << bit % 8);
+        assert_false(reads(marks, GS_KEPT_MARKS_SIZE, &kept, &found));
+        assert_false(found.exists);
+        marks[bit / 8] ^= (uint8_t)(1 << bit % 8);
+    }
+    for (size_t length = 0; length <= sizeof marks; length++) {
+        assert_int_equal(reads(marks, length, &kept, &found), length == GS_KEPT_MARKS_SIZE);
+    }
+    kept.hash[3] ^= 1; /* they are another state's */
+    assert_false(reads(marks, GS_KEPT_MARKS_SIZE, &kept, &found));
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_round_trip), cmocka_unit_test(test_damage)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
