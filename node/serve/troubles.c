@@ -164,8 +164,8 @@ static void add_seed(struct looking *looking, const struct gs_seed_view *seed, u
                               "put its line into the trust file (globalstate trust add) and send this node SIGHUP"},
         [GS_SEED_FOREIGN] =
             {"seed_foreign", "what answers at the seed %s is no region of this cluster",
-             "compare GS_CLUSTER on both sides; a cluster that was taken back to a moment has a timeline, "
-             "which globalstate restore --at puts this region on"},
+             "if it is a proxy or a tunnel, the region behind it may be away; else compare GS_CLUSTER on both sides; "
+             "a cluster that was taken back has a timeline, which globalstate restore --at puts this region on"},
     };
     if (seed->trouble >= sizeof texts / sizeof texts[0] || texts[seed->trouble].code == NULL) {
         return;
