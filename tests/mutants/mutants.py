@@ -25,7 +25,10 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "tidy"))
 import tidy  # noqa: E402
 
-CHECK_TIMEOUT_S = 120
+# A mutant that never ends counts as caught. On a busy machine a check is slow without any mistake, so it gets
+# SLOWER_MAX times what it took then.
+CHECK_TIMEOUT_S, SLOWER_MAX = 120, 4
+SOUND_TIMEOUT_S = 900
 TRIES = 2
 BUILD_TIMEOUT_S = 900
 MUTANTS_FOR_A_COPY = 10  # fewer are not worth another build
@@ -172,8 +175,9 @@ def copy_changed(path, copy):
 class Worker:
     """One copy of the sources with a build of its own."""
 
-    def __init__(self, root, files, folder, checks):
+    def __init__(self, root, files, folder, checks, sound_s):
         self.source, self.build = folder / "source", folder / "build"
+        self.sound_s = sound_s  # {check: how long it took without a mistake}, shared by all workers
         self.targets = all_targets(checks)
         for name in files:
             copy_changed(root / name, self.source / name)
@@ -187,8 +191,10 @@ class Worker:
 
     def check(self, check, is_sound):
         """Real processes race, and may lack time: what was not expected of them is tried again."""
+        known_s = self.sound_s.get(tuple(check))
+        timeout_s = SOUND_TIMEOUT_S if known_s is None else max(CHECK_TIMEOUT_S, round(SLOWER_MAX * known_s))
         for _ in range(TRIES if check[0] in ("script", "integration") else 1):
-            status, output = run(command_of(check, self.source, self.build), CHECK_TIMEOUT_S)
+            status, output = run(command_of(check, self.source, self.build), timeout_s)
             if (status == 0) == is_sound:
                 break
         return status, output
@@ -228,6 +234,7 @@ def work(worker, tasks, results, stop):
             since = time.monotonic()
             if kind == "sound":
                 status, output = worker.check(item, is_sound=True)
+                worker.sound_s[tuple(item)] = time.monotonic() - since
                 verdict = ("SOUND", "") if status == 0 else ("UNSOUND", reason(output))
                 name = " ".join(item)
                 if status != 0:
@@ -257,9 +264,9 @@ def play(root, mutants, jobs, folder):
     checks = [check for mutant in mutants for check in mutant.checks]
     files = sources(root)
     tasks, results, stop, totals = prepare_tasks(mutants), queue.Queue(), threading.Event(), {}
-    wrong, running = [], 0
+    wrong, running, sound_s = [], 0, {}
     for number in range(min(jobs, len(mutants) // MUTANTS_FOR_A_COPY + 1)):
-        worker = Worker(root, files, folder / str(number), checks)
+        worker = Worker(root, files, folder / str(number), checks, sound_s)
         threading.Thread(target=work, args=(worker, tasks, results, stop), daemon=True).start()
         running += 1
     while running > 0:
