@@ -51,10 +51,12 @@ class Kind(NamedTuple):
     patience: int
 
 
+# Instrumented code compiles in less than half the time so, and reports still name their lines.
+SANITIZED = ["-Db_lundef=false", "-Dc_args=-O1 -g1"]
 KINDS = {
     "plain": Kind([], 3),
-    "asan": Kind(["-Db_sanitize=address,undefined", "-Db_lundef=false"], 6),
-    "tsan": Kind(["-Db_sanitize=thread", "-Db_lundef=false"], 8),
+    "asan": Kind(["-Db_sanitize=address,undefined", *SANITIZED], 6),
+    "tsan": Kind(["-Db_sanitize=thread", *SANITIZED], 8),
 }
 # How much of a suite runs in a build: of what its random tests draw, and of its tests where THINNED says so.
 PLANS: Dict[str, Dict[str, Dict[str, float]]] = {

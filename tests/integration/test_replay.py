@@ -5,7 +5,7 @@ usage: test_replay.py GLOBALSTATE DATA      DATA: the folder with battles.jsonl.
 import concurrent.futures, json, os, sys, time, unittest
 
 import expected
-from cluster import Cluster, wait_for
+from cluster import Cluster, is_sanitized, wait_for
 
 PROGRAM, DATA = sys.argv.pop(1), sys.argv.pop(1)
 TRACE = os.path.join(DATA, "battles.jsonl.gz")
@@ -62,11 +62,15 @@ class Replay(unittest.TestCase):
     def test_whole_trace_over_a_killed_node(self):
         """--retry resends what a dead node did not answer; all of it counts once."""
         wanted = expected.read_expected(os.path.join(DATA, "battles.expected.json.gz"))
+        events, before_kill = EVENTS, 2000
+        if is_sanitized(PROGRAM):  # the rest shows it the same ways through the code, for minutes
+            events, before_kill = 9000, 300
+            wanted = expected.limited(expected.read_trace(TRACE, events))
         with Cluster(PROGRAM) as cluster, concurrent.futures.ThreadPoolExecutor(1) as pool:
             cluster.wait_linked()
-            replay = pool.submit(self.replay, cluster, "--retry", "--json")  # one event a request
+            replay = pool.submit(self.replay, cluster, "--retry", "--json", "--limit", str(events))  # one event a request
             for region in ("us-east", "eu-west"):
-                wait_for("events", lambda: replay.done() or self.written(cluster[region]) > 2000, seconds=180)
+                wait_for("events", lambda: replay.done() or self.written(cluster[region]) > before_kill, seconds=180)
                 self.assertFalse(replay.done(), replay.done() and f"ended before the kill: {replay.result()}")
                 cluster[region].kill()
                 time.sleep(0.5)
@@ -74,7 +78,7 @@ class Replay(unittest.TestCase):
             done = replay.result()
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
             result = json.loads(done.stdout)
-            self.assertEqual((result["sent"], result["refused"], result["converged"]), (EVENTS, 0, True), result)
+            self.assertEqual((result["sent"], result["refused"], result["converged"]), (events, 0, True), result)
             self.assertGreater(result["retries"], 0, "no request met a dead node: the test proves nothing")
             self.check_values(cluster, wanted)
 

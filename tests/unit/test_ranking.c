@@ -11,7 +11,12 @@
 
 #include <stdio.h>
 
-enum { MEMBERS = 5000, UPDATES = 1000000, PAGE = 10 };
+enum { MEMBERS = 5000, PAGE = 10 };
+#ifdef __SANITIZE_ADDRESS__
+enum { UPDATES = 100000 }; /* it would spend a minute on checking the moves of the sorted array */
+#else
+enum { UPDATES = 1000000 };
+#endif
 
 static const struct gs_slice board_name = {(const uint8_t *)"b", 1};
 static const struct gs_path board = {1, &board_name};
