@@ -5,6 +5,7 @@
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
 #include "node/clock.h"
+#include "node/http/json_walk.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
@@ -99,6 +100,28 @@ static int ask(const struct exporting *exporting, const char *path, struct gs_ht
     return error;
 }
 
+/* A page, or one state in it, may have more values than are parsed at once: then each of its members is by itself. */
+static int parse(struct gs_slice text, int depth, struct gs_buffer *out, struct gs_problem *problem) {
+    size_t begin = out->length;
+    uint32_t count = 0;
+    int error = gs_json_parse((const char *)text.bytes, text.length, depth, out, problem);
+    struct gs_json_walk walk = gs_json_walk_into(text);
+    while (error == GS_ETOOBIG && gs_json_walk_next(&walk)) {
+        count++;
+    }
+    if (count == 0) {
+        return error;
+    }
+    out->length = begin;
+    (walk.is_map ? gs_write_map : gs_write_array)(out, count);
+    error = 0;
+    for (walk = gs_json_walk_into(text); error == 0 && gs_json_walk_next(&walk);) {
+        error = walk.is_map ? parse(walk.name, 1, out, problem) : 0;
+        error = error != 0 ? error : parse(gs_json_walk_value(&walk), depth - 1, out, problem);
+    }
+    return error;
+}
+
 /* All pages. */
 static int fetch(struct exporting *exporting) {
     struct gs_http_answer answer = {0};
@@ -119,8 +142,7 @@ static int fetch(struct exporting *exporting) {
             char why[GS_PROBLEM_DETAIL_MAX];
             gs_http_answer_refusal(&answer, why, sizeof why);
             status = gs_cli_fail("export-state", "%s answers %s", exporting->region.url, why);
-        } else if (gs_json_parse((const char *)answer.body.bytes, answer.body.length, ANSWER_DEPTH, &page, &problem) !=
-                   0) {
+        } else if (parse(gs_slice_make(answer.body.bytes, answer.body.length), ANSWER_DEPTH, &page, &problem) != 0) {
             status =
                 gs_cli_fail("export-state", "%s answers what is not JSON: %s", exporting->region.url, problem.detail);
         } else {

@@ -384,6 +384,16 @@ class Import(unittest.TestCase):
             self.assertEqual(file.read(), exported)
         self.assertFalse(os.path.exists(path + ".next"))
 
+    def test_export_of_many_values(self):
+        """More than one request may have: in a page, and in one state."""
+        type, state = self.new_type(), {name: [0] * 100000 for name in "abc"}
+        for name, value in state.items():
+            self.load(json.dumps({"id": "ada", name: value}), type)
+        self.load("id,a\nbob,1\n", type)
+        out = self.run_program("export-state", "--type", type, "--format", "jsonl")[0]
+        self.assertTrue([json.loads(line) for line in out.splitlines()] == [{"id": "ada", **state},
+                                                                            {"id": "bob", "a": 1}])
+
     def test_ids_that_are_in_use(self):
         """A spreadsheet takes the zeros of all ids: the others of the type tell."""
         type = self.new_type()
