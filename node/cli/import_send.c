@@ -64,6 +64,11 @@ static void make_key(const struct gs_import_sender *sender, const struct gs_impo
     sodium_bin2hex(ret_key, KEY_SIZE, bytes, sizeof bytes);
 }
 
+/* The body as a whole is refused, for what some of its rows have or for all of them together. */
+static bool is_unreadable(const struct gs_http_answer *answer) {
+    return answer->status == 400 || answer->status == 413;
+}
+
 /* Until there is an answer that says something of the events. */
 static int post(const struct gs_import_sender *sender, struct gs_http_client *client,
                 const struct gs_import_batch *batch, const char *key, struct gs_http_answer *answer,
@@ -76,7 +81,7 @@ static int post(const struct gs_import_sender *sender, struct gs_http_client *cl
            gs_mono_ms() < end) {
         nanosleep(&(struct timespec){.tv_nsec = PAUSE_MS * 1000000L}, NULL);
     }
-    if (error == 0 && answer->status / 100 != 2) {
+    if (error == 0 && answer->status / 100 != 2 && !is_unreadable(answer)) {
         char why[GS_PROBLEM_DETAIL_MAX];
         gs_http_answer_refusal(answer, why, sizeof why);
         error = gs_problem_set(problem, GS_EIO, "", "%s answers %s", sender->url, why);
@@ -182,6 +187,39 @@ static int try_anew(struct gs_import_sender *sender, struct gs_http_client *clie
     return error;
 }
 
+/* Halves go on their own, down to the row that is to blame. The next run halves the same, and has the same keys. */
+static int send_halves(struct gs_import_sender *sender, struct gs_http_client *client, struct gs_import_batch *batch,
+                       uint64_t refusals, struct gs_http_answer *answer, struct gs_problem *problem) {
+    const uint32_t ends[] = {0, batch->count / 2, batch->count};
+    struct gs_import_batch *half = calloc(1, sizeof *half);
+    if (half == NULL) {
+        return gs_problem_set(problem, GS_ENOMEM, "", "out of memory");
+    }
+    int error = 0;
+    for (int i = 0; i < 2 && error == 0; i++) {
+        half->count = 0;
+        half->body.length = 0;
+        for (uint32_t event = ends[i]; event < ends[i + 1]; event++) {
+            copy(sender, batch, event, (struct gs_slice){0}, half);
+        }
+        gs_buffer_text(&half->body, GS_IMPORT_BATCH_END);
+        error = half->body.failed != 0 ? gs_problem_set(problem, GS_ENOMEM, "", "out of memory")
+                                       : send_batch(sender, client, half, refusals, answer, problem);
+    }
+    gs_buffer_close(&half->body);
+    free(half);
+    return error;
+}
+
+static void refuse_row(struct gs_import_sender *sender, uint64_t line, const struct gs_http_answer *answer) {
+    char why[GS_PROBLEM_DETAIL_MAX];
+    gs_http_answer_refusal(answer, why, sizeof why);
+    pthread_mutex_lock(&sender->lock);
+    sender->refused(sender->context, line, why);
+    sender->results.refused++;
+    pthread_mutex_unlock(&sender->lock);
+}
+
 static int send_batch(struct gs_import_sender *sender, struct gs_http_client *client, struct gs_import_batch *batch,
                       uint64_t refusals, struct gs_http_answer *answer, struct gs_problem *problem) {
     char key[KEY_SIZE];
@@ -189,6 +227,13 @@ static int send_batch(struct gs_import_sender *sender, struct gs_http_client *cl
     int error = post(sender, client, batch, key, answer, problem);
     if (error != 0) {
         return error;
+    }
+    if (is_unreadable(answer) && batch->count > 1) {
+        return send_halves(sender, client, batch, refusals, answer, problem);
+    }
+    if (is_unreadable(answer)) {
+        refuse_row(sender, batch->lines[0], answer);
+        return 0;
     }
     bool known = gs_http_client_header(client, "Idempotency-Replayed") != NULL;
     if (known && answer->status == 207 && refusals < REFUSALS_MAX) {

@@ -322,6 +322,19 @@ class Import(unittest.TestCase):
         self.assertEqual({name: found[0] for name, found in self.node.states(type).items()},
                          {f"{type}/{id}": 1 for id in ("ada", "bob", "kim")})
 
+    def test_batches_that_are_refused_as_a_whole(self):
+        """Too large together, too large alone, no number: a row costs itself."""
+        type = self.new_type()
+        rows = [("ada", "x" * 400000, 1), ("bob", "x" * 700000, 2), ("kim", "\\" * 600000, 3), ("lea", "x", "1e400"),
+                ("max", "x", 5)]
+        text = "id,text,rate\n" + "".join(f"{id},{text},{rate}\n" for id, text, rate in rows)
+        for told in ("3 rows written", "3 were written by an earlier run"):
+            out, err = self.load(text, type, status=1)
+            self.assertIn(told, out)
+            self.assertEqual(sorted(re.findall(r"(?m)^line (\d+): ", err)), ["4", "5"], err)
+        self.assertEqual({name: found[0] for name, found in self.node.states(type).items()},
+                         {f"{type}/{id}": 1 for id in ("ada", "bob", "max")})
+
     def test_interrupted(self):
         """Killed at any moment, and run again: each row is written once."""
         type, count = self.new_type(), 20000
