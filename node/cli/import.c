@@ -256,8 +256,8 @@ static int transfer(struct import *import) {
         free(batch);
         return error;
     }
-    struct gs_import_sender *sender =
-        gs_import_sender_open(import->url, (const char *)import->token.bytes, salt, hear_refused, import);
+    struct gs_import_sender *sender = gs_import_sender_open(
+        import->url, (const char *)import->token.bytes, import->known.is_volatile ? NULL : salt, hear_refused, import);
     if (sender == NULL) {
         return GS_ENOMEM;
     }

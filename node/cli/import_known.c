@@ -36,6 +36,7 @@ static int read_schema(struct gs_import_known *known, struct gs_http_client *cli
         struct gs_slice document = gs_slice_make(known->document.bytes, known->document.length);
         error = gs_schema_read(document, &known->arena, &known->schema, problem);
         known->has_schema = error == 0;
+        known->is_volatile = gs_slice_is(gs_map_text(gs_map_get(document, "lifetime"), "kind"), "volatile");
     }
     return error;
 }

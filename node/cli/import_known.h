@@ -12,6 +12,7 @@ struct gs_import_known {
     struct gs_buffer document; /* the schema's */
     struct gs_schema schema;
     bool has_schema;
+    bool is_volatile;       /* nobody remembers its writes, which may have no Idempotency-Key */
     struct gs_schema names; /* fields of which nothing is said but that they are there */
 };
 

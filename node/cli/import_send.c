@@ -223,8 +223,10 @@ static void refuse_row(struct gs_import_sender *sender, uint64_t line, const str
 static int send_batch(struct gs_import_sender *sender, struct gs_http_client *client, struct gs_import_batch *batch,
                       uint64_t refusals, struct gs_http_answer *answer, struct gs_problem *problem) {
     char key[KEY_SIZE];
-    make_key(sender, batch, refusals, key);
-    int error = post(sender, client, batch, key, answer, problem);
+    if (sender->salt != NULL) {
+        make_key(sender, batch, refusals, key);
+    }
+    int error = post(sender, client, batch, sender->salt != NULL ? key : NULL, answer, problem);
     if (error != 0) {
         return error;
     }

@@ -335,6 +335,11 @@ class Import(unittest.TestCase):
         self.assertEqual({name: found[0] for name, found in self.node.states(type).items()},
                          {f"{type}/{id}": 1 for id in ("ada", "bob", "max")})
 
+    def test_volatile(self):
+        type = self.new_type({"fields": {}, "lifetime": {"kind": "volatile", "ttlSeconds": 3600}})
+        self.load("id,x\nada,1\nbob,2\n", type)
+        self.assertEqual(self.states(type), {"ada": {"x": 1}, "bob": {"x": 2}})
+
     def test_interrupted(self):
         """Killed at any moment, and run again: each row is written once."""
         type, count = self.new_type(), 20000
