@@ -209,6 +209,22 @@ static int read_lower_header(struct gs_sheet *sheet, struct gs_buffer *above) {
     return got < 0 ? got : add_groups(sheet, above);
 }
 
+/* Some programs end every row but the header with a separator. Where only some rows have one more, "1,5," may as well
+ * be a number with a comma, and an empty cell. */
+static int find_width(struct gs_sheet *sheet) {
+    struct gs_sheet_row row;
+    int got = gs_sheet_rewind(sheet);
+    got = got == 0 ? 1 : got;
+    sheet->width = UINT32_MAX;
+    for (int i = 0; got == 1 && i < HEADER_ROWS_MAX && sheet->width > sheet->count; i++) {
+        got = gs_sheet_next(sheet, &row);
+        if (got == 1 && row.problem.code == 0) {
+            sheet->width = row.count > sheet->count ? row.count : sheet->count;
+        }
+    }
+    return got < 0 ? got : gs_sheet_rewind(sheet);
+}
+
 /* The separator whose reading has a header, and the most columns in it. */
 static int find_header(struct gs_sheet *sheet, const struct gs_sheet_options *options, struct gs_problem *problem) {
     char told = options->separator != '\0' ? options->separator : told_separator(&sheet->text);
@@ -239,7 +255,7 @@ static int find_header(struct gs_sheet *sheet, const struct gs_sheet_options *op
         error = error != 0 ? error : copy_names(sheet, &row, options->id, problem);
         error = error != 0 ? error : read_lower_header(sheet, &above);
         gs_buffer_close(&above);
-        return error != 0 ? error : gs_sheet_rewind(sheet);
+        return error != 0 ? error : find_width(sheet);
     }
     return gs_problem_set(problem, GS_ENOTFOUND, "", "no row has a cell \"%s\", the name of the column with the ids",
                           options->id);
@@ -409,11 +425,11 @@ static bool is_passed(struct gs_sheet *sheet, struct gs_sheet_row *row) {
     return row->count == 0 || header == SAME_HEADER || is_ruled(row);
 }
 
-/* A row has as many cells as the header; what is beyond may only be empty. */
+/* A row has as many cells as the header; what is beyond may only be empty, and only if other rows have it too. */
 static void check_width(const struct gs_sheet *sheet, struct gs_sheet_row *row) {
     uint32_t count = row->count;
     uint32_t wanted = sheet->count;
-    while (count > wanted && row->cells[count - 1].kind == GS_SHEET_EMPTY) {
+    while (count > wanted && count <= sheet->width && row->cells[count - 1].kind == GS_SHEET_EMPTY) {
         count--;
     }
     while (count < wanted && sheet->names[wanted - 1][0] == '\0') {

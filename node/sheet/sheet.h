@@ -27,7 +27,8 @@ struct gs_sheet {
     bool is_over;         /* another table follows, which is not read */
     char **names;         /* of the columns, owned; "" for one without. JSON: those that were met so far */
     uint32_t count;
-    uint32_t id; /* number of the id's column */
+    uint32_t id;    /* number of the id's column */
+    uint32_t width; /* of CSV: cells that a row may have, empty ones at its end too */
 
     struct gs_sheet_text text;
     struct gs_sheet_splitter splitter;
