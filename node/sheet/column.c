@@ -215,6 +215,7 @@ void gs_sheet_column_tell(const struct gs_sheet_column *column, struct gs_sheet_
     bool are_dates = column->dates == open;
     for (int i = 0; i < 2; i++) {
         said->shows_mark[i] |= are_numbers && column->has_grouped[i];
+        said->has_mark[i] |= are_numbers && column->kind != GS_SHEET_TEXT && column->marks[i].line > 0;
         said->shows_order[i] |= are_dates && column->orders[i].line > 0;
     }
 }
@@ -249,7 +250,10 @@ static int ask(const struct gs_sheet_sight *sights, const struct gs_sheet_sight 
 
 static int decide_mark(struct gs_sheet_column *column, struct gs_sheet_said said, struct gs_problem *problem) {
     if (column->kind == GS_SHEET_INTEGER && column->has_whole[0] != column->has_whole[1]) {
-        memcpy(said.shows_mark, column->has_whole, sizeof said.shows_mark); /* 1,234 of a counter is no fraction */
+        /* 1,234 of a counter is no fraction, unless the file has such: then it is asked. */
+        int other = column->has_whole[0] ? 1 : 0;
+        said.shows_mark[other] = said.has_mark[other];
+        said.shows_mark[1 - other] = true;
     }
     int mark = choose(said.mark == 0 ? -1 : said.mark == ',', column->marks, &column->any_mark, said.shows_mark);
     if (mark < 0) {

@@ -63,6 +63,7 @@ struct gs_sheet_said {
      * themselves, because one program has mostly written them all. */
     bool shows_mark[2];
     bool shows_order[2];
+    bool has_mark[2]; /* some number has it: too little to decide by, enough to doubt the other one */
 };
 
 /* Takes a cell into account. */

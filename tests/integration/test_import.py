@@ -291,6 +291,13 @@ class Import(unittest.TestCase):
                     self.load(text, type, *answer)
                     self.assertEqual(self.states(type), states)
 
+    def test_a_counter_with_three_decimals(self):
+        """12.500 is whole with a decimal comma only, which another column may speak against."""
+        type = self.new_type(SCHEMA)
+        self.assertIn("--decimal", self.load("id;gold;rate\nada;12.500;0.250\n", type, status=1)[1])
+        self.load("id;gold;rate\nada;12.500;0,250\n", type)
+        self.assertEqual(self.states(type), {"ada": {"gold": 12500, "rate": 0.25}})
+
     def test_refused_rows(self):
         schema = {"fields": {**SCHEMA["fields"], "/level": {"type": "register", "value": "integer", "max": 80}}}
         for text, (line, why) in ROWS_REFUSED.items():
