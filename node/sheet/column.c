@@ -54,6 +54,7 @@ static bool is_plain_integer(struct gs_slice text) {
 struct glance {
     bool may_be_number; /* digits, and no more letters than a currency or an exponent has */
     bool may_be_date;   /* four digits in a row */
+    bool may_be_short;  /* a date whose year has two: three digits at least */
 };
 
 static struct glance glance_at(struct gs_slice text) {
@@ -70,6 +71,7 @@ static struct glance glance_at(struct gs_slice text) {
         run = is_digit ? run + 1 : 0;
     }
     glance.may_be_date |= run == 4;
+    glance.may_be_short = digits >= 3;
     glance.may_be_number = digits > 0 && letters <= 4 && text.length < GS_SPELLED_MAX;
     return glance;
 }
@@ -203,7 +205,7 @@ void gs_sheet_column_see(struct gs_sheet_column *column, const struct gs_sheet_c
     } else {
         note(&column->odd, cell, line);
         column->dates += glance.may_be_date && see_date(column, cell, line);
-        column->short_dates += see_short_date(column, cell, line);
+        column->short_dates += glance.may_be_short && see_short_date(column, cell, line);
         column->switches += gs_spelled_switch_read(cell->text, &on);
         column->values += cell->text.bytes[0] == '[' || cell->text.bytes[0] == '{';
     }

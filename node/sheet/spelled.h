@@ -31,7 +31,8 @@ enum gs_spelled_order { GS_DAY_FIRST, GS_MONTH_FIRST };
  * the text is none. */
 bool gs_spelled_date_read(struct gs_slice text, enum gs_spelled_order order, char ret_date[GS_SPELLED_MAX]);
 
-/* The same of "31.01.26": with a year of two digits, which is one from 1930 to 2029, as spreadsheets have it. */
+/* The same of "31.01.26", "1/31/26", "31-Jan-26": with a year of two digits, which is one from 1930 to 2029, as
+ * spreadsheets have it. */
 bool gs_spelled_short_date_read(struct gs_slice text, enum gs_spelled_order order, char ret_date[GS_SPELLED_MAX]);
 
 /* What spreadsheets write for true and false in their languages. */

@@ -180,19 +180,30 @@ bool gs_spelled_date_read(struct gs_slice text, enum gs_spelled_order order, cha
     return true;
 }
 
+/* Where the year of two digits begins in "31.01.26", "1/31/26" or "31-Jan-26"; 0 if it is none of these. "1.2.26" is
+ * rather a version. */
+static size_t find_short_year(const char *text) {
+    struct scan scan = {.at = text};
+    if (!take_parts(&scan) || scan.digits[2] != 2 || (*scan.at != '\0' && strchr(" ,", *scan.at) == NULL)) {
+        return 0;
+    }
+    bool has_dots = scan.marks[0] == '.' && scan.digits[0] == 2 && scan.digits[1] == 2;
+    return scan.month_at >= 0 || scan.marks[0] == '/' || has_dots ? (size_t)(scan.at - text) - 2 : 0;
+}
+
 bool gs_spelled_short_date_read(struct gs_slice text, enum gs_spelled_order order, char ret_date[GS_SPELLED_MAX]) {
     char longer[48];
-    bool is_short = text.length >= 8 && text.length < sizeof longer - 2; /* 31.01.26, perhaps with a time */
-    for (size_t i = 0; is_short && i < 8; i++) {
-        bool is_digit = text.bytes[i] >= '0' && text.bytes[i] <= '9';
-        is_short = i % 3 < 2 ? is_digit : text.bytes[i] == text.bytes[2] && gs_sheet_is_among(text.bytes[i], "./");
-    }
-    if (!is_short || (text.length > 8 && !gs_sheet_is_among(text.bytes[8], " ,"))) {
+    if (text.length < 6 || text.length >= sizeof longer - 2) {
         return false;
     }
-    memcpy(longer, text.bytes, 6);
-    longer[6] = text.bytes[6] < '3' ? '2' : '1';
-    longer[7] = text.bytes[6] < '3' ? '0' : '9';
-    memcpy(longer + 8, text.bytes + 6, text.length - 6);
+    memcpy(longer, text.bytes, text.length);
+    longer[text.length] = '\0';
+    size_t year = find_short_year(longer);
+    if (year == 0) {
+        return false;
+    }
+    longer[year] = text.bytes[year] < '3' ? '2' : '1';
+    longer[year + 1] = text.bytes[year] < '3' ? '0' : '9';
+    memcpy(longer + year + 2, text.bytes + year, text.length - year);
     return gs_spelled_date_read(gs_slice_make(longer, text.length + 2), order, ret_date);
 }
