@@ -111,6 +111,7 @@ static bool see_date(struct gs_sheet_column *column, const struct gs_sheet_cell 
     char dates[2][GS_SPELLED_MAX];
     bool day = gs_spelled_date_read(cell->text, GS_DAY_FIRST, dates[0]);
     bool month = gs_spelled_date_read(cell->text, GS_MONTH_FIRST, dates[1]);
+    column->has_spelled_date |= (day || month) && !gs_slice_is(cell->text, dates[day ? 0 : 1]);
     if (day != month) {
         note(&column->orders[day ? 0 : 1], cell, line);
     } else if (day && strcmp(dates[0], dates[1]) != 0) {
@@ -310,16 +311,21 @@ static enum gs_sheet_kind guess(const struct gs_sheet_column *column) {
     return column->numbers * 2 > open ? GS_SHEET_NUMBER : GS_SHEET_TEXT;
 }
 
-int gs_sheet_column_decide(struct gs_sheet_column *column, struct gs_sheet_said said, struct gs_problem *problem) {
+/* All cells are dates, or most: the others are mistakes then, unless the dates may stay as they are. */
+static bool has_dates(const struct gs_sheet_column *column) {
     uint64_t open = column->filled - column->exact;
+    uint64_t dates = column->dates + column->short_dates;
+    return dates * 2 > open && (dates == open || column->has_spelled_date || column->short_dates > 0);
+}
+
+int gs_sheet_column_decide(struct gs_sheet_column *column, struct gs_sheet_said said, struct gs_problem *problem) {
     column->mark = '.';
     column->kind = column->is_likely && column->exact > 0 ? GS_SHEET_ANY : column->kind;
     if (column->kind == GS_SHEET_ANY) {
         column->kind = guess(column);
         column->is_guessed = true;
     }
-    if (column->kind == GS_SHEET_TEXT && !column->is_literal && open > 0 &&
-        column->dates + column->short_dates == open) {
+    if (column->kind == GS_SHEET_TEXT && !column->is_literal && has_dates(column)) {
         column->kind = GS_SHEET_DATE;
     }
     if (column->kind == GS_SHEET_DATE && column->short_dates > 0 && said.order < 0) {
@@ -471,9 +477,11 @@ static int write_date(const struct gs_sheet_column *column, const struct gs_shee
     char date[GS_SPELLED_MAX];
     enum gs_spelled_order order = (enum gs_spelled_order)column->order;
     if (!gs_spelled_date_read(cell->text, order, date) && !gs_spelled_short_date_read(cell->text, order, date)) {
-        return refuse(
-            cell, column->order == GS_DAY_FIRST ? "is no date with the day first" : "is no date with the month first",
-            problem);
+        return refuse(cell,
+                      column->order == GS_DAY_FIRST
+                          ? "is no date with the day first (--text takes the column as it is)"
+                          : "is no date with the month first (--text takes the column as it is)",
+                      problem);
     }
     gs_json_write_string(date, strlen(date), out);
     return 0;

@@ -303,6 +303,16 @@ class Import(unittest.TestCase):
         self.load("id;gold;rate\nada;12.500;0,250\n", type)
         self.assertEqual(self.states(type), {"ada": {"gold": 12500, "rate": 0.25}})
 
+    def test_one_cell_that_is_no_date(self):
+        type = self.new_type()
+        err = self.load("id,since,until\nada,31.01.2026,2026-01-31\nbob,31.02.2026,never\nkim,1.3.2026,2026-03-01\n"
+                        "lea,2.3.2026,never\nmax,,2026-03-02\n", type, status=1)[1]
+        self.assertIn('line 3: since: "31.02.2026" is no date', err)
+        self.assertEqual(self.states(type), {
+            "ada": {"since": "2026-01-31", "until": "2026-01-31"},
+            "kim": {"since": "2026-03-01", "until": "2026-03-01"},
+            "lea": {"since": "2026-03-02", "until": "never"}, "max": {"until": "2026-03-02"}})
+
     def test_refused_rows(self):
         schema = {"fields": {**SCHEMA["fields"], "/level": {"type": "register", "value": "integer", "max": 80}}}
         for text, (line, why) in ROWS_REFUSED.items():
