@@ -263,6 +263,7 @@ class Index(unittest.TestCase):
                 ("where=/price:is:1", "invalid_argument", "where"), ("where=/tags:eq:x", "invalid_argument", "where"),
                 ("where=/bids:has:1", "invalid_argument", "where"), ("where=/bids:gt:x", "invalid_argument", "where"),
                 ("where=/price:eq:%22x", "invalid_argument", "where"), ("where=", "invalid_argument", "where"),
+                ("where=/open:eq:True", "invalid_argument", "where"), ("where=/open:eq:1", "invalid_argument", "where"),
                 ("order=price", "invalid_argument", "order"), ("order=-", "invalid_argument", "order"),
                 ("order=/note", "not_indexed", "/note"), ("where=/other:eq:1", "not_indexed", "/other"),
                 ("order=/price&cursor=eu-1", "invalid_argument", "cursor"),

@@ -82,6 +82,10 @@ static bool holds_numbers(const struct gs_schema_field *field) {
            field->value == GS_SCHEMA_NUMBER;
 }
 
+static bool holds_switches(const struct gs_schema_field *field) {
+    return field->type == GS_TYPE_FLAG_EW || field->type == GS_TYPE_FLAG_DW || field->value == GS_SCHEMA_BOOLEAN;
+}
+
 /* The canonical value that a client means. */
 static int read_operand(const struct reading *reading, const struct gs_schema_field *field, struct gs_slice text,
                         struct gs_buffer *out) {
@@ -99,6 +103,10 @@ static int read_operand(const struct reading *reading, const struct gs_schema_fi
     enum gs_kind kind = gs_value_kind(gs_slice_make(out->bytes, out->length));
     if (out->failed == 0 && holds_numbers(field) && kind != GS_KIND_INT && kind != GS_KIND_DOUBLE) {
         return gs_problem_set(reading->problem, GS_EINVAL, "where", "compares a number with \"%.*s\"",
+                              shown_length(text), (const char *)text.bytes);
+    }
+    if (out->failed == 0 && holds_switches(field) && kind != GS_KIND_BOOL) {
+        return gs_problem_set(reading->problem, GS_EINVAL, "where", "compares true or false with \"%.*s\"",
                               shown_length(text), (const char *)text.bytes);
     }
     return out->failed == 0 ? 0 : gs_problem_set(reading->problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
