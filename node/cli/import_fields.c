@@ -234,6 +234,32 @@ static int check_twice(const struct gs_import_fields *fields, uint32_t number, c
     return 0;
 }
 
+static bool read_stored(const struct gs_import_field *field, const struct gs_schema *schema, struct gs_arena *arena,
+                        struct gs_path *ret_path) {
+    return field->left_out == NULL && field->pointer.length > 0 &&
+           gs_path_parse(gs_slice_make(field->pointer.bytes, field->pointer.length - 1), arena, ret_path) == 0 &&
+           gs_schema_store_path(schema, arena, ret_path) == 0;
+}
+
+/* A field that was renamed is shown, and so exported, under both of its names. */
+static uint32_t find_twin(const struct gs_import_fields *fields, uint32_t number, const struct gs_schema *schema) {
+    struct gs_arena arena = {0};
+    struct gs_path path;
+    struct gs_path other;
+    uint32_t twin = 0;
+    bool may_have =
+        schema != NULL && schema->has_aliases && read_stored(&fields->fields[number], schema, &arena, &path);
+    for (uint32_t i = 0; may_have && twin == 0 && i < number; i++) {
+        bool same = read_stored(&fields->fields[i], schema, &arena, &other) && other.depth == path.depth;
+        for (uint32_t k = 0; same && k < path.depth; k++) {
+            same = gs_slice_compare(path.names[k], other.names[k]) == 0;
+        }
+        twin = same ? i + 1 : 0;
+    }
+    gs_arena_close(&arena);
+    return twin;
+}
+
 int gs_import_fields_follow(struct gs_import_fields *fields, const struct gs_sheet *sheet,
                             const struct gs_schema *schema, const struct gs_import_wishes *wishes,
                             struct gs_problem *problem) {
@@ -256,6 +282,7 @@ int gs_import_fields_follow(struct gs_import_fields *fields, const struct gs_she
         if (error != 0) {
             return error;
         }
+        fields->fields[number].twin = find_twin(fields, number, schema);
     }
     return 0;
 }
@@ -342,6 +369,13 @@ int gs_import_fields_write(const struct gs_import_fields *fields, const struct g
         if (i == sheet->id || field->left_out != NULL || cell->kind == GS_SHEET_EMPTY || is_null ||
             gs_sheet_column_is_nothing(&field->column, cell)) {
             continue;
+        }
+        const struct gs_sheet_cell *twin = field->twin > 0 ? &row->cells[field->twin - 1] : cell;
+        if (twin != cell && twin->kind != GS_SHEET_EMPTY && gs_slice_compare(twin->text, cell->text) != 0) {
+            return gs_problem_set(
+                problem, GS_EINVAL, "",
+                "%s and %s are two names of one field, and differ: leave one out with --column 'NAME='",
+                sheet->names[field->twin - 1], sheet->names[i]);
         }
         gs_buffer_text(out, *ret_count > 0 ? "," : "");
         gs_buffer_append(out, field->op.bytes, field->op.length);

@@ -28,6 +28,7 @@ struct gs_import_field {
     const char *type;         /* by the schema; NULL: it says nothing of the field */
     bool takes_null;
     bool shows_list; /* an mvregister: shows an array of what was written, and is written without it */
+    uint32_t twin;   /* number, from 1 on, of an earlier column that is the same field by its other name; or 0 */
 };
 
 struct gs_import_fields {

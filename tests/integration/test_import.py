@@ -360,6 +360,12 @@ class Import(unittest.TestCase):
         self.assertEqual({name: found[0] for name, found in self.node.states(type).items()},
                          {f"{type}/{id}": 1 for id in ("ada", "bob", "max")})
 
+    def test_a_field_with_two_names(self):
+        type = self.new_type({"fields": {"/coins": {"type": "counter", "was": "/gold"}}})
+        err = self.load("id,coins,gold\nada,9,5\nbob,7,7\nkim,,3\n", type, status=1)[1]
+        self.assertIn("line 2: coins and gold are two names of one field", err)
+        self.assertEqual(self.states(type), {"bob": {"coins": 7, "gold": 7}, "kim": {"coins": 3, "gold": 3}})
+
     def test_volatile(self):
         type = self.new_type({"fields": {}, "lifetime": {"kind": "volatile", "ttlSeconds": 3600}})
         self.load("id,x\nada,1\nbob,2\n", type)
