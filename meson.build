@@ -17,6 +17,7 @@ add_project_arguments(
 if get_option('b_sanitize') != 'none'
   add_project_arguments('-fno-sanitize-recover=all', language: 'c')
 endif
+sanitizer_sources = get_option('b_sanitize') == 'thread' ? files('tests/support/seen_close.c') : []
 
 public_include = include_directories('include')
 root_include = include_directories('.')

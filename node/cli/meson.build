@@ -51,7 +51,7 @@ globalstate_exe = executable(
     'trust.c',
     'salvage.c',
     'verify.c',
-  ) + [commit_source] + (get_option('b_sanitize') == 'thread' ? files('../../tests/support/seen_close.c') : []),
+  ) + [commit_source] + sanitizer_sources,
   c_args: ['-DGS_VERSION="' + meson.project_version() + '"'],
   include_directories: root_include,
   dependencies: [sheet, serve, stream, http, auth, script, backup, curl, zlib, sodium],
