@@ -394,6 +394,22 @@ class Levels(unittest.TestCase):
         self.assertEqual(node.call("GET", "/state/session/ends").status, 404)
         self.assertEqual(node.state("session/stays"), {"bio": BIO})
 
+    def test_homes_leave_too(self):
+        """There are as many of them as of their aggregates, and nothing else waits while one is read."""
+        cluster = Cluster(PROGRAM, regions=(EU,), GS_L1_BYTES=LEAST)
+        self.addCleanup(cluster.close)
+        node = cluster[EU]
+        self.assertEqual(node.call("PUT", "/schema/player", {"writes": "home"}).status, 200)
+        wait_for("it is agreed", lambda: node.call("GET", "/schema/player").json["homes"]["agreed"])
+        fill(node)
+        wait_cold(node, PLAYERS)
+        wait_for("no more memory than was allowed", lambda: metric(node, "gs_aggregate_bytes") <= int(LEAST))
+        shown = [node.call("GET", "/state/player/p7").json, *node.call("GET", "/state/player?limit=50").json["items"],
+                 node.call("PATCH", "/state/player/p8", {"ops": [{"op": "increment", "path": "/gold", "by": 1}]}).json]
+        self.assertEqual([item["home"] for item in shown], [{"region": EU}] * 52)
+        wait_for("the loads are counted", lambda: metric(node, "gs_cold_loads_total") > 52)
+        self.assertEqual(metric(node, "gs_cold_loads_blocking_total"), 0)
+
     def statuses(self, node, numbers):
         """Of reads of these players, and what the slowest took."""
         found, slowest = set(), 0

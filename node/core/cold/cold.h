@@ -3,7 +3,7 @@
  *
  * *Cold* is a cell whose `aggregate` is NULL. Only what is stored, kept and hashed goes out, so nothing is lost with
  * it, and digests, lists and ends know cold ones as they know the others. The node's own aggregates ("gs.…") never go,
- * but for the many of them.
+ * but for those of which there are many: violations, turns, homes.
  *
  * Whoever needs a state says so before it does anything: a write, a read, a page of a list or a batch of another region
  * waits until what it touches has been loaded, and the rest goes on. What is asked for many times is loaded once.
@@ -82,6 +82,8 @@ void gs_cold_fail_all(struct gs_core *core, int error, struct gs_update *update)
 /* A cell has a state from now on, or another one; a cell goes for good. */
 void gs_cold_follow(struct gs_core *core, struct gs_cell *cell);
 void gs_cold_forget(struct gs_core *core, struct gs_cell *cell);
+/* A write needs the state, which is in memory: it stays as one that is written to does. */
+void gs_cold_use(struct gs_core *core, struct gs_cell *cell);
 /* At the end of a step: asks for what is wanted, and lets go what there is no room for. 0 or GS_ENOMEM. */
 int gs_cold_step(struct gs_core *core, struct gs_update *update);
 void gs_cold_make_room(struct gs_core *core);

@@ -2,6 +2,7 @@
 #include "node/core/cold/cold.h"
 #include "node/core/digest/digest.h"
 #include "node/core/digest/digest_tree.h"
+#include "node/core/home/home.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/compact.h"
@@ -20,7 +21,9 @@ enum {
 static bool is_permanent(struct gs_slice type) {
     static const char own[] = "gs.";
     bool ours = type.length >= sizeof own - 1 && memcmp(type.bytes, own, sizeof own - 1) == 0;
-    return ours && !gs_slice_is(type, GS_VIOLATION_TYPE) && !gs_slice_is(type, GS_TURN_TYPE);
+    struct gs_slice homed;
+    return ours && !gs_slice_is(type, GS_VIOLATION_TYPE) && !gs_slice_is(type, GS_TURN_TYPE) &&
+           !gs_home_names(type, &homed);
 }
 
 static struct gs_cell *cell_of(struct gs_evict_entry *entry) {
@@ -29,6 +32,16 @@ static struct gs_cell *cell_of(struct gs_evict_entry *entry) {
 
 static struct gs_evict *place_of(struct gs_core *core, const struct gs_cell *cell) {
     return cell->is_passing ? &core->cold.passing : &core->cold.recent;
+}
+
+void gs_cold_use(struct gs_core *core, struct gs_cell *cell) {
+    if (!cell->is_passing) {
+        gs_evict_use(&cell->warm->recent);
+        return;
+    }
+    gs_evict_remove(&core->cold.passing, &cell->warm->recent, 0);
+    cell->is_passing = false;
+    gs_evict_add(&core->cold.recent, &cell->warm->recent, cell->entry.hash, gs_aggregate_bytes(cell->aggregate));
 }
 
 void gs_cold_follow(struct gs_core *core, struct gs_cell *cell) {
@@ -41,9 +54,7 @@ void gs_cold_follow(struct gs_core *core, struct gs_cell *cell) {
         return;
     }
     if (cell->is_passing && cell->behind) { /* it was loaded to be shown, and somebody writes to it now */
-        gs_evict_remove(&core->cold.passing, &cell->warm->recent, 0);
-        cell->is_passing = false;
-        gs_evict_add(&core->cold.recent, &cell->warm->recent, cell->entry.hash, bytes);
+        gs_cold_use(core, cell);
         return;
     }
     gs_evict_use(&cell->warm->recent);

@@ -147,9 +147,8 @@ static bool hold(struct gs_core *core, struct gs_command *command, const struct 
     return true;
 }
 
-/* Asks for it if it is cold; then it is `*missing`. */
-static int look(struct gs_core *core, struct gs_slice type, struct gs_slice id, const struct gs_cell **missing) {
-    struct gs_cell *cell = gs_cell_find(core, type, id);
+/* Asks for it if it is cold; then it is `*missing`. `cell` may be NULL. */
+static int look(struct gs_core *core, struct gs_cell *cell, const struct gs_cell **missing) {
     if (cell == NULL || cell->aggregate != NULL) {
         return 0;
     }
@@ -157,15 +156,23 @@ static int look(struct gs_core *core, struct gs_slice type, struct gs_slice id, 
     return gs_cold_ask(core, cell);
 }
 
-/* A write needs to know the home of what it changes, too. */
+/* Who shows an aggregate, or writes to it, needs to know its home, too. NULL: it has none. */
+static struct gs_cell *home_of(const struct gs_core *core, struct gs_slice type, struct gs_slice id) {
+    return core->homes.types.count > 0 ? gs_home_record(core, type, id) : NULL;
+}
+
+static int look_with_home(struct gs_core *core, struct gs_cell *cell, struct gs_cell *home,
+                          const struct gs_cell **missing) {
+    int error = look(core, home, missing);
+    return error != 0 ? error : look(core, cell, missing);
+}
+
 static int look_at_change(struct gs_core *core, const struct gs_write_change *change, const struct gs_cell **missing) {
-    struct gs_cell *home =
-        core->homes.types.count > 0 ? gs_home_record(core, change->aggregate_type, change->aggregate_id) : NULL;
-    if (home != NULL && home->aggregate == NULL) {
-        *missing = home;
-        return gs_cold_ask(core, home);
+    struct gs_cell *home = home_of(core, change->aggregate_type, change->aggregate_id);
+    if (home != NULL && home->aggregate != NULL) {
+        gs_cold_use(core, home);
     }
-    return look(core, change->aggregate_type, change->aggregate_id, missing);
+    return look_with_home(core, gs_cell_find(core, change->aggregate_type, change->aggregate_id), home, missing);
 }
 
 bool gs_cold_holds_write(struct gs_core *core, struct gs_command *command, struct gs_update *update, int *ret_error) {
@@ -184,7 +191,9 @@ bool gs_cold_holds_keys(struct gs_core *core, struct gs_command *command, struct
     const struct gs_cell *missing = NULL;
     *ret_error = 0;
     for (uint32_t i = 0; core->stats.cold > 0 && *ret_error == 0 && i < command->key_count; i++) {
-        *ret_error = look(core, command->keys[i].aggregate_type, command->keys[i].aggregate_id, &missing);
+        struct gs_slice type = command->keys[i].aggregate_type;
+        struct gs_slice id = command->keys[i].aggregate_id;
+        *ret_error = look_with_home(core, gs_cell_find(core, type, id), home_of(core, type, id), &missing);
     }
     return hold(core, command, missing, update);
 }
@@ -203,10 +212,7 @@ bool gs_cold_holds_page(struct gs_core *core, struct gs_command *command, struct
             (prefix.length > 0 && (id.length < prefix.length || memcmp(id.bytes, prefix.bytes, prefix.length) != 0))) {
             break;
         }
-        if (cell->aggregate == NULL) {
-            missing = cell;
-            *ret_error = gs_cold_ask(core, cell);
-        }
+        *ret_error = look_with_home(core, cell, home_of(core, gs_cell_type(cell), id), &missing);
         entry = gs_order_next(&core->listed, &place);
     }
     return hold(core, command, missing, update);
@@ -218,7 +224,7 @@ bool gs_cold_has_events(struct gs_core *core, const struct gs_event *events, uin
     for (uint32_t i = 0; core->stats.cold > 0 && i < count; i++) {
         for (uint32_t j = 0; *ret_error == 0 && j < events[i].change_count; j++) {
             const struct gs_event_change *change = &events[i].changes[j];
-            *ret_error = look(core, change->aggregate_type, change->aggregate_id, &missing);
+            *ret_error = look(core, gs_cell_find(core, change->aggregate_type, change->aggregate_id), &missing);
         }
     }
     core->cold.batches_wait = core->cold.batches_wait || missing != NULL;
