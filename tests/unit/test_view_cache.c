@@ -119,10 +119,34 @@ static void test_views_outlive_the_cache(void **state) {
     gs_view_release(second);
 }
 
+/* One that cannot stay pushes nothing out, however often it is read, and what it was before is forgotten. */
+static void test_a_view_without_room(void **state) {
+    (void)state;
+    enum { FEW = 200 };
+    static const uint8_t text[ROOM];
+    static const char key[] = "player/0";
+    struct gs_view_cache *cache = gs_view_cache_new(ROOM, secret);
+    struct gs_view *large =
+        gs_view_new(gs_slice_make(key, sizeof key - 1), gs_slice_make(text, sizeof text), gs_slice_make(text, 30));
+    assert_non_null(large);
+    for (uint32_t i = 0; i < FEW; i++) {
+        put(cache, i, 1, 10);
+    }
+    for (int i = 0; i < 3; i++) {
+        gs_view_cache_put(cache, large);
+    }
+    for (uint32_t i = 0; i < FEW; i++) {
+        assert_int_equal(shows(cache, i), i != 0);
+    }
+    gs_view_release(large);
+    gs_view_cache_free(cache);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_random_programs),
         cmocka_unit_test(test_views_outlive_the_cache),
+        cmocka_unit_test(test_a_view_without_room),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
