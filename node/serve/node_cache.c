@@ -1,5 +1,6 @@
 /* What the node does so that a region can hold more state than memory: the first cache level is shared between states
  * and the views that request threads answer with; the others are asked through the loader. */
+#include "node/core/cold/cold.h"
 #include "node/serve/node_impl.h"
 #include "node/serve/view_cache.h"
 
@@ -11,10 +12,13 @@ void gs_node_share_room(struct gs_node *node, const struct gs_core_stats *core) 
     size_t all = node->config.cache_bytes;
     gs_view_cache_get_stats(cache, &views);
     size_t spare = views.bytes < all ? all - views.bytes : 0;
-    size_t left = core->aggregate_bytes < all ? all - (size_t)core->aggregate_bytes : 0;
-    gs_core_set_room(node->core, spare > all / 2 ? spare : all / 2, spare);
+    size_t room = spare > all / 2 ? spare : all / 2;
+    uint64_t warm = gs_cold_warm_bytes(core);
+    size_t left = warm < all ? all - (size_t)warm : 0;
+    double share = warm > 0 ? (double)core->aggregate_bytes / (double)warm : 1; /* the core counts states alone */
+    gs_core_set_room(node->core, (size_t)(share * (double)room), (size_t)(share * (double)spare));
     gs_view_cache_set_room(cache, left > all / 2 ? left : all / 2);
-    node->is_crowded = core->cold > 0 || core->aggregate_bytes + views.bytes > all - all / 4;
+    node->is_crowded = core->cold > 0 || warm + views.bytes > all - all / 4;
 }
 
 void gs_node_on_loaded(void *context, const struct gs_core_loaded *items, uint32_t count) {

@@ -355,6 +355,8 @@ class Levels(unittest.TestCase):
 
     def test_without_redis(self):
         node = self.start()
+        wait_for("what a state needs beside itself counts, too", lambda: metric(node, "gs_aggregate_bytes") + 150 * (
+            PLAYERS - metric(node, "gs_cold_aggregates")) <= int(LEAST))
         before = {level: metric(node, f'gs_cache_hits_total{{level="{level}"}}') for level in ("l1", "l3")}
         levels = self.play()
         self.assertGreater(levels["l3"], 50)

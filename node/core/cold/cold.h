@@ -20,6 +20,7 @@
 struct gs_cell;
 struct gs_core;
 struct gs_core_event;
+struct gs_core_stats;
 struct gs_update;
 
 enum {
@@ -53,6 +54,8 @@ struct gs_cold {
 
 /* True if nothing ever leaves: there is no way back. */
 bool gs_cold_is_off(const struct gs_core *core);
+/* All that letting go of every state would free: the states, and what their cells have only while they are there. */
+uint64_t gs_cold_warm_bytes(const struct gs_core_stats *stats);
 /* Asks for the state of a cold cell; once, however often it is called. 0 or GS_ENOMEM. */
 int gs_cold_ask(struct gs_core *core, struct gs_cell *cell);
 /* Reads it now. 0; GS_ESTORE and the like, and it is as cold as before; GS_ENOMEM. */

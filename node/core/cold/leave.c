@@ -26,6 +26,10 @@ static bool is_permanent(struct gs_slice type) {
            !gs_home_names(type, &homed);
 }
 
+uint64_t gs_cold_warm_bytes(const struct gs_core_stats *stats) {
+    return stats->aggregate_bytes + (stats->aggregates - stats->cold) * sizeof(struct gs_warm);
+}
+
 static struct gs_cell *cell_of(struct gs_evict_entry *entry) {
     return entry == NULL ? NULL : ((struct gs_warm *)((char *)entry - offsetof(struct gs_warm, recent)))->cell;
 }

@@ -1,6 +1,7 @@
 /* GET /metrics: the node in the text format of Prometheus. Never waits for the core; needs no token.
  *
  * A function a subject. Names, types and labels stay as they are once published: rules and dashboards ask for them. */
+#include "node/core/cold/cold.h"
 #include "node/http/handlers.h"
 #include "node/http/routes/health.h"
 #include "node/http/server/metrics.h"
@@ -179,7 +180,7 @@ static void write_levels(const struct gs_node_status *node, struct gs_buffer *ou
     const uint64_t hits[] = {node->cache_hits + node->reads_from[1], redis->hits, node->loads.from_store};
     const uint64_t misses[] = {node->reads_from[2] + node->reads_from[3],
                                redis->misses + redis->away + redis->timed_out, node->loads.rebuilt};
-    const uint64_t bytes[] = {node->cache_bytes + core->aggregate_bytes, redis->memory_bytes, UINT64_MAX};
+    const uint64_t bytes[] = {node->cache_bytes + gs_cold_warm_bytes(core), redis->memory_bytes, UINT64_MAX};
     const uint64_t evictions[] = {node->views_evicted + core->cold_left, redis->evictions, UINT64_MAX};
     write_level("gs_cache_hits_total", "counter", "Of l1: reads that were answered from it; of the others: states.",
                 hits, node->has_redis, out);
