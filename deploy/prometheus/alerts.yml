@@ -125,7 +125,7 @@ groups:
 
       # What it stores, and where.
       - alert: GlobalStateStoreAway
-        expr: gs_store_up == 0 or on (job, instance) gs_breaker_state{path="history"} > 0
+        expr: gs_store_up == 0 or on (job, instance) gs_breaker_state{path=~"history|load"} > 0
         for: 1m
         labels: {severity: critical}
         annotations:

@@ -40,7 +40,7 @@ struct gs_loader {
     struct gs_history_reader *reader; /* the thread's, while there is a round */
     uint64_t redis_reads;             /* jobs that are with Redis */
     uint32_t store;                   /* counts the detached ones: what was asked of another one is not answered */
-    bool silent;                      /* the store is: requests fail at once, until it has answered … */
+    _Atomic bool silent;              /* the store is: requests fail at once, until it has answered … */
     struct job *probe;                /* … this question, which nobody waits for; NULL: it has it, or is not silent */
     struct job *late; /* a state that was made from the log for longer than anybody waits: it is asked for again */
     uv_timer_t timer;
@@ -544,6 +544,7 @@ void gs_loader_kept(struct gs_loader *loader, const struct gs_keep *keep) {
 void gs_loader_get_stats(struct gs_loader *loader, struct gs_loader_stats *ret_stats) {
     pthread_mutex_lock(&loader->lock);
     *ret_stats = loader->stats;
+    ret_stats->is_silent = loader->silent;
     pthread_mutex_unlock(&loader->lock);
 }
 

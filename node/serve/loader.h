@@ -45,6 +45,7 @@ struct gs_loader_stats {
     uint64_t rebuilt;                /* … states that were made from the log */
     uint64_t failed;
     uint64_t waiting; /* now */
+    bool is_silent;   /* the store is, and loads fail at once */
 };
 /* Any thread. */
 void gs_loader_get_stats(struct gs_loader *loader, struct gs_loader_stats *ret_stats);

@@ -440,8 +440,13 @@ class Levels(unittest.TestCase):
                 self.assertLess(slowest, 2 + SLACK_SECONDS)
                 self.assertEqual(self.read("p7"), "l1")
                 if silent:
-                    for process in stopped:
-                        os.kill(process, signal.SIGCONT)
+                    try:
+                        wait_for("it says so", lambda: metric(node, 'gs_breaker_state{path="load"}') == 2)
+                        self.assertEqual(node.call("GET", "/health").json["status"], "degraded")
+                    finally:
+                        for process in stopped:
+                            os.kill(process, signal.SIGCONT)
+                    wait_for("it is back, unasked", lambda: metric(node, 'gs_breaker_state{path="load"}') == 0, 60)
                 else:
                     server.start()
                 wait_for("all is there again", lambda: self.statuses(node, range(1, PLAYERS, 50))[0] == {200}, 60)

@@ -46,7 +46,7 @@ static void look(struct gs_http_request *request, struct health *ret_health) {
     health.ready = gs_health_is_ready(node, health.loop_age_ms);
     health.few_peers = node->peers_alive < node->peers_configured && node->peers_alive < node->peer_count;
     health.degraded = !health.ready || lacks_redis(node) || health.few_peers || node->trouble_count > 0 ||
-                      health.loop_age_ms >= GS_LOOP_SLOW_MS;
+                      node->loads.is_silent || health.loop_age_ms >= GS_LOOP_SLOW_MS;
     *ret_health = health;
 }
 
@@ -68,6 +68,7 @@ static void write_store(const struct gs_node_status *node, struct gs_buffer *out
     gs_json_text(out, "breaker", gs_breaker_name(node->store_breaker.state));
     gs_json_uint(out, "failures", node->store_breaker.failures);
     gs_json_text(out, "historyBreaker", gs_breaker_name(node->history_breaker.state));
+    gs_json_text(out, "loadBreaker", gs_breaker_name(node->loads.is_silent ? GS_BREAKER_OPEN : GS_BREAKER_CLOSED));
     gs_json_end_object(out);
 }
 

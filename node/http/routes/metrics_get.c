@@ -261,7 +261,7 @@ static unsigned level_of(const struct gs_breaker *breaker) {
     return breaker->state == GS_BREAKER_CLOSED ? 0 : breaker->state == GS_BREAKER_HALF_OPEN ? 1 : 2;
 }
 
-/* `dependency`: one a program that this one depends on, as /health has it. `path`: the store's two, by what waits. */
+/* `dependency`: one a program that this one depends on, as /health has it. `path`: the store's, by what waits. */
 static void write_breakers(const struct gs_node_status *node, struct gs_buffer *out) {
     const struct {
         const char *label, *value;
@@ -278,6 +278,7 @@ static void write_breakers(const struct gs_node_status *node, struct gs_buffer *
         gs_buffer_printf(out, "gs_breaker_state{%s=\"%s\"} %u\n", rows[i].label, rows[i].value,
                          level_of(rows[i].breaker));
     }
+    gs_buffer_printf(out, "gs_breaker_state{path=\"load\"} %d\n", node->loads.is_silent ? 2 : 0);
     gs_metric_write_head(out, "gs_breaker_opened_total", "counter",
                          "How often they opened since the store was last read.");
     for (size_t i = 0; i < count; i++) {
