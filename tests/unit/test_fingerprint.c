@@ -174,6 +174,25 @@ static void test_members_come_back(void **state) {
     gs_aggregate_free(both[1].state);
 }
 
+/* Long values keep a part apart from the one before it when the entry that began its run is gone. When that comes back,
+ * the run before it is shorter, though nothing has touched it. */
+static void test_long_entries_come_back(void **state) {
+    (void)state;
+    enum { LONG_ONES = 100 };
+    struct replica a = replica_new(1);
+    char set[600];
+    snprintf(set, sizeof set, "{'op':'set','path':'/long/k%%u','value':'%500s'}", "");
+    fill(&a, ELEMENT, 0, GS_PARTS_ENTRIES);
+    fill(&a, set, 0, LONG_ONES);
+    for (unsigned i = 0; i < LONG_ONES; i++) {
+        fill(&a, "{'op':'unset','path':'/long/k%u'}", i, 1);
+        refresh(a.state);
+        fill(&a, set, i, 1);
+        assert_parts(a.state, GS_ENCODE_FULL);
+    }
+    gs_aggregate_free(a.state);
+}
+
 /* Whatever comes first of a season ends the one before. */
 static void test_seasons(void **state) {
     (void)state;
@@ -286,6 +305,7 @@ int main(void) {
         cmocka_unit_test(test_the_format),
         cmocka_unit_test(test_seasons),
         cmocka_unit_test(test_members_come_back),
+        cmocka_unit_test(test_long_entries_come_back),
         cmocka_unit_test(test_out_of_memory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
