@@ -165,6 +165,31 @@ class Linearizable(unittest.TestCase):
             self.assertEqual(len(seen), 1, f"seed {SEED}: two ETags of {key}")
         self.assertEqual(len({etag for seen in etags.values() for etag in seen}), len(etags), f"seed {SEED}")
 
+    def test_a_read_of_many_is_one_cut(self):
+        """Among a few aggregates a write seldom falls into a read. These reads are long, and writes never pause."""
+        ids = [f"m{i}" for i in range(200)]
+        event = {"eventType": "x", "changes": [{"aggregateType": "lin", "aggregateId": id,
+                                                "ops": [{"op": "increment", "path": "/count", "by": 1}]} for id in ids]}
+        question = {"aggregates": [{"type": "lin", "id": id} for id in ids]}
+        with Cluster(PROGRAM, regions=["eu-west"]) as cluster:
+            node, over, cuts = cluster["eu-west"], threading.Event(), set()
+
+            def write():
+                while not over.is_set():
+                    self.assertIn(node.call("POST", "/events", event).status, (201, 503))
+            writers = [threading.Thread(target=write) for _ in range(3)]
+            for writer in writers: writer.start()
+            try:
+                while len(cuts) < 100 and all(writer.is_alive() for writer in writers):
+                    items = node.call("POST", "/state/read", question).json["items"]
+                    versions = {item["version"] if item else 0 for item in items}
+                    self.assertEqual(len(versions), 1, versions)
+                    cuts |= versions
+            finally:
+                over.set()
+                for writer in writers: writer.join()
+            self.assertEqual(len(cuts), 100)
+
 
 def one(begun, ended, kind, body, pre, status, version, document, base=None):
     return Call(begun, ended, [Part("a", kind, body, pre, base, status, version, document)])
