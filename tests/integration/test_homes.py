@@ -22,9 +22,10 @@ def sales(names, atomic):
 
 class Homes(unittest.TestCase):
     network = None
+    regions = REGIONS
 
     def setUp(self):
-        self.cluster = Cluster(PROGRAM, network=self.network and self.network(), GS_ACK_INTERVAL="200",
+        self.cluster = Cluster(PROGRAM, self.regions, network=self.network and self.network(), GS_ACK_INTERVAL="200",
                                GS_CLOSE_AFTER="1000")
         self.addCleanup(self.cluster.close)
         self.cluster.wait_linked()
@@ -68,6 +69,19 @@ class Homes(unittest.TestCase):
         self.assertEqual((answer.json["code"], answer.json["home"]["region"]), ("home_unreachable", home), answer)
         self.assertIn("heard", answer.json["home"])
         self.assertIn("retry-after", answer.headers)
+
+
+class Alone(Homes):
+    regions = (EU,)
+
+    def test_new_homes_leave_room_for_their_writes(self):
+        """17 events and their 4,080 new homes are one more than a commit holds."""
+        for atomic in (True, False):
+            events = [{"eventType": "forged", "changes": [
+                {"aggregateType": "sword", "aggregateId": f"{atomic}-{i}-{j}", "ops": take("x")["ops"][1:]}
+                for j in range(240)]} for i in range(17)]
+            answer = self.cluster[EU].call("POST", "/events", {"atomic": atomic, "events": events}, {"Wait": "10000"})
+            self.assertEqual(answer.status, 201, answer.body[-400:])
 
 
 class Together(Homes):

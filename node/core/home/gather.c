@@ -16,6 +16,7 @@
 enum {
     HLC_TEXT_SIZE = 25,
     NAME_SHOWN = 40,
+    NEXT_GROUP_MS = 1,
     GONE_MS = 3000 /* who was last heard of so long ago is not waited for */
 };
 
@@ -88,6 +89,9 @@ static int look_at_keeper(const struct gathering *gathering, struct home *home) 
         snprintf(home->why, sizeof home->why, "%s", keeper.why);
     } else if (keeper.origin != core->self) {
         look_at_region(gathering, keeper.origin, home);
+    } else if (core->writer.count + gathering->command->write_count >= GS_BATCH_EVENTS_MAX) {
+        /* To make it is an event, too, and the room that is left in the group is promised to the command. */
+        home->patience_mono_ms = core->mono_ms + NEXT_GROUP_MS;
     } else {
         int error = gs_home_begin(core, home->type, home->id);
         home->here = error == 0;
