@@ -39,7 +39,7 @@ void sim_check_clocks(struct sim_world *world, const struct sim_node *node);
 void sim_check_elsewhere(struct sim_world *world, const struct gs_command *command);
 /* What each node holds for stable, against all others. */
 void sim_check_stable(struct sim_world *world);
-/* True for the aggregates by which nodes decide about origins: clients do not write them. */
+/* True for aggregates that the ordinary clients do not write: the nodes' own, and the things of homes.h. */
 bool sim_is_internal(struct gs_slice type);
 /* closings.c: true if every life that has ended is closed at every node, at the seq that it has there. */
 bool sim_all_closed(struct sim_world *world);

@@ -3,6 +3,7 @@
 #include "node/core/exchange/command.h"
 #include "node/core/replica.h"
 #include "tests/simulation/checks.h"
+#include "tests/simulation/homes.h"
 
 #include <globalstate/rights.h>
 
@@ -10,7 +11,7 @@
 #include <string.h>
 
 bool sim_is_internal(struct gs_slice type) {
-    return type.length > 3 && memcmp(type.bytes, "gs.", 3) == 0;
+    return (type.length > 3 && memcmp(type.bytes, "gs.", 3) == 0) || gs_slice_is(type, SIM_THING);
 }
 
 /* True if some node goes by the origin now, or its key is nobody's here. */

@@ -5,7 +5,7 @@
 
 #include "tests/simulation/world.h"
 
-#define SIM_THING "gs.thing"
+#define SIM_THING "thing"
 
 enum { SIM_HOME_CALLS_MAX = 2048, SIM_THINGS = 3 };
 
