@@ -127,6 +127,12 @@ static void test_a_clock_that_is_ahead_starves_nobody(void **state) {
     assert_in_range(crowd(world, NODES, 2, 4000), 1, 1000);
 }
 
+/* Each waits for the two others, and no region is served twice meanwhile for a client that has left. */
+static void test_regions_take_turns(void **state) {
+    enum { TURN_MS = 4 * GS_HOME_STAY_MS + FAR_MS };
+    assert_in_range(crowd(*state, NODES, SIM_THINGS, 4000), 1, NODES * TURN_MS + 2 * FAR_MS);
+}
+
 /* Each has one of the two homes that both need. */
 static void test_two_do_not_wait_for_each_other(void **state) {
     struct sim_world *world = *state;
@@ -243,6 +249,7 @@ int main(void) {
         SCENE(test_a_home_goes_at_once_after_a_rest),
         SCENE(test_it_does_not_flap),
         SCENE(test_a_clock_that_is_ahead_starves_nobody),
+        SCENE(test_regions_take_turns),
         SCENE(test_two_do_not_wait_for_each_other),
         SCENE(test_a_dead_home_is_named_within_a_second),
         SCENE(test_the_newest_from_far_away),

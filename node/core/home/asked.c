@@ -10,7 +10,8 @@
 #include <string.h>
 
 enum {
-    ASK_MS = 1000, /* a question is forgotten after that: whoever still waits has asked again */
+    ASK_MS = 1000,                      /* a question is forgotten after that: whoever still waits has asked again */
+    OVERTAKES_MS = GS_HOME_STAY_MS / 2, /* who gives a home away and wants it back asks before that is stored */
     BUSY_MS = 5
 };
 
@@ -159,6 +160,18 @@ static int give(struct gs_core *core, const struct gs_home_ask *ask) {
     return error;
 }
 
+/* True if the asker has got the home from somebody else. To keep his question would keep the place in line of a client
+ * that has left, and bring him the home again before those who wait. */
+static bool is_answered(struct gs_core *core, const struct gs_home_ask *ask, const struct gs_origin_state *holder) {
+    uint64_t sure_mono_ms = ask->until_mono_ms - ASK_MS + OVERTAKES_MS;
+    bool holds = holder != NULL && gs_origin_equal(&holder->origin, &ask->asker);
+    if (holds && core->mono_ms < sure_mono_ms) {
+        look_again(core, sure_mono_ms);
+        return false;
+    }
+    return holds;
+}
+
 static int serve(struct gs_core *core, const struct gs_home_ask *ask, enum verdict *ret_verdict) {
     struct gs_slice type = gs_home_ask_type(ask);
     struct gs_slice id = gs_home_ask_id(ask);
@@ -185,7 +198,7 @@ static int serve(struct gs_core *core, const struct gs_home_ask *ask, enum verdi
         }
     }
     if (holder != core->self) {
-        *ret_verdict = wanted ? WAITS : ENDS; /* it may be on its way here */
+        *ret_verdict = wanted && !is_answered(core, ask, holder) ? WAITS : ENDS; /* it may be on its way here */
         return 0;
     }
     const struct gs_home_moves *moves = find_moves(core, ask->name);
