@@ -142,6 +142,9 @@ class Together(Homes):
             if answer.json.get("homes") == {"agreed": False, "missing": [AP]}), None))
         self.assertIn(f"until these have agreed: {AP}", self.command(US, "shield/a"))
         self.assertEqual(self.cluster[US].call("PUT", "/schema/shield", schema).status, 200)  # as it was shown
+        early = self.cluster[US].call("POST", shield + "/home", {"region": EU})
+        self.assertEqual((early.status, early.json.get("code")), (503, "home_unreachable"), early)
+        self.assertIn(f"region {AP} has not agreed", early.json["detail"])
         for region in (EU, US):
             self.assertIn(self.cluster[region].call("PATCH", shield, take("x") if region == EU else {"ops": []}).status,
                           (200, 201))
@@ -168,6 +171,10 @@ class Together(Homes):
                  lambda: self.cluster[AP].call("PATCH", "/state/sword/a", {"ops": []}).status == 200)
         self.write(EU, "a")
         self.cluster[AP].kill()
+        wait_for("it is missed", lambda: self.cluster[EU].peer(AP)["reach"] != "direct")
+        move = self.cluster[EU].call("POST", "/state/sword/a/home", {"region": AP})
+        self.assertEqual((move.status, self.home(EU, "a")), (503, EU), move)  # it would not have come back
+        self.assertEqual(move.json["home"]["region"], AP)
         answer = self.cluster[US].call("POST", f"/peers/{AP}/retire", {"reason": "the data centre is gone"})
         self.assertEqual(answer.status, 200, answer)
         wait_for("its homes pass on", lambda: self.cluster[EU].call(

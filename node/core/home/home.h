@@ -186,7 +186,8 @@ bool gs_home_holds_read(struct gs_core *core, struct gs_command *command, struct
 int gs_home_head_word(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_head_word *word,
                       struct gs_update *update);
 
-/* show.c: GS_COMMAND_HOME */
+/* show.c: GS_COMMAND_HOME. With a region in `list_after` it is refused, as a read of the newest state is, if no home is
+ * to be moved there now. */
 int gs_home_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 
 /* asked.c */

@@ -1,7 +1,9 @@
 /* What people are told of homes: GS_COMMAND_HOME. */
+#include "node/core/closing/closing.h"
 #include "node/core/exchange/update.h"
 #include "node/core/home/home.h"
 #include "node/core/origins/registry.h"
+#include "node/core/peers/members.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 
@@ -31,6 +33,27 @@ static void write_home(struct gs_core *core, struct gs_slice type, struct gs_sli
     }
 }
 
+/* A home that is given to a region that is away stays there until that comes back, or is retired. A name that is no
+ * member's is left to the transfer. 0 or GS_EHOME. */
+static int admit_move(const struct gs_core *core, struct gs_command *command) {
+    const char *missing = core->self != NULL ? core->self->region : "";
+    if (gs_home_step_of(core, command->list_type) != GS_HOME_OWNED) {
+        (void)gs_homes_missing(core, command->list_type, 1, &missing);
+        return gs_problem_set(&command->problem, GS_EHOME, "",
+                              "nothing was moved: region %s has not agreed yet that the type has homes", missing);
+    }
+    for (uint32_t i = 0; i < core->origin_count; i++) {
+        const struct gs_origin_state *to = core->origins[i];
+        if (to != core->self && gs_slice_is(command->list_after, to->region) && gs_registry_is_present(core, to) &&
+            !gs_closing_is_retired(core, &to->key) && !gs_detector_hears(core, gs_members_link(core, &to->key))) {
+            command->newest.home = gs_home_show_away(core, to);
+            return gs_problem_set(&command->problem, GS_EHOME, "/region", "nothing was moved: %s is not heard here",
+                                  to->region);
+        }
+    }
+    return 0;
+}
+
 int gs_home_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     const struct gs_home_type *home = gs_home_type_find(core, command->list_type);
     const char *missing[MISSING_SHOWN];
@@ -39,6 +62,10 @@ int gs_home_command(struct gs_core *core, struct gs_command *command, struct gs_
         command->error = GS_ENOTFOUND;
         gs_problem_set(&command->problem, GS_ENOTFOUND, "aggregateType",
                        "aggregates of this type have no homes: its schema does not say \"writes\":\"home\"");
+        return gs_update_answer(update, command);
+    }
+    command->error = command->list_after.length > 0 ? admit_move(core, command) : 0;
+    if (command->error != 0) {
         return gs_update_answer(update, command);
     }
     int error = record != NULL ? gs_cold_fetch(core, record) : 0;

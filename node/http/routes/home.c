@@ -98,6 +98,21 @@ static int read_region(struct gs_http_request *request, struct gs_arena *arena, 
                : gs_problem_set(&fault->problem, GS_EINVAL, "/region", "must be the name of a region");
 }
 
+/* Whether the type has homes, and the region can take one. */
+static int admit_move(struct gs_http_request *request, struct gs_slice type, struct gs_slice region,
+                      struct gs_http_fault *fault) {
+    struct gs_command *command = ask_home(type, (struct gs_slice){0});
+    if (command == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    command->list_after = region;
+    gs_gateway_call(request->context->gateway, command);
+    int error = gs_http_command_fault(command, fault);
+    fault->home = command->newest.home;
+    gs_command_free(command);
+    return error;
+}
+
 /* The one right that there is goes to the region; to ours it has come by then. */
 static void fill_move(struct gs_http_request *request, struct gs_slice region, struct gs_op *op,
                       struct gs_write_change *change) {
@@ -132,8 +147,11 @@ static int move(struct gs_http_request *request, struct gs_slice type, struct gs
     command->write_count = 1;
     int error = read_region(request, &command->arena, &region, fault);
     if (error == 0) {
-        fill_move(request, region, &op, &change);
         gs_http_audit_remark(request, region);
+        error = admit_move(request, type, region, fault);
+    }
+    if (error == 0) {
+        fill_move(request, region, &op, &change);
         error = gs_http_write(request, command, fault);
     }
     error = error != 0 ? error : gs_http_result_fault(request, &command->results[0], fault);
@@ -149,9 +167,6 @@ int gs_handle_move_state_home(struct gs_http_request *request, struct gs_http_re
     struct gs_slice type;
     struct gs_slice id;
     int error = gs_http_request_aggregate(request, &type, &id, fault);
-    /* Before, it says whether the type has homes at all; afterwards, who decides now. */
-    error = error != 0 ? error : gs_http_hand_on(request, ask_home(type, id), response, fault);
     error = error != 0 ? error : move(request, type, id, fault);
-    response->body.length = 0;
     return error != 0 ? error : gs_http_hand_on(request, ask_home(type, id), response, fault);
 }
