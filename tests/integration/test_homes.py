@@ -113,6 +113,8 @@ class Together(Homes):
         moves = {"gs_homes_came_total": 1, "gs_homes_went_total": went}
         wait_for(lambda: f"{moves} in {self.metrics(AP)}", lambda: moves.items() <= self.metrics(AP).items())
         self.assertIn("POST /state/{}/{}/home (ap-south)", self.audited(US))
+        self.assertEqual(self.cluster[EU].call("DELETE", "/state/gs.home.sword/a").status, 400)
+        self.assertEqual(self.home(EU, "a"), US)  # what is refused has moved nothing
 
     def test_sold_once(self):
         """All regions buy the same things at the same moment."""

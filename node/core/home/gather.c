@@ -173,9 +173,13 @@ static void refuse(struct gathering *gathering, uint32_t index, const struct hom
 }
 
 /* True if the change is about an aggregate that has a home: itself, or the one whose home it moves. */
-static bool is_concerned(const struct gs_core *core, const struct gs_write_change *change, struct home *ret_home) {
+static bool is_concerned(const struct gs_core *core, const struct gs_write *write, uint32_t index,
+                         struct home *ret_home) {
+    const struct gs_write_change *change = &write->changes[index];
     *ret_home = (struct home){.type = change->aggregate_type, .id = change->aggregate_id};
-    (void)gs_home_names(change->aggregate_type, &ret_home->type);
+    if (write->internal) { /* a client's is refused, and is to move nothing */
+        (void)gs_home_names(change->aggregate_type, &ret_home->type);
+    }
     return gs_home_step_of(core, ret_home->type) >= GS_HOME_STOPS;
 }
 
@@ -198,7 +202,7 @@ static int look_at_write(struct gathering *gathering, uint32_t index) {
     int error = 0;
     for (uint32_t i = 0; i < write->change_count && error == 0 && !gathering->refused; i++) {
         struct home home;
-        if (!is_concerned(gathering->core, &write->changes[i], &home)) {
+        if (!is_concerned(gathering->core, write, i, &home)) {
             continue;
         }
         error = look_at(gathering, &home);
@@ -234,7 +238,7 @@ static int ask_for_write(struct gathering *gathering, uint32_t index, struct gs_
     int error = 0;
     for (uint32_t i = 0; i < write->change_count && error == 0; i++) {
         struct home home;
-        if (is_concerned(gathering->core, &write->changes[i], &home)) {
+        if (is_concerned(gathering->core, write, i, &home)) {
             error = look_at(gathering, &home);
             error =
                 error == 0 && !home.here && !home.away && home.holder != NULL ? ask(gathering, &home, update) : error;
@@ -328,7 +332,7 @@ static bool comes_before(const struct gs_core *core, const struct gs_command *ou
 static bool needs(const struct gs_core *core, const struct gs_write *write, const struct gs_home_ask *asked) {
     for (uint32_t i = 0; i < write->change_count; i++) {
         struct home home;
-        if (is_concerned(core, &write->changes[i], &home) && gs_slice_compare(home.id, gs_home_ask_id(asked)) == 0 &&
+        if (is_concerned(core, write, i, &home) && gs_slice_compare(home.id, gs_home_ask_id(asked)) == 0 &&
             gs_slice_compare(home.type, gs_home_ask_type(asked)) == 0) {
             return true;
         }
