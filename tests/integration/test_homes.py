@@ -153,8 +153,10 @@ class Together(Homes):
         self.cluster[AP].start()
         wait_for("all have agreed", lambda: self.cluster[AP].call("GET", shield + "/home").json.get("agreed"))
         self.assertEqual(self.cluster[AP].call("PATCH", shield, take("y")).status, 422)
+        wait_for("its home is shown", lambda: "home" in self.cluster[AP].call("GET", shield).json)
         self.cluster[EU].call("PUT", "/schema/shield", {})
         wait_for("it has homes no more", lambda: self.cluster[AP].call("GET", shield + "/home").status == 404)
+        wait_for("nor is one shown", lambda: "home" not in self.cluster[AP].call("GET", shield).json, 10)
         wait_for("writes go on as before", lambda: "home" not in self.cluster[AP].call(
             "PATCH", shield, {"ops": []}).headers)
 

@@ -133,6 +133,7 @@ static int refresh(struct gs_core *core, struct gs_slice type) {
     struct gs_reader reader;
     char key[KEY_TEXT_SIZE];
     bool wanted = rules != NULL && rules->at_home;
+    bool shown = gs_home_step_of(core, type) == GS_HOME_OWNED; /* state documents name their homes */
     int error = read_steps(core, type, &steps);
     if (error == 0 && home == NULL && (wanted || steps.length > 0)) {
         home = gs_home_type_add(core, type);
@@ -150,6 +151,7 @@ static int refresh(struct gs_core *core, struct gs_slice type) {
             home->greatest = is_greater(taken, home->greatest) ? taken : home->greatest;
         }
         note_stop(core, home, map);
+        core->names_changed = core->names_changed || shown != (gs_home_step_of(core, type) == GS_HOME_OWNED);
         core->homes.look = true;
         core->keepers.wanted = core->keepers.wanted || wanted;
         core->waits.news = true;
