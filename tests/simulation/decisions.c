@@ -119,6 +119,15 @@ void sim_decision_crashed(struct sim_world *world, const struct sim_node *node) 
     }
 }
 
+/* Events of types with homes are never imported: they stay listed for a person. */
+static bool imports_wait(const struct gs_import *import) {
+    bool any = false;
+    for (uint32_t i = 0; i < import->item_count && !any; i++) {
+        any = !import->items[i].done && import->items[i].error != GS_EHOME;
+    }
+    return any;
+}
+
 bool sim_forks_done(const struct sim_world *world) {
     for (uint32_t i = 0; (world->plan.forks || world->plan.images) && i < world->plan.nodes; i++) {
         struct gs_core_stats stats = {0};
@@ -126,7 +135,8 @@ bool sim_forks_done(const struct sim_world *world) {
             return false;
         }
         gs_core_get_stats(world->nodes[i].core, &stats);
-        if (stats.forks > 0 || stats.import_waiting > 0 || (stats.causal_bytes > 0 && !world->plan.images)) {
+        if (stats.forks > 0 || imports_wait(&world->nodes[i].core->import) ||
+            (stats.causal_bytes > 0 && !world->plan.images)) {
             return false;
         }
     }

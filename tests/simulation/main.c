@@ -171,8 +171,8 @@ static void add_clone(struct sim_plan *plan, bool is_image) {
     plan->chaos_ms += 9000;
 }
 
-/* The same world with a type whose aggregates have one home each, and logs in which all of it is left. Some have
- * the faults of other kinds, too. */
+/* The same world with a type whose aggregates have one home each. Of 13 worlds two have wrong clocks, and one each
+ * disks that are found, snapshots, a copy of a disk, and an image of a machine. */
 static void add_homes(struct sim_plan *plan) {
     plan->homes = true;
     plan->nodes = plan->nodes > 5 ? 5 : plan->nodes;
@@ -185,10 +185,10 @@ static void add_homes(struct sim_plan *plan) {
     }
     if (plan->seed % 13 == 2) {
         add_found(plan);
-    } else if (getenv("SNAP")) {
+    } else if (plan->seed % 13 == 3) {
         add_snapshots(plan);
-    } else if (getenv("CLONE")) {
-        add_clone(plan, getenv("IMAGE"));
+    } else if (plan->seed % 13 == 4 || plan->seed % 13 == 5) {
+        add_clone(plan, plan->seed % 13 == 5);
     } else {
         plan->chaos_ms += 6000;
     }
