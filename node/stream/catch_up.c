@@ -137,8 +137,11 @@ static int heard_version(struct gs_hub *hub, const struct gs_subscription *subsc
 /* A view with more than `from`, and nothing that the index does not have yet; else GS_EBUSY. */
 static int take_view(struct gs_hub *hub, const struct gs_recent_item *item, uint64_t from, struct gs_view **ret_view) {
     struct gs_hub_slot *slot = slot_of(hub, item);
-    bool current = slot->view != NULL && item->version > 0 && slot->view->version > from &&
+    bool current = slot->view != NULL && slot->view->version > from &&
                    (slot->view->version == item->version || hub->turns - slot->turn < FRESH_TURNS);
+    if (item->version == 0) { /* volatile: a view of this turn shows all that the turn has heard of */
+        current = slot->view != NULL && slot->turn == hub->turns;
+    }
     if (!current && slot->view != NULL && slot->turn == hub->turns) {
         return GS_EBUSY; /* the log is ahead of what is shown: so it was for the client before this one */
     }

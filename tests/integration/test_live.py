@@ -3,7 +3,7 @@ in another region, and when the client has slept.
 
 usage: test_live.py GLOBALSTATE
 """
-import json, signal, subprocess, sys, threading, time, unittest
+import json, select, signal, subprocess, sys, threading, time, unittest
 
 from cluster import REGIONS, Cluster, wait_for
 from http_client import Connection, token
@@ -185,6 +185,21 @@ class Changes(Live):
         self.assertIn(self.node.call("DELETE", "/state/position/b").status, (200, 204))
         gone = self.change(socket)
         self.assertEqual((gone["aggregateType"], gone["aggregateId"], gone["deleted"]), ("position", "b", True))
+
+    def test_volatile_for_all(self):
+        """A volatile change is told to all who listen at once, not to one after the other."""
+        self.node.call("PUT", "/schema/ball", {"fields": {}, "lifetime": {"kind": "volatile", "ttlSeconds": 600}})
+        sockets = [self.connect("ball/a", "match/begun") for _ in range(200)]
+        for socket in sockets:
+            self.snapshot(socket)
+        self.write("match/begun")
+        for socket in sockets:  # none is behind any more
+            self.change(socket)
+        self.write("ball/a", {"x": 1}, method="PUT")
+        # Once the node has begun to tell it, it tells all, before it looks at what has happened since.
+        select.select([socket.socket for socket in sockets], [], [], 15)
+        self.write("ball/a", {"x": 2}, method="PUT")
+        self.assertEqual([self.change(socket)["state"]["x"] for socket in sockets], [1] * len(sockets))
 
     def test_mistakes(self):
         socket = self.connect()
