@@ -429,8 +429,8 @@ class Stream:
         """The fields of the next event."""
         while True:
             lines = [line.split(": ", 1) for line in self.part(b"\n\n").decode().split("\n") if line[:1] != ":"]
-            if lines:
-                fields = dict(lines)
+            fields = dict(lines)
+            if "data" in fields:
                 return fields.get("id"), fields.get("event"), json.loads(fields["data"])
 
 
@@ -474,6 +474,21 @@ class Http(Live):
             wait_for("it is there", lambda: node.state("guild/b"))
             again = self.stream(node, "/events?since=now&type=guild", last=first[0])
             self.assertEqual(again.next()[2]["eventId"], second[2]["eventId"])
+
+    def test_events_from_now(self):
+        """Every id leads on in another region; and there is one before anything has happened."""
+        stream = self.stream(self.node, "/events?since=now&type=clan")
+        self.node.call("POST", "/events", {"atomic": True, "events": [
+            {"aggregateType": "clan", "aggregateId": id, "eventType": "made", **increment()} for id in "ab"]})
+        begin = stream.part(b"\n\n").decode()
+        self.assertRegex(begin, r"\Aid: \S+\Z")
+        first = stream.next()[0]
+        for n in range(3):  # places in its log are others
+            self.write(f"other/{n}", node=self.cluster[US])
+        self.cluster.wait_converged()
+        for last, id in ((begin[4:], "a"), (first, "b")):
+            again = self.stream(self.cluster[US], "/events?since=now&type=clan", last=last)
+            self.assertEqual(again.next()[2]["aggregateId"], id)
 
     def test_state(self):
         self.write("player/sse")

@@ -135,17 +135,29 @@ static void stream(struct gs_feed_follow *follow) {
     }
 }
 
+/* "now" is another place after a lost connection: an id without an event tells the client which one it was. */
+static int write_beginning(struct gs_feed_follow *follow, struct gs_buffer *text, struct gs_http_fault *fault) {
+    gs_buffer_text(text, "id: ");
+    gs_feed_follow_write_cursor(follow, text);
+    gs_buffer_text(text, "\n\n");
+    return text->failed != 0 ? gs_fault_set(fault, text->failed) : 0;
+}
+
 /* What is wrong with the cursor is said before the answer begins. */
 static int begin_stream(struct gs_feed_follow *follow, struct gs_http_response *response, struct gs_http_fault *fault) {
     int error = gs_http_follower_enter(follow->request, fault);
     if (error != 0) {
         return error;
     }
+    struct gs_buffer text = {0};
     error = gs_feed_follow_look(follow, fault);
+    error = error == 0 && follow->at_end ? write_beginning(follow, &text, fault) : error;
     gs_feed_follow_rest(follow);
-    if (error == 0 && gs_event_stream_begin(follow->request, response)) {
+    if (error == 0 && gs_event_stream_begin(follow->request, response) &&
+        (text.length == 0 || gs_event_stream_write(follow->request, &text))) {
         stream(follow);
     }
+    gs_buffer_close(&text);
     gs_http_follower_leave(follow->request);
     return error;
 }
