@@ -168,7 +168,8 @@ int gs_recent_note(struct gs_recent *recent, struct gs_slice type, struct gs_sli
     uint64_t first = position << GS_TICK_BITS;
     uint64_t tick = recent->tick < first ? first + 1 : recent->tick + 1;
     if (item->changed <= recent->step) {
-        item->before = item->version;
+        /* A repair is in no record, and is noted without a version: the events before it are not new. */
+        item->before = item->version == 0 && version > 0 ? version - 1 : item->version;
         item->before_changed = item->changed;
     }
     item->version = version;

@@ -158,11 +158,27 @@ static void test_bounded(void **state) {
     gs_recent_close(&recent);
 }
 
+/* A repaired aggregate is named like a volatile one. Its next event is one more, not the last of all that it had. */
+static void test_after_a_repair(void **state) {
+    (void)state;
+    static const uint64_t noted[] = {7, 0, 8};
+    struct gs_recent recent = begin(0);
+    char text[8];
+    struct gs_slice id = name(1, text);
+    for (uint64_t i = 0; i < 3; i++) {
+        recent.step = recent.tick;
+        assert_int_equal(gs_recent_note(&recent, type, id, i + 1, noted[i]), 0);
+    }
+    assert_int_equal(gs_recent_find(&recent, gs_recent_hash(&recent, type, id), type, id)->before, 7);
+    gs_recent_close(&recent);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_against_model),
         cmocka_unit_test(test_older_ones_join),
         cmocka_unit_test(test_bounded),
+        cmocka_unit_test(test_after_a_repair),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
