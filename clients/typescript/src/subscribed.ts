@@ -39,12 +39,27 @@ function covers(known: VectorClock, clock: VectorClock): boolean {
     return Object.entries(clock).every(([region, event]) => (known[region] ?? 0) >= event);
 }
 
-function join(a: VectorClock, b: VectorClock): VectorClock {
-    const joined = { ...a };
-    for (const [region, event] of Object.entries(b)) {
+/** What was heard of an aggregate. */
+interface Known {
+    vectorClock: VectorClock;
+    version: number;
+}
+
+/** A region that begins a new life counts from 1 again under its name, and the life before becomes "name~XXXX", or
+ * leaves the clock. So a clock alone does not tell; the version, which is the number of events, rises all the same. */
+function isKnown(known: Known, next: Known): boolean {
+    return Object.keys(next.vectorClock).length > 0 && next.version <= known.version &&
+        covers(known.vectorClock, next.vectorClock);
+}
+
+/** Regions tell events in different orders: `added` of those of `next` are new. */
+function join(known: Known | undefined, next: Known, added: number): Known {
+    const renamed = Object.keys(next.vectorClock).some((name) => name.includes("~") && !known?.vectorClock[name]);
+    const joined = renamed ? {} : { ...known?.vectorClock };
+    for (const [region, event] of Object.entries(next.vectorClock)) {
         joined[region] = Math.max(joined[region] ?? 0, event);
     }
-    return joined;
+    return { vectorClock: joined, version: Math.max((known?.version ?? 0) + added, next.version) };
 }
 
 /** Remembers the newest. */
@@ -64,7 +79,7 @@ export class Subscribed<T> implements Subscription<T> {
     readonly ready: Promise<void>;
     cursor: string | undefined;
     readonly #holds: boolean; // the states
-    readonly #clocks = new Memory<VectorClock>(); // of aggregates that it does not hold
+    readonly #clocks = new Memory<Known>(); // of aggregates that it does not hold
     readonly #events = new Memory<true>();
     #page: State<T>[] = [];
     #forgetful = false; // there are volatile aggregates, which no cursor leads back to
@@ -140,30 +155,30 @@ export class Subscribed<T> implements Subscription<T> {
         this.#clocks.clear();
         this.states.clear();
         for (const item of items) {
-            this.#keep(item, item.vectorClock ?? {}); // older nodes send none without a state
+            this.#keep(item, { vectorClock: item.vectorClock ?? {}, version: item.version }); // older nodes send none without a state
         }
         this.cursor = cursor;
         this.#settle();
         this.handlers.snapshot?.(items);
     }
 
-    #keep(item: State<T>, clock: VectorClock): void {
+    #keep(item: State<T>, known: Known): void {
         const name = `${item.aggregateType}/${item.aggregateId}`;
-        this.#forgetful ||= Object.keys(clock).length === 0;
+        this.#forgetful ||= Object.keys(known.vectorClock).length === 0;
         if (this.#holds) {
             this.states.set(name, item);
             this.#clocks.delete(name);
         } else {
-            this.#clocks.set(name, clock);
+            this.#clocks.set(name, known);
         }
     }
 
     #apply(change: LiveChange<T>): void {
         const name = `${change.aggregateType}/${change.aggregateId}`;
-        const clock = change.vectorClock ?? {};
-        const known = this.states.get(name)?.vectorClock ?? this.#clocks.get(name);
+        const next = { vectorClock: change.vectorClock ?? {}, version: change.version ?? 0 };
+        const known = this.states.get(name) ?? this.#clocks.get(name);
         this.cursor = change.cursor;
-        if (known !== undefined && Object.keys(clock).length > 0 && covers(known, clock)) {
+        if (known !== undefined && isKnown(known, next)) {
             return; // it came again
         }
         const events = change.events.filter(({ eventId }) => !this.#events.has(`${name} ${eventId}`)); // one may change several
@@ -173,10 +188,10 @@ export class Subscribed<T> implements Subscription<T> {
         }
         if (change.deleted) {
             this.states.delete(name);
-            this.#clocks.set(name, clock);
+            this.#clocks.set(name, next);
         } else {
             const { events: _, merged: __, cursor: ___, ...item } = change;
-            this.#keep(item as unknown as State<T>, this.#holds ? clock : join(known ?? {}, clock));
+            this.#keep(item as unknown as State<T>, this.#holds ? next : join(known, next, merged));
         }
         this.handlers.change?.({ ...change, events, merged });
     }

@@ -135,9 +135,24 @@ test("operations come once, whatever the order in which regions tell them", asyn
     const next = await connection.end();
     told.length = 0;
     next.say("change", change("ada", { eu: 1 }, 0, "c1", ["e1"]));
-    next.say("change", change("ada", { eu: 1, us: 1 }, 0, "d1", ["u1"]));
+    next.say("change", { ...change("ada", { eu: 1, us: 1 }, 0, "d1", ["u1"]), version: 2 });
     assert.deepEqual(told.map((line) => (line as string[])[2]), ["e1"]);
     live.close();
+});
+
+test("a region that has begun a new life counts from 1 again, and is heard", async () => {
+    const renamed = [{ "eu~491c": 800, eu: 1 }, { "eu~491c": 800, eu: 2 }];
+    for (const content of ["state", "changes"] as const) {
+        for (const clocks of [renamed, [{ eu: 1 }, { eu: 2 }]]) {
+            const { live, connection, told } = await follow({ content });
+            connection.say("snapshot", { items: [state("ada", { eu: 800 }, 1)], more: false, cursor: "c1" });
+            for (const n of [0, 1, 1]) {
+                connection.say("change", { ...change("ada", clocks[n] ?? {}, n, "c2", [`n${n}`]), version: 2 + n });
+            }
+            live.close();
+            assert.deepEqual(told.slice(1).map((line) => (line as string[])[2]), ["n0", "n1"]);
+        }
+    }
 });
 
 test("a refusal ends the subscription", async () => {
