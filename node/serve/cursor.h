@@ -12,6 +12,7 @@
 #include "node/serve/causal_gate.h"
 #include "node/store/history.h"
 
+struct gs_gateway;
 struct gs_origin_name;
 
 enum { GS_CURSOR_LOG_SIZE = 4, GS_CURSOR_MAX = GS_CAUSAL_TOKEN_MAX + 64 };
@@ -42,6 +43,9 @@ void gs_cursor_write(uint64_t position, uint64_t event, const struct gs_cursor_l
 
 /* Is it of this log? Else the region must have all that `cut` stands for before it is looked for. */
 bool gs_cursor_is_of(const struct gs_cursor *cursor, const struct gs_cursor_log *log);
+/* Does it stand for events that no region will ever have, because their origin was closed before them? Waits for the
+ * core. False also where that cannot be told now. */
+bool gs_cursor_is_lost(const struct gs_cursor *cursor, struct gs_gateway *gateway);
 /* Where to go on in the log of `reader`. GS_EGONE: some of what comes next is no longer kept; GS_EINVAL: it lies after
  * the log's end; GS_ECORRUPT, GS_EIO, GS_ENOMEM. */
 int gs_cursor_find(const struct gs_cursor *cursor, const struct gs_cursor_log *log, struct gs_history_reader *reader,

@@ -151,6 +151,10 @@ static int find_place(struct gs_hub *hub, struct gs_subscription *subscription) 
     uint64_t event = 0;
     if (!gs_cursor_is_of(subscription->since, &tail->log)) {
         int error = gs_causal_gate_await(gs_gateway_causal_gate(tail->gateway), &subscription->since->cut, 0, 0, &lag);
+        if (error != 0 && gs_cursor_is_lost(subscription->since, tail->gateway)) {
+            gs_subscription_reset(subscription, "history_gone");
+            return GS_EBUSY;
+        }
         if (error != 0) {
             return GS_HTTP_ENOTCAUGHTUP;
         }

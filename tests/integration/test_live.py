@@ -3,7 +3,7 @@ in another region, and when the client has slept.
 
 usage: test_live.py GLOBALSTATE
 """
-import json, select, signal, subprocess, sys, threading, time, unittest
+import json, select, shutil, signal, subprocess, sys, threading, time, unittest
 
 from cluster import REGIONS, Cluster, wait_for
 from http_client import Connection, token
@@ -546,6 +546,30 @@ class Http(Live):
             self.assertIn("hero/a v", lines[0])
             self.assertEqual(len(lines), 3)
         self.node.start()
+
+
+class LostDisk(Live):
+    regions, settings = (EU, US), {"GS_ACK_INTERVAL": "200", "GS_CLOSE_AFTER": "200"}
+
+    def test_reset(self):
+        """Who has heard what no region has any more does not wait for it for ever."""
+        other = self.cluster[US]
+        self.write("player/ada")
+        self.cluster.wait_converged()
+        socket = self.connect("player/ada")
+        self.snapshot(socket)
+        other.kill()
+        self.write("player/ada")
+        cursor = self.change(socket)["cursor"]
+        self.node.kill()
+        shutil.rmtree(self.node.directory + "/data")
+        other.start()
+        late = self.connect("player/ada", node=other, since=cursor)
+        self.assertEqual(other.call("GET", f"/events?since={cursor}", headers={"Causal-Wait": "0"}).status, 409)
+        self.node.start()
+        self.assertEqual(late.receive(20), {"reset": {"id": "s", "reason": "history_gone"}})
+        self.assertEqual(self.snapshot(late)["items"][0]["state"], {"gold": 1})
+        self.assertEqual(other.call("GET", f"/events?since={cursor}", headers={"Causal-Wait": "0"}).status, 410)
 
 
 class Truncated(Live):

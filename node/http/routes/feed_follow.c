@@ -17,6 +17,11 @@ static int await_cut(struct gs_feed_follow *follow, const char *parameter, struc
     }
     struct gs_causal_gate *gate = gs_gateway_causal_gate(request->context->gateway);
     error = gs_causal_gate_await(gate, &follow->since->cut, wait_ms, request->context->waits_max, &fault->lag);
+    if (error == GS_EBUSY && gs_cursor_is_lost(follow->since, request->context->gateway)) {
+        return gs_problem_set(&fault->problem, GS_EGONE, parameter,
+                              "it stands for events that were lost with a region's disk: read the states, and go on "
+                              "from \"now\"");
+    }
     if (error == GS_EBUSY) {
         fault->has_lag = true;
         return gs_problem_set(&fault->problem, GS_HTTP_ENOTCAUGHTUP, parameter,

@@ -21,7 +21,7 @@ struct gs_feed_follow {
 };
 
 /* Reads where to begin: a cursor of any region, "now", or nothing. Waits, as long as `Causal-Wait` says, until this
- * region has what the cursor stands for. GS_EINVAL, GS_HTTP_ENOTCAUGHTUP, GS_ENOMEM. */
+ * region has what the cursor stands for. GS_EINVAL, GS_HTTP_ENOTCAUGHTUP, GS_EGONE (it never will), GS_ENOMEM. */
 int gs_feed_follow_open(struct gs_feed_follow *follow, struct gs_slice since, const char *parameter,
                         struct gs_http_fault *fault);
 void gs_feed_follow_close(struct gs_feed_follow *follow);
