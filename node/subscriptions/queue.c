@@ -89,6 +89,16 @@ static bool is_wanted(const struct gs_queue *queue, const struct gs_reach *reach
            gs_queue_settings_want(&queue->settings, &record->events[event]);
 }
 
+static int skip_gone(struct gs_queue *queue) {
+    uint64_t gone = queue->reach.gone;
+    int error =
+        gs_reach_skip_gone(&queue->reach, queue->settings.types, queue->settings.type_count, queue->past.reader);
+    if (queue->reach.gone != gone) { /* they may have been counted */
+        memset(&queue->ahead, 0, sizeof queue->ahead);
+    }
+    return error;
+}
+
 int gs_queue_next(struct gs_queue *queue, struct gs_past_record **ret_record) {
     struct gs_reach *reach = &queue->reach;
     const uint64_t end_ms = gs_mono_ms() + LOOK_MS;
@@ -96,8 +106,11 @@ int gs_queue_next(struct gs_queue *queue, struct gs_past_record **ret_record) {
         struct gs_past_record *record = NULL;
         int error = get_record(queue, reach->position, &record);
         if (error == GS_ENOTFOUND) {
-            error = gs_reach_skip_gone(reach, queue->past.reader);
-            error = error == 0 ? get_record(queue, reach->position, &record) : error;
+            error = skip_gone(queue);
+            if (error != 0) {
+                return error;
+            }
+            continue;
         }
         for (; error == 0 && reach->event < record->head.count; reach->event++) {
             if (is_wanted(queue, reach, record, reach->event)) {
@@ -107,7 +120,7 @@ int gs_queue_next(struct gs_queue *queue, struct gs_past_record **ret_record) {
             error = gs_reach_pass(reach, &record->head.origin, record->events[reach->event].seq);
         }
         if (error != 0) {
-            return error == GS_ENOTFOUND ? GS_ECORRUPT : error;
+            return error;
         }
         reach->position++;
         reach->event = 0;
@@ -191,8 +204,7 @@ static void count_record(struct gs_queue *queue, const struct gs_past_record *re
 int gs_queue_count(struct gs_queue *queue) {
     const struct gs_reach *reach = &queue->reach;
     struct gs_past_record *record = NULL;
-    int error = gs_reach_skip_gone(&queue->reach, queue->past.reader);
-    error = error == 0 && queue->work.count == 0 ? gs_queue_next(queue, &record) : error;
+    int error = queue->work.count == 0 ? gs_queue_next(queue, &record) : 0;
     uint64_t since_ms = queue->work.count > 0 ? queue->work.items[0].written_ms
                         : error == 0          ? gs_hlc_ms(record->events[reach->event].clock)
                                               : 0;
@@ -208,6 +220,10 @@ int gs_queue_count(struct gs_queue *queue) {
         error = get_record(queue, queue->ahead.position, &record);
         if (error == 0) {
             count_record(queue, record);
+        } else if (error == GS_ENOTFOUND) { /* forgotten */
+            queue->ahead.position++;
+            queue->ahead.event = 0;
+            error = 0;
         }
     }
     queue->lag = (struct gs_queue_lag){.events = queue->work.count + queue->ahead.events,

@@ -29,11 +29,14 @@ bool gs_reach_is_cursor(struct gs_slice text);
 void gs_reach_write(const struct gs_reach *reach, const struct gs_cursor_log *log, struct gs_buffer *out);
 
 /* Moves to "start", "now" (behind all that is indexed) or a cursor of any region; nothing of `reach` counts any more.
- * Where the log begins later, what is missing is counted in `gone`. GS_EINVAL (no cursor, or one behind the log's end),
+ * "start" is where the log is whole from. GS_EINVAL (no cursor, or one behind the log's end),
  * GS_EIO, GS_ECORRUPT, GS_ENOMEM. */
 int gs_reach_move(struct gs_reach *reach, struct gs_slice to, const struct gs_cursor_log *log,
                   struct gs_history_reader *reader);
-/* The log may have lost its oldest records since. Errors as above. */
-int gs_reach_skip_gone(struct gs_reach *reach, struct gs_history_reader *reader);
+/* The record to read next is missing: moves to the next one that is left. Records go by their types (base.h); those
+ * that are skipped count in `gone` unless they surely had nothing of `types` (none: all). GS_ECORRUPT: none may be
+ * missing there; GS_EIO, GS_ENOMEM. */
+int gs_reach_skip_gone(struct gs_reach *reach, const struct gs_slice *types, uint32_t type_count,
+                       struct gs_history_reader *reader);
 
 #endif

@@ -146,8 +146,14 @@ static int take_now(struct gs_queue_call *call, uint32_t limit, struct taken *ta
     struct gs_choice choice = {.now_ms = gs_wall_ms(), .limit = limit, .chosen = malloc(limit * sizeof *choice.chosen)};
     struct gs_queue *queue = NULL;
     int error = choice.chosen == NULL ? GS_ENOMEM : gs_queue_call_enter(call, &queue);
+    size_t length = call->out->length;
     if (error == 0 && (error = take_from(call, queue, &choice, taken)) != 0) {
-        gs_queue_forget(queue); /* what nobody was given is still to come */
+        gs_queue_forget(queue);      /* what nobody was given is still to come */
+        if (error == GS_ENOTFOUND) { /* the log has forgotten an event under way: memory is made anew without it */
+            call->out->length = length;
+            *taken = (struct taken){.news = taken->news};
+            error = 0;
+        }
     }
     if (queue != NULL) {
         gs_queues_leave(call->queues, queue);

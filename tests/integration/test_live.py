@@ -580,7 +580,14 @@ class Truncated(Live):
         socket = self.connect("combat/*")
         old = self.snapshot(socket)["cursor"]
         socket.close()
-        for _ in range(70):
+        for name, types, ack in (("mail", ["player"], 60), ("both", ["player", "combat"], 60),
+                                 ("fights", ["combat"], 1)):
+            self.node.call("PUT", f"/subscriptions/{name}", {"types": types, "ackSeconds": ack})
+        for n in range(70):
+            if n % 10 == 5:
+                self.write("player/a")
+            if n == 1:  # by a worker that dies
+                self.assertTrue(self.take("fights")["events"])
             self.node.call("POST", "/events", {"events": [
                 {"aggregateType": "combat", "aggregateId": "a", "eventType": "test", **increment("/n")}] * 10})
         wait_for("old events are gone", lambda: self.node.call("GET", "/events/combat/a").json.get("gone", 0) > 0, 70)
@@ -588,6 +595,24 @@ class Truncated(Live):
         self.assertEqual(socket.receive(), {"reset": {"id": "s", "reason": "history_gone"}})
         self.assertEqual(self.snapshot(socket)["items"][0]["state"], {"n": 700})
         self.silence(socket, "combat/b")
+        self.check_subscriptions(old)
+
+    def take(self, name):
+        answer = self.node.call("POST", f"/subscriptions/{name}/take", {"limit": 1000, "waitMs": 10000})
+        self.assertEqual(answer.status, 200, answer)
+        return answer.json
+
+    def check_subscriptions(self, old):
+        """Events of a type that is kept are still to be worked on, between those that are gone."""
+        self.node.call("PUT", "/subscriptions/late", {"types": ["player"], "from": old})
+        for name in ("mail", "late", "both"):
+            versions = []
+            while len(versions) < 7 and (taken := self.take(name))["events"]:
+                versions += [event["version"] for event in taken["events"] if event["aggregateType"] == "player"]
+                self.node.call("POST", f"/subscriptions/{name}/done", {"lease": taken["lease"]})
+            self.assertEqual(versions, list(range(1, 8)), name)
+            self.assertEqual(self.node.call("GET", f"/subscriptions/{name}").json["gone"] > 0, name == "both", name)
+        self.assertTrue(self.take("fights")["events"])
 
 
 if __name__ == "__main__":
