@@ -53,7 +53,8 @@ static int wait_for_events(struct gs_feed_follow *follow, uint64_t until_ms, str
     for (uint64_t now = gs_mono_ms(); error == 0 && follow->feed.shown == 0 && now < until_ms && !gs_news_is_shut(news);
          now = gs_mono_ms()) {
         uint64_t left = until_ms - now;
-        if (gs_feed_follow_await(follow, left < CHECK_MS ? (uint32_t)left : CHECK_MS)) {
+        bool more = follow->feed.place.position <= follow->last; /* a look ends after so many records */
+        if (more || gs_feed_follow_await(follow, left < CHECK_MS ? (uint32_t)left : CHECK_MS)) {
             error = look_once(follow, out, fault);
         }
         if (error == 0 && !follow->request->context->auth_off && !gs_http_session_still_good(follow->request)) {
