@@ -276,6 +276,29 @@ class Regions(unittest.TestCase):
         for region in others:
             self.assertEqual(node.states("player"), cluster[region].states("player"))
 
+    def test_a_home_moves_without_its_state(self):
+        """Where the aggregate is out of memory, and nothing else waits there for what is read."""
+        cluster = self.start()
+        small, roomy = cluster[EU], cluster[US]
+        cluster["ap-south"].start()
+        self.assertEqual(small.call("PUT", "/schema/sword", {"writes": "home"}).status, 200)
+        wait_for("it is agreed", lambda: all(b'"agreed":true' in node.call("GET", "/schema/sword").body
+                                             for node in cluster))
+        ops, wait = {"ops": [{"op": "increment", "path": "/n", "by": 1}]}, {"Wait": "10000"}
+        for name in ("moves", "stays"):
+            self.assertEqual(small.call("PATCH", "/state/sword/" + name, ops, wait).status, 200)
+        cluster.wait_converged()
+        self.assertEqual(small.call("GET", "/state/sword/moves").json["home"], {"region": EU})  # its view stays
+        fill(small)
+        wait_cold(small)
+        self.assertEqual(small.call("GET", "/state/sword/stays?newest=true").status, 200)
+        refused = {"ops": [{"op": "require", "path": "/n", "min": 9}, *ops["ops"]]}  # the home moves, and nothing else
+        self.assertEqual(roomy.call("PATCH", "/state/sword/moves", refused, wait).status, 422)
+        cluster.wait_converged()
+        self.assertEqual(small.call("GET", "/state/sword/moves").json["home"], {"region": US})
+        wait_for("the loads are counted", lambda: metric(small, "gs_cold_loads_total") > 1)
+        self.assertEqual(metric(small, "gs_cold_loads_blocking_total"), 0)
+
     def test_regions(self):
         cluster = self.start()
         small, roomy = cluster[EU], cluster[US]

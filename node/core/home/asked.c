@@ -73,9 +73,9 @@ int gs_homes_notice(struct gs_core *core, const struct gs_cell *record, const st
         }
     }
     core->homes.serve = true;
-    /* What the aggregate shows has its home in it. A group holds only what is in memory. */
+    /* What the aggregate shows has its home in it. Its view may be cached though its state has left. */
     struct gs_cell *shown = gs_cell_find(core, type, gs_cell_id(record));
-    if (error == 0 && shown != NULL && shown->aggregate != NULL) {
+    if (error == 0 && shown != NULL) {
         gs_cell_drop_view(core, shown);
         error = gs_group_touch(core, shown);
     }

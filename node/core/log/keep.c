@@ -167,7 +167,8 @@ static int add_states(struct gs_core *core, struct gs_keep *keep, uint32_t most)
 }
 
 void gs_keep_note_far(struct gs_core *core, struct gs_cell *cell) {
-    if (is_far(core, cell) && !waits(core, cell) && core->far_count < GS_KEEP_STATES) {
+    /* A group touches one that is out of memory, too, when its home moves. */
+    if (cell->warm != NULL && is_far(core, cell) && !waits(core, cell) && core->far_count < GS_KEEP_STATES) {
         for (uint32_t i = core->far_count; i-- > 0;) {
             if (core->far[i] == cell) {
                 return;

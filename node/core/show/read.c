@@ -98,10 +98,10 @@ static int read_entries(struct gs_core *core, struct gs_command *command, struct
 
 int gs_read_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     int lost = 0;
-    if (gs_home_holds_read(core, command, update, &lost)) {
+    if (gs_cold_holds_keys(core, command, update, &lost) || lost != 0) { /* first: it brings the home, too */
         return lost;
     }
-    if (gs_cold_holds_keys(core, command, update, &lost) || lost != 0) {
+    if (gs_home_holds_read(core, command, update, &lost)) {
         return lost;
     }
     size_t size = command->key_count * sizeof(struct gs_view *);
