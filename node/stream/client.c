@@ -135,7 +135,9 @@ static int reach_back(struct gs_hub *hub, struct gs_subscription *subscription, 
     if (position > floor) {
         return 0;
     }
-    if (floor - position >= GS_PAST_RECORDS_READ || position <= hub->past.refused) {
+    if (position <= hub->tail.base) {
+        gs_subscription_reset(subscription, "history_gone");
+    } else if (floor - position >= GS_PAST_RECORDS_READ || position <= hub->past.refused) {
         gs_subscription_reset(subscription, "too_long_ago");
     } else if (hub->past.position == 0 && position < hub->past.wanted) {
         hub->past.wanted = position;

@@ -155,10 +155,16 @@ static int move_head(struct gs_hub *hub) {
     return 0;
 }
 
-/* Nothing is known of what was before the end of the log. */
-static int begin(struct gs_hub *hub) {
+/* Who still needs older records asks for them again. */
+static void end_past(struct gs_hub *hub) {
     gs_recent_close(&hub->past.recent);
     hub->past.position = 0;
+    hub->past.wanted = UINT64_MAX;
+}
+
+/* Nothing is known of what was before the end of the log. */
+static int begin(struct gs_hub *hub) {
+    end_past(hub);
     gs_recent_begin(&hub->recent, hub->tail.position);
     return move_head(hub);
 }
@@ -208,13 +214,15 @@ static int read_past(struct gs_hub *hub) {
         hub->past.recent.step = UINT64_MAX;
         memcpy(hub->past.recent.secret, hub->recent.secret, sizeof hub->recent.secret);
     }
+    if (hub->past.position < hub->tail.base) { /* the log has been cut meanwhile */
+        end_past(hub);
+        return 0;
+    }
     uint64_t last = hub->past.last < hub->tail.indexed ? hub->past.last : hub->tail.indexed;
     int error = gs_tail_read_past(&hub->tail, &hub->past.recent, &hub->past.position, last);
     if (hub->past.recent.count + hub->recent.count > GS_RECENT_MAX) {
-        gs_recent_close(&hub->past.recent);
         hub->past.refused = hub->past.wanted;
-        hub->past.position = 0;
-        hub->past.wanted = UINT64_MAX;
+        end_past(hub);
     } else if (error == 0 && hub->past.position >= hub->past.last) {
         error = gs_recent_join(&hub->recent, &hub->past.recent);
         hub->past.position = 0;

@@ -105,6 +105,7 @@ if get_option('b_sanitize') == 'none'
     ['allocations', files('test_allocations.py'), [count_allocations], 120],
     ['clocks', files('test_clocks.py'), [], 240],
     ['live_long_sleep', files('test_live_long_sleep.py'), [], 120],
+    ['live_overslept', files('test_live_overslept.py'), [], 240],
     ['alerts_of_troubles', files('test_alerts.py'), [], 400],
     ['released', files('test_released.py'), [], 120],
     ['wan', files('test_wan.py'), [wan_router], 300],
