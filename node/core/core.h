@@ -292,6 +292,7 @@ struct gs_core_dial {
 struct gs_core_publish {
     struct gs_view *view; /* a reference; NULL: forget the view of the aggregate named by key */
     struct gs_slice key;  /* "type/id", borrowed until the next step */
+    bool is_volatile;     /* it has changed, and no record says so */
 };
 
 /* What a step asks for. Zero-initialise once; gs_core_step appends; the shell carries out `publishes` first, then the

@@ -47,7 +47,7 @@ static bool publish(struct gs_node *node, const struct gs_update *update, bool s
             gs_view_cache_put(cache, update->publishes[i].view);
         } else {
             gs_view_cache_forget(cache, update->publishes[i].key);
-            if (!stored) {
+            if (!stored || update->publishes[i].is_volatile) {
                 gs_news_name(news, update->publishes[i].key);
                 changed = true;
             }

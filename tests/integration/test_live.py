@@ -186,6 +186,29 @@ class Changes(Live):
         gone = self.change(socket)
         self.assertEqual((gone["aggregateType"], gone["aggregateId"], gone["deleted"]), ("position", "b", True))
 
+    def test_volatile_ends_beside_commits(self):
+        """An end that falls into the same step as a commit is in no record of the log."""
+        self.node.call("PUT", "/schema/spark", {"fields": {}, "lifetime": {"kind": "volatile", "ttlSeconds": 1}})
+        socket, over = self.connect("spark/*"), threading.Event()
+        self.snapshot(socket)
+
+        def commit():
+            client = self.node.client()
+            while not over.is_set():
+                client.call("PATCH", "/state/anvil/a", increment())
+            client.close()
+        writer = threading.Thread(target=commit)
+        writer.start()
+        self.addCleanup(writer.join)
+        self.addCleanup(over.set)
+        burning = {f"s{i}" for i in range(200)}
+        for id in burning:
+            self.write("spark/" + id, {"x": 1}, method="PUT")
+            time.sleep(0.003)  # each ends in a step of its own
+        while burning:
+            change = self.change(socket)
+            burning -= {change["aggregateId"]} if change.get("deleted") else set()
+
     def test_volatile_for_all(self):
         """A volatile change is told to all who listen at once, not to one after the other."""
         self.node.call("PUT", "/schema/ball", {"fields": {}, "lifetime": {"kind": "volatile", "ttlSeconds": 600}})

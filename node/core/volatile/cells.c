@@ -98,7 +98,11 @@ static void count_bytes(struct gs_volatile *all, struct gs_volatile_cell *cell) 
 /* Request threads forget what they have of it. Also where they have nothing: whoever follows it hears of it by this. */
 static int unpublish(struct gs_volatile_cell *cell, struct gs_update *update) {
     cell->published = false;
-    return gs_update_publish(update, NULL, cell->entry.key);
+    int error = gs_update_publish(update, NULL, cell->entry.key);
+    if (error == 0) {
+        update->publishes[update->publish_count - 1].is_volatile = true;
+    }
+    return error;
 }
 
 static struct gs_volatile_cell *add_cell(struct gs_volatile *all, struct gs_slice type, struct gs_slice id,
