@@ -89,8 +89,9 @@ static int write_event(const struct gs_compensation *compensation, const struct 
 
 /* True if it may go another time: what is wrong is not the event. */
 static bool may_pass(int error) {
-    static const int passing[] = {GS_ENOMEM, GS_EOVERLOADED, GS_ESTORE,    GS_EIO,      GS_EBUSY,
-                                  GS_ECLOCK, GS_EUNCERTAIN,  GS_ESHUTDOWN, GS_ERETIRED, GS_EVERSIONCONFLICT};
+    static const int passing[] = {GS_ENOMEM,   GS_EOVERLOADED,      GS_ESTORE,     GS_EIO,
+                                  GS_EBUSY,    GS_ECLOCK,           GS_EUNCERTAIN, GS_ESHUTDOWN,
+                                  GS_ERETIRED, GS_EVERSIONCONFLICT, GS_EHOME};
     bool found = false;
     for (size_t i = 0; i < sizeof passing / sizeof passing[0]; i++) {
         found = found || error == passing[i];

@@ -273,6 +273,29 @@ class Apart(Homes):
             self.assertNotIn("changes", less)
         self.assertEqual(self.cluster[US].state("sword/a"), {"uses": 1, "owner": "bob"})
 
+    def test_taken_back_when_the_home_is_back(self):
+        """A sale that breaks a rule together with another region's has also changed what is now out of reach."""
+        eu, us, network = self.cluster[EU], self.cluster[US], self.cluster.network
+        eu.call("PUT", "/schema/offer", {"fields": {"/buyer": {"type": "register", "immutable": True}},
+                                         "onRemoteBreach": "compensate"})
+        self.write(US, "a")
+        self.cluster.wait_converged()
+        network.isolate(EU)
+        self.assertEqual(eu.call("PUT", "/state/offer/o", {"buyer": "ada"}).status, 201)
+        time.sleep(0.01)  # the other sale is the later one
+        self.assertEqual(us.call("POST", "/events", {"eventType": "sale", "changes": [
+            {"aggregateType": "offer", "aggregateId": "o", "ops": [{"op": "set", "path": "/buyer", "value": "bob"}]},
+            {"aggregateType": "sword", "aggregateId": "a", "ops": [{"op": "increment", "path": "/uses", "by": 10}]}]}
+        ).status, 201)
+        self.write(AP, "a", Wait="10000")
+        network.link(US, AP).cut()
+        for other in (US, AP):
+            network.link(EU, other).heal()
+        wait_for("it has been tried", lambda: self.metrics(US)["gs_homes_refused_total"] > 0, 60)
+        network.heal()
+        [verdict] = wait_for("a verdict", lambda: us.call("GET", "/violations").json["items"], 60)
+        self.assertEqual((verdict["done"], us.state("sword/a")), ("compensated", {"uses": 2}), verdict)
+
     def test_the_newest(self):
         """What the home has written, though it has not arrived by itself."""
         self.write(EU, "a")
