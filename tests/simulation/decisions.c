@@ -143,7 +143,25 @@ bool sim_forks_done(const struct sim_world *world) {
     return world->decisions.command == NULL;
 }
 
-/* What is to be imported is on the disk before the log is cut; a crash between the two does it all again. */
+/* Told by the type that make_decision gives its event, which the product does not look at. */
+static bool holds_decision(const struct sim_record *record) {
+    struct gs_record parts;
+    struct gs_batch_head head;
+    struct gs_arena arena = {0};
+    struct gs_event *events = NULL;
+    bool holds = false;
+    if (gs_record_parse(gs_slice_make(record->bytes, record->length), &parts) == 0 &&
+        gs_batch_parse_head(parts.batch.bytes, parts.batch.length, &head) == 0 &&
+        gs_batch_decode(&head, &arena, &events) == 0) {
+        for (uint32_t i = 0; i < head.count; i++) {
+            holds = holds || gs_slice_is(events[i].event_type, "gs.fork.decided");
+        }
+    }
+    gs_arena_close(&arena);
+    return holds;
+}
+
+/* A decision stays when its event goes. Its first note is seldom lost, so nothing else would miss this one soon. */
 static void keep_decision(struct sim_world *world, struct sim_node *node, const struct sim_record *record) {
     struct gs_core_note note = {0};
     bool found = false;
@@ -152,10 +170,13 @@ static void keep_decision(struct sim_world *world, struct sim_node *node, const 
     }
     if (found) {
         sim_disk_note(world, &node->disk, &note);
+    } else if (holds_decision(record)) {
+        sim_fail(world, "node %u cuts a decision out of its log, and keeps no note of it", node->index);
     }
     gs_buffer_close(&note.bytes);
 }
 
+/* What is to be imported is on the disk before the log is cut; a crash between the two does it all again. */
 void sim_node_cut(struct sim_world *world, struct sim_node *node, const struct gs_cut *cut) {
     struct gs_cut_walk walk;
     struct sim_disk kept = {0};
