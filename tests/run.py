@@ -51,8 +51,9 @@ class Kind(NamedTuple):
     patience: int
 
 
-# Instrumented code compiles in less than half the time so, and reports still name their lines.
-SANITIZED = ["-Db_lundef=false", "-Dc_args=-O1 -g1"]
+# Instrumented code compiles in less than half the time so, and reports still name their lines. It draws false warnings
+# from GCC: the plain build is the judge of these.
+SANITIZED = ["-Db_lundef=false", "-Dwerror=false", "-Dc_args=-O1 -g1"]
 KINDS = {
     "plain": Kind([], 3),
     "asan": Kind(["-Db_sanitize=address,undefined", *SANITIZED], 6),
