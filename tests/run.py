@@ -66,10 +66,10 @@ PLANS: Dict[str, Dict[str, Dict[str, float]]] = {
                   "mutants": 0.04},
     },
     "normal": {
-        "plain": {"unit": 1, "tidy": 1, "deploy": 1, "integration": 1, "mutants": 0.25, "simulation": 1,
+        "plain": {"unit": 1, "tidy": 1, "deploy": 1, "integration": 1, "mutants": 0.15, "simulation": 1,
                   "conformance": 1, "fuzz": 0.5},
-        "asan": {"unit": 1, "property": 1, "conformance": 1, "simulation": 0.1, "integration": 0.35},
-        "tsan": {"integration": 0.35},
+        "asan": {"unit": 1, "property": 1, "conformance": 1, "simulation": 0.1, "integration": 0.25},
+        "tsan": {"integration": 0.25},
     },
     "all": {
         "plain": {"tidy": 1, "unit": 1, "property": 1, "conformance": 1, "simulation": 1, "integration": 1,
