@@ -118,14 +118,17 @@ class Books(unittest.TestCase):
         cluster.wait_converged()
         find = "SELECT region, state, address, head_seq, octet_length(public_key), vector->>'us-east', " \
                "last_seen > now() - interval '1 minute' FROM peers"
-        seq = str(eu.status()["vector"]["us-east"])
         address = eu.peer("us-east")["address"]
-        wait_for(lambda: self.rows(eu, find),
-                 lambda: self.rows(eu, find) == [["us-east", "alive", address, seq, "32", seq, "t"]])
+
+        def heard():
+            """A region writes events of its own, too, at any time."""
+            seq = str(eu.status()["vector"]["us-east"])
+            return [seq, "32", seq, "t"]
+        wait_for(lambda: self.rows(eu, find), lambda: self.rows(eu, find) == [["us-east", "alive", address, *heard()]])
         us.kill()
         wait_for(lambda: self.rows(eu, find), lambda: self.rows(eu, find)[0][1] != "alive")
         row = self.rows(eu, find)[0]
-        self.assertEqual((row[3:], row[2] != ""), ([seq, "32", seq, "t"], True))
+        self.assertEqual((row[3:], row[2] != ""), (heard(), True))
 
     def test_audit(self):
         """In the table; while PostgreSQL is away entries wait, neither reads nor refusals do; each counts once."""

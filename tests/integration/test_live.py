@@ -377,7 +377,8 @@ class Resume(Live):
         self.snapshot(socket)
         other.kill()
         self.write("player/bob")
-        cursor = self.change(socket)["cursor"]
+        self.change(socket)  # its cursor may stand before it, while the log is ahead of its index
+        cursor = self.snapshot(self.connect("player/bob"))["cursor"]
         other.start()
         late = self.connect("player/bob", node=other, since=cursor)
         wait_for("it has caught up", lambda: other.state("player/bob") == {"gold": 2})

@@ -215,6 +215,9 @@ static int command_fault(struct gs_gateway *gateway, const struct gs_command *co
 void gs_gateway_call(struct gs_gateway *gateway, struct gs_command *command) {
     pthread_mutex_lock(&gateway->lock);
     int error = command_fault(gateway, command);
+    if (command->kind == GS_COMMAND_HOME) { /* the other regions never agree to homes here, and would bar every move */
+        command->list_after.length = 0;
+    }
     if (error != 0) {
         command->error = error;
     } else if (command->kind == GS_COMMAND_REWRITE) {
