@@ -176,7 +176,8 @@ class Worker:
     """One copy of the sources with a build of its own."""
 
     def __init__(self, root, files, folder, checks, sound_s):
-        self.source, self.build = folder / "source", folder / "build"
+        self.source = folder / "source"
+        self.build = self.source / "build"  # the compiler is given the paths of the usual build, which ccache knows
         self.sound_s = sound_s  # {check: how long it took without a mistake}, shared by all workers
         self.targets = all_targets(checks)
         for name in files:
