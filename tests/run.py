@@ -66,10 +66,10 @@ PLANS: Dict[str, Dict[str, Dict[str, float]]] = {
                   "mutants": 0.04},
     },
     "normal": {
-        "plain": {"unit": 1, "tidy": 1, "deploy": 1, "integration": 1, "mutants": 0.15, "simulation": 1,
-                  "conformance": 1, "fuzz": 0.5},
-        "asan": {"unit": 1, "property": 1, "conformance": 1, "simulation": 0.1, "integration": 0.25},
-        "tsan": {"integration": 0.25},
+        "plain": {"unit": 1, "tidy": 1, "deploy": 1, "integration": 1, "mutants": 0.1, "simulation": 0.5,
+                  "conformance": 1, "fuzz": 0.3},
+        "asan": {"unit": 1, "property": 0.5, "conformance": 1, "simulation": 0.1, "integration": 0.2},
+        "tsan": {"integration": 0.2},
     },
     "all": {
         "plain": {"tidy": 1, "unit": 1, "property": 1, "conformance": 1, "simulation": 1, "integration": 1,
@@ -82,6 +82,7 @@ THINNED = {"integration"}
 WAITING = {"integration", "deploy"}  # suites whose tests leave most of a core to others
 REPEATED_MAX = 3  # more failures than this are no accident
 SEEDS_APART = 1_000_000
+ANALYZED_PART = 0.2  # of the C files that the last commits have left alone
 
 
 def after(words: List[str], option: str) -> int:
@@ -99,6 +100,9 @@ DRAWS: Dict[str, Callable[[List[str], int, float], List[str]]] = {
         "--first", str(seed * SEEDS_APART + after(words, "--first")), *scaled(words, "--seeds", part)],
     "harness.py": lambda words, seed, part: ["--seed", str(seed * SEEDS_APART), *scaled(words, "--programs", part)],
     "test_linearizable.py": lambda words, seed, part: [str(seed)],
+    "test_replay.py": lambda words, seed, part: ["--short"],
+    "test_dashboard.py": lambda words, seed, part: [str(seed)],
+    "tidy/lint.py": lambda words, seed, part: ["--seed", str(seed), "--part", str(ANALYZED_PART)],
     "kill_points.py": lambda words, seed, part: ["--seed", str(seed)],
     "mutants.py": lambda words, seed, part: ["--seed", str(seed), "--part", str(part)],
     "fuzz/run.sh": lambda words, seed, part: [

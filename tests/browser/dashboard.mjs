@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { chromium } from "playwright-core";
 
-const { node, open, token, reader, watcher: watcherToken, shots } = JSON.parse(process.argv[2]);
+const { node, open, token, reader, watcher: watcherToken, shots, pairs } = JSON.parse(process.argv[2]);
 const axe = readFileSync(new URL("node_modules/axe-core/axe.min.js", import.meta.url), "utf8");
 const answers = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
 /** Each with what it says once all of it is there. */
@@ -346,7 +346,8 @@ async function look(page, name, width = 1280, colorScheme = "light") {
 }
 
 async function everybody() {
-  for (const [width, colorScheme] of [[1280, "light"], [1280, "dark"], [390, "light"], [390, "dark"]]) {
+  const looks = [[[1280, "light"], [390, "dark"]], [[1280, "dark"], [390, "light"]]];
+  for (const [width, colorScheme] of pairs.flatMap((half) => looks[half])) {
     const page = await visit(`${node}/#token=${token}`, { viewport: { width, height: width > 400 ? 900 : 844 }, colorScheme, bypassCSP: true, reducedMotion: "reduce" });
     await page.addScriptTag({ content: axe });
     for (const [path, text] of Object.entries(PAGES)) {

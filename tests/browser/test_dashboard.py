@@ -1,6 +1,7 @@
 """The dashboard: its sources pass tsc and eslint, and in a browser it shows a live cluster, lets one go back in time,
-and is for everybody.   usage: test_dashboard.py GLOBALSTATE PAGE FOLDER
+and is for everybody.   usage: test_dashboard.py GLOBALSTATE PAGE FOLDER [SEED]
 
+With a SEED each page is seen in both widths and both colours, but only in two of their four pairs.
 Installs what package-lock.json names into FOLDER (once: until the lock changes). Pictures go to FOLDER/shots."""
 import json, os, shutil, subprocess, sys, threading, time
 
@@ -96,6 +97,7 @@ def main():
         try:
             lasting = {"exp": int(time.time()) + 3600}
             question = {"node": f"http://127.0.0.1:{cluster['eu-west'].http_port}", "shots": shots,
+                        "pairs": [int(sys.argv[4]) % 2] if len(sys.argv) > 4 else [0, 1],
                         "open": f"http://127.0.0.1:{alone['alone'].http_port}", "token": token(**lasting),
                         "reader": token("reader", "state:read", **lasting),
                         "watcher": token("watcher", "state:read sync:read", **lasting)}

@@ -39,12 +39,6 @@ atexit.register(_end_all)
 signal.signal(signal.SIGTERM, lambda *_: os._exit(_end_all() or 143))
 
 
-def is_sanitized(program):
-    with open(program, "rb") as file:
-        code = file.read()
-    return b"__asan_init" in code or b"__tsan_init" in code
-
-
 def wait_for(what, condition, seconds=READY_SECONDS, every=0.05):
     """The first true value of `condition()`; an AssertionError that says `what` when the time is up."""
     end = time.monotonic() + seconds

@@ -4,10 +4,10 @@ Needs root and a mount namespace of its own; where there is none the tests are s
 """
 import os, re, shlex, shutil, subprocess, sys, tempfile, time, unittest
 
-from cluster import Cluster, is_sanitized, wait_for
+from cluster import Cluster, wait_for
 
 PROGRAM, FAIL_FSYNC = (os.path.abspath(path) for path in (sys.argv.pop(1), sys.argv.pop(1)))
-SANITIZED = is_sanitized(PROGRAM)
+SANITIZED = b"__asan_init" in open(PROGRAM, "rb").read() or b"__tsan_init" in open(PROGRAM, "rb").read()
 
 # The node's data folder is a small file system that only the node sees.
 WRAPPER = """#!/bin/sh

@@ -1,13 +1,15 @@
 """The battle trace through three regions with `globalstate replay`, and every value of it in every region.
 
-usage: test_replay.py GLOBALSTATE DATA      DATA: the folder with battles.jsonl.gz and battles.expected.json.gz
+usage: test_replay.py GLOBALSTATE DATA [--short]
+DATA: the folder with battles.jsonl.gz and battles.expected.json.gz. --short: event by event only its beginning.
 """
 import concurrent.futures, json, os, sys, time, unittest
 
 import expected
-from cluster import Cluster, is_sanitized, wait_for
+from cluster import Cluster, wait_for
 
 PROGRAM, DATA = sys.argv.pop(1), sys.argv.pop(1)
+SHORT = "--short" in sys.argv
 TRACE = os.path.join(DATA, "battles.jsonl.gz")
 EVENTS = 67405
 TYPES = ("combat", "player", "guild", "world")
@@ -63,12 +65,12 @@ class Replay(unittest.TestCase):
         """--retry resends what a dead node did not answer; all of it counts once."""
         wanted = expected.read_expected(os.path.join(DATA, "battles.expected.json.gz"))
         events, before_kill = EVENTS, 2000
-        if is_sanitized(PROGRAM):  # the rest shows it the same ways through the code, for minutes
-            events, before_kill = 9000, 300
+        if SHORT:
+            events, before_kill = 12000, 300
             wanted = expected.limited(expected.read_trace(TRACE, events))
         with Cluster(PROGRAM) as cluster, concurrent.futures.ThreadPoolExecutor(1) as pool:
             cluster.wait_linked()
-            replay = pool.submit(self.replay, cluster, "--retry", "--json", "--limit", str(events))  # one event a request
+            replay = pool.submit(self.replay, cluster, "--retry", "--json", "--limit", str(events))  # one by one
             for region in ("us-east", "eu-west"):
                 wait_for("events", lambda: replay.done() or self.written(cluster[region]) > before_kill, seconds=180)
                 self.assertFalse(replay.done(), replay.done() and f"ended before the kill: {replay.result()}")
@@ -111,4 +113,4 @@ class Replay(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    unittest.main(argv=[word for word in sys.argv if word != "--short"])

@@ -1,12 +1,15 @@
 #!/usr/bin/env python3
 """Runs the linters on the sources that are newer than they are.
 
-usage: lint.py [--build DIR] [FILE…]
+usage: lint.py [--build DIR] [--part P --seed N] [FILE…]
 
 C passes clang-tidy (.clang-tidy names its checks), shell shellcheck, Python flake8, and mypy --strict where it is no
 test. Without FILE: every source that older.txt does not name. What passed once is remembered in DIR, a configured build
 (default: build), until the file or a header of it changes. Exit 0 when nothing was found, 1 when something was, 2 when
 it cannot look.
+
+Nine tenths of the time go to clang-tidy's analyzer, which follows paths. With --part it looks at the files that are not
+committed or that the last commits changed, and at that part of the others; all other checks look at every file.
 """
 import argparse
 import collections
@@ -14,6 +17,7 @@ import concurrent.futures
 import hashlib
 import json
 import os
+import random
 import re
 import shutil
 import subprocess
@@ -27,6 +31,7 @@ ROOT = os.path.normpath(os.path.join(HERE, "..", ".."))
 PYTHON_COLUMNS = 120
 # The analyzer looks at a third of the paths that it would take by itself: a file costs one second, not four.
 ANALYZER = ["-Xclang", "-analyzer-config", "-Xclang", "max-nodes=75000"]
+RECENT_COMMITS = 30
 PROGRAMS = ("clang-tidy", "shellcheck", "flake8", "mypy")
 # Tests need no types; the tools that run them have some.
 TYPED = re.compile(r"(?!tests/)|tests/run\.py|tests/tidy/lint\.py|tests/economy/")
@@ -62,6 +67,28 @@ def is_shell(root: str, path: str) -> bool:
         return path.endswith(".sh")
     with open(os.path.join(root, path), "rb") as file:
         return re.match(rb"#!.*sh\b", file.readline(80)) is not None
+
+
+def recent_files() -> Optional[Set[str]]:
+    """None where git cannot tell."""
+    names: Set[str] = set()
+    for words in (["diff", "--name-only", f"HEAD~{RECENT_COMMITS}"], ["ls-files", "--others", "--exclude-standard"]):
+        done = subprocess.run(["git", "-c", "safe.directory=*", *words], cwd=ROOT, capture_output=True, text=True,
+                              check=False)
+        if done.returncode != 0:
+            return None
+        names.update(done.stdout.splitlines())
+    return names
+
+
+def spared_files(files: Sequence[str], recent: Optional[Set[str]], part: float, seed: int) -> Set[str]:
+    """Those that the analyzer leaves out this time."""
+    others = [] if recent is None else [path for path in files if path not in recent]
+    return set(random.Random(seed).sample(others, round(len(others) * (1 - part))))
+
+
+def without_analyzer(job: Job) -> Job:
+    return Job([job.command[0], "--checks=-clang-analyzer-*", *job.command[1:]], job.files, digest(job.key, "spared"))
 
 
 def digest(*parts: str) -> str:
@@ -164,6 +191,8 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("files", nargs="*", metavar="FILE", help="default: every new source")
     parser.add_argument("--build", default=os.path.join(ROOT, "build"), help="a configured build (default: build)")
+    parser.add_argument("--part", type=float, default=1, help="of the unchanged C files, for the analyzer")
+    parser.add_argument("--seed", type=int, default=1, help="says which part")
     arguments = parser.parse_args()
     missing = [program for program in PROGRAMS if not shutil.which(program)]
     if missing:
@@ -178,6 +207,8 @@ def main() -> int:
     remembered = os.path.join(build, "lint")
     os.makedirs(remembered, exist_ok=True)
     jobs = [job for make, chosen in sorted_out(files).items() for job in make(chosen, build)]
+    spared = spared_files(sorted_out(files)[c_jobs], recent_files(), arguments.part, arguments.seed)
+    jobs = [without_analyzer(job) if job.files[0] in spared else job for job in jobs]
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         found = [text for text in pool.map(lambda job: run(job, remembered), jobs) if text]
     if not found:

@@ -33,6 +33,18 @@ class Older(unittest.TestCase):
         self.assertIn("crdt/list.c", lint.older_paths())
 
 
+class Spared(unittest.TestCase):
+    FILES = [f"{number}.c" for number in range(12)]
+
+    def test_what_has_changed_is_analyzed(self):
+        spared = lint.spared_files(self.FILES, {"0.c", "1.c"}, 0.2, 1)
+        self.assertEqual((len(spared), spared & {"0.c", "1.c"}), (8, set()))
+
+    def test_all_are_analyzed(self):
+        self.assertEqual(lint.spared_files(self.FILES, set(), 1, 1), set())
+        self.assertEqual(lint.spared_files(self.FILES, None, 0.2, 1), set())
+
+
 class Samples(unittest.TestCase):
     def expect(self, name, text, finding):
         """`finding` is in the answer to `text`; without one, it passes."""
