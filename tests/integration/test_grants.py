@@ -156,6 +156,7 @@ class Grants(unittest.TestCase):
         for region in REGIONS:
             player = "joe-" + region
             self.write(REGIONS[0], player, CREATE, grant(100, "initial"))
+            self.cluster.wait_converged()  # so that this is version 1 in every region
             self.write(REGIONS[1], player, CREATE, grant(100, "initial"), grant(50, "bonus"))
             self.cluster.wait_converged()
             path = "/state/player/" + player
