@@ -80,7 +80,9 @@ class Alone(Homes):
             events = [{"eventType": "forged", "changes": [
                 {"aggregateType": "sword", "aggregateId": f"{atomic}-{i}-{j}", "ops": take("x")["ops"][1:]}
                 for j in range(240)]} for i in range(17)]
-            answer = self.cluster[EU].call("POST", "/events", {"atomic": atomic, "events": events}, {"Wait": "10000"})
+            client = self.cluster[EU].client(timeout=120)
+            self.addCleanup(client.close)
+            answer = client.call("POST", "/events", {"atomic": atomic, "events": events}, {"Wait": "10000"})
             self.assertEqual(answer.status, 201, answer.body[-400:])
 
 

@@ -7,32 +7,42 @@
 #include "node/core/state/cells.h"
 #include "node/core/write/prepare.h"
 
-#include <stdlib.h>
 #include <string.h>
 
+enum { KEY_BYTES_MAX = 2 * GS_ID_BYTES_MAX + 1 };
+
 struct copy {
-    struct gs_slice type;
-    struct gs_slice id;
+    struct gs_table_entry entry; /* key: "type/id" */
     const struct gs_aggregate *real;
     const struct gs_delta *first;   /* of the first write, until there is a copy to apply it to */
     struct gs_aggregate *aggregate; /* owned; NULL until then */
     uint64_t version;
+    uint8_t key[KEY_BYTES_MAX];
 };
 
 struct gs_write_scratch {
     const struct gs_core *core;
-    struct copy *copies;
-    uint32_t count, capacity;
+    struct gs_table copies; /* which lie in the rehearsal's arena */
 };
 
-static struct copy *find_copy(const struct gs_write_scratch *scratch, const struct gs_write_change *change) {
-    for (uint32_t i = 0; i < scratch->count; i++) {
-        if (gs_slice_compare(scratch->copies[i].type, change->aggregate_type) == 0 &&
-            gs_slice_compare(scratch->copies[i].id, change->aggregate_id) == 0) {
-            return &scratch->copies[i];
-        }
+/* A name that is too long is cut: its write is refused anyway. */
+static size_t put_name(struct gs_slice name, uint8_t *out) {
+    size_t length = name.length < GS_ID_BYTES_MAX ? name.length : GS_ID_BYTES_MAX;
+    if (length > 0) {
+        memcpy(out, name.bytes, length);
     }
-    return NULL;
+    return length;
+}
+
+static struct gs_slice make_key(const struct gs_write_change *change, uint8_t ret_key[KEY_BYTES_MAX]) {
+    size_t length = put_name(change->aggregate_type, ret_key);
+    ret_key[length++] = '/';
+    return gs_slice_make(ret_key, length + put_name(change->aggregate_id, ret_key + length));
+}
+
+static struct copy *find_copy(const struct gs_write_scratch *scratch, const struct gs_write_change *change) {
+    uint8_t key[KEY_BYTES_MAX];
+    return (struct copy *)gs_table_find(&scratch->copies, make_key(change, key));
 }
 
 const struct gs_aggregate *gs_scratch_aggregate(const struct gs_write_scratch *scratch,
@@ -50,7 +60,7 @@ static int catch_up(struct copy *copy) {
     return copy->aggregate != NULL ? gs_aggregate_apply(copy->aggregate, copy->first) : GS_ENOMEM;
 }
 
-static int add_copies(struct gs_write_scratch *scratch, const struct gs_write *write) {
+static int add_copies(struct gs_write_scratch *scratch, const struct gs_write *write, struct gs_arena *arena) {
     for (uint32_t i = 0; i < write->change_count; i++) {
         const struct gs_write_change *change = &write->changes[i];
         struct copy *copy = find_copy(scratch, change);
@@ -60,15 +70,17 @@ static int add_copies(struct gs_write_scratch *scratch, const struct gs_write *w
             }
             continue;
         }
-        if (gs_array_reserve((void **)&scratch->copies, &scratch->capacity, scratch->count, sizeof *scratch->copies) !=
-            0) {
+        copy = gs_arena_alloc(arena, sizeof *copy);
+        if (copy == NULL) {
             return GS_ENOMEM;
         }
         const struct gs_cell *cell = gs_cell_find(scratch->core, change->aggregate_type, change->aggregate_id);
-        scratch->copies[scratch->count++] = (struct copy){.type = change->aggregate_type,
-                                                          .id = change->aggregate_id,
-                                                          .real = cell != NULL ? cell->aggregate : scratch->core->empty,
-                                                          .version = cell != NULL ? cell->version : 0};
+        *copy = (struct copy){.real = cell != NULL ? cell->aggregate : scratch->core->empty,
+                              .version = cell != NULL ? cell->version : 0};
+        copy->entry.key = make_key(change, copy->key);
+        if (gs_table_insert(&scratch->copies, &copy->entry) != 0) {
+            return GS_ENOMEM;
+        }
     }
     return 0;
 }
@@ -76,7 +88,7 @@ static int add_copies(struct gs_write_scratch *scratch, const struct gs_write *w
 /* The rehearsal encodes the events, too: a batch that would be full counts as a refusal. */
 static int rehearse_one(struct gs_core *core, struct gs_write_scratch *scratch, const struct gs_write *write,
                         struct gs_arena *arena, struct gs_batch_writer *writer, struct gs_write_result *result) {
-    int error = add_copies(scratch, write);
+    int error = add_copies(scratch, write, arena);
     struct gs_prepared prepared = {0};
     if (error == 0) {
         error = gs_write_prepare(core, scratch, write, arena, &prepared, result);
@@ -103,6 +115,7 @@ int gs_write_rehearse(struct gs_core *core, struct gs_command *command, struct g
     struct gs_batch_writer writer = {0};
     struct gs_batch_writer real = core->writer;
     gs_hlc clock = core->clock;
+    memcpy(scratch.copies.secret, core->cells.secret, sizeof scratch.copies.secret);
     gs_batch_writer_begin(&writer, &core->self->origin, real.first_seq + real.count);
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < command->write_count; i++) {
@@ -117,10 +130,10 @@ int gs_write_rehearse(struct gs_core *core, struct gs_command *command, struct g
     if (error == 0 && !fits) {
         error = GS_EBUSY;
     }
-    for (uint32_t i = 0; i < scratch.count; i++) {
-        gs_aggregate_free(scratch.copies[i].aggregate);
+    for (struct gs_table_entry *entry = NULL; (entry = gs_table_next(&scratch.copies, entry)) != NULL;) {
+        gs_aggregate_free(((struct copy *)entry)->aggregate);
     }
-    free(scratch.copies);
+    gs_table_close(&scratch.copies);
     gs_batch_writer_close(&writer);
     return error;
 }
