@@ -303,7 +303,8 @@ int gs_compares_rebuilt(struct gs_core *core, const struct gs_core_event *event,
     }
     c->rebuilding--;
     c->deadline_mono_ms = core->mono_ms + GS_COMPARE_IDLE_MS;
-    return give_way(core, c->id, use_rebuilt(core, c, &slot, event, update), update);
+    int error = use_rebuilt(core, c, &slot, event, update); /* which may end `c` */
+    return give_way(core, slot.comparison, error, update);
 }
 
 const struct gs_aggregate *gs_comparison_memory(struct gs_core *core, const struct gs_comparison *comparison,
