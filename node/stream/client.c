@@ -160,6 +160,7 @@ static int find_place(struct gs_hub *hub, struct gs_subscription *subscription) 
         if (error != 0) {
             return GS_HTTP_ENOTCAUGHTUP;
         }
+        subscription->shown_turn = hub->turns; /* the last of it may have been stored since this turn's look */
     }
     int error = gs_cursor_find(subscription->since, &tail->log, tail->past.reader, &position, &event);
     if (error == GS_EGONE || error == GS_EINVAL) {

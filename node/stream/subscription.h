@@ -81,7 +81,7 @@ struct gs_subscription {
     struct gs_place *place;               /* while it is behind: all before it was shown … */
     uint64_t progress;                    /* … and all that changed last up to this tick … */
     struct gs_shown shown;                /* … and these versions */
-    uint64_t shown_turn;                  /* the hub's, at which states were shown last; 0: none were … */
+    uint64_t shown_turn;                  /* the hub's, at which states were shown, or `since` reached; or 0 … */
     uint64_t shown_end;                   /* … and the first record that they surely do not show; 0: not known yet */
     uint32_t page_selector;               /* SNAPSHOT: the selector that is shown, … */
     char page_after[GS_ID_BYTES_MAX + 1]; /* … and the last id of the page before */

@@ -406,7 +406,7 @@ class Resume(Live):
         for node in [*self.cluster] * 2:
             socket = self.connect("busy/*", node=node, **({"since": cursor} if cursor else {}))
             for _ in range(20):
-                message = socket.receive()
+                message = socket.receive(120)  # under a sanitizer the index is far behind
                 cursor = next(iter(message.values()))["cursor"]
             socket.close()
 
