@@ -51,13 +51,13 @@ class Kind(NamedTuple):
     patience: int
 
 
-# Instrumented code compiles in less than half the time so, and reports still name their lines. It draws false warnings
-# from GCC: the plain build is the judge of these.
-SANITIZED = ["-Db_lundef=false", "-Dwerror=false", "-Dc_args=-O1 -g1"]
+# Instrumented code draws false warnings from GCC: the plain build is the judge of these. With -g1 reports still name
+# their lines; with -O1 ASan compiles in half the time, and sees reads that -O2 moves away.
+SANITIZED = ["-Db_lundef=false", "-Dwerror=false"]
 KINDS = {
     "plain": Kind([], 3),
-    "asan": Kind(["-Db_sanitize=address,undefined", *SANITIZED], 6),
-    "tsan": Kind(["-Db_sanitize=thread", *SANITIZED], 8),
+    "asan": Kind(["-Db_sanitize=address,undefined", "-Dc_args=-O1 -g1", *SANITIZED], 6),
+    "tsan": Kind(["-Db_sanitize=thread", "-Dc_args=-g1", *SANITIZED], 8),
 }
 # How much of a suite runs in a build: of what its random tests draw, and of its tests where THINNED says so.
 PLANS: Dict[str, Dict[str, Dict[str, float]]] = {

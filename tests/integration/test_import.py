@@ -264,7 +264,7 @@ class Import(unittest.TestCase):
     def run_program(self, command, *arguments, given=None, status=0):
         done = subprocess.run(
             [PROGRAM, command, *arguments, "--url", f"http://127.0.0.1:{self.node.http_port}", "--token-file",
-             self.cluster.token_file], env=clean_environment(), capture_output=True, timeout=60, check=False,
+             self.cluster.token_file], env=clean_environment(), capture_output=True, timeout=300, check=False,
             input=given if given is None or isinstance(given, bytes) else given.encode("utf-8", "surrogateescape"))
         out, err = done.stdout.decode(), done.stderr.decode()
         self.assertEqual(done.returncode, status, out + err)
