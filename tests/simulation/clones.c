@@ -29,6 +29,7 @@ static void start_copy(struct sim_world *world) {
     if (!world->plan.images) {
         sim_witness_move(copy);
     }
+    sim_tell(world, copy->index, "is a copy of node %d", ORIGINAL);
     sim_disk_copy(&copy->disk, &original->disk);
     sim_node_disk_changed(copy);
     if (world->plan.partitions) {

@@ -41,6 +41,7 @@ static void isolate(struct sim_world *world) {
 static void find(struct sim_world *world, struct sim_node *node) {
     world->found++;
     sim_node_crash(world, node);
+    sim_tell(world, node->index, "gets its lost disk back");
     sim_disk_copy(&node->disk, &node->lost);
     sim_disk_clear(&node->lost);
     node->goes_on = false;
@@ -78,6 +79,7 @@ static void wipe(struct sim_world *world, struct sim_node *node) {
         sim_witness_move(node); /* the one with the lost disk is as it was left: it has not heard of what comes now */
     }
     node->goes_on = false;
+    sim_tell(world, node->index, "loses its disk");
     sim_disk_clear(&node->disk);
     sim_node_disk_changed(node);
     bool forgiven[SIM_CALLS_MAX];
@@ -108,6 +110,7 @@ void sim_set_links(struct sim_world *world, const struct sim_node *node, uint64_
  * nodes hear nothing, and when it is put back these are the only ones in reach. */
 static void restore(struct sim_world *world, struct sim_node *node) {
     if (!node->backup_due) {
+        sim_tell(world, node->index, "is backed up");
         sim_disk_copy(&node->backup, &node->disk);
         node->backup_due = node->backup.count > 0;
         node->unaware = sim_chance(&world->rng, 50) ? sim_random(&world->rng) : 0;
@@ -123,6 +126,7 @@ static void restore(struct sim_world *world, struct sim_node *node) {
     if (node->epoch % 2 == 0) {
         sim_witness_move(node);
     }
+    sim_tell(world, node->index, "is put back to its backup");
     sim_disk_copy(&node->disk, &node->backup);
     sim_node_disk_changed(node);
     sim_forgive(world, node);

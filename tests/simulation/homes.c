@@ -141,6 +141,8 @@ const struct sim_home_call *sim_homes_call(struct sim_world *world, struct sim_n
         return made;
     }
     made->command = made->kind == SIM_HOME_READ ? make_read(made) : make_write(world, made, number);
+    sim_tell(world, node->index, "is called: call %u, kind %d, %u things from %u on", number, (int)made->kind,
+             made->count, made->first);
     made->command->wait_ms = wait_ms;
     made->command->waits_max = 100;
     made->command->owner = made;
@@ -230,6 +232,8 @@ bool sim_homes_answered(struct sim_world *world, struct gs_command *command) {
     } else {
         note_write(world, &command->results[0], made);
     }
+    sim_tell(world, made->node, "answers call %u: outcome %d %s", (unsigned)(made - world->homes->calls),
+             (int)made->outcome, made->why);
     return true;
 }
 

@@ -212,6 +212,7 @@ static bool run_seed(struct sim_world *world, uint64_t seed, const struct option
         adds[kind](&plan);
     }
     plan.cold = plan.cold || options->cold;
+    plan.tells = options->verbose && options->seeds == 1;
     bool ok = sim_world_run(world, &plan);
     if (!ok) {
         printf("FAILED seed %llu at %llu ms: %s\n", (unsigned long long)seed, (unsigned long long)world->now_ms,

@@ -62,9 +62,11 @@ void sim_deliver(struct sim_world *world, const struct sim_event *event) {
     if (to->index == world->plan.nodes) {
         return; /* the forker hears nothing */
     }
-    if (to->core == NULL || sim_link_other(world, to, event->number) == NULL) {
+    const struct sim_node *from = to->core != NULL ? sim_link_other(world, to, event->number) : NULL;
+    if (from == NULL) {
         return;
     }
+    sim_tell_message(world, to, from->index, gs_slice_make(event->bytes.bytes, event->bytes.length));
     sim_node_step(world, to,
                   &(struct gs_core_event){.type = GS_CORE_MESSAGE,
                                           .peer = {.peer = event->number,
@@ -78,6 +80,7 @@ static void link_down(struct sim_world *world, uint32_t a, uint32_t b, bool repl
         return;
     }
     link->up = false;
+    sim_tell(world, a, "loses its link to node %u", b);
     uint32_t ends[2] = {a, b};
     for (int i = 0; i < 2; i++) {
         struct sim_node *node = &world->nodes[ends[i]];
@@ -109,6 +112,7 @@ static void make_room(struct sim_world *world, uint32_t node, uint32_t other) {
 static void link_up(struct sim_world *world, uint32_t a, uint32_t b) {
     struct sim_link *link = link_of(world, a, b);
     link->up = true;
+    sim_tell(world, a, "links to node %u", b);
     link->id = ++world->links_made;
     uint64_t id = link->id;
     uint32_t ends[2] = {a, b};

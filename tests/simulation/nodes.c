@@ -141,6 +141,7 @@ void sim_node_start(struct sim_world *world, struct sim_node *node) {
     sim_cold_begin(world, node);
     sim_check_shown(world, node);
     sim_node_step(world, node, &(struct gs_core_event){.type = GS_CORE_START});
+    sim_tell_start(world, node);
 }
 
 static void count_versions(struct sim_node *node, const struct gs_batch_head *head) {
@@ -184,6 +185,7 @@ static void make_durable(struct sim_world *world, struct sim_node *node) {
         }
         size_t length = (size_t)(reader.at - start);
         sim_disk_append(&node->disk, start, length, &head);
+        sim_tell_stored(world, node, &head);
         count_versions(node, &head);
         sim_clock_signed(world, node, &head);
         sim_check_identity(world, gs_slice_make(start, length));
@@ -203,6 +205,7 @@ void sim_node_crash(struct sim_world *world, struct sim_node *node) {
         return;
     }
     bool with_machine = world->plan.lying_disks || (node->epoch + world->plan.seed) % 3 == 0;
+    sim_tell(world, node->index, with_machine ? "dies with its machine" : "dies");
     sim_witness_die(world, node, with_machine);
     sim_client_crashed(world, node);
     sim_decision_crashed(world, node);
@@ -227,6 +230,7 @@ void sim_node_crash(struct sim_world *world, struct sim_node *node) {
     if (world->plan.lying_disks && !world->healed && sim_chance(&world->rng, 20)) {
         /* It said that it had them. */
         sim_disk_cut(&node->disk, 1 + (uint32_t)sim_below(&world->rng, 4));
+        sim_tell(world, node->index, "loses the end of its log");
         sim_node_disk_changed(node);
         sim_forgive(world, node);
     }

@@ -65,6 +65,7 @@ struct sim_plan {
     bool homes;          /* any node writes aggregates that have one home each: homes.c */
     bool clones, images; /* a copy of a region runs beside it; of its whole machine: clones.c */
     bool mixed;          /* some nodes are of an older version at first: forms.c */
+    bool tells;          /* what happens is printed: story.c */
     uint64_t chaos_ms;
     uint64_t settle_ms;
 };
@@ -291,6 +292,13 @@ static inline bool sim_has_guest(const struct sim_world *world) {
 void sim_fail(struct sim_world *world, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Mixes bytes into the trace. */
 void sim_trace(struct sim_world *world, const void *bytes, size_t length);
+
+/* story.c: a line of what the node does, if the plan tells. */
+void sim_tell(const struct sim_world *world, uint32_t node, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+void sim_tell_start(const struct sim_world *world, const struct sim_node *node);
+void sim_tell_stored(const struct sim_world *world, const struct sim_node *node, const struct gs_batch_head *head);
+void sim_tell_message(const struct sim_world *world, const struct sim_node *node, uint32_t from, struct gs_slice bytes);
 
 /* Goes on for a while. */
 void sim_run_for(struct sim_world *world, uint64_t ms);
