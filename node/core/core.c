@@ -420,13 +420,7 @@ static uint64_t next_deadline(const struct gs_core *core) {
 
 /* Notes of this step. Our own incarnation is written down when it begins. */
 static int hand_out_notes(struct gs_core *core, struct gs_update *update) {
-    int error = 0;
-    if (core->note_self) {
-        struct gs_buffer bytes = {0};
-        gs_buffer_append(&bytes, core->self->incarnation.bytes, GS_INCARNATION_SIZE);
-        core->note_self = false;
-        error = gs_update_note(update, GS_NOTE_SELF, &bytes);
-    }
+    int error = gs_core_note_self(core, update);
     for (uint32_t i = 0; error == 0 && i < core->later.note_count; i++) {
         error = gs_update_note(update, core->later.notes[i].name, &core->later.notes[i].bytes);
     }

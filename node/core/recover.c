@@ -206,12 +206,11 @@ int gs_core_reincarnate(struct gs_core *core) {
 }
 
 int gs_core_note(struct gs_core *core, const char *name, struct gs_slice bytes) {
-    if (strcmp(name, GS_NOTE_SELF) == 0 && bytes.length == GS_INCARNATION_SIZE) {
+    bool has_machine = bytes.length == GS_INCARNATION_SIZE + GS_INSTANCE_SIZE;
+    if (strcmp(name, GS_NOTE_SELF) == 0 && (bytes.length == GS_INCARNATION_SIZE || has_machine)) {
         memcpy(core->noted_self.bytes, bytes.bytes, GS_INCARNATION_SIZE);
+        memcpy(core->noted_machine.bytes, bytes.bytes + GS_INCARNATION_SIZE, bytes.length - GS_INCARNATION_SIZE);
         core->has_noted_self = true;
-    }
-    if (strcmp(name, GS_NOTE_MACHINE) == 0 && bytes.length == GS_INSTANCE_SIZE) {
-        memcpy(core->noted_machine.bytes, bytes.bytes, GS_INSTANCE_SIZE);
     }
     if (strcmp(name, GS_NOTE_MEMBERS) == 0) {
         return gs_members_note(core, bytes);
@@ -228,13 +227,15 @@ static bool is_named(const gs_instance *machine) {
     return !gs_instance_equal(machine, &nameless);
 }
 
-static int note_machine(struct gs_core *core) {
+int gs_core_note_self(struct gs_core *core, struct gs_update *update) {
     struct gs_buffer bytes = {0};
-    if (!is_named(&core->config.machine) || gs_instance_equal(&core->noted_machine, &core->config.machine)) {
+    if (!core->note_self) {
         return 0;
     }
-    gs_buffer_append(&bytes, core->config.machine.bytes, GS_INSTANCE_SIZE);
-    return gs_update_note(&core->later, GS_NOTE_MACHINE, &bytes);
+    core->note_self = false;
+    gs_buffer_append(&bytes, core->self->incarnation.bytes, GS_INCARNATION_SIZE);
+    gs_buffer_append(&bytes, core->config.machine.bytes, is_named(&core->config.machine) ? GS_INSTANCE_SIZE : 0);
+    return gs_update_note(update, GS_NOTE_SELF, &bytes);
 }
 
 /* The newest incarnation of our key is only ours to go on with if this disk remembers that it began it: else it is the
@@ -271,10 +272,6 @@ int gs_core_start(struct gs_core *core) {
     if (error != 0) {
         return error;
     }
-    error = note_machine(core);
-    if (error != 0) {
-        return error;
-    }
     core->self = find_self(core);
     core->is_witnessed = core->config.has_numbered && gs_numbered_vouches(core, &core->config.numbered);
     /* An empty disk waits its moment for a first word on any machine: that says which types have homes, too. */
@@ -294,6 +291,8 @@ int gs_core_start(struct gs_core *core) {
         }
         return gs_core_reincarnate(core);
     }
+    core->note_self = core->has_noted_self && is_named(&core->config.machine) &&
+                      !gs_instance_equal(&core->noted_machine, &core->config.machine);
     gs_clocks_settle(core);
     uint64_t seq = gs_vector_seq(&core->applied, &core->self->origin);
     gs_batch_writer_begin(&core->writer, &core->self->origin, seq + 1);

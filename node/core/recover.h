@@ -5,11 +5,14 @@
 #include <globalstate/memory.h>
 
 struct gs_core;
+struct gs_update;
 
-/* Notes (see gs_core_note): the incarnation that this disk has numbered events for; and, of a node that stopped for it,
- * the statement of the other run of its key, as a message. */
+/* Notes (see gs_core_note): the incarnation that this disk has numbered events for, and behind it the machine on which
+ * it did, if that has a name. They are one note, so that neither is there without the other. */
 #define GS_NOTE_SELF "self"
-#define GS_NOTE_MACHINE "machine" /* the one that ran last */
+
+/* Hands that note out, if it is due. 0 or GS_ENOMEM. */
+int gs_core_note_self(struct gs_core *core, struct gs_update *update);
 
 int gs_core_recover(struct gs_core *core, struct gs_slice record);
 int gs_core_start(struct gs_core *core);

@@ -355,6 +355,23 @@ static void test_a_lost_past_found_too_late_asks_for_a_reload(void **state) {
     gs_buffer_close(&lost);
 }
 
+/* A write that waits for its batch has the number of the lost one, and has changed the same aggregate. */
+static void test_a_lost_batch_is_not_judged_by_what_is_given_up(void **state) {
+    struct core_fixture *fixture = *state;
+    struct gs_buffer lost = lose_last_record(fixture);
+    struct gs_buffer other = author_write(fixture, 0, "b", "[{'op':'increment','path':'/n','by':1}]", NULL);
+    int answered = 0;
+    core_push(fixture, 0, &other);
+    struct gs_command *command = begin_write(fixture, &answered);
+    core_push(fixture, 0, &lost);
+    assert_true(fixture->update.reload);
+    core_restart(fixture);
+    assert_int_equal(core_stats(fixture).held, 0);
+    gs_command_free(command);
+    gs_buffer_close(&other);
+    gs_buffer_close(&lost);
+}
+
 /* The clock may have been set back: the later life must still be the later one. */
 static void test_a_new_incarnation_is_later_than_the_one_before(void **state) {
     struct core_fixture *fixture = *state;
@@ -487,9 +504,26 @@ static void test_a_disk_from_another_machine_begins_anew(void **state) {
     assert_false(gs_origin_equal(&before, &after));
 }
 
+/* Notes may be lost, each by itself. */
+static void test_the_note_of_a_life_is_enough_to_tell_the_machine(void **state) {
+    struct core_fixture *fixture = *state;
+    fixture->config.machine.bytes[0] = 1;
+    core_restart(fixture);
+    core_write(fixture, "a", "[{'op':'increment','path':'/n','by':1}]");
+    for (uint32_t i = 0; i < CORE_NOTES_MAX; i++) {
+        if (strcmp(fixture->notes[i].name, "self") != 0) {
+            fixture->notes[i].name[0] = '\0';
+        }
+    }
+    fixture->config.machine.bytes[0] = 2;
+    core_restart(fixture);
+    assert_int_equal(core_stats(fixture).incarnations, 1);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         ALONE(test_a_log_is_recovered),
+        ALONE(test_the_note_of_a_life_is_enough_to_tell_the_machine),
         ALONE(test_a_spoiled_tail_stops_the_start),
         ALONE(test_a_broken_chain_stops_the_start),
         ALONE(test_a_missing_record_stops_the_start),
@@ -510,6 +544,7 @@ int main(void) {
         RESTARTED(test_a_life_of_another_disk_is_not_gone_on_with),
         RESTARTED(test_a_lost_own_batch_is_taken_back_by_a_new_incarnation),
         RESTARTED(test_a_lost_past_found_too_late_asks_for_a_reload),
+        RESTARTED(test_a_lost_batch_is_not_judged_by_what_is_given_up),
         RESTARTED(test_a_new_incarnation_is_later_than_the_one_before),
         cmocka_unit_test_setup_teardown(test_a_machine_that_remembers_excuses_the_silent, open_restarted,
                                         close_fixture),

@@ -128,7 +128,7 @@ static int check_detached(const struct gs_batch_head *head, const struct gs_reco
 static int meet_fork(struct gs_core *core, struct gs_origin_state *origin, const struct gs_arrival *arrival,
                      struct gs_update *update) {
     bool proves = arrival->checked || gs_batch_verify(&arrival->head, &origin->key) == 0;
-    return core->must_reload || !proves ? 0 : gs_forks_found(core, origin, &arrival->record, update);
+    return !proves ? 0 : gs_forks_found(core, origin, &arrival->record, update);
 }
 
 /* A batch that is not next: it waits, and what is missing is asked for. */
@@ -188,7 +188,7 @@ int gs_remote_record(struct gs_core *core, struct gs_peer_state *peer, const str
         return refuse(core, peer, update);
     }
     int failed = meet_own_past(core, &arrival->head, error);
-    if (failed != 0) {
+    if (failed != 0 || core->must_reload) { /* judged by events that are given up, it could be held for good */
         return failed;
     }
     if (error == GS_ECHAIN) {
