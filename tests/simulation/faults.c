@@ -127,6 +127,7 @@ static void restore(struct sim_world *world, struct sim_node *node) {
         sim_witness_move(node);
     }
     sim_tell(world, node->index, "is put back to its backup");
+    sim_homes_restored(world, &node->backup);
     sim_disk_copy(&node->disk, &node->backup);
     sim_node_disk_changed(node);
     sim_forgive(world, node);

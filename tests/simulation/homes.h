@@ -45,6 +45,7 @@ struct sim_home_call {
 
 struct sim_homes {
     bool scripted;  /* nobody calls by chance */
+    bool joined;    /* all disks were lost, and a backup came back after the regions had begun anew */
     uint32_t count; /* calls are numbered from 1 to this */
     struct sim_home_call calls[SIM_HOME_CALLS_MAX + 1];
     uint32_t told[SIM_THINGS];       /* what a client was told last that each holds */

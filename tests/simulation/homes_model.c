@@ -12,7 +12,8 @@
  *
  * Left out of `seen` is who may have seen a write that was lost afterwards, and what a region said that was overruled;
  * of `line`, what a region wrote before the type had homes for it, if it lost a disk, was cloned or was retired: the
- * life that wrote it has then taken no part in the agreement. */
+ * life that wrote it has then taken no part in the agreement. Where all disks were lost and a backup has come back, two
+ * clusters were joined: the order of what they wrote is not judged, but that of all calls after the faults is. */
 #include "node/core/home/home.h"
 #include "tests/simulation/homes.h"
 
@@ -82,6 +83,11 @@ static bool touches(const struct sim_home_call *made, uint32_t thing) {
            (thing + SIM_THINGS - made->first) % SIM_THINGS < made->count;
 }
 
+/* False: nobody has promised it a place in a line. */
+static bool has_place(const struct reading *reading, const struct sim_home_call *made) {
+    return made->kind != SIM_HOME_EARLY && (!reading->homes->joined || made->begun_ms > reading->world->plan.chaos_ms);
+}
+
 static bool is_in_line(const struct reading *reading, const struct sim_home_call *made) {
     return made->kind != SIM_HOME_EARLY ||
            (reading->homes->loss_ms[made->node] == 0 && !sim_is_out(reading->world, made->node) &&
@@ -95,7 +101,7 @@ static void check_past(const struct reading *reading, const struct writer *write
         const struct sim_home_call *other = &reading->homes->calls[reading->order[i]];
         const struct gs_head *at = &reading->written[reading->order[i]].at;
         if (touches(other, thing) && is_in_line(reading, other) &&
-            (made->kind != SIM_HOME_EARLY || other->kind != SIM_HOME_EARLY)) {
+            (has_place(reading, made) || has_place(reading, other))) {
             require(reading, gs_vector_seq(&writer->seen, &at->origin) >= at->seq, number,
                     "line: two regions changed a thing without seeing each other");
         }
@@ -128,7 +134,8 @@ static void read_event(struct reading *reading, struct writer *writer, const str
     const struct sim_home_call *made = &reading->homes->calls[number];
     require(reading, made->outcome == SIM_HOME_WRITTEN || made->outcome == SIM_HOME_UNKNOWN, number,
             "refused: it is in the log");
-    require(reading, reading->by_request[made->request] == 0, number, "whole: its request counts twice");
+    require(reading, reading->by_request[made->request] == 0 || !has_place(reading, made), number,
+            "whole: its request counts twice");
     require(reading, event->change_count == made->count, number, "whole: a thing is missing");
     reading->by_request[made->request] = number;
     reading->written[number] = (struct written){.at = at, .earliest_ms = made->begun_ms, .latest_ms = UINT64_MAX};
@@ -136,7 +143,7 @@ static void read_event(struct reading *reading, struct writer *writer, const str
         if (touches(made, thing)) {
             check_past(reading, writer, number, thing);
         }
-        if (touches(made, thing) && made->kind != SIM_HOME_EARLY) {
+        if (touches(made, thing) && has_place(reading, made)) {
             follow_line(reading, number, thing);
         }
     }
@@ -275,7 +282,8 @@ void sim_homes_judge(struct sim_world *world, const struct sim_node *node) {
     check_time(reading);
     for (uint32_t i = 1; i <= homes->count; i++) {
         const struct sim_home_call *made = &homes->calls[i];
-        if (made->outcome == SIM_HOME_SAW && !made->overruled && !saw_what_was_lost(reading, made)) {
+        if (made->outcome == SIM_HOME_SAW && has_place(reading, made) && !made->overruled &&
+            !saw_what_was_lost(reading, made)) {
             check_seen(reading, i);
         }
     }

@@ -231,6 +231,8 @@ void sim_node_crash(struct sim_world *world, struct sim_node *node) {
         /* It said that it had them. */
         sim_disk_cut(&node->disk, 1 + (uint32_t)sim_below(&world->rng, 4));
         sim_tell(world, node->index, "loses the end of its log");
+        /* A backup with what it has lost, and numbers anew, would be a second history: images (clones.c) try those. */
+        node->backup_due = node->backup_due && node->backup.count <= node->disk.count;
         sim_node_disk_changed(node);
         sim_forgive(world, node);
     }

@@ -454,6 +454,8 @@ bool sim_homes_answered(struct sim_world *world, struct gs_command *command);
 void sim_homes_crashed(struct sim_world *world, const struct sim_node *node);
 /* The node's disk has lost something. */
 void sim_homes_forgive(struct sim_world *world, const struct sim_node *node);
+/* Before the backup takes a disk's place. */
+void sim_homes_restored(struct sim_world *world, const struct sim_disk *backup);
 /* At the end: no call is refused, and all that were ever made fit the model. */
 void sim_homes_check(struct sim_world *world);
 void sim_homes_close(struct sim_world *world);
