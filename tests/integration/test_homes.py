@@ -100,6 +100,14 @@ class Together(Homes):
         self.assertEqual(stale.headers["home"], US)
         wait_for(lambda: self.metrics(US), lambda: self.metrics(US)["gs_homes_waits_total"] == 2)
 
+    def test_an_answer_that_is_given_again_names_who_decided(self):
+        def sell(region, names):
+            answer = self.cluster[region].call("POST", "/events", sales(names, False), {"Idempotency-Key": "k"})
+            self.cluster.wait_converged()
+            return answer.headers.get("home")
+
+        self.assertEqual([sell(EU, "ab"), sell(US, "ab"), sell(AP, "abc")], [EU, EU, f"{EU}, {AP}"])
+
     def test_moved_by_hand(self):
         went = 1 + (self.home(EU, "a") == AP)  # who has it before it is made follows from the regions' keys
         self.write(EU, "a")

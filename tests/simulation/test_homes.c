@@ -1,9 +1,12 @@
 /* Homes in worlds without random faults: how long things take, which only virtual time can say exactly. */
 #include "node/core/home/home.h"
 #include "node/core/replica.h"
+#include "node/core/state/expiry.h"
 #include "node/core/write/write.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/homes.h"
+
+#include <globalstate/json.h>
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -12,7 +15,7 @@
 #include <cmocka.h>
 #include <sodium.h>
 
-enum { NODES = 3, FAR_MS = 40 };
+enum { NODES = 3, FAR_MS = 40, MAPS = 24, MAP_MS = 6000 };
 
 static const struct gs_slice thing = {(const uint8_t *)SIM_THING, sizeof SIM_THING - 1};
 
@@ -20,23 +23,42 @@ static void set_distance(struct sim_world *world, uint32_t ms) {
     world->links[0][1].slow_ms = world->links[0][2].slow_ms = world->links[1][2].slow_ms = ms;
 }
 
-static int open_plain(void **state) {
-    const struct sim_plan plan = {.seed = 7, .nodes = NODES, .delay_ms_max = 1, .disk_ms_max = 1, .homes = true};
+static void open_plan(void **state, uint64_t seed, uint32_t nodes, bool cold) {
+    const struct sim_plan plan = {
+        .seed = seed, .nodes = nodes, .delay_ms_max = 1, .disk_ms_max = 1, .homes = true, .cold = cold};
     struct sim_world *world = calloc(1, sizeof *world);
     *state = world;
     sim_world_open(world, &plan);
     world->homes = calloc(1, sizeof *world->homes);
     world->homes->scripted = true;
+    world->healed = cold; /* every load succeeds */
+    for (uint32_t i = 0; cold && i < nodes; i++) {
+        gs_core_set_room(world->nodes[i].core, 0, 0);
+    }
     sim_run(world, 2000);
+}
+
+static void agree(struct sim_world *world) {
+    sim_homes_declare(world, &world->nodes[0]);
+    sim_run(world, 3000);
+    set_distance(world, FAR_MS);
+}
+
+static int open_plain(void **state) {
+    open_plan(state, 7, NODES, false);
     return 0;
 }
 
 static int open_world(void **state) {
-    open_plain(state);
-    struct sim_world *world = *state;
-    sim_homes_declare(world, &world->nodes[0]);
-    sim_run(world, 3000);
-    set_distance(world, FAR_MS);
+    open_plan(state, 7, NODES, false);
+    agree(*state);
+    return 0;
+}
+
+/* Whatever may leave memory does. */
+static int open_cold(void **state) {
+    open_plan(state, 7, NODES, true);
+    agree(*state);
     return 0;
 }
 
@@ -133,6 +155,108 @@ static void test_regions_take_turns(void **state) {
     assert_in_range(crowd(*state, NODES, SIM_THINGS, 4000), 1, NODES * TURN_MS + 2 * FAR_MS);
 }
 
+/* Two neighbours take the home from each other, and it has left each before a question from far away is there. */
+static void test_a_far_region_does_not_run_after_the_home(void **state) {
+    enum { OCEAN_MS = 150, EVERY_MS = 220 };
+    struct sim_world *world = *state;
+    set_distance(world, OCEAN_MS);
+    world->links[0][1].slow_ms = 2;
+    write_at(world, 0);
+    const struct sim_home_call *far = NULL;
+    for (uint32_t i = 0; far == NULL || far->command != NULL; i++) {
+        begin(world, i % 2, SIM_HOME_SET, 0);
+        far = i == 10 ? begin(world, 2, SIM_HOME_SET, 0) : far;
+        sim_run(world, EVERY_MS);
+    }
+    assert_in_range(finish(world, far, SIM_HOME_WRITTEN), 1, 2 * OCEAN_MS + 4 * GS_HOME_STAY_MS + 20);
+}
+
+/* Regions at any distances; the longest way. */
+static uint32_t draw_map(struct sim_world *world) {
+    uint32_t longest_ms = 0;
+    for (uint32_t a = 0; a < world->plan.nodes; a++) {
+        for (uint32_t b = a + 1; b < world->plan.nodes; b++) {
+            uint32_t ms = (uint32_t)sim_below(&world->rng, sim_chance(&world->rng, 50) ? 10 : 150);
+            world->links[a][b].slow_ms = ms;
+            longest_ms = ms > longest_ms ? ms : longest_ms;
+        }
+    }
+    return longest_ms;
+}
+
+/* A client in each region writes any one or two things, with rests; the longest that any waited. */
+static uint64_t bustle(struct sim_world *world, uint64_t for_ms) {
+    const struct sim_home_call *last[SIM_NODES_MAX] = {0};
+    uint32_t eagerness = 2 + (uint32_t)sim_below(&world->rng, 30);
+    uint64_t longest_ms = 0;
+    for (uint64_t ms = 0; ms < for_ms; ms += 10) {
+        for (uint32_t i = 0; i < world->plan.nodes; i++) {
+            bool waits = last[i] != NULL && last[i]->command != NULL;
+            if (waits && world->now_ms - last[i]->begun_ms > longest_ms) {
+                longest_ms = world->now_ms - last[i]->begun_ms;
+            }
+            if (!waits && sim_chance(&world->rng, eagerness)) {
+                assert_true(last[i] == NULL || last[i]->outcome == SIM_HOME_WRITTEN);
+                struct sim_home_call wanted = {.kind = SIM_HOME_SET,
+                                               .first = (uint32_t)sim_below(&world->rng, SIM_THINGS)};
+                wanted.count = 1 + (uint32_t)sim_below(&world->rng, 2);
+                last[i] = sim_homes_call(world, &world->nodes[i], &wanted, (uint32_t)for_ms);
+            }
+        }
+        sim_run(world, 10);
+    }
+    return longest_ms;
+}
+
+/* The bound of node/core/home/README.md. */
+static void test_every_write_ends_in_time(void **state) {
+    for (uint32_t seed = 1; seed <= MAPS; seed++) {
+        uint32_t nodes = 2 + seed % 4;
+        open_plan(state, seed, nodes, seed % 3 == 0);
+        struct sim_world *world = *state;
+        agree(world);
+        uint64_t way_ms = draw_map(world) + 10; /* with the disks */
+        assert_in_range(bustle(world, MAP_MS), 1, nodes * (4 * GS_HOME_STAY_MS + 2 * way_ms));
+        close_world(state);
+    }
+}
+
+/* Its home has come, and a younger one asks for it, while its other thing is read from the disk. */
+static void test_a_write_keeps_its_turn_while_it_loads(void **state) {
+    struct sim_world *world = *state;
+    const struct sim_home_call both = {.kind = SIM_HOME_SET, .count = 2};
+    finish(world, sim_homes_call(world, &world->nodes[1], &both, 0), SIM_HOME_WRITTEN);
+    sim_run(world, 2 * GS_HOME_BACK_MS);
+    write_at(world, 0);
+    sim_run(world, 2 * GS_HOME_BACK_MS);
+    set_distance(world, 200);
+    world->links[1][2].slow_ms = 2;
+    world->nodes[2].clock_offset_ms = world->nodes[1].clock_offset_ms;
+    const struct sim_home_call *older = sim_homes_call(world, &world->nodes[1], &both, 0);
+    sim_run(world, 100);
+    const struct sim_home_call *younger = sim_homes_call(
+        world, &world->nodes[2], &(struct sim_home_call){.kind = SIM_HOME_SET, .first = 1, .count = 1}, 0);
+    finish(world, older, SIM_HOME_WRITTEN);
+    finish(world, younger, SIM_HOME_WRITTEN);
+    assert_in_range(younger->ended_ms, older->ended_ms, older->ended_ms + 20);
+}
+
+/* The home was kept for an older client, and the link to who asked broke meanwhile. */
+static void test_no_home_goes_to_who_is_gone(void **state) {
+    struct sim_world *world = *state;
+    crowd(world, 2, 1, 1000);
+    sim_run(world, 1000);
+    write_at(world, 0);
+    sim_run(world, 300);
+    finish(world, begin(world, 1, SIM_HOME_SET, 0), SIM_HOME_WRITTEN);
+    sim_run(world, FAR_MS + 5);
+    begin(world, 2, SIM_HOME_SET, 0);
+    sim_run(world, FAR_MS + 5);
+    sim_set_links(world, &world->nodes[2], UINT64_MAX, true);
+    sim_run(world, 500);
+    assert_in_range(write_at(world, 1), 1, 2);
+}
+
 /* Each has one of the two homes that both need. */
 static void test_two_do_not_wait_for_each_other(void **state) {
     struct sim_world *world = *state;
@@ -210,6 +334,32 @@ static void test_an_empty_disk_is_told(void **state) {
     finish(world, begin(world, 2, SIM_HOME_SWAP, 0), SIM_HOME_SAW);
 }
 
+/* The region that has set the moment is not its home any more, and is not waited for. */
+static void test_a_thing_ends_in_time_wherever_it_is(void **state) {
+    static const char text[] = "[{\"op\":\"expire\",\"inSeconds\":20}]";
+    struct sim_world *world = *state;
+    struct gs_write_change change = {.aggregate_type = thing, .aggregate_id = gs_slice_make("0", 1)};
+    struct gs_buffer value = {0};
+    struct gs_arena arena = {0};
+    struct gs_op *ops = NULL;
+    assert_int_equal(gs_json_parse(text, sizeof text - 1, GS_VALUE_DEPTH_MAX, &value, NULL), 0);
+    assert_int_equal(gs_ops_parse(gs_slice_make(value.bytes, value.length), "", &arena, &ops, &change.op_count, NULL),
+                     0);
+    change.ops = ops;
+    const struct gs_write write = {.event_type = gs_slice_make("ends", 4), .change_count = 1, .changes = &change};
+    write_at(world, 0);
+    sim_node_step(world, &world->nodes[0], &(struct gs_core_event){.type = GS_CORE_TICK});
+    assert_int_equal(gs_write_own(world->nodes[0].core, &write), 0);
+    write_at(world, 1);
+    const struct gs_cell *cell = gs_cell_find(world->nodes[1].core, thing, change.aggregate_id);
+    sim_run(world, gs_expiry_at(cell) - 10 - sim_node_wall_ms(world, &world->nodes[1]));
+    assert_true(gs_aggregate_exists(cell->aggregate));
+    sim_run(world, 20);
+    assert_false(gs_aggregate_exists(cell->aggregate));
+    gs_arena_close(&arena);
+    gs_buffer_close(&value);
+}
+
 static void declare_step(struct gs_core *core, enum gs_home_step step) {
     char key[2 * GS_PUBLIC_KEY_SIZE + 1];
     const uint8_t value[] = {0x92, 1, (uint8_t)step}; /* [round, step] */
@@ -250,12 +400,17 @@ int main(void) {
         SCENE(test_it_does_not_flap),
         SCENE(test_a_clock_that_is_ahead_starves_nobody),
         SCENE(test_regions_take_turns),
+        SCENE(test_a_far_region_does_not_run_after_the_home),
+        cmocka_unit_test_setup_teardown(test_a_write_keeps_its_turn_while_it_loads, open_cold, close_world),
+        cmocka_unit_test(test_every_write_ends_in_time),
+        SCENE(test_no_home_goes_to_who_is_gone),
         SCENE(test_two_do_not_wait_for_each_other),
         SCENE(test_a_dead_home_is_named_within_a_second),
         SCENE(test_the_newest_from_far_away),
         SCENE(test_the_newest_is_waited_for),
         SCENE(test_the_newest_after_a_way_round),
         SCENE(test_an_empty_disk_is_told),
+        SCENE(test_a_thing_ends_in_time_wherever_it_is),
         SCENE(test_a_retired_region_rests),
         cmocka_unit_test_setup_teardown(test_who_has_stopped_stays_so, open_plain, close_world),
     };

@@ -216,7 +216,7 @@ void gs_gateway_call(struct gs_gateway *gateway, struct gs_command *command) {
     pthread_mutex_lock(&gateway->lock);
     int error = command_fault(gateway, command);
     if (command->kind == GS_COMMAND_HOME) { /* the other regions never agree to homes here, and would bar every move */
-        command->list_after.length = 0;
+        command->home_to.length = 0;
     }
     if (error != 0) {
         command->error = error;

@@ -128,8 +128,8 @@ struct gs_write_result {
     const char *current_tag;   /* 409, 412: the ETag of what is there, if the write is about it alone; in the arena */
     bool replayed;             /* the idempotency key was known: this is the earlier event */
     bool is_volatile;          /* nothing of it is stored: seq is 0 */
-    bool at_home;              /* one region decides about what it changes: this one did */
-    struct gs_home_shown home; /* GS_EHOME */
+    bool at_home;              /* one region decides about what it changes, … */
+    struct gs_home_shown home; /* … which is away (GS_EHOME), or did when it was `replayed`; else this one did */
     bool unchanged; /* nothing to do: no event was written (PUT of the same state, DELETE of nothing); seq is 0 */
     gs_origin origin;
     char *region; /* the origin's name, as the API prints it; in the command's arena. NULL if there is no event */
@@ -207,6 +207,8 @@ struct gs_command {
         uint64_t home_ask_mono_ms;      /* when all that are missing are asked for again */
         uint64_t home_counted_mono_ms;  /* its wait is in the metrics up to then; 0: all of it is */
         uint64_t home_who;              /* who had them when they were asked for */
+        uint32_t home_end;   /* it stands in line for those of the writes from `next` up to there; 0: for none */
+        uint64_t home_names; /* a bit for each (gs_home_name): whose is not set is not among them */
     } waiting;
 
     /* READ */
@@ -273,6 +275,9 @@ struct gs_command {
         uint32_t looked, found;   /* set by the core */
         struct gs_slice last;     /* the last id that was looked at; empty: these were all. In the arena */
     } against;
+
+    /* HOME: of list_type, and of list_id unless that is empty */
+    struct gs_slice home_to; /* not empty: it is refused if no home may be moved to this region now */
 
     /* RETIRE */
     struct {

@@ -2,6 +2,7 @@
 #include "node/core/home/home.h"
 
 #include "node/core/origins/registry.h"
+#include "node/core/peers/members.h"
 #include "node/core/peers/peer.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
@@ -21,65 +22,6 @@ struct gs_slice gs_home_ask_type(const struct gs_home_ask *ask) {
 
 struct gs_slice gs_home_ask_id(const struct gs_home_ask *ask) {
     return gs_slice_make(ask->names + ask->type_length, ask->id_length);
-}
-
-static struct gs_home_moves *find_moves(const struct gs_core *core, uint64_t name) {
-    return core->homes.moves == NULL ? NULL : &core->homes.moves[name % GS_HOME_MOVES_KEPT];
-}
-
-/* How long it stays from when it came; 0: it was not taken from another region that uses it, too. */
-static uint64_t stay_ms(const struct gs_home_moves *moves, uint64_t name) {
-    return moves == NULL || moves->name != name || moves->level == 0 ? 0
-                                                                     : (uint64_t)GS_HOME_STAY_MS << (moves->level - 1);
-}
-
-static int note_move(struct gs_core *core, uint64_t name, bool comes) {
-    if (core->homes.moves == NULL) {
-        core->homes.moves = calloc(GS_HOME_MOVES_KEPT, sizeof *core->homes.moves);
-    }
-    struct gs_home_moves *moves = find_moves(core, name);
-    if (moves == NULL) {
-        return GS_ENOMEM;
-    }
-    if (moves->name != name) {
-        *moves = (struct gs_home_moves){.name = name};
-    }
-    if (!comes) {
-        moves->went_mono_ms = core->mono_ms;
-        core->homes.went++;
-        return 0;
-    }
-    bool back = moves->went_mono_ms != 0 && core->mono_ms - moves->went_mono_ms < GS_HOME_BACK_MS;
-    moves->level = back && moves->level < GS_HOME_STAY_LEVELS ? moves->level + 1 : back ? moves->level : 0;
-    moves->came_mono_ms = core->mono_ms;
-    core->homes.came++;
-    return 0;
-}
-
-int gs_homes_notice(struct gs_core *core, const struct gs_cell *record, const struct gs_delta *delta) {
-    struct gs_slice type;
-    if (core->recovering || !gs_home_names(gs_cell_type(record), &type)) {
-        return 0;
-    }
-    int error = 0;
-    for (uint32_t i = 0; i < delta->count && error == 0; i++) {
-        const struct gs_change *change = &delta->changes[i];
-        if (change->kind == GS_OP_TRANSFER && gs_origin_equal(&change->target, &core->self->origin)) {
-            error = note_move(core, gs_home_name(type, gs_cell_id(record)), true);
-        } else if (change->kind == GS_OP_TRANSFER && gs_origin_equal(&delta->origin, &core->self->origin)) {
-            error = note_move(core, gs_home_name(type, gs_cell_id(record)), false);
-        } else if (change->kind == GS_OP_TAKEOVER && gs_origin_equal(&delta->origin, &core->self->origin)) {
-            core->homes.inherited++;
-        }
-    }
-    core->homes.serve = true;
-    /* What the aggregate shows has its home in it. Its view may be cached though its state has left. */
-    struct gs_cell *shown = gs_cell_find(core, type, gs_cell_id(record));
-    if (error == 0 && shown != NULL) {
-        gs_cell_drop_view(core, shown);
-        error = gs_group_touch(core, shown);
-    }
-    return error;
 }
 
 static struct gs_home_ask *find_ask(struct gs_homes *homes, const struct gs_home_question *question) {
@@ -134,6 +76,23 @@ int gs_home_asked(struct gs_core *core, const struct gs_peer_state *peer, const 
     return 0;
 }
 
+/* Its time is up, and it goes with the next look: the questions may be in use now. */
+void gs_home_answered(struct gs_core *core, uint64_t name, const gs_origin *asker) {
+    for (uint32_t i = 0; i < core->homes.ask_count; i++) {
+        struct gs_home_ask *ask = &core->homes.asks[i];
+        if (ask->name == name && gs_origin_equal(&ask->asker, asker)) {
+            ask->since_ms = UINT64_MAX;
+            ask->until_mono_ms = 0;
+        }
+    }
+}
+
+/* A home that went to a region which is away would be away with it. */
+static bool is_open(const struct gs_core *core, const struct gs_home_ask *ask) {
+    const struct gs_origin_state *asker = gs_registry_find(core, &ask->asker);
+    return core->mono_ms < ask->until_mono_ms && asker != NULL && gs_members_link(core, &asker->key) != NULL;
+}
+
 /* Of two regions that want the same home the one whose client came first is before the other. */
 static bool is_first(const struct gs_homes *homes, const struct gs_home_ask *ask) {
     for (uint32_t i = 0; i < homes->ask_count; i++) {
@@ -160,8 +119,8 @@ static int give(struct gs_core *core, const struct gs_home_ask *ask) {
     return error;
 }
 
-/* True if the asker has got the home from somebody else. To keep his question would keep the place in line of a client
- * that has left, and bring him the home again before those who wait. */
+/* True if the asker had got the home from somebody else when his question came. To keep it would keep the place in line
+ * of a client that has left, and bring him the home again before those who wait. */
 static bool is_answered(struct gs_core *core, const struct gs_home_ask *ask, const struct gs_origin_state *holder) {
     uint64_t sure_mono_ms = ask->until_mono_ms - ASK_MS + OVERTAKES_MS;
     bool holds = holder != NULL && gs_origin_equal(&holder->origin, &ask->asker);
@@ -176,8 +135,6 @@ static int serve(struct gs_core *core, const struct gs_home_ask *ask, enum verdi
     struct gs_slice type = gs_home_ask_type(ask);
     struct gs_slice id = gs_home_ask_id(ask);
     struct gs_cell *record = gs_home_record(core, type, id);
-    bool first = false;
-    bool wanted = gs_homes_wants(core, ask, &first);
     *ret_verdict = WAITS;
     if (record != NULL && record->aggregate == NULL) {
         look_again(core, core->mono_ms + BUSY_MS);
@@ -198,16 +155,15 @@ static int serve(struct gs_core *core, const struct gs_home_ask *ask, enum verdi
         }
     }
     if (holder != core->self) {
-        *ret_verdict = wanted && !is_answered(core, ask, holder) ? WAITS : ENDS; /* it may be on its way here */
+        *ret_verdict = is_answered(core, ask, holder) ? ENDS : WAITS; /* it may come here next */
         return 0;
     }
-    const struct gs_home_moves *moves = find_moves(core, ask->name);
-    uint64_t free_mono_ms = moves != NULL ? moves->came_mono_ms + stay_ms(moves, ask->name) : 0;
+    uint64_t free_mono_ms = gs_home_stays_until(core, ask->name);
     if (free_mono_ms > core->mono_ms) {
         look_again(core, free_mono_ms);
         return 0;
     }
-    if (first || !is_first(&core->homes, ask)) {
+    if (gs_homes_comes_first(core, ask) || !is_first(&core->homes, ask)) {
         return 0;
     }
     error = give(core, ask);
@@ -227,12 +183,15 @@ int gs_homes_serve(struct gs_core *core) {
     }
     homes->serve = false;
     homes->serve_mono_ms = UINT64_MAX;
+    for (uint32_t i = homes->ask_count; i-- > 0;) { /* first, since each keeps the younger ones waiting */
+        if (!is_open(core, &homes->asks[i])) {
+            homes->asks[i] = homes->asks[--homes->ask_count];
+        }
+    }
     for (uint32_t i = 0; i < homes->ask_count && error == 0;) {
         enum verdict verdict = ENDS;
-        if (core->mono_ms < homes->asks[i].until_mono_ms) {
-            error = serve(core, &homes->asks[i], &verdict);
-            error = error == GS_EBUSY || error == GS_EINVAL ? 0 : error;
-        }
+        error = serve(core, &homes->asks[i], &verdict);
+        error = error == GS_EBUSY || error == GS_EINVAL ? 0 : error;
         if (verdict == ENDS) {
             homes->asks[i] = homes->asks[--homes->ask_count];
         } else {

@@ -38,7 +38,7 @@ struct gathering {
     struct gs_command *command;
     uint32_t missing;      /* that may come */
     uint64_t who;          /* … and are with whom, as one number */
-    uint64_t names;        /* gs_wait.homes_names */
+    uint64_t names;        /* gs_command.waiting.home_names */
     uint64_t look_mono_ms; /* gs_wait.look_mono_ms */
     bool refused;          /* one cannot come: its write has an error */
     uint32_t failed;       /* … which is this one */
@@ -172,15 +172,19 @@ static void refuse(struct gathering *gathering, uint32_t index, const struct hom
                    home->why[0] != '\0' ? home->why : busy);
 }
 
-/* True if the change is about an aggregate that has a home: itself, or the one whose home it moves. */
+bool gs_home_is_needed(const struct gs_core *core, const struct gs_write *write, uint32_t index,
+                       struct gs_slice *ret_type) {
+    *ret_type = write->changes[index].aggregate_type;
+    if (write->internal) { /* a client's is refused, and is to move nothing */
+        (void)gs_home_names(write->changes[index].aggregate_type, ret_type);
+    }
+    return gs_home_step_of(core, *ret_type) >= GS_HOME_STOPS;
+}
+
 static bool is_concerned(const struct gs_core *core, const struct gs_write *write, uint32_t index,
                          struct home *ret_home) {
-    const struct gs_write_change *change = &write->changes[index];
-    *ret_home = (struct home){.type = change->aggregate_type, .id = change->aggregate_id};
-    if (write->internal) { /* a client's is refused, and is to move nothing */
-        (void)gs_home_names(change->aggregate_type, &ret_home->type);
-    }
-    return gs_home_step_of(core, ret_home->type) >= GS_HOME_STOPS;
+    *ret_home = (struct home){.id = write->changes[index].aggregate_id};
+    return gs_home_is_needed(core, write, index, &ret_home->type);
 }
 
 static void count_missing(struct gathering *gathering, const struct home *home) {
@@ -218,19 +222,26 @@ static int look_at_write(struct gathering *gathering, uint32_t index) {
     return error;
 }
 
+/* A home that is on the move may have left before the question is there, each time: then all are asked, and wherever it
+ * goes the question waits for it. */
 static int ask(const struct gathering *gathering, const struct home *home, struct gs_update *update) {
     struct gs_core *core = gathering->core;
-    const struct gs_peer_state *peer = gs_members_link(core, &home->holder->key);
-    if (peer == NULL) { /* the link is on its way back */
-        return 0;
-    }
+    const struct gs_peer_state *holder = gs_members_link(core, &home->holder->key); /* NULL: it is on its way back */
+    bool all = gs_home_is_on_the_move(core, gs_home_name(home->type, home->id));
     const struct gs_home_question question = {.asker = core->self->origin,
                                               .since_ms = gathering->command->waiting.since_ms,
                                               .type = home->type,
                                               .id = home->id};
-    struct gs_buffer message = {0};
-    gs_message_write_home(&question, &message);
-    return gs_update_send(update, peer->id, &message);
+    int error = 0;
+    for (uint32_t i = 0; i < core->peer_count && error == 0; i++) {
+        const struct gs_peer_state *peer = &core->peers[i];
+        if (peer == holder || (all && gs_forms_may_send(core, &peer->key, GS_FORM_HOMES))) {
+            struct gs_buffer message = {0};
+            gs_message_write_home(&question, &message);
+            error = gs_update_send(update, peer->id, &message);
+        }
+    }
+    return error;
 }
 
 static int ask_for_write(struct gathering *gathering, uint32_t index, struct gs_update *update) {
@@ -286,6 +297,8 @@ int gs_homes_gather(struct gs_core *core, struct gs_command *command, uint32_t f
         core->homes.waited_ms += core->mono_ms - command->waiting.home_counted_mono_ms;
         command->waiting.home_counted_mono_ms = 0;
     }
+    core->homes.serve = core->homes.serve || command->waiting.home_end > 0; /* somebody may have stood behind it */
+    command->waiting.home_end = 0;
     *ret_ready = GS_HOME_HERE;
     for (uint32_t i = first; i < end && error == 0 && !gathering.refused; i++) {
         error = core->homes.types.count > 0 ? look_at_write(&gathering, i) : 0;
@@ -304,61 +317,9 @@ int gs_homes_gather(struct gs_core *core, struct gs_command *command, uint32_t f
     }
     command->waiting.home_counted_mono_ms = core->mono_ms;
     command->waiting.next = first;
-    const struct gs_wait wait = {
-        .command = command, .homes_end = end, .homes_names = gathering.names, .look_mono_ms = gathering.look_mono_ms};
+    command->waiting.home_end = end;
+    command->waiting.home_names = gathering.names;
+    const struct gs_wait wait = {.command = command, .homes = true, .look_mono_ms = gathering.look_mono_ms};
     *ret_ready = GS_HOME_COMING;
     return error != 0 ? error : gs_waits_add(core, &wait, update);
-}
-
-uint32_t gs_homes_waiting(const struct gs_core *core) {
-    uint32_t count = 0;
-    for (uint32_t i = 0; core->homes.types.count > 0 && i < core->waits.count; i++) {
-        count += core->waits.list[i].homes_end > 0 || core->waits.list[i].reads ? 1 : 0;
-    }
-    return count;
-}
-
-/* A logical clock: by the time alone, regions whose clocks are behind would always be first. */
-uint64_t gs_homes_turn_ms(const struct gs_core *core) {
-    return core->now_ms > core->homes.latest_since_ms ? core->now_ms : core->homes.latest_since_ms + 1;
-}
-
-static bool comes_before(const struct gs_core *core, const struct gs_command *ours, const gs_origin *asker,
-                         uint64_t since_ms) {
-    uint64_t since = ours->waiting.since_ms;
-    return since != since_ms ? since < since_ms : gs_origin_compare(&core->self->origin, asker) < 0;
-}
-
-static bool needs(const struct gs_core *core, const struct gs_write *write, const struct gs_home_ask *asked) {
-    for (uint32_t i = 0; i < write->change_count; i++) {
-        struct home home;
-        if (is_concerned(core, write, i, &home) && gs_slice_compare(home.id, gs_home_ask_id(asked)) == 0 &&
-            gs_slice_compare(home.type, gs_home_ask_type(asked)) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-bool gs_homes_wants(const struct gs_core *core, const struct gs_home_ask *asked, bool *ret_first) {
-    bool wanted = false;
-    /* What is written in parts, and has begun, cannot be refused any more. */
-    for (uint32_t i = 0; i < core->backlog_count && !wanted; i++) {
-        const struct gs_command *command = core->backlog[(core->backlog_head + i) % core->backlog_capacity];
-        wanted = command->in_parts && needs(core, &command->writes[0], asked);
-    }
-    *ret_first = wanted;
-    for (uint32_t i = 0; i < core->waits.count && !*ret_first; i++) {
-        const struct gs_wait *wait = &core->waits.list[i];
-        if ((wait->homes_names >> asked->name % 64 & 1) == 0) {
-            continue;
-        }
-        for (uint32_t j = wait->command->waiting.next; j < wait->homes_end && !*ret_first; j++) {
-            if (needs(core, &wait->command->writes[j], asked)) {
-                wanted = true;
-                *ret_first = comes_before(core, wait->command, &asked->asker, asked->since_ms);
-            }
-        }
-    }
-    return wanted;
 }

@@ -70,7 +70,7 @@ struct gs_home_type {
     char name[];
 };
 
-/* A region wants a home of ours, or one that is on its way to us. */
+/* A region wants a home of ours, or one that may come to us. */
 struct gs_home_ask {
     gs_origin asker;
     uint64_t since_ms; /* wall clock: when its client came */
@@ -87,11 +87,11 @@ struct gs_home_ended {
     char names[2 * GS_ID_BYTES_MAX];
 };
 
-/* When a home came or went last; one forgets another now and then, which only lets a home go too early. */
+/* When a home came, went, or moved at all; one forgets another now and then, which only costs a move. */
 struct gs_home_moves {
     uint64_t name;
     uint8_t level;
-    uint64_t came_mono_ms, went_mono_ms;
+    uint64_t came_mono_ms, went_mono_ms, moved_mono_ms;
 };
 
 struct gs_homes {
@@ -168,16 +168,22 @@ enum gs_home_ready {
  * those of the later writes. `*ret_failed`: the write that was refused. 0 or a failure of the core. */
 int gs_homes_gather(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end,
                     enum gs_home_ready *ret_ready, uint32_t *ret_failed, struct gs_update *update);
-/* True if a client waits here for the home that somebody has asked for; `*ret_first`: and came before him. */
-bool gs_homes_wants(const struct gs_core *core, const struct gs_home_ask *asked, bool *ret_first);
-/* The place in line of a client that comes now: the time, but behind all who have asked, whatever their clocks say. */
-uint64_t gs_homes_turn_ms(const struct gs_core *core);
+/* True if the change is about an aggregate that has a home, of `*ret_type`: itself, or the one whose home it moves. */
+bool gs_home_is_needed(const struct gs_core *core, const struct gs_write *write, uint32_t index,
+                       struct gs_slice *ret_type);
 /* True if one more request may wait for a home. */
 bool gs_homes_have_room(const struct gs_core *core, const struct gs_command *command);
-/* How many requests do. */
-uint32_t gs_homes_waiting(const struct gs_core *core);
 /* The region of a home that is away, and when it was heard last. */
 struct gs_home_shown gs_home_show_away(const struct gs_core *core, const struct gs_origin_state *holder);
+
+/* turns.c */
+/* The place in line of a client that comes now: the time, but behind all who have asked, whatever their clocks say. */
+uint64_t gs_homes_turn_ms(const struct gs_core *core);
+/* True if a client here needs the home that somebody has asked for, and came before him. He keeps his place while he
+ * waits for the disk, too. */
+bool gs_homes_comes_first(const struct gs_core *core, const struct gs_home_ask *asked);
+/* How many requests wait for homes. */
+uint32_t gs_homes_waiting(const struct gs_core *core);
 
 /* newest.c */
 /* True if a read of the newest state waits for what its home has written, or was refused: it is taken. `*ret_error`: 0
@@ -186,8 +192,11 @@ bool gs_home_holds_read(struct gs_core *core, struct gs_command *command, struct
 int gs_home_head_word(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_head_word *word,
                       struct gs_update *update);
 
-/* show.c: GS_COMMAND_HOME. With a region in `list_after` it is refused, as a read of the newest state is, if no home is
- * to be moved there now. */
+/* show.c */
+/* A write is answered again, which `by` has carried out: its result says so if it needed homes. */
+void gs_home_show_replayed(const struct gs_core *core, const struct gs_write *write, const gs_origin *by,
+                           struct gs_write_result *result);
+/* GS_COMMAND_HOME. A move to `home_to` is refused as a read of the newest state is. */
 int gs_home_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 
 /* asked.c */
@@ -196,9 +205,17 @@ struct gs_slice gs_home_ask_id(const struct gs_home_ask *ask);
 int gs_home_asked(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_home_question *question);
 /* Gives what was asked for and may go. After the commands that wait. 0 or a failure of the core. */
 int gs_homes_serve(struct gs_core *core);
+/* The home was given to `asker`: his question is over. */
+void gs_home_answered(struct gs_core *core, uint64_t name, const gs_origin *asker);
+void gs_homes_close(struct gs_core *core);
+
+/* moves.c */
 /* A delta was applied: a home may have come or gone. 0 or GS_ENOMEM. */
 int gs_homes_notice(struct gs_core *core, const struct gs_cell *record, const struct gs_delta *delta);
-void gs_homes_close(struct gs_core *core);
+/* The monotonic time before which a home of ours does not go; 0: it was not taken from another region that uses it. */
+uint64_t gs_home_stays_until(const struct gs_core *core, uint64_t name);
+/* True if it has moved within GS_HOME_BACK_MS, between whomever. */
+bool gs_home_is_on_the_move(const struct gs_core *core, uint64_t name);
 
 /* ended.c */
 /* An aggregate has changed. 0 or GS_ENOMEM. */

@@ -1,4 +1,4 @@
-/* What people are told of homes: GS_COMMAND_HOME. */
+/* What people are told of homes. */
 #include "node/core/closing/closing.h"
 #include "node/core/exchange/update.h"
 #include "node/core/home/home.h"
@@ -9,6 +9,7 @@
 
 #include <globalstate/json_document.h>
 
+#include <stdio.h>
 #include <string.h>
 
 enum { MISSING_SHOWN = 16 };
@@ -44,7 +45,7 @@ static int admit_move(const struct gs_core *core, struct gs_command *command) {
     }
     for (uint32_t i = 0; i < core->origin_count; i++) {
         const struct gs_origin_state *to = core->origins[i];
-        if (to != core->self && gs_slice_is(command->list_after, to->region) && gs_registry_is_present(core, to) &&
+        if (to != core->self && gs_slice_is(command->home_to, to->region) && gs_registry_is_present(core, to) &&
             !gs_closing_is_retired(core, &to->key) && !gs_detector_hears(core, gs_members_link(core, &to->key))) {
             command->newest.home = gs_home_show_away(core, to);
             return gs_problem_set(&command->problem, GS_EHOME, "/region", "nothing was moved: %s is not heard here",
@@ -52,6 +53,18 @@ static int admit_move(const struct gs_core *core, struct gs_command *command) {
         }
     }
     return 0;
+}
+
+void gs_home_show_replayed(const struct gs_core *core, const struct gs_write *write, const gs_origin *by,
+                           struct gs_write_result *result) {
+    struct gs_slice type;
+    for (uint32_t i = 0; core->homes.types.count > 0 && i < write->change_count && !result->at_home; i++) {
+        result->at_home = gs_home_is_needed(core, write, i, &type);
+    }
+    const struct gs_origin_state *origin = result->at_home ? gs_registry_find(core, by) : NULL;
+    if (origin != NULL) {
+        snprintf(result->home.region, sizeof result->home.region, "%s", origin->region);
+    }
 }
 
 int gs_home_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
@@ -64,7 +77,7 @@ int gs_home_command(struct gs_core *core, struct gs_command *command, struct gs_
                        "aggregates of this type have no homes: its schema does not say \"writes\":\"home\"");
         return gs_update_answer(update, command);
     }
-    command->error = command->list_after.length > 0 ? admit_move(core, command) : 0;
+    command->error = command->home_to.length > 0 ? admit_move(core, command) : 0;
     if (command->error != 0) {
         return gs_update_answer(update, command);
     }

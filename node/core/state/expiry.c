@@ -202,7 +202,8 @@ int gs_expiry_tick(struct gs_core *core) {
             settle(expiries, 0, (struct gs_due){.ms = core->now_ms + ELSEWHERE_MS, .cell = cell});
             continue;
         }
-        uint64_t turn_ms = has ? expiry.at_ms + patience(core, &expiry.by) : UINT64_MAX;
+        bool alone = gs_home_step_of(core, gs_cell_type(cell)) == GS_HOME_OWNED; /* nobody else will */
+        uint64_t turn_ms = has ? expiry.at_ms + (alone ? 0 : patience(core, &expiry.by)) : UINT64_MAX;
         int error = turn_ms <= core->now_ms ? delete_cell(core, cell) : 0;
         if (error == GS_EBUSY) {
             expiries->not_before_mono_ms = core->mono_ms + RETRY_MS;

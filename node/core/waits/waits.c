@@ -18,9 +18,9 @@ int gs_waits_add(struct gs_core *core, const struct gs_wait *wait, struct gs_upd
         return GS_ENOMEM;
     }
     uint64_t look = core->mono_ms + GS_WAIT_LOOK_MS;
-    uint64_t until = wait->reads           ? wait->command->newest.until_mono_ms
-                     : wait->homes_end > 0 ? wait->command->waiting.home_until_mono_ms
-                                           : wait->command->waiting.until_mono_ms;
+    uint64_t until = wait->reads   ? wait->command->newest.until_mono_ms
+                     : wait->homes ? wait->command->waiting.home_until_mono_ms
+                                   : wait->command->waiting.until_mono_ms;
     waits->any_reads = waits->any_reads || wait->reads;
     look = until < look ? until : look;
     look = wait->look_mono_ms != 0 && wait->look_mono_ms < look ? wait->look_mono_ms : look;

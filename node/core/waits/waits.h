@@ -28,9 +28,8 @@ struct gs_wait {
     struct gs_command *command;
     bool is_stored; /* here: it waits for other regions' disks; else for rights */
     bool reads;     /* it waits for what an aggregate's home has written */
+    bool homes;     /* it waits for the homes of its aggregates */
     struct gs_vector needed;
-    uint32_t homes_end;    /* it waits for homes of the writes from waiting.next up to there; 0: for none */
-    uint64_t homes_names;  /* a bit for each (gs_home_name): whose is not set is not among them */
     uint64_t look_mono_ms; /* it is looked at then, if not before; 0: as all are */
     uint32_t lacking_count;
     struct gs_lacking lacking[GS_LACKING_MAX];

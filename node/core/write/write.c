@@ -136,6 +136,7 @@ static int replay_write(struct gs_core *core, const struct gs_idempotency_entry 
         return fail_write(result, GS_EIDEMPOTENCY);
     }
     result->replayed = true;
+    gs_home_show_replayed(core, write, &known->origin, result);
     if (no_event) {
         return answer != 0 ? refuse_again(core, write, answer, result)
                            : leave_unchanged(core, command, write, result, group);

@@ -168,7 +168,7 @@ headers:
   Replayed:
     {description: The Idempotency-Key was known; nothing was applied again., schema: {type: string, enum: ["true"]}}
   Home:
-    {description: "The region that has decided, where what was written has a home.", schema: {$ref: "#/components/schemas/Region"}}
+    {description: "The region that has decided, where what was written has a home; several are separated by commas.", schema: {type: string}}
   RetryAfter:
     {description: Seconds to wait before the next try., required: true, schema: {type: integer, minimum: 1}}
   Authenticate:

@@ -15,6 +15,36 @@
 
 #include <string.h>
 
+static bool is_named(struct gs_slice list, const char *region) {
+    size_t length = strlen(region);
+    for (size_t at = 0; at + length <= list.length; at++) {
+        bool whole =
+            (at == 0 || list.bytes[at - 1] == ' ') && (at + length == list.length || list.bytes[at + length] == ',');
+        if (whole && memcmp(list.bytes + at, region, length) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void gs_http_name_homes(struct gs_http_request *request, const struct gs_command *command) {
+    for (uint32_t i = 0; command->error == 0 && i < command->write_count; i++) {
+        const struct gs_write_result *result = &command->results[i];
+        const char *region = result->home.region[0] != '\0' ? result->home.region : request->context->region;
+        if (!result->at_home || result->error == GS_EHOME || is_named(request->homes, region)) {
+            continue;
+        }
+        struct gs_buffer list = {0};
+        gs_buffer_append(&list, request->homes.bytes, request->homes.length);
+        gs_buffer_printf(&list, "%s%s", list.length > 0 ? ", " : "", region);
+        const void *kept = list.failed == 0 ? gs_arena_copy(&request->arena, list.bytes, list.length) : NULL;
+        request->homes = kept != NULL ? gs_slice_make(kept, list.length) : request->homes;
+        gs_buffer_close(&list);
+    }
+}
+
+#include <string.h>
+
 enum { BODY_DEPTH_MAX = 4 };
 
 static const char *const member_names[] = {"region"};
@@ -105,7 +135,7 @@ static int admit_move(struct gs_http_request *request, struct gs_slice type, str
     if (command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
-    command->list_after = region;
+    command->home_to = region;
     gs_gateway_call(request->context->gateway, command);
     int error = gs_http_command_fault(command, fault);
     fault->home = command->newest.home;

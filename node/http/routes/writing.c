@@ -283,9 +283,7 @@ int gs_http_write(struct gs_http_request *request, struct gs_command *command, s
     }
     command->waits_max = request->context->waits_max;
     gs_gateway_call(request->context->gateway, command);
-    for (uint32_t i = 0; command->error == 0 && i < command->write_count && !request->at_home; i++) {
-        request->at_home = command->results[i].at_home && command->results[i].error != GS_EHOME;
-    }
+    gs_http_name_homes(request, command);
     request->leaves_no_trace = command->error == 0 && command->write_count > 0;
     for (uint32_t i = 0; i < command->write_count && request->leaves_no_trace; i++) {
         request->leaves_no_trace = command->results[i].is_volatile;
@@ -317,7 +315,9 @@ int gs_http_result_fault(struct gs_http_request *request, const struct gs_write_
     fault->problem.code = result->error;
     fault->has_current_version = result->has_current_version;
     fault->current_version = result->current_version;
-    fault->home = result->home;
+    if (result->error == GS_EHOME) {
+        fault->home = result->home;
+    }
     if (result->others != NULL) {
         fault->others = *result->others;
     }

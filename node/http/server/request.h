@@ -32,7 +32,7 @@ struct gs_http_request {
     struct gs_http_target target;
     const struct gs_http_route *route;    /* NULL: none fits */
     bool close;                           /* do not keep the connection after this */
-    bool at_home;                         /* this region has decided, as the home of what was written */
+    struct gs_slice homes;                /* the regions that have decided about what was written; in the arena */
     struct gs_slice remark;               /* gs_http_audit_remark; in the arena */
     bool leaves_no_trace;                 /* it wrote volatile aggregates alone: the audit log is not told */
     bool body_read;                       /* or there is none */

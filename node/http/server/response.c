@@ -171,9 +171,9 @@ static void write_head(const struct gs_http_request *request, const struct gs_ht
         gs_causal_gate_write_token(gs_gateway_causal_gate(request->context->gateway), out);
         gs_buffer_text(out, "\r\n");
     }
-    if (request->at_home) {
+    if (request->homes.length > 0) {
         gs_buffer_text(out, "Home: ");
-        gs_buffer_text(out, request->context->region);
+        gs_buffer_append(out, request->homes.bytes, request->homes.length);
         gs_buffer_text(out, "\r\n");
     }
     write_cache_status(response->cache_level, out);

@@ -1,0 +1,80 @@
+/* What this region remembers of the latest moves of homes: how long one stays, and whether others want it, too. */
+#include "node/core/home/home.h"
+
+#include "node/core/origins/registry.h"
+#include "node/core/replica.h"
+#include "node/core/state/cells.h"
+
+#include <stdlib.h>
+
+/* NULL: nothing is remembered of it. */
+static const struct gs_home_moves *find_moves(const struct gs_core *core, uint64_t name) {
+    const struct gs_home_moves *moves =
+        core->homes.moves != NULL ? &core->homes.moves[name % GS_HOME_MOVES_KEPT] : NULL;
+    return moves != NULL && moves->name == name ? moves : NULL;
+}
+
+static bool is_lately(const struct gs_core *core, uint64_t mono_ms) {
+    return mono_ms != 0 && core->mono_ms - mono_ms < GS_HOME_BACK_MS;
+}
+
+uint64_t gs_home_stays_until(const struct gs_core *core, uint64_t name) {
+    const struct gs_home_moves *moves = find_moves(core, name);
+    return moves == NULL || moves->level == 0 ? 0
+                                              : moves->came_mono_ms + ((uint64_t)GS_HOME_STAY_MS << (moves->level - 1));
+}
+
+bool gs_home_is_on_the_move(const struct gs_core *core, uint64_t name) {
+    const struct gs_home_moves *moves = find_moves(core, name);
+    return moves != NULL && is_lately(core, moves->moved_mono_ms);
+}
+
+static int note_move(struct gs_core *core, uint64_t name, const gs_origin *from, const gs_origin *to) {
+    if (core->homes.moves == NULL) {
+        core->homes.moves = calloc(GS_HOME_MOVES_KEPT, sizeof *core->homes.moves);
+    }
+    if (core->homes.moves == NULL) {
+        return GS_ENOMEM;
+    }
+    struct gs_home_moves *moves = &core->homes.moves[name % GS_HOME_MOVES_KEPT];
+    if (moves->name != name) {
+        *moves = (struct gs_home_moves){.name = name};
+    }
+    moves->moved_mono_ms = core->mono_ms;
+    if (gs_origin_equal(to, &core->self->origin)) {
+        bool back = is_lately(core, moves->went_mono_ms);
+        moves->level = back && moves->level < GS_HOME_STAY_LEVELS ? moves->level + 1 : back ? moves->level : 0;
+        moves->came_mono_ms = core->mono_ms;
+        core->homes.came++;
+    } else if (gs_origin_equal(from, &core->self->origin)) {
+        moves->went_mono_ms = core->mono_ms;
+        core->homes.went++;
+    }
+    return 0;
+}
+
+int gs_homes_notice(struct gs_core *core, const struct gs_cell *record, const struct gs_delta *delta) {
+    struct gs_slice type;
+    if (core->recovering || !gs_home_names(gs_cell_type(record), &type)) {
+        return 0;
+    }
+    int error = 0;
+    for (uint32_t i = 0; i < delta->count && error == 0; i++) {
+        const struct gs_change *change = &delta->changes[i];
+        if (change->kind == GS_OP_TRANSFER) {
+            uint64_t name = gs_home_name(type, gs_cell_id(record));
+            gs_home_answered(core, name, &change->target);
+            error = note_move(core, name, &delta->origin, &change->target);
+        } else if (change->kind == GS_OP_TAKEOVER && gs_origin_equal(&delta->origin, &core->self->origin)) {
+            core->homes.inherited++;
+        }
+    }
+    core->homes.serve = true;
+    /* What the aggregate shows has its home in it. Its view may be cached though its state has left. */
+    struct gs_cell *shown = gs_cell_find(core, type, gs_cell_id(record));
+    if (error == 0 && shown != NULL) {
+        gs_cell_drop_view(core, shown);
+        error = gs_group_touch(core, shown);
+    }
+    return error;
+}
