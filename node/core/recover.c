@@ -269,6 +269,7 @@ int gs_core_start(struct gs_core *core) {
         return error;
     }
     error = gs_decisions_start(core);
+    error = error != 0 ? error : gs_held_start(core);
     if (error != 0) {
         return error;
     }

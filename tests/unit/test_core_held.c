@@ -1,6 +1,8 @@
 /* The quarantine: what is held, why, for how long, and how it gets out. */
 #include "tests/unit/core_fixture.h"
 
+#include <stdio.h>
+
 static int open_linked(void **state) {
     struct core_fixture *fixture = calloc(1, sizeof *fixture);
     assert_non_null(fixture);
@@ -106,6 +108,22 @@ static void test_it_is_held_over_a_restart_and_applied_when_due(void **state) {
     core_restart(fixture);
     assert_int_equal(core_stats(fixture).held, 0); /* its note is gone */
     assert_shows(fixture, "a", "{'n':3}");
+    gs_buffer_close(&record);
+}
+
+/* The closing stood on a branch that a cut has taken out of the log; the note has stayed. */
+static void test_it_is_not_held_for_a_closing_that_is_gone(void **state) {
+    struct core_fixture *fixture = *state;
+    struct gs_buffer record = author_write(fixture, 0, "a", "[{'op':'increment','path':'/n','by':3}]", NULL);
+    struct gs_core_note *note = &fixture->notes[CORE_NOTES_MAX - 1];
+    snprintf(note->name, sizeof note->name, "held-1");
+    gs_write_array(&note->bytes, 4);
+    gs_write_uint(&note->bytes, 1);
+    gs_write_int(&note->bytes, GS_EENDED);
+    gs_write_uint(&note->bytes, CORE_NOW_MS);
+    gs_write_bin(&note->bytes, record.bytes, record.length);
+    core_restart(fixture);
+    assert_int_equal(core_stats(fixture).held, 0);
     gs_buffer_close(&record);
 }
 
@@ -284,6 +302,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         LINKED(test_what_is_held_is_shown),
         LINKED(test_it_is_held_over_a_restart_and_applied_when_due),
+        LINKED(test_it_is_not_held_for_a_closing_that_is_gone),
         LINKED(test_it_is_held_once),
         LINKED(test_what_follows_takes_no_room),
         LINKED(test_it_is_in_nobodys_way_before_its_turn),

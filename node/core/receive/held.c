@@ -8,6 +8,7 @@
  * release travels like any other write, and every node comes to the same. It counts once it is stored: a batch that was
  * released then stands behind its release in every log, and recovery finds them in that order. */
 #include "node/core/receive/held.h"
+#include "node/core/closing/closing.h"
 #include "node/core/exchange/update.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
@@ -246,6 +247,26 @@ int gs_held_recover(struct gs_core *core, const char *name, struct gs_slice byte
     }
     add(core, held);
     return 0;
+}
+
+static bool has_ended(const struct gs_core *core, const struct gs_held *held) {
+    struct gs_record record;
+    struct gs_batch_head head;
+    return gs_record_parse(gs_slice_make(held->record, held->length), &record) == 0 &&
+           gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) == 0 &&
+           gs_closing_takes(core, &head) == GS_EENDED;
+}
+
+int gs_held_start(struct gs_core *core) {
+    int error = 0;
+    for (struct gs_held **link = &core->held; *link != NULL && error == 0;) {
+        if ((*link)->reason == GS_EENDED && !has_ended(core, *link)) {
+            error = forget(core, link); /* whoever has the batch sends it again */
+        } else {
+            link = &(*link)->next;
+        }
+    }
+    return error;
 }
 
 void gs_held_close(struct gs_core *core) {

@@ -42,6 +42,8 @@ bool gs_held_is_unreadable(int reason);
 /* True if the log has a stored release of the batch with this hash. */
 bool gs_held_is_released(const struct gs_core *core, const gs_hash *hash);
 int gs_held_recover(struct gs_core *core, const char *name, struct gs_slice bytes);
+/* The log is recovered. What was held for a closing that a cut has taken out of it is held no more. 0 or GS_ENOMEM. */
+int gs_held_start(struct gs_core *core);
 void gs_held_close(struct gs_core *core);
 int gs_quarantine_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 
