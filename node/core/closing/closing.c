@@ -245,7 +245,17 @@ static bool lies_beyond(const struct gs_core *core, const gs_origin *origin, uin
     return closed != NULL && seq > closed->final;
 }
 
+/* Starts of others do not ask us any more (node/core/identity/start.c). What such a disk may have lost depends on our
+ * closings, and so comes after them: were it here, its numbers could be given out again. */
+static bool has_left(const struct gs_core *core) {
+    const gs_public_key *own = &core->config.keys.public_key;
+    return gs_closing_is_retired(core, own) && gs_closing_is_over(core, own);
+}
+
 int gs_closing_takes(const struct gs_core *core, const struct gs_batch_head *head) {
+    if (has_left(core)) {
+        return GS_EBUSY;
+    }
     if (core->closings.proposal_count == 0) {
         return 0;
     }
@@ -281,6 +291,9 @@ static bool is_contradicted(const struct gs_core *core, const gs_origin *origin,
 bool gs_closing_wants(const struct gs_core *core, const gs_origin *origin) {
     const struct gs_closed *closed = gs_closing_find(core, origin);
     uint64_t seq = gs_vector_seq(&core->applied, origin);
+    if (has_left(core)) {
+        return false;
+    }
     if (closed != NULL) {
         return seq < closed->final;
     }

@@ -92,8 +92,8 @@ struct gs_past {
 const struct gs_closed *gs_closing_find(const struct gs_core *core, const gs_origin *origin);
 /* True if somebody has proposed to close the origin, or has closed it. */
 bool gs_closing_begun(const struct gs_core *core, const gs_origin *origin);
-/* Whether a verified batch may be taken: 0; GS_EBUSY: not for now, its origin is being closed; GS_EENDED: it lies, or
- * depends on something, beyond where an origin was closed. */
+/* Whether a verified batch may be taken: 0; GS_EBUSY: not for now, its origin is being closed, or this region is
+ * retired and closed itself; GS_EENDED: it lies, or depends on something, beyond where an origin was closed. */
 int gs_closing_takes(const struct gs_core *core, const struct gs_batch_head *head);
 /* False while nothing more of the origin would be taken. */
 bool gs_closing_wants(const struct gs_core *core, const gs_origin *origin);
