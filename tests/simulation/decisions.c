@@ -128,7 +128,21 @@ static bool imports_wait(const struct gs_import *import) {
     return any;
 }
 
+/* Of a disk that was found, nothing more is asked than a try: rules may refuse it by now. */
+static bool has_untried(const struct gs_core *core) {
+    bool any = false;
+    for (uint32_t i = 0; core != NULL && i < core->import.item_count && !any; i++) {
+        any = !core->import.items[i].done && core->import.items[i].error == 0;
+    }
+    return any;
+}
+
 bool sim_forks_done(const struct sim_world *world) {
+    for (uint32_t i = 0; world->found > 0 && i < world->plan.nodes; i++) {
+        if (has_untried(world->nodes[i].core)) {
+            return false;
+        }
+    }
     for (uint32_t i = 0; (world->plan.forks || world->plan.images) && i < world->plan.nodes; i++) {
         struct gs_core_stats stats = {0};
         if (world->nodes[i].core == NULL) {

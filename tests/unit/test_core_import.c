@@ -3,6 +3,7 @@
 
 #include "node/core/forks/cut.h"
 #include "node/core/forks/fork.h"
+#include "node/core/home/home.h"
 
 enum { OTHERS_MS = 10000 /* a region is left so long to write again what it may have found, too */ };
 
@@ -96,6 +97,25 @@ static void test_a_region_that_is_gone_is_not_waited_for(void **state) {
     assert_written(taken);
 }
 
+/* Nothing of them is written, so there is nothing to wait for between two. */
+static void test_writes_to_things_with_homes_are_listed_at_once(void **state) {
+    enum { BATCHES = 50 };
+    struct taken_out *taken = *state;
+    struct core_fixture *fixture = &taken->fixture;
+    struct gs_core_note *note = &fixture->notes[CORE_NOTES_MAX - 1];
+    gs_cut_note_name(&(struct gs_cut){0}, true, &(gs_hash){{1}}, 0, note->name);
+    gs_cut_note_begin(BATCHES, &note->bytes);
+    for (uint32_t i = 0; i < BATCHES; i++) {
+        struct gs_buffer record = author_write(fixture, 0, "a", "[{'op':'increment','path':'/n','by':5}]", NULL);
+        gs_buffer_append(&note->bytes, record.bytes, record.length);
+        gs_buffer_close(&record);
+    }
+    core_restart(fixture);
+    assert_non_null(gs_home_type_add(fixture->core, gs_slice_make("t", 1)));
+    run(fixture, 1);
+    assert_int_equal(core_stats(fixture).import_refused, BATCHES);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_after_a_decision_it_is_written_at_once, open_fixture, close_fixture),
@@ -103,6 +123,8 @@ int main(void) {
                                         close_fixture),
         cmocka_unit_test_setup_teardown(test_a_region_that_is_gone_is_not_waited_for, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_so_it_is_when_nothing_is_left_of_its_life, open_fixture, close_fixture),
+        cmocka_unit_test_setup_teardown(test_writes_to_things_with_homes_are_listed_at_once, open_fixture,
+                                        close_fixture),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -25,7 +25,8 @@ enum {
     NOTE_VERSION = 1,
     RETRY_MS = 10000,
     OTHERS_MS = 10000, /* an author that may have found the same events writes them first, once it is linked so long */
-    WRITES_MAX = 256
+    WRITES_MAX = 256,
+    LISTED_MAX = 256 /* batches in one tick, of which nothing is written */
 };
 
 static struct gs_slice slice_of(const struct gs_buffer *buffer) {
@@ -452,6 +453,24 @@ static int settle_notes(struct gs_core *core) {
     return error;
 }
 
+/* Writes what goes together with the item at `first`, if anything of it is to be written. */
+static int write_some(struct gs_core *core, uint32_t first, bool again, struct gs_update *update) {
+    struct gs_import *import = &core->import;
+    struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
+    if (import->batch == NULL) {
+        import->batch = calloc(WRITES_MAX, sizeof *import->batch);
+    }
+    int error = command == NULL || import->batch == NULL ? GS_ENOMEM : make_command(core, first, again, command);
+    if (error != 0 || command->write_count == 0) {
+        gs_command_free(command);
+        return error == GS_ENOMEM ? error : 0;
+    }
+    command->owner = import;
+    import->command = command;
+    import->count = command->write_count;
+    return gs_write_command(core, command, update);
+}
+
 int gs_import_tick(struct gs_core *core, struct gs_update *update) {
     struct gs_import *import = &core->import;
     bool quiet = !core->waiting_for_peers && !core->store_away && !gs_clocks_are_off(core) && !core->must_cut &&
@@ -467,22 +486,12 @@ int gs_import_tick(struct gs_core *core, struct gs_update *update) {
     } else {
         again = false;
     }
-    if (next == import->item_count) {
-        return 0;
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && next < import->item_count && i < LISTED_MAX; i++) {
+        error = write_some(core, next, again, update);
+        next = import->count > 0 || again ? import->item_count : find_next(core, false);
     }
-    struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
-    if (import->batch == NULL) {
-        import->batch = calloc(WRITES_MAX, sizeof *import->batch);
-    }
-    int error = command == NULL || import->batch == NULL ? GS_ENOMEM : make_command(core, next, again, command);
-    if (error != 0 || command->write_count == 0) {
-        gs_command_free(command);
-        return error == GS_ENOMEM ? error : 0;
-    }
-    command->owner = import;
-    import->command = command;
-    import->count = command->write_count;
-    return gs_write_command(core, command, update);
+    return error;
 }
 
 static void take_result(struct gs_core *core, const struct gs_command *command, uint32_t index) {
