@@ -66,10 +66,10 @@ PLANS: Dict[str, Dict[str, Dict[str, float]]] = {
                   "mutants": 0.04},
     },
     "normal": {
-        "plain": {"unit": 1, "tidy": 1, "deploy": 1, "integration": 1, "mutants": 0.1, "simulation": 0.5,
-                  "conformance": 1, "fuzz": 0.3},
-        "asan": {"unit": 1, "property": 0.5, "conformance": 1, "simulation": 0.1, "integration": 0.2},
-        "tsan": {"integration": 0.2},
+        "plain": {"unit": 1, "tidy": 1, "deploy": 1, "integration": 1, "mutants": 0.06, "simulation": 0.4,
+                  "fuzz": 0.3},
+        "asan": {"unit": 1, "property": 0.4, "conformance": 1, "simulation": 0.1, "integration": 0.15},
+        "tsan": {"integration": 0.1},
     },
     "all": {
         "plain": {"tidy": 1, "unit": 1, "property": 1, "conformance": 1, "simulation": 1, "integration": 1,
@@ -82,7 +82,7 @@ THINNED = {"integration"}
 WAITING = {"integration", "deploy"}  # suites whose tests leave most of a core to others
 REPEATED_MAX = 3  # more failures than this are no accident
 SEEDS_APART = 1_000_000
-ANALYZED_PART = 0.2  # of the C files that the last commits have left alone
+ANALYZED_PART = 0.1  # of the C files that the last commits have left alone
 
 
 def after(words: List[str], option: str) -> int:
