@@ -241,6 +241,20 @@ static void test_a_write_keeps_its_turn_while_it_loads(void **state) {
     assert_in_range(younger->ended_ms, older->ended_ms, older->ended_ms + 20);
 }
 
+/* Node 2 is asked by node 1, and hears in one step that this has got the home and has given it on. */
+static void test_no_home_goes_to_who_has_had_it(void **state) {
+    struct sim_world *world = *state;
+    set_distance(world, 2);
+    write_at(world, 1);
+    write_at(world, 0);
+    world->links[0][2].slow_ms = 150;
+    finish(world, begin(world, 1, SIM_HOME_SET, 0), SIM_HOME_WRITTEN);
+    finish(world, begin(world, 0, SIM_HOME_SET, 0), SIM_HOME_WRITTEN);
+    sim_run(world, 160);
+    write_at(world, 2);
+    assert_in_range(write_at(world, 2), 1, 2);
+}
+
 /* The home was kept for an older client, and the link to who asked broke meanwhile. */
 static void test_no_home_goes_to_who_is_gone(void **state) {
     struct sim_world *world = *state;
@@ -403,6 +417,7 @@ int main(void) {
         SCENE(test_a_far_region_does_not_run_after_the_home),
         cmocka_unit_test_setup_teardown(test_a_write_keeps_its_turn_while_it_loads, open_cold, close_world),
         cmocka_unit_test(test_every_write_ends_in_time),
+        SCENE(test_no_home_goes_to_who_has_had_it),
         SCENE(test_no_home_goes_to_who_is_gone),
         SCENE(test_two_do_not_wait_for_each_other),
         SCENE(test_a_dead_home_is_named_within_a_second),
