@@ -253,12 +253,6 @@ static bool has_left(const struct gs_core *core) {
 }
 
 int gs_closing_takes(const struct gs_core *core, const struct gs_batch_head *head) {
-    if (has_left(core)) {
-        return GS_EBUSY;
-    }
-    if (core->closings.proposal_count == 0) {
-        return 0;
-    }
     for (uint32_t i = 0; i < head->dep_count && core->closings.closed_count > 0; i++) {
         struct gs_head dep;
         gs_batch_dep(head, i, &dep);
@@ -266,8 +260,14 @@ int gs_closing_takes(const struct gs_core *core, const struct gs_batch_head *hea
             return GS_EENDED;
         }
     }
-    if (gs_closing_find(core, &head->origin) != NULL) {
-        return lies_beyond(core, &head->origin, gs_batch_last_seq(head)) ? GS_EENDED : 0;
+    if (lies_beyond(core, &head->origin, gs_batch_last_seq(head))) {
+        return GS_EENDED;
+    }
+    if (has_left(core)) {
+        return GS_EBUSY;
+    }
+    if (core->closings.proposal_count == 0 || gs_closing_find(core, &head->origin) != NULL) {
+        return 0;
     }
     const struct gs_origin_state *origin = gs_registry_find(core, &head->origin);
     bool begun = origin != NULL && gs_closing_begun(core, &head->origin);

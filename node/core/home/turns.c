@@ -53,7 +53,7 @@ static bool stands_before(const struct gs_core *core, const struct gs_command *c
 bool gs_homes_comes_first(const struct gs_core *core, const struct gs_home_ask *asked) {
     bool first = false;
     for (uint32_t i = 0; i < core->waits.count && !first; i++) {
-        first = stands_before(core, core->waits.list[i].command, asked);
+        first = core->waits.list[i].homes && stands_before(core, core->waits.list[i].command, asked);
     }
     for (uint32_t i = 0; i < core->cold.wait_count && !first; i++) {
         first = stands_before(core, core->cold.waits[i].command, asked);

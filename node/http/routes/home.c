@@ -15,36 +15,6 @@
 
 #include <string.h>
 
-static bool is_named(struct gs_slice list, const char *region) {
-    size_t length = strlen(region);
-    for (size_t at = 0; at + length <= list.length; at++) {
-        bool whole =
-            (at == 0 || list.bytes[at - 1] == ' ') && (at + length == list.length || list.bytes[at + length] == ',');
-        if (whole && memcmp(list.bytes + at, region, length) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-void gs_http_name_homes(struct gs_http_request *request, const struct gs_command *command) {
-    for (uint32_t i = 0; command->error == 0 && i < command->write_count; i++) {
-        const struct gs_write_result *result = &command->results[i];
-        const char *region = result->home.region[0] != '\0' ? result->home.region : request->context->region;
-        if (!result->at_home || result->error == GS_EHOME || is_named(request->homes, region)) {
-            continue;
-        }
-        struct gs_buffer list = {0};
-        gs_buffer_append(&list, request->homes.bytes, request->homes.length);
-        gs_buffer_printf(&list, "%s%s", list.length > 0 ? ", " : "", region);
-        const void *kept = list.failed == 0 ? gs_arena_copy(&request->arena, list.bytes, list.length) : NULL;
-        request->homes = kept != NULL ? gs_slice_make(kept, list.length) : request->homes;
-        gs_buffer_close(&list);
-    }
-}
-
-#include <string.h>
-
 enum { BODY_DEPTH_MAX = 4 };
 
 static const char *const member_names[] = {"region"};
@@ -199,4 +169,32 @@ int gs_handle_move_state_home(struct gs_http_request *request, struct gs_http_re
     int error = gs_http_request_aggregate(request, &type, &id, fault);
     error = error != 0 ? error : move(request, type, id, fault);
     return error != 0 ? error : gs_http_hand_on(request, ask_home(type, id), response, fault);
+}
+
+static bool is_named(struct gs_slice list, const char *region) {
+    size_t length = strlen(region);
+    for (size_t at = 0; at + length <= list.length; at++) {
+        bool whole =
+            (at == 0 || list.bytes[at - 1] == ' ') && (at + length == list.length || list.bytes[at + length] == ',');
+        if (whole && memcmp(list.bytes + at, region, length) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void gs_http_name_homes(struct gs_http_request *request, const struct gs_command *command) {
+    for (uint32_t i = 0; command->error == 0 && i < command->write_count; i++) {
+        const struct gs_write_result *result = &command->results[i];
+        const char *region = result->home.region[0] != '\0' ? result->home.region : request->context->region;
+        if (!result->at_home || result->error == GS_EHOME || is_named(request->homes, region)) {
+            continue;
+        }
+        struct gs_buffer list = {0};
+        gs_buffer_append(&list, request->homes.bytes, request->homes.length);
+        gs_buffer_printf(&list, "%s%s", list.length > 0 ? ", " : "", region);
+        const void *kept = list.failed == 0 ? gs_arena_copy(&request->arena, list.bytes, list.length) : NULL;
+        request->homes = kept != NULL ? gs_slice_make(kept, list.length) : request->homes;
+        gs_buffer_close(&list);
+    }
 }
