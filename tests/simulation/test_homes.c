@@ -255,6 +255,18 @@ static void test_no_home_goes_to_who_has_had_it(void **state) {
     assert_in_range(write_at(world, 2), 1, 2);
 }
 
+/* Node 0 takes the home from node 2 to give it to node 1, where its question comes after that answer. */
+static void test_a_late_question_takes_no_home_back(void **state) {
+    struct sim_world *world = *state;
+    set_distance(world, 2);
+    write_at(world, 0);
+    write_at(world, 2);
+    world->links[0][1].slow_ms = 20;
+    finish(world, begin(world, 0, SIM_HOME_MOVE, 1), SIM_HOME_WRITTEN);
+    sim_run(world, 500);
+    assert_in_range(write_at(world, 1), 1, 2);
+}
+
 /* The home was kept for an older client, and the link to who asked broke meanwhile. */
 static void test_no_home_goes_to_who_is_gone(void **state) {
     struct sim_world *world = *state;
@@ -418,6 +430,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_a_write_keeps_its_turn_while_it_loads, open_cold, close_world),
         cmocka_unit_test(test_every_write_ends_in_time),
         SCENE(test_no_home_goes_to_who_has_had_it),
+        SCENE(test_a_late_question_takes_no_home_back),
         SCENE(test_no_home_goes_to_who_is_gone),
         SCENE(test_two_do_not_wait_for_each_other),
         SCENE(test_a_dead_home_is_named_within_a_second),

@@ -280,12 +280,12 @@ static bool calls_done(const struct sim_world *world) {
 /* Events until `until_ms`, or until everything is said and done. */
 static void run_until(struct sim_world *world, uint64_t until_ms, bool may_end) {
     struct sim_event event;
-    while (!world->failed && sim_next(world, &event)) {
-        if (event.at_ms > until_ms) {
+    while (!world->failed && world->event_count > 0) {
+        if (world->events[0].at_ms > until_ms) { /* it keeps its place among those of its millisecond */
             world->now_ms = until_ms;
-            sim_schedule(world, event.at_ms - until_ms, event);
             return;
         }
+        (void)sim_next(world, &event);
         world->now_ms = event.at_ms;
         uint64_t head[3] = {event.at_ms, event.type, event.node};
         sim_trace(world, head, sizeof head);

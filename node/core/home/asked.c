@@ -11,8 +11,7 @@
 #include <string.h>
 
 enum {
-    ASK_MS = 1000,                      /* a question is forgotten after that: whoever still waits has asked again */
-    OVERTAKES_MS = GS_HOME_STAY_MS / 2, /* who gives a home away and wants it back asks before that is stored */
+    ASK_MS = 1000, /* a question is forgotten after that: whoever still waits has asked again */
     BUSY_MS = 5
 };
 
@@ -119,18 +118,6 @@ static int give(struct gs_core *core, const struct gs_home_ask *ask) {
     return error;
 }
 
-/* True if the asker had got the home from somebody else when his question came. To keep it would keep the place in line
- * of a client that has left, and bring him the home again before those who wait. */
-static bool is_answered(struct gs_core *core, const struct gs_home_ask *ask, const struct gs_origin_state *holder) {
-    uint64_t sure_mono_ms = ask->until_mono_ms - ASK_MS + OVERTAKES_MS;
-    bool holds = holder != NULL && gs_origin_equal(&holder->origin, &ask->asker);
-    if (holds && core->mono_ms < sure_mono_ms) {
-        look_again(core, sure_mono_ms);
-        return false;
-    }
-    return holds;
-}
-
 static int serve(struct gs_core *core, const struct gs_home_ask *ask, enum verdict *ret_verdict) {
     struct gs_slice type = gs_home_ask_type(ask);
     struct gs_slice id = gs_home_ask_id(ask);
@@ -155,7 +142,8 @@ static int serve(struct gs_core *core, const struct gs_home_ask *ask, enum verdi
         }
     }
     if (holder != core->self) {
-        *ret_verdict = is_answered(core, ask, holder) ? ENDS : WAITS; /* it may come here next */
+        /* It may come here next; but not for who has it, whose question came after its answer. */
+        *ret_verdict = holder != NULL && gs_origin_equal(&holder->origin, &ask->asker) ? ENDS : WAITS;
         return 0;
     }
     uint64_t free_mono_ms = gs_home_stays_until(core, ask->name);

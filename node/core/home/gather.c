@@ -187,6 +187,14 @@ static bool is_concerned(const struct gs_core *core, const struct gs_write *writ
     return gs_home_is_needed(core, write, index, &ret_home->type);
 }
 
+/* True if we have given it away, and nobody can know yet: a question is taken for an old one until the gift has left.
+ */
+static bool is_leaving(const struct gs_core *core, const struct home *home) {
+    const struct gs_cell *record = gs_home_record(core, home->type, home->id);
+    return record != NULL && record->aggregate != NULL &&
+           record->warm->last_own_seq > gs_vector_seq(&core->stored, &core->self->origin);
+}
+
 static void count_missing(struct gathering *gathering, const struct home *home) {
     uint8_t name[16];
     uint64_t part = 0;
@@ -195,7 +203,7 @@ static void count_missing(struct gathering *gathering, const struct home *home) 
     gs_hash16("gs-home-v1", holder->bytes, GS_ORIGIN_SIZE, home->id.bytes, home->id.length, name);
     memcpy(&part, name, sizeof part);
     gathering->missing++;
-    gathering->who ^= part;
+    gathering->who ^= is_leaving(gathering->core, home) ? part / 2 : part; /* so it is asked for again */
     if (home->patience_mono_ms > gathering->core->mono_ms && home->patience_mono_ms < gathering->look_mono_ms) {
         gathering->look_mono_ms = home->patience_mono_ms;
     }
@@ -238,7 +246,7 @@ static int ask(const struct gathering *gathering, const struct home *home, struc
         if (peer == holder || (all && gs_forms_may_send(core, &peer->key, GS_FORM_HOMES))) {
             struct gs_buffer message = {0};
             gs_message_write_home(&question, &message);
-            error = gs_update_send(update, peer->id, &message);
+            error = gs_update_send_in(update, peer->id, GS_LANE_FRESH, &message); /* behind a gift */
         }
     }
     return error;

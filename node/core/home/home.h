@@ -105,7 +105,8 @@ struct gs_homes {
     struct gs_home_moves *moves; /* owned; GS_HOME_MOVES_KEPT, or NULL */
     struct gs_home_ended *ended; /* owned; a ring of GS_HOME_ENDED_MAX, or NULL: what does not fit keeps its home */
     uint32_t ended_head, ended_count;
-    uint64_t questions;       /* of the newest state, ever */
+    uint64_t gift_group; /* the last commit that gives a home away: who wants it back asks again once that is stored */
+    uint64_t questions;  /* of the newest state, ever */
     uint64_t latest_since_ms; /* of all who have asked: clients that come here now stand behind them */
     uint64_t came, went, inherited, refused, waits, waited_ms; /* since the start */
 };

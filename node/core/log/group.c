@@ -249,6 +249,7 @@ int gs_group_stored(struct gs_core *core, uint64_t commit, int error, struct gs_
     core->flight = (struct gs_group){0};
     core->in_flight = false;
     core->stored_group = commit;
+    core->waits.news = core->waits.news || commit <= core->homes.gift_group;
     core->stats.commits++;
     int failed = gs_vector_copy(&core->stored, &group.heads);
     core->look_at_releases = core->stats.held > 0 && touches(&group, GS_QUARANTINE_TYPE);
