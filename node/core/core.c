@@ -268,7 +268,8 @@ static int step_tick(struct gs_core *core, struct gs_update *update) {
     if (error == 0 && core->cold.retry_mono_ms != 0 && core->mono_ms >= core->cold.retry_mono_ms) {
         core->cold.retry_mono_ms = 0;
         core->cold.arrivals++;
-        error = gs_causal_look_again(core);
+        error = gs_cold_go_on(core, go_on, update);
+        error = error != 0 ? error : gs_causal_look_again(core);
     }
     if (error == 0) {
         error = gs_clocks_tick(core);

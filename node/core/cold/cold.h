@@ -49,7 +49,7 @@ struct gs_cold {
     uint64_t keeps, written; /* number of the last keep that was made; of the last one that is on the disk */
     bool is_pressed;         /* there is no room, and what may not leave yet is to be kept soon */
     uint64_t again_mono_ms;  /* 0, or when to look again for who may leave */
-    uint64_t retry_mono_ms;  /* 0, or when batches look again although nothing has come */
+    uint64_t retry_mono_ms;  /* 0, or when those who wait look again although nothing has come */
 };
 
 /* True if nothing ever leaves: there is no way back. */

@@ -46,8 +46,9 @@ static int hand_out(struct gs_core *core, struct gs_update *update) {
     uint32_t taken = 0;
     for (; taken < cold->wanted_count && cold->under_way < GS_COLD_LOADS_MAX; taken++) {
         const struct gs_core_load load = describe(cold->wanted[taken]);
-        if (cold->wanted[taken]->aggregate != NULL) { /* it was fetched meanwhile */
+        if (cold->wanted[taken]->aggregate != NULL) { /* it was fetched meanwhile: no load will wake who waits */
             cold->wanted[taken]->asked = false;
+            cold->retry_mono_ms = cold->wait_count > 0 || cold->batches_wait ? core->mono_ms + 1 : cold->retry_mono_ms;
             continue;
         }
         if (gs_update_load(update, &load) != 0) {
