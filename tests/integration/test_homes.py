@@ -124,6 +124,9 @@ class Together(Homes):
         wait_for(lambda: f"{moves} in {self.metrics(AP)}", lambda: moves.items() <= self.metrics(AP).items())
         self.assertIn("POST /state/{}/{}/home (ap-south)", self.audited(US))
         self.assertEqual(self.cluster[EU].call("DELETE", "/state/gs.home.sword/a").status, 400)
+        nowhere = self.cluster[EU].call("POST", "/state/sword/a/home", {"region": "nowhere"})
+        self.assertEqual((nowhere.status, nowhere.json["field"]), (400, "/region"), nowhere)
+        self.assertIn('"nowhere" is no region', nowhere.json["detail"])
         self.assertEqual(self.home(EU, "a"), US)  # what is refused has moved nothing
 
     def test_sold_once(self):

@@ -6,6 +6,7 @@
 #include "node/core/peers/members.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
+#include "node/core/write/transfer.h"
 
 #include <globalstate/json_document.h>
 
@@ -34,8 +35,8 @@ static void write_home(struct gs_core *core, struct gs_slice type, struct gs_sli
     }
 }
 
-/* A home that is given to a region that is away stays there until that comes back, or is retired. A name that is no
- * member's is left to the transfer. 0 or GS_EHOME. */
+/* A home that is given to a region that is away stays there until that comes back, or is retired. This is asked
+ * before the home is fetched, so that a refusal moves nothing. 0, GS_EHOME or GS_EINVAL. */
 static int admit_move(const struct gs_core *core, struct gs_command *command) {
     const char *missing = core->self != NULL ? core->self->region : "";
     if (gs_home_step_of(core, command->list_type) != GS_HOME_OWNED) {
@@ -52,7 +53,8 @@ static int admit_move(const struct gs_core *core, struct gs_command *command) {
                                   to->region);
         }
     }
-    return 0;
+    bool leaves = core->self != NULL && !gs_slice_is(command->home_to, core->self->region);
+    return leaves ? gs_transfer_admit(core, command->home_to, "/region", &command->problem) : 0;
 }
 
 void gs_home_show_replayed(const struct gs_core *core, const struct gs_write *write, const gs_origin *by,

@@ -17,10 +17,6 @@ struct gs_prepared {
     bool has_changes;       /* false: PUT or DELETE that finds nothing to do */
 };
 
-/* the change's ops with the origins that their transfers name; copied into the arena if there are any. 0,
- * GS_ENOMEM, or GS_EINVAL with the problem at PREFIX/N/to. */
-int gs_transfers_resolve(const struct gs_core *core, const struct gs_write_change *change, struct gs_arena *arena,
-                         const struct gs_op **ret_ops, struct gs_problem *problem);
 /* The ops of a change: as given, the difference to a document, or all that goes: 0, GS_ENOMEM, or why there are none.
  */
 int gs_write_resolve_ops(const struct gs_core *core, const struct gs_aggregate *aggregate,

@@ -1,8 +1,8 @@
-/* Who is meant by a transfer's `to`: people name regions, rights are held by origins. */
+#include "node/core/write/transfer.h"
+
 #include "node/core/closing/closing.h"
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
-#include "node/core/write/prepare.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -38,6 +38,17 @@ static const char *why_not(const struct gs_core *core, const struct gs_origin_st
     return trusted == NULL || trusted->revoked ? "is a region that is not trusted any more" : NULL;
 }
 
+static int refuse(struct gs_slice region, const char *reason, const char *field, struct gs_problem *problem) {
+    int length = region.length < 64 ? (int)region.length : 64;
+    return gs_problem_set(problem, GS_EINVAL, field, "\"%.*s\" %s", length, (const char *)region.bytes, reason);
+}
+
+int gs_transfer_admit(const struct gs_core *core, struct gs_slice region, const char *field,
+                      struct gs_problem *problem) {
+    const char *reason = why_not(core, find_region(core, region));
+    return reason != NULL ? refuse(region, reason, field, problem) : 0;
+}
+
 static int resolve_target(const struct gs_core *core, struct gs_op *op, const char *prefix, uint32_t number,
                           struct gs_problem *problem) {
     const struct gs_origin_state *state = find_region(core, op->target_name);
@@ -47,10 +58,8 @@ static int resolve_target(const struct gs_core *core, struct gs_op *op, const ch
     const char *reason = why_not(core, state);
     if (reason != NULL) {
         char field[GS_PROBLEM_FIELD_MAX];
-        int length = op->target_name.length < 64 ? (int)op->target_name.length : 64;
         snprintf(field, sizeof field, "%s/%u/to", prefix, (unsigned)number);
-        return gs_problem_set(problem, GS_EINVAL, field, "\"%.*s\" %s", length, (const char *)op->target_name.bytes,
-                              reason);
+        return refuse(op->target_name, reason, field, problem);
     }
     op->target = state->origin;
     op->has_target = true;

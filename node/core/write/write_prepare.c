@@ -8,6 +8,7 @@
 #include "node/core/volatile/volatile.h"
 #include "node/core/write/prepare.h"
 #include "node/core/write/spend.h"
+#include "node/core/write/transfer.h"
 
 #include <stdio.h>
 #include <stdlib.h>
