@@ -119,27 +119,20 @@ void sim_decision_crashed(struct sim_world *world, const struct sim_node *node) 
     }
 }
 
-/* Events of types with homes are never imported: they stay listed for a person. */
-static bool imports_wait(const struct gs_import *import) {
-    bool any = false;
-    for (uint32_t i = 0; i < import->item_count && !any; i++) {
-        any = !import->items[i].done && import->items[i].error != GS_EHOME;
-    }
-    return any;
-}
-
-/* Of a disk that was found, nothing more is asked than a try: rules may refuse it by now. */
-static bool has_untried(const struct gs_core *core) {
+/* Events of types with homes are never imported: they stay listed for a person. Of a disk that was found, nothing more
+ * is asked than a try: rules may refuse it by now. */
+static bool imports_wait(const struct gs_core *core, bool a_try_is_enough) {
     bool any = false;
     for (uint32_t i = 0; core != NULL && i < core->import.item_count && !any; i++) {
-        any = !core->import.items[i].done && core->import.items[i].error == 0;
+        const struct gs_import_item *item = &core->import.items[i];
+        any = !item->done && (a_try_is_enough ? item->error == 0 : item->error != GS_EHOME);
     }
     return any;
 }
 
 bool sim_forks_done(const struct sim_world *world) {
     for (uint32_t i = 0; world->found > 0 && i < world->plan.nodes; i++) {
-        if (has_untried(world->nodes[i].core)) {
+        if (imports_wait(world->nodes[i].core, true)) {
             return false;
         }
     }
@@ -149,7 +142,7 @@ bool sim_forks_done(const struct sim_world *world) {
             return false;
         }
         gs_core_get_stats(world->nodes[i].core, &stats);
-        if (stats.forks > 0 || imports_wait(&world->nodes[i].core->import) ||
+        if (stats.forks > 0 || imports_wait(world->nodes[i].core, false) ||
             (stats.causal_bytes > 0 && !world->plan.images)) {
             return false;
         }

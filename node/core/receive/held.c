@@ -161,20 +161,21 @@ static bool is_due(const struct gs_core *core, const struct gs_held *held) {
                               gs_clocks_are_stood_by(core, origin, held->last_seq));
 }
 
+static bool read_head(struct gs_slice encoded, struct gs_batch_head *ret_head) {
+    struct gs_record record;
+    return gs_record_parse(encoded, &record) == 0 &&
+           gs_batch_parse_head(record.batch.bytes, record.batch.length, ret_head) == 0;
+}
+
 /* True if another attempt may end otherwise than the last one. */
 static bool is_worth_trying(const struct gs_core *core, const struct gs_held *held) {
-    struct gs_record record;
     struct gs_batch_head head;
     if (is_due(core, held) || held->reason == GS_ECLOSING ||
         (held->reason == GS_EOVERSPENT && held->rights_moves != core->rights_moves)) {
         return true;
     }
-    if (!core->look_at_releases || !gs_held_releasable(held->reason) ||
-        gs_record_parse(gs_slice_make(held->record, held->length), &record) != 0 ||
-        gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) != 0) {
-        return false;
-    }
-    return gs_held_is_released(core, &head.hash);
+    return core->look_at_releases && gs_held_releasable(held->reason) &&
+           read_head(gs_slice_make(held->record, held->length), &head) && gs_held_is_released(core, &head.hash);
 }
 
 int gs_held_retry(struct gs_core *core) {
@@ -212,7 +213,6 @@ int gs_held_retry(struct gs_core *core) {
 /* A held batch of an earlier run. Whether it still is in the way is seen after the log was recovered. */
 int gs_held_recover(struct gs_core *core, const char *name, struct gs_slice bytes) {
     struct gs_reader reader;
-    struct gs_record record;
     struct gs_batch_head head;
     struct gs_origin_state *origin = NULL;
     if (strncmp(name, note_prefix, sizeof note_prefix - 1) != 0) {
@@ -225,9 +225,7 @@ int gs_held_recover(struct gs_core *core, const char *name, struct gs_slice byte
     uint64_t held_ms = gs_read_uint(&reader);
     struct gs_slice encoded = gs_read_bin(&reader, GS_RECORD_BYTES_MAX);
     if (gs_reader_finish(&reader) != 0 || version != NOTE_VERSION || reason >= 0 || reason < INT16_MIN ||
-        gs_record_parse(encoded, &record) != 0 ||
-        gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) != 0 ||
-        core->stats.held >= GS_CORE_HELD_MAX) {
+        !read_head(encoded, &head) || core->stats.held >= GS_CORE_HELD_MAX) {
         return 0; /* whoever has the batch sends it again */
     }
     if (gs_held_is_unreadable((int)reason)) { /* by the program that ran before: this one may be newer */
@@ -250,11 +248,8 @@ int gs_held_recover(struct gs_core *core, const char *name, struct gs_slice byte
 }
 
 static bool has_ended(const struct gs_core *core, const struct gs_held *held) {
-    struct gs_record record;
     struct gs_batch_head head;
-    return gs_record_parse(gs_slice_make(held->record, held->length), &record) == 0 &&
-           gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) == 0 &&
-           gs_closing_takes(core, &head) == GS_EENDED;
+    return read_head(gs_slice_make(held->record, held->length), &head) && gs_closing_takes(core, &head) == GS_EENDED;
 }
 
 int gs_held_start(struct gs_core *core) {
