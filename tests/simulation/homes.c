@@ -116,6 +116,28 @@ static struct gs_command *make_write(const struct sim_world *world, const struct
     return command;
 }
 
+static void make_batch(struct gs_command *command, uint32_t ballast) {
+    const struct gs_write whole = command->writes[0];
+    struct gs_write *writes = gs_arena_alloc(&command->arena, whole.change_count * sizeof *writes);
+    uint8_t *text = memset(gs_arena_alloc(&command->arena, ballast), 'x', ballast);
+    struct gs_buffer data = {0};
+    gs_write_map(&data, 1);
+    gs_write_str(&data, "data", 4);
+    gs_write_str(&data, text, ballast);
+    for (uint32_t i = 0; i < whole.change_count; i++) {
+        writes[i] = (struct gs_write){
+            .event_type = whole.event_type,
+            .actor = whole.actor,
+            .detached = gs_slice_make(gs_arena_copy(&command->arena, data.bytes, data.length), data.length),
+            .change_count = 1,
+            .changes = &whole.changes[i]};
+    }
+    command->writes = writes;
+    command->write_count = whole.change_count;
+    command->atomic = true;
+    gs_buffer_close(&data);
+}
+
 static struct gs_command *make_read(const struct sim_home_call *made) {
     struct gs_command *command = gs_command_new(GS_COMMAND_READ);
     const struct gs_read_key key = {.aggregate_type = type, .aggregate_id = gs_slice_make(&ids[made->first], 1)};
@@ -135,12 +157,16 @@ const struct sim_home_call *sim_homes_call(struct sim_world *world, struct sim_n
                                    .first = wanted->first,
                                    .count = wanted->count,
                                    .value = wanted->value,
+                                   .ballast = wanted->ballast,
                                    .request = wanted->request != 0 ? wanted->request : number,
                                    .begun_ms = world->now_ms};
     if (node->core == NULL) {
         return made;
     }
     made->command = made->kind == SIM_HOME_READ ? make_read(made) : make_write(world, made, number);
+    if (made->ballast > 0) {
+        make_batch(made->command, made->ballast);
+    }
     sim_tell(world, node->index, "is called: call %u, kind %d, %u things from %u on", number, (int)made->kind,
              made->count, made->first);
     made->command->wait_ms = wait_ms;

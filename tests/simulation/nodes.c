@@ -283,7 +283,7 @@ static void start_commit(struct sim_world *world, struct sim_node *node, struct 
     struct sim_event done = {
         .type = SIM_DISK_DONE, .node = node->index, .epoch = node->epoch, .number = commit->number};
     done.failed = world->plan.failed_commits && !world->healed && sim_chance(&world->rng, 2);
-    sim_schedule(world, 1 + sim_below(&world->rng, world->plan.disk_ms_max), done);
+    sim_schedule(world, node->slow_disk_ms + 1 + sim_below(&world->rng, world->plan.disk_ms_max), done);
 }
 
 /* False: it died of it. */

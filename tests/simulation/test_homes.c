@@ -1,4 +1,5 @@
 /* Homes in worlds without random faults: how long things take, which only virtual time can say exactly. */
+#include "node/core/closing/closing.h"
 #include "node/core/home/home.h"
 #include "node/core/replica.h"
 #include "node/core/state/expiry.h"
@@ -241,6 +242,38 @@ static void test_a_write_keeps_its_turn_while_it_loads(void **state) {
     assert_in_range(younger->ended_ms, older->ended_ms, older->ended_ms + 20);
 }
 
+/* Its last home has come, and a younger one asks for its other, while the open commit has no room for it. */
+static void test_a_batch_keeps_its_turn_until_there_is_room(void **state) {
+    enum { BALLAST = 900 * 1000, SLOW_DISK_MS = 100 };
+    struct sim_world *world = *state;
+    struct sim_node *node = &world->nodes[1];
+    finish(world, sim_homes_call(world, node, &(struct sim_home_call){.kind = SIM_HOME_SET, .count = 3}, 0),
+           SIM_HOME_WRITTEN);
+    sim_run(world, 2 * GS_HOME_BACK_MS);
+    write_at(world, 0);
+    sim_run(world, 2 * GS_HOME_BACK_MS);
+    set_distance(world, 200);
+    world->links[1][2].slow_ms = 2;
+    world->nodes[2].clock_offset_ms = node->clock_offset_ms;
+    const struct sim_home_call *older =
+        sim_homes_call(world, node, &(struct sim_home_call){.kind = SIM_HOME_SET, .count = 2, .ballast = BALLAST}, 0);
+    sim_run(world, 100);
+    const struct sim_home_call *younger = sim_homes_call(
+        world, &world->nodes[2], &(struct sim_home_call){.kind = SIM_HOME_SET, .first = 1, .count = 1}, 0);
+    sim_run(world, 295);
+    node->slow_disk_ms = SLOW_DISK_MS;
+    for (uint32_t i = 0; i < 2; i++) { /* one is on its way to the disk, one in the open commit */
+        sim_homes_call(world, node,
+                       &(struct sim_home_call){.kind = SIM_HOME_SET, .first = 2, .count = 1, .ballast = BALLAST}, 0);
+    }
+    node->slow_disk_ms = 0;
+    sim_run(world, 15);
+    assert_int_equal(node->core->backlog_count, 1);
+    finish(world, older, SIM_HOME_WRITTEN);
+    finish(world, younger, SIM_HOME_WRITTEN);
+    assert_in_range(younger->ended_ms, older->ended_ms, older->ended_ms + 20);
+}
+
 /* Node 2 is asked by node 1, and hears in one step that this has got the home and has given it on. */
 static void test_no_home_goes_to_who_has_had_it(void **state) {
     struct sim_world *world = *state;
@@ -417,6 +450,18 @@ static void test_a_retired_region_rests(void **state) {
     assert_true(gs_homes_deadline(world->nodes[2].core) > world->now_ms);
 }
 
+/* It takes no batches any more. What it has held as overruled is not to be taken for one of those, and forgotten. */
+static void test_a_retired_region_still_knows_what_is_overruled(void **state) {
+    struct sim_world *world = *state;
+    write_at(world, 2);
+    struct gs_batch_head late = {.origin = gs_core_origin(world->nodes[2].core), .first_seq = 1000, .count = 1};
+    sim_order_retirement(world, &world->nodes[0]);
+    sim_run(world, 10000);
+    assert_int_equal(gs_closing_takes(world->nodes[2].core, &late), GS_EENDED);
+    late.origin = gs_core_origin(world->nodes[0].core);
+    assert_int_equal(gs_closing_takes(world->nodes[2].core, &late), GS_EBUSY);
+}
+
 #define SCENE(name) cmocka_unit_test_setup_teardown(name, open_world, close_world)
 
 int main(void) {
@@ -428,6 +473,7 @@ int main(void) {
         SCENE(test_regions_take_turns),
         SCENE(test_a_far_region_does_not_run_after_the_home),
         cmocka_unit_test_setup_teardown(test_a_write_keeps_its_turn_while_it_loads, open_cold, close_world),
+        SCENE(test_a_batch_keeps_its_turn_until_there_is_room),
         cmocka_unit_test(test_every_write_ends_in_time),
         SCENE(test_no_home_goes_to_who_has_had_it),
         SCENE(test_a_late_question_takes_no_home_back),
@@ -440,6 +486,7 @@ int main(void) {
         SCENE(test_an_empty_disk_is_told),
         SCENE(test_a_thing_ends_in_time_wherever_it_is),
         SCENE(test_a_retired_region_rests),
+        SCENE(test_a_retired_region_still_knows_what_is_overruled),
         cmocka_unit_test_setup_teardown(test_who_has_stopped_stays_so, open_plain, close_world),
     };
     return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);

@@ -123,6 +123,7 @@ struct sim_node {
     uint64_t asked_ms;                /* since when it can ask two others what time it is; 0: it cannot */
     int64_t drift_ppm;                /* its clock gains this much */
     uint64_t paused_until_ms;         /* it does nothing until then; its links stay */
+    uint32_t slow_disk_ms;            /* every commit takes so much longer */
     bool knows[SIM_NODES_MAX + 1];    /* whose addresses it dials */
     uint64_t timer_ms;                /* when the core wants to be called */
     uint64_t shown[SIM_AGGREGATES];   /* the greatest version that any answer or published view has shown */

@@ -311,6 +311,7 @@ int gs_homes_gather(struct gs_core *core, struct gs_command *command, uint32_t f
     for (uint32_t i = first; i < end && error == 0 && !gathering.refused; i++) {
         error = core->homes.types.count > 0 ? look_at_write(&gathering, i) : 0;
     }
+    command->waiting.home_names = gathering.names;
     if (gathering.refused) {
         *ret_ready = GS_HOME_AWAY;
         *ret_failed = gathering.failed;
@@ -326,7 +327,6 @@ int gs_homes_gather(struct gs_core *core, struct gs_command *command, uint32_t f
     command->waiting.home_counted_mono_ms = core->mono_ms;
     command->waiting.next = first;
     command->waiting.home_end = end;
-    command->waiting.home_names = gathering.names;
     const struct gs_wait wait = {.command = command, .homes = true, .look_mono_ms = gathering.look_mono_ms};
     *ret_ready = GS_HOME_COMING;
     return error != 0 ? error : gs_waits_add(core, &wait, update);
