@@ -57,6 +57,7 @@ static bool prepare(struct gs_http_client *client, const char *token) {
         return false;
     }
     curl_easy_setopt(client->curl, CURLOPT_NOSIGNAL, 1L);
+    curl_easy_setopt(client->curl, CURLOPT_PATH_AS_IS, 1L); /* an id ".." is not to lead to another route */
     curl_easy_setopt(client->curl, CURLOPT_TIMEOUT, (long)TIMEOUT_S);
     curl_easy_setopt(client->curl, CURLOPT_WRITEFUNCTION, on_body);
     curl_easy_setopt(client->curl, CURLOPT_PROTOCOLS_STR, "http,https");

@@ -1,11 +1,10 @@
 #include "node/cli/import_send.h"
 
 #include "node/cli/http_client.h"
+#include "node/cli/refusals.h"
 #include "node/clock.h"
 
 #include "gossip/identity.h"
-
-#include <globalstate/json.h>
 
 #include <pthread.h>
 #include <sodium.h>
@@ -19,7 +18,6 @@ enum {
     BATCHES = 3 * CONNECTIONS,
     RETRY_MS_MAX = 120000,
     PAUSE_MS = 200,
-    ANSWER_DEPTH = 24,
     KEY_SIZE = 33,
     REFUSALS_MAX = 100
 };
@@ -89,79 +87,40 @@ static int post(const struct gs_import_sender *sender, struct gs_http_client *cl
     return error;
 }
 
-/* A problem document in one line: what is wrong, and the first rule that was broken. */
-static void explain(struct gs_slice problem, char *ret_text, size_t size) {
-    struct gs_slice detail = gs_map_text(problem, "detail");
-    struct gs_slice violations = gs_map_get(problem, "violations");
-    struct gs_reader reader;
-    gs_reader_init(&reader, violations.bytes, violations.length);
-    if (gs_value_kind(violations) == GS_KIND_ARRAY && gs_read_array(&reader, UINT32_MAX) > 0) {
-        struct gs_slice first = gs_skip_value(&reader);
-        struct gs_slice path = gs_map_text(first, "path");
-        detail = gs_map_text(first, "detail");
-        snprintf(ret_text, size, "%.*s %.*s", (int)path.length, (const char *)path.bytes, (int)detail.length,
-                 (const char *)detail.bytes);
-        return;
-    }
-    snprintf(ret_text, size, "%.*s", (int)detail.length, (const char *)detail.bytes);
-}
-
-/* Hears of each event of an answer that was refused. */
-typedef void (*visit_fn)(struct gs_import_sender *sender, struct gs_import_batch *batch, uint32_t event,
-                         struct gs_slice problem, void *context);
-
-/* Returns how many there are. */
-static uint32_t visit_refused(struct gs_import_sender *sender, struct gs_import_batch *batch,
-                              const struct gs_http_answer *answer, visit_fn visit, void *context) {
-    struct gs_buffer value = {0};
-    uint32_t refused = 0;
-    if (answer->status == 207 &&
-        gs_json_parse((const char *)answer->body.bytes, answer->body.length, ANSWER_DEPTH, &value, NULL) == 0) {
-        struct gs_slice events = gs_map_get(gs_slice_make(value.bytes, value.length), "events");
-        struct gs_reader reader;
-        gs_reader_init(&reader, events.bytes, events.length);
-        reader.nodes_left = UINT32_MAX;
-        uint32_t count = gs_read_array(&reader, UINT32_MAX);
-        for (uint32_t i = 0; i < count && i < batch->count; i++) {
-            struct gs_slice error = gs_map_get(gs_skip_value(&reader), "error");
-            if (error.length > 0) {
-                visit(sender, batch, i, error, context);
-                refused++;
-            }
-        }
-    }
-    gs_buffer_close(&value);
-    return refused;
-}
-
-static void tell(struct gs_import_sender *sender, struct gs_import_batch *batch, uint32_t event,
-                 struct gs_slice problem, void *context) {
-    char why[GS_PROBLEM_DETAIL_MAX];
-    (void)context;
-    explain(problem, why, sizeof why);
-    sender->refused(sender->context, batch->lines[event], why);
-}
-
-/* Copies the event to the batch that is tried anew. */
-static void copy(struct gs_import_sender *sender, struct gs_import_batch *batch, uint32_t event,
-                 struct gs_slice problem, void *context) {
-    struct gs_import_batch *anew = context;
+/* Appends the event to another batch. */
+static void copy(const struct gs_import_batch *batch, uint32_t event, struct gs_import_batch *to) {
     size_t begin = event > 0 ? batch->ends[event - 1] + 1 : strlen(GS_IMPORT_BATCH_BEGIN);
-    (void)sender;
-    (void)problem;
-    gs_buffer_text(&anew->body, anew->count == 0 ? GS_IMPORT_BATCH_BEGIN : ",");
-    gs_buffer_append(&anew->body, batch->body.bytes + begin, batch->ends[event] - begin);
-    anew->ends[anew->count] = anew->body.length;
-    anew->lines[anew->count++] = batch->lines[event];
+    gs_buffer_text(&to->body, to->count == 0 ? GS_IMPORT_BATCH_BEGIN : ",");
+    gs_buffer_append(&to->body, batch->body.bytes + begin, batch->ends[event] - begin);
+    to->ends[to->count] = to->body.length;
+    to->lines[to->count++] = batch->lines[event];
 }
 
-static void account(struct gs_import_sender *sender, struct gs_import_batch *batch, const struct gs_http_answer *answer,
-                    bool known) {
+/* Under the lock. `taken` rows are written: now, or if the key was known, by an earlier run. */
+static void count_taken(struct gs_import_sender *sender, struct gs_http_client *client, uint32_t taken) {
+    const char *newly = gs_http_client_header(client, "Newly-Written");
+    uint64_t written = gs_http_client_header(client, "Idempotency-Replayed") == NULL ? taken : 0;
+    written = newly != NULL ? strtoull(newly, NULL, 10) : written;
+    written = written < taken ? written : taken;
+    sender->results.written += written;
+    sender->results.known += taken - written;
+}
+
+static void account(struct gs_import_sender *sender, struct gs_http_client *client, const struct gs_import_batch *batch,
+                    const struct gs_http_answer *answer) {
+    struct gs_refusals each;
+    uint32_t refused = 0;
+    gs_refusals_open(&each, answer, batch->count);
     pthread_mutex_lock(&sender->lock);
-    uint32_t refused = visit_refused(sender, batch, answer, tell, NULL);
+    for (; gs_refusals_next(&each); refused++) {
+        char why[GS_PROBLEM_DETAIL_MAX];
+        gs_refusal_explain(each.problem, why, sizeof why);
+        sender->refused(sender->context, batch->lines[each.event], why);
+    }
     sender->results.refused += refused;
-    *(known ? &sender->results.known : &sender->results.written) += batch->count - refused;
+    count_taken(sender, client, batch->count - refused);
     pthread_mutex_unlock(&sender->lock);
+    gs_refusals_close(&each);
 }
 
 static int send_batch(struct gs_import_sender *sender, struct gs_http_client *client, struct gs_import_batch *batch,
@@ -175,10 +134,14 @@ static int try_anew(struct gs_import_sender *sender, struct gs_http_client *clie
     if (anew == NULL) {
         return gs_problem_set(problem, GS_ENOMEM, "", "out of memory");
     }
-    visit_refused(sender, batch, answer, copy, anew);
+    struct gs_refusals each;
+    for (gs_refusals_open(&each, answer, batch->count); gs_refusals_next(&each);) {
+        copy(batch, each.event, anew);
+    }
+    gs_refusals_close(&each);
     gs_buffer_text(&anew->body, GS_IMPORT_BATCH_END);
     pthread_mutex_lock(&sender->lock);
-    sender->results.known += batch->count - anew->count;
+    count_taken(sender, client, batch->count - anew->count);
     pthread_mutex_unlock(&sender->lock);
     int error = anew->body.failed != 0 ? gs_problem_set(problem, GS_ENOMEM, "", "out of memory")
                                        : send_batch(sender, client, anew, refusals + 1, answer, problem);
@@ -200,7 +163,7 @@ static int send_halves(struct gs_import_sender *sender, struct gs_http_client *c
         half->count = 0;
         half->body.length = 0;
         for (uint32_t event = ends[i]; event < ends[i + 1]; event++) {
-            copy(sender, batch, event, (struct gs_slice){0}, half);
+            copy(batch, event, half);
         }
         gs_buffer_text(&half->body, GS_IMPORT_BATCH_END);
         error = half->body.failed != 0 ? gs_problem_set(problem, GS_ENOMEM, "", "out of memory")
@@ -241,7 +204,7 @@ static int send_batch(struct gs_import_sender *sender, struct gs_http_client *cl
     if (known && answer->status == 207 && refusals < REFUSALS_MAX) {
         return try_anew(sender, client, batch, refusals, answer, problem);
     }
-    account(sender, batch, answer, known);
+    account(sender, client, batch, answer);
     return 0;
 }
 

@@ -2,6 +2,7 @@
 
 #include "node/cli/http_client.h"
 #include "node/cli/progress.h"
+#include "node/cli/refusals.h"
 #include "node/clock.h"
 
 #include "gossip/identity.h"
@@ -16,7 +17,7 @@
 #include <string.h>
 #include <time.h>
 
-enum { RETRY_MS_MAX = 120000, RETRY_PAUSE_MS = 200, POLL_MS = 50 };
+enum { RETRY_MS_MAX = 120000, RETRY_PAUSE_MS = 200, POLL_MS = 50, WHY_SIZE = 161 };
 
 struct lane {
     const struct gs_lanes_config *config;
@@ -61,34 +62,56 @@ static void make_key(const struct lane *lane, uint32_t last, uint64_t events, ch
     sodium_bin2hex(ret_key, 33, bytes, sizeof bytes);
 }
 
-static void note_refusal(struct lane *lane, long status, const struct gs_buffer *body, uint64_t events) {
-    lane->refused += events;
-    if (lane->first.code == 0) {
-        gs_problem_set(&lane->first, GS_EIO, "", "%s answered %ld %.*s", lane->config->urls[lane->region], status,
-                       (int)(body->length < 160 ? body->length : 160),
-                       body->bytes != NULL ? (const char *)body->bytes : "");
+/* What an answer says of the events of its request. */
+struct outcome {
+    uint32_t refused;
+    bool passing; /* some may be taken in a moment */
+    long status;  /* of the first that was refused, and … */
+    char why[WHY_SIZE];
+};
+
+static struct outcome read_outcome(const struct gs_http_answer *answer, uint32_t events) {
+    struct outcome outcome = {0};
+    struct gs_refusals each;
+    if (answer->status == 200 || answer->status == 201) {
+        return outcome;
     }
+    for (gs_refusals_open(&each, answer, events); gs_refusals_next(&each); outcome.refused++) {
+        outcome.passing = outcome.passing || gs_refusal_status(each.problem) == 503;
+        if (outcome.refused == 0) {
+            outcome.status = gs_refusal_status(each.problem);
+            gs_refusal_explain(each.problem, outcome.why, sizeof outcome.why);
+        }
+    }
+    gs_refusals_close(&each);
+    if (outcome.refused == 0) { /* the request as a whole */
+        outcome = (struct outcome){.refused = events, .passing = answer->status == 503, .status = answer->status};
+        snprintf(outcome.why, sizeof outcome.why, "%.*s", (int)answer->body.length,
+                 answer->body.bytes != NULL ? (const char *)answer->body.bytes : "");
+    }
+    return outcome;
 }
 
 /* Sends one request until it is answered for good. */
 static void send_request(struct lane *lane, struct gs_http_client *client, struct gs_slice body, const char *key,
-                         uint64_t events, struct gs_http_answer *answer) {
+                         uint32_t events, struct gs_http_answer *answer) {
     struct gs_problem problem = {0};
     uint64_t deadline = gs_mono_ms() + RETRY_MS_MAX;
     for (;;) {
         uint64_t start = gs_mono_us();
         int error = gs_http_client_call(client, "POST", "/events", body, key, answer, &problem);
         record_latency(lane, gs_mono_us() - start);
-        if (error == 0 && (answer->status == 200 || answer->status == 201)) {
-            lane->sent += events;
-            return;
-        }
-        bool passing = error != 0 || answer->status == 503;
-        if (!passing || !lane->config->retry || gs_mono_ms() > deadline) {
+        struct outcome outcome =
+            error == 0 ? read_outcome(answer, events) : (struct outcome){.refused = events, .passing = true};
+        if (!outcome.passing || !lane->config->retry || gs_mono_ms() > deadline) {
+            lane->sent += events - outcome.refused;
+            lane->refused += outcome.refused;
             if (error != 0 && lane->first.code == 0) {
                 lane->first = problem;
+            } else if (outcome.refused > 0 && lane->first.code == 0) {
+                gs_problem_set(&lane->first, GS_EIO, "", "%s answered %ld %s", lane->config->urls[lane->region],
+                               outcome.status, outcome.why);
             }
-            note_refusal(lane, answer->status, &answer->body, events);
             return;
         }
         lane->retries++;

@@ -30,6 +30,7 @@ globalstate_exe = executable(
     'import_show.c',
     'keygen.c',
     'lanes.c',
+    'refusals.c',
     'leftovers.c',
     'main.c',
     'options.c',

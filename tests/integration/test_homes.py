@@ -1,7 +1,7 @@
 """Types whose aggregates have one home each: who decides, how homes move, and what cannot be written while one is away.
 
 usage: test_homes.py GLOBALSTATE"""
-import subprocess, sys, threading, time, unittest
+import concurrent.futures, json, subprocess, sys, tempfile, threading, time, unittest
 
 from cluster import REGIONS, Cluster, token, wait_for
 from forwarder import Network
@@ -43,11 +43,13 @@ class Homes(unittest.TestCase):
         self.assertEqual(answer.status, status, answer)
         return answer
 
+    def program(self, region, *arguments):
+        return subprocess.run([PROGRAM, *arguments, "--url", f"http://127.0.0.1:{self.cluster[region].http_port}",
+                               "--token-file", self.cluster.token_file], capture_output=True, text=True, timeout=60)
+
     def command(self, region, *arguments):
         """globalstate home …"""
-        done = subprocess.run([PROGRAM, "home", *arguments, "--url",
-                               f"http://127.0.0.1:{self.cluster[region].http_port}",
-                               "--token-file", self.cluster.token_file], capture_output=True, text=True, timeout=30)
+        done = self.program(region, "home", *arguments)
         self.assertEqual(done.returncode, 0, done.stderr)
         return done.stdout
 
@@ -128,6 +130,7 @@ class Together(Homes):
         self.assertEqual((nowhere.status, nowhere.json["field"]), (400, "/region"), nowhere)
         self.assertIn('"nowhere" is no region', nowhere.json["detail"])
         self.assertEqual(self.home(EU, "a"), US)  # what is refused has moved nothing
+        self.assertIn('".." are not followed', self.program(EU, "home", "sword/..").stderr)
 
     def test_sold_once(self):
         """All regions buy the same things at the same moment."""
@@ -317,6 +320,51 @@ class Apart(Homes):
             self.write(EU, "a")
             newest = self.cluster[US].call("GET", "/state/sword/a?newest=true")
             self.assertEqual((newest.status, newest.json["state"]), (200, {"uses": count}), newest)
+
+    def test_the_past_and_a_dry_run_ask_the_home_too(self):
+        self.write(EU, "a")
+        self.cluster.wait_converged()
+        use = ("PATCH", "/state/sword/a", {"ops": [{"op": "increment", "path": "/uses", "by": 1}]})
+        _, plan = self.unaware(use, ("POST", "/state/sword/a/rollback?dryRun=true", {"toVersion": 1}))
+        self.assertEqual(plan.status, 200, plan)
+        _, past = self.unaware(use, ("GET", "/state/sword/a?newest=true&atVersion=3"))
+        self.assertEqual((past.status, past.json.get("state")), (200, {"uses": 3}), past)
+        self.cluster.network.isolate(EU)
+        self.assertEqual(self.cluster[US].call("GET", "/state/sword/a?newest=true&atVersion=1").status, 503)
+        self.assertEqual(self.cluster[US].call(
+            "POST", "/state/sword/a/rollback?dryRun=true", {"toVersion": 1}).status, 200)
+
+    def test_commands_send_again_what_a_batch_was_refused(self):
+        def file(suffix, text):
+            made = self.enterContext(tempfile.NamedTemporaryFile("w", suffix=suffix))
+            made.write(text)
+            made.flush()
+            return made.name
+
+        def cut_off_a():
+            for region, name in ((EU, "a"), (US, "b"), (US, "c")):
+                self.write(region, name)
+            self.cluster.wait_converged()
+            self.cluster.network.isolate(EU)
+
+        table = ("import", file(".csv", "id,name\nb,B\na,A\nc,C\n"), "--type", "sword")
+        trace = ("replay", file(".jsonl", "".join(
+            json.dumps({"region": 0, "aggregateType": "sword", "aggregateId": name, "eventType": "forged",
+                        "ops": [{"op": "increment", "path": "/blows", "by": 1}]}) + "\n" for name in "bac")),
+                 "--batch", "3")
+        cut_off_a()
+        self.assertIn("2 rows written", self.program(US, *table).stdout)
+        once = self.program(US, *trace).stdout
+        self.assertIn("sent 2 events", once)
+        self.assertRegex(once, "refused: 1 events, .* 503 sword/a was not changed")
+        refused = self.metrics(US)["gs_homes_refused_total"]
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            again = pool.submit(self.program, US, *trace, "--retry")
+            wait_for("it is refused", lambda: self.metrics(US)["gs_homes_refused_total"] > refused)
+            self.cluster.network.heal()
+        self.assertIn("sent 3 events", again.result().stdout)
+        self.assertEqual([self.cluster[US].state("sword/" + name)["blows"] for name in "abc"], [1, 2, 2])
+        self.assertRegex(self.program(US, *table).stdout, "1 rows? written.* 2 were written by an earlier run")
 
 
 if __name__ == "__main__":

@@ -116,25 +116,25 @@ static struct gs_command *make_write(const struct sim_world *world, const struct
     return command;
 }
 
-static void make_batch(struct gs_command *command, uint32_t ballast) {
+static void make_batch(struct gs_command *command, const struct sim_home_batch *batch) {
     const struct gs_write whole = command->writes[0];
-    struct gs_write *writes = gs_arena_alloc(&command->arena, whole.change_count * sizeof *writes);
-    uint8_t *text = memset(gs_arena_alloc(&command->arena, ballast), 'x', ballast);
+    struct gs_write *writes = gs_arena_alloc(&command->arena, batch->events * sizeof *writes);
+    uint8_t *text = memset(gs_arena_alloc(&command->arena, batch->ballast + 1), 'x', batch->ballast);
     struct gs_buffer data = {0};
     gs_write_map(&data, 1);
     gs_write_str(&data, "data", 4);
-    gs_write_str(&data, text, ballast);
-    for (uint32_t i = 0; i < whole.change_count; i++) {
+    gs_write_str(&data, text, batch->ballast);
+    for (uint32_t i = 0; i < batch->events; i++) {
         writes[i] = (struct gs_write){
             .event_type = whole.event_type,
             .actor = whole.actor,
             .detached = gs_slice_make(gs_arena_copy(&command->arena, data.bytes, data.length), data.length),
             .change_count = 1,
-            .changes = &whole.changes[i]};
+            .changes = &whole.changes[i % whole.change_count]};
     }
     command->writes = writes;
-    command->write_count = whole.change_count;
-    command->atomic = true;
+    command->write_count = batch->events;
+    command->atomic = batch->atomic;
     gs_buffer_close(&data);
 }
 
@@ -157,15 +157,15 @@ const struct sim_home_call *sim_homes_call(struct sim_world *world, struct sim_n
                                    .first = wanted->first,
                                    .count = wanted->count,
                                    .value = wanted->value,
-                                   .ballast = wanted->ballast,
+                                   .batch_of = wanted->batch_of,
                                    .request = wanted->request != 0 ? wanted->request : number,
                                    .begun_ms = world->now_ms};
     if (node->core == NULL) {
         return made;
     }
     made->command = made->kind == SIM_HOME_READ ? make_read(made) : make_write(world, made, number);
-    if (made->ballast > 0) {
-        make_batch(made->command, made->ballast);
+    if (made->batch_of.events > 0) {
+        make_batch(made->command, &made->batch_of);
     }
     sim_tell(world, node->index, "is called: call %u, kind %d, %u things from %u on", number, (int)made->kind,
              made->count, made->first);

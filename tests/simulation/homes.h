@@ -31,8 +31,12 @@ struct sim_home_call {
     uint32_t node;
     uint32_t first, count; /* things, in a circle */
     uint32_t value;
-    uint32_t ballast; /* bytes of data: then each thing is an event with as many, and all are one atomic batch */
-    uint32_t request; /* its own number, or that of the call which it repeats under the same key */
+    struct sim_home_batch {
+        uint32_t events; /* 0: one on all its things. Else so many, on one thing after another */
+        bool atomic;
+        uint32_t ballast; /* bytes of data that each has */
+    } batch_of;           /* for scenes: the model does not judge batches */
+    uint32_t request;     /* its own number, or that of the call which it repeats under the same key */
     enum sim_home_outcome outcome;
     uint64_t begun_ms, ended_ms;
     gs_origin origin; /* WRITTEN: the event */

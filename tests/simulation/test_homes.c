@@ -156,6 +156,22 @@ static void test_regions_take_turns(void **state) {
     assert_in_range(crowd(*state, NODES, SIM_THINGS, 4000), 1, NODES * TURN_MS + 2 * FAR_MS);
 }
 
+/* Not atomic, and each comes back to each thing many times. */
+static void test_batches_take_turns_as_wholes(void **state) {
+    struct sim_world *world = *state;
+    const struct sim_home_call *calls[NODES];
+    for (uint32_t round = 0; round < 4; round++) {
+        for (uint32_t i = 0; i < NODES; i++) {
+            const struct sim_home_call wanted = {
+                .kind = SIM_HOME_SET, .first = i, .count = SIM_THINGS, .batch_of = {.events = 60}};
+            calls[i] = sim_homes_call(world, &world->nodes[i], &wanted, 0);
+        }
+        for (uint32_t i = 0; i < NODES; i++) {
+            assert_in_range(finish(world, calls[i], SIM_HOME_WRITTEN), 1, NODES * (4 * GS_HOME_STAY_MS + 2 * FAR_MS));
+        }
+    }
+}
+
 /* Two neighbours take the home from each other, and it has left each before a question from far away is there. */
 static void test_a_far_region_does_not_run_after_the_home(void **state) {
     enum { OCEAN_MS = 150, EVERY_MS = 220 };
@@ -255,16 +271,17 @@ static void test_a_batch_keeps_its_turn_until_there_is_room(void **state) {
     set_distance(world, 200);
     world->links[1][2].slow_ms = 2;
     world->nodes[2].clock_offset_ms = node->clock_offset_ms;
-    const struct sim_home_call *older =
-        sim_homes_call(world, node, &(struct sim_home_call){.kind = SIM_HOME_SET, .count = 2, .ballast = BALLAST}, 0);
+    const struct sim_home_call *older = sim_homes_call(
+        world, node, &(struct sim_home_call){.kind = SIM_HOME_SET, .count = 2, .batch_of = {2, true, BALLAST}}, 0);
     sim_run(world, 100);
     const struct sim_home_call *younger = sim_homes_call(
         world, &world->nodes[2], &(struct sim_home_call){.kind = SIM_HOME_SET, .first = 1, .count = 1}, 0);
     sim_run(world, 295);
     node->slow_disk_ms = SLOW_DISK_MS;
     for (uint32_t i = 0; i < 2; i++) { /* one is on its way to the disk, one in the open commit */
-        sim_homes_call(world, node,
-                       &(struct sim_home_call){.kind = SIM_HOME_SET, .first = 2, .count = 1, .ballast = BALLAST}, 0);
+        sim_homes_call(
+            world, node,
+            &(struct sim_home_call){.kind = SIM_HOME_SET, .first = 2, .count = 1, .batch_of = {1, true, BALLAST}}, 0);
     }
     node->slow_disk_ms = 0;
     sim_run(world, 15);
@@ -340,6 +357,22 @@ static void test_a_dead_home_is_named_within_a_second(void **state) {
     assert_in_range(finish(world, write, SIM_HOME_REFUSED), 1, 950);
     assert_false(write->starved);
     assert_in_range(finish(world, read, SIM_HOME_UNKNOWN), 1, 950);
+    sim_run(world, GS_HOME_GONE_MS); /* from then on nobody takes up room in waiting for it */
+    assert_int_equal(finish(world, begin(world, 1, SIM_HOME_SET, 0), SIM_HOME_REFUSED), 0);
+    assert_int_equal(finish(world, begin(world, 2, SIM_HOME_READ, 0), SIM_HOME_UNKNOWN), 0);
+}
+
+/* Each holds a thread of the server, which names a quarter of its threads. */
+static void test_those_that_wait_leave_threads_to_others(void **state) {
+    struct sim_world *world = *state;
+    const struct gs_command of_four_threads = {.waits_max = 1};
+    write_at(world, 0);
+    for (uint32_t waiting = 0; waiting <= 3; waiting++) {
+        assert_int_equal(gs_homes_have_room(world->nodes[1].core, &of_four_threads), waiting < 3);
+        begin(world, 1, SIM_HOME_SET, 0);
+    }
+    assert_true(gs_homes_have_room(world->nodes[1].core, &(struct gs_command){0}));
+    sim_run(world, 200);
 }
 
 static void test_the_newest_from_far_away(void **state) {
@@ -471,6 +504,7 @@ int main(void) {
         SCENE(test_it_does_not_flap),
         SCENE(test_a_clock_that_is_ahead_starves_nobody),
         SCENE(test_regions_take_turns),
+        SCENE(test_batches_take_turns_as_wholes),
         SCENE(test_a_far_region_does_not_run_after_the_home),
         cmocka_unit_test_setup_teardown(test_a_write_keeps_its_turn_while_it_loads, open_cold, close_world),
         SCENE(test_a_batch_keeps_its_turn_until_there_is_room),
@@ -480,6 +514,7 @@ int main(void) {
         SCENE(test_no_home_goes_to_who_is_gone),
         SCENE(test_two_do_not_wait_for_each_other),
         SCENE(test_a_dead_home_is_named_within_a_second),
+        SCENE(test_those_that_wait_leave_threads_to_others),
         SCENE(test_the_newest_from_far_away),
         SCENE(test_the_newest_is_waited_for),
         SCENE(test_the_newest_after_a_way_round),

@@ -207,8 +207,8 @@ struct gs_command {
         uint64_t home_ask_mono_ms;      /* when all that are missing are asked for again */
         uint64_t home_counted_mono_ms;  /* its wait is in the metrics up to then; 0: all of it is */
         uint64_t home_who;              /* who had them when they were asked for */
-        uint32_t home_end;   /* it stands in line for those of the writes from `next` up to there; 0: for none */
-        uint64_t home_names; /* a bit for each (gs_home_name): whose is not set is not among them */
+        bool in_line;                   /* for the homes of all writes from `next` on */
+        uint64_t home_names;            /* a bit for each (gs_home_name): whose is not set is not among them */
     } waiting;
 
     /* READ */

@@ -13,12 +13,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum {
-    HLC_TEXT_SIZE = 25,
-    NAME_SHOWN = 40,
-    NEXT_GROUP_MS = 1,
-    GONE_MS = 3000 /* who was last heard of so long ago is not waited for */
-};
+enum { HLC_TEXT_SIZE = 25, NAME_SHOWN = 40, NEXT_GROUP_MS = 1 };
 
 /* The home of one aggregate that a write changes. */
 struct home {
@@ -38,7 +33,6 @@ struct gathering {
     struct gs_command *command;
     uint32_t missing;      /* that may come */
     uint64_t who;          /* … and are with whom, as one number */
-    uint64_t names;        /* gs_command.waiting.home_names */
     uint64_t look_mono_ms; /* gs_wait.look_mono_ms */
     bool refused;          /* one cannot come: its write has an error */
     uint32_t failed;       /* … which is this one */
@@ -54,12 +48,17 @@ struct gs_home_shown gs_home_show_away(const struct gs_core *core, const struct 
     return shown;
 }
 
+bool gs_home_is_gone(const struct gs_core *core, const struct gs_origin_state *holder) {
+    uint64_t heard_ms = gs_home_show_away(core, holder).heard_ms;
+    return heard_ms != 0 && core->now_ms - heard_ms >= GS_HOME_GONE_MS;
+}
+
 static void say_silent(const struct gs_core *core, const struct gs_origin_state *holder, struct home *home) {
     char since[HLC_TEXT_SIZE] = "this region was started";
     home->away = true;
     home->shown = gs_home_show_away(core, holder);
+    home->gone = gs_home_is_gone(core, holder);
     if (home->shown.heard_ms != 0) {
-        home->gone = core->now_ms - home->shown.heard_ms >= GONE_MS;
         gs_hlc_format(gs_hlc_from_ms(home->shown.heard_ms), since);
     }
     snprintf(home->why, sizeof home->why, "its home %s has not been heard of since %s", holder->region, since);
@@ -147,8 +146,7 @@ static bool may_come(const struct gs_core *core, const struct home *home) {
 }
 
 bool gs_homes_have_room(const struct gs_core *core, const struct gs_command *command) {
-    uint32_t most = command->waits_max * GS_HOME_WAITS_SHARE;
-    most = most < GS_HOME_WAITS_LEAST ? GS_HOME_WAITS_LEAST : most;
+    uint32_t most = command->waits_max > 0 ? command->waits_max * GS_HOME_WAITS_SHARE : GS_HOME_WAITS_OWN;
     return !core->waits.shut && core->waits.count < GS_WAITS_MAX && core->waits.count < most;
 }
 
@@ -219,7 +217,6 @@ static int look_at_write(struct gathering *gathering, uint32_t index) {
         }
         error = look_at(gathering, &home);
         gathering->command->results[index].at_home = true;
-        gathering->names |= UINT64_C(1) << gs_home_name(home.type, home.id) % 64;
         if (error == 0 && !home.here &&
             !(may_come(gathering->core, &home) && may_wait(gathering->core, gathering->command))) {
             refuse(gathering, index, &home);
@@ -305,13 +302,12 @@ int gs_homes_gather(struct gs_core *core, struct gs_command *command, uint32_t f
         core->homes.waited_ms += core->mono_ms - command->waiting.home_counted_mono_ms;
         command->waiting.home_counted_mono_ms = 0;
     }
-    core->homes.serve = core->homes.serve || command->waiting.home_end > 0; /* somebody may have stood behind it */
-    command->waiting.home_end = 0;
+    core->homes.serve = core->homes.serve || command->waiting.in_line; /* somebody may have stood behind it */
+    command->waiting.in_line = false;
     *ret_ready = GS_HOME_HERE;
     for (uint32_t i = first; i < end && error == 0 && !gathering.refused; i++) {
         error = core->homes.types.count > 0 ? look_at_write(&gathering, i) : 0;
     }
-    command->waiting.home_names = gathering.names;
     if (gathering.refused) {
         *ret_ready = GS_HOME_AWAY;
         *ret_failed = gathering.failed;
@@ -326,7 +322,7 @@ int gs_homes_gather(struct gs_core *core, struct gs_command *command, uint32_t f
     }
     command->waiting.home_counted_mono_ms = core->mono_ms;
     command->waiting.next = first;
-    command->waiting.home_end = end;
+    gs_homes_stand_in_line(core, command);
     const struct gs_wait wait = {.command = command, .homes = true, .look_mono_ms = gathering.look_mono_ms};
     *ret_ready = GS_HOME_COMING;
     return error != 0 ? error : gs_waits_add(core, &wait, update);

@@ -35,11 +35,12 @@ enum {
     GS_HOME_TYPE_MAX = GS_ID_BYTES_MAX - 8, /* bytes of a type's name that can have homes */
     GS_HOME_WAIT_MS = 3000,                 /* a write waits for its homes no longer */
     GS_HOME_SILENCE_MS = 900,               /* a region that says nothing for so long while it is asked is away */
+    GS_HOME_GONE_MS = 3000,                 /* one that was last heard of so long ago is not waited for */
     GS_HOME_STAY_MS = 50,
     GS_HOME_STAY_LEVELS = 3,
-    GS_HOME_WAITS_SHARE = 3,  /* so many times as many requests may wait for homes as for other things … */
-    GS_HOME_WAITS_LEAST = 64, /* … but always these */
-    GS_HOME_BACK_MS = 1500,   /* a home that comes back within that was taken from another one who uses it, too */
+    GS_HOME_WAITS_SHARE = 3, /* so many times as many requests may wait for homes as for other things */
+    GS_HOME_WAITS_OWN = 64,  /* … and so many commands of the node's own, which name no such number */
+    GS_HOME_BACK_MS = 1500,  /* a home that comes back within that was taken from another one who uses it, too */
     GS_HOME_ASKS_MAX = 4096,
     GS_HOME_TOLD_MAX = 4096, /* types that are taken on a peer's word */
     GS_HOME_MOVES_KEPT = 4096,
@@ -176,10 +177,15 @@ bool gs_home_is_needed(const struct gs_core *core, const struct gs_write *write,
 bool gs_homes_have_room(const struct gs_core *core, const struct gs_command *command);
 /* The region of a home that is away, and when it was heard last. */
 struct gs_home_shown gs_home_show_away(const struct gs_core *core, const struct gs_origin_state *holder);
+/* True if nothing that waits for it has a hope. */
+bool gs_home_is_gone(const struct gs_core *core, const struct gs_origin_state *holder);
 
 /* turns.c */
 /* The place in line of a client that comes now: the time, but behind all who have asked, whatever their clocks say. */
 uint64_t gs_homes_turn_ms(const struct gs_core *core);
+/* The command is about to wait, and keeps the homes of all its writes that are to come from younger ones: else a batch
+ * would fetch one again for each event. Until it next gathers. */
+void gs_homes_stand_in_line(const struct gs_core *core, struct gs_command *command);
 /* True if a client here needs the home that somebody has asked for, and came before him. He keeps his place while he
  * waits for the disk, too. */
 bool gs_homes_comes_first(const struct gs_core *core, const struct gs_home_ask *asked);

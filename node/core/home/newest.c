@@ -48,8 +48,14 @@ static int refuse(struct gs_core *core, struct gs_command *command, const struct
     core->homes.refused++;
     command->error = GS_EHOME;
     command->newest.home = home != NULL ? gs_home_show_away(core, home) : (struct gs_home_shown){0};
-    gs_problem_set(&command->problem, GS_EHOME, "newest", "its home %s does not answer; without newest it can be read",
-                   home != NULL ? home->region : "(not agreed yet)");
+    const char *why = "does not answer";
+    if (home != NULL && (home == core->self || !gs_registry_is_present(core, home))) {
+        why = "has an earlier life, or is retired, and has not passed it on yet";
+    } else if (!gs_homes_have_room(core, command)) {
+        why = "was not asked, for no more requests can wait for homes here";
+    }
+    gs_problem_set(&command->problem, GS_EHOME, "newest", "its home %s %s; without newest it can be read",
+                   home != NULL ? home->region : "(not agreed yet)", why);
     return gs_update_answer(update, command);
 }
 
@@ -94,7 +100,8 @@ bool gs_home_holds_read(struct gs_core *core, struct gs_command *command, struct
     }
     uint64_t heard = able && peer->heard_mono_ms > newest->since_mono_ms ? peer->heard_mono_ms : newest->since_mono_ms;
     const struct gs_wait wait = {.command = command, .reads = true, .look_mono_ms = heard + GS_HOME_SILENCE_MS};
-    if (core->mono_ms >= newest->until_mono_ms || core->mono_ms >= wait.look_mono_ms ||
+    bool gone = home != NULL && home != core->self && !gs_detector_hears(core, peer) && gs_home_is_gone(core, home);
+    if (gone || core->mono_ms >= newest->until_mono_ms || core->mono_ms >= wait.look_mono_ms ||
         !gs_homes_have_room(core, command)) {
         *ret_error = refuse(core, command, home, update);
         return true;

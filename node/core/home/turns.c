@@ -18,6 +18,30 @@ uint64_t gs_homes_turn_ms(const struct gs_core *core) {
     return core->now_ms > core->homes.latest_since_ms ? core->now_ms : core->homes.latest_since_ms + 1;
 }
 
+static uint64_t bit_of(uint64_t name) {
+    return UINT64_C(1) << name % 64;
+}
+
+/* Of all that it changes: a type may get homes while the command waits. */
+static uint64_t find_names(const struct gs_core *core, const struct gs_command *command) {
+    uint64_t names = 0;
+    for (uint32_t i = command->waiting.next; i < command->write_count; i++) {
+        for (uint32_t j = 0; j < command->writes[i].change_count; j++) {
+            struct gs_slice type;
+            (void)gs_home_is_needed(core, &command->writes[i], j, &type);
+            names |= bit_of(gs_home_name(type, command->writes[i].changes[j].aggregate_id));
+        }
+    }
+    return names;
+}
+
+void gs_homes_stand_in_line(const struct gs_core *core, struct gs_command *command) {
+    command->waiting.in_line = core->homes.types.count > 0;
+    if (command->waiting.in_line && command->waiting.home_names == 0) {
+        command->waiting.home_names = find_names(core, command);
+    }
+}
+
 static bool comes_before(const struct gs_core *core, const struct gs_command *ours, const gs_origin *asker,
                          uint64_t since_ms) {
     uint64_t since = ours->waiting.since_ms;
@@ -37,12 +61,12 @@ static bool needs(const struct gs_core *core, const struct gs_write *write, cons
 
 static bool stands_before(const struct gs_core *core, const struct gs_command *command,
                           const struct gs_home_ask *asked) {
-    if ((command->waiting.home_names >> asked->name % 64 & 1) == 0 ||
+    if (!command->waiting.in_line || (command->waiting.home_names & bit_of(asked->name)) == 0 ||
         core->mono_ms >= command->waiting.home_until_mono_ms ||
         !comes_before(core, command, &asked->asker, asked->since_ms)) {
         return false;
     }
-    for (uint32_t i = command->waiting.next; i < command->waiting.home_end; i++) {
+    for (uint32_t i = command->waiting.next; i < command->write_count; i++) {
         if (needs(core, &command->writes[i], asked)) {
             return true;
         }

@@ -659,7 +659,7 @@ int gs_write_command(struct gs_core *core, struct gs_command *command, struct gs
     error = error != 0 ? error : rehearse(core, command, &failing);
     if (error == GS_EBUSY) {
         command->results = NULL;
-        command->waiting.home_end = command->write_count; /* it keeps its place in line for the homes that it has */
+        gs_homes_stand_in_line(core, command);
         return gs_backlog_push(core, command, update);
     }
     int failed = error == 0 ? gs_forms_join(core) : 0;

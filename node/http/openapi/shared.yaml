@@ -167,6 +167,8 @@ headers:
     {description: The answer has no state., schema: {type: string, enum: ["return=minimal"]}}
   Replayed:
     {description: The Idempotency-Key was known; nothing was applied again., schema: {type: string, enum: ["true"]}}
+  NewlyWritten:
+    {description: "Of a batch that is repeated: so many events that were refused for the moment (503) before are written now.", schema: {type: integer, minimum: 1}}
   Home:
     {description: "The region that has decided, where what was written has a home; several are separated by commas.", schema: {type: string}}
   RetryAfter:

@@ -64,11 +64,11 @@
         content: {application/json: {schema: {$ref: "#/components/schemas/WrittenEvents"}}}
       "201":
         description: Written.
-        headers: {Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
+        headers: {Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Newly-Written: {$ref: "#/components/headers/NewlyWritten"}, Home: {$ref: "#/components/headers/Home"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/WrittenEvents"}}}
       "207":
         description: Some events of the batch were refused; each has its problem in its place.
-        headers: {Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
+        headers: {Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Newly-Written: {$ref: "#/components/headers/NewlyWritten"}, Home: {$ref: "#/components/headers/Home"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/EventBatch"}}}
     x-problems: [version_conflict, idempotency_key_reused, too_large, invalid_path, type_mismatch, counter_overflow, insufficient_rights, home_unreachable, rights_left, not_yet_stored, unknown_op, guard_failed, rule_violated, rule_failed, volatile_type, region_retired, region_too_old, starting, store_outcome_unknown]
 

@@ -196,6 +196,9 @@ static void write_answer(const struct posting *posting, struct gs_http_response 
     if (replayed > 0) {
         gs_http_response_header(response, "Idempotency-Replayed", "true");
     }
+    if (replayed > 0 && replayed + refused < posting->count) {
+        gs_buffer_printf(&response->headers, "Newly-Written: %u\r\n", (unsigned)(posting->count - replayed - refused));
+    }
 }
 
 static int post(struct posting *posting, struct gs_http_response *response, struct gs_http_fault *fault) {

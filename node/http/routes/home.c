@@ -67,9 +67,7 @@ int gs_http_await_newest(struct gs_http_request *request, struct gs_slice type, 
     struct gs_view *view = has_homes ? gs_http_newest_view(request, type, id, fault) : NULL;
     int error = has_homes && view == NULL ? fault->problem.code : 0;
     gs_view_release(view);
-    return error == GS_EHOME
-               ? gs_problem_set(&fault->problem, error, NULL, "nothing was changed: its home does not answer")
-               : error;
+    return error;
 }
 
 int gs_handle_get_state_home(struct gs_http_request *request, struct gs_http_response *response,

@@ -11,7 +11,7 @@ struct gs_command;
  * fault says why. */
 struct gs_view *gs_http_newest_view(struct gs_http_request *request, struct gs_slice type, struct gs_slice id,
                                     struct gs_http_fault *fault);
-/* The same for a write that looks at the aggregate before the core does. 0, or what the fault says. */
+/* The same for who reads the aggregate in another way, or before the core does. 0, or what the fault says. */
 int gs_http_await_newest(struct gs_http_request *request, struct gs_slice type, struct gs_slice id,
                          struct gs_http_fault *fault);
 /* Adds the regions that have decided about the command's writes to the header Home of the answer. */

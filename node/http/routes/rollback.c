@@ -289,9 +289,13 @@ static int recognise(struct rollback *rollback, int refusal, struct gs_http_resp
 
 /* Plans and writes until nothing came in between. */
 static int roll_back(struct rollback *rollback, struct gs_http_response *response, struct gs_http_fault *fault) {
-    int error = rollback->dry ? 0 : gs_http_await_newest(rollback->request, rollback->type, rollback->id, fault);
-    if (error != 0) {
-        return error == GS_EHOME ? recognise(rollback, error, response, fault) : error;
+    int error = gs_http_await_newest(rollback->request, rollback->type, rollback->id, fault);
+    if (error == GS_EHOME && !rollback->dry) {
+        gs_problem_set(&fault->problem, error, NULL, "nothing was changed: its home does not answer");
+        return recognise(rollback, error, response, fault);
+    }
+    if (error != 0 && !rollback->dry) { /* a dry run is a read, and goes on with what is here */
+        return error;
     }
     error = GS_EVERSIONCONFLICT;
     for (int i = 0; error == GS_EVERSIONCONFLICT && i < ATTEMPTS_MAX; i++) {

@@ -49,8 +49,11 @@ int gs_handle_get_state(struct gs_http_request *request, struct gs_http_response
     if (gs_event_stream_is_wanted(request) && !gs_state_past_wanted(request)) {
         return gs_state_follow(request, type, id, response, fault);
     }
-    return gs_state_past_wanted(request) ? gs_state_past_answer(request, type, id, response, fault)
-                                         : answer_now(request, type, id, response, fault);
+    if (!gs_state_past_wanted(request)) {
+        return answer_now(request, type, id, response, fault);
+    }
+    error = gs_query_is(request, "newest", "true") ? gs_http_await_newest(request, type, id, fault) : 0;
+    return error != 0 ? error : gs_state_past_answer(request, type, id, response, fault);
 }
 
 int gs_handle_get_entries(struct gs_http_request *request, struct gs_http_response *response,
