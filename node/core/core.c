@@ -81,6 +81,7 @@ int gs_core_new(const struct gs_core_config *config, struct gs_core **ret_core) 
     memcpy(core->rules.gains.table.secret, core->cells.secret, sizeof core->cells.secret);
     memcpy(core->indexes.types.secret, core->cells.secret, sizeof core->cells.secret);
     memcpy(core->homes.types.secret, core->cells.secret, sizeof core->cells.secret);
+    memcpy(core->homes.asked.table.secret, core->cells.secret, sizeof core->cells.secret);
     memcpy(core->volatiles.cells.secret, core->cells.secret, sizeof core->cells.secret);
     gs_instances_open(core);
     gs_digest_open(core);

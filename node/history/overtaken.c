@@ -76,7 +76,8 @@ static int tell_inherited(const struct gs_overtaken_looking *looking, const stru
 int gs_overtaken_find(const struct gs_overtaken_looking *looking, uint64_t position, struct gs_problem *problem) {
     struct gs_past_record record = {0}; /* not a shared one: those change while one looks back */
     int error = gs_past_record_load(looking->past, position, &record, problem);
-    uint32_t index = 0;
+    struct gs_slice versions = gs_slice_make(record.versions.bytes, record.versions.length);
+    uint32_t index = 0; /* in what is left of them */
     bool ours = error == 0 && is_ours(looking->past, &looking->key, &record.head.origin);
     error = error == 0 ? tell_inherited(looking, &record) : error;
     for (uint32_t i = 0; error == 0 && !ours && i < record.head.count; i++) {
@@ -87,8 +88,9 @@ int gs_overtaken_find(const struct gs_overtaken_looking *looking, uint64_t posit
             if (change->delta.count == 0 || !looking->wants(looking->context, change->aggregate_type)) {
                 continue;
             }
-            error = gs_version_list_get(gs_slice_make(record.versions.bytes, record.versions.length), index, &version,
-                                        &vector);
+            error = gs_version_list_skip(&versions, index);
+            index = 0;
+            error = error == 0 ? gs_version_list_get(versions, 0, &version, &vector) : error;
             error = error == 0 ? look_back(looking, change, version, problem) : error;
             gs_version_vector_close(&vector);
         }

@@ -8,6 +8,7 @@ Three regions, `delay` ms apart one way, each in a network namespace of its own 
   - the processor time of a write, for a type with homes and one without;
   - N listings, each of which all regions buy at the same moment: one may get it;
   - N trades between players whose homes are two other regions, from all regions at once;
+  - batches over the same 1,000 things from all regions at once, atomic and not;
   - how soon a write is told that its home is away, which has just been frozen, or killed.
 The program checks what must hold: each thing is sold once, and no gold is made or lost. Times are in ms.
 """
@@ -26,6 +27,8 @@ from wan import WanCluster  # noqa: E402
 
 PLAYERS, GOLD, PRICE = 60, 1000, 10
 CPU_WRITES = 500
+WARES, BATCHES = 1000, 2
+USE = {"op": "increment", "path": "/uses", "by": 1}
 KINDS = ("thing", "listing", "player", "owned")
 
 
@@ -50,12 +53,11 @@ def patch(client, aggregate, *ops):
 def measure_alone(cluster, count):
     """Writes to things that were made in the first region: there, then each from the second, then there again."""
     home, away = (cluster[region].client() for region in REGIONS[:2])
-    add = {"op": "increment", "path": "/uses", "by": 1}
     for number in range(count):
-        patch(home, f"thing/{number}", add)
+        patch(home, f"thing/{number}", USE)
     figures = {}
     for name, client in (("at home", home), ("from afar", away), ("there again", away)):
-        figures[name] = spread([patch(client, f"thing/{number}", add) for number in range(count)])
+        figures[name] = spread([patch(client, f"thing/{number}", USE) for number in range(count)])
     return figures
 
 
@@ -73,7 +75,7 @@ def measure_cpu(cluster, rounds):
         kind, name = (("owned", "with homes"), ("plain", "without"))[turn % 2]
         began = cpu_seconds(node)
         for number in range(CPU_WRITES):
-            patch(client, f"{kind}/{number % 100}", {"op": "increment", "path": "/uses", "by": 1})
+            patch(client, f"{kind}/{number % 100}", USE)
         spent[name] += cpu_seconds(node) - began
     return {name: round(seconds * 1e6 / rounds / CPU_WRITES) for name, seconds in spent.items()}
 
@@ -147,6 +149,17 @@ def measure_trades(cluster, options):
     return spread(in_crowds(cluster, options.clients, jobs, trade))
 
 
+def measure_batches(cluster):
+    events = [{"eventType": "ware.counted", **change(f"thing/ware-{number}", USE)} for number in range(WARES)]
+
+    def send(client, _, atomic):
+        answer, seconds = timed(client, "POST", "/events", {"atomic": atomic, "events": events})
+        assert answer.status == 201, answer.body[-400:]
+        return seconds
+
+    return spread(in_crowds(cluster, 1, [False, True] * BATCHES, send))
+
+
 def count_gold(cluster):
     cluster.wait_converged(60)
     return sum(state["gold"] for _, _, state in cluster[REGIONS[0]].states("player").values())
@@ -155,7 +168,7 @@ def count_gold(cluster):
 def measure_dead(cluster):
     figures, client = {}, cluster[REGIONS[0]].client()
     for region in REGIONS[1:]:
-        patch(cluster[region].client(), f"thing/{region}", {"op": "increment", "path": "/uses", "by": 1})
+        patch(cluster[region].client(), f"thing/{region}", USE)
     cluster.wait_converged()
     for region, name, number in zip(REGIONS[1:], ("frozen", "killed"), (signal.SIGSTOP, signal.SIGKILL)):
         cluster[region].send_signal(number)
@@ -194,6 +207,7 @@ def main():
         print(json.dumps({"trades": measure_trades(cluster, options)}), flush=True)
         gold = count_gold(cluster)
         assert gold == (len(REGIONS) + 1) * PLAYERS * GOLD, f"{gold} gold"
+        print(json.dumps({"batches": measure_batches(cluster)}), flush=True)
         print(json.dumps({"a dead home is named": measure_dead(cluster)}), flush=True)
     finally:
         cluster.close()

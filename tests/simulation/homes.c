@@ -125,12 +125,19 @@ static void make_batch(struct gs_command *command, const struct sim_home_batch *
     gs_write_str(&data, "data", 4);
     gs_write_str(&data, text, batch->ballast);
     for (uint32_t i = 0; i < batch->events; i++) {
+        struct gs_write_change *change =
+            gs_arena_copy(&command->arena, &whole.changes[i % whole.change_count], sizeof *change);
+        if (batch->apart) {
+            char id[16];
+            size_t length = (size_t)snprintf(id, sizeof id, "ware-%u", i);
+            change->aggregate_id = gs_slice_make(gs_arena_copy(&command->arena, id, length), length);
+        }
         writes[i] = (struct gs_write){
             .event_type = whole.event_type,
             .actor = whole.actor,
             .detached = gs_slice_make(gs_arena_copy(&command->arena, data.bytes, data.length), data.length),
             .change_count = 1,
-            .changes = &whole.changes[i % whole.change_count]};
+            .changes = change};
     }
     command->writes = writes;
     command->write_count = batch->events;

@@ -34,6 +34,7 @@ struct sim_home_call {
     struct sim_home_batch {
         uint32_t events; /* 0: one on all its things. Else so many, on one thing after another */
         bool atomic;
+        bool apart;       /* … or each on a thing of its own, which is none of the three */
         uint32_t ballast; /* bytes of data that each has */
     } batch_of;           /* for scenes: the model does not judge batches */
     uint32_t request;     /* its own number, or that of the call which it repeats under the same key */

@@ -344,6 +344,7 @@ static void carry_out(struct sim_world *world, struct sim_node *node, enum gs_co
     if (!store(world, node, event, update) || !answer(world, node, event, update)) {
         return;
     }
+    world->messages += update->send_count;
     for (uint32_t i = 0; i < update->send_count; i++) {
         sim_send(world, node, &update->sends[i]);
     }

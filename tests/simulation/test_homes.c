@@ -172,6 +172,24 @@ static void test_batches_take_turns_as_wholes(void **state) {
     }
 }
 
+/* Homes come in many commits; a batch does not ask for all the others again with each. */
+static void test_a_large_batch_asks_for_each_home_a_few_times(void **state) {
+    enum { WARES = 300 };
+    struct sim_world *world = *state;
+    const struct sim_home_call wanted = {
+        .kind = SIM_HOME_SET, .count = 1, .batch_of = {.events = WARES, .atomic = true, .apart = true}};
+    const struct sim_home_call *calls[NODES];
+    world->plan.delay_ms_max = 3;
+    uint64_t before = world->messages;
+    for (uint32_t i = 0; i < NODES; i++) {
+        calls[i] = sim_homes_call(world, &world->nodes[i], &wanted, 0);
+    }
+    for (uint32_t i = 0; i < NODES; i++) {
+        assert_in_range(finish(world, calls[i], SIM_HOME_WRITTEN), 1, NODES * (4 * GS_HOME_STAY_MS + 2 * FAR_MS));
+    }
+    assert_in_range(world->messages - before, WARES, 8 * NODES * WARES);
+}
+
 /* Two neighbours take the home from each other, and it has left each before a question from far away is there. */
 static void test_a_far_region_does_not_run_after_the_home(void **state) {
     enum { OCEAN_MS = 150, EVERY_MS = 220 };
@@ -272,16 +290,20 @@ static void test_a_batch_keeps_its_turn_until_there_is_room(void **state) {
     world->links[1][2].slow_ms = 2;
     world->nodes[2].clock_offset_ms = node->clock_offset_ms;
     const struct sim_home_call *older = sim_homes_call(
-        world, node, &(struct sim_home_call){.kind = SIM_HOME_SET, .count = 2, .batch_of = {2, true, BALLAST}}, 0);
+        world, node,
+        &(struct sim_home_call){
+            .kind = SIM_HOME_SET, .count = 2, .batch_of = {.events = 2, .atomic = true, .ballast = BALLAST}},
+        0);
     sim_run(world, 100);
     const struct sim_home_call *younger = sim_homes_call(
         world, &world->nodes[2], &(struct sim_home_call){.kind = SIM_HOME_SET, .first = 1, .count = 1}, 0);
     sim_run(world, 295);
     node->slow_disk_ms = SLOW_DISK_MS;
     for (uint32_t i = 0; i < 2; i++) { /* one is on its way to the disk, one in the open commit */
-        sim_homes_call(
-            world, node,
-            &(struct sim_home_call){.kind = SIM_HOME_SET, .first = 2, .count = 1, .batch_of = {1, true, BALLAST}}, 0);
+        sim_homes_call(world, node,
+                       &(struct sim_home_call){
+                           .kind = SIM_HOME_SET, .first = 2, .count = 1, .batch_of = {.events = 1, .ballast = BALLAST}},
+                       0);
     }
     node->slow_disk_ms = 0;
     sim_run(world, 15);
@@ -505,6 +527,7 @@ int main(void) {
         SCENE(test_a_clock_that_is_ahead_starves_nobody),
         SCENE(test_regions_take_turns),
         SCENE(test_batches_take_turns_as_wholes),
+        SCENE(test_a_large_batch_asks_for_each_home_a_few_times),
         SCENE(test_a_far_region_does_not_run_after_the_home),
         cmocka_unit_test_setup_teardown(test_a_write_keeps_its_turn_while_it_loads, open_cold, close_world),
         SCENE(test_a_batch_keeps_its_turn_until_there_is_room),

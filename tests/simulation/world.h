@@ -251,6 +251,7 @@ struct sim_world {
     uint64_t cleaned;   /* times that bookkeeping of an aggregate went out of a node's memory */
     uint32_t reseeded;  /* nodes that were made anew from another one's disk */
     uint32_t installed; /* snapshots */
+    uint64_t messages;  /* that cores have sent */
     uint64_t loads;     /* of states that were not in memory */
     uint32_t aside;     /* logs that were put aside */
     uint64_t kills[SIM_KILL_POINTS];

@@ -206,9 +206,9 @@ struct gs_command {
         uint64_t home_mono_ms;          /* since when it waits for homes; 0: it does not */
         uint64_t home_ask_mono_ms;      /* when all that are missing are asked for again */
         uint64_t home_counted_mono_ms;  /* its wait is in the metrics up to then; 0: all of it is */
-        uint64_t home_who;              /* who had them when they were asked for */
-        bool in_line;                   /* for the homes of all writes from `next` on */
-        uint64_t home_names;            /* a bit for each (gs_home_name): whose is not set is not among them */
+        bool in_line;                   /* for the homes of all writes from `next` on, … */
+        struct gs_home_need *needs;     /* … which are among these, by name; in the arena, or NULL */
+        uint32_t need_count;
     } waiting;
 
     /* READ */

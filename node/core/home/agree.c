@@ -265,7 +265,7 @@ uint64_t gs_homes_deadline(const struct gs_core *core) {
         return UINT64_MAX; /* what is due stays so, and is no reason to be called */
     }
     uint64_t look = homes->look ? core->mono_ms : homes->look_mono_ms;
-    uint64_t serve = homes->ask_count == 0 ? UINT64_MAX : homes->serve_mono_ms;
+    uint64_t serve = homes->asked.count == 0 ? UINT64_MAX : homes->asked.look_mono_ms;
     return look < serve ? look : serve;
 }
 

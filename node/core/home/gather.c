@@ -31,11 +31,12 @@ struct home {
 struct gathering {
     struct gs_core *core;
     struct gs_command *command;
-    uint32_t missing;      /* that may come */
-    uint64_t who;          /* … and are with whom, as one number */
-    uint64_t look_mono_ms; /* gs_wait.look_mono_ms */
-    bool refused;          /* one cannot come: its write has an error */
-    uint32_t failed;       /* … which is this one */
+    uint32_t missing;               /* that may come */
+    struct gs_wait_watched watched; /* … the one of them … */
+    uint64_t watched_name;          /* … whose name is the greatest */
+    uint64_t look_mono_ms;          /* gs_wait.look_mono_ms */
+    bool refused;                   /* one cannot come: its write has an error */
+    uint32_t failed;                /* … which is this one */
 };
 
 struct gs_home_shown gs_home_show_away(const struct gs_core *core, const struct gs_origin_state *holder) {
@@ -185,23 +186,23 @@ static bool is_concerned(const struct gs_core *core, const struct gs_write *writ
     return gs_home_is_needed(core, write, index, &ret_home->type);
 }
 
-/* True if we have given it away, and nobody can know yet: a question is taken for an old one until the gift has left.
- */
-static bool is_leaving(const struct gs_core *core, const struct home *home) {
+/* Another number with each move, never 0. A home that we have given away has one more once that is stored: a question
+ * is taken for an old one until the gift has left. */
+static uint64_t mark_of(const struct gs_core *core, const struct home *home) {
     const struct gs_cell *record = gs_home_record(core, home->type, home->id);
-    return record != NULL && record->aggregate != NULL &&
-           record->warm->last_own_seq > gs_vector_seq(&core->stored, &core->self->origin);
+    bool leaving = record != NULL && record->aggregate != NULL &&
+                   record->warm->last_own_seq > gs_vector_seq(&core->stored, &core->self->origin);
+    return (record != NULL ? record->version : 0) << 2 | (leaving ? 2 : 1);
 }
 
-static void count_missing(struct gathering *gathering, const struct home *home) {
-    uint8_t name[16];
-    uint64_t part = 0;
-    const gs_origin nobody = {0};
-    const gs_origin *holder = home->holder != NULL ? &home->holder->origin : &nobody;
-    gs_hash16("gs-home-v1", holder->bytes, GS_ORIGIN_SIZE, home->id.bytes, home->id.length, name);
-    memcpy(&part, name, sizeof part);
+/* Names are as good as random: in whatever order n homes come, about log n of them are watched. */
+static void count_missing(struct gathering *gathering, const struct home *home, uint32_t write, uint32_t change) {
+    uint64_t name = gs_home_name(home->type, home->id);
+    if (name >= gathering->watched_name) {
+        gathering->watched_name = name;
+        gathering->watched = (struct gs_wait_watched){write, change, mark_of(gathering->core, home)};
+    }
     gathering->missing++;
-    gathering->who ^= is_leaving(gathering->core, home) ? part / 2 : part; /* so it is asked for again */
     if (home->patience_mono_ms > gathering->core->mono_ms && home->patience_mono_ms < gathering->look_mono_ms) {
         gathering->look_mono_ms = home->patience_mono_ms;
     }
@@ -221,7 +222,7 @@ static int look_at_write(struct gathering *gathering, uint32_t index) {
             !(may_come(gathering->core, &home) && may_wait(gathering->core, gathering->command))) {
             refuse(gathering, index, &home);
         } else if (error == 0 && !home.here) {
-            count_missing(gathering, &home);
+            count_missing(gathering, &home, index, i);
         }
     }
     return error;
@@ -232,7 +233,15 @@ static int look_at_write(struct gathering *gathering, uint32_t index) {
 static int ask(const struct gathering *gathering, const struct home *home, struct gs_update *update) {
     struct gs_core *core = gathering->core;
     const struct gs_peer_state *holder = gs_members_link(core, &home->holder->key); /* NULL: it is on its way back */
-    bool all = gs_home_is_on_the_move(core, gs_home_name(home->type, home->id));
+    uint64_t name = gs_home_name(home->type, home->id);
+    struct gs_home_need *need = gs_home_need_find(gathering->command, name);
+    uint64_t mark = mark_of(core, home);
+    if (need->asked == mark && gs_origin_equal(&need->asked_of, &home->holder->origin)) {
+        return 0;
+    }
+    need->asked = mark;
+    need->asked_of = home->holder->origin;
+    bool all = gs_home_is_on_the_move(core, name);
     const struct gs_home_question question = {.asker = core->self->origin,
                                               .since_ms = gathering->command->waiting.since_ms,
                                               .type = home->type,
@@ -280,18 +289,25 @@ static int ask_for_all(struct gathering *gathering, uint32_t first, uint32_t end
     struct gs_command *command = gathering->command;
     bool again = core->mono_ms >= command->waiting.home_ask_mono_ms;
     int error = 0;
-    if (!again && gathering->who == command->waiting.home_who) {
-        return 0;
+    for (uint32_t i = 0; again && i < command->waiting.need_count; i++) {
+        command->waiting.needs[i].asked = 0;
     }
     for (uint32_t i = first; i < (again ? command->write_count : end) && error == 0; i++) {
         error = ask_for_write(gathering, i, update);
     }
-    command->waiting.home_who = gathering->who;
     if (again) {
         command->waiting.home_ask_mono_ms = core->mono_ms + GS_WAIT_LOOK_MS;
         error = error != 0 ? error : ping_all(core, update);
     }
     return error;
+}
+
+bool gs_homes_are_as_before(const struct gs_core *core, const struct gs_wait *wait) {
+    const struct gs_command *command = wait->command;
+    struct home home;
+    return command->waiting.need_count > GS_HOME_FEW && core->mono_ms < wait->look_mono_ms && may_wait(core, command) &&
+           is_concerned(core, &command->writes[wait->watched.write], wait->watched.change, &home) &&
+           mark_of(core, &home) == wait->watched.mark;
 }
 
 int gs_homes_gather(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end,
@@ -302,7 +318,7 @@ int gs_homes_gather(struct gs_core *core, struct gs_command *command, uint32_t f
         core->homes.waited_ms += core->mono_ms - command->waiting.home_counted_mono_ms;
         command->waiting.home_counted_mono_ms = 0;
     }
-    core->homes.serve = core->homes.serve || command->waiting.in_line; /* somebody may have stood behind it */
+    core->homes.asked.line_moved = core->homes.asked.line_moved || command->waiting.in_line;
     command->waiting.in_line = false;
     *ret_ready = GS_HOME_HERE;
     for (uint32_t i = first; i < end && error == 0 && !gathering.refused; i++) {
@@ -315,15 +331,21 @@ int gs_homes_gather(struct gs_core *core, struct gs_command *command, uint32_t f
     if (error != 0 || gathering.refused || gathering.missing == 0) {
         return error;
     }
-    error = ask_for_all(&gathering, first, end, update);
+    error = gs_homes_stand_in_line(core, command);
+    error = error != 0 ? error : ask_for_all(&gathering, first, end, update);
     if (command->waiting.home_mono_ms == 0) {
         command->waiting.home_mono_ms = core->mono_ms;
         core->homes.waits++;
     }
     command->waiting.home_counted_mono_ms = core->mono_ms;
     command->waiting.next = first;
-    gs_homes_stand_in_line(core, command);
-    const struct gs_wait wait = {.command = command, .homes = true, .look_mono_ms = gathering.look_mono_ms};
-    *ret_ready = GS_HOME_COMING;
-    return error != 0 ? error : gs_waits_add(core, &wait, update);
+    uint64_t ask_mono_ms = command->waiting.home_ask_mono_ms;
+    const struct gs_wait wait = {.command = command,
+                                 .homes = true,
+                                 .watched = gathering.watched,
+                                 .look_mono_ms =
+                                     gathering.look_mono_ms < ask_mono_ms ? gathering.look_mono_ms : ask_mono_ms};
+    error = error != 0 ? error : gs_waits_add(core, &wait, update);
+    *ret_ready = error == 0 ? GS_HOME_COMING : GS_HOME_HERE;
+    return error;
 }

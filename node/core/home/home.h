@@ -22,9 +22,11 @@
 
 struct gs_cell;
 struct gs_core;
+struct gs_home_wanted;
 struct gs_origin_state;
 struct gs_peer_state;
 struct gs_update;
+struct gs_wait;
 
 /* Who holds the home of TYPE/ID: gs.home.TYPE/ID, in its bounded counter /home. */
 #define GS_HOME_PREFIX "gs.home."
@@ -41,8 +43,9 @@ enum {
     GS_HOME_WAITS_SHARE = 3, /* so many times as many requests may wait for homes as for other things */
     GS_HOME_WAITS_OWN = 64,  /* … and so many commands of the node's own, which name no such number */
     GS_HOME_BACK_MS = 1500,  /* a home that comes back within that was taken from another one who uses it, too */
-    GS_HOME_ASKS_MAX = 4096,
-    GS_HOME_TOLD_MAX = 4096, /* types that are taken on a peer's word */
+    GS_HOME_FEW = 32, /* a command of more aggregates asks again for a home that has moved on only now and then */
+    GS_HOME_WANTED_MAX = 65536, /* homes that others have asked for */
+    GS_HOME_TOLD_MAX = 4096,    /* types that are taken on a peer's word */
     GS_HOME_MOVES_KEPT = 4096,
     GS_HOME_ENDED_MAX = 4096,
     GS_HOME_END_MS = 1000 /* after it was deleted: it may be made anew at once */
@@ -71,14 +74,22 @@ struct gs_home_type {
     char name[];
 };
 
-/* A region wants a home of ours, or one that may come to us. */
-struct gs_home_ask {
-    gs_origin asker;
-    uint64_t since_ms; /* wall clock: when its client came */
-    uint64_t until_mono_ms;
-    uint64_t name; /* gs_home_name */
-    uint8_t type_length, id_length;
-    char names[2 * GS_ID_BYTES_MAX]; /* type, id */
+/* What other regions want of us (asked.c). */
+struct gs_homes_asked {
+    struct gs_table table;
+    struct gs_home_wanted **all; /* owned, each */
+    uint32_t count, capacity;
+    struct gs_home_wanted *first_due, *last_due; /* to be looked at after this step */
+    uint64_t look_mono_ms;                       /* one of the others may be from then on, … */
+    bool line_moved;                             /* … or now, if it was kept for a client here */
+};
+
+/* A home that a waiting command needs. */
+struct gs_home_need {
+    uint64_t name;
+    uint32_t last_write; /* that needs it */
+    uint64_t asked;      /* after which move it was asked for, as a mark; 0: it was not */
+    gs_origin asked_of;
 };
 
 /* An aggregate that was deleted here, which is its home. */
@@ -99,10 +110,7 @@ struct gs_homes {
     struct gs_table types; /* those with homes, or that had them */
     bool look;             /* somebody has taken a step, or a schema is another one */
     uint64_t look_mono_ms;
-    struct gs_home_ask *asks; /* owned; GS_HOME_ASKS_MAX of them, or NULL */
-    uint32_t ask_count;
-    bool serve;                  /* one of them may be due, … */
-    uint64_t serve_mono_ms;      /* … or is from then on */
+    struct gs_homes_asked asked;
     struct gs_home_moves *moves; /* owned; GS_HOME_MOVES_KEPT, or NULL */
     struct gs_home_ended *ended; /* owned; a ring of GS_HOME_ENDED_MAX, or NULL: what does not fit keeps its home */
     uint32_t ended_head, ended_count;
@@ -170,6 +178,9 @@ enum gs_home_ready {
  * those of the later writes. `*ret_failed`: the write that was refused. 0 or a failure of the core. */
 int gs_homes_gather(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end,
                     enum gs_home_ready *ret_ready, uint32_t *ret_failed, struct gs_update *update);
+/* True if a command that waits for many homes need not gather now: one of them, which stands for all, is where it was.
+ * Else each that comes would cost a look at all. */
+bool gs_homes_are_as_before(const struct gs_core *core, const struct gs_wait *wait);
 /* True if the change is about an aggregate that has a home, of `*ret_type`: itself, or the one whose home it moves. */
 bool gs_home_is_needed(const struct gs_core *core, const struct gs_write *write, uint32_t index,
                        struct gs_slice *ret_type);
@@ -184,11 +195,13 @@ bool gs_home_is_gone(const struct gs_core *core, const struct gs_origin_state *h
 /* The place in line of a client that comes now: the time, but behind all who have asked, whatever their clocks say. */
 uint64_t gs_homes_turn_ms(const struct gs_core *core);
 /* The command is about to wait, and keeps the homes of all its writes that are to come from younger ones: else a batch
- * would fetch one again for each event. Until it next gathers. */
-void gs_homes_stand_in_line(const struct gs_core *core, struct gs_command *command);
+ * would fetch one again for each event. Until it next gathers. 0 or GS_ENOMEM. */
+int gs_homes_stand_in_line(const struct gs_core *core, struct gs_command *command);
+/* Of a command that has stood in line; in its arena. NULL: none of its writes needs it. */
+struct gs_home_need *gs_home_need_find(const struct gs_command *command, uint64_t name);
 /* True if a client here needs the home that somebody has asked for, and came before him. He keeps his place while he
  * waits for the disk, too. */
-bool gs_homes_comes_first(const struct gs_core *core, const struct gs_home_ask *asked);
+bool gs_homes_comes_first(const struct gs_core *core, uint64_t name, const gs_origin *asker, uint64_t since_ms);
 /* How many requests wait for homes. */
 uint32_t gs_homes_waiting(const struct gs_core *core);
 
@@ -207,13 +220,11 @@ void gs_home_show_replayed(const struct gs_core *core, const struct gs_write *wr
 int gs_home_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 
 /* asked.c */
-struct gs_slice gs_home_ask_type(const struct gs_home_ask *ask);
-struct gs_slice gs_home_ask_id(const struct gs_home_ask *ask);
 int gs_home_asked(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_home_question *question);
 /* Gives what was asked for and may go. After the commands that wait. 0 or a failure of the core. */
 int gs_homes_serve(struct gs_core *core);
-/* The home was given to `asker`: his question is over. */
-void gs_home_answered(struct gs_core *core, uint64_t name, const gs_origin *asker);
+/* Something has happened to the home. If it was given to somebody (else NULL), his question is over. */
+void gs_home_changed(struct gs_core *core, struct gs_slice type, struct gs_slice id, const gs_origin *given_to);
 void gs_homes_close(struct gs_core *core);
 
 /* moves.c */

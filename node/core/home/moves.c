@@ -63,14 +63,14 @@ int gs_homes_notice(struct gs_core *core, const struct gs_cell *record, const st
     for (uint32_t i = 0; i < delta->count && error == 0; i++) {
         const struct gs_change *change = &delta->changes[i];
         if (change->kind == GS_OP_TRANSFER) {
-            uint64_t name = gs_home_name(type, gs_cell_id(record));
-            gs_home_answered(core, name, &change->target);
-            error = note_move(core, name, &delta->origin, &change->target);
+            gs_home_changed(core, type, gs_cell_id(record), &change->target);
+            error = note_move(core, gs_home_name(type, gs_cell_id(record)), &delta->origin, &change->target);
         } else if (change->kind == GS_OP_TAKEOVER && gs_origin_equal(&delta->origin, &core->self->origin)) {
             core->homes.inherited++;
         }
     }
-    core->homes.serve = true;
+    gs_home_changed(core, type, gs_cell_id(record), NULL);
+    core->homes.asked.line_moved = true; /* a client's key may have come with it: then he gathers nothing any more */
     /* What the aggregate shows has its home in it. Its view may be cached though its state has left. */
     struct gs_cell *shown = gs_cell_find(core, type, gs_cell_id(record));
     if (error == 0 && shown != NULL) {

@@ -5,6 +5,8 @@
 #include "node/core/replica.h"
 #include "node/core/waits/waits.h"
 
+#include <stdlib.h>
+
 uint32_t gs_homes_waiting(const struct gs_core *core) {
     uint32_t count = 0;
     for (uint32_t i = 0; core->homes.types.count > 0 && i < core->waits.count; i++) {
@@ -18,28 +20,58 @@ uint64_t gs_homes_turn_ms(const struct gs_core *core) {
     return core->now_ms > core->homes.latest_since_ms ? core->now_ms : core->homes.latest_since_ms + 1;
 }
 
-static uint64_t bit_of(uint64_t name) {
-    return UINT64_C(1) << name % 64;
+static int compare_names(const void *a, const void *b) {
+    uint64_t left = ((const struct gs_home_need *)a)->name;
+    uint64_t right = ((const struct gs_home_need *)b)->name;
+    return left < right ? -1 : left > right;
+}
+
+/* Keeps one of each name; how many these are. */
+static uint32_t fold_needs(struct gs_home_need *needs, uint32_t count) {
+    uint32_t kept = 0;
+    qsort(needs, count, sizeof *needs, compare_names);
+    for (uint32_t i = 0; i < count; i++) {
+        if (kept == 0 || needs[kept - 1].name != needs[i].name) {
+            needs[kept++] = needs[i];
+        } else if (needs[i].last_write > needs[kept - 1].last_write) {
+            needs[kept - 1].last_write = needs[i].last_write;
+        }
+    }
+    return kept;
 }
 
 /* Of all that it changes: a type may get homes while the command waits. */
-static uint64_t find_names(const struct gs_core *core, const struct gs_command *command) {
-    uint64_t names = 0;
-    for (uint32_t i = command->waiting.next; i < command->write_count; i++) {
+static int list_needs(const struct gs_core *core, struct gs_command *command) {
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < command->write_count; i++) {
+        count += command->writes[i].change_count;
+    }
+    struct gs_home_need *needs = gs_arena_alloc(&command->arena, ((size_t)count + 1) * sizeof *needs);
+    if (needs == NULL) {
+        return GS_ENOMEM;
+    }
+    for (uint32_t i = 0, at = 0; i < command->write_count; i++) {
         for (uint32_t j = 0; j < command->writes[i].change_count; j++) {
             struct gs_slice type;
             (void)gs_home_is_needed(core, &command->writes[i], j, &type);
-            names |= bit_of(gs_home_name(type, command->writes[i].changes[j].aggregate_id));
+            needs[at++] = (struct gs_home_need){.name = gs_home_name(type, command->writes[i].changes[j].aggregate_id),
+                                                .last_write = i};
         }
     }
-    return names;
+    command->waiting.needs = needs;
+    command->waiting.need_count = fold_needs(needs, count);
+    return 0;
 }
 
-void gs_homes_stand_in_line(const struct gs_core *core, struct gs_command *command) {
-    command->waiting.in_line = core->homes.types.count > 0;
-    if (command->waiting.in_line && command->waiting.home_names == 0) {
-        command->waiting.home_names = find_names(core, command);
-    }
+int gs_homes_stand_in_line(const struct gs_core *core, struct gs_command *command) {
+    int error = core->homes.types.count > 0 && command->waiting.needs == NULL ? list_needs(core, command) : 0;
+    command->waiting.in_line = command->waiting.needs != NULL;
+    return error;
+}
+
+struct gs_home_need *gs_home_need_find(const struct gs_command *command, uint64_t name) {
+    const struct gs_home_need wanted = {.name = name};
+    return bsearch(&wanted, command->waiting.needs, command->waiting.need_count, sizeof wanted, compare_names);
 }
 
 static bool comes_before(const struct gs_core *core, const struct gs_command *ours, const gs_origin *asker,
@@ -48,44 +80,26 @@ static bool comes_before(const struct gs_core *core, const struct gs_command *ou
     return since != since_ms ? since < since_ms : gs_origin_compare(&core->self->origin, asker) < 0;
 }
 
-static bool needs(const struct gs_core *core, const struct gs_write *write, const struct gs_home_ask *asked) {
-    for (uint32_t i = 0; i < write->change_count; i++) {
-        struct gs_slice type;
-        if (gs_slice_compare(write->changes[i].aggregate_id, gs_home_ask_id(asked)) == 0 &&
-            gs_home_is_needed(core, write, i, &type) && gs_slice_compare(type, gs_home_ask_type(asked)) == 0) {
-            return true;
-        }
-    }
-    return false;
+/* What is written in parts, and has begun, cannot be refused any more: it is before all. */
+static bool stands_before(const struct gs_core *core, const struct gs_command *command, uint64_t name,
+                          const gs_origin *asker, uint64_t since_ms) {
+    bool before = command->in_parts ||
+                  (core->mono_ms < command->waiting.home_until_mono_ms && comes_before(core, command, asker, since_ms));
+    const struct gs_home_need *need = command->waiting.in_line && before ? gs_home_need_find(command, name) : NULL;
+    return need != NULL && need->last_write >= command->waiting.next;
 }
 
-static bool stands_before(const struct gs_core *core, const struct gs_command *command,
-                          const struct gs_home_ask *asked) {
-    if (!command->waiting.in_line || (command->waiting.home_names & bit_of(asked->name)) == 0 ||
-        core->mono_ms >= command->waiting.home_until_mono_ms ||
-        !comes_before(core, command, &asked->asker, asked->since_ms)) {
-        return false;
-    }
-    for (uint32_t i = command->waiting.next; i < command->write_count; i++) {
-        if (needs(core, &command->writes[i], asked)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-bool gs_homes_comes_first(const struct gs_core *core, const struct gs_home_ask *asked) {
+bool gs_homes_comes_first(const struct gs_core *core, uint64_t name, const gs_origin *asker, uint64_t since_ms) {
     bool first = false;
     for (uint32_t i = 0; i < core->waits.count && !first; i++) {
-        first = core->waits.list[i].homes && stands_before(core, core->waits.list[i].command, asked);
+        first = core->waits.list[i].homes && stands_before(core, core->waits.list[i].command, name, asker, since_ms);
     }
     for (uint32_t i = 0; i < core->cold.wait_count && !first; i++) {
-        first = stands_before(core, core->cold.waits[i].command, asked);
+        first = stands_before(core, core->cold.waits[i].command, name, asker, since_ms);
     }
     for (uint32_t i = 0; i < core->backlog_count && !first; i++) {
         const struct gs_command *command = core->backlog[(core->backlog_head + i) % core->backlog_capacity];
-        /* What is written in parts, and has begun, cannot be refused any more. */
-        first = command->in_parts ? needs(core, &command->writes[0], asked) : stands_before(core, command, asked);
+        first = stands_before(core, command, name, asker, since_ms);
     }
     return first;
 }

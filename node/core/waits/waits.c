@@ -1,5 +1,6 @@
 #include "node/core/waits/waits.h"
 #include "node/core/exchange/update.h"
+#include "node/core/home/home.h"
 #include "node/core/replica.h"
 #include "node/core/show/show.h"
 #include "node/core/write/write.h"
@@ -48,6 +49,8 @@ int gs_waits_step(struct gs_core *core, struct gs_update *update) {
             error = gs_elsewhere_look(core, &wait, update);
         } else if (wait.reads) {
             error = gs_read_command(core, wait.command, update);
+        } else if (wait.homes && gs_homes_are_as_before(core, &wait)) {
+            error = gs_waits_add(core, &wait, update);
         } else {
             error = gs_write_command(core, wait.command, update);
         }

@@ -29,6 +29,10 @@ struct gs_wait {
     bool is_stored; /* here: it waits for other regions' disks; else for rights */
     bool reads;     /* it waits for what an aggregate's home has written */
     bool homes;     /* it waits for the homes of its aggregates */
+    struct gs_wait_watched {
+        uint32_t write, change;
+        uint64_t mark; /* of its moves */
+    } watched;         /* … of which this one stands for all, if they are many */
     struct gs_vector needed;
     uint64_t look_mono_ms; /* it is looked at then, if not before; 0: as all are */
     uint32_t lacking_count;

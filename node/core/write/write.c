@@ -607,6 +607,20 @@ static int carry_out_all(struct gs_core *core, struct gs_command *command, bool 
     return 0;
 }
 
+/* It goes on in the next group, and keeps its homes. */
+static int await_room(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    command->results = NULL;
+    int error = gs_homes_stand_in_line(core, command);
+    return error != 0 ? refuse(command, error, update) : gs_backlog_push(core, command, update);
+}
+
+/* The core has failed; who waits for the command hears of it. */
+static int fail(struct gs_command *command, int error, struct gs_update *update) {
+    command->error = error;
+    (void)gs_update_answer(update, command);
+    return error;
+}
+
 /* True if there are as many regions as are to store it. */
 static bool can_be_stored(const struct gs_core *core, struct gs_command *command) {
     uint32_t regions = command->stored_in > 1 ? gs_elsewhere_regions(core) : 1;
@@ -652,15 +666,13 @@ int gs_write_command(struct gs_core *core, struct gs_command *command, struct gs
         count_known(core, command, &failing) == 0) {
         error = gather_homes(core, command, 0, command->write_count, &waits, &failing, update);
         if (error != 0 || waits) {
-            return error;
+            return waits ? 0 : fail(command, error, update);
         }
         error = failing < command->write_count ? GS_EHOME : 0;
     }
     error = error != 0 ? error : rehearse(core, command, &failing);
     if (error == GS_EBUSY) {
-        command->results = NULL;
-        gs_homes_stand_in_line(core, command);
-        return gs_backlog_push(core, command, update);
+        return await_room(core, command, update);
     }
     int failed = error == 0 ? gs_forms_join(core) : 0;
     if (error == GS_EBOUND) {
@@ -674,20 +686,15 @@ int gs_write_command(struct gs_core *core, struct gs_command *command, struct gs
         return failed;
     }
     if (failed == GS_EBUSY) {
-        command->results = NULL;
-        return gs_backlog_push(core, command, update);
+        return await_room(core, command, update);
     }
     if (failed != 0) {
-        command->error = failed;
-        (void)gs_update_answer(update, command);
-        return failed;
+        return fail(command, failed, update);
     }
     int unremembered = error == 0 ? remember_refusals(core, command, &command->waiting.group) : 0;
     unremembered = unremembered != 0 ? unremembered : leave_homes(core, command);
     if (unremembered != 0) {
-        command->error = unremembered;
-        (void)gs_update_answer(update, command);
-        return unremembered;
+        return fail(command, unremembered, update);
     }
     for (uint32_t i = 0; i < command->write_count; i++) {
         if (command->results[i].replayed || command->results[i].error != 0) {

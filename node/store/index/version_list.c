@@ -100,12 +100,17 @@ static int skip_entry(struct gs_slice *bytes) {
     return error;
 }
 
+int gs_version_list_skip(struct gs_slice *list, uint32_t count) {
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && i < count; i++) {
+        error = skip_entry(list);
+    }
+    return error;
+}
+
 int gs_version_list_get(struct gs_slice list, uint32_t index, uint64_t *ret_version,
                         struct gs_version_vector *ret_vector) {
-    int error = 0;
-    for (uint32_t i = 0; error == 0 && i < index; i++) {
-        error = skip_entry(&list);
-    }
+    int error = gs_version_list_skip(&list, index);
     if (error == 0) {
         error = gs_version_number_read(&list, ret_version);
     }

@@ -33,6 +33,8 @@ void gs_version_number_write(uint64_t number, struct gs_buffer *out);
 /* Reads a number off the front of `bytes`. GS_ECORRUPT. */
 int gs_version_number_read(struct gs_slice *bytes, uint64_t *ret_number);
 
+/* Takes so many entries off the front of a list. GS_ECORRUPT. */
+int gs_version_list_skip(struct gs_slice *list, uint32_t count);
 /* Entry number `index` of a list; `ret_vector` is replaced. GS_ECORRUPT (also when there are not so many), GS_ENOMEM.
  */
 int gs_version_list_get(struct gs_slice list, uint32_t index, uint64_t *ret_version,
