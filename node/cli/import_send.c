@@ -126,6 +126,18 @@ static void account(struct gs_import_sender *sender, struct gs_http_client *clie
 static int send_batch(struct gs_import_sender *sender, struct gs_http_client *client, struct gs_import_batch *batch,
                       uint64_t refusals, struct gs_http_answer *answer, struct gs_problem *problem);
 
+/* What is refused only for the moment is tried again under its own key, by the next run. Under another one too, it
+ * would be written twice; and the rows that go under the next key must be the same in each run. */
+static bool are_final(const struct gs_import_batch *batch, const struct gs_http_answer *answer) {
+    struct gs_refusals each;
+    bool final = true;
+    for (gs_refusals_open(&each, answer, batch->count); final && gs_refusals_next(&each);) {
+        final = gs_refusal_status(each.problem) != 503;
+    }
+    gs_refusals_close(&each);
+    return final;
+}
+
 /* A node answers a key that it knows as it did the first time. So the rows that an earlier run was refused go under the
  * next key, until there is one that no run has used. */
 static int try_anew(struct gs_import_sender *sender, struct gs_http_client *client, struct gs_import_batch *batch,
@@ -201,7 +213,7 @@ static int send_batch(struct gs_import_sender *sender, struct gs_http_client *cl
         return 0;
     }
     bool known = gs_http_client_header(client, "Idempotency-Replayed") != NULL;
-    if (known && answer->status == 207 && refusals < REFUSALS_MAX) {
+    if (known && answer->status == 207 && refusals < REFUSALS_MAX && are_final(batch, answer)) {
         return try_anew(sender, client, batch, refusals, answer, problem);
     }
     account(sender, client, batch, answer);

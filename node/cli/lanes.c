@@ -97,15 +97,17 @@ static void send_request(struct lane *lane, struct gs_http_client *client, struc
                          uint32_t events, struct gs_http_answer *answer) {
     struct gs_problem problem = {0};
     uint64_t deadline = gs_mono_ms() + RETRY_MS_MAX;
+    uint32_t refused = events; /* what one try has written stays so */
     for (;;) {
         uint64_t start = gs_mono_us();
         int error = gs_http_client_call(client, "POST", "/events", body, key, answer, &problem);
         record_latency(lane, gs_mono_us() - start);
         struct outcome outcome =
             error == 0 ? read_outcome(answer, events) : (struct outcome){.refused = events, .passing = true};
+        refused = outcome.refused < refused ? outcome.refused : refused;
         if (!outcome.passing || !lane->config->retry || gs_mono_ms() > deadline) {
-            lane->sent += events - outcome.refused;
-            lane->refused += outcome.refused;
+            lane->sent += events - refused;
+            lane->refused += refused;
             if (error != 0 && lane->first.code == 0) {
                 lane->first = problem;
             } else if (outcome.refused > 0 && lane->first.code == 0) {

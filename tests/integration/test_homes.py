@@ -334,6 +334,22 @@ class Apart(Homes):
         self.assertEqual(self.cluster[US].call(
             "POST", "/state/sword/a/rollback?dryRun=true", {"toVersion": 1}).status, 200)
 
+    def test_a_batch_that_is_repeated_is_refused_for_good(self):
+        self.cluster[EU].call("PATCH", "/state/sword/a", take("ada"))
+        self.write(US, "b")
+        self.cluster.wait_converged()
+
+        def sell():
+            answer = self.cluster[US].call("POST", "/events", sales("ba", False), {"Idempotency-Key": "k"})
+            return answer.json["events"][1].get("error", {}).get("status")
+
+        self.cluster.network.isolate(EU)
+        self.assertEqual(sell(), 503)
+        self.cluster.network.heal()
+        wait_for("it is judged", lambda: sell() == 422)
+        self.assertEqual(self.cluster[US].call("DELETE", "/state/sword/a").status, 204)
+        self.assertEqual(sell(), 422)
+
     def test_commands_send_again_what_a_batch_was_refused(self):
         def file(suffix, text):
             made = self.enterContext(tempfile.NamedTemporaryFile("w", suffix=suffix))
@@ -354,6 +370,9 @@ class Apart(Homes):
                  "--batch", "3")
         cut_off_a()
         self.assertIn("2 rows written", self.program(US, *table).stdout)
+        refused = self.metrics(US)["gs_homes_refused_total"]
+        self.program(US, *table)
+        self.assertEqual(self.metrics(US)["gs_homes_refused_total"], refused + 1)  # not under a second key, too
         once = self.program(US, *trace).stdout
         self.assertIn("sent 2 events", once)
         self.assertRegex(once, "refused: 1 events, .* 503 sword/a was not changed")

@@ -276,6 +276,23 @@ static void test_a_write_keeps_its_turn_while_it_loads(void **state) {
     assert_in_range(younger->ended_ms, older->ended_ms, older->ended_ms + 20);
 }
 
+/* Its load waits behind others, and is never begun: who is asked for a home reads a state at once. */
+static void test_a_write_goes_on_when_another_has_read_its_state(void **state) {
+    struct sim_world *world = *state;
+    struct gs_core *core = world->nodes[0].core;
+    write_at(world, 0);
+    sim_run(world, 2 * GS_HOME_BACK_MS);
+    gs_core_set_room(core, SIZE_MAX, 0);
+    core->cold.under_way += GS_COLD_LOADS_MAX;
+    const struct sim_home_call *write = begin(world, 0, SIM_HOME_SET, 0);
+    assert_int_equal(core->cold.wait_count, 1);
+    for (uint32_t i = 0; i < core->cold.wanted_count; i++) {
+        assert_int_equal(gs_cold_fetch(core, core->cold.wanted[i]), 0);
+    }
+    core->cold.under_way -= GS_COLD_LOADS_MAX;
+    finish(world, write, SIM_HOME_WRITTEN);
+}
+
 /* Its last home has come, and a younger one asks for its other, while the open commit has no room for it. */
 static void test_a_batch_keeps_its_turn_until_there_is_room(void **state) {
     enum { BALLAST = 900 * 1000, SLOW_DISK_MS = 100 };
@@ -530,6 +547,7 @@ int main(void) {
         SCENE(test_a_large_batch_asks_for_each_home_a_few_times),
         SCENE(test_a_far_region_does_not_run_after_the_home),
         cmocka_unit_test_setup_teardown(test_a_write_keeps_its_turn_while_it_loads, open_cold, close_world),
+        cmocka_unit_test_setup_teardown(test_a_write_goes_on_when_another_has_read_its_state, open_cold, close_world),
         SCENE(test_a_batch_keeps_its_turn_until_there_is_room),
         cmocka_unit_test(test_every_write_ends_in_time),
         SCENE(test_no_home_goes_to_who_has_had_it),

@@ -318,8 +318,6 @@ int gs_homes_gather(struct gs_core *core, struct gs_command *command, uint32_t f
         core->homes.waited_ms += core->mono_ms - command->waiting.home_counted_mono_ms;
         command->waiting.home_counted_mono_ms = 0;
     }
-    core->homes.asked.line_moved = core->homes.asked.line_moved || command->waiting.in_line;
-    command->waiting.in_line = false;
     *ret_ready = GS_HOME_HERE;
     for (uint32_t i = first; i < end && error == 0 && !gathering.refused; i++) {
         error = core->homes.types.count > 0 ? look_at_write(&gathering, i) : 0;

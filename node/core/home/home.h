@@ -195,7 +195,7 @@ bool gs_home_is_gone(const struct gs_core *core, const struct gs_origin_state *h
 /* The place in line of a client that comes now: the time, but behind all who have asked, whatever their clocks say. */
 uint64_t gs_homes_turn_ms(const struct gs_core *core);
 /* The command is about to wait, and keeps the homes of all its writes that are to come from younger ones: else a batch
- * would fetch one again for each event. Until it next gathers. 0 or GS_ENOMEM. */
+ * would fetch one again for each event. Until it goes on. 0 or GS_ENOMEM. */
 int gs_homes_stand_in_line(const struct gs_core *core, struct gs_command *command);
 /* Of a command that has stood in line; in its arena. NULL: none of its writes needs it. */
 struct gs_home_need *gs_home_need_find(const struct gs_command *command, uint64_t name);

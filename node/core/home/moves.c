@@ -70,7 +70,6 @@ int gs_homes_notice(struct gs_core *core, const struct gs_cell *record, const st
         }
     }
     gs_home_changed(core, type, gs_cell_id(record), NULL);
-    core->homes.asked.line_moved = true; /* a client's key may have come with it: then he gathers nothing any more */
     /* What the aggregate shows has its home in it. Its view may be cached though its state has left. */
     struct gs_cell *shown = gs_cell_find(core, type, gs_cell_id(record));
     if (error == 0 && shown != NULL) {

@@ -251,7 +251,7 @@ static int remember_refusals(struct gs_core *core, const struct gs_command *comm
     bool any = false;
     int error = 0;
     for (uint32_t i = 0; i < command->write_count; i++) {
-        any = any || (command->results[i].error == 0 && !command->results[i].replayed);
+        any = any || command->results[i].error == 0;
     }
     for (uint32_t i = 0; any && !command->atomic && i < command->write_count && error == 0; i++) {
         const struct gs_write_result *result = &command->results[i];
@@ -631,7 +631,7 @@ static bool can_be_stored(const struct gs_core *core, struct gs_command *command
     return false;
 }
 
-int gs_write_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+static int go_on(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     if (command->write_count == 0 || command->write_count > WRITES_PER_COMMIT_MAX || !can_be_stored(core, command)) {
         return refuse(command, GS_EINVAL, update);
     }
@@ -656,6 +656,7 @@ int gs_write_command(struct gs_core *core, struct gs_command *command, struct gs
     if (gs_cold_holds_write(core, command, update, &lost) || lost != 0) {
         return lost;
     }
+    command->waiting.in_line = false;
     if (open_results(core, command) != 0) {
         return refuse(command, GS_ENOMEM, update);
     }
@@ -702,4 +703,14 @@ int gs_write_command(struct gs_core *core, struct gs_command *command, struct gs
         }
     }
     return gs_group_answer(core, command, command->waiting.group, update);
+}
+
+int gs_write_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    bool stood = command->waiting.in_line;
+    uint32_t next = command->waiting.next;
+    int error = go_on(core, command, update);
+    if (stood && (!command->waiting.in_line || command->waiting.next != next)) {
+        core->homes.asked.line_moved = true; /* somebody may have stood behind it */
+    }
+    return error;
 }
