@@ -13,9 +13,10 @@
 #include <string.h>
 
 enum {
-    ASK_MS = 1000,  /* a question is forgotten after that: whoever still waits has asked again */
-    SWEEP_MS = 256, /* … and what nobody asks for any more goes in steps of this */
-    BUSY_MS = 5,
+    ASK_MS = 1000,   /* a question is forgotten after that: whoever still waits has asked again */
+    SWEEP_MS = 256,  /* … and what nobody asks for any more goes in steps of this */
+    BUSY_MS = 5,     /* until what could not be given is tried again, … */
+    TRIES_A_MS = 16, /* … and longer where many are wanted: else the tries would leave no time to make room */
     KEY_BYTES_MAX = 2 * GS_ID_BYTES_MAX + 1
 };
 
@@ -274,7 +275,7 @@ int gs_homes_serve(struct gs_core *core) {
         look_again(asked, wanted, ((core->mono_ms + ASK_MS) / SWEEP_MS + 1) * SWEEP_MS);
         int error = serve(core, wanted);
         if (error != 0) {
-            look_again(asked, wanted, core->mono_ms + BUSY_MS);
+            look_again(asked, wanted, core->mono_ms + BUSY_MS + asked->count / TRIES_A_MS);
         }
         if (error != 0 && error != GS_EBUSY && error != GS_EINVAL) {
             return error;

@@ -239,6 +239,10 @@ static int ask(const struct gathering *gathering, const struct home *home, struc
     if (need->asked == mark && gs_origin_equal(&need->asked_of, &home->holder->origin)) {
         return 0;
     }
+    if (gathering->command->waiting.need_count > GS_HOME_FEW &&
+        gs_homes_comes_first(core, name, &core->self->origin, gathering->command->waiting.since_ms)) {
+        return 0; /* an older client here asks for it: the questions of many batches would fill the links */
+    }
     need->asked = mark;
     need->asked_of = home->holder->origin;
     bool all = gs_home_is_on_the_move(core, name);
