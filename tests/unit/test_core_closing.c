@@ -250,6 +250,23 @@ static void begin_anew(struct core_fixture *fixture) {
     core_restart(fixture);
 }
 
+/* It may be the original of which we are a copy, and have no link only because we take it. */
+static void test_an_earlier_life_that_is_said_to_run_is_left_open(void **state) {
+    struct core_fixture *fixture = *state;
+    core_write(fixture, "a", "[{'op':'increment','path':'/n','by':1}]");
+    fixture->config.close_after_ms = 3000;
+    begin_anew(fixture);
+    core_tick(fixture, 2000);
+    core_link(fixture, 0, NULL, 0);
+    core_vouch(fixture, 0, NULL, 0, true);
+    core_tick(fixture, 2999);
+    core_settle(fixture);
+    assert_int_equal(gs_core_stored(fixture->core)->count, 1);
+    core_tick(fixture, 1);
+    core_settle(fixture);
+    assert_int_equal(our_head(fixture).seq, 1);
+}
+
 /* Our own earlier life: closed once all that we trust have voted, those that we have not heard of, too. */
 static void test_our_own_earlier_life_is_closed(void **state) {
     struct core_fixture *fixture = *state;
@@ -537,6 +554,7 @@ int main(void) {
         CLOSING(test_only_an_heir_takes_over),
         CLOSING(test_an_heir_takes_over),
         CLOSING(test_our_own_earlier_life_is_closed),
+        CLOSING(test_an_earlier_life_that_is_said_to_run_is_left_open),
         CLOSING(test_who_comes_after_a_retirement_holds_nothing_up),
         CLOSING(test_who_comes_after_a_retirement_is_believed),
         CLOSING(test_a_life_of_a_stolen_key_is_closed_while_it_writes),

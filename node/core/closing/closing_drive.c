@@ -74,10 +74,17 @@ static bool nobody_has(const struct gs_core *core, const gs_origin *origin, uint
     return true;
 }
 
+/* Two runs with one key take each other's links: that nothing comes of the other does not mean that it has ended. */
+static bool may_be_a_rival(const struct gs_core *core, const struct gs_origin_state *of) {
+    uint64_t told = core->closings.rival_mono_ms;
+    return told != 0 && core->mono_ms - told < core->config.close_after_ms &&
+           memcmp(&of->key, &core->self->key, sizeof of->key) == 0;
+}
+
 /* What waits may go on waiting for batches that were on a disk which is lost: then nobody tells of them. */
 static bool may_still_move(const struct gs_core *core, const struct gs_origin_state *of) {
     uint64_t seq = gs_vector_seq(&core->applied, &of->origin);
-    return of->forked || core->mono_ms - of->moved_mono_ms < core->config.close_after_ms ||
+    return of->forked || core->mono_ms - of->moved_mono_ms < core->config.close_after_ms || may_be_a_rival(core, of) ||
            (of->waiting != NULL && !nobody_has(core, &of->origin, seq));
 }
 

@@ -145,7 +145,11 @@ static void note_incarnation(struct gs_core *core, const gs_incarnation *incarna
 
 int gs_start_holdings(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
                       struct gs_update *update) {
-    if (!core->waiting_for_peers || !gs_instance_equal(&message->asker, &core->statement.instance)) {
+    if (!gs_instance_equal(&message->asker, &core->statement.instance)) {
+        return 0;
+    }
+    core->closings.rival_mono_ms = message->rival_alive ? core->mono_ms : core->closings.rival_mono_ms;
+    if (!core->waiting_for_peers) {
         return 0;
     }
     peer->vouched = true;
