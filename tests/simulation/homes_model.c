@@ -181,11 +181,13 @@ static void at_most(uint64_t *ms, uint64_t bound_ms) {
     *ms = *ms < bound_ms ? *ms : bound_ms;
 }
 
-/* A copy of a disk costs no other region a write, and its original none as long as that runs and is heard. */
+/* A copy of a disk costs no other region a write, and its original none as long as that runs and is heard. It is
+ * the one that stops if the copy's clock says that the copy has begun first. */
 static bool may_lose(const struct sim_world *world, uint32_t node) {
     const struct sim_plan *plan = &world->plan;
     bool was_away = plan->partitions || plan->crashes || plan->failed_commits || plan->leaves || plan->pauses ||
-                    plan->slow_links || plan->loss_percent > 0 || plan->delay_ms_max > NEAR_MS;
+                    plan->slow_links || plan->loss_percent > 0 || plan->delay_ms_max > NEAR_MS ||
+                    (plan->clock_steps && world->original_gave_way);
     return !plan->clones || plan->images || node == world->copy || (sim_is_cloned(world, node) && was_away);
 }
 

@@ -395,6 +395,7 @@ void sim_node_step(struct sim_world *world, struct sim_node *node, struct gs_cor
     uint64_t next = update.next_mono_ms;
     bool reload =
         update.reload || (update.halt && sim_is_cloned(world, node->index)); /* a service manager starts it again */
+    world->original_gave_way |= update.halt && sim_is_cloned(world, node->index) && node->index != world->copy;
     bool has_cut = update.has_cut;
     bool set_aside = update.set_aside;
     struct gs_cut cut = update.cut;

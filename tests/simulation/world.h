@@ -234,7 +234,8 @@ struct sim_world {
     struct sim_byzantine *byzantine;                             /* owned; NULL: none */
     struct sim_forker *forker;                                   /* owned; NULL: none */
     struct sim_decisions decisions;
-    uint32_t copy; /* clones.c: the node that is, or was, one; 0: none */
+    uint32_t copy;          /* clones.c: the node that is, or was, one; 0: none */
+    bool original_gave_way; /* it has taken the copy for the earlier of the two, and has stopped */
     struct sim_call calls[SIM_CALLS_MAX];
     uint32_t call_count;
     struct sim_event *events; /* a heap; owned */
