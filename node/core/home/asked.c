@@ -13,11 +13,10 @@
 #include <string.h>
 
 enum {
-    ASK_MS = 1000,   /* a question is forgotten after that: whoever still waits has asked again */
-    SWEEP_MS = 256,  /* … and what nobody asks for any more goes in steps of this */
-    BUSY_MS = 5,     /* until what could not be given is tried again, … */
-    TRIES_A_MS = 16, /* … and longer where many are wanted: else the tries would leave no time to make room */
-    KEY_BYTES_MAX = 2 * GS_ID_BYTES_MAX + 1
+    ASK_MS = 1000,  /* a question is forgotten after that: whoever still waits has asked again */
+    SWEEP_MS = 256, /* … and what nobody asks for any more goes in steps of this */
+    BUSY_MS = 5,    /* until what could not be given is tried again, … */
+    TRIES_A_MS = 16 /* … and longer where many are wanted: else the tries would leave no time to make room */
 };
 
 /* One region's question. */
@@ -50,17 +49,10 @@ static struct gs_slice id_of(const struct gs_home_wanted *wanted) {
     return gs_slice_make(wanted->key + wanted->type_length + 1, wanted->entry.key.length - wanted->type_length - 1);
 }
 
-static struct gs_slice make_key(struct gs_slice type, struct gs_slice id, uint8_t *ret_key) {
-    memcpy(ret_key, type.bytes, type.length);
-    ret_key[type.length] = '/';
-    memcpy(ret_key + type.length + 1, id.bytes, id.length);
-    return gs_slice_make(ret_key, type.length + 1 + id.length);
-}
-
 static struct gs_home_wanted *find_wanted(const struct gs_homes_asked *asked, struct gs_slice type,
                                           struct gs_slice id) {
-    uint8_t key[KEY_BYTES_MAX];
-    return (struct gs_home_wanted *)gs_table_find(&asked->table, make_key(type, id, key));
+    uint8_t key[GS_CELL_KEY_MAX];
+    return (struct gs_home_wanted *)gs_table_find(&asked->table, gs_cell_key(type, id, key));
 }
 
 /* One more is passed over, also for want of memory: it comes again. */
@@ -75,7 +67,7 @@ static struct gs_home_wanted *add_wanted(struct gs_homes_asked *asked, struct gs
     }
     *wanted =
         (struct gs_home_wanted){.place = asked->count, .name = gs_home_name(type, id), .type_length = type.length};
-    wanted->entry.key = make_key(type, id, wanted->key);
+    wanted->entry.key = gs_cell_key(type, id, wanted->key);
     if (gs_table_insert(&asked->table, &wanted->entry) != 0) {
         free(wanted);
         return NULL;

@@ -26,10 +26,7 @@ enum {
     VIEW_BYTES_MAX = 32 * 1024 * 1024 /* views kept here, the oldest go first; request threads have their own cache */
 };
 
-enum { KEY_BYTES_MAX = 2 * GS_ID_BYTES_MAX + 1 };
-
-/* "type/id" in `ret_key`; names never hold a slash. */
-static struct gs_slice make_key(struct gs_slice type, struct gs_slice id, uint8_t ret_key[KEY_BYTES_MAX]) {
+struct gs_slice gs_cell_key(struct gs_slice type, struct gs_slice id, uint8_t *ret_key) {
     memcpy(ret_key, type.bytes, type.length);
     ret_key[type.length] = '/';
     memcpy(ret_key + type.length + 1, id.bytes, id.length);
@@ -37,11 +34,11 @@ static struct gs_slice make_key(struct gs_slice type, struct gs_slice id, uint8_
 }
 
 struct gs_cell *gs_cell_find(const struct gs_core *core, struct gs_slice type, struct gs_slice id) {
-    uint8_t bytes[KEY_BYTES_MAX];
+    uint8_t bytes[GS_CELL_KEY_MAX];
     if (!gs_id_valid(type) || !gs_id_valid(id)) {
         return NULL;
     }
-    return (struct gs_cell *)gs_table_find(&core->cells, make_key(type, id, bytes));
+    return (struct gs_cell *)gs_table_find(&core->cells, gs_cell_key(type, id, bytes));
 }
 
 /* `room` NULL: the cell has memory of its own. */
@@ -51,7 +48,7 @@ static struct gs_cell *new_cell(struct gs_slice type, struct gs_slice id, struct
     struct gs_cell *cell = room != NULL ? gs_arena_alloc(room, size) : malloc(size);
     if (cell != NULL) {
         *cell = (struct gs_cell){.is_restored = room != NULL};
-        cell->entry.key = make_key(type, id, (uint8_t *)cell->name);
+        cell->entry.key = gs_cell_key(type, id, (uint8_t *)cell->name);
         cell->type_length = (uint8_t)type.length;
     }
     return cell;
@@ -314,11 +311,11 @@ struct gs_view *gs_cell_tag(const struct gs_cell *cell) {
 
 struct gs_view *gs_cell_view(struct gs_core *core, struct gs_cell *cell, struct gs_slice type, struct gs_slice id) {
     if (cell == NULL) {
-        uint8_t bytes[KEY_BYTES_MAX];
+        uint8_t bytes[GS_CELL_KEY_MAX];
         if (!gs_id_valid(type) || !gs_id_valid(id)) {
             return NULL;
         }
-        return gs_view_new(make_key(type, id, bytes), (struct gs_slice){0}, (struct gs_slice){0});
+        return gs_view_new(gs_cell_key(type, id, bytes), (struct gs_slice){0}, (struct gs_slice){0});
     }
     cell->warm->loaded_mono_ms = 0;
     if (cell->warm->view == NULL) {

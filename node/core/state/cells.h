@@ -2,6 +2,7 @@
 #ifndef GS_NODE_CORE_STATE_CELLS_H
 #define GS_NODE_CORE_STATE_CELLS_H
 
+#include "gossip/batch.h"
 #include "node/core/exchange/keep.h"
 #include "node/core/exchange/view.h"
 #include "node/core/tools/evict.h"
@@ -86,6 +87,11 @@ static inline struct gs_slice gs_cell_type(const struct gs_cell *cell) {
 static inline struct gs_slice gs_cell_id(const struct gs_cell *cell) {
     return gs_slice_make(cell->name + cell->type_length + 1, cell->entry.key.length - cell->type_length - 1);
 }
+
+enum { GS_CELL_KEY_MAX = 2 * GS_ID_BYTES_MAX + 1 };
+
+/* "type/id" of two valid names, which never hold a slash, in `ret_key`: it has room for that. */
+struct gs_slice gs_cell_key(struct gs_slice type, struct gs_slice id, uint8_t *ret_key);
 
 /* One that is in no core yet; takes the aggregate. NULL when out of memory, or without an aggregate. */
 struct gs_cell *gs_cell_new(struct gs_slice type, struct gs_slice id, struct gs_aggregate *aggregate);
