@@ -327,6 +327,8 @@ class Apart(Homes):
         use = ("PATCH", "/state/sword/a", {"ops": [{"op": "increment", "path": "/uses", "by": 1}]})
         _, plan = self.unaware(use, ("POST", "/state/sword/a/rollback?dryRun=true", {"toVersion": 1}))
         self.assertEqual(plan.status, 200, plan)
+        self.assertEqual(self.cluster[US].call(
+            "POST", "/state/sword/a/rollback?dryRun=true", {"toVersion": 1}, {"Wait": "soon"}).status, 400)
         _, past = self.unaware(use, ("GET", "/state/sword/a?newest=true&atVersion=3"))
         self.assertEqual((past.status, past.json.get("state")), (200, {"uses": 3}), past)
         self.cluster.network.isolate(EU)
@@ -357,18 +359,15 @@ class Apart(Homes):
             made.flush()
             return made.name
 
-        def cut_off_a():
-            for region, name in ((EU, "a"), (US, "b"), (US, "c")):
-                self.write(region, name)
-            self.cluster.wait_converged()
-            self.cluster.network.isolate(EU)
-
         table = ("import", file(".csv", "id,name\nb,B\na,A\nc,C\n"), "--type", "sword")
         trace = ("replay", file(".jsonl", "".join(
             json.dumps({"region": 0, "aggregateType": "sword", "aggregateId": name, "eventType": "forged",
                         "ops": [{"op": "increment", "path": "/blows", "by": 1}]}) + "\n" for name in "bac")),
                  "--batch", "3")
-        cut_off_a()
+        for region, name in ((EU, "a"), (US, "b"), (US, "c")):
+            self.write(region, name)
+        self.cluster.wait_converged()
+        self.cluster.network.isolate(EU)
         self.assertIn("2 rows written", self.program(US, *table).stdout)
         refused = self.metrics(US)["gs_homes_refused_total"]
         self.program(US, *table)

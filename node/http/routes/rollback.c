@@ -294,7 +294,7 @@ static int roll_back(struct rollback *rollback, struct gs_http_response *respons
         gs_problem_set(&fault->problem, error, NULL, "nothing was changed: its home does not answer");
         return recognise(rollback, error, response, fault);
     }
-    if (error != 0 && !rollback->dry) { /* a dry run is a read, and goes on with what is here */
+    if (error != 0 && error != GS_EHOME) { /* without its home a dry run goes on with what is here */
         return error;
     }
     error = GS_EVERSIONCONFLICT;
