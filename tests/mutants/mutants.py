@@ -128,7 +128,7 @@ def command_of(check, source, build):
     program = str(build / targets_of(check)[0])
     if check[0] in ("simulate", "forks", "found", "snapshots", "clocks", "cold", "homes"):
         worlds = [] if check[0] == "simulate" else ["--" + check[0]]
-        return [program, *worlds, "--seeds", check[1], "--first", check[2] if len(check) > 2 else "1"]
+        return [program, *worlds, "--no-floors", "--seeds", check[1], "--first", check[2] if len(check) > 2 else "1"]
     if check[0] == "transcript":
         return [program, str(source / f"tests/simulation/transcripts/{check[1]}.txt")]
     if check[0] == "property":

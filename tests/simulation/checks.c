@@ -75,6 +75,7 @@ void sim_check_identity(struct sim_world *world, struct gs_slice record) {
             return; /* it cannot know */
         }
     }
+    sim_judged(world, SIM_CHECK_IDENTITY);
     if (2 * world->identity_count >= world->identity_capacity) {
         grow_identities(world);
     }
@@ -135,6 +136,7 @@ void sim_check_chain(struct sim_world *world, const struct sim_node *node) {
             sim_fail(world, "chain: record %u of node %u does not parse", i, node->index);
             break;
         }
+        sim_judged(world, SIM_CHECK_CHAIN);
         const struct gs_head *last = gs_vector_find(&heads, &head.origin);
         uint64_t seq = last != NULL ? last->seq : 0;
         const gs_hash *hash = last != NULL ? &last->hash : &none;

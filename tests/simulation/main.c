@@ -1,5 +1,5 @@
 /* usage: simulate [--first SEED] [--seeds N] [--forks | --found | --snapshots | --clocks | --volatile | --homes]
- * [--cold] [--jobs N] [--verbose]
+ * [--cold] [--no-floors] [--jobs N] [--verbose]
  *
  * --forks: in every world a member signs two histories (forker.h).
  * --found: in every world disks are lost, and some of them found again.
@@ -8,6 +8,7 @@
  * --volatile: in every world there are aggregates that live in memory alone (volatiles.c).
  * --homes: in every world there is a type whose aggregates have one home each (homes.c).
  * --cold, with any of these: nodes have no memory for all of their state (cold.c).
+ * --no-floors: a check that judged too few cases (tally.h) does not fail the run. Mutants are tried with it.
  *
  * Runs N worlds, in as many processes as --jobs says. Every sixteenth is run twice: the same seed must give the same
  * trace. The first that fails is printed with its plan; run it again with --first SEED --seeds 1. */
@@ -22,8 +23,6 @@
 #include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
-
-enum kind { KIND_ANY, KIND_FORKS, KIND_FOUND, KIND_SNAPSHOTS, KIND_CLOCKS, KIND_VOLATILE, KIND_HOMES };
 
 static const char *const kind_options[] = {[KIND_ANY] = "",
                                            [KIND_FORKS] = " --forks",
@@ -42,8 +41,9 @@ struct options {
     uint64_t first, seeds;
     uint32_t jobs;
     bool verbose;
-    enum kind kind;
+    enum sim_kind kind;
     bool cold;
+    bool no_floors;
     const char *program;
 };
 
@@ -53,6 +53,7 @@ struct totals {
     uint64_t steps, removed, cleaned, reseeded, installed, aside, cuts, found, imported, ahead, restarts, volatiles,
         loads, home_writes, home_moves, home_looks;
     uint64_t kills[SIM_KILL_POINTS];
+    struct sim_tally tally;
 };
 
 /* Shared between the processes. */
@@ -201,7 +202,7 @@ static void print_again(const struct options *options, uint64_t seed) {
 
 static bool run_seed(struct sim_world *world, uint64_t seed, const struct options *options, struct totals *totals,
                      uint64_t *ret_trace) {
-    enum kind kind = options->kind;
+    enum sim_kind kind = options->kind;
     struct sim_plan plan;
     totals->seed = seed;
     sim_plan_draw(seed, &plan);
@@ -258,6 +259,8 @@ static bool run_some(const struct options *options, struct run *run, uint32_t jo
         uint64_t trace = 0;
         uint64_t again = 0;
         ok = run_seed(world, seed, options, &run->totals[job], &trace);
+        sim_tally_end_world(&world->tally);
+        sim_tally_add(&run->totals[job].tally, &world->tally);
         if (ok && seed % 16 == 0) {
             ok = run_seed(world, seed, options, &run->totals[job], &again);
             if (ok && trace != again) {
@@ -309,6 +312,7 @@ static struct totals add_up(const struct options *options, const struct run *run
     struct totals all = {0};
     for (uint32_t i = 0; i < options->jobs; i++) {
         const struct totals *one = &run->totals[i];
+        sim_tally_add(&all.tally, &one->tally);
         all.steps += one->steps;
         all.removed += one->removed;
         all.cleaned += one->cleaned;
@@ -405,6 +409,8 @@ static bool read_options(int argc, char **argv, struct options *options) {
             options->kind = KIND_HOMES;
         } else if (strcmp(argv[i], "--cold") == 0) {
             options->cold = true;
+        } else if (strcmp(argv[i], "--no-floors") == 0) {
+            options->no_floors = true;
         } else if (strcmp(argv[i], "--verbose") == 0) {
             options->verbose = true;
         } else {
@@ -419,7 +425,7 @@ int main(int argc, char **argv) {
     if (!read_options(argc, argv, &options)) {
         fprintf(stderr,
                 "usage: %s [--first SEED] [--seeds N] [--forks | --found | --snapshots | --clocks | --volatile | "
-                "--homes] [--cold] [--jobs 1..%d] "
+                "--homes] [--cold] [--no-floors] [--jobs 1..%d] "
                 "[--verbose]\n",
                 argv[0], JOBS_MAX);
         return 2;
@@ -433,5 +439,7 @@ int main(int argc, char **argv) {
         return 1;
     }
     struct totals all = add_up(&options, run);
-    return report(&all, &options) ? 0 : 1;
+    sim_tally_print(&all.tally, options.kind, stdout);
+    bool enough = report(&all, &options);
+    return (options.no_floors || sim_tally_meets_floors(&all.tally, options.kind, stdout)) && enough ? 0 : 1;
 }

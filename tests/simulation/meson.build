@@ -1,11 +1,13 @@
 # Whole clusters in virtual time. `simulate --seeds N --first S` runs more; a failing seed is printed.
+tally = files('floors.c', 'tally.c')
 simulation = static_library('simulation', files(
   'apart.c', 'byzantine.c', 'checks.c', 'clients.c', 'clocks.c', 'clones.c', 'closings.c', 'cold.c', 'decisions.c', 'disk.c', 'events.c', 'faults.c', 'forker.c', 'forms.c', 'homes.c', 'homes_model.c', 'keeps.c', 'kill_points.c',
   'members.c', 'network.c',
   'nodes.c', 'once.c', 'requests.c', 'rights.c', 'rules.c', 'snapshot.c', 'story.c', 'truncation.c', 'verify.c', 'versions.c', 'volatiles.c', 'witness.c', 'world.c', '../../node/store/log/base.c',
   '../../node/store/log/truncate.c',
   ),
-  dependencies: [core, test_batches],
+  tally,
+  dependencies: [core, test_batches, math],
   include_directories: root_include,
 )
 simulate = executable(
@@ -36,6 +38,14 @@ test('simulation-home-scenes', executable(
   files('test_homes.c'),
   link_with: simulation,
   dependencies: [core, test_batches, cmocka],
+  include_directories: root_include,
+), suite: 'simulation', timeout: 60)
+
+test('simulation-tally', executable(
+  'test_tally',
+  files('test_tally.c'),
+  tally,
+  dependencies: [cmocka, math],
   include_directories: root_include,
 ), suite: 'simulation', timeout: 60)
 

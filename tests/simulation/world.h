@@ -12,6 +12,7 @@
 
 #include "node/core/core.h"
 #include "node/store/log/base.h"
+#include "tests/simulation/tally.h"
 
 enum {
     SIM_NODES_MAX = 64,
@@ -273,6 +274,7 @@ struct sim_world {
     uint64_t home_looks;                       /* … reads and failed guards that were judged */
     uint64_t imported;                         /* batches that were to be written again after one */
     struct gs_aggregate *kept[SIM_AGGREGATES]; /* once.c: how some node showed them; owned */
+    struct sim_tally tally;
     bool failed;
     char failure[4096];
 };
@@ -289,6 +291,16 @@ void sim_world_close(struct sim_world *world);
 /* True if there is a member behind the honest ones. */
 static inline bool sim_has_guest(const struct sim_world *world) {
     return world->byzantine != NULL || world->forker != NULL;
+}
+
+/* Counts a case of a check, and returns true if it is to be judged: see sim_tally_case. */
+static inline bool sim_judges(struct sim_world *world, enum sim_check check, const char *exemption) {
+    return sim_tally_case(&world->tally, check, exemption);
+}
+
+/* Counts a case that is judged. */
+static inline void sim_judged(struct sim_world *world, enum sim_check check) {
+    (void)sim_judges(world, check, NULL);
 }
 
 /* Notes the first failure; the run ends. */
