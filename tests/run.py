@@ -3,27 +3,28 @@
 
 usage: tests/run.sh [--quick | --all] [--seed N] [--builds PREFIX]
 
-There are three builds: plain, ASan + UBSan, TSan. PLANS says how much of which suite runs in each. Tests that wait for
-clusters run beside those that compute, and beside the next build. What is drawn at random (worlds, programs, inputs,
-mutants, and the cluster tests that a sanitizer looks at) is a fresh share each time, named by the run's seed.
+There are three builds: plain, ASan + UBSan, TSan. tests/runner/shares.py says how much of each suite runs in each. The
+seed selects the random shares: simulations, programs, inputs, mutants, and the cluster tests that run under a
+sanitizer. By default the seed follows from the commit's tree, so every run of one commit takes the same shares.
 
   --quick           the plain build, with the share that finds most mistakes for its time
   --all             everything, with the fixed seeds of the meson.build files; takes hours
-  --seed N          the same shares as the run with this seed
+  --seed N          other shares
   --builds PREFIX   where to build: PREFIX, PREFIX-asan, PREFIX-tsan; default: build in this folder
 
-Each failure is shown with its reason and the command that repeats it. A cluster test that failed beside the others runs
-once more with little beside it; if it passes then, it is named as unsteady. The last line is `N passed, N failed`, with
-`, N skipped` where tests were; exit 0 only when nothing failed.
+Each failure is shown with its reason and the command that repeats it. A cluster test runs a second time, alone, only if
+all its failures were waits that ran out. The last line is `N passed, N failed`, followed by the numbers of tests that
+were skipped, not started or retried; the summary names them. The exit status is 0 only if every test was started and
+none failed.
 """
 import argparse
 import collections
 import concurrent.futures
+import glob
 import json
 import os
 import random
 import re
-import shlex
 import shutil
 import signal
 import subprocess
@@ -31,138 +32,19 @@ import sys
 import tempfile
 import threading
 import time
-from typing import Any, Callable, Dict, List, NamedTuple, Optional, Set, Tuple
+from typing import Any, Dict, List, Optional, Set, Tuple
+
+from runner.outcome import only_waits_expired, result_of
+from runner.record import Test
+from runner.shares import KINDS, PLANS, THINNED, WAITING, seed_of_tree
+from runner.summary import TAIL_LINES, counted, print_summary
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 CORES = len(os.sched_getaffinity(0))
-SLOWEST = 10
-TAIL_LINES = 30
-# A run ends in time whatever the machine does: from LATE on no random share is begun, at END everything is stopped.
-LATE_MINUTES, END_MINUTES = 45, 80
-SKIP_STATUS = 77
+END_MINUTES = 80  # everything is stopped then, and the run fails
+REPEATED_MAX = 3  # more failures than this are no accident
 # Stores that write to memory keep a machine half as busy; it takes this much of it, most of it for copies of the build.
 MEMORY_DISK, MEMORY_BYTES = "/dev/shm", 6 << 30
-
-
-class Kind(NamedTuple):
-    """A build. Time-outs are those of the meson.build files, times `patience`."""
-
-    options: List[str]
-    patience: int
-
-
-# Instrumented code draws false warnings from GCC: the plain build is the judge of these. With -g1 reports still name
-# their lines; with -O1 ASan compiles in half the time, and sees reads that -O2 moves away.
-SANITIZED = ["-Db_lundef=false", "-Dwerror=false"]
-KINDS = {
-    "plain": Kind([], 3),
-    "asan": Kind(["-Db_sanitize=address,undefined", "-Dc_args=-O1 -g1", *SANITIZED], 6),
-    "tsan": Kind(["-Db_sanitize=thread", "-Dc_args=-g1", *SANITIZED], 8),
-}
-# How much of a suite runs in a build: of what its random tests draw, and of its tests where THINNED says so.
-PLANS: Dict[str, Dict[str, Dict[str, float]]] = {
-    "quick": {
-        "plain": {"tidy": 1, "unit": 1, "property": 0.4, "conformance": 1, "simulation": 0.25, "integration": 0.25,
-                  "mutants": 0.04},
-    },
-    "normal": {
-        "plain": {"unit": 1, "tidy": 1, "deploy": 1, "integration": 1, "mutants": 0.06, "simulation": 0.4,
-                  "fuzz": 0.3},
-        "asan": {"unit": 1, "property": 0.4, "conformance": 1, "simulation": 0.1, "integration": 0.15},
-        "tsan": {"integration": 0.1},
-    },
-    "all": {
-        "plain": {"tidy": 1, "unit": 1, "property": 1, "conformance": 1, "simulation": 1, "integration": 1,
-                  "deploy": 1, "mutants": 1, "fuzz": 1},
-        "asan": {"unit": 1, "property": 1, "conformance": 1, "simulation": 1, "integration": 1},
-        "tsan": {"conformance": 1, "integration": 1},
-    },
-}
-THINNED = {"integration"}
-WAITING = {"integration", "deploy"}  # suites whose tests leave most of a core to others
-REPEATED_MAX = 3  # more failures than this are no accident
-SEEDS_APART = 1_000_000
-ANALYZED_PART = 0.1  # of the C files that the last commits have left alone
-
-
-def after(words: List[str], option: str) -> int:
-    return int(words[words.index(option) + 1]) if option in words else 0
-
-
-def scaled(words: List[str], option: str, part: float) -> List[str]:
-    return [option, str(max(1, round(after(words, option) * part)))]
-
-
-# Random tests, by their program: what says where this run begins, and how much of its own amount it takes. These words
-# go behind the command's own, and win. A single world is there for its seed, and keeps it.
-DRAWS: Dict[str, Callable[[List[str], int, float], List[str]]] = {
-    "simulate": lambda words, seed, part: [] if after(words, "--seeds") == 1 else [
-        "--first", str(seed * SEEDS_APART + after(words, "--first")), *scaled(words, "--seeds", part)],
-    "harness.py": lambda words, seed, part: ["--seed", str(seed * SEEDS_APART), *scaled(words, "--programs", part)],
-    "test_linearizable.py": lambda words, seed, part: [str(seed)],
-    "test_replay.py": lambda words, seed, part: ["--short"],
-    "test_dashboard.py": lambda words, seed, part: [str(seed)],
-    "tidy/lint.py": lambda words, seed, part: ["--seed", str(seed), "--part", str(ANALYZED_PART)],
-    "kill_points.py": lambda words, seed, part: ["--seed", str(seed)],
-    "mutants.py": lambda words, seed, part: ["--seed", str(seed), "--part", str(part)],
-    "fuzz/run.sh": lambda words, seed, part: [
-        f"-seed={seed}", f"-max_total_time={max(1, round(int(words[-1]) * part))}"],
-}
-
-
-class Test:
-    """One test of one build, and how it went."""
-
-    def __init__(self, kind: str, folder: str, entry: Dict[str, Any]):
-        self.kind, self.folder, self.name = kind, folder, str(entry["name"])
-        self.suite = str(entry["suite"][0]).rpartition(":")[2]
-        self.command: List[str] = list(entry["cmd"])
-        self.environment: Dict[str, str] = entry["env"]
-        self.needs: List[str] = entry["depends"]
-        self.timeout_s = float(entry["timeout"] or 0) * KINDS[kind].patience
-        self.directory: str = entry["workdir"] or folder
-        self.is_random = False
-        self.result, self.seconds, self.cpu_s, self.output = "", 0.0, 0.0, ""
-        self.unsteady = ""  # what it said when it failed before it passed
-
-    def draw(self, seed: int, part: float) -> None:
-        """Takes `part` of what a random test takes by itself, from a place that `seed` gives."""
-        for program, words in DRAWS.items():
-            if any(word.endswith("/" + program) for word in self.command) and "--exhaustive" not in self.command:
-                self.is_random = True
-                self.command += words(self.command, seed, part)
-                return
-
-    @property
-    def title(self) -> str:
-        return f"{self.kind} {self.suite} {self.name}"
-
-    def again(self) -> str:
-        """What a person types to run it once more; a random test names the one case that failed."""
-        for line in self.output.splitlines():
-            if line.strip().startswith("again: "):
-                return line.strip()[len("again: "):]
-        settings = [f"{name}={value}" for name, value in self.environment.items()]
-        return f"cd {shlex.quote(self.directory)} && {shlex.join(settings + self.command)}"
-
-
-# What says most in the words of a failed test, the best first.
-REASONS = (
-    r"npm (ERR!|error) .*reason: ", r"^(SURVIVED|UNSOUND|BROKEN) [^ ]+:", r"^FAILED (seed|--type)", r"\[  ERROR   \]",
-    r"^SUMMARY: \w+Sanitizer", r"runtime error:", r"^FAILED: ", r"^(\w+\.)*\w*(Error|Exception)\b",
-    r"[Ee]rror|signal|[Ff]ail",
-)
-
-
-def why(output: str) -> str:
-    """The line of a failed test that says most."""
-    lines = [line.strip() for line in output.splitlines() if line.strip()]
-    for pattern in REASONS:
-        for at, line in enumerate(lines):
-            if re.search(pattern, line):
-                more = lines[at + 1] if at + 1 < len(lines) and lines[at + 1].startswith("[   LINE") else ""
-                return f"{line} {more}".strip()[:400]
-    return lines[-1][:400] if lines else "it said nothing"
 
 
 def make_scratch() -> str:
@@ -177,6 +59,17 @@ def make_scratch() -> str:
     return folder
 
 
+def read(path: str) -> str:
+    with open(path, encoding="utf-8", errors="replace") as file:
+        return file.read()
+
+
+def sanitizer_settings(folder: str) -> Dict[str, str]:
+    """Makes every process of a test write sanitizer reports into `folder`, also one whose output nobody reads."""
+    return {name: f"{os.environ.get(name, '')}:log_path={folder}/report".lstrip(":")
+            for name in ("ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS")}
+
+
 class Run:
     """The whole run: what is wanted, what is going on, what came out."""
 
@@ -185,6 +78,7 @@ class Run:
         self.began = time.monotonic()
         self.lock = threading.RLock()
         self.done: List[Test] = []
+        self.known: Set[str] = set()  # every test of the configured builds, as "suite name"
         self.open: Dict[Tuple[str, str], int] = collections.Counter()
         self.running: Set[int] = set()
         self.is_over = False
@@ -261,9 +155,10 @@ class Run:
         folder = self.folder(kind)
         with open(os.path.join(folder, "meson-info", "intro-tests.json"), encoding="utf-8") as file:
             tests = [Test(kind, folder, entry) for entry in json.load(file)]
+        self.known.update(f"{test.suite} {test.name}" for test in tests)
         unknown = sorted({test.suite for test in tests} - PLANS["all"]["plain"].keys())
         if unknown and kind == "plain":
-            self.problem(f"suite {' '.join(unknown)}", "tests/run.py does not say where this suite runs")
+            self.problem(f"suite {' '.join(unknown)}", "tests/runner/shares.py does not say where this suite runs")
         chosen = []
         for suite, part in self.plan[kind].items():
             members = [test for test in tests if test.suite == suite]
@@ -287,16 +182,17 @@ class Run:
         if os.path.exists(os.path.join(folder, "build.ninja")):
             setup.append("--reconfigure")
         status, cpu_s = self.execute([*setup, folder, ROOT], log)
+        tests = self.choose(kind) if status == 0 else []
         if status == 0:
-            tests = self.choose(kind)
             targets = [] if kind == "plain" else self.targets(folder, tests)
             status, more = self.execute(["nice", "-n", "3", "ninja", "-C", folder, *targets], log)
             cpu_s += more
         if status != 0:
-            with open(log, encoding="utf-8", errors="replace") as file:
-                lines = file.read().splitlines()
+            lines = read(log).splitlines()
             errors = [line for line in lines if re.search(r"error|ERROR|FAILED", line)][:5]
             self.problem(f"{kind} build", "\n".join([*lines[-TAIL_LINES:], f"log: {log}", *errors]))
+            with self.lock:
+                self.done += tests
             return
         self.row(f"{kind} build", "built", cpu_s)
         self.submit(tests)
@@ -310,8 +206,9 @@ class Run:
     # Tests
 
     def submit(self, tests: List[Test]) -> None:
-        for test in tests:
-            self.open[test.kind, test.suite] += 1
+        with self.lock:
+            for test in tests:
+                self.open[test.kind, test.suite] += 1
         for test in tests:
             pool = self.waiting if test.suite in WAITING else self.computing
             pool.submit(self.guarded, test)
@@ -329,37 +226,47 @@ class Run:
                 self.row(f"{test.kind} {test.suite}", counted(suite), sum(other.cpu_s for other in suite))
 
     def test(self, test: Test) -> None:
-        if self.is_over or (test.is_random and self.minutes() > LATE_MINUTES):
-            test.result = "failed" if self.is_over else "skipped"
-            test.output = f"not begun: {self.minutes():.0f} minutes have passed"
+        if self.is_over:
             return
         log = os.path.join(test.folder, "meson-logs", f"{test.suite}-{test.name}.txt".replace("/", "_"))
         wrap = self.wrap if test.kind == "tsan" else []
         wrap = [*wrap, *([] if test.suite in WAITING else ["nice", "-n", "3"])]
-        # Memory that malloc gives is not zero by chance.
+        reports = tempfile.mkdtemp(prefix="reports-", dir=self.scratch)
+        os.chmod(reports, 0o1777)  # some tests run the program as another user
+        is_sanitized = test.kind != "plain"
+        # MALLOC_PERTURB_: memory that malloc gives is not zero by chance. TEST_SEED: tests/support/run_seed.py.
         environment = {"MALLOC_PERTURB_": str(self.seed % 255 + 1), **os.environ, "TMPDIR": self.scratch,
+                       "TEST_SEED": str(self.seed), **(sanitizer_settings(reports) if is_sanitized else {}),
                        **test.environment}
         since = time.monotonic()
         status, test.cpu_s = self.execute([*wrap, *test.command], log, test.timeout_s, cwd=test.directory,
                                           env=environment)
         test.seconds = time.monotonic() - since
-        with open(log, encoding="utf-8", errors="replace") as file:
-            test.output = file.read()
-        test.result = {0: "passed", SKIP_STATUS: "skipped"}.get(status, "failed")
+        with open(log, "a", encoding="utf-8") as file:
+            file.writelines(read(report).split("Shadow bytes")[0] for report in sorted(glob.glob(reports + "/*")))
+        test.output = read(log)
+        # A test that was stopped may have seen a wrong value without having printed it yet.
+        was_stopped = self.is_over or 0 < test.timeout_s <= test.seconds
+        test.result = "failed" if was_stopped else result_of(status, test.output, is_sanitized)
         if test.result == "failed":
-            ended = f"stopped after {test.timeout_s:.0f} s" if test.seconds >= test.timeout_s else f"status {status}"
+            test.may_repeat = test.suite in WAITING and status == 1 and not was_stopped \
+                and only_waits_expired(test.output)
+            ended = f"stopped after {test.seconds:.0f} s" if was_stopped else f"status {status}"
             test.output += f"\n{ended}"
             self.row(test.title, f"FAILED: {ended}", test.cpu_s)
 
     def repeat(self) -> None:
-        """A test of clusters may fail for want of time: on a quiet machine it has to pass."""
-        failed = [test for test in self.done if test.result == "failed" and test.suite in WAITING]
-        for test in failed if len(failed) <= REPEATED_MAX else []:
-            first = test.output
+        """Gives a second try, on a quiet machine, to cluster tests that failed only because a wait ran out."""
+        tests = [test for test in self.done if test.may_repeat]
+        for test in tests if len(tests) <= REPEATED_MAX else []:
+            if self.is_over:
+                return
+            test.first_output = test.output
             self.test(test)
             if test.result == "passed":
-                test.unsteady = first
-                self.row(test.title, "passed when it ran alone", test.cpu_s)
+                self.row(test.title, "passed on the second try", test.cpu_s)
+            else:
+                test.result = "failed"
 
     def go(self) -> int:
         """Everything; the exit status."""
@@ -376,28 +283,9 @@ class Run:
         return self.report()
 
     def report(self) -> int:
-        for problem in self.problems:
-            print(problem)
-        for test in self.done:
-            output = test.output if test.result == "failed" else test.unsteady
-            if output:
-                lines = output.rstrip().splitlines()[-TAIL_LINES:]
-                title = f"{test.title}, {test.seconds:.0f} s" if test.result == "failed" else f"{test.title}: UNSTEADY"
-                print(f"\n--- {title}", *lines, f"why: {why(output)}", f"again: {test.again()}", sep="\n    ")
-        print(f"\nThe slowest {SLOWEST}:")
-        for test in sorted(self.done, key=lambda test: -test.seconds)[:SLOWEST]:
-            print(f"  {test.seconds:5.0f} s, {test.cpu_s:5.0f} s of CPU  {test.title}")
-        print(f"{self.minutes():.1f} minutes; the same shares: tests/run.sh --seed {self.seed}")
-        results = collections.Counter(test.result for test in self.done)
-        results["failed"] += len(self.problems)
-        skipped = f", {results['skipped']} skipped" if results["skipped"] else ""
-        print(f"{results['passed']} passed, {results['failed']} failed{skipped}", flush=True)
-        return 0 if results["passed"] and not results["failed"] else 1
-
-
-def counted(tests: List[Test]) -> str:
-    results = collections.Counter(test.result for test in tests)
-    return ", ".join(f"{results[name]} {name}" for name in ("passed", "skipped", "failed") if results[name])
+        left_out = self.known - {f"{test.suite} {test.name}" for test in self.done}
+        footer = f"{self.minutes():.1f} minutes; the same shares: tests/run.sh --seed {self.seed}"
+        return print_summary(self.done, self.problems, left_out, footer)
 
 
 def main(arguments: Optional[List[str]] = None) -> int:
@@ -406,7 +294,7 @@ def main(arguments: Optional[List[str]] = None) -> int:
     extent = parser.add_mutually_exclusive_group()
     extent.add_argument("--quick", action="store_const", dest="plan", const="quick", default="normal")
     extent.add_argument("--all", action="store_const", dest="plan", const="all")
-    parser.add_argument("--seed", type=int, default=random.randrange(1, 1_000_000))
+    parser.add_argument("--seed", type=int, default=seed_of_tree(ROOT))
     parser.add_argument("--builds", default=os.path.join(ROOT, "build"))
     options = parser.parse_args(arguments)
     prefix = os.path.abspath(options.builds)

@@ -4,4 +4,6 @@ test('client_c', python3, suite: 'integration', timeout: 240, depends: [client_l
 if get_option('b_sanitize') == 'none' and find_program('npm', required: false).found()
   test('client_typescript', python3, suite: 'integration', timeout: 600,
     args: [files('test_typescript.py'), globalstate_exe, meson.project_source_root() / 'clients' / 'typescript', openapi_document[0], meson.current_build_dir() / 'typescript'])
+elif get_option('b_sanitize') == 'none'
+  test('client_typescript', unavailable, args: 'npm', suite: 'integration')
 endif

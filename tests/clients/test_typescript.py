@@ -186,4 +186,4 @@ class Played(unittest.TestCase):
 
 if __name__ == "__main__":
     make()
-    unittest.main()
+    unittest.main(verbosity=2)

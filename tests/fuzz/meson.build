@@ -9,4 +9,6 @@ if fuzzing
   foreach target : fuzz_targets
     test('fuzz_' + target, files('run.sh'), args: [target, meson.current_build_dir(), '10'], suite: 'fuzz', timeout: 300)
   endforeach
+elif get_option('b_sanitize') == 'none'
+  test('fuzz', unavailable, args: 'clang with libFuzzer', suite: 'fuzz')
 endif

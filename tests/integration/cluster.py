@@ -10,11 +10,12 @@ Nothing outlives the test: the context kills what it started, an exit handler do
 the kernel does (`setpriv --pdeathsig`) when this process itself is killed. The kernel counts the thread that started a
 node as its parent, so nodes are started from the main thread only.
 """
-import atexit, json, os, shutil, signal, subprocess, sys, tempfile, threading, time
+import atexit, json, os, shutil, signal, subprocess, sys, tempfile, threading
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
 from http_client import SECRET, Connection, token  # noqa: E402
 from ports import free_port  # noqa: E402
+from waits import wait_for  # noqa: E402
 
 REGIONS = ("eu-west", "us-east", "ap-south")
 READY_SECONDS = 30
@@ -37,18 +38,6 @@ def _end_all():
 
 atexit.register(_end_all)
 signal.signal(signal.SIGTERM, lambda *_: os._exit(_end_all() or 143))
-
-
-def wait_for(what, condition, seconds=READY_SECONDS, every=0.05):
-    """The first true value of `condition()`; an AssertionError that says `what` when the time is up."""
-    end = time.monotonic() + seconds
-    while True:
-        value = condition()
-        if value:
-            return value
-        if time.monotonic() > end:
-            raise AssertionError(f"not within {seconds} s: {what() if callable(what) else what}")
-        time.sleep(every)
 
 
 class Client:
@@ -302,6 +291,7 @@ class Cluster:
     def print_logs(self):
         for node in self:
             print(f"--- the log of {node.region}\n{node.log()[-3000:]}", file=sys.stderr)
+        self.check_logs()  # the test's own failure must not hide these
 
     def check_logs(self):
         """No node has said something that only a broken one says."""

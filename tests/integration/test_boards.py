@@ -12,9 +12,9 @@ import unittest
 from typing import Any
 
 from cluster import REGIONS, Cluster, wait_for
+from run_seed import SEED
 
 PROGRAM = sys.argv.pop(1)
-SEED = int(os.environ.get("GS_SEED", "0")) or random.randrange(1 << 30)
 ROUNDS, MEMBERS, WRITES, QUESTIONS = 8, 700, 12, 40
 PATH = "/state/game/season"
 

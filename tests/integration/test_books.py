@@ -7,6 +7,7 @@ import json, os, sys, time, unittest
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
 
 from cluster import Cluster, free_port, wait_for  # noqa: E402
+from waits import in_time
 from http_client import token  # noqa: E402
 from postgres import Postgres  # noqa: E402
 
@@ -153,7 +154,7 @@ class Books(unittest.TestCase):
         for _ in range(300):
             self.assertEqual(node.call("GET", "/state/player/p1", bearer=token("reader")).status, 200)
             self.assertEqual(node.call("GET", "/state/player/p1", bearer="junk").status, 401)
-        self.assertLess(time.monotonic() - began, 10)
+        in_time(time.monotonic() - began, 10)
         self.assertEqual(node.call("GET", "/audit").status, 503)
         server.start()
         wait_for("it is back", lambda: node.ready() and node.call("GET", "/audit").status == 200)

@@ -13,6 +13,8 @@ import time
 import unittest
 
 from cluster import Cluster, wait_for
+from run_seed import SEED
+from waits import in_time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
 from postgres import Postgres  # noqa: E402
@@ -178,7 +180,7 @@ class Answers(unittest.TestCase):
     def play(self, *urls):
         twins = Twins(self, *urls and [urls])
         twins.fill()
-        game = Game(twins, seed=random.randrange(1 << 30))
+        game = Game(twins, seed=SEED)
         game.play(150)
         self.rules(twins, game)
         twins.compare("player")
@@ -226,7 +228,7 @@ class Answers(unittest.TestCase):
         twins.clients[0].close()
         wait_cold(twins.small)
         twins.compare("player")
-        Game(twins, seed=random.randrange(1 << 30)).play(30)
+        Game(twins, seed=SEED).play(30)
 
         def unmarked():
             database = sqlite3.connect(path)
@@ -343,7 +345,7 @@ class Levels(unittest.TestCase):
         """The level that the answer came from; it is right, and took no more than a time-out."""
         began = time.monotonic()
         answer = self.client.call("GET", "/state/player/" + name)
-        self.assertLess(time.monotonic() - began, TIMEOUT_MS / 1000 + SLACK_SECONDS)
+        in_time(time.monotonic() - began, TIMEOUT_MS / 1000 + SLACK_SECONDS)
         self.assertEqual((answer.status, answer.json["state"]["gold"]), (200, self.gold[name]))
         found = re.fullmatch("globalstate; hit; detail=(l[123])", answer.headers["cache-status"])
         return found[1]
@@ -460,7 +462,7 @@ class Levels(unittest.TestCase):
                 found, slowest = self.statuses(node, range(0, PLAYERS, 50))
                 self.assertEqual(found | {200}, {200, 503})
                 self.assertIn(503, found)
-                self.assertLess(slowest, 2 + SLACK_SECONDS)
+                in_time(slowest, 2 + SLACK_SECONDS)
                 self.assertEqual(self.read("p7"), "l1")
                 if silent:
                     try:
@@ -490,7 +492,7 @@ class Levels(unittest.TestCase):
         self.wait_cache(node, "degraded", "open")
         began = time.monotonic()
         self.assertEqual(self.play()["l2"], 0)
-        self.assertLess(time.monotonic() - began, 20)  # who reads does not wait for it again and again
+        in_time(time.monotonic() - began, 20)  # who reads does not wait for it again and again
         self.assertIn(metric(node, 'gs_breaker_state{dependency="redis"}'), (1, 2))  # open, or trying it once
         redis.signal(signal.SIGCONT)
         self.wait_cache(node, "ok", "closed")

@@ -5,6 +5,7 @@ What goes wrong is said in one clear line, on standard error, with a status othe
 import base64, json, os, re, signal, socket, stat, subprocess, sys, threading, time, unittest
 
 from cluster import SECRET, Cluster, wait_for
+from waits import in_time
 from http_client import token
 
 PROGRAM = sys.argv.pop(1)
@@ -340,7 +341,7 @@ class Life(Cli):
             for node in self.cluster:
                 begun = time.monotonic()
                 self.assertEqual(node.stop(number), 0)
-                self.assertLess(time.monotonic() - begun, 8)
+                in_time(time.monotonic() - begun, 8)
                 self.assertEqual(node.log().count("stopping"), 1 if number == signal.SIGTERM else 2)
             for client in idle:
                 client.close()
@@ -389,7 +390,7 @@ class Life(Cli):
         time.sleep(1)
         begun = time.monotonic()
         self.assertEqual(self.node.stop(), 0)
-        self.assertLess(time.monotonic() - begun, 8)
+        in_time(time.monotonic() - begun, 8)
         ending.set()
         for thread in threads:
             thread.join(15)

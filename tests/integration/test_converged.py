@@ -13,6 +13,7 @@ import unittest
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
 
 from cluster import REGIONS, Cluster, wait_for  # noqa: E402
+from waits import in_time
 from postgres import Postgres  # noqa: E402
 from writers import Writers  # noqa: E402
 
@@ -57,7 +58,7 @@ class Converged(unittest.TestCase):
             self.assertEqual(done.returncode, 1, done)
             self.assertIn("cannot be asked", done.stdout)
             self.assertRegex(done.stdout, f"\n    {AP} lacks [0-9]+ events of {EU} for [0-9]+ s: {AP} is ")
-            self.assertLess(time.monotonic() - began, 25)
+            in_time(time.monotonic() - began, 25)
             cluster[AP].send_signal(signal.SIGCONT)
             wait_for("it has caught up", lambda: self.ask(cluster, "status").returncode == 0, 30)
 
@@ -108,7 +109,7 @@ class Converged(unittest.TestCase):
             began = time.monotonic()
             done = self.ask(cluster, "status", regions=[EU])
             self.assertEqual(done.returncode, 1, done)
-            self.assertLess(time.monotonic() - began, 15)
+            in_time(time.monotonic() - began, 15)
 
 
 if __name__ == "__main__":

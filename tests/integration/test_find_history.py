@@ -17,6 +17,8 @@ from typing import Any, Optional
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
 
 from cluster import REGIONS, Cluster, wait_for  # noqa: E402
+from run_seed import SEED
+from waits import in_time
 from http_client import token  # noqa: E402
 from postgres import Postgres  # noqa: E402
 
@@ -105,9 +107,7 @@ class FindHistory(unittest.TestCase):
                              (query, one, kind))
 
     def test_questions(self) -> None:
-        seed = random.randrange(10 ** 6)
-        print("seed", seed, file=sys.stderr)
-        rng = random.Random(seed)
+        rng = random.Random(SEED)
         server = Postgres()
         self.addCleanup(server.close)
         cluster = self.open(start=False)
@@ -159,7 +159,7 @@ class FindHistory(unittest.TestCase):
         began = time.monotonic()
         wait_for("all of it", lambda: len(self.ask(cluster[EU], "/history", {"actor": "bob", "limit": 10})) ==
                  len([event for event in self.feed(cluster[EU]) if event["actor"] == "bob"]))
-        self.assertLess(time.monotonic() - began, 30)
+        in_time(time.monotonic() - began, 30)
 
 
 if __name__ == "__main__":

@@ -6,6 +6,7 @@ regions goes on.
 import os, random, signal, socket, struct, sys, time, unittest
 
 from cluster import READY_SECONDS, Cluster, wait_for
+from waits import in_time
 
 PROGRAM = sys.argv.pop(1)
 HANDSHAKE_SECONDS = 5
@@ -86,7 +87,7 @@ class Hostile(unittest.TestCase):
         self.send(stranger, data)
         received, seconds = self.answer(stranger)
         if at_once:
-            self.assertLess(seconds, 2, data[:60])
+            in_time(seconds, 2, data[:60])
         return received
 
     def test_garbage(self):
@@ -114,7 +115,7 @@ class Hostile(unittest.TestCase):
         self.send(strangers[3], self.hello)
         answers = [self.answer(stranger) for stranger in strangers]
         for received, seconds in answers:
-            self.assertLess(seconds, HANDSHAKE_SECONDS + SLACK_SECONDS)
+            in_time(seconds, HANDSHAKE_SECONDS + SLACK_SECONDS)
         self.assertEqual([received for received, _ in answers[:3]], [b"", b"", b""])
         self.assertGreater(len(answers[3][0]), 32, "a proper first message is answered: the other cases mean something")
 
@@ -160,7 +161,7 @@ class Hostile(unittest.TestCase):
             self.send(stranger, follow)
             rest, seconds = self.answer(stranger)
             self.assertEqual(rest, b"")
-            self.assertLess(seconds, 2)
+            in_time(seconds, 2)
             self.assertEqual(self.refuse(first), b"")  # the node's own answer, sent back to it
 
     def test_many_half_open(self):

@@ -4,6 +4,7 @@ usage: test_homes.py GLOBALSTATE"""
 import concurrent.futures, json, subprocess, sys, tempfile, threading, time, unittest
 
 from cluster import REGIONS, Cluster, token, wait_for
+from waits import in_time
 from forwarder import Network
 
 PROGRAM = sys.argv.pop(1)
@@ -67,7 +68,7 @@ class Homes(unittest.TestCase):
         """At once, or, while nobody knows that it is gone, within a second."""
         began = time.monotonic()
         answer = self.write(region, name, 503)
-        self.assertLess(time.monotonic() - began, 4)  # on a busy machine
+        in_time(time.monotonic() - began, 4)  # on a busy machine
         self.assertEqual((answer.json["code"], answer.json["home"]["region"]), ("home_unreachable", home), answer)
         self.assertIn("heard", answer.json["home"])
         self.assertIn("retry-after", answer.headers)

@@ -5,6 +5,8 @@ import email.utils, json, os, socket, subprocess, sys, threading, time, unittest
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "model"))
 import ed25519
 from http_client import SECRET, Connection, Server, b64, token
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
+from waits import in_time
 
 PROGRAM = sys.argv.pop(1)
 TIMEOUT_MS, IDLE_MS = 1000, 2000
@@ -350,7 +352,7 @@ class Slow(Raw):
             self.assertLess(time.time() - start, 2)
             time.sleep(0.05)
         for thread in threads: thread.join()
-        self.assertLess(max(ended), 4 * TIMEOUT_MS / 1000)
+        in_time(max(ended), 4 * TIMEOUT_MS / 1000)
 
     def test_slow_body_is_cut(self):
         with self.server.connect() as connection:

@@ -1,8 +1,10 @@
 """What guards the API: rate limits, whose address counts, idle connections, browsers of other origins, metrics, and
 the log of requests.  usage: test_http_guards.py SERVER"""
-import concurrent.futures, json, re, subprocess, sys, threading, time, unittest
+import concurrent.futures, json, os, re, subprocess, sys, threading, time, unittest
 
 from http_client import SECRET, Server, token
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
+from waits import in_time
 
 PROGRAM = sys.argv.pop(1)
 THREADS = 32
@@ -106,7 +108,7 @@ class Idle(unittest.TestCase):
         with concurrent.futures.ThreadPoolExecutor() as pool:
             for slowest, ended in pool.map(self.attack, (b"", b"GET /health HTTP/1.1\r\nHost:",
                                                          b"GET /health HTTP/1.1\r\nHost: x\r\n\r\n")):
-                self.assertLess(slowest, 8)
+                in_time(slowest, 8)
                 self.assertGreater(ended, 0)
 
     def test_the_longest_idle_goes_first(self):

@@ -13,6 +13,7 @@ import sys
 import unittest
 
 from cluster import Cluster, clean_environment, wait_for
+from run_seed import SEED
 
 PROGRAM = sys.argv.pop(1)
 SCHEMA = {"fields": {
@@ -473,9 +474,7 @@ class Import(unittest.TestCase):
 
     def test_there_and_back(self):
         """Any state: out as a table or lines, and in again, is the same state."""
-        seed = int(os.environ.get("GS_SEED", random.randrange(2**32)))
-        print("seed", seed, flush=True)
-        generator = random.Random(seed)
+        generator = random.Random(SEED)
         ids = ["ada", "007", "1-2", "12E5", "-x", "12345678901234567890", "1001", "a.b:c_d", "2026-01-31"]
         for round in range(8):
             fields = [f"f{i}" for i in range(6)] + ["Gold", "x.y", "v1.2", "a b", "=g", "n:json"]

@@ -3,9 +3,10 @@ the state came to be what it is; at once after a write, and after a restart.
 
 usage: test_index.py GLOBALSTATE
 """
-import json, os, random, sys, unittest, urllib.parse
+import json, random, sys, unittest, urllib.parse
 
 from cluster import REGIONS, Cluster, wait_for
+from run_seed import SEED
 from http_client import token
 
 PROGRAM = sys.argv.pop(1)
@@ -161,9 +162,7 @@ class Index(unittest.TestCase):
         cluster.wait_converged()
 
     def test_random_histories(self):
-        seed = int(os.environ.get("SEED", random.randrange(10 ** 6)))
-        print("seed", seed, file=sys.stderr)
-        rng = random.Random(seed)
+        rng = random.Random(SEED)
         cluster = self.open(GS_L1_BYTES=LEAST)
         for round in range(3):
             self.write_everywhere(cluster, rng, 400)

@@ -6,6 +6,7 @@ usage: test_live.py GLOBALSTATE
 import json, select, shutil, signal, subprocess, sys, threading, time, unittest
 
 from cluster import REGIONS, Cluster, wait_for
+from waits import in_time
 from http_client import Connection, token
 from listener import Transcript, events_of
 from websocket import BINARY, TEXT, Closed, Refused, WebSocket
@@ -477,7 +478,7 @@ class Http(Live):
         threading.Timer(0.6, self.write, ["player/one"]).start()
         page = self.node.call("GET", f"/events?since={start}&type=player&id=one&wait=20000").json
         self.assertEqual([event["aggregateId"] for event in page["events"]], ["one"])
-        self.assertLess(time.monotonic() - begun, 10)
+        in_time(time.monotonic() - begun, 10)
         # What the cursor stands for is the same in the other region, and for a WebSocket.
         for node in self.cluster:
             self.write("player/one", node=node)

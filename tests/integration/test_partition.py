@@ -6,6 +6,7 @@ equal and exact once the links are back, without help.
 import sys, time, unittest
 
 from cluster import REGIONS, Cluster, wait_for
+from waits import in_time
 from forwarder import Network
 from writers import Writers
 
@@ -36,11 +37,11 @@ class Partition(unittest.TestCase):
         time.sleep(1)
         for region, count in writers.counts().items():
             self.assertGreater(count, before[region], f"{region} stood still")
-        self.assertLess(writers.slowest(), LOCAL_SECONDS)
+        in_time(writers.slowest(), LOCAL_SECONDS)
         for node in self.cluster:
             begun, count = time.monotonic(), writers.counts()[node.region]
             self.assertGreaterEqual(self.shows(node, node.region), count)
-            self.assertLess(time.monotonic() - begun, LOCAL_SECONDS)
+            in_time(time.monotonic() - begun, LOCAL_SECONDS)
 
     def check_apart(self, a, b, seconds=1.5):
         """Nothing of one reaches the other: the cut is real."""

@@ -9,6 +9,7 @@ import os, random, re, signal, subprocess, sys, time, unittest
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
 
 from cluster import REGIONS, Cluster, wait_for  # noqa: E402
+from waits import in_time
 from postgres import Postgres  # noqa: E402
 from postgres_proxy import Proxy  # noqa: E402
 from writers import Writers  # noqa: E402
@@ -103,7 +104,7 @@ class OnPostgres(unittest.TestCase):
             server.stop()
             began = time.monotonic()
             self.assertEqual(node.call("POST", "/events", EVENT).status, 503)
-            self.assertLess(time.monotonic() - began, 0.7)  # five failures take longer
+            in_time(time.monotonic() - began, 0.7)  # five failures take longer
             for _ in range(3):
                 self.assertEqual(node.call("GET", "/events/a/b").status, 503)
             wait_for("it is open", lambda: [min(1, n) for n in self.breakers(node)[0]] == [1, 1])
@@ -131,7 +132,7 @@ class OnPostgres(unittest.TestCase):
             for aggregate in ("b", "quiet"):  # one that waits to be stored, as it was; one that nobody has read
                 shown = node.call("GET", "/state/a/" + aggregate)
                 self.assertEqual((shown.status, shown.json.get("version")), (200, 1), shown)
-            self.assertLess(time.monotonic() - began, 2)
+            in_time(time.monotonic() - began, 2)
             self.assertEqual(node.call("GET", "/health").json["checks"]["store"]["status"], "down")
             self.assertEqual(node.call("GET", "/health/live").status, 200)
             server.start()

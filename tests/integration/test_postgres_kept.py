@@ -15,6 +15,7 @@ import unittest
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
 
 from cluster import Cluster, wait_for  # noqa: E402
+from waits import in_time
 from pgbouncer import PgBouncer  # noqa: E402
 from postgres import Postgres  # noqa: E402
 from postgres_proxy import Proxy  # noqa: E402
@@ -140,7 +141,7 @@ class Acknowledged(unittest.TestCase):
                     self.assertEqual(node.call("GET", "/state/a/b").status, 503)
                     slowest = max(slowest, time.monotonic() - began)
                     time.sleep(0.2)
-                self.assertLess(slowest, 4)  # a connection that is waited for takes five seconds
+                in_time(slowest, 4)  # a connection that is waited for takes five seconds
 
     def test_refusal_in_any_language(self):
         """No waiting helps against a wrong name: the start is refused at once, whatever the server's language."""

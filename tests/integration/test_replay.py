@@ -7,6 +7,7 @@ import concurrent.futures, json, os, sys, time, unittest
 
 import expected
 from cluster import Cluster, wait_for
+from waits import in_time
 
 PROGRAM, DATA = sys.argv.pop(1), sys.argv.pop(1)
 SHORT = "--short" in sys.argv
@@ -53,7 +54,7 @@ class Replay(unittest.TestCase):
                 getattr(node, end)()
             begun = time.monotonic()
             cluster.start()
-            self.assertLess(time.monotonic() - begun, 60)
+            in_time(time.monotonic() - begun, 60)
             cluster.wait_converged()
             self.check_values(cluster, wanted)
 

@@ -4,6 +4,7 @@ usage: test_volatile.py GLOBALSTATE"""
 import glob, os, sys, time, unittest
 
 from cluster import REGIONS, Cluster, wait_for
+from waits import in_time
 from forwarder import Network
 
 PROGRAM = sys.argv.pop(1)
@@ -58,7 +59,7 @@ class Volatile(unittest.TestCase):
             self.assertEqual([self.cluster[region].state("spot/ada") for region in living], [{"x": 1, "y": 2}] * 2)
             time.sleep(0.1)
         self.wait_everywhere("spot/ada", {}, 1, living)
-        self.assertLess(time.monotonic() - written, TTL + 0.5)
+        in_time(time.monotonic() - written, TTL + 0.5)
         for region in living:
             self.assertEqual(self.cluster[region].call("GET", "/state/spot").json["items"], [])
 

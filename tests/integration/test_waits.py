@@ -3,6 +3,7 @@ stored elsewhere before they are answered.  usage: test_waits.py GLOBALSTATE"""
 import sys, threading, time, unittest
 
 from cluster import REGIONS, Cluster, wait_for
+from waits import in_time
 
 PROGRAM = sys.argv.pop(1)
 EU, US, AP = REGIONS
@@ -52,7 +53,7 @@ class Waits(unittest.TestCase):
         answer = us.call("PATCH", "/state/shop/bow", take(4), {"Wait": "9000"})  # nobody has so many: nobody waits
         self.assertEqual((answer.status, answer.json["code"], answer.json["rights"]),
                          (409, "insufficient_rights", {EU: 3}), answer)
-        self.assertLess(time.monotonic() - began, 8)
+        in_time(time.monotonic() - began, 8)
         self.assertEqual(us.call("DELETE", "/state/shop/bow").status, 204)
         self.cluster.wait_converged()
         for region in REGIONS:

@@ -8,6 +8,7 @@ delay, rate, loss, one-way cuts without a reset, and bits that flip although eve
 import signal, sys, time, unittest
 
 from cluster import REGIONS, wait_for
+from waits import in_time
 from wan import WanCluster, unavailable
 from writers import Writers
 
@@ -39,7 +40,7 @@ class Wan(unittest.TestCase):
         time.sleep(seconds)
         for region, count in writers.counts().items():
             self.assertGreater(count, before[region], f"{region} stood still")
-        self.assertLess(writers.slowest(), LOCAL_SECONDS)
+        in_time(writers.slowest(), LOCAL_SECONDS)
 
     def check_together(self, writers, seconds=60):
         self.cluster.wait_converged(seconds)
@@ -124,7 +125,7 @@ class Wan(unittest.TestCase):
             self.wait_known(US, EU, writers.counts()[EU])
             self.assertNotIn("dead", self.states(EU).values())
         self.check_together(writers, 90)
-        self.assertLess(time.monotonic() - begun, 90)
+        in_time(time.monotonic() - begun, 90)
 
     def test_stopped_and_killed(self):
         """A process that stands still, and one that is killed, at the far end of a slow line."""

@@ -23,16 +23,17 @@ import time
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "tidy"))
+sys.path.insert(0, str(HERE.parent))
 import tidy  # noqa: E402
+from runner.outcome import SECOND_TRY, only_waits_expired  # noqa: E402
 
 # A mutant that never ends counts as caught. On a busy machine a check is slow without any mistake, so it gets
 # SLOWER_MAX times what it took then.
 CHECK_TIMEOUT_S, SLOWER_MAX = 120, 4
 SOUND_TIMEOUT_S = 900
-TRIES = 2
 BUILD_TIMEOUT_S = 900
 MUTANTS_FOR_A_COPY = 10  # fewer are not worth another build
-SETUP = ["--buildtype=debugoptimized", "-Dwerror=false"]  # as in tests/run.py: ccache has most of it already
+SETUP = ["--buildtype=debugoptimized", "-Dwerror=false"]  # as in tests/runner/shares.py: ccache has most of it already
 
 
 class Mistake(Exception):
@@ -191,13 +192,13 @@ class Worker:
                 raise SystemExit(f"the sources do not build:\n{output[-4000:]}")
 
     def check(self, check, is_sound):
-        """Real processes race, and may lack time: what was not expected of them is tried again."""
+        """A check of the unchanged sources gets a second try if only a wait ran out."""
         known_s = self.sound_s.get(tuple(check))
         timeout_s = SOUND_TIMEOUT_S if known_s is None else max(CHECK_TIMEOUT_S, round(SLOWER_MAX * known_s))
-        for _ in range(TRIES if check[0] in ("script", "integration") else 1):
+        status, output = run(command_of(check, self.source, self.build), timeout_s)
+        if is_sound and status == 1 and only_waits_expired(output):
+            print(f"{SECOND_TRY}{' '.join(check)}", flush=True)
             status, output = run(command_of(check, self.source, self.build), timeout_s)
-            if (status == 0) == is_sound:
-                break
         return status, output
 
     def try_mutant(self, mutant):

@@ -4,4 +4,6 @@ test('openapi_contract', python3, args: [files('test_contract.py'), http_test_se
 test('openapi_made_client', python3, args: [files('test_made_client.py'), globalstate_exe], suite: 'integration', timeout: 120)
 if get_option('b_sanitize') == 'none' and find_program('npm', required: false).found()
   test('openapi_tooling', python3, args: [files('tooling.py'), http_test_server, openapi_document[0], meson.current_build_dir() / 'tools'], suite: 'integration', timeout: 600)
+elif get_option('b_sanitize') == 'none'
+  test('openapi_tooling', unavailable, args: 'npm', suite: 'integration')
 endif

@@ -1,3 +1,6 @@
+# Takes the place of a test whose tools are not installed.
+unavailable = find_program('unavailable.sh')
+
 # What tests of several layers share. test_batches: authors of valid signed batches.
 test_batches_lib = static_library(
   'gs_test_batches',

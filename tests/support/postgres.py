@@ -122,7 +122,7 @@ class Postgres:
             if done.returncode == 0:
                 return
             if time.monotonic() > end:
-                raise RuntimeError(f"postgres does not start: {self.log()[-2000:]}")
+                raise TimeoutError(f"postgres does not start: {self.log()[-2000:]}")
             time.sleep(0.05)
 
     def log(self):

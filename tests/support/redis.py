@@ -34,7 +34,7 @@ class Redis:
         end = time.monotonic() + START_SECONDS
         while not os.path.exists(self.socket) or self.run("PING") != "PONG":
             if time.monotonic() > end:
-                raise AssertionError("redis-server does not start")
+                raise TimeoutError("redis-server does not start")
             time.sleep(0.02)
 
     def run(self, *words: str) -> str:

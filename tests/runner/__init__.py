@@ -1,0 +1,1 @@
+"""The parts of tests/run.py that start no test: shares, outcomes and the summary."""

@@ -1,0 +1,63 @@
+"""The end of a run's output. It names every test that failed, ran twice, was skipped or was not started."""
+import collections
+import textwrap
+from typing import Iterable, List
+
+from .outcome import inner_second_tries, skipped_cases, why
+from .record import NOT_STARTED, Test
+
+SLOWEST = 10
+TAIL_LINES = 30
+
+
+def counted(tests: List[Test]) -> str:
+    results = collections.Counter(test.result for test in tests)
+    return ", ".join(f"{results[name]} {name}" for name in ("passed", "skipped", "failed", NOT_STARTED)
+                     if results[name])
+
+
+def print_failure(title: str, test: Test, output: str) -> None:
+    lines = output.rstrip().splitlines()[-TAIL_LINES:]
+    print(f"\n--- {title}", *lines, f"why: {why(output)}", f"again: {test.again()}", sep="\n    ")
+
+
+def print_section(title: str, lines: List[str]) -> None:
+    if lines:
+        print(f"\n{title}:", *lines, sep="\n  ")
+
+
+def wrapped(names: Iterable[str]) -> List[str]:
+    return textwrap.wrap(", ".join(sorted(names)), 116, break_on_hyphens=False)
+
+
+def print_summary(tests: List[Test], problems: List[str], left_out: Iterable[str], footer: str) -> int:
+    """Returns the run's exit status: 0 only if a test passed, none failed, and all were started.
+
+    `problems` are failures that belong to no test, such as a build. `left_out` names the tests that the plan takes in
+    no build.
+    """
+    for problem in problems:
+        print(problem)
+    for test in tests:
+        if test.first_output:
+            print_failure(f"{test.title}: first try", test, test.first_output)
+        if test.result == "failed":
+            print_failure(f"{test.title}, {test.seconds:.0f} s", test, test.output)
+    slowest = sorted(tests, key=lambda test: -test.seconds)[:SLOWEST]
+    print_section(f"The slowest {SLOWEST}",
+                  [f"{test.seconds:5.0f} s, {test.cpu_s:5.0f} s of CPU  {test.title}" for test in slowest])
+    retried = [f"{test.title}: {test.result}" for test in tests if test.first_output]
+    retried += [f"{test.title}: {name}" for test in tests for name in inner_second_tries(test.output)]
+    print_section("Not in this run's share", wrapped(left_out))
+    print_section("Cases skipped within tests",
+                  [f"{test.title}: {case}" for test in tests for case in skipped_cases(test.output)])
+    print_section("Skipped", [f"{test.title}: {why(test.output)}" for test in tests if test.result == "skipped"])
+    print_section("Not started", wrapped(test.title for test in tests if test.result == NOT_STARTED))
+    print_section("Tried a second time after a wait ran out", retried)
+    print_section("Failed", [test.title for test in tests if test.result == "failed"])
+    results = collections.Counter(test.result for test in tests)
+    results["failed"] += len(problems)
+    results["retried"] = len(retried)
+    others = "".join(f", {results[name]} {name}" for name in ("skipped", NOT_STARTED, "retried") if results[name])
+    print(f"\n{footer}\n{results['passed']} passed, {results['failed']} failed{others}", flush=True)
+    return 0 if results["passed"] and not results["failed"] and not results[NOT_STARTED] else 1

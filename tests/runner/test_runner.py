@@ -1,0 +1,151 @@
+"""The runner on small test programs whose behaviour is known: no failure disappears from its summary or exit status."""
+import contextlib, io, os, shutil, subprocess, sys, tempfile, textwrap, unittest
+
+TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+sys.path.insert(0, TESTS)
+import run
+from runner import shares
+from runner.record import Test
+
+PROGRAM = """
+import os, sys, time, unittest
+sys.path.insert(0, {support!r})
+from waits import in_time, wait_for
+is_first = not os.path.exists(__file__ + ".tries")
+with open(__file__ + ".tries", "a") as file:
+    file.write("x")
+def expire():
+    wait_for("nothing", lambda: False, 0)
+def report():
+    with open(os.environ["ASAN_OPTIONS"].rpartition("log_path=")[2] + ".1", "w") as file:
+        file.write("==1==ERROR: AddressSanitizer: heap-use-after-free\\n")
+class Cases(unittest.TestCase):
+{cases}
+unittest.main(verbosity=2)
+"""
+
+
+class Runner(unittest.TestCase):
+    def setUp(self):
+        self.folder = tempfile.mkdtemp()
+        self.addCleanup(shutil.rmtree, self.folder)
+        os.mkdir(os.path.join(self.folder, "meson-logs"))
+        self.run_ = run.Run("normal", 7, self.folder)
+        self.addCleanup(shutil.rmtree, self.run_.scratch)
+
+    def program(self, name, *cases, kind="plain", suite="integration", timeout=60):
+        path = os.path.join(self.folder, name + ".py")
+        methods = "".join(f"def test_{at}(self):\n{textwrap.indent(case, '    ')}\n" for at, case in enumerate(cases))
+        with open(path, "w") as file:
+            file.write(PROGRAM.format(support=os.path.join(TESTS, "support"),
+                                      cases=textwrap.indent(methods or "pass", "    ")))
+        return Test(kind, self.folder, {"name": name, "suite": ["globalstate:" + suite], "cmd": [sys.executable, path],
+                                        "env": {}, "depends": [], "timeout": timeout, "workdir": None})
+
+    def play(self, *tests, before_repeat=lambda: None):
+        """The exit status and the last line. Each run has one test that passes."""
+        with contextlib.redirect_stdout(io.StringIO()) as output:
+            for test in (self.program("sound", "pass"), *tests):
+                self.run_.open[test.kind, test.suite] += 1
+                self.run_.guarded(test)
+            before_repeat()
+            self.run_.repeat()
+            status = self.run_.report()
+        self.output = output.getvalue()
+        return status, self.output.splitlines()[-1]
+
+    def tries(self, name):
+        return os.path.getsize(os.path.join(self.folder, name + ".py.tries"))
+
+    def test_an_expired_wait_gets_a_second_try_that_is_counted(self):
+        tests = [self.program("waits", "if is_first: expire()"), self.program("slow", "in_time(2 * is_first, 1)"),
+                 self.program("socket", "if is_first: raise TimeoutError('timed out')")]
+        self.assertEqual(self.play(*tests), (0, "4 passed, 0 failed, 3 retried"))
+        self.assertIn("after a wait ran out:\n  plain integration waits: passed", self.output)
+        self.assertIn("not within 0 s: nothing", self.output)
+
+    def test_other_failures_get_no_second_try(self):
+        wrong = "self.assertFalse(is_first)"
+        programs = {
+            "wrong": [wrong],
+            "wrong_and_late": [wrong, "if is_first: expire()"],
+            "wrong_then_late": [f"try:\n    {wrong}\nfinally:\n    if is_first: expire()"],
+            "crashed": ["if is_first: print('\\n--- eu-west ended with -6', file=sys.stderr); expire()"],
+            "reported": ["if is_first: print('a.c:1:2: runtime error: shift', file=sys.stderr); expire()"],
+            "silent": ["if is_first: os._exit(1)"],
+            "empty": [],
+        }
+        for name, cases in programs.items():
+            with self.subTest(name):
+                self.run_.done.clear()
+                self.assertEqual(self.play(self.program(name, *cases)), (1, "1 passed, 1 failed"))
+                self.assertEqual(self.tries(name), 1)
+
+    def test_a_test_at_its_time_limit_gets_no_second_try(self):
+        self.run_.end = lambda group: os.killpg(group, 9)
+        test = self.program("hangs", "time.sleep(60)", timeout=0.1)
+        self.assertEqual(self.play(test), (1, "1 passed, 1 failed"))
+
+    def test_only_cluster_tests_get_a_second_try(self):
+        test = self.program("unit", "if is_first: expire()", suite="unit")
+        self.assertEqual(self.play(test), (1, "1 passed, 1 failed"))
+
+    def test_a_sanitizer_report_fails_a_test_that_ignores_it(self):
+        tests = [self.program("passes", "report()", kind="asan"),
+                 self.program("waits", "if is_first: report(); expire()", kind="asan"),
+                 self.program("skips", "report(); os._exit(77)", kind="asan")]
+        self.assertEqual(self.play(*tests), (1, "1 passed, 3 failed"))
+        self.assertIn("heap-use-after-free", self.output)
+
+    def test_a_second_try_that_skips_leaves_the_test_failed(self):
+        test = self.program("skips", "expire() if is_first else os._exit(77)")
+        self.assertEqual(self.play(test), (1, "1 passed, 1 failed, 1 retried"))
+
+    def test_a_failure_stays_when_the_run_is_late(self):
+        self.run_.began -= 60 * 60
+        self.assertEqual(self.play(self.program("late", "expire()")), (1, "1 passed, 1 failed, 1 retried"))
+
+    def test_a_failure_stays_when_the_run_has_ended(self):
+        test = self.program("late", "if is_first: expire()")
+        self.assertEqual(self.play(test, before_repeat=self.run_.end_all), (1, "1 passed, 1 failed"))
+
+    def test_a_test_that_was_not_started_is_named_and_fails_the_run(self):
+        def too_late():
+            self.run_.end_all()
+            self.run_.guarded(self.program("never", "pass"))
+        self.assertEqual(self.play(before_repeat=too_late), (1, "1 passed, 0 failed, 1 not started"))
+        self.assertIn("Not started:\n  plain integration never", self.output)
+
+    def test_skipped_tests_and_cases_are_named(self):
+        self.run_.known = {"integration sound", "integration elsewhere"}
+        tests = [self.program("whole", "print('\\nskipped: no namespace', flush=True); os._exit(77)"),
+                 self.program("part", "pass", "'''A title.'''\nself.skipTest('not root')"),
+                 self.program("cmocka", "print('\\n[  SKIPPED ] test_full_disk')")]
+        self.assertEqual(self.play(*tests), (0, "3 passed, 0 failed, 1 skipped"))
+        for line in ("plain integration whole: skipped: no namespace", "plain integration part: test_1: not root",
+                     "plain integration cmocka: test_full_disk", "share:\n  integration elsewhere\n"):
+            self.assertIn(line, self.output)
+
+    def test_second_tries_within_a_test_are_counted(self):
+        test = self.program("mutants", "print('\\nsecond try: script a.py')")
+        self.assertEqual(self.play(test), (0, "2 passed, 0 failed, 1 retried"))
+
+    def test_the_seed_follows_from_the_tree(self):
+        def commit(text):
+            with open(os.path.join(self.folder, "file"), "w") as file:
+                file.write(text)
+            for words in (["init"], ["add", "file"], ["commit", "--allow-empty", "-m", "message"]):
+                subprocess.run(["git", "-c", "user.name=test", "-c", "user.email=test@example.org", *words],
+                               cwd=self.folder, check=True, capture_output=True)
+            return shares.seed_of_tree(self.folder)
+        first, other, same = commit("a"), commit("b"), commit("a")
+        self.assertEqual(first, same)
+        self.assertNotEqual(first, other)
+
+    def test_tests_get_the_seed(self):
+        test = self.program("seeded", "from run_seed import SEED\nself.assertEqual(SEED, 7)")
+        self.assertEqual(self.play(test), (0, "2 passed, 0 failed"))
+
+
+if __name__ == "__main__":
+    unittest.main()
