@@ -4,7 +4,6 @@ after a kill, each region answers each question as a sorted list would.
 usage: test_boards.py GLOBALSTATE"""
 from __future__ import annotations
 
-import os
 import random
 import sys
 import threading
