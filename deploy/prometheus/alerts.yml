@@ -51,7 +51,8 @@ groups:
           runbook: "operations.md#globalstateerrors"
       - alert: GlobalStateProblem
         expr: >-
-          gs_problem{code!~"peer_lost|behind|refused|untrusted|held|clock_wrong|fork|damaged|store_away|disk_low"} == 1
+          gs_problem{code!~"peer_lost|behind|refused|untrusted|held|clock_wrong|fork|damaged|store_away|disk_low",
+          code!="redis_unavailable"} == 1
         for: 1m
         labels: {severity: warning}
         annotations:

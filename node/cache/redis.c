@@ -1,10 +1,11 @@
 /* The state of the connection, and what is under way on it.
  *
- *     WAITING ──back-off over, breaker allows──▶ CONNECTING ──▶ GREETING ──PONG──▶ UP
+ *     WAITING ──back-off over, breaker allows──▶ CONNECTING ──▶ GREETING ──GET───▶ UP
  *        ▲                                           │             │               │
  *        └───────────────── lose() ──────────────────┴─────────────┴───────────────┘
  *
- * Only UP serves. The breaker's one attempt is a connection and its greeting, never somebody's read. */
+ * Only UP serves. The breaker's one attempt is a connection and its greeting, never somebody's read.
+ * The greeting reads one of the node's own keys, because a server that answers PING may still refuse reads. */
 #include "node/cache/redis.h"
 
 #include "gossip/batch.h"
@@ -23,6 +24,7 @@ enum {
     BACKOFF_LAST_US = 2000000, /* … up to this */
     LOOK_US = 10000000,        /* between questions how Redis is; they also notice one that is gone while idle */
     PUT_PAUSE_US = 1000000,    /* after Redis refused a put */
+    REFUSAL_US = 60000000,     /* a refused put is reported for this long, unless a later put succeeds */
     PUT_WINDOW = 1024 * 1024,  /* bytes of puts sent and not answered: a read never waits behind more */
     PREFIX_BYTES_MAX = 2 * GS_CLUSTER_SIZE + GS_REGION_NAME_MAX + 8,
     KEY_BYTES_MAX = 2 * GS_ID_BYTES_MAX + 1
@@ -32,7 +34,7 @@ enum state { WAITING, CONNECTING, GREETING, UP, CLOSING };
 
 /* What was sent, in the order in which the replies come. */
 struct command {
-    enum { HELLO, PING, GET, SET, LOOK } kind;
+    enum { HELLO, PROBE, GET, SET, LOOK } kind;
     struct gs_redis_read *read; /* GET; NULL: nobody waits any more */
     size_t bytes;               /* SET: of the command */
     size_t value_bytes;         /* SET: of the entry */
@@ -49,6 +51,10 @@ struct reads {
     struct gs_redis_read *first, **end;
 };
 
+struct entry_name {
+    uint8_t bytes[PREFIX_BYTES_MAX + KEY_BYTES_MAX];
+};
+
 struct gs_redis {
     struct gs_redis_url url;
     uv_loop_t *loop;
@@ -60,6 +66,9 @@ struct gs_redis {
 
     char prefix[PREFIX_BYTES_MAX]; /* of the name of each entry */
     size_t prefix_length;
+    /* The key that the greeting reads: the last one that Redis refused, since it may refuse only some keys. */
+    struct entry_name probe;
+    size_t probe_length;
     char expiry[16]; /* "": none */
     uint64_t timeout_us;
 
@@ -157,11 +166,15 @@ static void disconnect(struct gs_redis *redis) {
     drop_all(redis);
 }
 
+static void set_text(char target[GS_PROBLEM_DETAIL_MAX], const char *text) {
+    struct gs_problem problem;
+    (void)gs_problem_set(&problem, GS_ESTORE, NULL, "%s", text); /* as valid UTF-8, whatever Redis said */
+    memcpy(target, problem.detail, sizeof problem.detail);
+}
+
 /* The connection is given up, or could not be made. */
 static void lose(struct gs_redis *redis, const char *reason) {
-    struct gs_problem problem;
-    (void)gs_problem_set(&problem, GS_ESTORE, NULL, "%s", reason); /* as valid UTF-8, whatever Redis said */
-    memcpy(redis->stats.reason, problem.detail, sizeof redis->stats.reason);
+    set_text(redis->stats.reason, reason);
     if (redis->state != UP) {
         redis->attempt++; /* another address of the name */
     }
@@ -190,6 +203,16 @@ static bool send_command(struct gs_redis *redis, struct command command, struct 
 
 static struct gs_slice word(const char *text) {
     return gs_slice_make(text, strlen(text));
+}
+
+/* Empty: the key is longer than any aggregate's. */
+static struct gs_slice name_entry(const struct gs_redis *redis, struct gs_slice key, struct entry_name *ret_name) {
+    if (key.length == 0 || key.length > KEY_BYTES_MAX) {
+        return gs_slice_make(NULL, 0);
+    }
+    memcpy(ret_name->bytes, redis->prefix, redis->prefix_length);
+    memcpy(ret_name->bytes + redis->prefix_length, key.bytes, key.length);
+    return gs_slice_make(ret_name->bytes, redis->prefix_length + key.length);
 }
 
 static bool send_words(struct gs_redis *redis, struct command command, const struct gs_slice *words, size_t count) {
@@ -233,14 +256,14 @@ static void on_connected(void *context) {
     struct gs_slice auth[] = {word("AUTH"), word(url->user), word(url->password)};
     struct gs_slice old_auth[] = {word("AUTH"), word(url->password)};
     struct gs_slice select[] = {word("SELECT"), word(database)};
-    struct gs_slice ping[] = {word("PING")};
+    struct gs_slice probe[] = {word("GET"), gs_slice_make(redis->probe.bytes, redis->probe_length)};
     struct command hello = {.kind = HELLO};
     redis->state = GREETING;
     redis->next_us = gs_mono_us() + CONNECT_US;
     bool sent = url->password[0] == '\0' ||
                 (url->user[0] != '\0' ? send_words(redis, hello, auth, 3) : send_words(redis, hello, old_auth, 2));
     sent = sent && (url->database == 0 || send_words(redis, hello, select, 2));
-    if (!sent || !send_words(redis, (struct command){.kind = PING}, ping, 1)) {
+    if (!sent || !send_words(redis, (struct command){.kind = PROBE}, probe, 2)) {
         lose(redis, "cannot greet Redis: out of memory");
         return;
     }
@@ -281,21 +304,36 @@ static bool is_error(const struct gs_redis_reply *reply, const char *code) {
            memcmp(reply->bytes.bytes, code, length) == 0;
 }
 
+/* /health shows the result without a token, so errors that can quote a key are described, not repeated. */
+static void describe(const struct gs_redis_reply *reply, char ret_text[GS_PROBLEM_DETAIL_MAX]) {
+    if (is_error(reply, "MOVED") || is_error(reply, "ASK") || is_error(reply, "CLUSTERDOWN")) {
+        set_text(ret_text, "Redis runs in cluster mode, which is not supported");
+    } else if (is_error(reply, "NOPERM")) {
+        set_text(ret_text, "Redis refuses: NOPERM, the user needs GET and SET on the keys gs/*");
+    } else if (reply->kind == GS_REDIS_ERROR) {
+        char text[GS_PROBLEM_DETAIL_MAX];
+        int length = reply->bytes.length < 160 ? (int)reply->bytes.length : 160;
+        (void)snprintf(text, sizeof text, "Redis refuses: %.*s", length, (const char *)reply->bytes.bytes);
+        set_text(ret_text, text);
+    } else {
+        set_text(ret_text, "what answers is no Redis: its reply does not fit the command");
+    }
+}
+
 static void lose_to_reply(struct gs_redis *redis, const struct gs_redis_reply *reply) {
     char reason[GS_PROBLEM_DETAIL_MAX];
-    if (reply->kind == GS_REDIS_ERROR) {
-        int length = reply->bytes.length < 160 ? (int)reply->bytes.length : 160;
-        (void)snprintf(reason, sizeof reason, "Redis refuses: %.*s", length, (const char *)reply->bytes.bytes);
-    } else {
-        (void)snprintf(reason, sizeof reason, "what answers is no Redis: its reply does not fit the command");
-    }
+    describe(reply, reason);
     lose(redis, reason);
 }
 
+static bool answers_read(const struct gs_redis_reply *reply) {
+    return reply->kind == GS_REDIS_BYTES || reply->kind == GS_REDIS_NIL || is_error(reply, "WRONGTYPE");
+}
+
 static void on_greeted(struct gs_redis *redis, const struct command *command, const struct gs_redis_reply *reply) {
-    if (reply->kind != GS_REDIS_STATUS) {
+    if (command->kind == PROBE ? !answers_read(reply) : reply->kind != GS_REDIS_STATUS) {
         lose_to_reply(redis, reply);
-    } else if (command->kind == PING) {
+    } else if (command->kind == PROBE) {
         redis->state = UP;
         gs_breaker_succeeded(&redis->stats.breaker);
         look(redis);
@@ -307,12 +345,30 @@ static void on_got(struct gs_redis *redis, struct gs_redis_read *read, const str
     if (reply->kind == GS_REDIS_BYTES) {
         outcome = read->is_wanted(read, reply->bytes) ? GS_REDIS_HIT : GS_REDIS_MISS;
         redis->stats.stale += outcome == GS_REDIS_MISS;
-    } else if (reply->kind != GS_REDIS_NIL && !is_error(reply, "WRONGTYPE")) {
+    } else if (!answers_read(reply)) {
         outcome = GS_REDIS_AWAY;
+        if (reply->kind == GS_REDIS_ERROR) {
+            redis->probe_length = name_entry(redis, read->key, &redis->probe).length;
+        }
         lose_to_reply(redis, reply);
     }
     arm(redis);
     tell(redis, read, outcome, outcome == GS_REDIS_HIT ? reply->bytes : gs_slice_make(NULL, 0));
+}
+
+/* Redis can still be read. A full Redis is no fault; a replica may be the former primary of a failover. */
+static void on_put_refused(struct gs_redis *redis, const struct gs_redis_reply *reply) {
+    redis->stats.refused++;
+    redis->refused_us = gs_mono_us();
+    drop_waiting_puts(redis);
+    redis->stats.refusal[0] = '\0';
+    if (!is_error(reply, "OOM")) {
+        describe(reply, redis->stats.refusal);
+    }
+    if (is_error(reply, "READONLY")) {
+        redis->attempt++;
+        lose_to_reply(redis, reply);
+    }
 }
 
 static void on_put(struct gs_redis *redis, const struct command *command, const struct gs_redis_reply *reply) {
@@ -321,12 +377,11 @@ static void on_put(struct gs_redis *redis, const struct command *command, const 
     redis->put_count--;
     if (reply->kind == GS_REDIS_STATUS) {
         redis->stats.puts++;
+        redis->stats.refusal[0] = '\0';
         redis->stats.put_bytes += command->value_bytes;
         send_puts(redis);
-    } else if (reply->kind == GS_REDIS_ERROR) { /* full, or a replica: it may be read all the same */
-        redis->stats.refused++;
-        redis->refused_us = gs_mono_us();
-        drop_waiting_puts(redis);
+    } else if (reply->kind == GS_REDIS_ERROR) {
+        on_put_refused(redis, reply);
     } else {
         lose_to_reply(redis, reply);
     }
@@ -354,7 +409,7 @@ static void on_replied(void *context, const struct gs_redis_reply *reply) {
         gs_breaker_succeeded(&redis->stats.breaker);
         redis->backoff_us = BACKOFF_FIRST_US;
     }
-    if (command.kind == HELLO || command.kind == PING) {
+    if (command.kind == HELLO || command.kind == PROBE) {
         on_greeted(redis, &command, reply);
     } else if (command.kind == SET) {
         on_put(redis, &command, reply);
@@ -469,20 +524,6 @@ static void on_timer(uv_timer_t *timer) {
 
 /* ---- for callers ---- */
 
-struct entry_name {
-    uint8_t bytes[PREFIX_BYTES_MAX + KEY_BYTES_MAX];
-};
-
-/* Empty: the key is longer than any aggregate's. */
-static struct gs_slice name_entry(const struct gs_redis *redis, struct gs_slice key, struct entry_name *ret_name) {
-    if (key.length == 0 || key.length > KEY_BYTES_MAX) {
-        return gs_slice_make(NULL, 0);
-    }
-    memcpy(ret_name->bytes, redis->prefix, redis->prefix_length);
-    memcpy(ret_name->bytes + redis->prefix_length, key.bytes, key.length);
-    return gs_slice_make(ret_name->bytes, redis->prefix_length + key.length);
-}
-
 void gs_redis_get(struct gs_redis *redis, struct gs_redis_read *read) {
     struct entry_name name;
     struct gs_slice words[] = {word("GET"), name_entry(redis, read->key, &name)};
@@ -526,6 +567,9 @@ void gs_redis_put(struct gs_redis *redis, struct gs_slice key, struct gs_slice b
 void gs_redis_get_stats(const struct gs_redis *redis, struct gs_redis_stats *ret_stats) {
     *ret_stats = redis->stats;
     ret_stats->connected = redis->state == UP;
+    if (gs_mono_us() > redis->refused_us + REFUSAL_US) {
+        ret_stats->refusal[0] = '\0';
+    }
 }
 
 int gs_redis_open(const struct gs_redis_config *config, struct gs_redis **ret_redis, struct gs_problem *problem) {
@@ -548,6 +592,7 @@ int gs_redis_open(const struct gs_redis_config *config, struct gs_redis **ret_re
                    sodium_bin2hex(cluster, sizeof cluster, config->cluster.bytes, sizeof config->cluster.bytes),
                    GS_REGION_NAME_MAX, config->region);
     redis->prefix_length = strlen(redis->prefix);
+    redis->probe_length = name_entry(redis, word("gs.probe/"), &redis->probe).length;
     if (config->expiry_s > 0) {
         (void)snprintf(redis->expiry, sizeof redis->expiry, "%u", (unsigned)config->expiry_s);
     }

@@ -75,18 +75,19 @@ void gs_redis_put(struct gs_redis *redis, struct gs_slice key, struct gs_slice b
 
 struct gs_redis_stats {
     uint64_t hits, misses;
-    uint64_t stale;                     /* misses that found an entry which was not wanted */
-    uint64_t away, timed_out;           /* reads that ended so */
-    uint64_t read_bytes;                /* of hits */
-    uint64_t puts, put_bytes;           /* confirmed by Redis */
-    uint64_t dropped;                   /* puts that were not sent, or whose answer never came */
-    uint64_t refused;                   /* puts that Redis did not take: it is full, or read-only */
-    uint64_t evictions;                 /* by the whole server since it started, as it last said … */
-    uint64_t memory_bytes;              /* … and what it uses; both 0: it did not say */
-    uint32_t round_trip_us;             /* a moving average; 0: not known yet */
-    bool connected;                     /* Redis is being asked */
-    struct gs_breaker breaker;          /* a copy */
-    char reason[GS_PROBLEM_DETAIL_MAX]; /* why it was lost last, one line; "": it never was */
+    uint64_t stale;                      /* misses that found an entry which was not wanted */
+    uint64_t away, timed_out;            /* reads that ended so */
+    uint64_t read_bytes;                 /* of hits */
+    uint64_t puts, put_bytes;            /* confirmed by Redis */
+    uint64_t dropped;                    /* puts that were not sent, or whose answer never came */
+    uint64_t refused;                    /* puts that Redis did not take: it is full, or read-only */
+    uint64_t evictions;                  /* by the whole server since it started, as it last said … */
+    uint64_t memory_bytes;               /* … and what it uses; both 0: it did not say */
+    uint32_t round_trip_us;              /* a moving average; 0: not known yet */
+    bool connected;                      /* Redis is being asked */
+    struct gs_breaker breaker;           /* a copy */
+    char reason[GS_PROBLEM_DETAIL_MAX];  /* why it was lost last, one line; "": it never was */
+    char refusal[GS_PROBLEM_DETAIL_MAX]; /* why it refused the last put, for a minute; "": it did not, or it is full */
 };
 void gs_redis_get_stats(const struct gs_redis *redis, struct gs_redis_stats *ret_stats);
 

@@ -1,6 +1,6 @@
 #include "node/cache/redis_link.h"
 
-#include <hiredis/read.h>
+#include <hiredis/hiredis.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -78,8 +78,30 @@ static void *make_string(const redisReadTask *task, char *bytes, size_t length) 
                       bytes, length);
 }
 
+#if HIREDIS_MAJOR >= 1
+typedef size_t array_count;
+
+/* The node never asks for RESP3. Without these two, hiredis would return a small integer in place of a reply. */
+/* NOLINTNEXTLINE(readability-non-const-parameter): the type is hiredis' */
+static void *refuse_double(const redisReadTask *task, double number, char *text, size_t length) {
+    (void)task;
+    (void)number;
+    (void)text;
+    (void)length;
+    return NULL;
+}
+
+static void *refuse_boolean(const redisReadTask *task, int value) {
+    (void)task;
+    (void)value;
+    return NULL;
+}
+#else
+typedef int array_count;
+#endif
+
 /* No command that is sent here is answered by one. */
-static void *refuse_array(const redisReadTask *task, int count) {
+static void *refuse_array(const redisReadTask *task, array_count count) {
     (void)task;
     (void)count;
     return NULL;
@@ -191,6 +213,10 @@ struct gs_redis_link *gs_redis_link_new(uv_loop_t *loop, bool local, const struc
                                                   .createInteger = make_number,
                                                   .createNil = make_nil,
                                                   .freeObject = free};
+#if HIREDIS_MAJOR >= 1
+    link->functions.createDouble = refuse_double;
+    link->functions.createBool = refuse_boolean;
+#endif
     link->reader = redisReaderCreateWithFunctions(&link->functions);
     if (link->reader == NULL ||
         (local ? uv_pipe_init(loop, &link->socket.pipe, 0) : uv_tcp_init(loop, &link->socket.tcp)) != 0) {

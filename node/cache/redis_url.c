@@ -93,8 +93,11 @@ static int read_login(struct part *rest, struct gs_redis_url *url, struct gs_pro
     if (!split(*rest, '@', true, &login, &place)) {
         return 0;
     }
-    if (!split(login, ':', false, &user, &password) || password.length == 0) {
-        return bad(problem, "there is no password before the @");
+    if (!split(login, ':', false, &user, &password)) {
+        return bad(problem, "a password needs a colon before it");
+    }
+    if (password.length == 0) {
+        return bad(problem, "the password is empty: without one, leave out the @ and what is before it");
     }
     if (!decode(user, url->user, sizeof url->user) || !decode(password, url->password, sizeof url->password)) {
         return bad(problem, "the user or the password is too long, or has a % that begins no %XX");
@@ -133,6 +136,13 @@ static int read_tcp(struct part rest, struct gs_redis_url *url, struct gs_proble
     struct part place;
     struct part database;
     (void)split(rest, '/', false, &place, &database);
+    if (memchr(database.text, '@', database.length) != NULL) {
+        return bad(problem, "a / in the user or the password must be written %2F");
+    }
+    const char *at = strrchr(rest.text, '@');
+    if (strchr(at != NULL ? at : rest.text, '?') != NULL) {
+        return bad(problem, "options after a ? are not supported");
+    }
     int error = read_login(&place, url, problem);
     if (error == 0) {
         error = read_place(place, url, problem);
@@ -166,12 +176,15 @@ int gs_redis_url_parse(const char *text, struct gs_redis_url *ret_url, struct gs
     int error = 0;
     if (begins(whole, "redis://")) {
         error = read_tcp(text_part(text + strlen("redis://")), &url, problem);
+    } else if (begins(whole, "valkey://")) {
+        error = read_tcp(text_part(text + strlen("valkey://")), &url, problem);
     } else if (begins(whole, "unix://")) {
         error = read_unix(text_part(text + strlen("unix://")), &url, problem);
-    } else if (begins(whole, "rediss://")) {
-        error = bad(problem, "this node speaks no TLS to Redis");
+    } else if (begins(whole, "rediss://") || begins(whole, "valkeys://")) {
+        error = bad(problem, "TLS is not supported: put HAProxy between the node and Redis (docs/memory.md)");
     } else {
-        error = bad(problem, "the URL begins with neither redis:// nor unix://");
+        error = bad(problem,
+                    "the URL must begin with redis://, valkey:// or unix:// (Cluster and Sentinel are not supported)");
     }
     if (error == 0) {
         *ret_url = url;

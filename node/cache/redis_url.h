@@ -3,7 +3,8 @@
  *     redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE]      port 6379, database 0
  *     unix://[[USER]:PASSWORD@]/PATH[?db=DATABASE]          a Unix socket
  *
- * An IPv6 address goes in brackets; in user, password and path %XX stands for a byte. */
+ * valkey:// means the same as redis://. An IPv6 address goes in brackets; in user, password and path %XX stands for a
+ * byte. */
 #ifndef GS_NODE_CACHE_REDIS_URL_H
 #define GS_NODE_CACHE_REDIS_URL_H
 

@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { SEED_MS = 3000, JOIN_MS = 5000 };
+enum { SEED_MS = 3000, JOIN_MS = 5000, REDIS_MS = 1000 };
 
 /* Little room: less than this share of the disk, and less than so much. */
 enum { DISK_SHARE = 20 };
@@ -82,6 +82,20 @@ static void add_store(struct looking *looking, const struct gs_node_status *stat
                strcmp(status->store_name, "postgres") == 0
                    ? "have the tables written again: docs/postgresql.md, \"Rebuild the tables\""
                    : anew);
+    }
+}
+
+static void add_redis(struct looking *looking, const struct gs_redis_stats *redis) {
+    if (!redis->connected && redis->reason[0] != '\0') {
+        struct gs_trouble *trouble = add(looking, "redis_unavailable", "");
+        trouble->patience_ms = REDIS_MS;
+        DETAIL(trouble, "%s", redis->reason);
+        REMEDY(trouble, "check the Redis server and REDIS_URL; until then, reads use the store");
+    }
+    if (redis->refusal[0] != '\0') {
+        struct gs_trouble *trouble = add(looking, "redis_refuses_writes", "");
+        DETAIL(trouble, "%s", redis->refusal);
+        REMEDY(trouble, "make REDIS_URL name the primary, with a user that may SET; until then, nothing new is cached");
     }
 }
 
@@ -239,6 +253,7 @@ void gs_troubles_look(struct gs_node *node, struct gs_node_status *status) {
     add_disk(&looking, status);
     add_joining(&looking, status);
     add_seeds(&looking, status);
+    add_redis(&looking, &status->redis);
     status->trouble_count = 0;
     for (uint32_t i = 0; i < looking.count; i++) {
         struct gs_trouble *trouble = &looking.now[i];

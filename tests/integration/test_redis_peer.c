@@ -50,10 +50,10 @@ void freeaddrinfo(struct addrinfo *list) {
 }
 
 struct peer {
-    const char *to_ping, *to_get; /* "": it hangs up; NULL: nothing */
-    uint32_t get_ms, set_ms;      /* each takes so long */
-    bool flood;                   /* and what it says to GET never ends */
-    _Atomic uint32_t connections; /* taken so far */
+    const char *to_greeting, *to_get; /* "": it hangs up; NULL: nothing */
+    uint32_t get_ms, set_ms;          /* each takes so long */
+    bool flood;                       /* and what it says to GET never ends */
+    _Atomic uint32_t connections;     /* taken so far */
     int listener;
     int nobody; /* holds the same port of the address that is tried first, and takes no connection */
     char url[64];
@@ -74,9 +74,10 @@ static bool flood(int connection) {
     return false;
 }
 
-static bool answer(const struct peer *peer, int connection, const char *command) {
-    if (strcmp(command, "PING") == 0) {
-        return say(connection, peer->to_ping);
+static bool answer(const struct peer *peer, int connection, const redisReply *words) {
+    const char *command = words->element[0]->str;
+    if (strcmp(command, "GET") == 0 && strstr(words->element[1]->str, "gs.probe/") != NULL) {
+        return say(connection, peer->to_greeting);
     }
     if (strcmp(command, "INFO") == 0) {
         return say(connection, "$4\r\nnone\r\n");
@@ -98,7 +99,7 @@ static void converse(const struct peer *peer, int connection) {
         redisReply *command = NULL;
         (void)redisReaderFeed(reader, bytes, (size_t)length);
         while (goes_on && redisReaderGetReply(reader, (void **)&command) == REDIS_OK && command != NULL) {
-            goes_on = answer(peer, connection, command->element[0]->str);
+            goes_on = answer(peer, connection, command);
             freeReplyObject(command);
         }
     }
@@ -156,8 +157,8 @@ static void test_answers_to_a_read(void **state) {
                  {"-WRONGTYPE it is a list\r\n", GS_REDIS_MISS, false},
                  {"$-1\r\n$-1\r\n", GS_REDIS_MISS, true},
                  {"$100\r\none\r\n", GS_REDIS_TIMED_OUT, true},
-                 {"-ERR no\r\n", GS_REDIS_AWAY, true},
-                 {"-\r\n", GS_REDIS_AWAY, true},
+                 {",1.5\r\n", GS_REDIS_AWAY, true},
+                 {"#t\r\n", GS_REDIS_AWAY, true},
                  {"+one\r\n", GS_REDIS_AWAY, true},
                  {":1\r\n", GS_REDIS_AWAY, true},
                  {"*1\r\n$3\r\none\r\n", GS_REDIS_AWAY, true},
@@ -172,7 +173,7 @@ static void test_answers_to_a_read(void **state) {
     (void)state;
     uv_loop_t *loop = loop_new();
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        struct peer peer = {.to_ping = "+PONG\r\n", .to_get = cases[i].says};
+        struct peer peer = {.to_greeting = "$-1\r\n", .to_get = cases[i].says};
         peer_start(&peer);
         struct client client = client_open(loop, peer.url, "earth");
         TURN_UNTIL(&client, client_stats(&client).connected);
@@ -192,18 +193,37 @@ static void test_answers_to_a_read(void **state) {
     loop_end(loop);
 }
 
+/* A server that refuses only some keys, as a node of a cluster does, must not look healthy between two reads. */
+static void test_refused_read_opens_the_breaker(void **state) {
+    static const char *const cases[][2] = {{"-MOVED 3999 192.0.2.1:6381\r\n", "cluster mode"},
+                                           {"-NOPERM no access to player/1\r\n", "needs GET and SET"},
+                                           {"-ERR no\r\n", "ERR no"},
+                                           {"-\r\n", "refuses"}};
+    (void)state;
+    uv_loop_t *loop = loop_new();
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct peer peer = {.to_greeting = "$-1\r\n", .to_get = cases[i][0]};
+        peer_start(&peer);
+        struct client client = client_open(loop, peer.url, "earth");
+        TURN_UNTIL(&client, client_stats(&client).connected);
+        assert_int_equal(outcome_of(&client, "player/1", "one"), GS_REDIS_AWAY);
+        assert_non_null(strstr(client_stats(&client).reason, cases[i][1]));
+        assert_null(strstr(client_stats(&client).reason, "player/1"));
+        TURN_UNTIL(&client, client_stats(&client).connected || client_stats(&client).breaker.state == GS_BREAKER_OPEN);
+        assert_false(client_stats(&client).connected);
+        client_close(&client);
+        peer_end(&peer);
+    }
+    loop_end(loop);
+}
+
 static void test_greetings(void **state) {
-    static const char *const greetings[] = {"HTTP/1.1 400 Bad Request\r\n\r\n",
-                                            "-LOADING it is loading\r\n",
-                                            ":1\r\n",
-                                            "$4\r\nPONG\r\n",
-                                            "*0\r\n",
-                                            "",
-                                            NULL};
+    static const char *const greetings[] = {
+        "HTTP/1.1 400 Bad Request\r\n\r\n", "-LOADING it is loading\r\n", ":1\r\n", "+PONG\r\n", "*0\r\n", "", NULL};
     (void)state;
     uv_loop_t *loop = loop_new();
     for (size_t i = 0; i < sizeof greetings / sizeof greetings[0]; i++) {
-        struct peer peer = {.to_ping = greetings[i]};
+        struct peer peer = {.to_greeting = greetings[i]};
         peer_start(&peer);
         struct client client = client_open(loop, peer.url, "earth");
         while (client_stats(&client).breaker.state != GS_BREAKER_OPEN) {
@@ -220,7 +240,7 @@ static void test_greetings(void **state) {
 static void test_reads_go_before_puts(void **state) {
     (void)state;
     uv_loop_t *loop = loop_new();
-    struct peer peer = {.to_ping = "+PONG\r\n", .to_get = "$3\r\none\r\n", .set_ms = TIMEOUT_MS / 5};
+    struct peer peer = {.to_greeting = "$-1\r\n", .to_get = "$3\r\none\r\n", .set_ms = TIMEOUT_MS / 5};
     peer_start(&peer);
     struct client client = client_open(loop, peer.url, "earth");
     TURN_UNTIL(&client, client_stats(&client).connected);
@@ -236,7 +256,7 @@ static void test_reads_go_before_puts(void **state) {
 static void test_few_attempts(void **state) {
     (void)state;
     uv_loop_t *loop = loop_new();
-    struct peer peer = {.to_ping = ""};
+    struct peer peer = {.to_greeting = ""};
     peer_start(&peer);
     struct client client = client_open(loop, peer.url, "earth");
     TURN_UNTIL(&client, client_stats(&client).breaker.state == GS_BREAKER_OPEN);
@@ -252,7 +272,7 @@ static void test_few_attempts(void **state) {
 static void test_slow(void **state) {
     (void)state;
     uv_loop_t *loop = loop_new();
-    struct peer peer = {.to_ping = "+PONG\r\n", .to_get = "$3\r\none\r\n", .get_ms = TIMEOUT_MS / 4};
+    struct peer peer = {.to_greeting = "$-1\r\n", .to_get = "$3\r\none\r\n", .get_ms = TIMEOUT_MS / 4};
     peer_start(&peer);
     struct client client = client_open(loop, peer.url, "earth");
     TURN_UNTIL(&client, client_stats(&client).connected);
@@ -285,7 +305,7 @@ static void test_reply_without_an_end(void **state) {
     (void)state;
     uv_loop_t *loop = loop_new();
     for (int i = 0; i < 2; i++) {
-        struct peer peer = {.to_ping = "+PONG\r\n", .to_get = cases[i].begins, .flood = true};
+        struct peer peer = {.to_greeting = "$-1\r\n", .to_get = cases[i].begins, .flood = true};
         peer_start(&peer);
         struct client client = client_open(loop, peer.url, "earth");
         TURN_UNTIL(&client, client_stats(&client).connected);
@@ -303,7 +323,7 @@ static void test_name_server_away(void **state) {
     uv_loop_t *loop = loop_new();
     lookups.takes_ms = 2500;
     lookups.most = lookups.count = 0;
-    struct peer peer = {.to_ping = ""};
+    struct peer peer = {.to_greeting = ""};
     peer_start(&peer);
     struct client client = client_open(loop, peer.url, "earth");
     TURN_UNTIL(&client, lookups.count == 2);
@@ -319,6 +339,7 @@ int main(void) {
     signal(SIGPIPE, SIG_IGN);
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_answers_to_a_read),
+        cmocka_unit_test(test_refused_read_opens_the_breaker),
         cmocka_unit_test(test_greetings),
         cmocka_unit_test(test_reads_go_before_puts),
         cmocka_unit_test(test_few_attempts),

@@ -110,11 +110,31 @@ static void test_refuses(void **state) {
     }
 }
 
+static void test_names_the_cause(void **state) {
+    static const char *const cases[][2] = {{"rediss://h", "HAProxy"},
+                                           {"valkeys://h", "HAProxy"},
+                                           {"redis-sentinel://h", "Sentinel"},
+                                           {"redis://hunter2@h", "a colon"},
+                                           {"redis://:@h", "password is empty"},
+                                           {"redis://:hunter/2@h", "%2F"},
+                                           {"redis://h:6379?ssl=true", "after a ?"},
+                                           {"redis://:hunter2@h/0?timeout=5", "after a ?"}};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct gs_redis_url url;
+        struct gs_problem problem = {0};
+        assert_int_equal(gs_redis_url_parse(cases[i][0], &url, &problem), GS_EINVAL);
+        assert_non_null(strstr(problem.detail, cases[i][1]));
+    }
+    assert_string_equal(parsed("valkey://:what?@h:1/2").password, "what?");
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_tcp),
         cmocka_unit_test(test_unix_socket),
         cmocka_unit_test(test_refuses),
+        cmocka_unit_test(test_names_the_cause),
     };
     return cmocka_run_group_tests_name("redis_url", tests, NULL, NULL);
 }

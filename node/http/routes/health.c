@@ -112,6 +112,7 @@ static void write_cache(const struct gs_node_status *node, struct gs_buffer *out
         gs_json_object(out, "redis");
         gs_json_text(out, "breaker", gs_breaker_name(node->redis.breaker.state));
         gs_json_decimal(out, "roundTripMs", (double)node->redis.round_trip_us / 1e3, 3);
+        gs_json_text(out, "reason", lacks_redis(node) && node->redis.reason[0] != '\0' ? node->redis.reason : NULL);
         gs_json_end_object(out);
     }
     gs_json_decimal(out, "hitRate", all > 0 ? (double)hits / (double)all : 1, 4);

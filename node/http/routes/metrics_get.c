@@ -209,6 +209,10 @@ static void write_caches(const struct gs_node_status *node, struct gs_buffer *ou
     };
     write_numbers(numbers, sizeof numbers / sizeof numbers[0], out);
     write_levels(node, out);
+    const struct number refused = {"gs_redis_puts_refused_total", "counter",
+                                   "Writes that Redis refused, for example because it is full or a replica.",
+                                   node->redis.refused};
+    write_numbers(&refused, node->has_redis ? 1 : 0, out);
 }
 
 /* The problems that /health explains, for alerts. */
