@@ -12,6 +12,7 @@ binary=
 version=
 folder="$root/var/package"
 work=
+maintainer="The Global State authors <globalstate@localhost>"
 
 die() {
     echo "package.sh: $1" >&2
@@ -74,6 +75,9 @@ fill() { # TREE
     "$root/deploy/package/man.sh" "$binary" "$version" | gzip -9n >"$tree/usr/share/man/man1/globalstate.1.gz"
     cp "$root"/docs/{operations,configuration,upgrading}.md "$root"/deploy/prometheus/*.yml \
         "$root/deploy/grafana/globalstate.json" "$tree/usr/share/doc/globalstate/"
+    printf 'globalstate (%s) stable; urgency=medium\n\n  * %s\n\n -- %s  %s\n' "$version" \
+        "upgrading.md in this folder describes how to upgrade to this version." "$maintainer" "$(date -R -r "$binary")" |
+        gzip -9n >"$tree/usr/share/doc/globalstate/changelog.gz"
 }
 
 control() { # TREE
@@ -87,9 +91,9 @@ control() { # TREE
 Package: globalstate
 Version: $version
 Architecture: $(dpkg --print-architecture)
-Maintainer: The Global State authors <globalstate@localhost>
+Maintainer: $maintainer
 Installed-Size: $(du -sk --exclude=DEBIAN "$tree" | cut -f1)
-Depends: $(dependencies), adduser
+Depends: $(dependencies), adduser, init-system-helpers, procps
 Recommends: postgresql-client, haproxy
 Section: database
 Priority: optional

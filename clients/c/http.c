@@ -147,14 +147,15 @@ static void prepare(CURL *curl, const struct gs_exchange *exchange, const char *
     }
 }
 
-/* Before a request is on its way, curl has no time for that. */
-static enum gs_sent what_became(CURL *curl, CURLcode code) {
-    curl_off_t begun_us = 0;
-    if (code == CURLE_OK) {
-        return GS_SENT_ANSWERED;
-    }
-    curl_easy_getinfo(curl, CURLINFO_PRETRANSFER_TIME_T, &begun_us);
-    return begun_us == 0 ? GS_SENT_NOT : GS_SENT_MAYBE;
+/* libcurl calls this when a connection, with its TLS handshake, is ready and the request is about to be sent. */
+/* NOLINTNEXTLINE(readability-non-const-parameter): the type is libcurl's */
+static int on_sending(void *context, char *peer, char *local, int peer_port, int local_port) {
+    (void)peer;
+    (void)local;
+    (void)peer_port;
+    (void)local_port;
+    *(enum gs_sent *)context = GS_SENT_MAYBE;
+    return CURL_PREREQFUNC_OK;
 }
 
 int gs_exchange(CURL *curl, const struct gs_exchange *exchange, struct gs_answer *answer, enum gs_sent *ret_sent) {
@@ -171,8 +172,11 @@ int gs_exchange(CURL *curl, const struct gs_exchange *exchange, struct gs_answer
     error = error == 0 ? make_headers(exchange, &headers) : error;
     if (error == 0) {
         prepare(curl, exchange, url.bytes, headers, answer);
+        enum gs_sent sent = GS_SENT_NOT;
+        curl_easy_setopt(curl, CURLOPT_PREREQFUNCTION, on_sending);
+        curl_easy_setopt(curl, CURLOPT_PREREQDATA, &sent);
         CURLcode code = curl_easy_perform(curl);
-        *ret_sent = what_became(curl, code);
+        *ret_sent = code == CURLE_OK ? GS_SENT_ANSWERED : sent;
         if (code == CURLE_OK) {
             curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &answer->status);
         } else if (answer->error[0] == '\0') {

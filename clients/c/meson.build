@@ -5,7 +5,7 @@ client_lib = static_library(
   files('client.c', 'http.c', 'json.c', 'live.c', 'repeatable.c', 'requests.c'),
   c_args: client_c_args,
   include_directories: [public_include, root_include],
-  dependencies: dependency('libcurl'),
+  dependencies: dependency('libcurl', version: '>=7.80'),
   install: true,
 )
 import('pkgconfig').generate(

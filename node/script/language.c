@@ -13,11 +13,21 @@
 enum { BYTES_A_STEP = 8 }; /* of what Lua's own functions pass over one by one */
 
 /* A text or number as it is; of a table or function only what it is, since Lua would print its address. */
+/* The sign of a NaN depends on the processor. Lua prints a NaN with its sign. */
+static void clear_nan_sign(lua_State *lua, int index) {
+    if (lua_type(lua, index) == LUA_TNUMBER && isnan(lua_tonumber(lua, index))) {
+        int place = lua_absindex(lua, index);
+        lua_pushnumber(lua, copysign(NAN, 1.0));
+        lua_replace(lua, place);
+    }
+}
+
 static void push_text(lua_State *lua, int index) {
     switch (lua_type(lua, index)) {
     case LUA_TSTRING:
     case LUA_TNUMBER:
         lua_pushvalue(lua, index);
+        clear_nan_sign(lua, -1);
         (void)lua_tolstring(lua, -1, NULL);
         return;
     case LUA_TBOOLEAN:
@@ -122,12 +132,13 @@ static int string_format(lua_State *lua) {
     size_t length = 0;
     const char *format = luaL_checklstring(lua, 1, &length);
     gs_room_spend(lua, length / BYTES_A_STEP);
-    for (const char *at = format; (at = strchr(at, '%')) != NULL; at++) {
+    const char *end = format + length; /* a format may contain zero bytes; Lua adds one after its end */
+    for (const char *at = format; (at = memchr(at, '%', (size_t)(end - at))) != NULL; at++) {
         at += 1 + strspn(at + 1, "-+ #0123456789.");
         if (*at == 'p') {
             gs_room_fail(lua, "format knows no %%p");
         }
-        if (*at == '\0') {
+        if (at == end) {
             break;
         }
     }
@@ -137,6 +148,7 @@ static int string_format(lua_State *lua) {
             push_text(lua, i);
             lua_replace(lua, i);
         }
+        clear_nan_sign(lua, i);
     }
     return lua_tocfunction(lua, lua_upvalueindex(1))(lua);
 }
@@ -155,6 +167,7 @@ static int table_concat(lua_State *lua) {
         if (!lua_isstring(lua, -1)) {
             gs_room_fail(lua, "concat finds a %s at %lld", gs_room_type(lua, -1), (long long)i);
         }
+        clear_nan_sign(lua, -1);
         luaL_addvalue(&out);
         if (i == last) {
             break; /* it may be the greatest integer */

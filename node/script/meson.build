@@ -1,5 +1,5 @@
 # The `check` of a type, in Lua. Only this folder knows Lua; the core gets function pointers.
-lua = dependency('lua5.4', 'lua-5.4', 'lua54')
+lua = dependency('lua5.4', 'lua-5.4', 'lua54', 'lua', version: ['>=5.4', '<5.5'])
 script_lib = static_library(
   'gs_script',
   files('language.c', 'pattern.c', 'room.c', 'script.c', 'seen.c', 'tables.c', 'text.c', 'words.c'),

@@ -1,6 +1,6 @@
 # The node: the core on a libuv loop, with store, links and gateway.
 uv = dependency('libuv')
-curl = dependency('libcurl')
+curl = dependency('libcurl', version: '>=7.85')
 serve_lib = static_library(
   'gs_serve',
   files(

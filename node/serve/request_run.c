@@ -19,7 +19,7 @@ enum {
     LINE_BITS = 6 /* that a request sets; one in a thousand others finds them set, too */
 };
 
-static const char magic[8] = "gsreq\0\0\1";
+static const char magic[8] = {'g', 's', 'r', 'e', 'q', 0, 0, 1};
 static const uint8_t hash_key[crypto_shorthash_KEYBYTES] = "gs-old-requests";
 
 struct place {

@@ -25,6 +25,8 @@ export DEBIAN_FRONTEND=noninteractive
 quick_dpkg() { dpkg --force-unsafe-io --no-triggers --path-include='/usr/share/*' "$@" >/package/log 2>&1; }
 dpkg --purge globalstate >/dev/null 2>&1 || true
 quick_dpkg -i /package/globalstate_0.0.1_*.deb || fail "dpkg -i: $(tail -n 5 /package/log)"
+enabled=/etc/systemd/system/multi-user.target.wants/globalstate.service
+[[ -L $enabled ]] || fail "the installation did not enable the unit"
 rights=$(stat -c '%U:%G %a' /etc/globalstate)
 [[ $rights == 'root:globalstate 750' ]] || fail "/etc/globalstate: $rights"
 systemd-analyze verify --man=no globalstate.service >/package/log 2>&1 || fail "the unit: $(cat /package/log)"
@@ -100,7 +102,22 @@ as_node globalstate restore /backups/one >/package/log 2>&1 || fail "restore: $(
 start
 [[ $(ask /state/player/ada) == *'"name":"Ada"'* ]] || fail "the backup lacks data"
 stop
+# The operator has disabled the unit, and policy-rc.d forbids restarts. A stand-in for systemctl records its calls.
+rm "$enabled"
+mkdir -p /run/systemd/system
+mv /bin/systemctl /bin/systemctl.real
+printf '#!/bin/sh\necho "$*" >>/package/calls\ncase "$*" in *restart*) exit 1 ;; esac\n' >/bin/systemctl
+printf '#!/bin/sh\nexit 101\n' >/usr/sbin/policy-rc.d
+chmod +x /bin/systemctl /usr/sbin/policy-rc.d
 quick_dpkg -i /package/globalstate_0.0.2_*.deb || fail "the upgrade: $(tail -n 5 /package/log)"
+if [[ -L $enabled ]] || grep -E 'enable |restart' /package/calls; then
+    fail "the upgrade enabled or restarted the unit"
+fi
+rm /usr/sbin/policy-rc.d
+quick_dpkg -i /package/globalstate_0.0.2_*.deb || fail "a failed restart: $(tail -n 5 /package/log)"
+grep -q 'try-restart globalstate' /package/calls || fail "the upgrade did not restart the unit"
+mv /bin/systemctl.real /bin/systemctl
+rm -r /run/systemd/system
 grep -q '^GS_REGION=eu-west' /etc/globalstate/globalstate.env || fail "the upgrade changed the settings"
 start
 [[ $(ask /state/player/ada) == *'"name":"Ada"'* ]] || fail "the upgrade lost data"
@@ -152,7 +169,7 @@ dpkg-deb -x "$made" "$home/files"
 "$home/files/usr/bin/globalstate" --version >/dev/null || fail "the packaged program does not start"
 for file in lib/systemd/system/globalstate.service etc/globalstate/globalstate.env usr/share/man/man1/globalstate.1.gz \
     usr/share/bash-completion/completions/globalstate \
-    usr/share/doc/globalstate/{operations.md,alerts.yml,prometheus.yml,globalstate.json}; do
+    usr/share/doc/globalstate/{operations.md,changelog.gz,alerts.yml,prometheus.yml,globalstate.json}; do
     [[ -s $home/files/$file ]] || fail "the package lacks $file"
 done
 rm -r "$home/files"

@@ -17,7 +17,7 @@ class Kind(NamedTuple):
 # their lines; with -O1 ASan compiles in half the time, and sees reads that -O2 moves away.
 SANITIZED = ["-Db_lundef=false", "-Dwerror=false"]
 KINDS = {
-    "plain": Kind([], 3),
+    "plain": Kind(["-Dwerror=true"], 3),
     "asan": Kind(["-Db_sanitize=address,undefined", "-Dc_args=-O1 -g1", *SANITIZED], 6),
     "tsan": Kind(["-Db_sanitize=thread", "-Dc_args=-g1", *SANITIZED], 8),
 }
