@@ -30,10 +30,12 @@ static int compare_names(const void *a, const void *b) {
     return gs_slice_compare(((const struct gs_shown_name *)a)->name, ((const struct gs_shown_name *)b)->name);
 }
 
-/* The fields of the root, and those that have an alias under that, too, unless another field has the name. */
-static int list_root(const struct gs_dot_map *root, const struct gs_schema *schema, struct gs_arena *arena,
+/* The fields of the root, renamed ones under all their names. */
+static int list_root(const struct gs_aggregate *aggregate, const struct gs_schema *schema, struct gs_arena *arena,
                      struct collection *collection) {
-    size_t room = gs_ordered_count(&root->fields) + GS_SCHEMA_FIELDS_MAX;
+    const struct gs_dot_map *root = &aggregate->root;
+    uint32_t renames = schema ? schema->rename_count : 0;
+    size_t room = gs_ordered_count(&root->fields) + (size_t)renames * GS_SCHEMA_NAMES_MAX + 1;
     struct gs_shown_name *names = gs_arena_alloc(arena, room * sizeof(*names));
     uint32_t count = 0;
     if (!names) {
@@ -42,11 +44,14 @@ static int list_root(const struct gs_dot_map *root, const struct gs_schema *sche
     for (const struct gs_field *f = NULL; (f = gs_root_next_shown(root, f));) {
         names[count++] = (struct gs_shown_name){.name = gs_field_name(f), .field = f};
     }
-    for (uint32_t i = 0; schema && schema->has_aliases && i < schema->count; i++) {
-        const struct gs_schema_field *field = &schema->fields[i];
-        const struct gs_field *stored = field->alias.length > 0 ? gs_dot_map_shown(root, field->path.names[0]) : NULL;
-        if (stored && !gs_dot_map_shown(root, field->alias)) {
-            names[count++] = (struct gs_shown_name){.name = field->alias, .field = stored};
+    for (uint32_t i = 0; i < renames; i++) {
+        const struct gs_rename *rename = &schema->renames[i];
+        for (uint32_t j = 0; j < rename->count; j++) {
+            struct gs_slice name = rename->names[j];
+            const struct gs_field *stored = gs_dot_map_shown(root, gs_rename_resolve(rename, aggregate, name));
+            if (stored && !gs_dot_map_shown(root, name)) {
+                names[count++] = (struct gs_shown_name){.name = name, .field = stored};
+            }
         }
     }
     if (count > 0) {
@@ -78,9 +83,9 @@ static int read_array(const struct gs_field *field, struct gs_arena *arena, stru
 static int open_collection(const struct gs_aggregate *aggregate, const struct gs_schema *schema,
                            const struct gs_path *path, struct gs_arena *arena, struct collection *collection) {
     struct gs_path stored = *path;
-    int error = gs_schema_store_path(schema, arena, &stored);
+    int error = gs_schema_resolve_path(schema, aggregate, arena, &stored);
     if (error != 0 || path->depth == 0) {
-        return error != 0 ? error : list_root(&aggregate->root, schema, arena, collection);
+        return error != 0 ? error : list_root(aggregate, schema, arena, collection);
     }
     const struct gs_field *field = gs_expiry_is_at(&stored) ? NULL : gs_dot_map_shown_at(&aggregate->root, &stored);
     if (!field) {

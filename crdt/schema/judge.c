@@ -111,13 +111,27 @@ static bool is_of_kind(struct gs_slice value, enum gs_schema_value wanted) {
     }
 }
 
+/* An mvregister shows an array of its values, and an empty max or min shows null. */
+static bool shows_kind(int type, struct gs_slice shown, enum gs_schema_value wanted) {
+    if (type != GS_TYPE_MVREGISTER) {
+        return is_of_kind(shown, wanted) || ((type == GS_TYPE_MAX || type == GS_TYPE_MIN) && !gs_is_number(shown));
+    }
+    struct gs_reader reader;
+    gs_reader_init(&reader, shown.bytes, shown.length);
+    bool all = true;
+    for (uint32_t left = gs_read_array(&reader, UINT32_MAX); left > 0 && all; left--) {
+        all = is_of_kind(gs_skip_value(&reader), wanted);
+    }
+    return all;
+}
+
 static int judge_limits(const struct item *item, const struct sides *sides, struct gs_violations *violations) {
     const struct gs_schema_field *rule = item->rule;
     char found[SHOWN_MAX + 4];
     char limit[SHOWN_MAX + 4];
     int error = 0;
-    if (rule->type != GS_TYPE_REGISTER && !gs_is_number(sides->after)) {
-        return 0; /* null: the field is there, and empty */
+    if (sides->type_after != GS_TYPE_REGISTER && !gs_is_number(sides->after)) {
+        return 0; /* an empty max or min, or a collection from before the schema, which no change makes worse */
     }
     if ((rule->min.length > 0 || rule->max.length > 0) && !gs_is_number(sides->after)) {
         show(sides->after, found);
@@ -248,13 +262,12 @@ static int judge_sides(const struct judging *judging, const struct item *item, c
     if (error != 0 || sides->type_after == 0) {
         return error;
     }
-    if (sides->type_after != (int)rule->type) { /* data keeps the type that it has */
-        return sides->type_after == sides->type_before && judging->preview
-                   ? 0
-                   : violate(violations, "type", &item->path, "is a %s; wanted: %s", gs_type_name(sides->type_after),
-                             gs_type_name((int)rule->type));
+    /* A field from before the schema keeps its type. The rules on its value apply all the same. */
+    if (sides->type_after != (int)rule->type && sides->type_after != sides->type_before) {
+        return violate(violations, "type", &item->path, "is a %s; wanted: %s", gs_type_name(sides->type_after),
+                       gs_type_name((int)rule->type));
     }
-    if (!is_of_kind(sides->after, rule->value) && !gs_value_same(sides->before, sides->after)) {
+    if (!shows_kind(sides->type_after, sides->after, rule->value) && !gs_value_same(sides->before, sides->after)) {
         static const char *const kinds[] = {"", "a string", "an integer", "a number", "true or false"};
         char shown[SHOWN_MAX + 4];
         show(sides->after, shown);
@@ -273,6 +286,16 @@ static bool looks_at_value(const struct gs_schema_field *rule) {
     return rule->value != GS_SCHEMA_ANY || rule->required || rule->immutable || rule->max_length > 0 ||
            rule->max_size > 0 || rule->min.length > 0 || rule->max.length > 0 || rule->transitions.length > 0 ||
            rule->gain_seconds > 0;
+}
+
+static int use_declared_name(const struct gs_schema_field *rule, struct gs_arena *arena, struct gs_path *path) {
+    struct gs_slice *names = gs_arena_copy(arena, path->names, path->depth * sizeof(*names));
+    if (!names) {
+        return GS_ENOMEM;
+    }
+    names[0] = rule->declared;
+    path->names = names;
+    return 0;
 }
 
 static int judge_item(struct judging *judging, const struct item *item) {
@@ -297,8 +320,8 @@ static int judge_item(struct judging *judging, const struct item *item) {
     }
     uint32_t first = judging->violations->count;
     error = error != 0 ? error : judge_sides(judging, item, &sides);
-    for (uint32_t i = first; item->rule->alias.length > 0 && i < judging->violations->count; i++) {
-        judging->violations->items[i].path = (struct gs_path){.depth = 1, .names = &item->rule->alias};
+    for (uint32_t i = first; item->rule->rename && i < judging->violations->count && error == 0; i++) {
+        error = use_declared_name(item->rule, judging->violations->arena, &judging->violations->items[i].path);
     }
     gs_buffer_close(&before);
     gs_buffer_close(&after);
@@ -334,12 +357,14 @@ static int add_below(void *context, const struct gs_path *path, int type) {
     return add_along(context, path, path->depth);
 }
 
-/* A name of the path and one of the schema's. */
-static bool begins(const struct gs_path *pattern, const struct gs_path *path) {
+/* True if the rule is about a field below the path. */
+static bool begins(const struct gs_schema_field *rule, const struct gs_path *path) {
+    const struct gs_path *pattern = &rule->path;
     bool same = pattern->depth > path->depth;
     for (uint32_t i = 0; same && i < path->depth; i++) {
         struct gs_slice name = pattern->names[i];
-        same = (name.length == 1 && name.bytes[0] == '*') || gs_slice_compare(name, path->names[i]) == 0;
+        same = i == 0 && rule->rename ? gs_rename_has(rule->rename, path->names[0])
+                                      : gs_slice_is(name, "*") || gs_slice_compare(name, path->names[i]) == 0;
     }
     return same;
 }
@@ -349,7 +374,7 @@ static bool begins(const struct gs_path *pattern, const struct gs_path *path) {
 static bool is_known(const struct gs_schema *schema, const struct gs_path *path) {
     bool known = gs_schema_find(schema, path) != NULL || gs_expiry_is_at(path);
     for (uint32_t i = 0; i < schema->count && !known; i++) {
-        known = begins(&schema->fields[i].path, path);
+        known = begins(&schema->fields[i], path);
     }
     struct gs_path above = *path;
     while (!known && above.depth > 1) {
@@ -357,7 +382,7 @@ static bool is_known(const struct gs_schema *schema, const struct gs_path *path)
         const struct gs_schema_field *rule = gs_schema_find(schema, &above);
         bool open = rule && rule->type == GS_TYPE_MAP;
         for (uint32_t i = 0; i < schema->count && open; i++) {
-            open = !begins(&schema->fields[i].path, &above);
+            open = !begins(&schema->fields[i], &above);
         }
         known = open;
     }
@@ -368,6 +393,55 @@ static int judge_known(const struct judging *judging, const struct gs_path *path
     return !judging->schema->closed || is_known(judging->schema, path)
                ? 0
                : violate(judging->violations, "closed", path, "is no field of this type");
+}
+
+/* True if the schema has no rule for the field itself, and one for a field in it that names it. */
+static bool has_rules_below(const struct gs_schema *schema, const struct gs_path *path) {
+    bool has = false;
+    for (uint32_t i = 0; i < schema->count && !has && path->depth > 0; i++) {
+        const struct gs_schema_field *rule = &schema->fields[i];
+        has = begins(rule, path) && !gs_slice_is(rule->path.names[path->depth - 1], "*");
+    }
+    return has && !gs_schema_find(schema, path);
+}
+
+/* Rules apply to the fields of maps. A collection or an array in the place of such a map would hold values that they
+ * never judge. `value` is that of a register. */
+static int judge_container(const struct judging *judging, const struct gs_path *path, int type, struct gs_slice value) {
+    bool holds_values = type == GS_TYPE_REGISTER ? gs_is_array(value) && count_elements(value) > 0
+                                                 : type != GS_TYPE_MAP && gs_type_find(type)->entries;
+    return holds_values
+               ? violate(judging->violations, "type", path,
+                         "is a %s; wanted: a map, as the schema has rules for fields in it", gs_type_name(type))
+               : 0;
+}
+
+/* A collection from before the schema keeps its type here, too. */
+static int judge_new_container(const struct judging *judging, const struct gs_change *change) {
+    int type = change->kind == GS_OP_CREATE ? (int)change->type : gs_type_of_kind((int)change->kind);
+    if (type == 0 || !has_rules_below(judging->schema, &change->path) ||
+        (type != GS_TYPE_REGISTER && gs_aggregate_field(judging->aggregate, &change->path, NULL) == type)) {
+        return 0;
+    }
+    const struct gs_violations *violations = judging->violations;
+    for (uint32_t i = 0; i < violations->count; i++) {
+        if (gs_path_compare(&violations->items[i].path, &change->path) == 0) {
+            return 0; /* an earlier change has reported it */
+        }
+    }
+    return judge_container(judging, &change->path, type, change->value);
+}
+
+static int judge_old_container(const struct judging *judging, const struct gs_path *path, int type) {
+    struct gs_buffer value = {0};
+    if (type == GS_TYPE_MAP || !has_rules_below(judging->schema, path)) {
+        return 0;
+    }
+    (void)gs_aggregate_field(judging->aggregate, path, type == GS_TYPE_REGISTER ? &value : NULL);
+    int error =
+        value.failed ? GS_ENOMEM : judge_container(judging, path, type, gs_slice_make(value.bytes, value.length));
+    gs_buffer_close(&value);
+    return error;
 }
 
 static int take_change(struct judging *judging, const struct gs_change *change) {
@@ -413,7 +487,10 @@ static int add_required(struct judging *judging) {
         for (uint32_t j = 0; j < rule->path.depth; j++) {
             one = one && !gs_slice_is(rule->path.names[j], "*");
         }
-        error = one ? add_item(judging, rule, &rule->path, rule->path.depth) : 0;
+        struct gs_path path = rule->path;
+        error =
+            one ? gs_schema_resolve_path(judging->schema, judging->aggregate, judging->violations->arena, &path) : 0;
+        error = one && error == 0 ? add_item(judging, rule, &path, path.depth) : error;
     }
     return error;
 }
@@ -441,6 +518,7 @@ int gs_schema_judge(const struct gs_schema *schema, const struct gs_aggregate *a
     }
     for (uint32_t i = 0; i < delta->count && error == 0; i++) {
         error = take_change(&judging, &delta->changes[i]);
+        error = error != 0 ? error : judge_new_container(&judging, &delta->changes[i]);
     }
     error = error != 0 ? error : judge_items(&judging);
     gs_preview_free(judging.preview);
@@ -449,9 +527,23 @@ int gs_schema_judge(const struct gs_schema *schema, const struct gs_aggregate *a
 
 static int take_field(void *context, const struct gs_path *path, int type) {
     struct judging *judging = context;
-    (void)type;
     int error = add_along(judging, path, path->depth);
+    error = error != 0 ? error : judge_old_container(judging, path, type);
     return error != 0 ? error : judge_known(judging, path);
+}
+
+/* A region that did not know of a rename yet can have made a second field under the new name. */
+static int judge_rename(const struct judging *judging, const struct gs_rename *rename) {
+    struct gs_slice first = gs_rename_resolve(rename, judging->aggregate, rename->names[0]);
+    for (uint32_t i = 1; i < rename->count; i++) {
+        struct gs_slice name = rename->names[i];
+        if (gs_slice_compare(name, first) != 0 && gs_aggregate_has_name(judging->aggregate, name)) {
+            return violate(judging->violations, "was", &(struct gs_path){.depth = 1, .names = &first},
+                           "and \"/%.*s\" are two fields: unset one of them", (int)name.length,
+                           (const char *)name.bytes);
+        }
+    }
+    return 0;
 }
 
 int gs_schema_judge_state(const struct gs_schema *schema, const struct gs_aggregate *aggregate,
@@ -462,6 +554,9 @@ int gs_schema_judge_state(const struct gs_schema *schema, const struct gs_aggreg
         return 0;
     }
     int error = add_required(&judging);
+    for (uint32_t i = 0; i < schema->rename_count && error == 0; i++) {
+        error = judge_rename(&judging, &schema->renames[i]);
+    }
     error = error != 0 ? error : gs_aggregate_visit_fields(aggregate, &root, take_field, &judging);
     return error != 0 ? error : judge_items(&judging);
 }

@@ -7,7 +7,6 @@
 #include <globalstate/schema.h>
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 struct reading {
@@ -172,7 +171,7 @@ static int read_was(const struct reading *reading, struct gs_slice value) {
     if (!fits) {
         return refuse(reading, GS_EINVAL, "was", "must be the path of another field of the root, like \"/oldname\"");
     }
-    into->alias = into->path.names[0];
+    into->was = old.names[0];
     into->path = old;
     return 0;
 }
@@ -279,6 +278,7 @@ static int read_field(const struct reading *reading) {
                    ? error
                    : refuse(reading, GS_EPATH, "", "the name must be the path of a field, like \"/gold\"");
     }
+    into->declared = into->path.names[0];
     struct gs_slice type = {0};
     if (gs_value_kind(reading->field) != GS_KIND_MAP) {
         return refuse(reading, GS_EINVAL, "", "must be an object, like {\"type\":\"counter\"}");
@@ -298,36 +298,18 @@ static int read_field(const struct reading *reading) {
     return error != 0 ? error : check_field(reading);
 }
 
-static bool is_any(struct gs_slice name) {
-    return name.length == 1 && name.bytes[0] == '*';
-}
-
-/* By name, "*" behind all others: the first that fits decides. */
-static int order(const void *a, const void *b) {
-    const struct gs_path *x = &((const struct gs_schema_field *)a)->path;
-    const struct gs_path *y = &((const struct gs_schema_field *)b)->path;
-    for (uint32_t i = 0; i < x->depth && i < y->depth; i++) {
-        int any = (int)is_any(x->names[i]) - (int)is_any(y->names[i]);
-        int compared = any != 0 ? any : gs_slice_compare(x->names[i], y->names[i]);
-        if (compared != 0) {
-            return compared;
-        }
-    }
-    return x->depth < y->depth ? -1 : x->depth > y->depth;
-}
-
 /* No field is named twice, by its own name or another's old one. */
-static int check_names(const struct gs_schema_field *fields, uint32_t count, struct gs_schema *schema,
-                       struct gs_problem *problem) {
+static int check_names(const struct gs_schema_field *fields, uint32_t count, struct gs_problem *problem) {
     for (uint32_t i = 0; i < count; i++) {
-        schema->has_aliases = schema->has_aliases || fields[i].alias.length > 0;
-        for (uint32_t j = 0; j < count && fields[i].alias.length > 0; j++) {
+        for (uint32_t j = 0; j < count && fields[i].was.bytes; j++) {
             const struct gs_path *other = &fields[j].path;
             bool same = i != j && other->depth == 1 &&
-                        (gs_slice_compare(other->names[0], fields[i].path.names[0]) == 0 ||
-                         gs_slice_compare(other->names[0], fields[i].alias) == 0);
+                        (gs_slice_compare(other->names[0], fields[i].was) == 0 ||
+                         gs_slice_compare(other->names[0], fields[i].declared) == 0);
             if (same) {
-                return gs_problem_set(problem, GS_EINVAL, "/fields", "two fields have the name \"/%.*s\"",
+                return gs_problem_set(problem, GS_EINVAL, "/fields",
+                                      "two fields have the name \"/%.*s\": a name in \"was\" stays in use, so give the "
+                                      "other field a new one",
                                       (int)other->names[0].length, (const char *)other->names[0].bytes);
             }
         }
@@ -346,11 +328,13 @@ static int check_indexes(const struct gs_schema *schema, struct gs_problem *prob
                                 (unsigned)count, GS_SCHEMA_INDEXES_MAX);
 }
 
-/* Only maps have fields. */
+/* Only maps have fields. Stored schemas of version 0.2 may break that below the new name of a field, and must stay
+ * readable: the node refuses new ones when it admits them. */
 static int check_parents(const struct gs_schema *schema, struct gs_problem *problem) {
     for (uint32_t i = 0; i < schema->count; i++) {
         struct gs_path above = schema->fields[i].path;
-        while (--above.depth > 0) {
+        bool is_renamed = gs_slice_compare(schema->fields[i].declared, above.names[0]) != 0;
+        while (--above.depth > (is_renamed ? 1U : 0U)) {
             const struct gs_schema_field *parent = gs_schema_find(schema, &above);
             if (parent != NULL && parent->type != GS_TYPE_MAP) {
                 struct gs_buffer path = {0};
@@ -392,10 +376,12 @@ static int read_fields(struct gs_slice fields, struct gs_arena *arena, struct gs
         error = read_field(&reading);
     }
     if (error == 0) {
-        qsort(list, count, sizeof(*list), order);
-        error = check_names(list, count, schema, problem);
         schema->fields = list;
         schema->count = count;
+        error = check_names(list, count, problem);
+        if (error == 0 && gs_schema_inherit(schema, (struct gs_slice){0}, arena) != 0) {
+            error = gs_problem_set(problem, GS_ENOMEM, "", "%s", gs_error_message(GS_ENOMEM));
+        }
         error = error != 0 ? error : check_parents(schema, problem);
         error = error != 0 ? error : check_indexes(schema, problem);
     }

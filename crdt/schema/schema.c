@@ -7,17 +7,20 @@ static bool is_any(struct gs_slice name) {
     return name.length == 1 && name.bytes[0] == '*';
 }
 
-static bool fits(const struct gs_path *pattern, const struct gs_path *path) {
+static bool fits(const struct gs_schema_field *field, const struct gs_path *path) {
+    const struct gs_path *pattern = &field->path;
     bool same = pattern->depth == path->depth;
     for (uint32_t i = 0; same && i < path->depth; i++) {
-        same = is_any(pattern->names[i]) || gs_slice_compare(pattern->names[i], path->names[i]) == 0;
+        same = i == 0 && field->rename
+                   ? gs_rename_has(field->rename, path->names[0])
+                   : is_any(pattern->names[i]) || gs_slice_compare(pattern->names[i], path->names[i]) == 0;
     }
     return same;
 }
 
 const struct gs_schema_field *gs_schema_find(const struct gs_schema *schema, const struct gs_path *path) {
     for (uint32_t i = 0; schema && i < schema->count && !gs_expiry_is_at(path); i++) {
-        if (fits(&schema->fields[i].path, path)) {
+        if (fits(&schema->fields[i], path)) {
             return &schema->fields[i];
         }
     }

@@ -68,7 +68,8 @@
     X(GS_EVOLATILE, -60, "volatile_type", "aggregates of this type are volatile: they live in memory alone")       \
     X(GS_EHOME, -61, "home_unreachable", "the region that decides about the aggregate cannot be reached")          \
     X(GS_ENOTINDEXED, -70, "not_indexed", "aggregates are found by fields that have an index")                     \
-    X(GS_EINDEXING, -71, "index_not_ready", "the index is being built")
+    X(GS_EINDEXING, -71, "index_not_ready", "the index is being built")                                            \
+    X(GS_ERENAME, -72, "rename_conflict", "the schema would separate a stored value from its name")
 
 enum gs_error {
     GS_OK = 0,

@@ -17,14 +17,26 @@ enum {
     GS_SCHEMA_FIELDS_MAX = 256,
     GS_SCHEMA_BYTES_MAX = 65536, /* of the document */
     GS_SCHEMA_GAIN_SECONDS_MAX = 86400,
-    GS_SCHEMA_INDEXES_MAX = 16 /* fields by which aggregates can be found */
+    GS_SCHEMA_INDEXES_MAX = 16, /* fields by which aggregates can be found */
+    GS_SCHEMA_NAMES_MAX = 8     /* of one renamed field */
 };
 
 /* What a register or an extremum may hold. */
 enum gs_schema_value { GS_SCHEMA_ANY, GS_SCHEMA_STRING, GS_SCHEMA_INTEGER, GS_SCHEMA_NUMBER, GS_SCHEMA_BOOLEAN };
 
+/* A renamed field of the root. Clients may use each of its names, documents show all of them, and there is one field.
+ */
+struct gs_rename {
+    uint32_t count;                             /* 2 or more */
+    struct gs_slice names[GS_SCHEMA_NAMES_MAX]; /* the schema's own name first */
+    struct gs_slice stored;                     /* the one of them under which the field is created: the oldest */
+};
+
 struct gs_schema_field {
-    struct gs_path path; /* a name of "*" stands for any name */
+    struct gs_path path;            /* under the stored name; a name of "*" stands for any name */
+    struct gs_slice declared;       /* the first name of the path as the document has it */
+    struct gs_slice was;            /* the name in its member "was"; bytes NULL: there is none */
+    const struct gs_rename *rename; /* of the first name of the path, or NULL */
     enum gs_type type;
     int64_t bound;   /* bounded_counter: the least value */
     int64_t initial; /* bounded_counter: the value to begin with, >= bound */
@@ -40,20 +52,21 @@ struct gs_schema_field {
     struct gs_slice min;         /* a number, or empty */
     struct gs_slice max;         /* a number, or empty */
     struct gs_slice transitions; /* a map of texts to arrays of texts, or empty; "": the field is not there */
-    struct gs_slice alias; /* another name for a field of the root, which is stored under the last one of `path` */
-    int64_t gain_by;       /* counters: at most so much more … */
-    uint32_t gain_seconds; /* … within so many seconds; 0: any */
-    bool index;            /* aggregates are to be found by it; it is for who keeps them to do so */
+    int64_t gain_by;             /* counters: at most so much more … */
+    uint32_t gain_seconds;       /* … within so many seconds; 0: any */
+    bool index;                  /* aggregates are to be found by it; it is for who keeps them to do so */
 };
 
 struct gs_schema {
     uint32_t count;
     const struct gs_schema_field *fields; /* borrowed; the first that fits a path decides */
     bool closed;                          /* other fields may not be made */
-    bool has_aliases;                     /* some field has one */
+    bool inherits_names;                  /* some field is stored under a name that the document does not give it */
+    uint32_t rename_count;
+    const struct gs_rename *renames; /* borrowed */
 };
 
-/* What the schema (which may be NULL) says of `path`, or NULL. */
+/* What the schema (which may be NULL) says of `path`, under any of its names, or NULL. */
 const struct gs_schema_field *gs_schema_find(const struct gs_schema *schema, const struct gs_path *path);
 
 /* True if every aggregate of the type begins with the field, whoever makes it: it has an `initial` value and a name. */
@@ -68,16 +81,43 @@ bool gs_schema_may_index(const struct gs_schema_field *field);
 int gs_schema_read(struct gs_slice document, struct gs_arena *arena, struct gs_schema *ret_schema,
                    struct gs_problem *problem);
 
-/* Aliases ("was"): clients may use either name, documents show both, and there is one field. What clients send, as it
- * is stored; `schema` may be NULL. All copies are in `arena`. 0 or GS_ENOMEM. */
-int gs_schema_store_path(const struct gs_schema *schema, struct gs_arena *arena, struct gs_path *path);
-int gs_schema_store_ops(const struct gs_schema *schema, struct gs_arena *arena, const struct gs_op **ops,
-                        uint32_t count);
-/* The same of a document, whose writer has read `seen`: of a field that it has under both names, the one that was
- * changed counts. GS_EINVAL if both were, to different values. */
+/* The links of a schema (which may be NULL): a canonical map in `arena`, from each name of a renamed field to the
+ * stored name; empty if there is no such field. 0 or GS_ENOMEM. */
+int gs_schema_links(const struct gs_schema *schema, struct gs_arena *arena, struct gs_slice *ret_links);
+/* Lets a schema that was read continue the links of earlier ones, which it borrows: a field whose `was`, or else whose
+ * own name, has a link keeps the stored name and the names in between, except those that the document gives to another
+ * field. 0 or GS_ENOMEM. */
+int gs_schema_inherit(struct gs_schema *schema, struct gs_slice links, struct gs_arena *arena);
+/* GS_ERENAME if replacing `before` (which may be NULL) by `after` would take a value of the aggregate away from a name,
+ * or make one field of two that hold values. `aggregate` NULL: one that has each renamed field under its stored name.
+ */
+int gs_schema_check_renames(const struct gs_schema *before, const struct gs_schema *after,
+                            const struct gs_aggregate *aggregate, struct gs_problem *problem);
+
+/* The renamed field that has this name, or NULL; `schema` may be NULL. */
+const struct gs_rename *gs_schema_rename(const struct gs_schema *schema, struct gs_slice name);
+bool gs_rename_has(const struct gs_rename *rename, struct gs_slice name);
+/* True if the root of the aggregate stores a field under exactly this name. */
+bool gs_aggregate_has_name(const struct gs_aggregate *aggregate, struct gs_slice name);
+/* The name under which the aggregate stores what clients call `name`: `name` itself if it has a field, else the first
+ * of the other names that has one, else (also for a NULL aggregate) the stored name. So a value that was written under
+ * a new name before the schema arrived stays reachable. */
+struct gs_slice gs_rename_resolve(const struct gs_rename *rename, const struct gs_aggregate *aggregate,
+                                  struct gs_slice name);
+
+/* Translates what clients send by gs_rename_resolve; `schema` and `aggregate` may be NULL. All copies are in `arena`.
+ * 0 or GS_ENOMEM. */
+int gs_schema_resolve_path(const struct gs_schema *schema, const struct gs_aggregate *aggregate, struct gs_arena *arena,
+                           struct gs_path *path);
+int gs_schema_store_ops(const struct gs_schema *schema, const struct gs_aggregate *aggregate, struct gs_arena *arena,
+                        const struct gs_op **ops, uint32_t count);
+/* The same of a document, whose writer has read `seen`: of a field that it has under several names, the one that was
+ * changed counts. GS_EINVAL if two were, to different values. */
 int gs_schema_store_document(const struct gs_schema *schema, const struct gs_aggregate *seen, struct gs_arena *arena,
                              struct gs_slice *document, struct gs_problem *problem);
-/* gs_aggregate_write_json, with the fields that have an alias under both names. */
+/* Appends a canonical map with its renamed fields under all their names. 0 or GS_ENOMEM. */
+int gs_schema_add_names(const struct gs_schema *schema, struct gs_slice map, struct gs_buffer *out);
+/* gs_aggregate_write_json, with renamed fields under all their names. */
 int gs_schema_write_json(const struct gs_schema *schema, const struct gs_aggregate *aggregate, struct gs_buffer *out);
 
 /* What breaks a schema. */

@@ -70,11 +70,6 @@ static const struct gs_schema_field *find(const struct gs_schema *schema, struct
     if (gs_path_parse(gs_slice_make(pointer->bytes, pointer->length - 1), &arena, &path) == 0) {
         found = gs_schema_find(schema, &path);
     }
-    for (uint32_t i = 0; found == NULL && i < schema->count; i++) {
-        const struct gs_slice alias = schema->fields[i].alias;
-        found = alias.length > 0 && path.depth == 1 && gs_slice_compare(alias, path.names[0]) == 0 ? &schema->fields[i]
-                                                                                                   : NULL;
-    }
     struct gs_buffer other = {0};
     uint32_t alike = 0;
     for (uint32_t i = 0; may_differ && found == NULL && i < schema->count; i++) {
@@ -238,7 +233,7 @@ static bool read_stored(const struct gs_import_field *field, const struct gs_sch
                         struct gs_path *ret_path) {
     return field->left_out == NULL && field->pointer.length > 0 &&
            gs_path_parse(gs_slice_make(field->pointer.bytes, field->pointer.length - 1), arena, ret_path) == 0 &&
-           gs_schema_store_path(schema, arena, ret_path) == 0;
+           gs_schema_resolve_path(schema, NULL, arena, ret_path) == 0;
 }
 
 /* A field that was renamed is shown, and so exported, under both of its names. */
@@ -248,7 +243,7 @@ static uint32_t find_twin(const struct gs_import_fields *fields, uint32_t number
     struct gs_path other;
     uint32_t twin = 0;
     bool may_have =
-        schema != NULL && schema->has_aliases && read_stored(&fields->fields[number], schema, &arena, &path);
+        schema != NULL && schema->rename_count > 0 && read_stored(&fields->fields[number], schema, &arena, &path);
     for (uint32_t i = 0; may_have && twin == 0 && i < number; i++) {
         bool same = read_stored(&fields->fields[i], schema, &arena, &other) && other.depth == path.depth;
         for (uint32_t k = 0; same && k < path.depth; k++) {

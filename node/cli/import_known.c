@@ -35,6 +35,7 @@ static int read_schema(struct gs_import_known *known, struct gs_http_client *cli
     if (error == 0 && status == 200) {
         struct gs_slice document = gs_slice_make(known->document.bytes, known->document.length);
         error = gs_schema_read(document, &known->arena, &known->schema, problem);
+        error = error != 0 ? error : gs_schema_inherit(&known->schema, gs_map_get(document, "storedAs"), &known->arena);
         known->has_schema = error == 0;
         known->is_volatile = gs_slice_is(gs_map_text(gs_map_get(document, "lifetime"), "kind"), "volatile");
     }

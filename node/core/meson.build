@@ -72,6 +72,7 @@ core_lib = static_library(
     'rules/contradictions.c',
     'rules/gains.c',
     'rules/parted.c',
+    'rules/renames.c',
     'rules/rules.c',
     'show/acknowledged.c',
     'show/origins.c',

@@ -91,7 +91,7 @@ static void take_types(struct gs_verdicts *verdicts, struct gs_slice page) {
         struct type *type = &verdicts->types[verdicts->type_count];
         type->name = gs_map_text(item, "aggregateId");
         (void)gs_time_parse(gs_map_text(item, "updatedAt"), &type->since_ms);
-        if (gs_rules_read(gs_rules_entry(item, "schema"), &verdicts->arena, &type->rules, &problem) == 0) {
+        if (gs_rules_read_stored(item, &verdicts->arena, &type->rules, &problem) == 0) {
             verdicts->type_count++;
         }
     }

@@ -377,6 +377,15 @@ class Everything(unittest.TestCase):
         self.assertEqual(self.call("PUT", "/schema/gs.schema", schema).status, 400)
         self.assertEqual(self.call("DELETE", path).status, 204)
 
+    def test_5_renames(self):
+        path = "/schema/purse"
+        self.assertEqual(self.call("PUT", "/state/purse/a", {"gold": 1}).status, 201)
+        for fields in ({"/coins": {"type": "register", "was": "/gold"}}, {"/coins": {"type": "register"}}):
+            self.assertEqual(self.call("PUT", path, {"fields": fields}).status, 200)
+        self.assertEqual(self.call("GET", path).json["storedAs"], {"coins": "gold"})
+        self.assertEqual(self.call("PUT", path, {}).json["code"], "rename_conflict")
+        self.assertEqual(self.call("PUT", path + "?force=true", {}).status, 200)
+
     def test_5_rules_check(self):
         self.call("PATCH", "/state/elf/ada", {"ops": [{"op": "increment", "path": "/xp", "by": 5}]})
         schema = {"fields": {"/xp": {"type": "counter", "max": 4}}}

@@ -236,6 +236,53 @@ static void a_field_may_have_two_names(void **state) {
     assert_string_equal(found, "max /coins");
 }
 
+static void use_schema(struct game *game, const char *json) {
+    struct gs_problem problem = {0};
+    assert_int_equal(gs_schema_read(value_of(&game->arena, json), &game->arena, &game->schema, &problem), 0);
+}
+
+static void rules_on_values_apply_to_a_field_of_another_type(void **state) {
+    struct game *game = *state;
+    use_schema(game, "{'fields':{'/hp':{'type':'counter','max':100},'/items':{'type':'set','maxSize':2},"
+                     "'/level':{'type':'register','max':9}}}");
+    replica_write(&game->ada, 1,
+                  "[{'op':'set','path':'','value':{'hp':5,'items':[1]}},{'op':'increment','path':'/level','by':9}]",
+                  &game->arena);
+    assert_breaks(game, "[{'op':'set','path':'/hp','value':100}]", "");
+    assert_breaks(game, "[{'op':'set','path':'/hp','value':101}]", "max /hp");
+    assert_breaks(game, "[{'op':'set','path':'/hp','value':'full'}]", "max /hp");
+    assert_breaks(game, "[{'op':'set','path':'/items','value':[1,2,3]}]", "maxSize /items");
+    assert_breaks(game, "[{'op':'increment','path':'/level','by':1}]", "max /level");
+}
+
+static void a_collection_cannot_take_the_place_of_a_map_with_rules(void **state) {
+    struct game *game = *state;
+    struct gs_violations violations = {.arena = &game->arena};
+    char found[400];
+    use_schema(game, "{'fields':{'/stats/*':{'type':'counter','max':9},'/*/x':{'type':'counter'}}}");
+    assert_breaks(game,
+                  "[{'op':'score','path':'/stats','member':'a','to':99},"
+                  "{'op':'score','path':'/stats','member':'b','to':99}]",
+                  "type /stats");
+    assert_breaks(game, "[{'op':'set','path':'/stats','value':[99]}]", "type /stats");
+    assert_breaks(game, "[{'op':'set','path':'/stats','value':null},{'op':'add','path':'/other','value':1}]", "");
+    assert_breaks(game, "[{'op':'set','path':'/stats','value':[99]}]", "type /stats");
+    replica_write(&game->ada, 1, "[{'op':'unset','path':'/stats'},{'op':'add','path':'/stats','value':1}]",
+                  &game->arena);
+    assert_breaks(game, "[{'op':'add','path':'/stats','value':2}]", "");
+    assert_int_equal(gs_schema_judge_state(&game->schema, game->ada.state, &violations), 0);
+    join_text(&violations, found, sizeof(found));
+    assert_string_equal(found, "type /stats");
+}
+
+static void the_kind_of_value_is_judged_by_what_a_field_holds(void **state) {
+    struct game *game = *state;
+    use_schema(game,
+               "{'fields':{'/mood':{'type':'mvregister','value':'string'},'/best':{'type':'max','value':'integer'}}}");
+    assert_breaks(game, "[{'op':'set','path':'/mood','value':'calm'},{'op':'create','path':'/best','type':'max'}]", "");
+    assert_breaks(game, "[{'op':'set','path':'/mood','value':3}]", "value /mood");
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(changes_are_judged_by_what_they_leave, open_game, close_game),
@@ -244,6 +291,9 @@ int main(void) {
         cmocka_unit_test_setup_teardown(a_field_may_have_two_names, open_game, close_game),
         cmocka_unit_test_setup_teardown(documents_that_contradict_themselves_are_refused, open_game, close_game),
         cmocka_unit_test_setup_teardown(bounded_counters_begin_once, open_game, close_game),
+        cmocka_unit_test_setup_teardown(rules_on_values_apply_to_a_field_of_another_type, open_game, close_game),
+        cmocka_unit_test_setup_teardown(a_collection_cannot_take_the_place_of_a_map_with_rules, open_game, close_game),
+        cmocka_unit_test_setup_teardown(the_kind_of_value_is_judged_by_what_a_field_holds, open_game, close_game),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

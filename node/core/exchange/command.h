@@ -272,7 +272,11 @@ struct gs_command {
     struct {
         struct gs_slice document; /* canonical, and known to be a schema */
         uint32_t show;            /* at most so many of them */
+        bool force;               /* values may lose their names: there is no GS_ERENAME */
+        bool is_last;             /* no page follows, so aggregates behind this one are not scanned */
         uint32_t looked, found;   /* set by the core */
+        uint64_t version;         /* … of the current schema's aggregate */
+        struct gs_slice links;    /* … to be stored with the document (node/core/rules/renames.h). In the arena */
         struct gs_slice last;     /* the last id that was looked at; empty: these were all. In the arena */
     } against;
 

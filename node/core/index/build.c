@@ -43,13 +43,37 @@ static int copy_path(struct gs_arena *arena, const struct gs_path *path, struct 
     return names != NULL ? 0 : GS_ENOMEM;
 }
 
+static int add_field(struct gs_index_version *version, const struct gs_schema_field *field) {
+    struct gs_rename *rename = &version->renames[version->fields.count];
+    struct gs_path *path = &version->paths[version->fields.count++];
+    struct gs_path names = {0};
+    int error = copy_path(&version->arena, &field->path, path);
+    if (error == 0 && field->rename != NULL) {
+        error = copy_path(&version->arena,
+                          &(struct gs_path){.depth = field->rename->count, .names = field->rename->names}, &names);
+    }
+    if (error == 0 && field->rename != NULL) {
+        *rename = (struct gs_rename){.count = names.depth, .stored = path->names[0]};
+        memcpy(rename->names, names.names, names.depth * sizeof *names.names);
+    }
+    return error;
+}
+
+static bool has_same_names(const struct gs_rename *copy, const struct gs_rename *rename) {
+    bool same = copy->count == (rename != NULL ? rename->count : 0);
+    for (uint32_t i = 0; same && i < copy->count; i++) {
+        same = gs_slice_compare(copy->names[i], rename->names[i]) == 0;
+    }
+    return same;
+}
+
 /* What the rules want; NULL: no memory. */
 static struct gs_index_version *make_version(const struct gs_rules *rules) {
     struct gs_index_version *version = calloc(1, sizeof *version);
     int error = version != NULL ? 0 : GS_ENOMEM;
     for (uint32_t i = 0; i < rules->schema.count && error == 0; i++) {
         if (rules->schema.fields[i].index) {
-            error = copy_path(&version->arena, &rules->schema.fields[i].path, &version->paths[version->fields.count++]);
+            error = add_field(version, &rules->schema.fields[i]);
         }
     }
     if (error != 0 && version != NULL) {
@@ -71,6 +95,7 @@ static bool is_as(const struct gs_index_version *version, const struct gs_rules 
         const struct gs_schema_field *field = &rules->schema.fields[i];
         if (field->index) {
             same = count < version->fields.count && gs_index_is_path(&version->paths[count], &field->path);
+            same = same && has_same_names(&version->renames[count], field->rename);
             count++;
         }
     }

@@ -56,15 +56,29 @@ static int sort_values(const void *a, const void *b) {
     return x->place != y->place ? (x->place < y->place ? -1 : 1) : gs_slice_compare(x->key, y->key);
 }
 
+/* Appends what the document shows under the schema's name of an indexed field. */
+static void read_field(const struct gs_index_version *version, uint32_t field, const struct gs_aggregate *aggregate,
+                       struct gs_buffer *out) {
+    const struct gs_rename *rename = &version->renames[field];
+    struct gs_path path = version->paths[field];
+    struct gs_slice names[GS_PATH_DEPTH_MAX];
+    if (rename->count > 0) {
+        memcpy(names, path.names, path.depth * sizeof *names);
+        names[0] = gs_rename_resolve(rename, aggregate, rename->names[0]);
+        path.names = names;
+    }
+    (void)gs_aggregate_field(aggregate, &path, out);
+}
+
 /* What the document shows at each field: one value, or elements. */
-static int collect(struct gs_indexes *indexes, const struct gs_index_fields *fields,
+static int collect(struct gs_indexes *indexes, const struct gs_index_version *version,
                    const struct gs_aggregate *aggregate) {
     int error = 0;
     indexes->value_count = 0;
     indexes->keys.length = 0;
-    for (uint32_t i = 0; i < fields->count && error == 0; i++) {
+    for (uint32_t i = 0; i < version->fields.count && error == 0; i++) {
         indexes->value.length = 0;
-        (void)gs_aggregate_field(aggregate, &fields->paths[i], &indexes->value);
+        read_field(version, i, aggregate, &indexes->value);
         struct gs_slice value = gs_slice_make(indexes->value.bytes, indexes->value.length);
         error = add_value(indexes, i, is_single(value) ? value : (struct gs_slice){0});
         error = error != 0 ? error : add_elements(indexes, i);
@@ -83,7 +97,7 @@ static int collect(struct gs_indexes *indexes, const struct gs_index_fields *fie
 
 int gs_index_version_put(struct gs_indexes *indexes, struct gs_index_version *version, struct gs_slice id,
                          const struct gs_aggregate *aggregate, bool *ret_changed) {
-    int error = collect(indexes, &version->fields, aggregate);
+    int error = collect(indexes, version, aggregate);
     return error != 0 ? error : gs_index_put(&version->index, id, indexes->values, indexes->value_count, ret_changed);
 }
 

@@ -181,9 +181,11 @@ void gs_indexes_fail_all(struct gs_core *core, int error, struct gs_update *upda
 
 /* As the schema names it. */
 static void write_name(const struct gs_schema_field *field, struct gs_buffer *out) {
-    const struct gs_path alias = {.depth = 1, .names = &field->alias};
+    struct gs_slice names[GS_PATH_DEPTH_MAX];
     struct gs_buffer text = {0};
-    gs_path_write(field->alias.length > 0 ? &alias : &field->path, &text);
+    memcpy(names, field->path.names, field->path.depth * sizeof *names);
+    names[0] = field->declared;
+    gs_path_write(&(struct gs_path){.depth = field->path.depth, .names = names}, &text);
     gs_json_key(out, gs_slice_make(text.bytes, text.length));
     gs_buffer_close(&text);
 }

@@ -11,7 +11,8 @@ struct gs_index_version {
     struct gs_arena arena; /* of the paths */
     struct gs_index_fields fields;
     struct gs_path paths[GS_SCHEMA_INDEXES_MAX];
-    bool is_volatile; /* of what lives in memory alone */
+    struct gs_rename renames[GS_SCHEMA_INDEXES_MAX]; /* of the paths' first names; count 0: there is none */
+    bool is_volatile;                                /* of what lives in memory alone */
     struct gs_index index;
     struct gs_index_version *next; /* in gs_indexes.old */
 };

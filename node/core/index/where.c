@@ -52,17 +52,13 @@ static int find_field(const struct reading *reading, const char *parameter, stru
                                   : gs_problem_set(reading->problem, GS_EINVAL, parameter,
                                                    "must name a field by a JSON Pointer, like /price");
     }
-    error = gs_schema_store_path(asked->schema, reading->arena, &path);
-    const struct gs_schema_field *field = error == 0 ? gs_schema_find(asked->schema, &path) : NULL;
-    if (error != 0) {
-        return gs_problem_set(reading->problem, error, NULL, "%s", gs_error_message(error));
-    }
+    const struct gs_schema_field *field = gs_schema_find(asked->schema, &path);
     if (field == NULL || !field->index) {
         return refuse_name(reading, GS_ENOTINDEXED, pointer,
                            "has no index: let the schema of the type say \"index\":true of it");
     }
     for (uint32_t i = 0; asked->fields != NULL && i < asked->fields->count; i++) {
-        if (gs_index_is_path(&asked->fields->paths[i], &path)) {
+        if (gs_index_is_path(&asked->fields->paths[i], &field->path)) {
             *ret_field = field;
             *ret_number = i;
             return 0;

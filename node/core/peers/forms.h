@@ -27,7 +27,8 @@ enum gs_form {
     GS_FORM_HOMES = 6,        /* messages 21 to 23, and types whose schemas give each aggregate one home */
     GS_FORM_FINGERPRINTS = 7, /* digests by the fingerprints of large aggregates: node/core/digest/whole.h */
     GS_FORM_SEASONS = 8,      /* of leaderboards: GS_OP_RESET, and all that is written behind one */
-    GS_FORM_NEWEST = GS_FORM_SEASONS
+    GS_FORM_RENAMES = 9,      /* schemas that inherit the names of renamed fields: node/core/rules/renames.h */
+    GS_FORM_NEWEST = GS_FORM_RENAMES
 };
 
 struct gs_core;

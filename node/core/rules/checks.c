@@ -55,7 +55,7 @@ static int keep(struct gs_buffer *value, struct gs_arena *arena, struct gs_slice
 
 static int field(const struct looking *looking, const struct gs_path *path, struct gs_buffer *out) {
     struct gs_path stored = *path;
-    if (gs_schema_store_path(looking->schema, looking->arena, &stored) != 0) {
+    if (gs_schema_resolve_path(looking->schema, looking->aggregate, looking->arena, &stored) != 0) {
         return GS_ENOMEM;
     }
     return looking->preview != NULL ? gs_preview_field(looking->preview, &stored, out)
@@ -151,8 +151,10 @@ static int add(struct gs_violations *violations, struct gs_slice text) {
 static int run(const struct gs_script_calls *calls, const struct gs_script *script, const struct gs_check_case *judged,
                struct gs_arena *arena, struct gs_violations *violations, struct gs_problem *problem) {
     struct looking before = {.aggregate = judged->aggregate, .schema = judged->schema, .arena = arena};
-    struct looking after = {
-        .preview = gs_preview_new(judged->aggregate, judged->delta), .schema = judged->schema, .arena = arena};
+    struct looking after = {.aggregate = judged->aggregate,
+                            .preview = gs_preview_new(judged->aggregate, judged->delta),
+                            .schema = judged->schema,
+                            .arena = arena};
     struct gs_script_source sources[2] = {{&before, find, list_names}, {&after, find, list_names}};
     struct telling telling = {.delta = judged->delta, .arena = arena};
     struct gs_script_verdict verdict = {0};

@@ -5,6 +5,7 @@
 #include "node/core/log/group.h"
 #include "node/core/replica.h"
 #include "node/core/rules/checks.h"
+#include "node/core/rules/renames.h"
 #include "node/core/rules/rules.h"
 #include "node/core/state/cells.h"
 
@@ -12,14 +13,15 @@
 
 #include <string.h>
 
-static int judge(struct gs_command *command, const struct gs_schema *schema, const struct gs_cell *cell) {
+static int judge(struct gs_command *command, const struct gs_schema *schema, struct gs_slice id,
+                 const struct gs_aggregate *aggregate) {
     struct gs_arena arena = {0};
     struct gs_violations violations = {.arena = &arena};
-    int error = gs_schema_judge_state(schema, cell->aggregate, &violations);
+    int error = gs_schema_judge_state(schema, aggregate, &violations);
     if (violations.count > 0 && command->against.found++ < command->against.show) {
         struct gs_buffer *out = &command->json;
         gs_json_object(out, NULL);
-        gs_json_slice(out, "aggregateId", gs_cell_id(cell));
+        gs_json_slice(out, "aggregateId", id);
         gs_json_array(out, "violations");
         gs_rules_write(&violations, out);
         gs_json_end_array(out);
@@ -44,37 +46,63 @@ static struct gs_slice make_key(struct gs_command *command) {
     return gs_slice_make(key, key != NULL ? type.length + 1 + after.length : 0);
 }
 
-static int look(struct gs_core *core, struct gs_command *command) {
+/* The id in the entry's name; empty if there is no entry, or it is of another type. */
+static struct gs_slice id_of(const struct gs_table_entry *entry, struct gs_slice type) {
+    bool fits = entry != NULL && entry->key.length > type.length && entry->key.bytes[type.length] == '/' &&
+                memcmp(entry->key.bytes, type.bytes, type.length) == 0;
+    return fits ? gs_slice_make(entry->key.bytes + type.length + 1, entry->key.length - type.length - 1)
+                : (struct gs_slice){0};
+}
+
+/* Reads the proposed schema, and checks what needs no aggregate. */
+static int admit(struct gs_core *core, struct gs_command *command, bool has_aggregates, struct gs_rules *rules) {
+    struct gs_slice type = command->list_type;
+    struct gs_arena *arena = &command->arena;
+    struct gs_problem *problem = &command->problem;
+    const struct gs_cell *current = gs_cell_find(core, gs_slice_make(GS_SCHEMA_TYPE, strlen(GS_SCHEMA_TYPE)), type);
+    command->against.version = current != NULL ? current->version : 0;
+    int error = gs_rules_read(command->against.document, arena, rules, problem);
+    error = error != 0 ? error : gs_volatile_admit(core, type, rules->volatile_ttl_ms, problem);
+    error = error != 0 ? error : gs_homes_admit(core, type, rules->at_home, problem);
+    error = error != 0 || rules->check.length == 0 ? error : gs_check_try(core, rules->check, problem);
+    error = error != 0 ? error : gs_renames_admit(core, type, has_aggregates, &rules->schema, arena, problem);
+    return error != 0 ? error : gs_schema_links(&rules->schema, arena, &command->against.links);
+}
+
+static int check_renames(const struct gs_core *core, struct gs_command *command, const struct gs_schema *schema,
+                         struct gs_slice id, const struct gs_aggregate *aggregate) {
+    return command->against.force
+               ? 0
+               : gs_renames_check(core, command->list_type, schema, id, aggregate, &command->problem);
+}
+
+static int look(struct gs_core *core, struct gs_command *command, struct gs_slice key) {
     struct gs_rules rules = {0};
-    struct gs_problem problem;
     struct gs_order_place place;
-    struct gs_slice key = make_key(command);
-    int error =
-        key.bytes == NULL ? GS_ENOMEM : gs_rules_read(command->against.document, &command->arena, &rules, &problem);
-    error = error != 0 ? error : gs_volatile_admit(core, command->list_type, rules.volatile_ttl_ms, &command->problem);
-    error = error != 0 ? error : gs_homes_admit(core, command->list_type, rules.at_home, &command->problem);
-    if (error != 0) {
-        return error;
-    }
-    if (rules.check.length > 0) {
-        error = gs_check_try(core, rules.check, &command->problem);
-        if (error != 0) {
-            return error;
-        }
-    }
-    const struct gs_cell *cell = (const struct gs_cell *)gs_order_after(&core->listed, key, &place);
-    const struct gs_cell *last = NULL;
-    while (error == 0 && cell != NULL && command->against.looked < command->list_limit &&
-           gs_slice_compare(gs_cell_type(cell), command->list_type) == 0) {
-        error = judge(command, &rules.schema, cell);
+    struct gs_slice type = command->list_type;
+    bool is_volatile = gs_volatile_ttl_ms(core, type) > 0;
+    const struct gs_order *listed = is_volatile ? &core->volatiles.listed : &core->listed;
+    const struct gs_table_entry *entry = gs_order_after(listed, key, &place);
+    struct gs_slice id = id_of(entry, type);
+    struct gs_slice last = {0};
+    int error = admit(core, command, id.length > 0 || command->list_after.length > 0, &rules);
+    while (error == 0 && id.length > 0 && command->against.looked < command->list_limit) {
+        const struct gs_aggregate *aggregate = is_volatile ? ((const struct gs_volatile_cell *)entry)->aggregate
+                                                           : ((const struct gs_cell *)entry)->aggregate;
+        error = check_renames(core, command, &rules.schema, id, aggregate);
+        error = error != 0 ? error : judge(command, &rules.schema, id, aggregate);
         command->against.looked++;
-        last = cell;
-        cell = (const struct gs_cell *)gs_order_next(&core->listed, &place);
+        last = id;
+        entry = gs_order_next(listed, &place);
+        id = id_of(entry, type);
     }
-    if (last != NULL && command->against.looked == command->list_limit) {
-        const void *id = gs_arena_copy(&command->arena, gs_cell_id(last).bytes, gs_cell_id(last).length);
-        command->against.last = gs_slice_make(id, gs_cell_id(last).length);
-        error = id == NULL ? GS_ENOMEM : error;
+    if (error == 0 && id.length > 0) {
+        const void *copy = gs_arena_copy(&command->arena, last.bytes, last.length);
+        command->against.last = gs_slice_make(copy, last.length);
+        error = copy == NULL ? GS_ENOMEM : 0;
+    }
+    if (error == 0 && id.length > 0 && command->against.is_last) {
+        error = check_renames(core, command, &rules.schema, id, NULL);
     }
     return error != 0 ? error : command->json.failed;
 }
@@ -86,6 +114,6 @@ int gs_contradictions_command(struct gs_core *core, struct gs_command *command, 
         (gs_cold_holds_page(core, command, key, command->list_limit, update, &lost) || lost != 0)) {
         return lost;
     }
-    command->error = look(core, command);
+    command->error = key.bytes != NULL ? look(core, command, key) : GS_ENOMEM;
     return gs_update_answer(update, command);
 }

@@ -73,7 +73,7 @@ static bool has_index(struct gs_slice field) {
 }
 
 bool gs_schema_adds(struct gs_slice name) {
-    return gs_slice_is(name, "indexes") || gs_slice_is(name, "homes");
+    return gs_slice_is(name, "indexes") || gs_slice_is(name, "homes") || gs_slice_is(name, "storedAs");
 }
 
 /* The document without what GET adds, each field with `index` if `names` has it or, without `names`, without. */
@@ -82,7 +82,8 @@ static void rewrite(struct gs_slice document, const struct gs_slice *names, stru
     struct gs_reader fields;
     uint32_t count = open_map(&reader, document);
     gs_write_map(out, count - (gs_map_get(document, "indexes").length > 0 ? 1 : 0) -
-                          (gs_map_get(document, "homes").length > 0 ? 1 : 0));
+                          (gs_map_get(document, "homes").length > 0 ? 1 : 0) -
+                          (gs_map_get(document, "storedAs").length > 0 ? 1 : 0));
     for (; count > 0; count--) {
         struct gs_slice name = gs_read_str(&reader, SIZE_MAX);
         struct gs_slice value = gs_read_value(&reader);

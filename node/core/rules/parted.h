@@ -13,8 +13,8 @@
 /* The document without `index`, and the array of the names; empty if there are none. Appends; a failure is the
  * buffers'. */
 void gs_schema_part(struct gs_slice document, struct gs_buffer *ret_plain, struct gs_buffer *ret_index);
-/* True for members that GET adds: how far its indexes and homes are. They are no part of a schema, and people send them
- * back as they got them. */
+/* True for members that GET adds: how far its indexes and homes are, and inherited names. They are no part of a schema,
+ * and people send them back as they got them. */
 bool gs_schema_adds(struct gs_slice name);
 /* Puts them together again. A name whose field is gone, or is of a type that has no index, counts for nothing. */
 void gs_schema_unite(struct gs_slice plain, struct gs_slice index, struct gs_buffer *out);

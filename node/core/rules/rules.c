@@ -212,6 +212,28 @@ static int copy_document(const struct gs_aggregate *aggregate, struct gs_arena *
     return copy != NULL ? 0 : GS_ENOMEM;
 }
 
+/* 0 or GS_ENOMEM. */
+static int inherit_names(const struct gs_aggregate *aggregate, struct page *page) {
+    const struct gs_slice name = gs_slice_make(GS_SCHEMA_LINKS, strlen(GS_SCHEMA_LINKS));
+    struct gs_buffer links = {0};
+    if (gs_aggregate_field(aggregate, &(struct gs_path){.depth = 1, .names = &name}, &links) == 0) {
+        return 0;
+    }
+    const void *copy = links.failed != 0 ? NULL : gs_arena_copy(&page->arena, links.bytes, links.length);
+    int error = copy != NULL ? gs_schema_inherit(&page->rules.schema, gs_slice_make(copy, links.length), &page->arena)
+                             : GS_ENOMEM;
+    gs_buffer_close(&links);
+    return error;
+}
+
+int gs_rules_read_stored(struct gs_slice state, struct gs_arena *arena, struct gs_rules *ret_rules,
+                         struct gs_problem *problem) {
+    int error = gs_rules_read(gs_rules_entry(state, "schema"), arena, ret_rules, problem);
+    return error != 0
+               ? error
+               : gs_schema_inherit(&ret_rules->schema, gs_map_get(gs_map_get(state, "state"), GS_SCHEMA_LINKS), arena);
+}
+
 int gs_rules_follow(struct gs_core *core, const struct gs_cell *cell) {
     if (!gs_slice_is(gs_cell_type(cell), GS_SCHEMA_TYPE)) {
         return 0;
@@ -219,7 +241,7 @@ int gs_rules_follow(struct gs_core *core, const struct gs_cell *cell) {
     struct page *old = (struct page *)gs_table_find(&core->rules.types, gs_cell_id(cell));
     core->indexes.look = true;
     if (old != NULL) {
-        core->names_changed = core->names_changed || old->rules.schema.has_aliases;
+        core->names_changed = core->names_changed || old->rules.schema.rename_count > 0;
         gs_table_remove(&core->rules.types, &old->entry);
         free_page(core, old);
     }
@@ -233,7 +255,8 @@ int gs_rules_follow(struct gs_core *core, const struct gs_cell *cell) {
     page->entry.key = gs_cell_id(cell);
     page->version = cell->version;
     page->readable = document.length > 0 && gs_rules_read(document, &page->arena, &page->rules, &problem) == 0;
-    core->names_changed = core->names_changed || (page->readable && page->rules.schema.has_aliases);
+    error = error == 0 && page->readable ? inherit_names(cell->aggregate, page) : error;
+    core->names_changed = core->names_changed || (page->readable && page->rules.schema.rename_count > 0);
     if (error == 0 && page->rules.check.length > 0) {
         /* It compiled when it was written. Where it does not now, writes are refused: gs_check_judge. */
         error = gs_check_compile(core, page->rules.check, &page->rules.script, &problem) == GS_ENOMEM ? GS_ENOMEM : 0;

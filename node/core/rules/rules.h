@@ -20,6 +20,8 @@ struct gs_write_result;
 
 /* Its aggregates have one register, "schema": an array whose one element is the document. */
 #define GS_SCHEMA_TYPE "gs.schema"
+/* They also have this map, if the schema renames fields: renames.h. */
+#define GS_SCHEMA_LINKS "names"
 enum { GS_PUBLIC_MAX_S = 86400 };
 /* Its aggregates are verdicts on events that broke rules once regions had merged (node/serve/verdicts.h): one register,
  * "violation", an array whose one element is the verdict. */
@@ -43,6 +45,10 @@ struct gs_rules {
  * member. */
 int gs_rules_read(struct gs_slice document, struct gs_arena *arena, struct gs_rules *ret_rules,
                   struct gs_problem *problem);
+
+/* The same for the `state` document of an aggregate of GS_SCHEMA_TYPE, with inherited names and without indexes. */
+int gs_rules_read_stored(struct gs_slice state, struct gs_arena *arena, struct gs_rules *ret_rules,
+                         struct gs_problem *problem);
 
 /* All that are in force; owned by the core. */
 struct gs_rulebook {

@@ -338,7 +338,7 @@ static const struct gs_aggregate *pick(const struct gs_core *core, const struct 
     int error = paths != NULL ? 0 : GS_ENOMEM;
     for (uint32_t i = 0; i < fields->count && error == 0; i++) {
         paths[2 * i] = paths[2 * i + 1] = fields->paths[i];
-        error = gs_schema_store_path(rules != NULL ? &rules->schema : NULL, arena, &paths[2 * i]);
+        error = gs_schema_resolve_path(rules != NULL ? &rules->schema : NULL, cell->aggregate, arena, &paths[2 * i]);
     }
     return error == 0 ? gs_aggregate_pick(cell->aggregate, paths, 2 * fields->count, arena) : NULL;
 }

@@ -186,8 +186,8 @@ static int find_counters(struct search *search, const struct gs_command *command
             if (search->cell == NULL || search->cell->aggregate == NULL) { /* the write waits for that first */
                 continue;
             }
-            error = gs_write_resolve_ops(search->core, search->cell->aggregate, change, search->arena, &search->ops,
-                                         &search->op_count, &ignored);
+            error = gs_write_resolve_ops(search->core, write, search->cell->aggregate, change, search->arena,
+                                         &search->ops, &search->op_count, &ignored);
             error = error != 0 ? error : gs_aggregate_visit_rights(search->cell->aggregate, look_at_counter, search);
         }
     }

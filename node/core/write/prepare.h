@@ -17,9 +17,9 @@ struct gs_prepared {
     bool has_changes;       /* false: PUT or DELETE that finds nothing to do */
 };
 
-/* The ops of a change: as given, the difference to a document, or all that goes: 0, GS_ENOMEM, or why there are none.
- */
-int gs_write_resolve_ops(const struct gs_core *core, const struct gs_aggregate *aggregate,
+/* The ops of a change: as given, the difference to a document, or all that goes, with renamed fields under the names
+ * that the aggregate stores them by: 0, GS_ENOMEM, or why there are none. */
+int gs_write_resolve_ops(const struct gs_core *core, const struct gs_write *write, const struct gs_aggregate *aggregate,
                          const struct gs_write_change *change, struct gs_arena *arena, const struct gs_op **ret_ops,
                          uint32_t *ret_count, struct gs_problem *problem);
 /* the ops as every live member can read them: while one cannot read what counts once, an op that a client named is

@@ -72,9 +72,9 @@ static int check_precondition(const struct gs_write_change *change, const struct
 }
 
 /* The ops of a change: as given, the difference to a document, or "unset everything". */
-int gs_write_resolve_ops(const struct gs_core *core, const struct gs_aggregate *aggregate,
-                         const struct gs_write_change *change, struct gs_arena *arena, const struct gs_op **ret_ops,
-                         uint32_t *ret_count, struct gs_problem *problem) {
+static int list_ops(const struct gs_core *core, const struct gs_aggregate *aggregate,
+                    const struct gs_write_change *change, struct gs_arena *arena, const struct gs_op **ret_ops,
+                    uint32_t *ret_count, struct gs_problem *problem) {
     static const struct gs_op unset_root = {.kind = GS_OP_UNSET, .leaves_rights = true};
     if (change->kind == GS_WRITE_OPS) {
         *ret_count = change->op_count;
@@ -186,33 +186,46 @@ static void keep_given(const struct gs_schema *schema, const struct gs_op **ops,
     }
 }
 
+/* What the node writes itself is what others have written, or leads back to what was: it must get in as it is. */
+static const struct gs_rules *find_rules(const struct gs_core *core, const struct gs_write *write,
+                                         const struct gs_write_change *change) {
+    return !write->internal && change->kind != GS_WRITE_BACK ? gs_rules_find(core, change->aggregate_type) : NULL;
+}
+
+int gs_write_resolve_ops(const struct gs_core *core, const struct gs_write *write, const struct gs_aggregate *aggregate,
+                         const struct gs_write_change *change, struct gs_arena *arena, const struct gs_op **ret_ops,
+                         uint32_t *ret_count, struct gs_problem *problem) {
+    const struct gs_rules *rules = find_rules(core, write, change);
+    const struct gs_schema *schema = rules != NULL ? &rules->schema : NULL;
+    struct gs_write_change stored = *change;
+    int error = 0;
+    if (change->kind == GS_WRITE_PUT) {
+        error = gs_schema_store_document(schema, change->base != NULL ? change->base : aggregate, arena,
+                                         &stored.document, problem);
+    } else if (change->kind == GS_WRITE_OPS) {
+        error = gs_schema_store_ops(schema, aggregate, arena, &stored.ops, stored.op_count);
+    }
+    error = error != 0 ? error : list_ops(core, aggregate, &stored, arena, ret_ops, ret_count, problem);
+    if (error == 0 && change->kind == GS_WRITE_PUT) {
+        keep_given(schema, ret_ops, ret_count, arena);
+    }
+    return error;
+}
+
 int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *change,
                             const struct gs_write_target *target, struct gs_stamp *stamp,
                             struct gs_violations *violations, struct gs_delta *ret_delta,
                             struct gs_write_result *result) {
     struct gs_arena *arena = violations->arena;
-    /* What the node writes itself is what others have written, or leads back to what was: it must get in as it is. */
-    bool is_judged = !target->write->internal && change->kind != GS_WRITE_BACK;
-    const struct gs_rules *rules = is_judged ? gs_rules_find(core, change->aggregate_type) : NULL;
+    const struct gs_rules *rules = find_rules(core, target->write, change);
     const struct gs_aggregate *aggregate = target->aggregate;
     int error = check_precondition(change, target, result);
     const struct gs_op *ops = NULL;
     const uint32_t *numbers = NULL;
     uint32_t count = 0;
-    struct gs_write_change stored = *change;
     const struct gs_schema *schema = rules != NULL ? &rules->schema : NULL;
-    if (error == 0 && change->kind == GS_WRITE_PUT) {
-        error = gs_schema_store_document(schema, change->base != NULL ? change->base : aggregate, arena,
-                                         &stored.document, &result->problem);
-    } else if (error == 0 && change->kind == GS_WRITE_OPS) {
-        error = gs_schema_store_ops(schema, arena, &stored.ops, stored.op_count);
-    }
-    change = &stored;
     if (error == 0) {
-        error = gs_write_resolve_ops(core, aggregate, change, arena, &ops, &count, &result->problem);
-    }
-    if (error == 0 && change->kind == GS_WRITE_PUT) {
-        keep_given(schema, &ops, &count, arena);
+        error = gs_write_resolve_ops(core, target->write, aggregate, change, arena, &ops, &count, &result->problem);
     }
     if (error == 0) {
         error = gs_spend_unset_ops(core, change, aggregate, arena, &ops, &count, &numbers);
@@ -341,7 +354,7 @@ int gs_write_prepare_part(struct gs_core *core, const struct gs_write *write, si
         const struct gs_aggregate *aggregate = target_of(core, NULL, change, &cell).aggregate;
         const struct gs_op *ops = NULL;
         uint32_t op_count = 0;
-        error = gs_write_resolve_ops(core, aggregate, change, arena, &ops, &op_count, &problem);
+        error = gs_write_resolve_ops(core, write, aggregate, change, arena, &ops, &op_count, &problem);
         stamp.base = change->base;
         if (error == 0) {
             error = gs_aggregate_prepare_part(aggregate, ops, op_count, &stamp, bytes / write->change_count, arena,

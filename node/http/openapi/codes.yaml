@@ -27,6 +27,7 @@ region_retired: [409, "Use another region: this one has been retired for good, a
 rights_left: [409, "Spend the rights of the bounded counter first: bring it to its bound, then take it away. DELETE of the aggregate, or a PUT of {}, does both."]
 home_unreachable: [503, "Repeat it after `Retry-After`: nothing was written, and nothing will be. Where a region is away, `home` names it, and when it was heard last: if it does not come back, retire it, and its homes pass on. Else `detail` says what the write has waited for. Reads go on."]
 region_too_old: [409, "Upgrade or start the region that the detail names, or retire it; until then, do without what it cannot read."]
+rename_conflict: [409, "Change the schema as the detail says: a renamed field would lose its value, or two fields would become one. `force=true` accepts that."]
 gone: [410, "Ask for a later point: `oldest` says from where on the past is kept."]
 length_required: [411, "Send a Content-Length, or the body in chunks."]
 precondition_failed: [412, "Read the aggregate again, and decide anew; `currentVersion` and `currentETag` are what it is at."]

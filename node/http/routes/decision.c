@@ -4,6 +4,8 @@
 #include "node/http/server/context.h"
 #include "node/http/server/text.h"
 
+enum { OPS_MAX = GS_DECISION_BESIDE_MAX + 2 };
+
 static int make_op(struct gs_arena *arena, const char *name, struct gs_slice value, struct gs_op *ret_op) {
     struct gs_slice *path = gs_arena_alloc(arena, sizeof *path);
     const uint8_t *copy = gs_arena_copy(arena, value.bytes, value.length);
@@ -17,13 +19,13 @@ static int make_op(struct gs_arena *arena, const char *name, struct gs_slice val
     return 0;
 }
 
-/* What the event sets, in `ret_ops`, which has room for three. 0 or GS_ENOMEM. */
+/* What the event sets, in `ret_ops`, which has room for OPS_MAX. 0 or GS_ENOMEM. */
 static int make_ops(struct gs_arena *arena, const struct gs_http_decision *decision, struct gs_op *ret_ops,
                     uint32_t *ret_count) {
     uint32_t count = 1;
     int error = make_op(arena, decision->member, decision->value, &ret_ops[0]);
-    if (error == 0 && decision->beside != NULL) {
-        error = make_op(arena, decision->beside, decision->extra, &ret_ops[count++]);
+    for (int i = 0; error == 0 && i < GS_DECISION_BESIDE_MAX && decision->beside[i].member != NULL; i++) {
+        error = make_op(arena, decision->beside[i].member, decision->beside[i].value, &ret_ops[count++]);
     }
     if (error == 0 && decision->reason.length > 0) {
         error = make_op(arena, "reason", decision->reason, &ret_ops[count++]);
@@ -35,7 +37,7 @@ static int make_ops(struct gs_arena *arena, const struct gs_http_decision *decis
 static int make_write(const struct gs_http_request *request, const struct gs_http_decision *decision,
                       struct gs_command *command) {
     struct gs_arena *arena = &command->arena;
-    struct gs_op *ops = gs_arena_alloc(arena, 3 * sizeof *ops);
+    struct gs_op *ops = gs_arena_alloc(arena, OPS_MAX * sizeof *ops);
     struct gs_write_change *change = gs_arena_alloc(arena, sizeof *change);
     struct gs_write *write = gs_arena_alloc(arena, sizeof *write);
     uint32_t count = 0;

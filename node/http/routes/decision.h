@@ -6,14 +6,18 @@
 #include "node/http/server/fault.h"
 #include "node/http/server/request.h"
 
+enum { GS_DECISION_BESIDE_MAX = 2 };
+
 struct gs_http_decision {
     const char *type;   /* of the aggregate */
     struct gs_slice id; /* of the aggregate; borrowed, as all slices here, during the call */
     const char *event_type;
-    const char *member;     /* that the event sets … */
-    struct gs_slice value;  /* … to this, in canonical encoding; empty: the aggregate is deleted */
-    const char *beside;     /* NULL, or another member, … */
-    struct gs_slice extra;  /* … which the event sets to this; empty: it is taken away */
+    const char *member;    /* that the event sets … */
+    struct gs_slice value; /* … to this, in canonical encoding; empty: the aggregate is deleted */
+    struct {
+        const char *member;    /* NULL, or another member, … */
+        struct gs_slice value; /* … which the event sets to this; empty: it is taken away */
+    } beside[GS_DECISION_BESIDE_MAX];
     struct gs_slice reason; /* set as the member `reason`: a text, in canonical encoding; empty: nobody gave one */
     struct gs_precondition precondition;
 };

@@ -30,6 +30,7 @@ http_route_sources = files(
   'rollback_turn.c',
   'rules_check.c',
   'schema.c',
+  'schema_names.c',
   'stability.c',
   'stream_ticket.c',
   'state_base.c',

@@ -4,7 +4,10 @@
 #include "node/http/handlers.h"
 #include "node/http/routes/look.h"
 #include "node/http/routes/members.h"
+#include "node/http/routes/schema_names.h"
 #include "node/http/routes/trial_jobs.h"
+#include "node/http/server/context.h"
+#include "node/http/server/text.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
@@ -65,6 +68,21 @@ static int read_schema(struct gs_slice value, struct gs_trial_job *job, struct g
     return gs_problem_set(&fault->problem, error, field, "%s", problem.detail);
 }
 
+/* Events have the stored names of fields, so the schema inherits them as it would by PUT. */
+static int inherit_names(struct gs_http_request *request, struct gs_trial_job *job, struct gs_http_fault *fault) {
+    struct gs_schema_names names;
+    int error = 0;
+    struct gs_view *view =
+        gs_gateway_view(request->context->gateway, gs_text_slice(GS_SCHEMA_TYPE), job->trial.type, &error);
+    if (view == NULL) {
+        return gs_fault_set(fault, error != 0 ? error : GS_ENOMEM);
+    }
+    error = gs_schema_names_read(view, &job->arena, &names);
+    gs_view_release(view);
+    error = error != 0 ? error : gs_schema_inherit(&job->rules.schema, names.links, &job->arena);
+    return error != 0 ? gs_fault_set(fault, error) : 0;
+}
+
 static int read_body(struct gs_http_request *request, struct gs_trial_job *job, struct gs_http_fault *fault) {
     struct gs_slice body = {0};
     struct gs_slice values[MEMBERS] = {{0}};
@@ -74,6 +92,7 @@ static int read_body(struct gs_http_request *request, struct gs_trial_job *job, 
     error = error != 0 ? error : gs_members_read(body, "", member_names, MEMBERS, values, &fault->problem);
     error = error != 0 ? error : read_type(request, values[TYPE], &trial->type, fault);
     error = error != 0 ? error : read_schema(values[SCHEMA], job, fault);
+    error = error != 0 ? error : inherit_names(request, job, fault);
     trial->rules = &job->rules;
     trial->scripts = request->context->scripts;
     trial->until_ms = UINT64_MAX;

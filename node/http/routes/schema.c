@@ -3,6 +3,7 @@
 #include "node/http/handlers.h"
 #include "node/http/query.h"
 #include "node/http/routes/decision.h"
+#include "node/http/routes/schema_names.h"
 #include "node/http/routes/writing.h"
 #include "node/http/server/context.h"
 #include "node/http/server/text.h"
@@ -21,7 +22,8 @@ enum {
     LOOKED_AT_ONCE = 256, /* aggregates, between which the core does other things */
     SHOWN_MAX = 100,
     LOOK_MS = 10000,
-    PAGE = 3 /* schemas; each may have as many values as it has bytes, and a document has a cap of both */
+    ATTEMPTS_MAX = 64, /* while other requests change the same schema */
+    PAGE = 3           /* schemas; each may have as many values as it has bytes, and a document has a cap of both */
 };
 
 /* The type in the address, which may be any but the node's own. */
@@ -71,6 +73,21 @@ static int add_progress(struct gs_http_request *request, enum gs_command_kind ki
     return error;
 }
 
+/* Names that the schema has inherited, as its last member (gs_schema_adds). */
+static int add_names(struct gs_http_request *request, const struct gs_view *view, struct gs_buffer *out,
+                     struct gs_http_fault *fault) {
+    struct gs_schema_names names;
+    if (gs_schema_names_read(view, &request->arena, &names) != 0) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    if (names.inherits && out->length > 0) {
+        out->length--; /* the object goes on */
+        gs_json_value(out, "storedAs", names.links);
+        gs_json_end_object(out);
+    }
+    return 0;
+}
+
 int gs_handle_get_schema(struct gs_http_request *request, struct gs_http_response *response,
                          struct gs_http_fault *fault) {
     struct gs_slice type = {0};
@@ -94,6 +111,7 @@ int gs_handle_get_schema(struct gs_http_request *request, struct gs_http_respons
         response->status = 200;
         struct gs_slice all = gs_slice_make(state.bytes, state.length);
         error = write_schema(all, &response->body) != 0 ? gs_fault_set(fault, GS_ENOMEM) : 0;
+        error = error != 0 ? error : add_names(request, view, &response->body, fault);
         if (error == 0 && gs_map_get(gs_map_get(all, "state"), "index").length > 0) {
             error = add_progress(request, GS_COMMAND_INDEXES, type, &response->body, fault);
         }
@@ -165,13 +183,18 @@ int gs_handle_list_schemas(struct gs_http_request *request, struct gs_http_respo
 struct against {
     struct gs_slice type;
     struct gs_slice document;
+    bool force;
+    uint64_t end_mono_ms; /* of the scan */
+    /* The result of the scan. */
     uint32_t looked, found;
     bool complete;
+    uint64_t version;       /* of the schema that is replaced */
+    struct gs_slice links;  /* in the request's arena */
     struct gs_buffer shown; /* JSON objects, one after the other */
 };
 
 /* One step: up to LOOKED_AT_ONCE aggregates behind `*after`, which goes on. */
-static int look(struct gs_http_request *request, struct against *against, struct gs_slice *after,
+static int look(struct gs_http_request *request, struct against *against, struct gs_slice *after, bool is_last,
                 struct gs_http_fault *fault) {
     struct gs_command *command = gs_command_new(GS_COMMAND_CONTRADICTIONS);
     if (command == NULL) {
@@ -181,9 +204,17 @@ static int look(struct gs_http_request *request, struct against *against, struct
     command->list_after = *after;
     command->list_limit = LOOKED_AT_ONCE;
     command->against.document = against->document;
+    command->against.force = against->force;
+    command->against.is_last = is_last;
     command->against.show = against->found < SHOWN_MAX ? SHOWN_MAX - against->found : 0;
     gs_gateway_call(request->context->gateway, command);
     int error = gs_http_command_fault(command, fault);
+    if (error == 0 && after->length == 0) { /* of the first page: a later change of the schema fails the write */
+        struct gs_slice links = command->against.links;
+        against->version = command->against.version;
+        against->links = gs_slice_make(gs_arena_copy(&request->arena, links.bytes, links.length), links.length);
+        error = against->links.bytes == NULL ? gs_fault_set(fault, GS_ENOMEM) : 0;
+    }
     if (error == 0) {
         struct gs_slice last = command->against.last;
         against->looked += command->against.looked;
@@ -196,6 +227,20 @@ static int look(struct gs_http_request *request, struct against *against, struct
         error = after->bytes == NULL ? gs_fault_set(fault, GS_ENOMEM) : 0;
     }
     gs_command_free(command);
+    return error;
+}
+
+static int scan(struct gs_http_request *request, struct against *against, struct gs_http_fault *fault) {
+    struct gs_slice after = {0};
+    bool is_last = false;
+    int error = 0;
+    against->looked = against->found = 0;
+    against->complete = false;
+    against->shown.length = 0;
+    while (error == 0 && !against->complete && !is_last) {
+        is_last = gs_mono_ms() >= against->end_mono_ms;
+        error = look(request, against, &after, is_last, fault);
+    }
     return error;
 }
 
@@ -217,7 +262,7 @@ static void write_answer(const struct against *against, bool dry, struct gs_buff
 }
 
 /* `document` empty: the schema goes. */
-static int decide(struct gs_http_request *request, struct gs_slice type, struct gs_slice document,
+static int decide(struct gs_http_request *request, const struct against *against, struct gs_slice document,
                   struct gs_http_fault *fault) {
     struct gs_buffer value = {0};
     struct gs_buffer index = {0};
@@ -225,27 +270,43 @@ static int decide(struct gs_http_request *request, struct gs_slice type, struct 
         gs_write_array(&value, 1);
         gs_schema_part(document, &value, &index);
     }
-    struct gs_http_decision decision = {.type = GS_SCHEMA_TYPE,
-                                        .id = type,
-                                        .event_type = "gs.schema",
-                                        .member = "schema",
-                                        .value = gs_slice_make(value.bytes, value.length),
-                                        .beside = "index",
-                                        .extra = gs_slice_make(index.bytes, index.length)};
+    struct gs_http_decision decision = {
+        .type = GS_SCHEMA_TYPE,
+        .id = against->type,
+        .event_type = "gs.schema",
+        .member = "schema",
+        .value = gs_slice_make(value.bytes, value.length),
+        .beside = {{"index", gs_slice_make(index.bytes, index.length)}, {GS_SCHEMA_LINKS, against->links}}};
     int error = value.failed != 0 || index.failed != 0 ? gs_fault_set(fault, GS_ENOMEM)
                                                        : gs_http_precondition(request, &decision.precondition, fault);
+    decision.precondition.has_version = true;
+    decision.precondition.version = against->version;
     error = error != 0 ? error : gs_http_decide(request, &decision, fault);
     gs_buffer_close(&value);
     gs_buffer_close(&index);
     return error;
 }
 
+/* Scans and writes until no other change of the schema came in between. `document` as for decide. */
+static int replace(struct gs_http_request *request, struct against *against, struct gs_slice document,
+                   struct gs_http_fault *fault) {
+    int error = GS_EVERSIONCONFLICT;
+    for (int i = 0; i < ATTEMPTS_MAX && error == GS_EVERSIONCONFLICT; i++) {
+        *fault = (struct gs_http_fault){0};
+        error = scan(request, against, fault);
+        error = error != 0 ? error : decide(request, against, document, fault);
+    }
+    if (error == GS_EVERSIONCONFLICT) {
+        *fault = (struct gs_http_fault){0};
+        return gs_fault_set(fault, GS_EOVERLOADED);
+    }
+    return error;
+}
+
 int gs_handle_put_schema(struct gs_http_request *request, struct gs_http_response *response,
                          struct gs_http_fault *fault) {
-    struct against against = {0};
+    struct against against = {.force = gs_query_is(request, "force", "true"), .end_mono_ms = gs_mono_ms() + LOOK_MS};
     struct gs_rules rules;
-    struct gs_slice after = {0};
-    uint64_t end = gs_mono_ms() + LOOK_MS;
     bool dry = gs_query_is(request, "dryRun", "true");
     int error = read_type(request, &against.type, fault);
     if (error == 0) {
@@ -254,11 +315,8 @@ int gs_handle_put_schema(struct gs_http_request *request, struct gs_http_respons
     if (error == 0) {
         error = gs_rules_read(against.document, &request->arena, &rules, &fault->problem);
     }
-    while (error == 0 && !against.complete && gs_mono_ms() < end) {
-        error = look(request, &against, &after, fault);
-    }
-    if (error == 0 && !dry) {
-        error = decide(request, against.type, against.document, fault);
+    if (error == 0) {
+        error = dry ? scan(request, &against, fault) : replace(request, &against, against.document, fault);
     }
     if (error == 0) {
         response->status = 200;
@@ -279,12 +337,11 @@ int gs_handle_delete_schema(struct gs_http_request *request, struct gs_http_resp
     } else if (view == NULL && fault->problem.code == 0) {
         error = gs_fault_set(fault, error != 0 ? error : GS_ENOMEM);
     }
+    /* As if it were {}, and without a scan: the names of renamed fields end with the schema. */
+    struct against against = {.type = type, .document = gs_text_slice("\x80"), .force = true};
     gs_view_release(view);
-    struct against against = {.type = type, .document = gs_text_slice("\x80")}; /* as if it were {} */
-    struct gs_slice after = {0};
-    error = error != 0 ? error : look(request, &against, &after, fault);
+    error = error != 0 ? error : replace(request, &against, (struct gs_slice){0}, fault);
     gs_buffer_close(&against.shown);
-    error = error != 0 ? error : decide(request, type, (struct gs_slice){0}, fault);
     response->status = 204;
     return error;
 }

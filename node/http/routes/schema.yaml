@@ -29,11 +29,12 @@
     description: |
       From then on this region, and each other one that has heard of it, makes fields of the types that the schema says,
       and refuses writes that break it (422 `rule_violated`). What is there stays as it is; the answer lists what the schema
-      would refuse of it.
+      would refuse of it. A schema under which a renamed field would lose its value is refused (409 `rename_conflict`).
     parameters:
       - {$ref: "#/components/parameters/IfMatch"}
       - {$ref: "#/components/parameters/IfNoneMatch"}
       - {name: dryRun, in: query, description: "`true` only lists what the schema would refuse.", schema: {type: string, enum: ["true", "false"]}}
+      - {name: force, in: query, description: "`true` goes ahead where the answer would be 409 `rename_conflict`. Values stay under their stored names.", schema: {type: string, enum: ["true", "false"]}}
     requestBody:
       required: true
       content:
@@ -49,7 +50,7 @@
       "200":
         description: It is in force, or, with `dryRun`, would be.
         content: {application/json: {schema: {$ref: "#/components/schemas/SchemaSet"}}}
-    x-problems: [too_large, type_mismatch, invalid_path, precondition_failed, volatile_type, region_too_old, region_retired, starting, store_outcome_unknown]
+    x-problems: [too_large, type_mismatch, invalid_path, precondition_failed, volatile_type, rename_conflict, region_too_old, region_retired, starting, store_outcome_unknown]
   delete:
     operationId: deleteSchema
     tags: [rules]
@@ -59,7 +60,7 @@
       - {$ref: "#/components/parameters/IfMatch"}
     responses:
       "204":
-        description: It has none. Fields keep the types that they have.
+        description: It has none. Fields keep the types that they have, and renamed fields have only their stored names.
     x-problems: [not_found, precondition_failed, volatile_type, region_retired, starting, store_outcome_unknown]
 
 # The documents that it takes and gives.
@@ -107,6 +108,10 @@ Schema:
       description: Anybody may read its aggregates at `/public/{type}/{id}`, without a token.
       properties:
         maxAgeSeconds: {type: integer, minimum: 1, maximum: 86400, description: "How old an answer of a cache in front may be."}
+    storedAs:
+      type: object
+      description: Of a schema that has inherited names from earlier ones, the stored name for each name of a renamed field. A PUT may have it, and it counts for nothing.
+      additionalProperties: {type: string}
     indexes:
       type: object
       description: How far the index of each field is in this region. A PUT may have it, and it counts for nothing.
@@ -141,7 +146,7 @@ SchemaField:
     min: {type: number}
     max: {type: number}
     initial: {type: integer, format: int64, description: "Of a bounded_counter: what it begins with, counted once however many regions make it."}
-    was: {type: string, description: "Another name of this field of the root, under which it is stored: clients may use either, and there is no copy."}
+    was: {type: string, description: "The previous name of this field of the root. Clients may use each name that the field has had, and there is no copy."}
     index:
       type: boolean
       description: "`true`: aggregates are found by it: `GET /state/{type}?where=/price:lte:100&order=-/price`. Of fields with a name of their own that hold one value, or elements that are values; 16 at most."

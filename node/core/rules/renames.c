@@ -1,0 +1,79 @@
+#include "node/core/rules/renames.h"
+
+#include "node/core/peers/forms.h"
+#include "node/core/rules/rules.h"
+
+enum { ID_SHOWN_MAX = 32 };
+
+static const struct gs_schema *current_schema(const struct gs_core *core, struct gs_slice type) {
+    const struct gs_rules *rules = gs_rules_find(core, type);
+    return rules != NULL ? &rules->schema : NULL;
+}
+
+static int require_form(const struct gs_core *core, const char *what, struct gs_problem *problem) {
+    const char *region = gs_forms_who_is_too_old(core, GS_FORM_RENAMES);
+    return region == NULL
+               ? 0
+               : gs_problem_set(problem, GS_EOLDREGION, "/fields", "%s runs a version that %s", region, what);
+}
+
+/* A rule below the new name of a field needs a map there, and regions that apply the rule to the stored name. */
+static int admit_nested_rule(const struct gs_core *core, const struct gs_schema *schema,
+                             const struct gs_schema_field *field, struct gs_problem *problem) {
+    if (field->path.depth == 1 || gs_slice_compare(field->declared, field->path.names[0]) == 0) {
+        return 0;
+    }
+    const struct gs_schema_field *parent =
+        gs_schema_find(schema, &(struct gs_path){.depth = 1, .names = field->path.names});
+    if (parent != NULL && parent->type != GS_TYPE_MAP) {
+        return gs_problem_set(problem, GS_EINVAL, "/fields", "\"/%.*s\" is a %s, which has no fields",
+                              (int)field->declared.length, (const char *)field->declared.bytes,
+                              gs_type_name((int)parent->type));
+    }
+    return require_form(core, "knows the fields of a renamed map only by the map's first name", problem);
+}
+
+int gs_renames_admit(const struct gs_core *core, struct gs_slice type, bool has_aggregates, struct gs_schema *proposed,
+                     struct gs_arena *arena, struct gs_problem *problem) {
+    struct gs_slice links = {0};
+    int error = has_aggregates ? gs_schema_links(current_schema(core, type), arena, &links) : 0;
+    error = error == 0 && links.length > 0 ? gs_schema_inherit(proposed, links, arena) : error;
+    if (error == 0 && proposed->inherits_names) {
+        error = require_form(core, "does not remember earlier names: let \"was\" name the field's first name", problem);
+    }
+    for (uint32_t i = 0; i < proposed->count && error == 0; i++) {
+        error = admit_nested_rule(core, proposed, &proposed->fields[i], problem);
+    }
+    return error;
+}
+
+/* True if the proposal gives another name to a field that the aggregate does not store under the oldest one. */
+static bool is_stored_under_new_name(const struct gs_schema *current, const struct gs_schema *proposed,
+                                     const struct gs_aggregate *aggregate) {
+    bool found = false;
+    for (uint32_t i = 0; i < proposed->rename_count && !found; i++) {
+        const struct gs_rename *rename = &proposed->renames[i];
+        struct gs_slice place = gs_rename_resolve(rename, aggregate, rename->stored);
+        found = gs_slice_compare(place, rename->stored) != 0 && gs_schema_rename(current, place) == NULL;
+    }
+    return found;
+}
+
+int gs_renames_check(const struct gs_core *core, struct gs_slice type, const struct gs_schema *proposed,
+                     struct gs_slice id, const struct gs_aggregate *aggregate, struct gs_problem *problem) {
+    const struct gs_schema *current = current_schema(core, type);
+    struct gs_problem cause;
+    int error = gs_schema_check_renames(current, proposed, aggregate, &cause);
+    if (error != 0 && aggregate == NULL) {
+        return gs_problem_set(problem, error, cause.field, "in aggregates that there was no time to scan, %s",
+                              cause.detail);
+    }
+    if (error != 0) {
+        return gs_problem_set(problem, error, cause.field, "in aggregate %.*s, %s",
+                              (int)(id.length < ID_SHOWN_MAX ? id.length : ID_SHOWN_MAX), (const char *)id.bytes,
+                              cause.detail);
+    }
+    return is_stored_under_new_name(current, proposed, aggregate)
+               ? require_form(core, "would hide the values that aggregates already hold under the new name", problem)
+               : 0;
+}
