@@ -13,6 +13,7 @@ crdt_lib = static_library(
     'aggregate/expiry.c',
     'aggregate/fields.c',
     'aggregate/inverse.c',
+    'aggregate/locate.c',
     'aggregate/pick.c',
     'aggregate/prepare.c',
     'aggregate/prepare_copy.c',

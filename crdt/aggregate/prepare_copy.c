@@ -37,10 +37,27 @@ static int compare_ops(const void *a, const void *b) {
     return gs_path_compare(path_of(*(const struct gs_op *const *)a), path_of(*(const struct gs_op *const *)b));
 }
 
-static bool read_member(const struct gs_op *op, struct gs_slice *ret_name) {
+/* The member that an op names of the leaderboard at `depth` names. */
+static bool read_member(const struct gs_op *op, uint32_t depth, struct gs_slice *ret_name) {
+    struct gs_slice entry;
+    if (op->kind == GS_OP_REQUIRE && op->path.depth > depth) {
+        *ret_name = op->path.names[depth];
+        return true;
+    }
+    if (gs_require_is_about_entry(op, &entry)) {
+        return gs_text_read(entry, ret_name);
+    }
     *ret_name = op->member;
     return op->kind == GS_OP_SCORE_TO || op->kind == GS_OP_SCORE_BY || op->kind == GS_OP_REMOVE_MEMBER ||
            (op->kind == GS_OP_REMOVE && gs_text_read(op->value, ret_name));
+}
+
+/* The element that an op names of the set at `depth` names; empty if there is none. */
+static struct gs_slice read_element(const struct gs_op *op, uint32_t depth) {
+    struct gs_slice element = op->value;
+    return op->path.depth > depth || (op->kind == GS_OP_REQUIRE && !gs_require_is_about_entry(op, &element))
+               ? (struct gs_slice){0}
+               : element;
 }
 
 /* True if each op is about one thing in the field. */
@@ -48,12 +65,16 @@ static bool look_within(struct looking looking, int type) {
     bool within = looking.is_sparing;
     for (uint32_t i = 0; i < looking.count && within; i++) {
         const struct gs_op *op = looking.ops[i];
+        bool has_entries = type == GS_TYPE_SET || type == GS_TYPE_LEADERBOARD;
+        struct gs_slice entry;
         if (path_of(op)->depth > looking.depth) {
-            within = type == GS_TYPE_MAP;
+            within = type == GS_TYPE_MAP || (has_entries && op->kind == GS_OP_REQUIRE);
+        } else if (gs_require_is_about_entry(op, &entry)) {
+            within = has_entries;
         } else if (type == GS_TYPE_SET) {
             within = op->kind == GS_OP_ADD || op->kind == GS_OP_REMOVE;
         } else {
-            within = type == GS_TYPE_LEADERBOARD && (op->kind == GS_OP_RESET || read_member(op, &(struct gs_slice){0}));
+            within = type == GS_TYPE_LEADERBOARD && (op->kind == GS_OP_RESET || read_member(op, looking.depth, &entry));
         }
     }
     return within;
@@ -76,9 +97,12 @@ static int copy_members(struct gs_field *copy, const struct gs_field *field, str
     for (uint32_t i = 0; i < looking.count && error == 0; i++) {
         struct gs_slice name;
         if (field->type == GS_TYPE_SET) {
-            error = gs_elements_copy_same(&copy->store.elements, looking.memory, &field->store.elements,
-                                          looking.ops[i]->value);
-        } else if (read_member(looking.ops[i], &name) && !gs_dot_map_next_named(copy->store.map, name, NULL)) {
+            struct gs_slice element = read_element(looking.ops[i], looking.depth);
+            error = gs_is_scalar(element)
+                        ? gs_elements_copy_same(&copy->store.elements, looking.memory, &field->store.elements, element)
+                        : 0;
+        } else if (read_member(looking.ops[i], looking.depth, &name) &&
+                   !gs_dot_map_next_named(copy->store.map, name, NULL)) {
             error = gs_dot_map_copy_named(copy->store.map, looking.memory, field->store.map, name);
         }
     }

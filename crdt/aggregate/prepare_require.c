@@ -1,5 +1,7 @@
 /* `require`: a condition that an event stands on. It is judged by the state that the ops before it leave, and makes no
- * change. A field that is not there is 0 for `min` and `max`, and holds nothing. */
+ * change. A field that is not there is 0 for `min` and `max`, and holds nothing. A path that cannot be judged
+ * (locate.h) fails. */
+#include "crdt/aggregate/locate.h"
 #include "crdt/aggregate/preparing.h"
 #include "crdt/delta/path.h"
 #include "crdt/dots/root.h"
@@ -13,7 +15,8 @@
 #include <string.h>
 
 static const char *const conditions[] = {"min", "max", "equals", "exists", "contains"};
-enum { CONDITIONS = sizeof(conditions) / sizeof(conditions[0]), SHOWN_MAX = 60 };
+enum { MIN, MAX, EQUALS, EXISTS, CONTAINS, CONDITIONS };
+enum { SHOWN_MAX = 60 };
 
 /* The conditions as a map, each value as the client spelled it. */
 static int read_require(const struct gs_asked *asked, struct gs_op *op) {
@@ -21,8 +24,8 @@ static int read_require(const struct gs_asked *asked, struct gs_op *op) {
     uint32_t count = 0;
     for (int i = 0; i < CONDITIONS; i++) {
         struct gs_slice value = gs_asked_member(asked, conditions[i]);
-        bool bound = i < 2;
-        if (value.length > 0 && (bound ? !gs_is_number(value) : i == 3 && gs_value_kind(value) != GS_KIND_BOOL)) {
+        bool bound = i == MIN || i == MAX;
+        if (value.length > 0 && (bound ? !gs_is_number(value) : i == EXISTS && gs_value_kind(value) != GS_KIND_BOOL)) {
             char place[16];
             snprintf(place, sizeof(place), "/%s", conditions[i]);
             return gs_asked_refuse(asked, GS_ETYPE, place,
@@ -68,85 +71,204 @@ static const struct gs_op_form form = {.may = {"min", "max", "equals", "exists",
 const struct gs_kind_info gs_kind_require = {
     .op = "require", .traits = GS_KIND_AT_ROOT, .form = &form, .is_valid = is_never_valid, .write_op = write_require};
 
+/* What the path of a `require` names. */
+struct subject {
+    struct gs_located at;
+    struct gs_buffer buffer;        /* that `at.value` may borrow from */
+    const struct gs_dot_map *root;  /* if it is the aggregate itself; else NULL */
+    const struct gs_schema *schema; /* may be NULL */
+};
+
+static bool is_there(const struct subject *subject) {
+    return subject->at.kind == GS_LOCATED_FIELD || subject->at.kind == GS_LOCATED_VALUE;
+}
+
+/* The type of a field that has entries; NULL for anything else. */
+static const struct gs_type_ops *collection_type(const struct subject *subject) {
+    const struct gs_type_ops *ops = subject->at.field ? gs_field_ops(subject->at.field) : NULL;
+    return ops && ops->entries ? ops : NULL;
+}
+
+/* The whole value, written once and only if a condition needs it: a collection may be large. Empty if there is none,
+ * or if the buffer has failed. */
+static struct gs_slice read_value(struct subject *subject) {
+    const struct gs_field *field = subject->at.field;
+    if (!field || subject->at.value.length > 0) {
+        return subject->at.value;
+    }
+    if (subject->root) {
+        struct gs_buffer stored = {0};
+        gs_root_write_value(subject->root, &stored);
+        subject->buffer.failed =
+            stored.failed
+                ? stored.failed
+                : gs_schema_add_names(subject->schema, gs_slice_make(stored.bytes, stored.length), &subject->buffer);
+        gs_buffer_close(&stored);
+    } else {
+        gs_field_ops(field)->write_value(&field->store, &subject->buffer);
+    }
+    subject->at.value = gs_slice_make(subject->buffer.bytes, subject->buffer.failed ? 0 : subject->buffer.length);
+    return subject->at.value;
+}
+
+/* An element of an array, or the name of a member of an object. */
 static bool is_in(struct gs_slice shown, struct gs_slice wanted) {
     struct gs_reader reader;
     gs_reader_init(&reader, shown.bytes, shown.length);
     reader.nodes_left = UINT32_MAX;
-    if (!gs_is_array(shown)) {
-        return false;
-    }
-    for (uint32_t left = gs_read_array(&reader, UINT32_MAX); left > 0 && reader.error == 0; left--) {
+    bool is_map = gs_value_kind(shown) == GS_KIND_MAP;
+    uint32_t left = is_map               ? gs_read_map(&reader, UINT32_MAX)
+                    : gs_is_array(shown) ? gs_read_array(&reader, UINT32_MAX)
+                                         : 0;
+    for (; left > 0 && reader.error == 0; left--) {
         if (gs_value_same(gs_read_nested(&reader), wanted)) {
             return true;
+        }
+        if (is_map) {
+            (void)gs_read_nested(&reader);
         }
     }
     return false;
 }
 
-static bool holds(const struct gs_field *field, struct gs_slice shown, int condition, struct gs_slice wanted) {
-    static const uint8_t zero[] = {0x00};
-    struct gs_slice number = field ? shown : gs_slice_make(zero, sizeof(zero));
-    const struct gs_type_ops *ops = field ? gs_type_find(field->type) : NULL;
-    switch (condition) {
-    case 0:
-        return gs_is_number(number) && gs_number_compare(number, wanted) >= 0;
-    case 1:
-        return gs_is_number(number) && gs_number_compare(number, wanted) <= 0;
-    case 2:
-        return field && gs_value_same(shown, wanted);
-    case 3: {
-        static const uint8_t yes[] = {0xc3};
-        return (field != NULL) == (wanted.length == 1 && wanted.bytes[0] == yes[0]);
+static bool root_contains(const struct subject *subject, struct gs_slice wanted) {
+    struct gs_slice name;
+    if (!gs_text_read(wanted, &name) || gs_expiry_is_name(name)) {
+        return false;
     }
+    const struct gs_rename *rename = gs_schema_rename(subject->schema, name);
+    bool has = gs_dot_map_shown(subject->root, name) != NULL;
+    for (uint32_t i = 0; rename && i < rename->count && !has; i++) {
+        has = gs_dot_map_shown(subject->root, rename->names[i]) != NULL;
+    }
+    return has;
+}
+
+static bool contains(struct subject *subject, struct gs_slice wanted) {
+    const struct gs_type_ops *ops = collection_type(subject);
+    if (subject->root) {
+        return root_contains(subject, wanted);
+    }
+    return ops && ops->has ? ops->has(&subject->at.field->store, wanted) : is_in(read_value(subject), wanted);
+}
+
+/* A document may have a renamed field under any of its names. */
+static bool root_equals(struct subject *subject, struct gs_slice wanted) {
+    struct gs_buffer named = {0};
+    struct gs_slice shown = read_value(subject);
+    if (shown.length == 0 || gs_value_kind(wanted) != GS_KIND_MAP) {
+        return false;
+    }
+    subject->buffer.failed = gs_schema_add_names(subject->schema, wanted, &named);
+    bool same = !subject->buffer.failed && gs_value_same(shown, gs_slice_make(named.bytes, named.length));
+    gs_buffer_close(&named);
+    return same;
+}
+
+static bool equals(struct subject *subject, struct gs_slice wanted) {
+    const struct gs_type_ops *ops = collection_type(subject);
+    if (subject->root) {
+        return root_equals(subject, wanted);
+    }
+    if (ops) { /* a collection of another size is not written */
+        struct gs_reader reader;
+        gs_reader_init(&reader, wanted.bytes, wanted.length);
+        uint32_t count = gs_is_scalar(wanted)  ? UINT32_MAX
+                         : gs_is_array(wanted) ? gs_read_array(&reader, UINT32_MAX)
+                                               : gs_read_map(&reader, UINT32_MAX);
+        if (count != ops->entries->count(&subject->at.field->store)) {
+            return false;
+        }
+    }
+    struct gs_slice shown = read_value(subject);
+    return shown.length > 0 && gs_value_same(shown, wanted);
+}
+
+static bool is_within(struct subject *subject, int condition, struct gs_slice bound) {
+    static const uint8_t zero[] = {0x00};
+    if (collection_type(subject)) {
+        return false;
+    }
+    struct gs_slice number =
+        subject->at.kind == GS_LOCATED_ABSENT ? gs_slice_make(zero, sizeof(zero)) : read_value(subject);
+    return gs_is_number(number) &&
+           (condition == MIN ? gs_number_compare(number, bound) >= 0 : gs_number_compare(number, bound) <= 0);
+}
+
+static bool holds(struct subject *subject, int condition, struct gs_slice wanted) {
+    if (subject->at.kind == GS_LOCATED_UNKNOWN) {
+        return false;
+    }
+    switch (condition) {
+    case MIN:
+    case MAX:
+        return is_within(subject, condition, wanted);
+    case EQUALS:
+        return equals(subject, wanted);
+    case EXISTS:
+        return is_there(subject) == (wanted.bytes[0] == 0xc3); /* msgpack: true */
     default:
-        return field && (ops->has ? ops->has(&field->store, wanted) : is_in(shown, wanted));
+        return contains(subject, wanted);
+    }
+}
+
+/* The end of "PATH …". Of a collection only the type is named, unless its value has been written already. */
+static void describe(struct subject *subject, int condition, struct gs_buffer *out) {
+    const struct gs_type_ops *ops = collection_type(subject);
+    if (subject->at.reason) {
+        gs_buffer_printf(out, "cannot be judged, as the path %s", subject->at.reason);
+    } else if (!is_there(subject) || condition == CONTAINS) {
+        gs_buffer_text(out, is_there(subject) ? "is there, without it" : "is not there");
+    } else if (ops && subject->at.value.length == 0) {
+        gs_buffer_printf(out, condition == EQUALS ? "is a %s with other entries" : "is a %s", ops->name);
+    } else if (read_value(subject).length > 0) {
+        gs_buffer_text(out, "is ");
+        gs_json_write(subject->at.value, out);
+        out->length = out->length < SHOWN_MAX + 3 ? out->length : SHOWN_MAX + 3;
     }
 }
 
 /* What was found is told, the beginning of it. */
-static int refuse(struct gs_preparing *preparing, const struct gs_op *op, const struct gs_field *field,
-                  struct gs_slice shown, int condition, struct gs_slice wanted) {
-    struct gs_buffer texts[2] = {{0}, {0}};
-    char message[2 * SHOWN_MAX + 40];
-    gs_json_write(wanted, &texts[0]);
-    if (!field || condition == 4) {
-        gs_buffer_text(&texts[1], field ? "there, without it" : "not there");
-    } else {
-        gs_json_write(shown, &texts[1]);
-    }
-    gs_buffer_byte(&texts[0], '\0');
-    gs_buffer_byte(&texts[1], '\0');
-    bool failed = texts[0].failed != 0 || texts[1].failed != 0;
-    snprintf(message, sizeof(message), "is %.*s; required: %s %.*s", SHOWN_MAX,
-             failed ? "?" : (const char *)texts[1].bytes, conditions[condition], SHOWN_MAX,
-             failed ? "?" : (const char *)texts[0].bytes);
-    gs_buffer_close(&texts[0]);
-    gs_buffer_close(&texts[1]);
-    return gs_preparing_fail(preparing, GS_EGUARD, "", &op->path, message);
+static int refuse(struct gs_preparing *preparing, const struct gs_op *op, struct subject *subject, int condition,
+                  struct gs_slice wanted) {
+    struct gs_buffer message = {0};
+    describe(subject, condition, &message);
+    gs_buffer_printf(&message, "; required: %s ", conditions[condition]);
+    size_t most = message.length + SHOWN_MAX;
+    gs_json_write(wanted, &message);
+    message.length = message.length < most ? message.length : most;
+    gs_buffer_byte(&message, '\0');
+    int error = message.failed || subject->buffer.failed
+                    ? GS_ENOMEM
+                    : gs_preparing_fail(preparing, GS_EGUARD, "", &op->path, (const char *)message.bytes);
+    gs_buffer_close(&message);
+    return error;
 }
 
 int gs_preparing_require(struct gs_preparing *preparing, const struct gs_op *op) {
     const struct gs_field root = {.type = GS_TYPE_MAP, .store.map = (struct gs_dot_map *)(uintptr_t)preparing->view};
-    const struct gs_field *at_root = gs_root_is_alive(preparing->view) ? &root : NULL;
-    const struct gs_field *field = op->path.depth > 0 ? gs_dot_map_shown_at(preparing->view, &op->path) : at_root;
-    struct gs_buffer value = {0};
-    int error = 0;
+    struct subject subject = {.schema = preparing->stamp->schema};
+    if (op->path.depth > 0) {
+        subject.at = gs_locate(preparing->view, &op->path, &subject.buffer);
+    } else if (gs_root_is_alive(preparing->view)) {
+        subject.at = (struct gs_located){.kind = GS_LOCATED_FIELD, .field = &root};
+        subject.root = preparing->view;
+    }
+    int error = subject.buffer.failed ? GS_ENOMEM : 0;
     for (int i = 0; i < CONDITIONS && error == 0; i++) {
         struct gs_slice wanted = gs_map_get(op->value, conditions[i]);
-        /* All of a large collection is not written to see that it is there, or has something. */
-        bool looks = wanted.length > 0 && field && value.length == 0 &&
-                     (i == 3 ? !holds(field, wanted, i, wanted) : i < 4 || !gs_type_find(field->type)->has);
-        if (looks && field == &root) {
-            gs_root_write_value(preparing->view, &value);
-        } else if (looks) {
-            gs_type_find(field->type)->write_value(&field->store, &value);
-        }
-        if (value.failed) {
-            error = GS_ENOMEM;
-        } else if (wanted.length > 0 && !holds(field, gs_slice_make(value.bytes, value.length), i, wanted)) {
-            error = refuse(preparing, op, field, gs_slice_make(value.bytes, value.length), i, wanted);
+        if (wanted.length > 0 && !holds(&subject, i, wanted)) {
+            error = refuse(preparing, op, &subject, i, wanted);
         }
     }
-    gs_buffer_close(&value);
+    gs_buffer_close(&subject.buffer);
     return error;
+}
+
+bool gs_require_is_about_entry(const struct gs_op *op, struct gs_slice *ret_entry) {
+    if (op->kind != GS_OP_REQUIRE || gs_map_get(op->value, conditions[EQUALS]).length > 0) {
+        return false;
+    }
+    *ret_entry = gs_map_get(op->value, conditions[CONTAINS]);
+    return true;
 }

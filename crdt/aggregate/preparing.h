@@ -66,6 +66,8 @@ int gs_preparing_resolve_field(struct gs_preparing *preparing, const struct gs_o
                                const struct gs_field *field);
 /* Judges a `require` by the view: 0, or GS_EGUARD with what was found. */
 int gs_preparing_require(struct gs_preparing *preparing, const struct gs_op *op);
+/* True for a `require` that looks at one entry of the collection at its path, at most: that value, or empty. */
+bool gs_require_is_about_entry(const struct gs_op *op, struct gs_slice *ret_entry);
 /* Resolves an `expire`. GS_EGUARD if there is nothing that could. */
 int gs_preparing_expire(struct gs_preparing *preparing, const struct gs_op *op);
 /* Resolves ops one after the other. */

@@ -88,6 +88,7 @@ process_tests = [
   ['analytics', files('test_analytics.py'), [], 180],
   ['cache', files('test_cache.py'), [], 300],
   ['redis_health', files('test_redis_health.py'), [], 180],
+  ['renames', files('test_renames.py'), [], 180],
   ['schema', files('test_schema.py'), [], 180],
   ['edge', files('test_edge.py'), [], 120],
   ['rules_check', files('test_rules_check.py'), [], 180],

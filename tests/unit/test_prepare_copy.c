@@ -19,6 +19,13 @@ static const char *const events[] = {
     "{'op':'unset','path':'/set'},{'op':'increment','path':'/set','by':1}",
     "{'op':'add','path':'/map/k7/n','value':1},{'op':'unset','path':'/set'}",
     "{'op':'reset','path':'/in/board','season':3}," SCORE,
+    SCORE ",{'op':'require','path':'/in/board/m7','equals':6},{'op':'require','path':'/in/board/m8','max':4}",
+    SCORE
+    ",{'op':'require','path':'/in/board','contains':'m9','exists':true},{'op':'require','path':'/plain/x','max':0}",
+    "{'op':'reset','path':'/plain','season':1},{'op':'require','path':'/plain/m7','exists':false}",
+    SCORE ",{'op':'require','path':'/set','contains':9.0},{'op':'require','path':'/set/9','exists':false}",
+    "{'op':'remove','path':'/set','value':7},{'op':'require','path':'/set','exists':false}",
+    "{'op':'require','path':'/plain','equals':[]}",
     "{'op':'reset','path':'/plain','season':1},{'op':'reset','path':'/plain','season':2}",
 };
 

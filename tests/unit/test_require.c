@@ -8,7 +8,11 @@ static const char state_ops[] =
     "{'op':'add','path':'/items','value':'sword'},{'op':'add','path':'/items','value':7},"
     "{'op':'score','path':'/board','member':'bob','to':3},{'op':'insert','path':'/steps','index':0,'values':[1,'b']},"
     "{'op':'create','path':'/tags','type':'set_rw'},{'op':'add','path':'/tags','value':'x'},"
-    "{'op':'set','path':'/bag','value':{'rope':{'length':2.5}}}]";
+    "{'op':'set','path':'/bag','value':{'rope':{'length':2.5}}},"
+    "{'op':'score','path':'/board','member':'0','to':900},{'op':'set','path':'/path','value':[{'x':5,'to':[7]},null]},"
+    "{'op':'insert','path':'/moves','index':0,'value':{'x':9007199254740993}},{'op':'enable','path':'/vip'},"
+    "{'op':'create','path':'/mood','type':'mvregister'},{'op':'set','path':'/mood','value':4},"
+    "{'op':'observe','path':'/seen','value':'bob'},{'op':'expire','at':'2100-01-01T00:00:00Z'}]";
 
 /* The conditions, alone; and behind an op that changes nothing they are about. */
 static int judge(struct replica *replica, const char *conditions, char ret_detail[GS_PROBLEM_DETAIL_MAX]) {
@@ -47,6 +51,23 @@ static void conditions_are_judged(void **state) {
         "'path':'/bag/rope/length','min':2.5",
         "'path':'/bag','equals':{'rope':{'length':2.5}}",
         "'path':'','contains':'gold','exists':true",
+        "'path':'/board/bob','min':3,'max':3,'equals':3.0,'exists':true",
+        "'path':'/board/0','equals':900",
+        "'path':'/board/eve','max':0,'exists':false",
+        "'path':'/board','equals':[{'member':'0','score':900},{'member':'bob','score':3}]",
+        "'path':'/steps/1','equals':'b'",
+        "'path':'/steps/2','max':0,'exists':false",
+        "'path':'/steps/99999999999999999999','exists':false",
+        "'path':'/path/0','contains':'x'",
+        "'path':'/path/0/x','min':5,'max':5",
+        "'path':'/path/0/y','max':0,'exists':false",
+        "'path':'/path/0/to','contains':7",
+        "'path':'/path/1','exists':true,'equals':null",
+        "'path':'/moves/0/x','min':9007199254740992.0,'equals':9007199254740993",
+        "'path':'/mood/0','equals':4",
+        "'path':'/mood','contains':4",
+        "'path':'/vip','equals':true",
+        "'path':'/seen','equals':1",
     };
     static const char *const fail[] = {
         "'path':'/gold','min':20.5",
@@ -67,6 +88,26 @@ static void conditions_are_judged(void **state) {
         "'path':'/bag','contains':'sword'",
         "'path':'','exists':false",
         "'path':'/gold','min':1,'max':5",
+        "'path':'/board/0','max':499",
+        "'path':'/board/bob','exists':false",
+        "'path':'/board/eve','min':1",
+        "'path':'/board','max':1000",
+        "'path':'/board','equals':[]",
+        "'path':'/steps/0','max':0",
+        "'path':'/steps/0','exists':false",
+        "'path':'/path/0/x','max':4",
+        "'path':'/path/0/to/0','max':6",
+        "'path':'/path/0','contains':5",
+        "'path':'/path/1','max':0",
+        "'path':'/moves/0/x','max':9007199254740992.0",
+        "'path':'/moves/0/x','equals':9007199254740992.0",
+        "'path':'/mood/0','max':3",
+        "'path':'/mood','max':9",
+        "'path':'/vip','max':1",
+        "'path':'/gold/x','max':0",
+        "'path':'/vip/x','min':0",
+        "'path':'/steps/0/x','max':0",
+        "'path':'','contains':'gs.expiresAt'",
     };
     struct gs_arena arena = {0};
     struct replica a = replica_new(1);
@@ -86,6 +127,30 @@ static void conditions_are_judged(void **state) {
     gs_arena_close(&arena);
 }
 
+static void no_condition_holds_of_a_path_that_cannot_be_judged(void **state) {
+    (void)state;
+    static const char *const paths[] = {"/items/sword", "/items/bow",       "/items/0",      "/tags/x", "/seen/bob",
+                                        "/steps/b",     "/steps/-",         "/steps/00",     "/path/x", "/path/0/to/x",
+                                        "/mood/x",      "/board/bob/score", "/board/1/score"};
+    static const char *const conditions[] = {"'min':0",       "'max':1000",     "'equals':0",
+                                             "'exists':true", "'exists':false", "'contains':1"};
+    struct gs_arena arena = {0};
+    struct replica a = replica_new(1);
+    char detail[GS_PROBLEM_DETAIL_MAX];
+    char op[100];
+    replica_write(&a, 1, state_ops, &arena);
+    for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {
+        for (size_t j = 0; j < sizeof(conditions) / sizeof(conditions[0]); j++) {
+            snprintf(op, sizeof(op), "'path':'%s',%s", paths[i], conditions[j]);
+            if (judge(&a, op, detail) != GS_EGUARD || !strstr(detail, "cannot be judged")) {
+                fail_msg("%s: %s", op, detail);
+            }
+        }
+    }
+    gs_aggregate_free(a.state);
+    gs_arena_close(&arena);
+}
+
 static void a_refusal_says_what_was_found(void **state) {
     (void)state;
     struct gs_arena arena = {0};
@@ -98,6 +163,10 @@ static void a_refusal_says_what_was_found(void **state) {
     assert_string_equal(detail, "\"/gone\" is not there; required: exists true");
     assert_int_equal(judge(&a, "'path':'/items','contains':'bow'", detail), GS_EGUARD);
     assert_string_equal(detail, "\"/items\" is there, without it; required: contains \"bow\"");
+    assert_int_equal(judge(&a, "'path':'/board/0','max':499", detail), GS_EGUARD);
+    assert_string_equal(detail, "\"/board/0\" is 900; required: max 499");
+    assert_int_equal(judge(&a, "'path':'/board','max':499", detail), GS_EGUARD);
+    assert_string_equal(detail, "\"/board\" is a leaderboard; required: max 499");
     gs_aggregate_free(a.state);
     gs_arena_close(&arena);
 }
@@ -170,9 +239,12 @@ static void it_reads_as_it_was_written(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(conditions_are_judged),      cmocka_unit_test(a_refusal_says_what_was_found),
-        cmocka_unit_test(it_sees_the_ops_before_it),  cmocka_unit_test(malformed_conditions_are_refused),
+        cmocka_unit_test(conditions_are_judged),
+        cmocka_unit_test(a_refusal_says_what_was_found),
+        cmocka_unit_test(it_sees_the_ops_before_it),
+        cmocka_unit_test(malformed_conditions_are_refused),
         cmocka_unit_test(it_reads_as_it_was_written),
+        cmocka_unit_test(no_condition_holds_of_a_path_that_cannot_be_judged),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
