@@ -158,6 +158,7 @@ class Index(unittest.TestCase):
         """No aggregate is about to end any more, and all regions have the same."""
         def ends(node):
             return any("expiresAt" in item for item in node.call("GET", "/state/offer?limit=1000").json["items"])
+        cluster.wait_converged()  # an expiry can come to count only once a concurrent write has arrived
         wait_for("the ends", lambda: not any(ends(node) for node in cluster))
         cluster.wait_converged()
 

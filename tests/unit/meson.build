@@ -105,6 +105,7 @@ unit_tests = [
   ['core_ledger', files('test_core_ledger.c'), [core_fixture]],
   ['core_shown', files('test_core_shown.c'), [core_fixture]],
   ['core_index', files('test_core_index.c'), [core_fixture]],
+  ['core_index_cold', files('test_core_index_cold.c'), [core_fixture]],
   ['core_renames', files('test_core_renames.c'), [core_fixture]],
   ['core_compare', files('test_core_compare.c'), [core_fixture]],
   ['core_bootstrap', files('test_core_bootstrap.c'), [core_fixture]],

@@ -128,13 +128,18 @@ void gs_indexes_touch(struct gs_core *core, uint64_t group) {
     }
 }
 
-/* What is ready has it already. */
+/* Adds a loaded state to each version that lacks it. A ready one does if the state was unreadable during its build. */
 static int build_in(struct gs_core *core, const struct gs_cell *cell, const struct gs_aggregate *aggregate) {
     struct gs_type_index *all = gs_type_index_find(core, gs_cell_type(cell));
-    bool changed = false;
-    return all != NULL && all->next != NULL && !all->next->is_volatile && gs_aggregate_exists(aggregate)
-               ? gs_index_version_put(&core->indexes, all->next, gs_cell_id(cell), aggregate, &changed)
-               : 0;
+    int error = 0;
+    for (int i = 0; all != NULL && i < 2 && error == 0 && gs_aggregate_exists(aggregate); i++) {
+        struct gs_index_version *version = i == 0 ? all->ready : all->next;
+        bool changed = false;
+        if (version != NULL && !version->is_volatile && gs_index_get(&version->index, gs_cell_id(cell)) == NULL) {
+            error = gs_index_version_put(&core->indexes, version, gs_cell_id(cell), aggregate, &changed);
+        }
+    }
+    return error;
 }
 
 int gs_indexes_loaded(struct gs_core *core, const struct gs_cell *cell) {

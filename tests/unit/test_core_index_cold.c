@@ -1,0 +1,282 @@
+/* An index against a scan of the same type, after seeded random histories: writes, deletions, expiry and changes of
+ * schema while the index is being built, with restarts, eviction, and loads that are late, reordered or fail. */
+#include "node/core/replica.h"
+#include "node/core/rules/rules.h"
+#include "node/core/tools/rng.h"
+#include "tests/unit/core_fixture.h"
+
+#include <stdio.h>
+
+enum { SEEDS = 150, ACTIONS = 90, IDS = 12, LOADS_MAX = 4 * IDS, COMMITS_MAX = CORE_RECORDS_MAX - 2 * IDS };
+
+struct pending_load {
+    char id[2];
+    uint64_t version;
+};
+
+struct run {
+    struct core_fixture fixture;
+    struct gs_rng rng;
+    struct pending_load loads[LOADS_MAX];
+    uint32_t load_count;
+    bool loads_fail;
+};
+
+static const char *const ids[IDS] = {"a", "b", "c", "d", "e", "f", "g", "h", "i", "j", "k", "l"};
+/* In each, "/n" has an index. */
+static const char *const schemas[] = {
+    "{'/n':{'type':'register','index':true}}",
+    "{'/n':{'type':'register','index':true},'/other':{'type':'register','index':true}}",
+    "{'/n':{'type':'register','index':true,'was':'/m'}}",
+};
+
+static struct gs_slice text_of(const char *text) {
+    return gs_slice_make(text, strlen(text));
+}
+
+static uint32_t below(struct run *run, uint32_t end) {
+    return (uint32_t)gs_rng_below(&run->rng, end);
+}
+
+static int fetch(void *context, const struct gs_core_load *load, struct gs_buffer *ret_state, bool *ret_is_rebuilt) {
+    const struct core_fixture *fixture = context;
+    *ret_is_rebuilt = false;
+    for (uint32_t i = 0; i < fixture->keep_count; i++) {
+        for (uint32_t j = 0; j < fixture->keeps[i]->count; j++) {
+            const struct gs_keep_state *state = &fixture->keeps[i]->states[j];
+            if (gs_slice_is(state->type, "t") && gs_slice_compare(state->id, load->id) == 0 &&
+                state->version == load->version) {
+                gs_buffer_append(ret_state, state->state.bytes, state->state.length);
+                return ret_state->failed;
+            }
+        }
+    }
+    return GS_ECORRUPT;
+}
+
+/* Takes what the last step asked for. Once the fixture has no room for checkpoints, they stay unanswered. */
+static void collect(struct run *run) {
+    const struct gs_update *update = &run->fixture.update;
+    for (bool again = true; again;) {
+        for (uint32_t i = 0; i < update->load_count; i++) {
+            assert_true(run->load_count < LOADS_MAX);
+            run->loads[run->load_count++] =
+                (struct pending_load){.id = {(char)update->loads[i].id.bytes[0]}, .version = update->loads[i].version};
+        }
+        again = update->keep != NULL && run->fixture.keep_count < CORE_KEEPS_MAX;
+        if (again) {
+            core_keep(&run->fixture);
+        }
+    }
+}
+
+static void answer_load(struct run *run) {
+    static const int errors[] = {GS_ESTORE, GS_ECORRUPT, 0, 0};
+    uint32_t at = below(run, run->load_count);
+    const struct pending_load pending = run->loads[at];
+    const struct gs_core_load load = {.type = text_of("t"), .id = text_of(pending.id), .version = pending.version};
+    struct gs_core_loaded item = {
+        .type = load.type, .id = load.id, .error = run->loads_fail ? errors[below(run, 4)] : 0};
+    struct gs_buffer state = {0};
+    run->loads[at] = run->loads[--run->load_count];
+    item.error = item.error != 0 ? item.error : fetch(&run->fixture, &load, &state, &item.is_rebuilt);
+    item.state = gs_slice_make(state.bytes, state.length);
+    core_step(&run->fixture, (struct gs_core_event){.type = GS_CORE_LOADED, .loaded = {.count = 1, .items = &item}});
+    gs_buffer_close(&state);
+    collect(run);
+}
+
+static void tick(struct run *run, uint64_t ms) {
+    core_tick(&run->fixture, ms);
+    collect(run);
+}
+
+/* One step of whatever is under way. */
+static void advance(struct run *run) {
+    if (run->fixture.pending.number != 0) {
+        core_store(&run->fixture, 0);
+        collect(run);
+    } else if (run->load_count > 0) {
+        answer_load(run);
+    } else {
+        tick(run, 20);
+    }
+}
+
+static void carry_out(struct run *run, struct gs_command *command) {
+    int answered = 0;
+    command->owner = &answered;
+    core_ask(&run->fixture, command);
+    collect(run);
+    for (int i = 0; answered == 0; i++) {
+        assert_true(i < 1000);
+        advance(run);
+    }
+}
+
+/* A write may be refused, when its load fails or there is nothing to expire. */
+static void write_ops(struct run *run, const char *id, const char *ops, bool is_schema) {
+    struct gs_command *command = core_write_new(1, NULL);
+    struct gs_write *write = core_write_set(command, 0, id, ops);
+    ((struct gs_write_change *)write->changes)->aggregate_type = text_of(is_schema ? GS_SCHEMA_TYPE : "t");
+    write->internal = is_schema;
+    carry_out(run, command);
+    gs_command_free(command);
+}
+
+static void set_value(struct run *run, const char *id) {
+    char ops[100];
+    (void)snprintf(ops, sizeof ops, "[{'op':'set','path':'/%s','value':%u}]", below(run, 3) == 0 ? "m" : "n",
+                   (unsigned)below(run, 4));
+    write_ops(run, id, ops, false);
+}
+
+static void set_schema(struct run *run) {
+    char ops[200];
+    (void)snprintf(ops, sizeof ops, "[{'op':'set','path':'/schema','value':[{'fields':%s}]}]",
+                   schemas[below(run, sizeof schemas / sizeof schemas[0])]);
+    write_ops(run, "t", ops, true);
+}
+
+static bool is_superseded(const struct core_fixture *fixture, uint32_t keep, const struct gs_keep_state *state) {
+    bool superseded = false;
+    for (uint32_t i = keep + 1; i < fixture->keep_count; i++) {
+        for (uint32_t j = 0; j < fixture->keeps[i]->count; j++) {
+            const struct gs_keep_state *later = &fixture->keeps[i]->states[j];
+            superseded = superseded || (gs_slice_compare(later->type, state->type) == 0 &&
+                                        gs_slice_compare(later->id, state->id) == 0);
+        }
+    }
+    return superseded;
+}
+
+/* A store restores only the newest state of each aggregate. */
+static void drop_superseded(struct core_fixture *fixture) {
+    for (uint32_t i = 0; i < fixture->keep_count; i++) {
+        struct gs_keep *keep = fixture->keeps[i];
+        for (uint32_t j = keep->count; j-- > 0;) {
+            if (is_superseded(fixture, i, &keep->states[j])) {
+                gs_buffer_close(&keep->states[j].state);
+                keep->states[j] = keep->states[--keep->count];
+            }
+        }
+    }
+}
+
+static void restart(struct run *run) {
+    drop_superseded(&run->fixture);
+    run->load_count = 0;
+    core_restart(&run->fixture);
+    collect(run);
+    gs_core_set_room(run->fixture.core, 0, 0);
+}
+
+static void act(struct run *run) {
+    const char *id = ids[below(run, IDS)];
+    uint32_t action = below(run, 20);
+    if (action < 7 && run->fixture.disk_count >= COMMITS_MAX) {
+        return;
+    }
+    if (action < 3) {
+        set_value(run, id);
+    } else if (action < 6) {
+        static const char *const ops[] = {"[{'op':'unset','path':''}]", "[{'op':'unset','path':'/n'}]",
+                                          "[{'op':'expire','inSeconds':1}]"};
+        write_ops(run, id, ops[action - 3], false);
+    } else if (action == 6) {
+        set_schema(run);
+    } else if (action == 7) {
+        restart(run);
+    } else if (action == 8) {
+        tick(run, 400); /* loaded states may be evicted again */
+    } else {
+        advance(run);
+    }
+}
+
+/* Appends "id " for each aggregate that is listed, and shows 2 or more at "/n". Returns the command's error. */
+static int list(struct run *run, bool by_index, struct gs_buffer *out) {
+    const struct gs_slice where = text_of("/n:gte:2");
+    struct gs_command *command = gs_command_new(GS_COMMAND_LIST);
+    struct gs_buffer page = {0};
+    struct gs_reader reader;
+    assert_non_null(command);
+    command->list_type = text_of("t");
+    command->list_limit = IDS;
+    command->list_where = &where;
+    command->list_where_count = by_index ? 1 : 0;
+    carry_out(run, command);
+    int error = command->error;
+    if (error == 0) {
+        assert_int_equal(gs_json_parse((const char *)command->json.bytes, command->json.length, 16, &page, NULL), 0);
+    }
+    struct gs_slice items = gs_map_get(gs_slice_make(page.bytes, page.length), "items");
+    gs_reader_init(&reader, items.bytes, items.length);
+    for (uint32_t left = error == 0 ? gs_read_array(&reader, IDS) : 0; left > 0; left--) {
+        struct gs_slice item = gs_read_value(&reader);
+        struct gs_slice value = gs_map_get(gs_map_get(item, "state"), "n");
+        if (by_index || (value.length == 1 && value.bytes[0] >= 2)) { /* small integers are encoded as themselves */
+            gs_buffer_printf(out, "%c ", gs_map_text(item, "aggregateId").bytes[0]);
+        }
+    }
+    gs_buffer_close(&page);
+    gs_command_free(command);
+    return error;
+}
+
+static void compare(struct run *run, uint32_t seed) {
+    struct gs_buffer scanned = {0};
+    struct gs_buffer found = {0};
+    run->loads_fail = false;
+    tick(run, 2000); /* past each expiry */
+    for (int i = 0; i < 10 * IDS; i++) {
+        advance(run);
+    }
+    assert_int_equal(list(run, false, &scanned), 0);
+    assert_int_equal(list(run, true, &found), 0);
+    gs_buffer_byte(&scanned, '\0');
+    gs_buffer_byte(&found, '\0');
+    if (strcmp((const char *)scanned.bytes, (const char *)found.bytes) != 0) {
+        fail_msg("seed %u: the scan has \"%s\", the index \"%s\"", (unsigned)seed, scanned.bytes, found.bytes);
+    }
+    assert_true(gs_indexes_are_current(run->fixture.core));
+    gs_buffer_close(&scanned);
+    gs_buffer_close(&found);
+}
+
+static void test_index_and_scan_agree(void **state) {
+    (void)state;
+    uint64_t failed_loads = 0;
+    uint64_t evictions = 0;
+    for (uint32_t seed = 1; seed <= SEEDS; seed++) {
+        struct run *run = calloc(1, sizeof *run);
+        const uint8_t bytes[32] = {(uint8_t)seed, (uint8_t)(seed >> 8)};
+        assert_non_null(run);
+        gs_rng_init(&run->rng, bytes);
+        core_open(&run->fixture, 0);
+        run->fixture.config.fetch = fetch;
+        run->fixture.config.fetch_context = &run->fixture;
+        run->fixture.config.keep = (struct gs_keep_policy){.behind_ms = 100, .interval_ms = 1000};
+        restart(run);
+        for (int i = 0; i < IDS; i++) {
+            set_value(run, ids[i]);
+        }
+        set_schema(run);
+        tick(run, 1000);
+        run->loads_fail = seed % 2 == 0;
+        for (int i = 0; i < ACTIONS; i++) {
+            act(run);
+        }
+        compare(run, seed);
+        failed_loads += core_stats(&run->fixture).cold_failed;
+        evictions += core_stats(&run->fixture).cold_left;
+        core_close(&run->fixture);
+        free(run);
+    }
+    assert_true(failed_loads > SEEDS / 2 && evictions > SEEDS);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_index_and_scan_agree)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
