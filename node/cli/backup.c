@@ -7,6 +7,7 @@
 #include "node/cli/files.h"
 #include "node/cli/options.h"
 #include "node/history/past.h"
+#include "node/serve/terminal.h"
 
 #include <globalstate/json_document.h>
 
@@ -51,20 +52,20 @@ static int show(const char *path, const struct gs_backup *backup, bool json, boo
         }
         gs_json_end_array(&out);
         gs_json_end_object(&out);
-        printf("%.*s\n", (int)out.length, (const char *)out.bytes);
+        gs_print("%.*s\n", (int)out.length, (const char *)out.bytes);
         gs_buffer_close(&out);
     } else {
-        printf("%.*s", (int)backup->named.length, backup->named.length > 0 ? (const char *)backup->named.bytes : "");
-        printf("%s: %" PRIu64 " records, %" PRIu64 " bytes, of %s%s%s, %s", path, backup->records, backup->bytes,
-               backup->made_at, backup->region[0] != '\0' ? ", region " : "", backup->region, backup->engine);
+        gs_print_lines(stdout, gs_slice_make(backup->named.bytes, backup->named.length));
+        gs_print("%s: %" PRIu64 " records, %" PRIu64 " bytes, of %s%s%s, %s", path, backup->records, backup->bytes,
+                 backup->made_at, backup->region[0] != '\0' ? ", region " : "", backup->region, backup->engine);
         if (backup->findings > 0) {
-            printf(": %" PRIu64 " FINDINGS\n", backup->findings);
+            gs_print(": %" PRIu64 " FINDINGS\n", backup->findings);
         } else {
-            printf(": all is well\n");
+            gs_print(": all is well\n");
         }
         if (made) {
-            printf("Not in it: the region's key, the trust file, the secrets and keys of tokens. Keep a copy of them "
-                   "elsewhere.\n");
+            gs_print("Not in it: the region's key, the trust file, the secrets and keys of tokens. Keep a copy of them "
+                     "elsewhere.\n");
         }
     }
     return backup->findings == 0 ? 0 : 1;
@@ -117,8 +118,7 @@ int gs_cli_backup(int argc, char **argv) {
     int error = gs_backup_make(&from, path, setting(NULL, "GS_REGION", ""), trust_file != NULL ? &trust : NULL, &backup,
                                &problem);
     if (error != 0) {
-        fprintf(stderr, "%.*s", (int)backup.named.length,
-                backup.named.length > 0 ? (const char *)backup.named.bytes : "");
+        gs_print_lines(stderr, gs_slice_make(backup.named.bytes, backup.named.length));
     }
     int status =
         error != 0 ? gs_cli_fail("backup", "%s", problem.detail) : show(path, &backup, options[JSON].count > 0, true);
@@ -136,17 +136,17 @@ static int say_restored(const char *path, const struct gs_backup_return *back, c
         gs_json_text(&out, "timeline", back->ret_timeline);
         gs_json_uint(&out, "recordsDropped", back->ret_dropped);
         gs_json_end_object(&out);
-        printf("%.*s\n", (int)out.length, (const char *)out.bytes);
+        gs_print("%.*s\n", (int)out.length, (const char *)out.bytes);
         gs_buffer_close(&out);
         return 0;
     }
-    printf("restored from %s; start the node: it begins a new life, and takes from the others what is newer\n", path);
+    gs_print("restored from %s; start the node: it begins a new life, and takes from the others what is newer\n", path);
     if (back->has_at) {
-        printf("%" PRIu64
-               " records past %s are gone. This region is on the timeline %s now, and links with no region that "
-               "is not. In every other region:\n"
-               "    globalstate restore BACKUP --at %s --timeline %s\n",
-               back->ret_dropped, at, back->ret_timeline, at, back->ret_timeline);
+        gs_print("%" PRIu64
+                 " records past %s are gone. This region is on the timeline %s now, and links with no region that "
+                 "is not. In every other region:\n"
+                 "    globalstate restore BACKUP --at %s --timeline %s\n",
+                 back->ret_dropped, at, back->ret_timeline, at, back->ret_timeline);
     }
     return 0;
 }

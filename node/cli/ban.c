@@ -4,6 +4,7 @@
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
 #include "node/cli/subject_path.h"
+#include "node/serve/terminal.h"
 
 #include <globalstate/codec.h>
 #include <globalstate/json_document.h>
@@ -34,7 +35,7 @@ static int make_body(const struct request *request, struct gs_buffer *body) {
 static void print_done(const struct request *request, const struct gs_http_answer *answer) {
     bool bans = strcmp(request->command, "ban") == 0;
     if (request->json && bans) {
-        printf("%.*s\n", (int)answer->body.length, (const char *)answer->body.bytes);
+        gs_print("%.*s\n", (int)answer->body.length, (const char *)answer->body.bytes);
     } else if (request->json) {
         struct gs_buffer out = {0};
         gs_json_object(&out, NULL);
@@ -43,10 +44,10 @@ static void print_done(const struct request *request, const struct gs_http_answe
         gs_json_end_object(&out);
         gs_cli_print_line(stdout, &out);
     } else if (bans) {
-        printf("%s is banned %s%s\n", request->subject, request->until != NULL ? "until " : "until that is lifted",
-               request->until != NULL ? request->until : "");
+        gs_print("%s is banned %s%s\n", request->subject, request->until != NULL ? "until " : "until that is lifted",
+                 request->until != NULL ? request->until : "");
     } else {
-        printf("%s is banned no longer\n", request->subject);
+        gs_print("%s is banned no longer\n", request->subject);
     }
 }
 

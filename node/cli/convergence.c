@@ -1,6 +1,7 @@
 #include "node/cli/convergence.h"
 
 #include "node/clock.h"
+#include "node/serve/terminal.h"
 
 #include <globalstate/json_document.h>
 
@@ -421,22 +422,22 @@ int gs_convergence_wait(struct gs_convergence *convergence, uint64_t wait_ms) {
 
 void gs_convergence_print(const struct gs_convergence *convergence) {
     if (convergence->converged) {
-        printf("CONVERGED: all %u regions have what any of them had when this began\n", convergence->parties);
+        gs_print("CONVERGED: all %u regions have what any of them had when this began\n", convergence->parties);
         return;
     }
-    printf("NOT CONVERGED: not all of the %u regions have what any of them had when this began\n",
-           convergence->parties);
+    gs_print("NOT CONVERGED: not all of the %u regions have what any of them had when this began\n",
+             convergence->parties);
     for (uint32_t i = 0; i < convergence->lack_count; i++) {
         const struct gs_lack *lack = &convergence->lacks[i];
         if (lack->of[0] == '\0') {
-            printf("    %s cannot be asked: %s\n", lack->region, lack->why);
+            gs_print("    %s cannot be asked: %s\n", lack->region, lack->why);
             continue;
         }
-        printf("    %s lacks %" PRIu64 " events of %s", lack->region, lack->events, lack->of);
+        gs_print("    %s lacks %" PRIu64 " events of %s", lack->region, lack->events, lack->of);
         if (lack->has_seconds && lack->seconds > 0) {
-            printf(" for %" PRIu64 " s", lack->seconds);
+            gs_print(" for %" PRIu64 " s", lack->seconds);
         }
-        printf("%s%s\n", lack->why[0] != '\0' ? ": " : "", lack->why);
+        gs_print("%s%s\n", lack->why[0] != '\0' ? ": " : "", lack->why);
     }
 }
 

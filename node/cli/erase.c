@@ -6,6 +6,7 @@
 #include "node/cli/progress.h"
 #include "node/cli/regions.h"
 #include "node/cli/subject_path.h"
+#include "node/serve/terminal.h"
 
 #include <globalstate/json_document.h>
 
@@ -33,8 +34,9 @@ static void print_report(const char *where, const struct gs_erasure_report *repo
         gs_json_end_object(&out);
         gs_cli_print_line(stdout, &out);
     } else {
-        printf("%s%s%" PRIu64 " events of this actor; the data of %" PRIu64 " was erased, in %" PRIu64 " records\n",
-               where != NULL ? where : "", where != NULL ? ": " : "", report->events, report->erased, report->records);
+        gs_print("%s%s%" PRIu64 " events of this actor; the data of %" PRIu64 " was erased, in %" PRIu64 " records\n",
+                 where != NULL ? where : "", where != NULL ? ": " : "", report->events, report->erased,
+                 report->records);
     }
 }
 

@@ -3,6 +3,7 @@
 #include "node/cli/command_line.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
+#include "node/serve/terminal.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -36,7 +37,8 @@ struct wanted {
 
 static void print_text(struct gs_slice map, const char *name, const char *after) {
     struct gs_slice text = gs_map_text(map, name);
-    printf("%.*s%s", (int)text.length, text.bytes != NULL ? (const char *)text.bytes : "", after);
+    gs_print("%.*s", (int)text.length, text.bytes != NULL ? (const char *)text.bytes : "");
+    gs_print_lines(stdout, gs_slice_make(after, strlen(after)));
 }
 
 static void print_json(struct gs_slice value, const char *after) {
@@ -44,7 +46,8 @@ static void print_json(struct gs_slice value, const char *after) {
     if (value.length > 0) {
         gs_json_write(value, &out);
     }
-    printf("%.*s%s", (int)out.length, out.bytes != NULL ? (const char *)out.bytes : "", after);
+    gs_print("%.*s", (int)out.length, out.bytes != NULL ? (const char *)out.bytes : "");
+    gs_print_lines(stdout, gs_slice_make(after, strlen(after)));
     gs_buffer_close(&out);
 }
 
@@ -71,10 +74,10 @@ static void print_line(struct gs_slice event) {
         gs_reader_init(&reader, changes.bytes, changes.length);
         for (uint32_t left = gs_read_array(&reader, UINT32_MAX); left > 0; left--) {
             print_change(gs_skip_value(&reader));
-            printf("%s", left > 1 ? "; " : "");
+            gs_print("%s", left > 1 ? "; " : "");
         }
     }
-    printf("\n");
+    gs_print("\n");
 }
 
 static void print_events(struct wanted *wanted, struct gs_slice answer) {

@@ -3,6 +3,7 @@
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
 #include "node/cli/subject_path.h"
+#include "node/serve/terminal.h"
 
 #include <globalstate/json_document.h>
 
@@ -77,7 +78,7 @@ static int show(struct gs_region_view *region, const char *subject, const char *
         char *next = NULL;
         status = show_page(region, subject, cursor, &next);
         if (status != 0 && cursor != NULL) {
-            fprintf(stderr, "to go on: --cursor %s\n", cursor);
+            gs_print_to(stderr, "to go on: --cursor %s\n", cursor);
         }
         free(cursor);
         cursor = next;

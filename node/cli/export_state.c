@@ -6,6 +6,7 @@
 #include "node/cli/regions.h"
 #include "node/clock.h"
 #include "node/http/json_walk.h"
+#include "node/serve/terminal.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
@@ -156,15 +157,27 @@ static int fetch(struct exporting *exporting) {
     return status;
 }
 
+/* Writes the row in `row`, and empties it. A file or a pipe gets the exact bytes. */
+static void flush_row(FILE *stream, bool is_terminal, struct gs_buffer *row) {
+    if (is_terminal && row->length >= 2) {
+        gs_print_to(stream, "%.*s\n", (int)row->length - 2, (const char *)row->bytes); /* without its CR LF */
+    } else if (row->length > 0) {
+        (void)fwrite(row->bytes, 1, row->length, stream);
+    }
+    row->length = 0;
+}
+
 /* The states that were kept, as rows. */
 static int write_table(struct exporting *exporting) {
     struct gs_buffer out = {0};
     struct gs_buffer item = {0};
     size_t length = 0;
+    bool is_terminal = isatty(fileno(exporting->out)) == 1;
     int error = gs_export_columns_settle(&exporting->columns);
     gs_buffer_text(&out, exporting->has_mark ? "\xef\xbb\xbf" : "");
     if (error == 0) {
         gs_export_write_header(&exporting->columns, &exporting->style, &out);
+        flush_row(exporting->out, is_terminal, &out);
     }
     error = error == 0 && fseek(exporting->kept, 0, SEEK_SET) != 0 ? GS_EIO : error;
     while (error == 0 && fread(&length, sizeof length, 1, exporting->kept) == 1) {
@@ -177,10 +190,8 @@ static int write_table(struct exporting *exporting) {
         struct gs_slice map = gs_slice_make(item.bytes, item.length);
         error = gs_export_write_row(&exporting->columns, &exporting->style, gs_map_text(map, "aggregateId"),
                                     gs_map_get(map, "state"), &out);
-        (void)fwrite(out.bytes, 1, out.length, exporting->out);
-        out.length = 0;
+        flush_row(exporting->out, is_terminal, &out);
     }
-    (void)fwrite(out.bytes, 1, out.length, exporting->out);
     gs_buffer_close(&out);
     gs_buffer_close(&item);
     return error != 0 ? complain(exporting, error) : 0;
@@ -214,7 +225,7 @@ static int run(struct exporting *exporting, const char *path) {
         (void)(status != 0 || !is_written ? unlink(next) : 0);
     }
     if (status == 0 && exporting->count == 0) {
-        fprintf(stderr, "there is no %s\n", exporting->type);
+        gs_print_to(stderr, "there is no %s\n", exporting->type);
     }
     if (status == 0 && !is_written) {
         status =

@@ -2,6 +2,7 @@
 #include "node/cli/command_line.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
+#include "node/serve/terminal.h"
 
 #include <globalstate/json_document.h>
 
@@ -24,7 +25,8 @@ static void print_text(struct gs_slice map, const char *name, const char *after)
     gs_reader_init(&reader, value.bytes, value.length);
     struct gs_slice text = value.length > 0 && gs_value_kind(value) == GS_KIND_STR ? gs_read_str(&reader, value.length)
                                                                                    : (struct gs_slice){0};
-    printf("%.*s%s", (int)text.length, text.bytes != NULL ? (const char *)text.bytes : "", after);
+    gs_print("%.*s", (int)text.length, text.bytes != NULL ? (const char *)text.bytes : "");
+    gs_print_lines(stdout, gs_slice_make(after, strlen(after)));
 }
 
 static void print_json(struct gs_slice map, const char *name, const char *after) {
@@ -33,7 +35,8 @@ static void print_json(struct gs_slice map, const char *name, const char *after)
     if (value.length > 0) {
         gs_json_write(value, &out);
     }
-    printf("%.*s%s", (int)out.length, out.bytes != NULL ? (const char *)out.bytes : "", after);
+    gs_print("%.*s", (int)out.length, out.bytes != NULL ? (const char *)out.bytes : "");
+    gs_print_lines(stdout, gs_slice_make(after, strlen(after)));
     gs_buffer_close(&out);
 }
 
@@ -56,31 +59,31 @@ static void each(struct gs_slice map, const char *name, void (*print)(struct gs_
 }
 
 static void print_branch(struct gs_slice branch) {
-    printf("    branch ");
+    gs_print("    branch ");
     print_text(branch, "hash", "  from event ");
     print_json(branch, "firstSeq", "");
     if (is_true(branch, "here")) {
-        printf(", applied here: ");
+        gs_print(", applied here: ");
         print_json(branch, "eventsHere", " events");
     }
     if (is_true(branch, "alone")) {
-        printf(", no region has the other one");
+        gs_print(", no region has the other one");
     }
     if (gs_map_get(branch, "heldBy").length > 0) {
-        printf(", applied by ");
+        gs_print(", applied by ");
         print_text(branch, "heldBy", "");
     }
-    printf("\n");
+    gs_print("\n");
 }
 
 static void print_waiting(struct gs_slice waiting) {
-    printf("    waiting for it here: ");
+    gs_print("    waiting for it here: ");
     print_json(waiting, "batches", " batches of ");
     print_text(waiting, "region", "\n");
 }
 
 static void print_decision(struct gs_slice decision) {
-    printf("    decided in ");
+    gs_print("    decided in ");
     print_text(decision, "region", " at ");
     print_text(decision, "decidedAt", ": keep ");
     print_text(decision, "keep", ", ");
@@ -93,17 +96,17 @@ static void print_fork(struct gs_slice fork) {
     print_text(fork, "origin", "  ");
     print_text(fork, "state", "");
     if (is_true(fork, "located")) {
-        printf("  histories part after event ");
+        gs_print("  histories part after event ");
         print_json(fork, "pointSeq", "");
     }
-    printf("\n");
+    gs_print("\n");
     each(fork, "branches", print_branch);
     each(fork, "waiting", print_waiting);
     each(fork, "decisions", print_decision);
 }
 
 static void print_refused(struct gs_slice refused) {
-    printf("    not written again: event ");
+    gs_print("    not written again: event ");
     print_json(refused, "seq", " of ");
     print_text(refused, "region", ": ");
     print_text(refused, "detail", "\n");
@@ -112,7 +115,7 @@ static void print_refused(struct gs_slice refused) {
 static void print_all(struct gs_slice answer) {
     struct gs_slice imports = gs_map_get(answer, "imports");
     each(answer, "items", print_fork);
-    printf("written again here: ");
+    gs_print("written again here: ");
     print_json(imports, "written", ", still to be: ");
     print_json(imports, "waiting", "\n");
     each(imports, "refused", print_refused);
@@ -138,7 +141,7 @@ static int call(const struct gs_region_view *region, const char *method, const c
         status = gs_cli_fail("forks", "%s answers %ld: %.*s", region->url, answer.status, (int)answer.body.length,
                              (const char *)answer.body.bytes);
     } else if (json) {
-        printf("%.*s\n", (int)answer.body.length, (const char *)answer.body.bytes);
+        gs_print("%.*s\n", (int)answer.body.length, (const char *)answer.body.bytes);
     } else if (gs_json_parse((const char *)answer.body.bytes, answer.body.length, ANSWER_DEPTH, &value, &problem) !=
                0) {
         status = gs_cli_fail("forks", "%s does not answer in JSON", region->url);

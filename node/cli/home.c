@@ -3,6 +3,7 @@
 #include "node/cli/http_client.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
+#include "node/serve/terminal.h"
 
 #include "gossip/batch.h"
 #include "gossip/identity.h"
@@ -37,12 +38,12 @@ static struct gs_slice read_text(struct gs_slice value) {
 static void show_missing(struct gs_slice missing) {
     struct gs_reader reader;
     gs_reader_init(&reader, missing.bytes, missing.length);
-    printf("The type has no homes yet: all regions write to it until these have agreed:");
+    gs_print("The type has no homes yet: all regions write to it until these have agreed:");
     for (uint32_t left = missing.length > 0 ? gs_read_array(&reader, UINT32_MAX) : 0; left > 0; left--) {
         struct gs_slice name = gs_read_str(&reader, SIZE_MAX);
-        printf(" %.*s", (int)name.length, (const char *)name.bytes);
+        gs_print(" %.*s", (int)name.length, (const char *)name.bytes);
     }
-    printf("\n");
+    gs_print("\n");
 }
 
 static void show(const struct request *request, struct gs_slice answer) {
@@ -51,13 +52,13 @@ static void show(const struct request *request, struct gs_slice answer) {
     if (!is_true(gs_map_get(answer, "agreed"))) {
         show_missing(gs_map_get(answer, "missing"));
     } else if (region.length == 0) {
-        printf("nobody decides about %s yet: the regions agree on who they are\n", request->aggregate);
+        gs_print("nobody decides about %s yet: the regions agree on who they are\n", request->aggregate);
     } else if (since.length == 0) {
-        printf("%.*s decides about %s once somebody writes to it\n", (int)region.length, (const char *)region.bytes,
-               request->aggregate);
+        gs_print("%.*s decides about %s once somebody writes to it\n", (int)region.length, (const char *)region.bytes,
+                 request->aggregate);
     } else {
-        printf("%.*s decides about %s since %.*s\n", (int)region.length, (const char *)region.bytes, request->aggregate,
-               (int)since.length, (const char *)since.bytes);
+        gs_print("%.*s decides about %s since %.*s\n", (int)region.length, (const char *)region.bytes,
+                 request->aggregate, (int)since.length, (const char *)since.bytes);
     }
 }
 
@@ -66,7 +67,7 @@ static int show_answer(const struct request *request, const struct gs_http_answe
     struct gs_problem problem = {0};
     int status = 0;
     if (request->json) {
-        printf("%.*s\n", (int)answer->body.length, (const char *)answer->body.bytes);
+        gs_print("%.*s\n", (int)answer->body.length, (const char *)answer->body.bytes);
     } else if (gs_json_parse((const char *)answer->body.bytes, answer->body.length, ANSWER_DEPTH, &value, &problem) !=
                0) {
         status = gs_cli_fail("home", "%s: the answer is no JSON: %s", request->url, problem.detail);

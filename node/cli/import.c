@@ -9,6 +9,7 @@
 #include "node/cli/progress.h"
 #include "node/cli/regions.h"
 #include "node/clock.h"
+#include "node/serve/terminal.h"
 #include "node/sheet/ids.h"
 #include "node/sheet/spelled.h"
 
@@ -110,7 +111,7 @@ static int ask_node(struct import *import) {
                                      &import->ids, &problem);
     import->wishes.names = &import->known.names;
     if (error == GS_EIO && import->dry) {
-        fprintf(stderr, "no node answers (%s): shown without the type's schema\n", problem.detail);
+        gs_print_to(stderr, "no node answers (%s): shown without the type's schema\n", problem.detail);
         return 0;
     }
     return error != 0 ? gs_cli_fail("import", "%s", problem.code != 0 ? problem.detail : gs_error_message(error)) : 0;

@@ -1,6 +1,7 @@
 #include "node/cli/import_show.h"
 
 #include "node/cli/command_line.h"
+#include "node/serve/terminal.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
@@ -45,23 +46,23 @@ static const char *kind_of(const struct gs_import_field *field) {
 static void show_column(const char *name, const struct gs_import_field *field) {
     struct gs_buffer example = {0};
     if (field->left_out != NULL) {
-        printf("  %-20s left out: %s\n", name[0] != '\0' ? name : "(no name)", field->left_out);
+        gs_print("  %-20s left out: %s\n", name[0] != '\0' ? name : "(no name)", field->left_out);
         return;
     }
     if (field->column.filled == 0) {
-        printf("  %-20s %-20s empty\n", name, (const char *)field->pointer.bytes);
+        gs_print("  %-20s %-20s empty\n", name, (const char *)field->pointer.bytes);
         return;
     }
     write_example(field, &example);
-    printf("  %-20s %-20s %s%s%s%s", name, (const char *)field->pointer.bytes, kind_of(field),
-           field->type != NULL ? " (" : "", field->type != NULL ? field->type : "", field->type != NULL ? ")" : "");
+    gs_print("  %-20s %-20s %s%s%s%s", name, (const char *)field->pointer.bytes, kind_of(field),
+             field->type != NULL ? " (" : "", field->type != NULL ? field->type : "", field->type != NULL ? ")" : "");
     if (example.failed == 0 && example.length > 1) {
-        printf(": %s becomes %s", field->column.first.text, (const char *)example.bytes);
+        gs_print(": %s becomes %s", field->column.first.text, (const char *)example.bytes);
     }
     if (field->column.currency[0] != '\0') {
-        printf("; %s is left out", field->column.currency);
+        gs_print("; %s is left out", field->column.currency);
     }
-    printf("\n");
+    gs_print("\n");
     gs_buffer_close(&example);
 }
 
@@ -105,19 +106,19 @@ void gs_import_show_plan(const char *file, const char *type, const struct gs_she
         write_plan(file, type, sheet, fields, rows);
         return;
     }
-    printf("%s: %s, %s%s", file, form_of(sheet), sheet->encoding.name,
-           sheet->encoding.from_page ? " (by its words)" : "");
+    gs_print("%s: %s, %s%s", file, form_of(sheet), sheet->encoding.name,
+             sheet->encoding.from_page ? " (by its words)" : "");
     if (!sheet->is_json) {
-        printf(", header on line %llu", (unsigned long long)sheet->header_line);
+        gs_print(", header on line %llu", (unsigned long long)sheet->header_line);
     }
-    printf(", %llu rows\n  %-20s id\n", (unsigned long long)rows, sheet->names[sheet->id]);
+    gs_print(", %llu rows\n  %-20s id\n", (unsigned long long)rows, sheet->names[sheet->id]);
     for (uint32_t i = 0; i < fields->count; i++) {
         if (i != sheet->id) {
             show_column(sheet->names[i], &fields->fields[i]);
         }
     }
     if (!has_schema) {
-        printf(
+        gs_print(
             "%s has no schema: numbers and lists of new fields become registers, which `increment` and `add` refuse\n",
             type);
     }
@@ -134,7 +135,10 @@ void gs_import_show_refused(uint64_t line, const char *why, bool json) {
         gs_cli_print_line(stdout, &out);
         return;
     }
-    fprintf(stderr, "%sline %llu: %s\n", isatty(STDERR_FILENO) == 1 ? "\r\033[K" : "", (unsigned long long)line, why);
+    if (isatty(STDERR_FILENO) == 1) {
+        gs_print_to(stderr, "\r\033[K");
+    }
+    gs_print_to(stderr, "line %llu: %s\n", (unsigned long long)line, why);
 }
 
 void gs_import_show_totals(const char *type, const struct gs_import_totals *totals, bool json) {
@@ -154,18 +158,18 @@ void gs_import_show_totals(const char *type, const struct gs_import_totals *tota
         return;
     }
     if (totals->is_dry) {
-        printf("%llu rows could be written, %llu refused; nothing was written",
-               (unsigned long long)(totals->rows - refused - totals->bare), (unsigned long long)refused);
+        gs_print("%llu rows could be written, %llu refused; nothing was written",
+                 (unsigned long long)(totals->rows - refused - totals->bare), (unsigned long long)refused);
     } else {
-        printf("%llu rows written to %s, %llu refused", (unsigned long long)totals->sent.written, type,
-               (unsigned long long)refused);
+        gs_print("%llu rows written to %s, %llu refused", (unsigned long long)totals->sent.written, type,
+                 (unsigned long long)refused);
     }
     if (totals->bare > 0) {
-        printf("; %llu have nothing but an id", (unsigned long long)totals->bare);
+        gs_print("; %llu have nothing but an id", (unsigned long long)totals->bare);
     }
     if (totals->sent.known > 0) {
-        printf("; %llu were written by an earlier run and are left as they are now (--again writes them again)",
-               (unsigned long long)totals->sent.known);
+        gs_print("; %llu were written by an earlier run and are left as they are now (--again writes them again)",
+                 (unsigned long long)totals->sent.known);
     }
-    printf("\n");
+    gs_print("\n");
 }

@@ -2,6 +2,7 @@
 #include "node/cli/command_line.h"
 #include "node/cli/files.h"
 #include "node/cli/options.h"
+#include "node/serve/terminal.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -50,7 +51,7 @@ int gs_cli_keygen(int argc, char **argv) {
     }
     char text[45];
     gs_public_key_text(&pair.public_key, text);
-    printf("%s %s\n", region, text);
+    gs_print("%s %s\n", region, text);
     sodium_memzero(&pair, sizeof pair);
     return 0;
 }

@@ -1,9 +1,11 @@
 #include "node/cli/command_line.h"
+#include "node/serve/terminal.h"
 
 #include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 static const struct {
     const char *name;
@@ -36,8 +38,8 @@ static const struct {
 };
 
 static void report(const char *command, const char *format, va_list arguments) {
-    fprintf(stderr, "globalstate %s: ", command);
-    vfprintf(stderr, format, arguments);
+    gs_print_to(stderr, "globalstate %s: ", command);
+    gs_print_list(stderr, format, arguments);
     fputc('\n', stderr);
 }
 
@@ -59,22 +61,24 @@ int gs_cli_fail(const char *command, const char *format, ...) {
 
 void gs_cli_print_line(FILE *stream, struct gs_buffer *document) {
     gs_buffer_byte(document, '\n');
-    if (document->failed == 0) {
+    if (document->failed == 0 && isatty(fileno(stream)) == 1) {
+        gs_print_lines(stream, gs_slice_make(document->bytes, document->length));
+    } else if (document->failed == 0) {
         fwrite(document->bytes, 1, document->length, stream);
     }
     gs_buffer_close(document);
 }
 
 static void print_help(FILE *to) {
-    fprintf(to, "usage: globalstate COMMAND [--help] …\n\n");
+    gs_print_to(to, "usage: globalstate COMMAND [--help] …\n\n");
     for (size_t i = 0; i < sizeof commands / sizeof commands[0]; i++) {
-        fprintf(to, "  %-8s %s\n", commands[i].name, commands[i].help);
+        gs_print_to(to, "  %-8s %s\n", commands[i].name, commands[i].help);
     }
 }
 
 int main(int argc, char **argv) {
     if (sodium_init() < 0) {
-        fprintf(stderr, "globalstate: libsodium could not be initialised\n");
+        gs_print_to(stderr, "globalstate: libsodium could not be initialised\n");
         return 1;
     }
     if (argc < 2) {
@@ -86,7 +90,7 @@ int main(int argc, char **argv) {
         return 0;
     }
     if (strcmp(argv[1], "--version") == 0) {
-        printf("globalstate %s\n", GS_VERSION);
+        gs_print("globalstate %s\n", GS_VERSION);
         return 0;
     }
     for (size_t i = 0; i < sizeof commands / sizeof commands[0]; i++) {
@@ -94,6 +98,6 @@ int main(int argc, char **argv) {
             return commands[i].run(argc - 2, argv + 2);
         }
     }
-    fprintf(stderr, "globalstate: there is no command \"%s\"; globalstate --help lists them\n", argv[1]);
+    gs_print_to(stderr, "globalstate: there is no command \"%s\"; globalstate --help lists them\n", argv[1]);
     return 2;
 }

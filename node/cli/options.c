@@ -1,6 +1,7 @@
 #include "node/cli/options.h"
 
 #include "node/cli/command_line.h"
+#include "node/serve/terminal.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -8,9 +9,11 @@
 #include <string.h>
 
 static void print_help(const char *command, const char *synopsis, const struct gs_option *options) {
-    printf("usage: globalstate %s %s\n\n", command, synopsis);
+    gs_print("usage: globalstate %s ", command);
+    gs_print_lines(stdout, gs_slice_make(synopsis, strlen(synopsis)));
+    gs_print("\n\n");
     for (const struct gs_option *option = options; option->name != NULL; option++) {
-        printf("  --%-14s %s\n", option->name, option->help);
+        gs_print("  --%-14s %s\n", option->name, option->help);
     }
 }
 

@@ -2,6 +2,7 @@
 
 #include "node/cli/command_line.h"
 #include "node/clock.h"
+#include "node/serve/terminal.h"
 
 #include <globalstate/json_document.h>
 
@@ -38,8 +39,8 @@ static void draw(struct gs_progress *progress, uint64_t done, int percent, uint6
         return;
     }
     if (!progress->terminal) {
-        fprintf(stderr, "%s: %3d%%  %llu of %llu %s, %llu/s\n", progress->what, percent, (unsigned long long)done,
-                (unsigned long long)progress->total, progress->unit, rate);
+        gs_print_to(stderr, "%s: %3d%%  %llu of %llu %s, %llu/s\n", progress->what, percent, (unsigned long long)done,
+                    (unsigned long long)progress->total, progress->unit, rate);
         return;
     }
     char bar[WIDTH + 1];
@@ -48,9 +49,9 @@ static void draw(struct gs_progress *progress, uint64_t done, int percent, uint6
     }
     bar[WIDTH] = '\0';
     uint64_t left = rate > 0 && progress->total > done ? (progress->total - done) / rate : 0;
-    fprintf(stderr, "\r%s [%s] %3d%%  %llu/%llu %s  %llu/s  %llus left \033[K", progress->what, bar, percent,
-            (unsigned long long)done, (unsigned long long)progress->total, progress->unit, rate,
-            (unsigned long long)left);
+    gs_print_to(stderr, "\r%s [%s] %3d%%  %llu/%llu %s  %llu/s  %llus left \033[K", progress->what, bar, percent,
+                (unsigned long long)done, (unsigned long long)progress->total, progress->unit, rate,
+                (unsigned long long)left);
 }
 
 static int percent_of(const struct gs_progress *progress, uint64_t done) {

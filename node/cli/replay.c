@@ -9,6 +9,7 @@
 #include "node/cli/regions.h"
 #include "node/cli/replay_store.h"
 #include "node/clock.h"
+#include "node/serve/terminal.h"
 
 #include <globalstate/json_document.h>
 
@@ -83,8 +84,8 @@ static uint32_t count_differing(struct replay *replay) {
     for (uint32_t i = 0; i < replay->trace.key_count; i++) {
         if (!key_agrees(replay, &replay->trace.keys[i])) {
             if (differing++ == 0) {
-                fprintf(stderr, "\n%s/%s differs between the regions\n", replay->trace.keys[i].type,
-                        replay->trace.keys[i].id);
+                gs_print_to(stderr, "\n%s/%s differs between the regions\n", replay->trace.keys[i].type,
+                            replay->trace.keys[i].id);
             }
         }
         gs_progress_update(&progress, i + 1);
@@ -117,22 +118,23 @@ static void print_result(const struct replay *replay, const struct gs_lanes_resu
         gs_cli_print_line(stdout, &out);
         return;
     }
-    printf("sent %llu events in %.1f s = %.0f events/s over %u regions; request p50 %.2f ms, p99 %.2f ms, max %.1f ms",
-           (unsigned long long)result->sent, seconds, rate, replay->url_count, result->p50_ms, result->p99_ms,
-           result->max_ms);
-    printf(result->retries > 0 ? "; %llu retries\n" : "\n", (unsigned long long)result->retries);
+    gs_print(
+        "sent %llu events in %.1f s = %.0f events/s over %u regions; request p50 %.2f ms, p99 %.2f ms, max %.1f ms",
+        (unsigned long long)result->sent, seconds, rate, replay->url_count, result->p50_ms, result->p99_ms,
+        result->max_ms);
+    gs_print(result->retries > 0 ? "; %llu retries\n" : "\n", (unsigned long long)result->retries);
     if (result->refused > 0) {
-        printf("refused: %llu events, the first because: %s\n", (unsigned long long)result->refused,
-               result->first.detail);
+        gs_print("refused: %llu events, the first because: %s\n", (unsigned long long)result->refused,
+                 result->first.detail);
     }
     if (!agreed) {
-        printf("NOT CONVERGED: %llu ms after the last write regions still lack something of it\n",
-               (unsigned long long)settled_ms);
+        gs_print("NOT CONVERGED: %llu ms after the last write regions still lack something of it\n",
+                 (unsigned long long)settled_ms);
         return;
     }
-    printf("%s: everybody had everything %llu ms after the last write; %u of %u aggregates equal in all regions\n",
-           converged ? "CONVERGED" : "NOT CONVERGED", (unsigned long long)settled_ms,
-           replay->trace.key_count - differing, replay->trace.key_count);
+    gs_print("%s: everybody had everything %llu ms after the last write; %u of %u aggregates equal in all regions\n",
+             converged ? "CONVERGED" : "NOT CONVERGED", (unsigned long long)settled_ms,
+             replay->trace.key_count - differing, replay->trace.key_count);
 }
 
 static int run(struct replay *replay, const struct gs_lanes_config *lanes) {

@@ -4,6 +4,7 @@
 #include "node/cli/files.h"
 #include "node/cli/progress.h"
 #include "node/serve/recovery.h"
+#include "node/serve/terminal.h"
 
 #include <globalstate/json_document.h>
 
@@ -142,8 +143,8 @@ static int compare(struct gs_store *from, struct gs_store *to, const struct gs_t
         gs_json_end_object(&out);
         gs_cli_print_line(stdout, &out);
     } else {
-        printf("%" PRIu64 " records replayed into a fresh store; %" PRIu64 " aggregates: %s (digest %s)\n", records,
-               digests[1].aggregates, same ? "byte for byte the same" : "THEY DIFFER", hex);
+        gs_print("%" PRIu64 " records replayed into a fresh store; %" PRIu64 " aggregates: %s (digest %s)\n", records,
+                 digests[1].aggregates, same ? "byte for byte the same" : "THEY DIFFER", hex);
     }
     return same ? 0 : 1;
 }

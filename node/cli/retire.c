@@ -3,6 +3,7 @@
 #include "node/cli/http_client.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
+#include "node/serve/terminal.h"
 
 #include "gossip/identity.h"
 
@@ -43,10 +44,10 @@ static int retire(const struct request *request, const char *token) {
     if (error == 0 && answer.status != 200) {
         gs_http_answer_refusal(&answer, refusal, sizeof refusal);
     } else if (error == 0 && request->json) {
-        printf("%.*s\n", (int)answer.body.length, (const char *)answer.body.bytes);
+        gs_print("%.*s\n", (int)answer.body.length, (const char *)answer.body.bytes);
     } else if (error == 0) {
-        printf("%s is retired; %s gets its rights of bounded counters\n", request->region,
-               request->rights_to != NULL ? request->rights_to : "the region that was asked");
+        gs_print("%s is retired; %s gets its rights of bounded counters\n", request->region,
+                 request->rights_to != NULL ? request->rights_to : "the region that was asked");
     }
     gs_buffer_close(&body);
     gs_buffer_close(&answer.body);

@@ -4,6 +4,7 @@
 #include "node/cli/command_line.h"
 #include "node/cli/files.h"
 #include "node/cli/options.h"
+#include "node/serve/terminal.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -16,15 +17,16 @@ struct task {
 };
 
 static void print_losses(const struct gs_salvage *salvage) {
-    printf("%" PRIu64 " records are damaged, the first is record %" PRIu64 ".\n", salvage->damaged, salvage->first);
-    printf("A log that ends before it loses %" PRIu64 " records, unless other regions have them:\n", salvage->records);
+    gs_print("%" PRIu64 " records are damaged, the first is record %" PRIu64 ".\n", salvage->damaged, salvage->first);
+    gs_print("A log that ends before it loses %" PRIu64 " records, unless other regions have them:\n",
+             salvage->records);
     for (uint32_t i = 0; i < salvage->loss_count; i++) {
         const struct gs_salvage_loss *loss = &salvage->losses[i];
         if (loss->first_seq > 0) {
-            printf("  %s (origin %02x%02x%02x…): events %" PRIu64 " to %" PRIu64 "\n",
-                   loss->region[0] != '\0' ? loss->region : "a region that no sound record names",
-                   loss->origin.bytes[0], loss->origin.bytes[1], loss->origin.bytes[2], loss->first_seq,
-                   loss->last_seq);
+            gs_print("  %s (origin %02x%02x%02x…): events %" PRIu64 " to %" PRIu64 "\n",
+                     loss->region[0] != '\0' ? loss->region : "a region that no sound record names",
+                     loss->origin.bytes[0], loss->origin.bytes[1], loss->origin.bytes[2], loss->first_seq,
+                     loss->last_seq);
         }
     }
 }
@@ -43,7 +45,8 @@ static int cut(const struct task *task, struct gs_store *store, const struct gs_
     if (error != 0) {
         return gs_cli_fail("salvage", "%s", gs_error_message(error));
     }
-    printf("Done: the log ends with record %" PRIu64 ". The node goes on as a new incarnation.\n", salvage->first - 1);
+    gs_print("Done: the log ends with record %" PRIu64 ". The node goes on as a new incarnation.\n",
+             salvage->first - 1);
     return 0;
 }
 
@@ -56,13 +59,13 @@ static int salvage_store(const struct task *task, struct gs_store *store) {
     }
     int status = 0;
     if (salvage.first == 0) {
-        printf("No record is damaged beyond help: nothing to do.\n");
+        gs_print("No record is damaged beyond help: nothing to do.\n");
     } else {
         print_losses(&salvage);
         if (task->yes) {
             status = cut(task, store, &salvage);
         } else {
-            printf(
+            gs_print(
                 "Nothing was changed. Start the node while a region that has them runs, and they are fetched; to give "
                 "them up, copy the store and say --yes.\n");
             status = 1;

@@ -2,6 +2,7 @@
 #include "node/cli/convergence.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
+#include "node/serve/terminal.h"
 
 #include <globalstate/json_document.h>
 
@@ -17,7 +18,7 @@ static void print_text(struct gs_slice value) {
     struct gs_reader reader;
     gs_reader_init(&reader, value.bytes, value.length);
     struct gs_slice text = gs_read_str(&reader, value.length);
-    printf("%.*s", (int)text.length, (const char *)text.bytes);
+    gs_print("%.*s", (int)text.length, (const char *)text.bytes);
 }
 
 static void print_json(struct gs_slice value) {
@@ -25,7 +26,7 @@ static void print_json(struct gs_slice value) {
     if (value.length > 0) {
         gs_json_write(value, &out);
     }
-    printf("%.*s", (int)out.length, out.bytes != NULL ? (const char *)out.bytes : "");
+    gs_print("%.*s", (int)out.length, out.bytes != NULL ? (const char *)out.bytes : "");
     gs_buffer_close(&out);
 }
 
@@ -37,28 +38,28 @@ static bool is_true(struct gs_slice value) {
 
 static void print_peer(struct gs_slice peer) {
     struct gs_slice lag = gs_map_get(peer, "lag");
-    printf("    → ");
+    gs_print("    → ");
     print_text(gs_map_get(peer, "region"));
     if (is_true(gs_map_get(peer, "retired"))) { /* what it lacks it will never ask for */
-        printf("  retired\n");
+        gs_print("  retired\n");
         return;
     }
-    printf("  ");
+    gs_print("  ");
     print_text(gs_map_get(peer, "state"));
     struct gs_slice via = gs_map_get(peer, "via");
     if (gs_value_kind(via) == GS_KIND_STR) {
-        printf(" through ");
+        gs_print(" through ");
         print_text(via);
     }
-    printf("  round trip ");
+    gs_print("  round trip ");
     print_json(gs_map_get(peer, "roundTripMs"));
-    printf(" ms  behind by ");
+    gs_print(" ms  behind by ");
     print_json(gs_map_get(lag, "events"));
-    printf(" events, ");
+    gs_print(" events, ");
     print_json(gs_map_get(lag, "bytes"));
-    printf(" bytes, ");
+    gs_print(" bytes, ");
     print_json(gs_map_get(lag, "seconds"));
-    printf(" s\n");
+    gs_print(" s\n");
 }
 
 static struct gs_slice root_of(const struct gs_region_view *region) {
@@ -79,35 +80,35 @@ static void print_problems(const struct gs_region_view *region) {
     uint32_t count = problems.length > 0 ? gs_read_array(&reader, UINT32_MAX) : 0;
     for (uint32_t i = 0; i < count && reader.error == 0; i++) {
         struct gs_slice problem = gs_read_value(&reader);
-        printf("    ");
+        gs_print("    ");
         print_text(gs_map_get(problem, "code"));
-        printf(": ");
+        gs_print(": ");
         print_text(gs_map_get(problem, "detail"));
-        printf("; ");
+        gs_print("; ");
         print_text(gs_map_get(problem, "remedy"));
-        printf("\n");
+        gs_print("\n");
     }
 }
 
 static void print_region(const struct gs_region_view *region) {
     if (region->error != 0) {
-        printf("%s  unreachable: %s\n", region->url, region->problem.detail);
+        gs_print("%s  unreachable: %s\n", region->url, region->problem.detail);
         return;
     }
     print_text(gs_region_member(region, "region"));
-    printf("  %s  vector ", region->url);
+    gs_print("  %s  vector ", region->url);
     print_json(gs_region_member(region, "vector"));
-    printf("\n");
+    gs_print("\n");
     struct gs_slice counters = gs_region_member(region, "counters");
-    printf("    quarantine ");
+    gs_print("    quarantine ");
     print_json(gs_map_get(counters, "heldNow"));
-    printf("  forks ");
+    gs_print("  forks ");
     print_json(gs_map_get(counters, "forks"));
-    printf("  conflicts ");
+    gs_print("  conflicts ");
     print_json(gs_map_get(counters, "conflictsKnown"));
-    printf("  digest ");
+    gs_print("  digest ");
     print_text(root_of(region));
-    printf("\n");
+    gs_print("\n");
     print_problems(region);
     struct gs_slice peers = gs_region_member(region, "peers");
     struct gs_reader reader;

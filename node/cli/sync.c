@@ -5,6 +5,7 @@
 #include "node/cli/regions.h"
 #include "node/cli/sync_check.h"
 #include "node/cli/sync_show.h"
+#include "node/serve/terminal.h"
 
 #include <globalstate/json_document.h>
 
@@ -104,7 +105,7 @@ static int run(struct gs_http_client *client, struct gs_slice body, bool watch, 
     } else {
         char id[32];
         gs_show_text(sync, "syncId", id, sizeof id);
-        printf("%s\n", id);
+        gs_print("%s\n", id);
     }
     gs_buffer_close(&value);
     return status;

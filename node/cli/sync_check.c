@@ -5,6 +5,7 @@
 #include "node/cli/command_line.h"
 #include "node/cli/files.h"
 #include "node/cli/sync_show.h"
+#include "node/serve/terminal.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -64,13 +65,13 @@ static int check(struct gs_slice answer, const struct gs_trust *trust) {
     const char *wrong = verify(map, trust, &vector, &entry);
     if (wrong == NULL) {
         gs_show_text(map, "root", root, sizeof root);
-        printf("%s%s signed that %llu aggregates with the root %s are its state, once this is applied:\n",
-               entry->region, entry->revoked ? " (its key is revoked)" : "",
-               (unsigned long long)gs_show_number(map, "aggregates"), root);
+        gs_print("%s%s signed that %llu aggregates with the root %s are its state, once this is applied:\n",
+                 entry->region, entry->revoked ? " (its key is revoked)" : "",
+                 (unsigned long long)gs_show_number(map, "aggregates"), root);
         for (uint32_t i = 0; i < vector.count; i++) {
             char origin[2 * GS_ORIGIN_SIZE + 1];
             sodium_bin2hex(origin, sizeof origin, vector.heads[i].origin.bytes, GS_ORIGIN_SIZE);
-            printf("  %s  %llu\n", origin, (unsigned long long)vector.heads[i].seq);
+            gs_print("  %s  %llu\n", origin, (unsigned long long)vector.heads[i].seq);
         }
     }
     gs_vector_close(&vector);

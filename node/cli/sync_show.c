@@ -1,5 +1,7 @@
 #include "node/cli/sync_show.h"
 
+#include "node/serve/terminal.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -47,16 +49,17 @@ static void draw_peer(struct gs_slice peer, uint64_t percent) {
         bar[i] = i * 100 < percent * BAR ? '#' : '.';
     }
     bar[BAR] = '\0';
-    fprintf(stderr, "\r\033[K%-16s [%s] %3" PRIu64 "%%  %s  %" PRIu64 " events in, %" PRIu64 " out  %" PRIu64 " B/s\n",
-            region, bar, percent, stage, gs_show_number(peer, "eventsReceived"), gs_show_number(peer, "eventsSent"),
-            gs_show_number(peer, "bytesPerSecond"));
+    gs_print_to(stderr,
+                "\r\033[K%-16s [%s] %3" PRIu64 "%%  %s  %" PRIu64 " events in, %" PRIu64 " out  %" PRIu64 " B/s\n",
+                region, bar, percent, stage, gs_show_number(peer, "eventsReceived"), gs_show_number(peer, "eventsSent"),
+                gs_show_number(peer, "bytesPerSecond"));
 }
 
 static void say_peer(struct gs_slice peer, uint64_t percent) {
     char region[72], stage[40];
     gs_show_text(peer, "region", region, sizeof region);
     gs_show_text(peer, "stage", stage, sizeof stage);
-    fprintf(stderr, "%s: %3" PRIu64 "%%  %s\n", region, percent, stage);
+    gs_print_to(stderr, "%s: %3" PRIu64 "%%  %s\n", region, percent, stage);
 }
 
 void gs_sync_show_progress(struct gs_sync_show *show, struct gs_slice sync) {
@@ -64,7 +67,7 @@ void gs_sync_show_progress(struct gs_sync_show *show, struct gs_slice sync) {
     uint32_t count = show->json ? 0 : open_list(sync, "peers", &reader);
     bool terminal = isatty(STDERR_FILENO) == 1;
     if (terminal && show->lines > 0) {
-        fprintf(stderr, "\033[%uA", show->lines);
+        gs_print_to(stderr, "\033[%uA", show->lines);
     }
     count = count < GS_SYNC_SHOW_PEERS_MAX ? count : GS_SYNC_SHOW_PEERS_MAX;
     for (uint32_t i = 0; i < count; i++) {
@@ -90,8 +93,8 @@ static void print_fields(struct gs_slice difference) {
         gs_show_text(field, "path", path, sizeof path);
         gs_json_write(gs_map_get(field, "local"), &ours);
         gs_json_write(gs_map_get(field, "remote"), &theirs);
-        printf("      %s  here %.*s  there %.*s\n", path[0] != '\0' ? path : "(history)", (int)ours.length,
-               (const char *)ours.bytes, (int)theirs.length, (const char *)theirs.bytes);
+        gs_print("      %s  here %.*s  there %.*s\n", path[0] != '\0' ? path : "(history)", (int)ours.length,
+                 (const char *)ours.bytes, (int)theirs.length, (const char *)theirs.bytes);
         gs_buffer_close(&ours);
         gs_buffer_close(&theirs);
     }
@@ -105,8 +108,8 @@ static void print_differences(struct gs_slice peer) {
         gs_show_text(difference, "aggregateType", type, sizeof type);
         gs_show_text(difference, "aggregateId", id, sizeof id);
         gs_show_text(difference, "fault", fault, sizeof fault);
-        printf("    %s/%s  at fault: %s%s\n", type, id, fault,
-               gs_show_flag(difference, "repaired") ? ", repaired" : "");
+        gs_print("    %s/%s  at fault: %s%s\n", type, id, fault,
+                 gs_show_flag(difference, "repaired") ? ", repaired" : "");
         print_fields(difference);
     }
 }
@@ -129,9 +132,9 @@ static void print_peer(struct gs_slice peer) {
     } else {
         snprintf(verdict, sizeof verdict, "LACKING: %" PRIu64 " events here, %" PRIu64 " there", here, there);
     }
-    printf("%-16s %-*.*s  %-*.*s  %8" PRIu64 "  %8" PRIu64 "  %s\n", region, DIGEST_SHOWN, DIGEST_SHOWN,
-           ours[0] != '\0' ? ours : "-", DIGEST_SHOWN, DIGEST_SHOWN, theirs[0] != '\0' ? theirs : "-",
-           gs_show_number(peer, "aggregatesDiffering"), gs_show_number(peer, "aggregatesRepaired"), verdict);
+    gs_print("%-16s %-*.*s  %-*.*s  %8" PRIu64 "  %8" PRIu64 "  %s\n", region, DIGEST_SHOWN, DIGEST_SHOWN,
+             ours[0] != '\0' ? ours : "-", DIGEST_SHOWN, DIGEST_SHOWN, theirs[0] != '\0' ? theirs : "-",
+             gs_show_number(peer, "aggregatesDiffering"), gs_show_number(peer, "aggregatesRepaired"), verdict);
     print_differences(peer);
 }
 
@@ -141,9 +144,9 @@ static void print_plan(struct gs_slice peer) {
     gs_show_text(peer, "region", region, sizeof region);
     gs_show_text(peer, "error", error, sizeof error);
     gs_show_text(plan, "method", method, sizeof method);
-    printf("%-16s by %s: %" PRIu64 " events to receive, %" PRIu64 " to send, about %" PRIu64 " bytes%s%s\n", region,
-           method, gs_show_number(plan, "eventsToReceive"), gs_show_number(plan, "eventsToSend"),
-           gs_show_number(plan, "bytes"), error[0] != '\0' ? "  " : "", error);
+    gs_print("%-16s by %s: %" PRIu64 " events to receive, %" PRIu64 " to send, about %" PRIu64 " bytes%s%s\n", region,
+             method, gs_show_number(plan, "eventsToReceive"), gs_show_number(plan, "eventsToSend"),
+             gs_show_number(plan, "bytes"), error[0] != '\0' ? "  " : "", error);
 }
 
 int gs_sync_show_result(const struct gs_sync_show *show, struct gs_slice sync) {
@@ -157,13 +160,13 @@ int gs_sync_show_result(const struct gs_sync_show *show, struct gs_slice sync) {
     if (show->json) {
         struct gs_buffer text = {0};
         gs_json_write(sync, &text);
-        printf("%.*s\n", (int)text.length, (const char *)text.bytes);
+        gs_print("%.*s\n", (int)text.length, (const char *)text.bytes);
         gs_buffer_close(&text);
         return result;
     }
     if (!plan) {
-        printf("%-16s %-*s  %-*s  %8s  %8s\n", "region", DIGEST_SHOWN, "digest here", DIGEST_SHOWN, "digest there",
-               "differ", "repaired");
+        gs_print("%-16s %-*s  %-*s  %8s  %8s\n", "region", DIGEST_SHOWN, "digest here", DIGEST_SHOWN, "digest there",
+                 "differ", "repaired");
     }
     uint32_t count = open_list(sync, "peers", &reader);
     bool lacking = false;
@@ -179,19 +182,19 @@ int gs_sync_show_result(const struct gs_sync_show *show, struct gs_slice sync) {
     }
     uint64_t healed = gs_show_number(gs_map_get(sync, "log"), "healed");
     if (healed > 0) {
-        printf("%" PRIu64 " records of this region's log were damaged, and are whole again\n", healed);
+        gs_print("%" PRIu64 " records of this region's log were damaged, and are whole again\n", healed);
     }
     char error[200];
     gs_show_text(sync, "error", error, sizeof error);
     if (error[0] != '\0') {
-        printf("%s\n", error);
+        gs_print("%s\n", error);
     }
     if (!plan) {
-        printf("%s\n", result == 0
-                           ? "CONVERGED: equal states, and all regions of the sync have what any had when it began"
-                       : completed && lacking ? "NOT CONVERGED: regions lack events that others had when it began"
-                       : completed            ? "NOT CONVERGED: the digests differ"
-                                              : "the sync did not come to its end: nothing is proved for what failed");
+        gs_print("%s\n", result == 0
+                             ? "CONVERGED: equal states, and all regions of the sync have what any had when it began"
+                         : completed && lacking ? "NOT CONVERGED: regions lack events that others had when it began"
+                         : completed            ? "NOT CONVERGED: the digests differ"
+                                     : "the sync did not come to its end: nothing is proved for what failed");
     }
     return result;
 }

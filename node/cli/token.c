@@ -4,6 +4,7 @@
 #include "node/cli/options.h"
 #include "node/cli/token_revoke.h"
 #include "node/clock.h"
+#include "node/serve/terminal.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -140,7 +141,7 @@ static int mint(const struct wanted *wanted, const struct life *life) {
     }
     int status = 0;
     if (error == 0) {
-        printf("%.*s\n", (int)token.length, (const char *)token.bytes);
+        gs_print("%.*s\n", (int)token.length, (const char *)token.bytes);
     } else {
         status = gs_cli_fail("token", "%s", problem.detail);
     }

@@ -7,6 +7,7 @@
 #include "node/cli/files.h"
 #include "node/cli/options.h"
 #include "node/clock.h"
+#include "node/serve/terminal.h"
 
 #include <globalstate/json.h>
 
@@ -165,6 +166,6 @@ int gs_cli_token_revoke(int argc, char **argv) {
     if (error != 0) {
         return gs_cli_fail("token", "%s", problem.detail);
     }
-    printf("%u revoked in %s; nodes take it over on SIGHUP\n", (unsigned)(token_count + options[1].count), path);
+    gs_print("%u revoked in %s; nodes take it over on SIGHUP\n", (unsigned)(token_count + options[1].count), path);
     return 0;
 }

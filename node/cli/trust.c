@@ -4,6 +4,7 @@
 #include "node/cli/command_line.h"
 #include "node/cli/files.h"
 #include "node/cli/options.h"
+#include "node/serve/terminal.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -46,19 +47,19 @@ static int read_trust(const struct request *request, bool may_lack, struct gs_bu
 static void print_entry(const struct gs_trust_entry *entry) {
     char key[45];
     gs_public_key_text(&entry->key, key);
-    printf("%-24s %s%s", entry->region, key, entry->revoked ? " revoked" : "");
+    gs_print("%-24s %s%s", entry->region, key, entry->revoked ? " revoked" : "");
     if (entry->rotates) {
         gs_public_key_text(&entry->previous, key);
-        printf(" rotates %s", key);
+        gs_print(" rotates %s", key);
     }
     for (uint32_t i = 0; i < entry->cut_count; i++) {
-        printf("%s", i == 0 ? " up to " : ", ");
+        gs_print("%s", i == 0 ? " up to " : ", ");
         for (int j = 0; j < GS_ORIGIN_SIZE; j++) {
-            printf("%02x", entry->cuts[i].origin.bytes[j]);
+            gs_print("%02x", entry->cuts[i].origin.bytes[j]);
         }
-        printf(":%llu", (unsigned long long)entry->cuts[i].seq);
+        gs_print(":%llu", (unsigned long long)entry->cuts[i].seq);
     }
-    printf("\n");
+    gs_print("\n");
 }
 
 static int list(const struct gs_trust *trust) {
@@ -122,7 +123,7 @@ static int rotate(const struct request *request, const struct gs_trust *trust, s
         error = line.failed != 0 ? line.failed : write_checked(request, text, problem);
     }
     if (error == 0) {
-        printf("%.*s\n", (int)line.length, (const char *)line.bytes);
+        gs_print("%.*s\n", (int)line.length, (const char *)line.bytes);
     }
     sodium_memzero(&old_pair, sizeof old_pair);
     sodium_memzero(&new_pair, sizeof new_pair);
@@ -270,7 +271,7 @@ int gs_cli_trust(int argc, char **argv) {
         return gs_cli_fail("trust", "%s", problem.detail);
     }
     if (strcmp(action, "list") != 0) {
-        fprintf(stderr, "globalstate trust: %s written; running nodes read it again on SIGHUP\n", request.file);
+        gs_print_to(stderr, "globalstate trust: %s written; running nodes read it again on SIGHUP\n", request.file);
     }
     return 0;
 }

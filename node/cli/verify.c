@@ -5,6 +5,7 @@
 #include "node/cli/files.h"
 #include "node/cli/options.h"
 #include "node/cli/progress.h"
+#include "node/serve/terminal.h"
 #include "node/store/store.h"
 
 #include <globalstate/json_document.h>
@@ -53,23 +54,23 @@ static void print_json(const struct gs_verify_report *report) {
 
 static void print_text(const struct gs_verify_report *report, bool signatures) {
     if (report->named.length > 0) {
-        printf("%.*s", (int)report->named.length, (const char *)report->named.bytes);
+        gs_print_lines(stdout, gs_slice_make(report->named.bytes, report->named.length));
     }
-    printf("%" PRIu64 " records, %" PRIu64 " events of %" PRIu64 " origins, %" PRIu64 " aggregates, %" PRIu64
-           " kept states, index over %" PRIu64 " records: ",
-           report->records, report->events, report->origins, report->aggregates, report->states, report->indexed);
+    gs_print("%" PRIu64 " records, %" PRIu64 " events of %" PRIu64 " origins, %" PRIu64 " aggregates, %" PRIu64
+             " kept states, index over %" PRIu64 " records: ",
+             report->records, report->events, report->origins, report->aggregates, report->states, report->indexed);
     if (report->base > 0) {
-        printf("the log is whole after record %" PRIu64 ", before it %" PRIu64 " are gone: ", report->base,
-               report->gone);
+        gs_print("the log is whole after record %" PRIu64 ", before it %" PRIu64 " are gone: ", report->base,
+                 report->gone);
     }
     for (uint32_t i = 0; i < report->dropped_count; i++) {
-        printf("%" PRIu64 " events of %s were dropped from the index, the log has them: ", report->dropped[i].events,
-               report->dropped[i].name);
+        gs_print("%" PRIu64 " events of %s were dropped from the index, the log has them: ", report->dropped[i].events,
+                 report->dropped[i].name);
     }
     if (report->findings == 0) {
-        printf("all is well%s\n", signatures ? "" : " (signatures were not checked: no --trust)");
+        gs_print("all is well%s\n", signatures ? "" : " (signatures were not checked: no --trust)");
     } else {
-        printf("%" PRIu64 " FINDINGS\n", report->findings);
+        gs_print("%" PRIu64 " FINDINGS\n", report->findings);
     }
 }
 

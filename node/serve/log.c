@@ -1,6 +1,7 @@
 #include "node/serve/log.h"
 
 #include "node/clock.h"
+#include "node/serve/terminal.h"
 
 #include <globalstate/codec.h>
 #include <globalstate/json_document.h>
@@ -47,7 +48,8 @@ void gs_log(enum gs_log_level level, const char *event, const char *format, ...)
         return;
     }
     if (isatty(STDERR_FILENO)) {
-        gs_buffer_printf(&line, "globalstate: %s", message);
+        gs_buffer_text(&line, "globalstate: ");
+        gs_terminal_escape(gs_slice_make(message, strlen(message)), &line);
     } else {
         gs_log_begin(level, event, &line);
         mend(message, strlen(message));

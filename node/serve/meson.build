@@ -41,6 +41,7 @@ serve_lib = static_library(
     'rewriter.c',
     'stage.c',
     'stager.c',
+    'terminal.c',
     'troubles.c',
     'url.c',
     'store_opener.c',

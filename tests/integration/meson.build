@@ -72,6 +72,7 @@ process_tests = [
   ['forks', files('test_forks.py'), [], 240],
   ['gossip_port', files('test_gossip_port.py'), [], 240],
   ['cli', files('test_cli.py'), [], 120],
+  ['terminal', files('test_terminal.py'), [], 120],
   ['history', files('test_history.py'), [], 120],
   ['find_history', files('test_find_history.py'), [], 240],
   ['rollback', files('test_rollback.py'), [], 120],

@@ -27,6 +27,7 @@ PURE = {
     "pthread_\\w+|thrd_\\w+|mtx_\\w+|cnd_\\w+": "no threads here",
     "uv_\\w+|PQ\\w+|redis\\w+|mg_\\w+|sqlite3_\\w+": "an adapter's library",
 }
+COMMANDS = {"v?f?printf|f?puts": "passes users' control characters to the terminal; use node/serve/terminal.h"}
 ASSERT = "checks vanish with NDEBUG and abort a server; return a GS_E… code (static_assert is welcome)"
 
 
@@ -35,6 +36,8 @@ def check(tree):
         bans = dict(EVERYWHERE)
         if rules_include.is_pure(path):
             bans.update(PURE)
+        if path.startswith("node/cli/"):
+            bans.update(COMMANDS)
         if not path.startswith("tests/"):
             bans["assert"] = ASSERT
         for names, instead in bans.items():

@@ -147,6 +147,9 @@ class Calls(Sample):
                     self.setUp()
                     self.expect_source(path, self.in_function(call), f"{path}:2: banned-call")
 
+    def test_banned_in_commands(self):
+        self.expect_source("node/cli/bad.c", self.in_function("printf(a)"), "node/cli/bad.c:2: banned-call")
+
     def test_banned_in_pure_folders(self):
         for call in ("time(NULL)", "gettimeofday(&a, NULL)", "clock_gettime(0, &a)", "randombytes_buf(a, 1)",
                      "crypto_sign_keypair(a, b)", "getenv(a)", "socket(1, 2, 3)", "fopen(a, b)", "open(a, 0)",
