@@ -18,8 +18,31 @@ bool gs_aggregate_expiry(const struct gs_aggregate *aggregate, struct gs_expiry 
         return false;
     }
     *ret_expiry =
-        (struct gs_expiry){.at_ms = (uint64_t)ms, .by = entry->dot.origin, .is_left = !gs_aggregate_exists(aggregate)};
+        (struct gs_expiry){.at_ms = (uint64_t)ms, .set = entry->dot, .is_left = !gs_aggregate_exists(aggregate)};
     return true;
+}
+
+static bool has_only_rights(const struct gs_dot_map *map) {
+    bool only = map->presence.count == 0;
+    for (const struct gs_field *f = NULL; only && (f = gs_dot_map_next_alive(map, f));) {
+        only =
+            f->type == GS_TYPE_MAP ? has_only_rights(f->store.map) : f->type == GS_TYPE_BOUNDED_COUNTER && !f->presence;
+    }
+    return only;
+}
+
+bool gs_aggregate_has_only_rights(const struct gs_aggregate *aggregate) {
+    return gs_aggregate_exists(aggregate) && has_only_rights(&aggregate->root);
+}
+
+bool gs_delta_changes_expiry(const struct gs_delta *delta) {
+    for (uint32_t i = 0; i < delta->count; i++) {
+        const struct gs_change *change = &delta->changes[i];
+        if (gs_expiry_is_at(&change->path) || (change->kind == GS_OP_UNSET && change->path.depth == 0)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* The time that the text says, as far as a clock reaches. */

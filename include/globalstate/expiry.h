@@ -15,11 +15,15 @@
 
 struct gs_expiry {
     uint64_t at_ms; /* since 1970 */
-    gs_origin by;   /* who has set it */
+    gs_dot set;     /* the change that has set it */
     bool is_left;   /* all else has gone: the aggregate does not exist, and the moment is to go, too */
 };
 
 /* False if the aggregate has none. */
 bool gs_aggregate_expiry(const struct gs_aggregate *aggregate, struct gs_expiry *ret_expiry);
+/* True if the aggregate exists only because bounded counters that were unset still have rights. */
+bool gs_aggregate_has_only_rights(const struct gs_aggregate *aggregate);
+/* True if the delta sets or removes the expiry time, or unsets the whole aggregate. */
+bool gs_delta_changes_expiry(const struct gs_delta *delta);
 
 #endif

@@ -99,7 +99,7 @@ static bool cells_are_counted(const struct gs_core *core) {
         dirty += cell->dirty ? 1 : 0;
         listed += cell->listed ? 1 : 0;
         if (cell->last_group > core->open.number ||
-            (cell->aggregate != NULL && cell->listed != gs_aggregate_exists(cell->aggregate))) {
+            (cell->aggregate != NULL && cell->listed != (!cell->expired && gs_aggregate_exists(cell->aggregate)))) {
             return false;
         }
     }

@@ -38,6 +38,7 @@
 #include "node/core/state/cells.h"
 #include "node/core/state/compact.h"
 #include "node/core/state/expiry.h"
+#include "node/core/state/expiry_races.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/state/ledger.h"
 #include "node/core/tools/order.h"
@@ -451,18 +452,26 @@ static void withhold(struct gs_core *core, struct gs_update *update) {
     }
 }
 
+/* True if the step may answer a list or a count, which must lack every aggregate that has expired. */
+static bool may_list(const struct gs_core *core, const struct gs_core_event *event) {
+    return core->indexes.oldest != NULL || core->cold.wait_count > 0 ||
+           (event->type == GS_CORE_COMMAND && event->command->kind == GS_COMMAND_LIST);
+}
+
 int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
     core->now_ms = event->now_ms;
     core->mono_ms = event->mono_ms;
     gs_detector_wake(core);
     gs_clocks_look(core);
     int error = gs_volatile_expire(core, update);
+    error = error != 0 ? error : gs_expiry_advance(core, may_list(core, event) ? UINT32_MAX : GS_EXPIRY_HIDE_PER_STEP);
     error = error != 0 ? error : dispatch(core, event, update);
     if (error == 0) {
         error = gs_closing_end_self(core);
     }
     if (error == 0 && !core->recovering && !update->reload && !core->must_reload && !core->halted) {
-        error = gs_members_step(core, update);
+        error = gs_tombstones_step(core);
+        error = error != 0 ? error : gs_members_step(core, update);
         error = error != 0 ? error : gs_jobs_step(core, update);
         error = error != 0 ? error : gs_waits_step(core, update);
         error = error != 0 ? error : gs_homes_serve(core);

@@ -225,6 +225,11 @@ struct gs_view *gs_gateway_view(struct gs_gateway *gateway, struct gs_slice type
     return gs_gateway_view_from(gateway, type, id, &all, &level, ret_error);
 }
 
+/* The core decides whether an aggregate has expired: no event invalidates its cached view at that time. */
+static bool is_current(const struct gs_view *view) {
+    return !view->is_expired && (view->expires_ms == 0 || gs_wall_ms() < view->expires_ms);
+}
+
 struct gs_view *gs_gateway_view_from(struct gs_gateway *gateway, struct gs_slice type, struct gs_slice id,
                                      const struct gs_view_fields *fields, uint8_t *ret_level, int *ret_error) {
     uint8_t key[2 * GS_ID_BYTES_MAX + 1];
@@ -233,7 +238,7 @@ struct gs_view *gs_gateway_view_from(struct gs_gateway *gateway, struct gs_slice
     memcpy(key + type.length + 1, id.bytes, id.length);
     struct gs_view *view = gs_view_cache_get(gateway->cache, gs_slice_make(key, type.length + 1 + id.length));
     *ret_level = 1;
-    if (view != NULL && (fields->count == 0 || view->json.length < GS_VIEW_LARGE)) {
+    if (view != NULL && is_current(view) && (fields->count == 0 || view->json.length < GS_VIEW_LARGE)) {
         return view;
     }
     gs_view_release(view);

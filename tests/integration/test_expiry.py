@@ -56,6 +56,7 @@ class Expiry(unittest.TestCase):
             self.assertEqual((shown["state"], shown["expiresAt"]), ({"name": "Ada"}, at))
         self.wait_gone("session/a", 5)
         self.assertGreaterEqual(datetime.datetime.now(datetime.timezone.utc).isoformat()[:23], at[:23])
+        wait_for("the deletion", lambda: self.expired("session/a"), LATE)
         self.cluster.wait_converged()
         self.assertEqual([self.expired("session/a", region) for region in REGIONS], [[EU]] * 3)
         again = self.patch(US, "session/a", {"op": "set", "path": "/name", "value": "Bob"})
@@ -105,22 +106,19 @@ class Expiry(unittest.TestCase):
         self.cluster[US].start()
         self.wait_gone("session/restart", 4 + LATE)
 
-    def beside(self, aggregate):
-        """A write that the region which deletes does not know; false if the writer's own turn to delete came."""
-        self.make(aggregate, inSeconds=6)  # nothing ends in the first five seconds of a node
+    def test_a_write_of_a_region_that_never_heard_of_the_moment_stays(self):
+        self.patch(EU, "session/beside", {"op": "set", "path": "/name", "value": "Ada"})
+        self.cluster.wait_converged()
         self.network.cut_all()
         try:
-            self.patch(US, aggregate, {"op": "set", "path": "/score", "value": 7})
-            self.wait_gone(aggregate, 8, (EU,))
+            self.patch(EU, "session/beside", expire(inSeconds=1))
+            self.patch(US, "session/beside", {"op": "set", "path": "/score", "value": 7})
+            wait_for("the deletion", lambda: self.expired("session/beside") == [EU])
         finally:
             self.network.heal()
         self.cluster.wait_converged()
-        return self.expired(aggregate) == [EU]
-
-    def test_a_write_beside_the_deletion_stays(self):
-        aggregate = next(name for name in ("session/b1", "session/b2", "session/b3") if self.beside(name))
         for region in REGIONS:
-            answer = self.cluster[region].call("GET", "/state/" + aggregate)
+            answer = self.cluster[region].call("GET", "/state/session/beside")
             self.assertEqual((answer.status, answer.json.get("state"), answer.json.get("expiresAt")),
                              (200, {"score": 7}, None), (region, answer))
 

@@ -379,7 +379,8 @@ static void check_results(struct sim_world *world, struct sim_node *node, struct
 void sim_client_answered(struct sim_world *world, struct sim_node *node, struct gs_command *command) {
     struct sim_call *call = command->owner;
     if (command == world->asked) {
-        return; /* whoever asked has it */
+        command->owner = NULL; /* says that it is answered */
+        return;                /* whoever asked has it */
     }
     if (sim_retire_answered(world, command) || sim_volatile_answered(world, command) ||
         sim_homes_answered(world, command)) {

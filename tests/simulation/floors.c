@@ -6,4 +6,7 @@
 const struct sim_floor sim_floors[SIM_CHECKS] = {
     [SIM_CHECK_IDENTITY] = {"identity", {90, 90, 90, 90, 90, 90, 80}},
     [SIM_CHECK_CHAIN] = {"chain", {90, 90, 90, 90, 90, 90, 90}},
+    /* test_expiry.c has worlds and floors of its own. */
+    [SIM_CHECK_EXPIRED_UNSEEN] = {"expired-unseen", {0}},
+    [SIM_CHECK_EXPIRED_GONE] = {"expired-gone", {0}},
 };

@@ -49,6 +49,14 @@ test('simulation-tally', executable(
   include_directories: root_include,
 ), suite: 'simulation', timeout: 60)
 
+test('simulation-expiry', executable(
+  'test_expiry',
+  files('sessions.c', 'test_expiry.c'),
+  link_with: simulation,
+  dependencies: [core, test_batches, cmocka],
+  include_directories: root_include,
+), suite: 'simulation', timeout: 120)
+
 # Scenarios, a file each.
 transcript = executable(
   'transcript',

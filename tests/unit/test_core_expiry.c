@@ -45,6 +45,10 @@ static void assert_gone(struct core_fixture *fixture, const char *id) {
     assert_false(gs_aggregate_exists(cell->aggregate));
 }
 
+static uint32_t scheduled(const struct core_fixture *fixture) {
+    return fixture->core->expiries.upcoming.count + fixture->core->expiries.overdue.count;
+}
+
 /* Many at once, in no order; each goes when it is due, and no sooner. */
 static void test_each_ends_in_its_turn(void **state) {
     enum { COUNT = 24 };
@@ -60,7 +64,7 @@ static void test_each_ends_in_its_turn(void **state) {
     core_write(fixture, "a0", "[{'op':'expire','at':null}]");
     core_write(fixture, "a1", "[{'op':'expire','inSeconds':1000}]");
     core_write(fixture, "a2", "[{'op':'unset','path':''}]");
-    assert_int_equal(fixture->core->expiries.count, COUNT - 2);
+    assert_int_equal(scheduled(fixture), COUNT - 2);
     pass(fixture, 9999);
     for (uint32_t second = 10; second < 10 + COUNT; second++) {
         bool is_free = second == 10 || second == 10 + 17 || second == 10 + 2 * 17 % COUNT;
@@ -79,19 +83,21 @@ static void test_each_ends_in_its_turn(void **state) {
     }
     assert_shows(fixture, "a0", "{'n':0}");
     assert_shows(fixture, "a1", "{'n':1}");
-    assert_int_equal(fixture->core->expiries.count, 1);
+    assert_int_equal(scheduled(fixture), 1);
 }
 
 static void test_a_start_knows_it(void **state) {
     struct core_fixture *fixture = *state;
     core_write(fixture, "a", "[{'op':'set','path':'/n','value':1},{'op':'expire','inSeconds':10}]");
-    core_write(fixture, "b", "[{'op':'set','path':'/n','value':1},{'op':'expire','inSeconds':10}]");
+    core_write(fixture, "b", "[{'op':'set','path':'/n','value':1},{'op':'expire','inSeconds':100}]");
     fixture->now_ms += 20000;
     fixture->mono_ms += 20000;
     core_restart(fixture);
-    core_write(fixture, "b", "[{'op':'expire','inSeconds':10}]"); /* in time, though late */
+    struct gs_command *read = core_read_a(fixture);
+    assert_false(read->views[0]->exists);
+    gs_command_free(read);
     pass(fixture, START_MS - 1);
-    assert_shows(fixture, "a", "{'n':1}");
+    assert_shows(fixture, "a", "{'n':1}"); /* hidden, but not deleted: a postponement may still arrive */
     pass(fixture, 1);
     assert_gone(fixture, "a");
     assert_shows(fixture, "b", "{'n':1}");
@@ -107,15 +113,15 @@ static void test_others_wait_for_who_set_it(void **state) {
     assert_shows(fixture, "a", "{'n':1}");
     pass(fixture, (CORE_AUTHORS - 1) * GS_EXPIRY_TURN_MS + 1);
     assert_gone(fixture, "a");
-    assert_int_equal(fixture->core->expiries.count, 0);
+    assert_int_equal(scheduled(fixture), 0);
 }
 
 static void test_who_hears_of_the_deletion_has_nothing_to_do(void **state) {
     struct core_fixture *fixture = *state;
     push(fixture, 0, "[{'op':'set','path':'/n','value':1},{'op':'expire','at':'2026-01-01T00:02:00Z'}]");
-    assert_int_equal(fixture->core->expiries.count, 1);
+    assert_int_equal(scheduled(fixture), 1);
     push(fixture, 0, "[{'op':'unset','path':''}]");
-    assert_int_equal(fixture->core->expiries.count, 0);
+    assert_int_equal(scheduled(fixture), 0);
 }
 
 /* Another region has moved it beside our deletion: what is left of that is cleaned up. */
@@ -125,10 +131,10 @@ static void test_a_moment_alone_goes(void **state) {
     core_write(fixture, "a", "[{'op':'unset','path':''}]");
     push(fixture, 0, "[{'op':'expire','at':'2026-01-01T01:00:00Z'}]");
     assert_gone(fixture, "a");
-    assert_int_equal(fixture->core->expiries.count, 1);
+    assert_int_equal(scheduled(fixture), 1);
     pass(fixture, 120000);
     pass(fixture, 1);
-    assert_int_equal(fixture->core->expiries.count, 0);
+    assert_int_equal(scheduled(fixture), 0);
 }
 
 /* More than one event can take away. */
@@ -150,11 +156,11 @@ static void test_a_large_one_goes_in_parts(void **state) {
     gs_buffer_close(&ops);
     core_write(fixture, "a", "[{'op':'expire','inSeconds':10}]");
     pass(fixture, 10000);
-    for (int i = 0; i < 50 && fixture->core->expiries.count > 0; i++) {
+    for (int i = 0; i < 50 && scheduled(fixture) > 0; i++) {
         pass(fixture, 100);
     }
     assert_gone(fixture, "a");
-    assert_int_equal(fixture->core->expiries.count, 0);
+    assert_int_equal(scheduled(fixture), 0);
 }
 
 int main(void) {

@@ -43,7 +43,7 @@ static void the_moment_is_set_moved_and_taken_away(void **state) {
     assert_true(gs_aggregate_expiry(a.state, &expiry));
     assert_int_equal(expiry.at_ms, NOW_MS + 5000);
     assert_false(expiry.is_left);
-    assert_true(gs_origin_equal(&expiry.by, &a.origin));
+    assert_true(gs_origin_equal(&expiry.set.origin, &a.origin));
     struct gs_delta delta = replica_write(&a, NOW, "[{'op':'expire','at':'1970-01-02T00:00:00+00:00'}]", &arena);
     assert_history(&delta, "[{\"op\":\"expire\",\"at\":\"1970-01-02T00:00:00.000Z\"}]");
     assert_int_equal(end_of(&a), 86400000);
@@ -54,6 +54,26 @@ static void the_moment_is_set_moved_and_taken_away(void **state) {
     assert_history(&delta, "[{\"op\":\"expire\",\"at\":null}]");
     assert_int_equal(end_of(&a), 0);
     assert_json(a.state, "{'n':1,'x':1}");
+    gs_aggregate_free(a.state);
+    gs_arena_close(&arena);
+}
+
+static void a_delta_says_whether_it_changes_the_expiry(void **state) {
+    static const struct {
+        const char *ops;
+        bool changes;
+    } writes[] = {{"[{'op':'set','path':'/x','value':1}]", false},
+                  {"[{'op':'expire','inSeconds':5}]", true},
+                  {"[{'op':'set','path':'','value':{'y':1}}]", false},
+                  {"[{'op':'expire','at':null}]", true},
+                  {"[{'op':'unset','path':''}]", true}};
+    (void)state;
+    struct gs_arena arena = {0};
+    struct replica a = replica_new(1);
+    for (size_t i = 0; i < sizeof writes / sizeof writes[0]; i++) {
+        struct gs_delta delta = replica_write(&a, NOW, writes[i].ops, &arena);
+        assert_int_equal(gs_delta_changes_expiry(&delta), writes[i].changes);
+    }
     gs_aggregate_free(a.state);
     gs_arena_close(&arena);
 }
@@ -287,6 +307,7 @@ static void the_way_back_leaves_it(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_moment_is_set_moved_and_taken_away),
+        cmocka_unit_test(a_delta_says_whether_it_changes_the_expiry),
         cmocka_unit_test(what_cannot_be_is_refused),
         cmocka_unit_test(an_op_is_written_as_it_was_read),
         cmocka_unit_test(documents_leave_it),

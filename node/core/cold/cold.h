@@ -74,6 +74,11 @@ bool gs_cold_holds_page(struct gs_core *core, struct gs_command *command, struct
 /* False: some of what the events change is cold, and was asked for. */
 bool gs_cold_has_events(struct gs_core *core, const struct gs_event *events, uint32_t count, int *ret_error);
 
+/* Waiting commands and batches are tried again within a few milliseconds, even if no state arrives. */
+void gs_cold_retry_soon(struct gs_core *core);
+/* Takes a command that cannot go on yet for another reason than a missing state, and tries it again then. */
+void gs_cold_defer(struct gs_core *core, struct gs_command *command, struct gs_update *update);
+
 /* GS_CORE_LOADED: 0 or GS_ENOMEM. */
 int gs_cold_loaded(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update);
 /* Hands the commands that may go on to `go_on`, which may give them back to wait for more. 0 or its error. */

@@ -12,7 +12,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { RETRY_MS = 250 /* after a load that failed, for what must not fail */ };
+enum {
+    RETRY_MS = 250, /* after a load that failed, for what must not fail */
+    SOON_MS = 5
+};
 
 bool gs_cold_is_off(const struct gs_core *core) {
     return core->config.fetch == NULL;
@@ -98,7 +101,7 @@ static int warm(struct gs_core *core, struct gs_cell *cell, struct gs_slice stat
         gs_keep_touch(core, cell);
     }
     gs_cold_follow(core, cell);
-    return gs_indexes_loaded(core, cell);
+    return gs_expiry_review(core, cell) != 0 ? GS_ENOMEM : gs_indexes_loaded(core, cell);
 }
 
 int gs_cold_read(const struct gs_core *core, const struct gs_cell *cell, struct gs_aggregate **ret_aggregate) {
@@ -146,6 +149,18 @@ static bool hold(struct gs_core *core, struct gs_command *command, const struct 
     }
     cold->waits[cold->wait_count++] = (struct gs_cold_wait){.command = command, .missing = missing};
     return true;
+}
+
+void gs_cold_retry_soon(struct gs_core *core) {
+    uint64_t soon = core->mono_ms + SOON_MS;
+    bool is_set = core->cold.retry_mono_ms != 0 && core->cold.retry_mono_ms < soon;
+    core->cold.retry_mono_ms = is_set ? core->cold.retry_mono_ms : soon;
+}
+
+void gs_cold_defer(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    static const struct gs_cell no_load; /* nothing is asked for it, so the command goes on at every retry */
+    gs_cold_retry_soon(core);
+    (void)hold(core, command, &no_load, update);
 }
 
 /* Asks for it if it is cold; then it is `*missing`. `cell` may be NULL. */

@@ -14,11 +14,13 @@ enum { GS_ETAG_SIZE = 35 }; /* '"' + 32 hex digits + '"' + NUL */
 
 struct gs_view {
     uint64_t version;
+    uint64_t expires_ms;  /* since 1970: from then on the core has to be asked again; 0: it does not expire */
     struct gs_slice tag;  /* the ETag as clients get it (gs_document_tag): the name in `etag`, and the context itself */
     struct gs_slice key;  /* "type/id" */
     struct gs_slice json; /* the `state` document of the API; empty if nobody wanted it */
     atomic_uint references;
-    bool exists;             /* false: nothing visible (never written, or deleted) */
+    bool exists;             /* false: nothing visible (never written, deleted, or expired) */
+    bool is_expired;         /* expired, and not deleted yet: the core has to be asked each time */
     bool is_volatile;        /* of a type that lives in memory alone: there is no past of it */
     bool is_part;            /* its document has some fields only: for who asked for these */
     char etag[GS_ETAG_SIZE]; /* names the exact causal context: equal everywhere at equal clocks; quotes included */

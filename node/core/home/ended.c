@@ -32,7 +32,8 @@ static int end_soon(struct gs_core *core, struct gs_slice type, struct gs_slice 
 }
 
 static bool exists(const struct gs_cell *cell) {
-    return cell != NULL && (cell->aggregate != NULL ? gs_aggregate_exists(cell->aggregate) : cell->listed);
+    return cell != NULL &&
+           (cell->aggregate != NULL ? gs_aggregate_exists(cell->aggregate) : cell->listed || cell->expired);
 }
 
 int gs_homes_look_at(struct gs_core *core, const struct gs_cell *cell) {

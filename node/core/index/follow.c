@@ -123,7 +123,8 @@ int gs_indexes_follow(struct gs_core *core, struct gs_slice type, struct gs_slic
 
 void gs_indexes_touch(struct gs_core *core, uint64_t group) {
     if (core->indexes.touched != NULL) {
-        core->indexes.touched->group = group;
+        struct gs_type_index *all = core->indexes.touched;
+        all->group = group > all->group ? group : all->group;
         core->indexes.touched = NULL;
     }
 }
@@ -132,7 +133,7 @@ void gs_indexes_touch(struct gs_core *core, uint64_t group) {
 static int build_in(struct gs_core *core, const struct gs_cell *cell, const struct gs_aggregate *aggregate) {
     struct gs_type_index *all = gs_type_index_find(core, gs_cell_type(cell));
     int error = 0;
-    for (int i = 0; all != NULL && i < 2 && error == 0 && gs_aggregate_exists(aggregate); i++) {
+    for (int i = 0; all != NULL && i < 2 && error == 0 && !cell->expired && gs_aggregate_exists(aggregate); i++) {
         struct gs_index_version *version = i == 0 ? all->ready : all->next;
         bool changed = false;
         if (version != NULL && !version->is_volatile && gs_index_get(&version->index, gs_cell_id(cell)) == NULL) {

@@ -5,6 +5,7 @@
 #include "node/core/receive/held.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
+#include "node/core/state/expiry_races.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/state/ledger.h"
 
@@ -123,7 +124,7 @@ static int apply_event(struct gs_core *core, const struct gs_batch_head *head, c
         if (cell == NULL) {
             return GS_ENOMEM;
         }
-        int error = gs_cell_apply(core, cell, &change->delta);
+        int error = gs_expiry_apply(core, cell, head, event, &change->delta);
         if (error != 0) {
             return error;
         }

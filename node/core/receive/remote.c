@@ -12,6 +12,7 @@
 #include "node/core/receive/vouch.h"
 #include "node/core/recover.h"
 #include "node/core/replica.h"
+#include "node/core/state/expiry_races.h"
 
 #include <string.h>
 
@@ -44,8 +45,8 @@ static int place_in_chain(const struct gs_core *core, const struct gs_origin_sta
 }
 
 /* Decodes, checks and applies a batch whose signature, chain and deps are in order. GS_EOVERCLAIM and GS_EFORMAT: it
- * must not be applied. GS_EGAP: not yet, what it changes is on its way into memory. GS_ESIGNATURE: what travels beside
- * it is not what its origin signed. `checked`: its own signature was. */
+ * must not be applied. GS_EGAP: not yet, what it changes is on its way into memory, or an expiry comes first.
+ * GS_ESIGNATURE: what travels beside it is not what its origin signed. `checked`: its own signature was. */
 static int apply_record(struct gs_core *core, struct gs_origin_state *origin, const struct gs_batch_head *head,
                         const struct gs_record *record, struct gs_slice bytes, bool checked) {
     struct gs_arena arena = {0};
@@ -57,6 +58,9 @@ static int apply_record(struct gs_core *core, struct gs_origin_state *origin, co
     }
     if (error == 0 && !gs_cold_has_events(core, events, head->count, &error)) {
         error = error != 0 ? error : GS_EGAP;
+    }
+    if (error == 0) {
+        error = gs_expiry_precede(core, head, events);
     }
     if (error == 0) {
         error = gs_events_admit(core, origin, head, events);

@@ -113,6 +113,14 @@ int gs_read_command(struct gs_core *core, struct gs_command *command, struct gs_
         memset(views, 0, size);
         command->views = views;
     }
+    for (uint32_t i = 0; i < command->key_count && gs_expiry_any(core); i++) {
+        const struct gs_read_key *key = &command->keys[i];
+        if (gs_expiry_check(core, gs_cell_find(core, key->aggregate_type, key->aggregate_id)) != 0) {
+            command->error = GS_ENOMEM;
+            (void)gs_update_answer(update, command);
+            return GS_ENOMEM;
+        }
+    }
     if (views != NULL && command->entries != NULL) {
         return read_entries(core, command, update);
     }

@@ -186,12 +186,18 @@ void gs_cell_discard(struct gs_core *core, struct gs_cell *cell) {
 }
 
 int gs_cell_changed(struct gs_core *core, struct gs_cell *cell) {
-    bool exists = gs_aggregate_exists(cell->aggregate);
     gs_digest_changed(core, cell);
     gs_compact_changed(core, cell);
     gs_cold_follow(core, cell);
-    if (gs_rules_follow(core, cell) != 0 || gs_homes_follow(core, cell) != 0 || gs_expiry_follow(core, cell) != 0 ||
-        gs_indexes_follow(core, gs_cell_type(cell), gs_cell_id(cell), exists ? cell->aggregate : NULL, false) != 0) {
+    if (gs_rules_follow(core, cell) != 0 || gs_homes_follow(core, cell) != 0 || gs_expiry_follow(core, cell) != 0) {
+        return GS_ENOMEM;
+    }
+    return gs_cell_relist(core, cell);
+}
+
+int gs_cell_relist(struct gs_core *core, struct gs_cell *cell) {
+    bool exists = !cell->expired && gs_aggregate_exists(cell->aggregate);
+    if (gs_indexes_follow(core, gs_cell_type(cell), gs_cell_id(cell), exists ? cell->aggregate : NULL, false) != 0) {
         return GS_ENOMEM;
     }
     if (exists == cell->listed) {
@@ -282,7 +288,8 @@ static int write_document(struct gs_core *core, const struct gs_cell *cell, cons
         .region = core->self->region,
         .home = gs_home_region(core, gs_cell_type(cell), gs_cell_id(cell)),
         .aggregate = cell->aggregate,
-        .shown = shown,
+        .shown = cell->expired ? core->empty : shown,
+        .is_expired = cell->expired,
         .schema = rules != NULL ? &rules->schema : NULL,
     };
     return gs_document_write(&document, gs_registry_namer(core), out);
@@ -297,7 +304,9 @@ static struct gs_view *new_view(const struct gs_cell *cell, const struct gs_buff
                                       : NULL;
     gs_buffer_close(&tag);
     if (view != NULL) {
-        view->exists = gs_aggregate_exists(cell->aggregate);
+        view->exists = !cell->expired && gs_aggregate_exists(cell->aggregate);
+        view->is_expired = cell->expired;
+        view->expires_ms = view->exists && cell->expiry != 0 ? gs_expiry_at(cell) : 0;
         view->version = cell->version;
         gs_cell_etag(cell, view->etag);
     }

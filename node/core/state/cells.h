@@ -62,6 +62,10 @@ struct gs_cell {
     bool unreadable : 1;                     /* it is not there, or damaged: whoever can goes on without it */
     bool is_restored : 1;                    /* its memory is core->restored_cells' */
     bool has_fingerprint : 1;                /* in digest.fingerprinted */
+    bool expired : 1;                        /* expiry.h: it is hidden from readers and writers */
+    bool expiry_came_late : 1;               /* its expiry time had passed when it arrived here */
+    bool has_unaware_write : 1;              /* a write whose region did not know that time has arrived after it */
+    bool has_tombstone : 1;                  /* expiry_races.h */
     char name[];
 };
 
@@ -125,6 +129,9 @@ int gs_cell_replace(struct gs_core *core, struct gs_cell *cell, struct gs_aggreg
 /* To be called after each change of a cell's aggregate: its digest, its bookkeeping and its place among the names that
  * lists show follow. 0 or GS_ENOMEM. */
 int gs_cell_changed(struct gs_core *core, struct gs_cell *cell);
+/* The part of that which follows whether clients see the aggregate: lists and indexes. The state of a cell that is
+ * marked `expired` need not be in memory. 0 or GS_ENOMEM. */
+int gs_cell_relist(struct gs_core *core, struct gs_cell *cell);
 void gs_cell_etag(const struct gs_cell *cell, char ret_etag[GS_ETAG_SIZE]);
 /* Forgets all views: the names of origins that they show have changed. */
 void gs_cells_forget_views(struct gs_core *core);

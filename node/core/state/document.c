@@ -205,7 +205,7 @@ int gs_document_write_open(const struct gs_document *document, struct gs_namer n
     }
     gs_json_clock(out, "updatedAt", document->updated);
     struct gs_expiry expiry;
-    if (gs_aggregate_expiry(document->aggregate, &expiry) && !expiry.is_left) {
+    if (!document->is_expired && gs_aggregate_expiry(document->aggregate, &expiry) && !expiry.is_left) {
         gs_json_time(out, "expiresAt", expiry.at_ms);
     }
     gs_json_text(out, "region", document->region);

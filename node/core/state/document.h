@@ -27,6 +27,7 @@ struct gs_document {
     const struct gs_aggregate *aggregate;
     const struct gs_aggregate *shown; /* whose fields the document has: gs_aggregate_pick; NULL: the aggregate's */
     const struct gs_schema *schema;   /* whose aliases are shown; NULL: none */
+    bool is_expired;                  /* it is shown as deleted, without its expiry time */
     bool is_volatile;                 /* in no log: its vector is empty, and rights are not anybody's */
 };
 

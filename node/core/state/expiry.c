@@ -5,6 +5,7 @@
 #include "node/core/peers/clocks.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
+#include "node/core/state/expiry_races.h"
 #include "node/core/write/prepare.h"
 #include "node/core/write/write.h"
 
@@ -26,80 +27,34 @@ enum {
     TURNS_PER_SKEW = 16, /* so that the last of them is in time */
 };
 
-static void put(struct gs_expiries *expiries, uint32_t place, struct gs_due due) {
-    expiries->heap[place] = due;
-    due.cell->expiry = place + 1;
-}
-
-/* Puts `due` into the heap, where the place is free. */
-static void settle(struct gs_expiries *expiries, uint32_t place, struct gs_due due) {
-    for (; place > 0 && due.ms < expiries->heap[(place - 1) / 2].ms; place = (place - 1) / 2) {
-        put(expiries, place, expiries->heap[(place - 1) / 2]);
-    }
-    for (uint32_t child = 2 * place + 1; child < expiries->count; child = 2 * place + 1) {
-        if (child + 1 < expiries->count && expiries->heap[child + 1].ms < expiries->heap[child].ms) {
-            child++;
-        }
-        if (expiries->heap[child].ms >= due.ms) {
-            break;
-        }
-        put(expiries, place, expiries->heap[child]);
-        place = child;
-    }
-    put(expiries, place, due);
-}
-
-void gs_expiry_forget(struct gs_core *core, struct gs_cell *cell) {
-    struct gs_expiries *expiries = &core->expiries;
-    if (cell->expiry == 0) {
-        return;
-    }
-    uint32_t place = cell->expiry - 1;
-    struct gs_due last = expiries->heap[--expiries->count];
-    cell->expiry = 0;
-    if (last.cell != cell) {
-        settle(expiries, place, last);
-    }
-}
-
-/* When the aggregate ends. A moment that nothing else is left of has no business to stay. */
-static bool find_end(const struct gs_cell *cell, struct gs_expiry *ret_expiry) {
-    bool has = gs_aggregate_expiry(cell->aggregate, ret_expiry);
-    if (has && ret_expiry->is_left && gs_hlc_ms(cell->updated) < ret_expiry->at_ms) {
-        ret_expiry->at_ms = gs_hlc_ms(cell->updated);
-    }
-    return has;
-}
-
-uint64_t gs_expiry_at(const struct gs_cell *cell) {
-    struct gs_expiry expiry;
-    return find_end(cell, &expiry) ? expiry.at_ms : 0;
-}
-
-int gs_expiry_follow(struct gs_core *core, struct gs_cell *cell) {
-    struct gs_expiry expiry;
-    if (find_end(cell, &expiry)) {
-        return gs_expiry_put(core, cell, expiry.at_ms);
-    }
-    gs_expiry_forget(core, cell);
-    return 0;
-}
-
-int gs_expiry_put(struct gs_core *core, struct gs_cell *cell, uint64_t at_ms) {
-    struct gs_expiries *expiries = &core->expiries;
-    if (cell->expiry == 0) {
-        if (gs_array_reserve((void **)&expiries->heap, &expiries->capacity, expiries->count, sizeof *expiries->heap) !=
-            0) {
-            return GS_ENOMEM;
-        }
-        cell->expiry = ++expiries->count;
-    }
-    settle(expiries, cell->expiry - 1, (struct gs_due){.ms = at_ms, .cell = cell});
-    return 0;
-}
-
 void gs_expiry_start(struct gs_core *core) {
     core->expiries.not_before_mono_ms = core->mono_ms + START_MS;
+    core->expiries.started_mono_ms = core->mono_ms;
+}
+
+static bool has_applied(const struct gs_core *core, const struct gs_vector *vector) {
+    for (uint32_t i = 0; i < vector->count; i++) {
+        if (gs_vector_seq(&core->applied, &vector->heads[i].origin) < vector->heads[i].seq) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool gs_expiry_awaits_peers(const struct gs_core *core) {
+    if (core->mono_ms >= core->expiries.started_mono_ms + START_MS) {
+        return false;
+    }
+    bool awaits = core->peer_count == 0 && gs_elsewhere_regions(core) > 1;
+    for (uint32_t i = 0; i < core->peer_count && !awaits; i++) {
+        awaits = !core->peers[i].heard || !has_applied(core, &core->peers[i].told);
+    }
+    return awaits;
+}
+
+bool gs_expiry_may_delete(const struct gs_core *core) {
+    return core->self != NULL && !core->waiting_for_peers && !core->store_away && !core->closings.self_ended &&
+           !core->retired && !core->must_reload && !core->halted && !core->bootstrap.active && !gs_clocks_are_off(core);
 }
 
 /* How long we leave it to others: the region that set the moment does not wait, the rest take turns by their keys. */
@@ -125,7 +80,8 @@ static int delete_parts(struct gs_core *core, const struct gs_cell *cell, const 
     struct gs_arena arena = {0};
     struct gs_buffer names = {0};
     struct gs_reader reader;
-    gs_aggregate_names(cell->aggregate, &(struct gs_path){0}, &names);
+    struct gs_aggregate *base = whole->changes[0].base;
+    gs_aggregate_names(base != NULL ? base : cell->aggregate, &(struct gs_path){0}, &names);
     gs_reader_init(&reader, names.bytes, names.length);
     reader.nodes_left = UINT32_MAX;
     uint32_t count = names.failed == 0 ? gs_read_array(&reader, UINT32_MAX) : 0;
@@ -140,7 +96,8 @@ static int delete_parts(struct gs_core *core, const struct gs_cell *cell, const 
                                            .aggregate_id = gs_cell_id(cell),
                                            .kind = GS_WRITE_BACK,
                                            .ops = ops,
-                                           .op_count = count};
+                                           .op_count = count,
+                                           .base = base};
     struct gs_write parts = *whole;
     parts.changes = &fields;
     error = error != 0 ? error : gs_write_parts(core, &parts, true);
@@ -149,88 +106,105 @@ static int delete_parts(struct gs_core *core, const struct gs_cell *cell, const 
     return error == GS_EBUSY || error == GS_ETOOBIG ? 0 : error;
 }
 
-/* 0, GS_EBUSY, GS_EINVAL, or a failure of the core. */
-static int delete_cell(struct gs_core *core, const struct gs_cell *cell) {
-    static const char type[] = "gs.expired";
+int gs_expiry_delete(struct gs_core *core, struct gs_cell *cell, struct gs_aggregate *base) {
+    static const char type[] = GS_EXPIRED_EVENT_TYPE;
     const struct gs_write_change change = {.aggregate_type = gs_cell_type(cell),
                                            .aggregate_id = gs_cell_id(cell),
                                            .kind = GS_WRITE_DELETE,
+                                           .base = base,
                                            .leaves_pool = true};
     const struct gs_write write = {
         .event_type = gs_slice_make(type, sizeof type - 1), .internal = true, .change_count = 1, .changes = &change};
+    struct gs_expiry expiry;
+    bool buries = base == NULL && gs_expiry_find(cell, &expiry);
     int error = gs_write_own(core, &write);
     if (error == GS_EBUSY) {
         int failed = delete_parts(core, cell, &write);
-        error = failed != 0 ? failed : error;
+        return failed != 0 ? failed : error;
     }
-    return error;
+    if (error == 0 && buries) {
+        error = gs_tombstone_add(core, cell, &expiry, &core->self->origin, cell->warm->last_own_seq);
+    }
+    return error != 0 ? error : gs_expiry_hide_rights(core, cell);
 }
 
 /* Those at the top of the heap whose states are not in memory. */
 static int ask_for_due(struct gs_core *core) {
-    const struct gs_expiries *expiries = &core->expiries;
+    const struct gs_expiry_heap *overdue = &core->expiries.overdue;
     int error = 0;
-    for (uint32_t i = 0; error == 0 && core->stats.cold > 0 && i < expiries->count && i < 2 * PER_TICK; i++) {
-        error = expiries->heap[i].ms <= core->now_ms ? gs_cold_ask(core, expiries->heap[i].cell) : 0;
+    for (uint32_t i = 0; error == 0 && core->stats.cold > 0 && i < overdue->count && i < 2 * PER_TICK; i++) {
+        error = overdue->items[i].ms <= core->now_ms ? gs_cold_ask(core, overdue->items[i].cell) : 0;
     }
     return error;
 }
 
+/* Deletes a hidden aggregate if it is this region's turn, or schedules it again. 0, GS_EBUSY, or a failure of the core.
+ */
+static int take_turn(struct gs_core *core, struct gs_cell *cell) {
+    struct gs_expiry expiry;
+    if (cell->aggregate == NULL) { /* it is on its way; one that cannot be read holds nobody up */
+        return gs_expiry_put(core, cell, core->now_ms + (cell->unreadable ? REFUSED_MS : LOADING_MS));
+    }
+    if (!gs_expiry_find(cell, &expiry) || !gs_expiry_has_passed(core, expiry.at_ms)) {
+        return gs_expiry_review(core, cell);
+    }
+    if (!gs_home_is_here(core, gs_cell_type(cell), gs_cell_id(cell))) { /* its home does, wherever that goes */
+        return gs_expiry_put(core, cell, core->now_ms + ELSEWHERE_MS);
+    }
+    bool alone = gs_home_step_of(core, gs_cell_type(cell)) == GS_HOME_OWNED; /* nobody else will */
+    uint64_t turn_ms = expiry.at_ms + (alone ? 0 : patience(core, &expiry.set.origin));
+    if (turn_ms > core->now_ms) {
+        return gs_expiry_put(core, cell, turn_ms);
+    }
+    int error = gs_expiry_delete(core, cell, NULL);
+    if (error != 0 && error != GS_EINVAL) {
+        return error;
+    }
+    return cell->expiry != 0 ? gs_expiry_put(core, cell, core->now_ms + REFUSED_MS) : 0;
+}
+
 int gs_expiry_tick(struct gs_core *core) {
     struct gs_expiries *expiries = &core->expiries;
-    if (expiries->count == 0 || expiries->heap[0].ms > core->now_ms || core->mono_ms < expiries->not_before_mono_ms) {
+    const struct gs_expiry_heap *overdue = &expiries->overdue;
+    expiries->started_mono_ms = core->waiting_for_peers ? core->mono_ms : expiries->started_mono_ms;
+    if (overdue->count == 0 || overdue->items[0].ms > core->now_ms || core->mono_ms < expiries->not_before_mono_ms) {
         return 0;
     }
-    if (core->self == NULL || core->waiting_for_peers || core->store_away || core->closings.self_ended ||
-        core->retired || core->must_reload || core->halted || core->bootstrap.active || gs_clocks_are_off(core)) {
+    if (!gs_expiry_may_delete(core)) {
         expiries->not_before_mono_ms = core->mono_ms + (core->waiting_for_peers ? START_MS : BUSY_MS);
         return 0;
     }
-    if (ask_for_due(core) != 0) {
-        return GS_ENOMEM;
+    int error = ask_for_due(core);
+    for (int i = 0; error == 0 && i < PER_TICK && overdue->count > 0 && overdue->items[0].ms <= core->now_ms; i++) {
+        error = take_turn(core, overdue->items[0].cell);
     }
-    for (int i = 0; i < PER_TICK && expiries->count > 0 && expiries->heap[0].ms <= core->now_ms; i++) {
-        struct gs_cell *cell = expiries->heap[0].cell;
-        if (cell->aggregate == NULL) { /* it is on its way; one that cannot be read holds nobody up */
-            uint64_t later_ms = core->now_ms + (cell->unreadable ? REFUSED_MS : LOADING_MS);
-            settle(expiries, 0, (struct gs_due){.ms = later_ms, .cell = cell});
-            continue;
-        }
-        struct gs_expiry expiry;
-        bool has = find_end(cell, &expiry);
-        if (!gs_home_is_here(core, gs_cell_type(cell), gs_cell_id(cell))) { /* its home does, wherever that goes */
-            settle(expiries, 0, (struct gs_due){.ms = core->now_ms + ELSEWHERE_MS, .cell = cell});
-            continue;
-        }
-        bool alone = gs_home_step_of(core, gs_cell_type(cell)) == GS_HOME_OWNED; /* nobody else will */
-        uint64_t turn_ms = has ? expiry.at_ms + (alone ? 0 : patience(core, &expiry.by)) : UINT64_MAX;
-        int error = turn_ms <= core->now_ms ? delete_cell(core, cell) : 0;
-        if (error == GS_EBUSY) {
-            expiries->not_before_mono_ms = core->mono_ms + RETRY_MS;
-            return 0;
-        }
-        if (error != 0 && error != GS_EINVAL) {
-            return error;
-        }
-        if (cell->expiry == 1 && expiries->heap[0].ms <= core->now_ms) { /* it is there as before */
-            turn_ms = turn_ms > core->now_ms ? turn_ms : core->now_ms + REFUSED_MS;
-            settle(expiries, 0, (struct gs_due){.ms = turn_ms, .cell = cell});
-        }
+    if (error == GS_EBUSY) {
+        expiries->not_before_mono_ms = core->mono_ms + RETRY_MS;
+        return 0;
     }
-    return 0;
+    return error;
+}
+
+/* When the first of the heap is due, monotonic, and no earlier than `not_before_mono_ms`. */
+static uint64_t first_due(const struct gs_core *core, const struct gs_expiry_heap *heap, uint64_t not_before_mono_ms) {
+    if (heap->count == 0) {
+        return UINT64_MAX;
+    }
+    uint64_t due = heap->items[0].ms;
+    uint64_t next = core->mono_ms + (due > core->now_ms ? due - core->now_ms : 0);
+    return next > not_before_mono_ms ? next : not_before_mono_ms;
 }
 
 uint64_t gs_expiry_deadline(const struct gs_core *core) {
     const struct gs_expiries *expiries = &core->expiries;
-    if (expiries->count == 0) {
-        return UINT64_MAX;
-    }
-    uint64_t due = expiries->heap[0].ms;
-    uint64_t next = core->mono_ms + (due > core->now_ms ? due - core->now_ms : 0);
-    return next > expiries->not_before_mono_ms ? next : expiries->not_before_mono_ms;
+    uint64_t hiding = first_due(core, &expiries->upcoming, gs_clocks_are_off(core) ? core->mono_ms + BUSY_MS : 0);
+    uint64_t deleting = first_due(core, &expiries->overdue, expiries->not_before_mono_ms);
+    return hiding < deleting ? hiding : deleting;
 }
 
 void gs_expiry_close(struct gs_core *core) {
-    free(core->expiries.heap);
+    gs_tombstones_close(core);
+    free(core->expiries.upcoming.items);
+    free(core->expiries.overdue.items);
     core->expiries = (struct gs_expiries){0};
 }

@@ -1,43 +1,104 @@
-/* Aggregates that end: who deletes them, and when.
+/* Aggregates that expire.
  *
- * The moment is part of the aggregate (include/globalstate/expiry.h), so every region that has heard of it knows it,
- * also after a start. When it has come, the region that set it deletes the aggregate, by an event of type gs.expired.
- * The others wait for that event, each some seconds longer than the one before it, and delete what is still there then:
- * two that do so at once have deleted it once. It is a deletion like any other: what somebody has written beside it
- * stays, and a moment that was set beside it goes when it is all that is left.
+ * The expiry time is part of the aggregate (include/globalstate/expiry.h), so every region that has received it knows
+ * it, also after a restart. Three things follow from it:
  *
- * They are in a heap by when we have to look at them next: nothing is done for the others. */
+ * - From that time the aggregate is hidden (expiry_schedule.c): its cell is marked `expired`, it leaves lists and
+ *   indexes, and its views say that it does not exist. Hiding is local and changes no state. It is undone when a
+ *   postponement arrives, or when the clock turns out to be wrong.
+ * - The region that set the time deletes the aggregate, by an event of type gs.expired (expiry.c). The others wait for
+ *   that event, each some seconds longer than the one before it, and delete what is still there then. A region deletes
+ *   at once when a client writes to the aggregate (node/core/write/write_expired.h). Concurrent deletions are harmless:
+ *   each removes only what its region had applied.
+ * - Writes that are concurrent with the deletion, and whose region knew the expiry time, are deleted too
+ *   (expiry_races.h).
+ *
+ * Only the holder of a bounded counter's rights can spend them, so a deletion may leave rights of other regions behind.
+ * The aggregate stays hidden while nothing else is left. */
 #ifndef GS_NODE_CORE_STATE_EXPIRY_H
 #define GS_NODE_CORE_STATE_EXPIRY_H
+
+#include "node/core/tools/table.h"
 
 #include <stdbool.h>
 #include <stdint.h>
 
+struct gs_aggregate;
 struct gs_cell;
 struct gs_core;
+struct gs_expiry;
+struct gs_tombstone;
 
-enum { GS_EXPIRY_TURN_MS = 2000 /* that the next region waits; less where clocks may differ by less than 32 s */ };
+enum {
+    GS_EXPIRY_TURN_MS = 2000,      /* that the next region waits; less where clocks may differ by less than 32 s */
+    GS_EXPIRY_HIDE_PER_STEP = 1024 /* aggregates that a step hides unless it answers a list */
+};
 
 struct gs_due {
     uint64_t ms; /* since 1970 */
     struct gs_cell *cell;
 };
 
-struct gs_expiries {
-    struct gs_due *heap; /* owned; the earliest first */
+struct gs_expiry_heap {
+    struct gs_due *items; /* owned; the earliest first */
     uint32_t count, capacity;
-    uint64_t not_before_mono_ms; /* what was due could not be deleted */
 };
 
-/* An aggregate has changed. 0 or GS_ENOMEM. */
-int gs_expiry_follow(struct gs_core *core, struct gs_cell *cell);
-/* When the cell's aggregate ends, 0: never; and one that is not in memory ends then. 0 or GS_ENOMEM. */
+/* Recent deletions of expired aggregates (expiry_races.c). */
+struct gs_tombstones {
+    struct gs_table table;
+    struct gs_tombstone *oldest, *newest; /* owned */
+    struct gs_tombstone *queued;          /* those that have late writes to delete */
+    uint64_t prune_mono_ms;
+};
+
+struct gs_expiries {
+    struct gs_expiry_heap upcoming; /* visible aggregates, by expiry time */
+    struct gs_expiry_heap overdue;  /* hidden aggregates, by the time of the next attempt to delete them */
+    uint64_t hidden;                /* cells that are marked `expired` */
+    uint64_t hidden_until_ms;       /* no expiry time in `overdue` is later; 0: none was hidden since the last review */
+    uint64_t not_before_mono_ms;    /* what was due could not be deleted */
+    uint64_t started_mono_ms;       /* when this node began to take writes */
+    struct gs_tombstones tombstones;
+};
+
+/* expiry_schedule.c */
+/* The one place that decides whether a time has passed for expiry. False while this node's clock is known to be wrong.
+ */
+bool gs_expiry_has_passed(const struct gs_core *core, uint64_t at_ms);
+/* The expiry of a cell that is in memory; false if it has none. A time without an aggregate is due at once. */
+bool gs_expiry_find(const struct gs_cell *cell, struct gs_expiry *ret_expiry);
+/* The same as a time; 0: never. */
 uint64_t gs_expiry_at(const struct gs_cell *cell);
+/* An aggregate has changed: it is scheduled again, and is no longer hidden unless it is still expired. The caller
+ * updates lists and indexes. 0 or GS_ENOMEM, as all functions of this file that return an int. */
+int gs_expiry_follow(struct gs_core *core, struct gs_cell *cell);
+/* The same for a hidden aggregate that has not changed, with lists and indexes: the clock may have changed. */
+int gs_expiry_review(struct gs_core *core, struct gs_cell *cell);
+/* Schedules the cell: a visible one is hidden at `at_ms`, a hidden one is considered for deletion then. */
 int gs_expiry_put(struct gs_core *core, struct gs_cell *cell, uint64_t at_ms);
-/* The cell is about to go. */
+/* Takes the cell out of the schedule. */
 void gs_expiry_forget(struct gs_core *core, struct gs_cell *cell);
+/* Hides up to `limit` aggregates whose time has passed, or shows them again if it has not after all. */
+int gs_expiry_advance(struct gs_core *core, uint32_t limit);
+/* Hides this aggregate if its time has passed. `cell` may be NULL, or not in memory. */
+int gs_expiry_check(struct gs_core *core, struct gs_cell *cell);
+/* A gs.expired event was applied: hides the aggregate if only rights of bounded counters are left of it. */
+int gs_expiry_hide_rights(struct gs_core *core, struct gs_cell *cell);
+/* True if an aggregate may be hidden or due; false makes gs_expiry_check unnecessary. */
+bool gs_expiry_any(const struct gs_core *core);
+
+/* expiry.c */
 /* The core starts: what is due waits until others had time to tell of later moments. */
 void gs_expiry_start(struct gs_core *core);
+/* True shortly after a start, until this node has applied what its peers have: a postponement may be on its way. */
+bool gs_expiry_awaits_peers(const struct gs_core *core);
+/* False while this node writes no events. */
+bool gs_expiry_may_delete(const struct gs_core *core);
+/* Deletes an aggregate that is in memory by a gs.expired event; with `base` (borrowed, and changed), only what that
+ * state holds. 0; GS_EBUSY: call again when the open group is stored; GS_EINVAL: the state does not allow it; else a
+ * failure of the core. */
+int gs_expiry_delete(struct gs_core *core, struct gs_cell *cell, struct gs_aggregate *base);
 /* Deletes what is due. 0 or a failure of the core. */
 int gs_expiry_tick(struct gs_core *core);
 /* When something is due, monotonic; UINT64_MAX: nothing is. */

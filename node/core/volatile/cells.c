@@ -274,6 +274,7 @@ struct gs_view *gs_volatile_view(const struct gs_core *core, const struct gs_vol
     gs_buffer_close(&json);
     if (view != NULL) {
         view->exists = shown;
+        view->expires_ms = shown ? core->now_ms + (cell->until_mono_ms - core->mono_ms) : 0;
         view->is_volatile = true;
         view->version = cell != NULL ? cell->version : 0;
         memcpy(view->etag, etag, sizeof etag);

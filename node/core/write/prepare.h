@@ -5,6 +5,8 @@
 #include "gossip/batch.h"
 #include "node/core/exchange/command.h"
 
+#include <globalstate/aggregate.h>
+
 struct gs_cell;
 struct gs_violations;
 struct gs_core;

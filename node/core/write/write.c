@@ -13,6 +13,7 @@
 #include "node/core/volatile/volatile.h"
 #include "node/core/write/backlog.h"
 #include "node/core/write/prepare.h"
+#include "node/core/write/write_expired.h"
 
 #include <string.h>
 
@@ -35,7 +36,7 @@ static int tell_current(const struct gs_core *core, struct gs_command *command, 
     const struct gs_cell *cell =
         write->change_count == 1 ? gs_cell_find(core, write->changes[0].aggregate_type, write->changes[0].aggregate_id)
                                  : NULL;
-    if (!result->has_current_version || cell == NULL || !gs_aggregate_exists(cell->aggregate)) {
+    if (!result->has_current_version || cell == NULL || cell->expired || !gs_aggregate_exists(cell->aggregate)) {
         return 0;
     }
     struct gs_buffer tag = {0};
@@ -179,7 +180,7 @@ static int accept_write(struct gs_core *core, struct gs_command *command, const 
         if (cell == NULL) {
             return GS_ENOMEM;
         }
-        result->changes[i].created = !gs_aggregate_exists(cell->aggregate);
+        result->changes[i].created = cell->expired || !gs_aggregate_exists(cell->aggregate);
         int error = gs_cell_apply(core, cell, &event->changes[i].delta);
         if (error == 0 && change->base != NULL) {
             error = gs_ledger_meet(core, cell, &event->changes[i].delta, true);
@@ -572,6 +573,35 @@ static int leave_homes(struct gs_core *core, const struct gs_command *command) {
     return error;
 }
 
+/* True if the open group has no room for so many writes. */
+static bool is_full(const struct gs_core *core, uint32_t writes) {
+    return core->writer.count + writes > WRITES_PER_COMMIT_MAX || core->writer.events.length > GROUP_BYTES_FULL ||
+           core->writer.detached.length > GROUP_DETACHED_FULL;
+}
+
+/* Deletes what the writes from `first` to `end` find expired. `*ret_waits`: the command is taken, and goes on at
+ * `first`. 0 or a failure of the core. */
+static int delete_expired(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end,
+                          bool *ret_waits, struct gs_update *update) {
+    uint32_t events = core->writer.count;
+    int error = gs_write_delete_expired(core, command, first, end);
+    bool took_room = error == 0 && core->writer.count > events && is_full(core, command->write_count - first);
+    *ret_waits = error == GS_EBUSY || took_room;
+    if (!*ret_waits) {
+        return error;
+    }
+    command->waiting.next = first;
+    if (command->waiting.before != NULL) {
+        note_before(core, command);
+    }
+    gs_cold_defer(core, command, update);
+    return 0;
+}
+
+static bool is_rehearsed(const struct gs_command *command) {
+    return command->atomic && command->write_count > 1;
+}
+
 /* One after another. `*ret_waits`: the command goes on when rights have come. */
 static int carry_out_all(struct gs_core *core, struct gs_command *command, bool *ret_waits, struct gs_update *update) {
     for (uint32_t i = command->waiting.next; i < command->write_count; i++) {
@@ -590,6 +620,10 @@ static int carry_out_all(struct gs_core *core, struct gs_command *command, bool 
         }
         if (refused == i) {
             continue;
+        }
+        error = is_rehearsed(command) ? 0 : delete_expired(core, command, i, i + 1, ret_waits, update);
+        if (error != 0 || *ret_waits) {
+            return error;
         }
         error = carry_out(core, command, i, &command->waiting.group);
         if (error == 0 && command->results[i].error == GS_EBOUND) {
@@ -647,9 +681,7 @@ static int go_on(struct gs_core *core, struct gs_command *command, struct gs_upd
             return failed != 0 ? failed : gs_backlog_push(core, command, update);
         }
     }
-    bool full = core->writer.count + command->write_count > WRITES_PER_COMMIT_MAX ||
-                core->writer.events.length > GROUP_BYTES_FULL || core->writer.detached.length > GROUP_DETACHED_FULL;
-    if (core->waiting_for_peers || (full && core->writer.count > 0)) {
+    if (core->waiting_for_peers || (is_full(core, command->write_count) && core->writer.count > 0)) {
         return gs_backlog_push(core, command, update);
     }
     int lost = 0;
@@ -670,6 +702,12 @@ static int go_on(struct gs_core *core, struct gs_command *command, struct gs_upd
             return waits ? 0 : fail(command, error, update);
         }
         error = failing < command->write_count ? GS_EHOME : 0;
+    }
+    if (error == 0 && is_rehearsed(command)) {
+        error = delete_expired(core, command, 0, command->write_count, &waits, update);
+        if (error != 0 || waits) {
+            return waits ? 0 : fail(command, error, update);
+        }
     }
     error = error != 0 ? error : rehearse(core, command, &failing);
     if (error == GS_EBUSY) {

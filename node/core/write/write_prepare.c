@@ -9,6 +9,7 @@
 #include "node/core/write/prepare.h"
 #include "node/core/write/spend.h"
 #include "node/core/write/transfer.h"
+#include "node/core/write/write_expired.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -28,6 +29,11 @@ static struct gs_write_target target_of(struct gs_core *core, const struct gs_wr
         gs_cell_etag(cell, target.etag);
     }
     return target;
+}
+
+/* True if the target has expired and still exists. A state in a rehearsal that has gone on from there is not hidden. */
+static bool is_hidden(const struct gs_cell *cell, const struct gs_write_target *target) {
+    return cell != NULL && cell->expired && cell->version == target->version && gs_aggregate_exists(target->aggregate);
 }
 
 /* The change's place in the request: its prefix is where its ops stand. */
@@ -220,6 +226,7 @@ int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *
     const struct gs_rules *rules = find_rules(core, target->write, change);
     const struct gs_aggregate *aggregate = target->aggregate;
     int error = check_precondition(change, target, result);
+    error = error != 0 ? error : gs_write_check_base(core, change, target, result);
     const struct gs_op *ops = NULL;
     const uint32_t *numbers = NULL;
     uint32_t count = 0;
@@ -399,7 +406,15 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
         target.write = write;
         changes[i] =
             (struct gs_event_change){.aggregate_type = change->aggregate_type, .aggregate_id = change->aggregate_id};
-        error = gs_write_prepare_change(core, change, &target, &stamp, &violations, &changes[i].delta, result);
+        struct gs_aggregate *spent = NULL;
+        if (!write->internal && is_hidden(cells[i], &target)) {
+            error = gs_write_after_expiry(core, target.aggregate, &spent, &result->problem);
+            target.aggregate = spent;
+        }
+        if (error == 0) {
+            error = gs_write_prepare_change(core, change, &target, &stamp, &violations, &changes[i].delta, result);
+        }
+        gs_aggregate_free(spent);
         if (error != 0) {
             if (result->problem.code == 0) {
                 gs_problem_set(&result->problem, error, "", "%s", gs_error_message(error));

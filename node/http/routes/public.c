@@ -2,6 +2,7 @@
  *
  * An answer has nothing that differs between readers or regions, so that a cache may give it to everybody, and equal
  * states have equal bytes. What is not public is answered like what is not there. */
+#include "node/clock.h"
 #include "node/http/entries.h"
 #include "node/http/fields.h"
 #include "node/http/handlers.h"
@@ -92,6 +93,16 @@ static struct gs_view *write_entries(struct gs_http_request *request, struct gs_
     return gs_entries_read(request, request->target.segments[1], request->target.segments[2], out, &level, fault);
 }
 
+/* No cache may show an aggregate after its expiry time. */
+static uint32_t cap_seconds(const struct gs_view *view, uint32_t seconds) {
+    if (view->expires_ms == 0) {
+        return seconds;
+    }
+    uint64_t now_ms = gs_wall_ms();
+    uint64_t left = view->expires_ms > now_ms ? (view->expires_ms - now_ms) / 1000 : 0;
+    return left < seconds ? (uint32_t)left : seconds;
+}
+
 static int answer(struct gs_http_request *request, write_fn write, struct gs_http_response *response,
                   struct gs_http_fault *fault) {
     char etag[GS_ETAG_SIZE];
@@ -104,6 +115,7 @@ static int answer(struct gs_http_request *request, write_fn write, struct gs_htt
         error = gs_problem_set(&fault->problem, GS_ENOTFOUND, NULL, "there is no such public aggregate");
     } else if (error == 0) {
         write_etag(&response->body, etag);
+        seconds = cap_seconds(view, seconds);
         error = write_headers(request, view->key, seconds, etag, response) == 0 ? 0 : gs_fault_set(fault, GS_ENOMEM);
         response->status = gs_http_none_match(request, etag) ? 304 : 200;
     }

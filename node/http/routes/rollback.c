@@ -287,6 +287,30 @@ static int recognise(struct rollback *rollback, int refusal, struct gs_http_resp
     return refusal;
 }
 
+/* A plan is made from the log, which has to hold the deletion of an aggregate that has expired. The core writes that
+ * before any write to the aggregate, also before this one, whose precondition never holds. */
+static int await_expiry(struct rollback *rollback, struct gs_http_fault *fault) {
+    struct gs_gateway *gateway = rollback->request->context->gateway;
+    int error = 0;
+    struct gs_view *view = gs_gateway_view(gateway, rollback->type, rollback->id, &error);
+    bool expired = view != NULL && view->is_expired;
+    gs_view_release(view);
+    struct gs_command *command = expired ? gs_command_new(GS_COMMAND_WRITE) : NULL;
+    if (command == NULL) {
+        return expired ? gs_fault_set(fault, GS_ENOMEM) : 0;
+    }
+    const struct gs_write_change change = {.aggregate_type = rollback->type,
+                                           .aggregate_id = rollback->id,
+                                           .kind = GS_WRITE_BACK,
+                                           .precondition = {.has_version = true, .version = UINT64_MAX}};
+    const struct gs_write write = {.change_count = 1, .changes = &change};
+    command->writes = &write;
+    command->write_count = 1;
+    gs_gateway_call(gateway, command); /* if it fails, the rollback's own write says why */
+    gs_command_free(command);
+    return 0;
+}
+
 /* Plans and writes until nothing came in between. */
 static int roll_back(struct rollback *rollback, struct gs_http_response *response, struct gs_http_fault *fault) {
     int error = gs_http_await_newest(rollback->request, rollback->type, rollback->id, fault);
@@ -326,6 +350,7 @@ static int run(struct rollback *rollback, struct gs_http_response *response, str
     if (error == 0) {
         error = read_body(rollback, fault);
     }
+    error = error != 0 ? error : await_expiry(rollback, fault);
     error = error != 0 ? error : roll_back(rollback, response, fault);
     return gs_look_volatile(rollback->request, rollback->type, rollback->id, error, fault);
 }

@@ -168,6 +168,7 @@ OpExpire:
   description: |
     Says when the aggregate among whose ops it stands is deleted, everywhere: in so many seconds, or at a time; `null`
     takes the moment away. One of the two is given; history shows `at`. The aggregate must be there (`guard_failed`).
+    From that time on it is absent for every read and write, also before its deletion (`gs.expired`) is written.
   additionalProperties: false
   required: [op]
   properties:

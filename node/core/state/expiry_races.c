@@ -1,0 +1,339 @@
+#include "node/core/state/expiry_races.h"
+
+#include "node/core/origins/registry.h"
+#include "node/core/origins/stable.h"
+#include "node/core/receive/apply.h"
+#include "node/core/replica.h"
+#include "node/core/state/cells.h"
+#include "node/core/state/expiry.h"
+
+#include <globalstate/expiry.h>
+#include <globalstate/rights.h>
+
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    ENDS_MAX = 8, /* concurrent deletions and postponements of one aggregate; with more, its tombstone is not used */
+    PRUNE_MS = 1000,
+    PRUNE_MAX = 8192 /* tombstones at a time */
+};
+
+struct event_id {
+    gs_origin origin;
+    uint64_t seq;
+};
+
+struct gs_tombstone {
+    struct gs_table_entry entry; /* key: the cell's */
+    struct gs_cell *cell;        /* borrowed; a cell that has had an event is never freed */
+    struct gs_tombstone *newer, *next_queued;
+    struct gs_aggregate *late; /* owned: the join of the late writes that are not deleted yet; or NULL */
+    bool is_queued;
+    uint32_t end_count;  /* may pass ENDS_MAX */
+    struct event_id set; /* the event that set the expiry time */
+    /* The events that deleted the aggregate or changed that time. A writer that had applied one of them did not write
+     * to the aggregate that expired. */
+    struct event_id ends[ENDS_MAX];
+};
+
+static bool is_expiry_event(const struct gs_event *event) {
+    return gs_slice_is(event->event_type, GS_EXPIRED_EVENT_TYPE);
+}
+
+/* Whether the writer of the batch had applied an event of the same aggregate. The dependencies of a batch are exact for
+ * that: see gs_group_keep_order. */
+static bool had_applied(const struct gs_core *core, const struct gs_batch_head *head, const gs_origin *origin,
+                        uint64_t seq) {
+    return gs_origin_equal(origin, &head->origin) ||
+           seq <= gs_events_witnessed(gs_registry_find(core, &head->origin), head, origin);
+}
+
+static int is_dot(void *context, const gs_origin *origin, gs_point at) {
+    return gs_dot_compare(context, &(gs_dot){.origin = *origin, .at = at}) == 0 ? 1 : 0;
+}
+
+static bool supersedes(const struct gs_delta *delta, const struct gs_expiry *expiry) {
+    gs_dot dot = expiry->set;
+    return gs_delta_visit_claims(delta, is_dot, &dot) != 0;
+}
+
+/* True if this node may remove writes to an aggregate that another region has deleted. The deleting region's clock may
+ * be ahead of ours, but only as far as clocks may differ. */
+static bool agrees(const struct gs_core *core, const struct gs_cell *cell, const struct gs_expiry *expiry) {
+    uint64_t skew_ms = core->config.max_skew_ms;
+    return !cell->expiry_came_late && !expiry->is_left &&
+           gs_expiry_has_passed(core, expiry->at_ms > skew_ms ? expiry->at_ms - skew_ms : 0);
+}
+
+/* A region that catches up on old events leaves the writes of others alone: those regions have dealt with them. */
+static bool is_recent(const struct gs_core *core, const struct gs_event *event) {
+    return gs_hlc_ms(event->clock) + core->config.max_skew_ms >= core->now_ms;
+}
+
+static bool has_homes(const struct gs_core *core, const struct gs_cell *cell) {
+    return gs_home_step_of(core, gs_cell_type(cell)) >= GS_HOME_STOPS;
+}
+
+/* --- before another region's deletion --- */
+
+/* True if the aggregate has an event that the batch's writer had not applied: of this region, or of any. */
+static bool misses_writes(const struct gs_core *core, const struct gs_cell *cell, const struct gs_batch_head *head,
+                          bool of_any_region) {
+    const struct gs_context *context = gs_aggregate_context(cell->aggregate);
+    for (uint32_t i = 0; i < context->count; i++) {
+        const gs_origin *origin = &context->entries[i].origin;
+        const struct gs_origin_state *writer = gs_registry_find(core, origin);
+        bool ours = writer != NULL && memcmp(&writer->key, &core->config.keys.public_key, sizeof writer->key) == 0;
+        if ((ours || of_any_region) && !had_applied(core, head, origin, gs_context_seq(context, origin))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct rights_search {
+    const struct gs_core *core;
+    const struct gs_cell *cell;
+};
+
+static int can_spend(void *context, const struct gs_rights *rights) {
+    const struct rights_search *search = context;
+    for (uint32_t i = 0; i < rights->count; i++) {
+        if (rights->holders[i].rights > 0 && gs_origin_equal(&rights->holders[i].origin, &search->core->self->origin)) {
+            return 1;
+        }
+    }
+    return rights->pool > 0 && gs_keeper_is_self(search->core, gs_cell_type(search->cell), gs_cell_id(search->cell));
+}
+
+/* Rights are spent first because the same batch may create the counter again, which would inherit them. */
+static bool must_precede(const struct gs_core *core, const struct gs_cell *cell, const struct gs_batch_head *head,
+                         const struct gs_event *event, const struct gs_delta *delta) {
+    struct gs_expiry expiry;
+    if (cell == NULL || !gs_expiry_find(cell, &expiry) || !agrees(core, cell, &expiry) || has_homes(core, cell) ||
+        !supersedes(delta, &expiry)) {
+        return false;
+    }
+    struct rights_search search = {.core = core, .cell = cell};
+    return misses_writes(core, cell, head, is_recent(core, event) && !cell->has_unaware_write) ||
+           gs_aggregate_visit_rights(cell->aggregate, can_spend, &search) > 0;
+}
+
+/* 0, GS_EBUSY, or a failure of the core. A node that will not write again soon holds no batch up. */
+static int precede(struct gs_core *core, struct gs_cell *cell) {
+    if (!gs_expiry_may_delete(core)) {
+        return (core->waiting_for_peers || core->store_away) && !core->bootstrap.active ? GS_EBUSY : 0;
+    }
+    int error = gs_expiry_delete(core, cell, NULL);
+    return error == GS_EINVAL ? 0 : error;
+}
+
+int gs_expiry_precede(struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *events) {
+    int error = 0;
+    for (uint32_t i = 0; i < head->count && error == 0; i++) {
+        for (uint32_t j = 0; is_expiry_event(&events[i]) && j < events[i].change_count && error == 0; j++) {
+            const struct gs_event_change *change = &events[i].changes[j];
+            struct gs_cell *cell = gs_cell_find(core, change->aggregate_type, change->aggregate_id);
+            error = must_precede(core, cell, head, &events[i], &change->delta) ? precede(core, cell) : 0;
+        }
+    }
+    if (error == GS_EBUSY) {
+        gs_cold_retry_soon(core);
+        return GS_EGAP;
+    }
+    return error;
+}
+
+/* --- after a deletion --- */
+
+static struct gs_tombstone *find_tombstone(const struct gs_core *core, const struct gs_cell *cell) {
+    return cell->has_tombstone ? (struct gs_tombstone *)gs_table_find(&core->expiries.tombstones.table, cell->entry.key)
+                               : NULL;
+}
+
+static void drop_oldest(struct gs_tombstones *all) {
+    struct gs_tombstone *oldest = all->oldest;
+    all->oldest = oldest->newer;
+    all->newest = all->oldest != NULL ? all->newest : NULL;
+    oldest->cell->has_tombstone = false;
+    gs_table_remove(&all->table, &oldest->entry);
+    gs_aggregate_free(oldest->late);
+    free(oldest);
+}
+
+static struct gs_tombstone *new_tombstone(struct gs_core *core, struct gs_cell *cell) {
+    struct gs_tombstones *all = &core->expiries.tombstones;
+    struct gs_tombstone *tombstone = calloc(1, sizeof *tombstone);
+    if (tombstone == NULL) {
+        return NULL;
+    }
+    tombstone->entry.key = cell->entry.key;
+    tombstone->cell = cell;
+    memcpy(all->table.secret, core->cells.secret, sizeof all->table.secret);
+    if (gs_table_insert(&all->table, &tombstone->entry) != 0) {
+        free(tombstone);
+        return NULL;
+    }
+    *(all->newest != NULL ? &all->newest->newer : &all->oldest) = tombstone;
+    all->newest = tombstone;
+    cell->has_tombstone = true;
+    return tombstone;
+}
+
+int gs_tombstone_add(struct gs_core *core, struct gs_cell *cell, const struct gs_expiry *expiry, const gs_origin *by,
+                     uint64_t seq) {
+    struct gs_tombstones *all = &core->expiries.tombstones;
+    if (all->table.count == GS_TOMBSTONES_MAX && !all->oldest->is_queued) {
+        drop_oldest(all);
+    }
+    struct gs_tombstone *tombstone = find_tombstone(core, cell);
+    if (has_homes(core, cell) || expiry->is_left || (tombstone == NULL && all->table.count == GS_TOMBSTONES_MAX)) {
+        return 0;
+    }
+    tombstone = tombstone != NULL ? tombstone : new_tombstone(core, cell);
+    if (tombstone == NULL) {
+        return GS_ENOMEM;
+    }
+    tombstone->set = (struct event_id){expiry->set.origin, expiry->set.at.seq};
+    tombstone->ends[0] = (struct event_id){*by, seq};
+    tombstone->end_count = 1;
+    return 0;
+}
+
+/* True if the batch's writer knew the expiry time, and nothing that came of it. */
+static bool is_late(const struct gs_core *core, const struct gs_tombstone *tombstone,
+                    const struct gs_batch_head *head) {
+    bool late = tombstone->end_count <= ENDS_MAX && had_applied(core, head, &tombstone->set.origin, tombstone->set.seq);
+    for (uint32_t i = 0; late && i < tombstone->end_count; i++) {
+        late = !had_applied(core, head, &tombstone->ends[i].origin, tombstone->ends[i].seq);
+    }
+    return late;
+}
+
+static void add_end(struct gs_tombstone *tombstone, const struct gs_delta *delta) {
+    for (uint32_t i = 0; i < tombstone->end_count && i < ENDS_MAX; i++) {
+        if (gs_origin_equal(&tombstone->ends[i].origin, &delta->origin)) {
+            return; /* a writer that has applied this event has applied the origin's earlier one */
+        }
+    }
+    if (tombstone->end_count < ENDS_MAX) {
+        tombstone->ends[tombstone->end_count] = (struct event_id){delta->origin, delta->seq};
+    }
+    tombstone->end_count += tombstone->end_count <= ENDS_MAX ? 1 : 0;
+}
+
+/* A change to an aggregate that has a tombstone. 0 or GS_ENOMEM. */
+static int collect_late(struct gs_core *core, struct gs_tombstone *tombstone, const struct gs_batch_head *head,
+                        const struct gs_event *event, const struct gs_delta *delta) {
+    struct gs_tombstones *all = &core->expiries.tombstones;
+    bool late = is_late(core, tombstone, head);
+    bool ends = gs_delta_changes_expiry(delta);
+    if (ends) {
+        add_end(tombstone, delta);
+    }
+    if (is_expiry_event(event)) { /* what another region has removed needs no second deletion */
+        return tombstone->late != NULL ? gs_aggregate_apply(tombstone->late, delta) : 0;
+    }
+    if (late && ends) { /* the writes before a postponement stay with it */
+        gs_aggregate_free(tombstone->late);
+        tombstone->late = NULL;
+    }
+    if (!late || ends) {
+        return 0;
+    }
+    if (!tombstone->is_queued) {
+        tombstone->is_queued = true;
+        tombstone->next_queued = all->queued;
+        all->queued = tombstone;
+    }
+    tombstone->late = tombstone->late != NULL ? tombstone->late : gs_aggregate_new(NULL);
+    return tombstone->late != NULL ? gs_aggregate_apply(tombstone->late, delta) : GS_ENOMEM;
+}
+
+/* Notes what arrives after the expiry time: that time itself, or a write whose region did not know it. */
+static void note_latecomer(const struct gs_core *core, struct gs_cell *cell, const struct gs_batch_head *head,
+                           const struct gs_delta *delta, const struct gs_expiry *before) {
+    struct gs_expiry now;
+    if (cell->expiry == 0 || !gs_expiry_find(cell, &now) || !gs_expiry_has_passed(core, now.at_ms)) {
+        return;
+    }
+    if (before == NULL || gs_dot_compare(&before->set, &now.set) != 0) {
+        cell->expiry_came_late = cell->expiry_came_late || before == NULL || !supersedes(delta, before);
+    } else if (!had_applied(core, head, &now.set.origin, now.set.at.seq)) {
+        cell->has_unaware_write = true;
+    }
+}
+
+int gs_expiry_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_batch_head *head,
+                    const struct gs_event *event, const struct gs_delta *delta) {
+    struct gs_expiry before;
+    bool had_expiry = cell->expiry != 0 && gs_expiry_find(cell, &before);
+    bool expires = is_expiry_event(event);
+    bool buries =
+        expires && had_expiry && agrees(core, cell, &before) && is_recent(core, event) && supersedes(delta, &before);
+    struct gs_tombstone *tombstone = find_tombstone(core, cell);
+    int error = tombstone != NULL ? collect_late(core, tombstone, head, event, delta) : 0;
+    error = error != 0 ? error : gs_cell_apply(core, cell, delta);
+    if (error != 0) {
+        return error;
+    }
+    note_latecomer(core, cell, head, delta, had_expiry ? &before : NULL);
+    error = buries && cell->expiry == 0 ? gs_tombstone_add(core, cell, &before, &delta->origin, delta->seq) : 0;
+    return error == 0 && expires ? gs_expiry_hide_rights(core, cell) : error;
+}
+
+/* 0, GS_EBUSY, or a failure of the core. Rights are left to their holders. */
+static int delete_late(struct gs_core *core, struct gs_tombstone *tombstone) {
+    struct gs_aggregate *late = tombstone->late;
+    if (late == NULL || !gs_aggregate_exists(late) || gs_aggregate_has_only_rights(late) ||
+        !gs_expiry_may_delete(core)) {
+        return 0;
+    }
+    int error = gs_cold_fetch(core, tombstone->cell);
+    if (error != 0) {
+        return error == GS_ENOMEM ? error : 0;
+    }
+    error = gs_expiry_delete(core, tombstone->cell, late);
+    return error == GS_EINVAL ? 0 : error;
+}
+
+/* No write that is concurrent with a causally stable deletion can arrive any more. */
+static int prune(struct gs_core *core) {
+    struct gs_tombstones *all = &core->expiries.tombstones;
+    struct gs_vector stable = {0};
+    all->prune_mono_ms = core->mono_ms + PRUNE_MS;
+    int error = gs_stable_vector(core, &stable);
+    for (int i = 0; error == 0 && i < PRUNE_MAX && all->oldest != NULL && !all->oldest->is_queued; i++) {
+        if (gs_vector_seq(&stable, &all->oldest->ends[0].origin) < all->oldest->ends[0].seq) {
+            break;
+        }
+        drop_oldest(all);
+    }
+    gs_vector_close(&stable);
+    return error;
+}
+
+int gs_tombstones_step(struct gs_core *core) {
+    struct gs_tombstones *all = &core->expiries.tombstones;
+    while (all->queued != NULL) {
+        struct gs_tombstone *first = all->queued;
+        int error = delete_late(core, first);
+        if (error != 0) {
+            return error == GS_EBUSY ? 0 : error; /* the step that stores the open group goes on */
+        }
+        all->queued = first->next_queued;
+        first->is_queued = false;
+        gs_aggregate_free(first->late);
+        first->late = NULL;
+    }
+    return all->oldest != NULL && core->mono_ms >= all->prune_mono_ms ? prune(core) : 0;
+}
+
+void gs_tombstones_close(struct gs_core *core) {
+    struct gs_tombstones *all = &core->expiries.tombstones;
+    while (all->oldest != NULL) {
+        drop_oldest(all);
+    }
+    gs_table_close(&all->table);
+}

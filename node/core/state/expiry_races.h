@@ -1,0 +1,43 @@
+/* Writes that are concurrent with the deletion of an expired aggregate.
+ *
+ * A deletion removes only what its region had applied, and it removes the expiry time too. A concurrent write would
+ * therefore stay for ever. If its region knew the expiry time, further gs.expired events remove it. These are ordinary
+ * deletions, which every version reads.
+ *
+ * - Before a region applies another region's deletion, it deletes the aggregate itself if that deletion misses one of
+ *   its writes, or rights that it holds. The batch waits until that event can be written, so both are stored together
+ *   and no crash separates them. This alone guarantees that the write ends.
+ * - After the deletion a region keeps a tombstone in memory. It recognises a late write by the dependencies of its
+ *   batch, and removes exactly that write in the same step. So no reader sees it, an aggregate that was created again
+ *   keeps its own fields, and the write ends even if its region is lost or runs an older version. A tombstone is
+ *   dropped when every member has applied the deletion, at a restart, or beyond GS_TOMBSTONES_MAX.
+ *
+ * A postponement, and a write whose region received the expiry time only after it had passed, are not removed. Types
+ * with homes have no concurrent writes. */
+#ifndef GS_NODE_CORE_STATE_EXPIRY_RACES_H
+#define GS_NODE_CORE_STATE_EXPIRY_RACES_H
+
+#include "gossip/batch.h"
+
+struct gs_cell;
+struct gs_core;
+struct gs_expiry;
+
+#define GS_EXPIRED_EVENT_TYPE "gs.expired"
+
+enum { GS_TOMBSTONES_MAX = 65536 };
+
+/* Before the events of another region's batch are applied; their aggregates are in memory. 0; GS_EGAP: the batch has to
+ * wait, and the causal queue is tried again soon; else a failure of the core. */
+int gs_expiry_precede(struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *events);
+/* gs_cell_apply for one change of an event of that batch, or of the log at a start. 0 or GS_ENOMEM. */
+int gs_expiry_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_batch_head *head,
+                    const struct gs_event *event, const struct gs_delta *delta);
+/* The event `seq` of `by` has deleted the aggregate, which had this expiry. 0 or GS_ENOMEM. */
+int gs_tombstone_add(struct gs_core *core, struct gs_cell *cell, const struct gs_expiry *expiry, const gs_origin *by,
+                     uint64_t seq);
+/* In each step: deletes the late writes that have arrived, and drops old tombstones. 0 or a failure of the core. */
+int gs_tombstones_step(struct gs_core *core);
+void gs_tombstones_close(struct gs_core *core);
+
+#endif

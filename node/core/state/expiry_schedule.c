@@ -1,0 +1,195 @@
+/* When aggregates expire, and which of them are hidden. A cell that has an expiry time is in one of two heaps, so that
+ * deletions that lag behind do not delay the hiding of other aggregates. */
+#include "node/core/exchange/update.h"
+#include "node/core/peers/clocks.h"
+#include "node/core/replica.h"
+#include "node/core/state/cells.h"
+#include "node/core/state/expiry.h"
+
+#include <globalstate/expiry.h>
+
+#include <stdlib.h>
+#include <string.h>
+
+bool gs_expiry_has_passed(const struct gs_core *core, uint64_t at_ms) {
+    return at_ms <= core->now_ms && !core->recovering && !gs_clocks_are_off(core);
+}
+
+static struct gs_expiry_heap *heap_of(struct gs_core *core, const struct gs_cell *cell) {
+    return cell->expired ? &core->expiries.overdue : &core->expiries.upcoming;
+}
+
+static void put(struct gs_expiry_heap *heap, uint32_t place, struct gs_due due) {
+    heap->items[place] = due;
+    due.cell->expiry = place + 1;
+}
+
+/* Puts `due` into the heap, where the place is free. */
+static void settle(struct gs_expiry_heap *heap, uint32_t place, struct gs_due due) {
+    for (; place > 0 && due.ms < heap->items[(place - 1) / 2].ms; place = (place - 1) / 2) {
+        put(heap, place, heap->items[(place - 1) / 2]);
+    }
+    for (uint32_t child = 2 * place + 1; child < heap->count; child = 2 * place + 1) {
+        if (child + 1 < heap->count && heap->items[child + 1].ms < heap->items[child].ms) {
+            child++;
+        }
+        if (heap->items[child].ms >= due.ms) {
+            break;
+        }
+        put(heap, place, heap->items[child]);
+        place = child;
+    }
+    put(heap, place, due);
+}
+
+void gs_expiry_forget(struct gs_core *core, struct gs_cell *cell) {
+    struct gs_expiry_heap *heap = heap_of(core, cell);
+    if (cell->expiry == 0) {
+        return;
+    }
+    uint32_t place = cell->expiry - 1;
+    struct gs_due last = heap->items[--heap->count];
+    cell->expiry = 0;
+    if (last.cell != cell) {
+        settle(heap, place, last);
+    }
+}
+
+int gs_expiry_put(struct gs_core *core, struct gs_cell *cell, uint64_t at_ms) {
+    struct gs_expiry_heap *heap = heap_of(core, cell);
+    if (cell->expiry == 0) {
+        if (gs_array_reserve((void **)&heap->items, &heap->capacity, heap->count, sizeof *heap->items) != 0) {
+            return GS_ENOMEM;
+        }
+        cell->expiry = ++heap->count;
+    }
+    settle(heap, cell->expiry - 1, (struct gs_due){.ms = at_ms, .cell = cell});
+    return 0;
+}
+
+bool gs_expiry_find(const struct gs_cell *cell, struct gs_expiry *ret_expiry) {
+    if (!gs_aggregate_expiry(cell->aggregate, ret_expiry)) {
+        return false;
+    }
+    if (ret_expiry->is_left && gs_hlc_ms(cell->updated) < ret_expiry->at_ms) {
+        ret_expiry->at_ms = gs_hlc_ms(cell->updated);
+    }
+    ret_expiry->at_ms += ret_expiry->at_ms == 0 ? 1 : 0; /* 0 stands for "never" in marks and views */
+    return true;
+}
+
+uint64_t gs_expiry_at(const struct gs_cell *cell) {
+    struct gs_expiry expiry;
+    return gs_expiry_find(cell, &expiry) ? expiry.at_ms : 0;
+}
+
+/* Leaves the cell in neither heap if the mark changes. */
+static void mark(struct gs_core *core, struct gs_cell *cell, bool expired) {
+    if (cell->expired != expired) {
+        gs_expiry_forget(core, cell);
+        gs_cell_drop_view(core, cell);
+        cell->expired = expired;
+        core->expiries.hidden = expired ? core->expiries.hidden + 1 : core->expiries.hidden - 1;
+    }
+}
+
+/* A region that received the time late is catching up, so the deletion or a postponement is probably on its way. */
+static int schedule(struct gs_core *core, struct gs_cell *cell, uint64_t at_ms) {
+    if (cell->expired && at_ms > core->expiries.hidden_until_ms) {
+        core->expiries.hidden_until_ms = at_ms;
+    }
+    return gs_expiry_put(core, cell,
+                         cell->expired && cell->expiry_came_late ? core->now_ms + GS_EXPIRY_TURN_MS : at_ms);
+}
+
+int gs_expiry_follow(struct gs_core *core, struct gs_cell *cell) {
+    uint64_t at_ms = gs_expiry_at(cell);
+    bool passed = at_ms != 0 && gs_expiry_has_passed(core, at_ms);
+    if (!passed) {
+        cell->expiry_came_late = cell->has_unaware_write = false;
+    }
+    if (cell->expired) {
+        mark(core, cell, at_ms != 0 ? passed : gs_aggregate_has_only_rights(cell->aggregate));
+    }
+    if (at_ms != 0) {
+        return schedule(core, cell, at_ms);
+    }
+    gs_expiry_forget(core, cell);
+    return 0;
+}
+
+/* A list that lacks the aggregate is answered once the event that set the time is stored. */
+static int relist(struct gs_core *core, struct gs_cell *cell) {
+    int error = gs_cell_relist(core, cell);
+    gs_indexes_touch(core, cell->last_group);
+    core->unlisted_group = cell->last_group > core->unlisted_group ? cell->last_group : core->unlisted_group;
+    return error;
+}
+
+int gs_expiry_review(struct gs_core *core, struct gs_cell *cell) {
+    if (!cell->expired) {
+        return 0;
+    }
+    int error = gs_expiry_follow(core, cell);
+    return error != 0 || cell->expired ? error : relist(core, cell);
+}
+
+int gs_expiry_check(struct gs_core *core, struct gs_cell *cell) {
+    if (cell == NULL || cell->expiry == 0 || cell->expired) {
+        return 0;
+    }
+    uint64_t at_ms = core->expiries.upcoming.items[cell->expiry - 1].ms;
+    if (!gs_expiry_has_passed(core, at_ms)) {
+        return 0;
+    }
+    mark(core, cell, true);
+    int error = schedule(core, cell, at_ms);
+    return error != 0 ? error : relist(core, cell);
+}
+
+int gs_expiry_hide_rights(struct gs_core *core, struct gs_cell *cell) {
+    if (cell->expired || cell->expiry != 0 || !gs_aggregate_has_only_rights(cell->aggregate)) {
+        return 0;
+    }
+    mark(core, cell, true);
+    return relist(core, cell);
+}
+
+/* The clock was set back, or is found to be wrong. An aggregate that is not in memory is reviewed when it is loaded. */
+static int review_all(struct gs_core *core) {
+    const struct gs_expiry_heap *overdue = &core->expiries.overdue;
+    uint32_t count = overdue->count;
+    struct gs_due *items = malloc(count * sizeof *items); /* a review reorders the heap */
+    if (items == NULL) {
+        return GS_ENOMEM;
+    }
+    memcpy(items, overdue->items, count * sizeof *items);
+    core->expiries.hidden_until_ms = 0;
+    int error = 0;
+    for (uint32_t i = 0; i < count && error == 0; i++) {
+        struct gs_cell *cell = items[i].cell;
+        error = cell->aggregate != NULL ? gs_expiry_review(core, cell) : gs_cold_ask(core, cell);
+    }
+    free(items);
+    return error;
+}
+
+static bool is_first_due(const struct gs_core *core) {
+    const struct gs_expiry_heap *upcoming = &core->expiries.upcoming;
+    return upcoming->count > 0 && gs_expiry_has_passed(core, upcoming->items[0].ms);
+}
+
+int gs_expiry_advance(struct gs_core *core, uint32_t limit) {
+    const struct gs_expiries *expiries = &core->expiries;
+    bool went_back = expiries->overdue.count > 0 && expiries->hidden_until_ms != 0 &&
+                     !gs_expiry_has_passed(core, expiries->hidden_until_ms);
+    int error = went_back ? review_all(core) : 0;
+    for (uint32_t i = 0; i < limit && error == 0 && is_first_due(core); i++) {
+        error = gs_expiry_check(core, expiries->upcoming.items[0].cell);
+    }
+    return error;
+}
+
+bool gs_expiry_any(const struct gs_core *core) {
+    return core->expiries.hidden > 0 || is_first_due(core);
+}

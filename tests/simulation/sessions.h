@@ -1,0 +1,37 @@
+/* A client for the expiry tests: it reads and writes sessions, one command at a time, while virtual time passes. The
+ * sessions have the type SIM_THING, which the checks of the ordinary workload pass over. Failures are cmocka's. */
+#ifndef GS_TESTS_SIMULATION_SESSIONS_H
+#define GS_TESTS_SIMULATION_SESSIONS_H
+
+#include "tests/simulation/world.h"
+
+enum { SIM_SESSION_TEXT_MAX = 1024, SIM_SESSION_WAIT_MS = 1000 };
+
+/* What a read showed. */
+struct sim_session {
+    int error;
+    bool exists;
+    bool is_expired;                  /* hidden, and not deleted yet */
+    uint64_t expires_ms;              /* 0: it has no expiry time */
+    char state[SIM_SESSION_TEXT_MAX]; /* JSON with ' for "; empty if it does not exist */
+};
+
+/* A world without faults of its own, whose clocks agree and whose nodes have met. With `cold`, every state that may
+ * leave memory does. Closed by sim_sessions_close, which asserts that no check has failed. */
+struct sim_world *sim_sessions_open(uint64_t seed, uint32_t nodes, bool cold);
+void sim_sessions_close(struct sim_world *world);
+
+/* `ops` is a JSON array with ' for ". Returns 0, or why the write was refused. The node must be running. */
+int sim_session_write(struct sim_world *world, uint32_t node, const char *id, const char *ops);
+struct sim_session sim_session_read(struct sim_world *world, uint32_t node, const char *id);
+/* The number of sessions that a list would show. */
+uint64_t sim_sessions_count(struct sim_world *world, uint32_t node);
+
+/* Cuts or restores all links of a node. */
+void sim_sessions_isolate(struct sim_world *world, uint32_t node, bool cut);
+/* Kills the node and starts it again. */
+void sim_sessions_restart(struct sim_world *world, uint32_t node);
+/* Restores all links and runs until every deletion has had its turn. Asserts that all nodes agree. */
+void sim_sessions_settle(struct sim_world *world);
+
+#endif

@@ -1,0 +1,420 @@
+/* Expiry between regions: scenes in which one race is staged to the millisecond, and seeded worlds in which sessions
+ * are written, expire and are created again under partitions, restarts and clocks that differ.
+ *
+ * usage: test_expiry [WORLDS [FIRST_SEED]] */
+#include "node/core/replica.h"
+#include "tests/simulation/checks.h"
+#include "tests/simulation/sessions.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+#include <sodium.h>
+
+enum { A, B, C, NODES, TTL_MS = 3000 };
+
+#define CREATE "[{'op':'set','path':'/old-user','value':'ada'},{'op':'expire','inSeconds':3}]"
+#define GUARD "{'op':'require','path':'/old-user','exists':true}"
+#define GOLD(initial) "{'op':'create','path':'/gold','type':'bounded_counter','initial':" #initial "}"
+
+/* One write of each field type. A session that is created again uses /n, too, but adds only 1. */
+static const char *const old_writes[] = {
+    "[" GUARD ",{'op':'increment','path':'/n','by':1000}]",
+    "[" GUARD ",{'op':'set','path':'/old-map/deep/x','value':1}]",
+    "[" GUARD ",{'op':'add','path':'/old-set','value':'x'}]",
+    "[" GUARD ",{'op':'create','path':'/old-rw','type':'set_rw'},{'op':'add','path':'/old-rw','value':'x'}]",
+    "[" GUARD ",{'op':'insert','path':'/old-list','index':0,'value':1}]",
+    "[" GUARD ",{'op':'score','path':'/old-board','member':'ada','by':5}]",
+    "[" GUARD ",{'op':'max','path':'/old-max','by':5},{'op':'min','path':'/old-min','by':5}]",
+    "[" GUARD ",{'op':'enable','path':'/old-flag'},{'op':'observe','path':'/old-seen','value':1}]",
+    "[" GUARD ",{'op':'create','path':'/old-mv','type':'mvregister'},{'op':'set','path':'/old-mv','value':1}]",
+    "[" GUARD ",{'op':'increment','path':'/old-prize','by':5,'once':'prize'}]",
+    "[" GUARD
+    ",{'op':'create','path':'/old-gold','type':'bounded_counter'},{'op':'increment','path':'/old-gold','by':9}]",
+    "[" GUARD ",{'op':'create','path':'/old-pool','type':'bounded_counter'},"
+    "{'op':'increment','path':'/old-pool','by':9,'once':'grant'}]",
+};
+
+enum { OLD_WRITES = sizeof old_writes / sizeof old_writes[0], WITHOUT_RIGHTS = OLD_WRITES - 2 };
+
+static uint64_t world_count = 40;
+static uint64_t first_seed = 1;
+
+static int open_warm(void **state) {
+    *state = sim_sessions_open(7, NODES, false);
+    return 0;
+}
+
+static int open_cold(void **state) {
+    *state = sim_sessions_open(7, NODES, true);
+    return 0;
+}
+
+static int close_world(void **state) {
+    sim_sessions_close(*state);
+    return 0;
+}
+
+static void accept_write(struct sim_world *world, uint32_t node, const char *ops) {
+    assert_int_equal(sim_session_write(world, node, "s", ops), 0);
+}
+
+static void assert_state(struct sim_world *world, uint32_t node, const char *state) {
+    struct sim_session session = sim_session_read(world, node, "s");
+    assert_int_equal(session.error, 0);
+    assert_string_equal(session.state, state);
+    assert_int_equal(sim_sessions_count(world, node), state[0] != '\0' ? 1 : 0);
+}
+
+/* The state is final in every region, and nothing is merely hidden. */
+static void assert_settles_to(struct sim_world *world, const char *state) {
+    sim_sessions_settle(world);
+    for (uint32_t i = 0; i < NODES; i++) {
+        assert_state(world, i, state);
+        assert_int_equal(world->nodes[i].core->expiries.hidden, 0);
+        assert_int_equal(world->nodes[i].core->expiries.tombstones.table.count, 0);
+    }
+}
+
+/* Creates the session in region A, and returns its expiry time once every linked region has it. */
+static uint64_t create(struct sim_world *world) {
+    accept_write(world, A, CREATE);
+    sim_run(world, 100);
+    return sim_session_read(world, A, "s").expires_ms;
+}
+
+static void run_to(struct sim_world *world, uint64_t wall_ms) {
+    uint64_t now_ms = sim_node_wall_ms(world, &world->nodes[A]);
+    assert_true(now_ms <= wall_ms);
+    sim_run(world, wall_ms - now_ms);
+}
+
+static void write_every_type(struct sim_world *world, uint32_t node, uint32_t count) {
+    for (uint32_t i = 0; i < count; i++) {
+        accept_write(world, node, old_writes[i]);
+    }
+}
+
+static void test_it_is_gone_before_the_deletion_arrives(void **state) {
+    struct sim_world *world = *state;
+    uint64_t at_ms = create(world);
+    sim_sessions_isolate(world, A, true);
+    run_to(world, at_ms - 1);
+    assert_int_equal(sim_sessions_count(world, B), 1);
+    sim_run(world, 1);
+    assert_int_equal(sim_sessions_count(world, B), 0);
+    assert_state(world, B, "");
+    assert_true(sim_session_read(world, B, "s").is_expired);
+    assert_int_equal(sim_session_write(world, B, "s", old_writes[0]), GS_EGUARD);
+    assert_int_equal(sim_session_write(world, C, "s", "[{'op':'expire','inSeconds':60}]"), GS_EGUARD);
+    assert_settles_to(world, "");
+}
+
+static void test_a_new_session_survives_every_pending_deletion(void **state) {
+    struct sim_world *world = *state;
+    uint64_t at_ms = create(world);
+    write_every_type(world, B, WITHOUT_RIGHTS);
+    sim_run(world, 100);
+    sim_sessions_isolate(world, B, true);
+    run_to(world, at_ms);
+    accept_write(world, B, "[{'op':'increment','path':'/n','by':1}]");
+    assert_state(world, B, "{'n':1}");
+    assert_settles_to(world, "{'n':1}");
+}
+
+/* Region A forgets its tombstone, and region B hears of the deletion while it is starting. */
+static void test_the_writer_deletes_its_own_late_writes(void **state) {
+    struct sim_world *world = *state;
+    uint64_t at_ms = create(world);
+    sim_sessions_isolate(world, B, true);
+    write_every_type(world, B, OLD_WRITES);
+    run_to(world, at_ms + 100);
+    sim_sessions_restart(world, A);
+    sim_sessions_restart(world, C);
+    sim_sessions_isolate(world, B, false);
+    sim_sessions_restart(world, B);
+    assert_settles_to(world, "");
+}
+
+/* Region B never hears of the deletion, and its own turn comes seconds later. */
+static void test_a_late_write_is_never_seen(void **state) {
+    struct sim_world *world = *state;
+    uint64_t at_ms = create(world);
+    world->links[A][B].slow_ms = world->links[B][C].slow_ms = 600;
+    run_to(world, at_ms - 300);
+    write_every_type(world, B, WITHOUT_RIGHTS);
+    run_to(world, at_ms + 10);
+    accept_write(world, A, "[{'op':'increment','path':'/n','by':1}]");
+    for (int i = 0; i < 200; i++) {
+        sim_run(world, 5);
+        assert_state(world, A, "{'n':1}");
+    }
+    assert_settles_to(world, "{'n':1}");
+}
+
+static void test_a_write_that_did_not_know_the_time_stays(void **state) {
+    struct sim_world *world = *state;
+    accept_write(world, A, "[{'op':'set','path':'/old-user','value':'ada'}]");
+    sim_run(world, 100);
+    sim_sessions_isolate(world, B, true);
+    uint64_t at_ms = create(world);
+    accept_write(world, B, "[{'op':'set','path':'/score','value':7}]");
+    run_to(world, at_ms + 10000);
+    assert_settles_to(world, "{'score':7}");
+}
+
+static void test_a_concurrent_postponement_stays(void **state) {
+    struct sim_world *world = *state;
+    uint64_t at_ms = create(world);
+    sim_sessions_isolate(world, B, true);
+    accept_write(world, B, "[{'op':'set','path':'/score','value':7},{'op':'expire','inSeconds':3600}]");
+    accept_write(world, B, "[{'op':'increment','path':'/n','by':1}]");
+    run_to(world, at_ms + 10000);
+    assert_settles_to(world, "{'n':1,'score':7}");
+    assert_int_not_equal(sim_session_read(world, A, "s").expires_ms, 0);
+}
+
+/* The postponement and its own expiry both arrive after the session was created again. */
+static void test_an_expired_postponement_spares_the_new_session(void **state) {
+    struct sim_world *world = *state;
+    uint64_t at_ms = create(world);
+    sim_sessions_isolate(world, B, true);
+    accept_write(world, B, "[{'op':'set','path':'/score','value':7},{'op':'expire','inSeconds':5}]");
+    run_to(world, at_ms + 10);
+    accept_write(world, A, "[{'op':'increment','path':'/n','by':1}]");
+    sim_run(world, 10000);
+    assert_settles_to(world, "{'n':1}");
+}
+
+static void test_a_restarted_region_hears_of_a_postponement_before_it_deletes(void **state) {
+    struct sim_world *world = *state;
+    uint64_t at_ms = create(world);
+    sim_sessions_isolate(world, B, true);
+    accept_write(world, A, "[{'op':'expire','inSeconds':3600}]");
+    run_to(world, at_ms + 10);
+    sim_sessions_restart(world, B);
+    assert_state(world, B, "");
+    world->links[A][B].slow_ms = world->links[B][C].slow_ms = 700;
+    sim_sessions_isolate(world, B, false);
+    accept_write(world, B, old_writes[0]);
+    assert_settles_to(world, "{'n':1000,'old-user':'ada'}");
+}
+
+static uint64_t create_with_rights_everywhere(struct sim_world *world) {
+    uint64_t at_ms = create(world);
+    accept_write(world, A, "[" GOLD(100) "]");
+    sim_run(world, 100);
+    accept_write(world, B, "[{'op':'increment','path':'/gold','by':200}]");
+    accept_write(world, C,
+                 "[{'op':'increment','path':'/gold','by':400},{'op':'increment','path':'/gold','by':800,'once':'x'}]");
+    sim_run(world, 100);
+    return at_ms;
+}
+
+static void test_a_new_counter_inherits_no_rights(void **state) {
+    struct sim_world *world = *state;
+    run_to(world, create_with_rights_everywhere(world));
+    accept_write(world, B, "[" GOLD(7) "]");
+    assert_state(world, B, "{'gold':7}");
+    assert_settles_to(world, "{'gold':7}");
+}
+
+static void test_rights_of_an_unreachable_region_stay_hidden(void **state) {
+    struct sim_world *world = *state;
+    uint64_t at_ms = create_with_rights_everywhere(world);
+    sim_sessions_isolate(world, B, true);
+    run_to(world, at_ms + 500);
+    assert_state(world, A, "");
+    assert_state(world, C, "");
+    assert_int_equal(sim_session_write(world, A, "s", "[{'op':'require','path':'/gold','min':1}]"), GS_EGUARD);
+    assert_settles_to(world, "");
+}
+
+/* The deletion and the new counter reach region B in one piece. */
+static void test_a_region_spends_its_rights_before_it_sees_the_new_counter(void **state) {
+    struct sim_world *world = *state;
+    uint64_t at_ms = create(world);
+    accept_write(world, B, "[" GOLD(200) "]");
+    sim_run(world, 100);
+    world->nodes[B].paused_until_ms = world->now_ms + TTL_MS + 1500;
+    world->nodes[B].clock_offset_ms -= 4000;
+    run_to(world, at_ms);
+    accept_write(world, A, "[" GOLD(7) "]");
+    assert_settles_to(world, "{'gold':7}");
+}
+
+static void test_a_wrong_clock_hides_nothing_once_it_is_known(void **state) {
+    struct sim_world *world = *state;
+    accept_write(world, A, "[{'op':'set','path':'/n','value':1},{'op':'expire','inSeconds':300}]");
+    sim_run(world, 2000);
+    for (int64_t ahead_ms = 600000; ahead_ms >= -600000; ahead_ms -= 1200000) {
+        world->nodes[B].clock_offset_ms += ahead_ms;
+        sim_run(world, 3000);
+        assert_state(world, B, "{'n':1}");
+    }
+    assert_settles_to(world, "{'n':1}");
+}
+
+/* Nobody contradicts the clock, but the region deletes nothing in its first seconds. */
+static void test_a_clock_that_is_set_back_shows_it_again(void **state) {
+    struct sim_world *world = *state;
+    accept_write(world, A, "[{'op':'set','path':'/n','value':1},{'op':'expire','inSeconds':300}]");
+    sim_run(world, 2000);
+    sim_sessions_isolate(world, B, true);
+    sim_sessions_restart(world, B);
+    world->nodes[B].clock_offset_ms += 600000;
+    assert_int_equal(sim_sessions_count(world, B), 0);
+    world->nodes[B].clock_offset_ms -= 600000;
+    (void)sim_sessions_count(world, B);
+    sim_run(world, 50); /* a state that is not in memory is loaded first */
+    assert_int_equal(sim_sessions_count(world, B), 1);
+    assert_settles_to(world, "{'n':1}");
+}
+
+/* --- seeded worlds --- */
+
+enum { SESSIONS = 6, ACTIONS = 400, FLOOR_PERCENT = 90 };
+
+struct model {
+    char id[8];
+    uint64_t at_ms;
+    uint32_t added; /* to /n after the expiry */
+};
+
+static bool has_expired_at(const struct sim_world *world, uint32_t node, const struct model *model) {
+    return sim_node_wall_ms(world, &world->nodes[node]) >= model->at_ms;
+}
+
+static void draw_fault(struct sim_world *world, bool restarts) {
+    uint32_t node = (uint32_t)sim_below(&world->rng, world->plan.nodes);
+    uint64_t kind = sim_below(&world->rng, 4);
+    if (kind == 0 && restarts) {
+        sim_sessions_restart(world, node);
+    } else if (kind == 1) {
+        world->links[0][1 + node % (world->plan.nodes - 1)].slow_ms = (uint32_t)sim_below(&world->rng, 400);
+    } else {
+        sim_sessions_isolate(world, node, kind == 2 && sim_chance(&world->rng, 50));
+    }
+}
+
+/* No field of the expired session is seen from its time on. Rights that another region has not spent yet show in a
+ * session that was created again; a restart forgets tombstones. */
+static void judge_read(struct sim_world *world, uint32_t node, const struct model *model, bool restarts) {
+    bool expired = has_expired_at(world, node, model);
+    struct sim_session session = sim_session_read(world, node, model->id);
+    if (!expired) {
+        return;
+    }
+    assert_null(strstr(session.state, "old-user"));
+    const char *exemption = restarts                                    ? "a restart forgets tombstones"
+                            : strstr(session.state, "old-gold") != NULL ? "rights are not spent yet"
+                            : strstr(session.state, "old-pool") != NULL ? "rights are not spent yet"
+                                                                        : NULL;
+    if (sim_judges(world, SIM_CHECK_EXPIRED_UNSEEN, exemption) &&
+        (strstr(session.state, "old-") != NULL || strstr(session.state, "00") != NULL)) {
+        fail_msg("node %u shows %s of %s after its expiry", node, session.state, model->id);
+    }
+}
+
+static void act(struct sim_world *world, struct model *model, bool restarts) {
+    uint32_t node = (uint32_t)sim_below(&world->rng, world->plan.nodes);
+    bool expired = has_expired_at(world, node, model);
+    uint64_t kind = sim_below(&world->rng, 10);
+    if (kind < 4) {
+        judge_read(world, node, model, restarts);
+    } else if (kind == 4 && expired && model->id[1] % 2 == 0) {
+        model->added += sim_session_write(world, node, model->id, "[{'op':'increment','path':'/n','by':1}]") == 0;
+    } else {
+        uint64_t choices = world->plan.seed % 4 < 2 ? OLD_WRITES : WITHOUT_RIGHTS;
+        int error = sim_session_write(world, node, model->id, old_writes[sim_below(&world->rng, choices)]);
+        assert_true(error == GS_EGUARD || (error == 0 && !expired));
+    }
+}
+
+static void judge_end(struct sim_world *world, const struct model *model) {
+    char expected[32] = "";
+    if (model->added > 0) {
+        (void)snprintf(expected, sizeof expected, "{'n':%u}", model->added);
+    }
+    for (uint32_t node = 0; node < world->plan.nodes; node++) {
+        struct sim_session session = sim_session_read(world, node, model->id);
+        if (strcmp(session.state, expected) != 0 || session.is_expired || session.expires_ms != 0) {
+            fail_msg("node %u ends with \"%s\" of %s, not \"%s\"", node, session.state, model->id, expected);
+        }
+    }
+    sim_judged(world, SIM_CHECK_EXPIRED_GONE);
+}
+
+static void run_world(uint64_t seed, struct sim_tally *sum) {
+    struct sim_world *world = sim_sessions_open(seed, 2 + (uint32_t)(seed % 3), seed % 5 == 0);
+    struct model models[SESSIONS] = {0};
+    bool restarts = seed % 2 == 1;
+    for (uint32_t i = 0; i < world->plan.nodes; i++) {
+        world->nodes[i].clock_offset_ms += (int64_t)sim_below(&world->rng, 300);
+    }
+    for (uint32_t i = 0; i < SESSIONS; i++) {
+        uint32_t node = (uint32_t)sim_below(&world->rng, world->plan.nodes);
+        (void)snprintf(models[i].id, sizeof models[i].id, "s%u", i);
+        assert_int_equal(sim_session_write(world, node, models[i].id, CREATE), 0);
+        models[i].at_ms = sim_session_read(world, node, models[i].id).expires_ms;
+        sim_run(world, 200);
+    }
+    for (uint32_t i = 0; i < ACTIONS; i++) {
+        sim_run(world, sim_below(&world->rng, 20));
+        if (sim_chance(&world->rng, 4)) {
+            draw_fault(world, restarts);
+        }
+        act(world, &models[sim_below(&world->rng, SESSIONS)], restarts);
+    }
+    sim_sessions_settle(world);
+    for (uint32_t i = 0; i < SESSIONS; i++) {
+        judge_end(world, &models[i]);
+    }
+    sim_tally_end_world(&world->tally);
+    sim_tally_add(sum, &world->tally);
+    sim_sessions_close(world);
+}
+
+static void test_seeded_worlds(void **state) {
+    struct sim_tally sum = {0};
+    (void)state;
+    for (uint64_t seed = first_seed; seed < first_seed + world_count; seed++) {
+        print_message("seed %llu\n", (unsigned long long)seed);
+        run_world(seed, &sum);
+    }
+    const struct sim_counts *unseen = &sum.checks[SIM_CHECK_EXPIRED_UNSEEN];
+    print_message("%llu reads after an expiry were judged, in %llu of %llu worlds\n",
+                  (unsigned long long)unseen->judged, (unsigned long long)unseen->covered,
+                  (unsigned long long)world_count);
+    assert_true(unseen->covered >= sim_tally_required(world_count / 2, FLOOR_PERCENT)); /* half have no restarts */
+    assert_int_equal(sum.checks[SIM_CHECK_EXPIRED_GONE].covered, world_count);
+}
+
+#define WARM_AND_COLD(test)                                        \
+    cmocka_unit_test_setup_teardown(test, open_warm, close_world), \
+        cmocka_unit_test_setup_teardown(test, open_cold, close_world)
+
+int main(int argc, char **argv) {
+    const struct CMUnitTest tests[] = {
+        WARM_AND_COLD(test_it_is_gone_before_the_deletion_arrives),
+        WARM_AND_COLD(test_a_new_session_survives_every_pending_deletion),
+        WARM_AND_COLD(test_the_writer_deletes_its_own_late_writes),
+        WARM_AND_COLD(test_a_late_write_is_never_seen),
+        WARM_AND_COLD(test_a_write_that_did_not_know_the_time_stays),
+        WARM_AND_COLD(test_a_concurrent_postponement_stays),
+        WARM_AND_COLD(test_an_expired_postponement_spares_the_new_session),
+        WARM_AND_COLD(test_a_restarted_region_hears_of_a_postponement_before_it_deletes),
+        WARM_AND_COLD(test_a_new_counter_inherits_no_rights),
+        WARM_AND_COLD(test_rights_of_an_unreachable_region_stay_hidden),
+        WARM_AND_COLD(test_a_region_spends_its_rights_before_it_sees_the_new_counter),
+        WARM_AND_COLD(test_a_wrong_clock_hides_nothing_once_it_is_known),
+        WARM_AND_COLD(test_a_clock_that_is_set_back_shows_it_again),
+        cmocka_unit_test(test_seeded_worlds),
+    };
+    world_count = argc > 1 ? strtoull(argv[1], NULL, 10) : world_count;
+    first_seed = argc > 2 ? strtoull(argv[2], NULL, 10) : first_seed;
+    return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
+}
