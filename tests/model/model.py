@@ -15,6 +15,7 @@ import sys
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from format import msgpack, observation, type_of  # noqa: E402  the canonical encoding: identity and order
 from estimate import estimate  # noqa: E402
+import conditions  # noqa: E402
 import once  # noqa: E402
 from lists import ListView, ListWriter  # noqa: E402
 from values import (INT_MAX, INT_MIN, chain_of, fits, is_int, is_number, is_row, is_scalar,  # noqa: E402
@@ -762,6 +763,15 @@ class Writer(ListWriter):
         elif {msgpack(v) for v in value} != {msgpack(v) for v in self.view.values(path)}:
             self.write_values(path, value)
 
+    def require(self, path, op):
+        """> Its path follows the fields that are shown, and may go on inside one"""
+        depth = 0
+        while depth < len(path) and self.view.shown(path[:depth]) == MAP:
+            depth += 1
+        kind = self.view.shown(path[:depth])
+        if not conditions.judge(TYPE_NAMES.get(kind), kind and self.view.value(path[:depth]), path[depth:], op):
+            raise Refused("guard_failed", path)
+
     def apply(self, op):
         path, kind = pointer(op["path"]), op["op"]
         # > Where an integer is wanted, and for the elements of sets, a whole number is an integer however it is written
@@ -769,6 +779,8 @@ class Writer(ListWriter):
             op = {name: whole(member) for name, member in op.items()}
         if kind == "unset":
             self.unset(path)
+        elif kind == "require":
+            self.require(path, op)
         elif kind == "make_map":  # of a diff: presence, if the map has none
             self.walk(path)
             if not self.view.at(path, MAP):

@@ -14,6 +14,7 @@ foreach t : [['register', 3], ['counter', 3], ['set_aw', 4], ['set_rw', 4], ['ma
 endforeach
 test('property_list_trace', python3, suite: 'property', timeout: 300,
   args: [files('list_trace.py'), driver, files('../data/sveltecomponent.json.gz')])
+test('property_require', python3, suite: 'property', timeout: 300, args: [files('require.py'), driver])
 test('model', python3, suite: 'property', args: files('../model/test_model.py'))
 test('crdt_vectors', python3, suite: 'property',
   args: [files('../model/vectors.py'), '--check', files('../data/crdt_vectors.json'), '--driver', driver])
