@@ -130,6 +130,7 @@ core_lib = static_library(
     'waits/lacking.c',
     'waits/waits.c',
     'write/backlog.c',
+    'write/given.c',
     'write/readable.c',
     'write/spend.c',
     'write/transfer.c',

@@ -154,7 +154,8 @@ class Renames(unittest.TestCase):
 
     def test_fields_of_a_renamed_map(self):
         self.schema({"/inv": {"type": "map", "was": "/bag"}, "/inv/*": {"type": "counter", "max": 5},
-                     "/inv/iron": {"type": "bounded_counter", "initial": 3, "index": True}}, closed=True)
+                     "/inv/iron": {"type": "bounded_counter", "initial": 3, "index": True}, **counter("xp")},
+                    closed=True)
         bag = {"iron": 3, "rope": 5}
         self.assertEqual(self.patch(op("increment", "/inv/rope", by=5))["state"], {"bag": bag, "inv": bag})
         refused = self.patch(op("increment", "/bag/rope", by=1), status=422)
@@ -162,6 +163,9 @@ class Renames(unittest.TestCase):
         self.cluster.wait_converged()
         self.assertEqual(self.find("/inv/iron:eq:3"), ["ada"])
         self.assertEqual(list(self.cluster[US].call("GET", f"/schema/{self.type}").json["indexes"]), ["/inv/iron"])
+        for _ in range(2):  # a document that leaves out the map keeps the field with an initial value
+            self.assertEqual(self.cluster[US].call("PUT", f"/state/{self.type}/ada", {"xp": 1}).status, 200)
+            self.assert_everywhere({"bag": {"iron": 3}, "inv": {"iron": 3}, "xp": 1})
         self.schema({"/inv": {"type": "set", "was": "/bag"}, "/inv/*": {"type": "counter"}}, status=400)
 
     def test_rights_are_fetched_under_each_name(self):

@@ -8,6 +8,8 @@
 #include <globalstate/aggregate.h>
 
 struct gs_cell;
+struct gs_schema;
+struct gs_stamp;
 struct gs_violations;
 struct gs_core;
 struct gs_write_scratch;
@@ -24,6 +26,10 @@ struct gs_prepared {
 int gs_write_resolve_ops(const struct gs_core *core, const struct gs_write *write, const struct gs_aggregate *aggregate,
                          const struct gs_write_change *change, struct gs_arena *arena, const struct gs_op **ret_ops,
                          uint32_t *ret_count, struct gs_problem *problem);
+/* Replaces the ops that a document became, compared with `seen`, by ops that keep each field with an initial value.
+ * `schema` may be NULL. 0 or GS_ENOMEM. */
+int gs_write_keep_given(const struct gs_schema *schema, const struct gs_aggregate *seen, struct gs_arena *arena,
+                        const struct gs_op **ops, uint32_t *count);
 /* the ops as every live member can read them: while one cannot read what counts once, an op that a client named is
  * refused (GS_EOLDREGION, at PREFIX/N/once), and what leads a counter back is a plain increment. So is a reset refused
  * while one cannot read seasons. */

@@ -173,25 +173,6 @@ static int prepare_ops(const struct gs_core *core, const struct gs_write_change 
     return error != 0 ? error : gs_readable_check(core, change, ops, count, ret_delta, problem);
 }
 
-/* What each aggregate of the type begins with stays when a document leaves it out: so the same one makes an aggregate,
- * and changes nothing of it afterwards. */
-static void keep_given(const struct gs_schema *schema, const struct gs_op **ops, uint32_t *count,
-                       struct gs_arena *arena) {
-    struct gs_op *kept = schema != NULL ? gs_arena_copy(arena, *ops, *count * sizeof *kept) : NULL;
-    uint32_t left = 0;
-    for (uint32_t i = 0; i < *count && kept != NULL; i++) {
-        const struct gs_schema_field *field =
-            kept[i].kind == GS_OP_UNSET ? gs_schema_find(schema, &kept[i].path) : NULL;
-        if (field == NULL || !gs_schema_gives(field)) {
-            kept[left++] = kept[i];
-        }
-    }
-    if (kept != NULL) { /* else they are as they were, and may be refused */
-        *ops = kept;
-        *count = left;
-    }
-}
-
 /* What the node writes itself is what others have written, or leads back to what was: it must get in as it is. */
 static const struct gs_rules *find_rules(const struct gs_core *core, const struct gs_write *write,
                                          const struct gs_write_change *change) {
@@ -203,17 +184,17 @@ int gs_write_resolve_ops(const struct gs_core *core, const struct gs_write *writ
                          uint32_t *ret_count, struct gs_problem *problem) {
     const struct gs_rules *rules = find_rules(core, write, change);
     const struct gs_schema *schema = rules != NULL ? &rules->schema : NULL;
+    const struct gs_aggregate *seen = change->base != NULL ? change->base : aggregate;
     struct gs_write_change stored = *change;
     int error = 0;
     if (change->kind == GS_WRITE_PUT) {
-        error = gs_schema_store_document(schema, change->base != NULL ? change->base : aggregate, arena,
-                                         &stored.document, problem);
+        error = gs_schema_store_document(schema, seen, arena, &stored.document, problem);
     } else if (change->kind == GS_WRITE_OPS) {
         error = gs_schema_store_ops(schema, aggregate, arena, &stored.ops, stored.op_count);
     }
     error = error != 0 ? error : list_ops(core, aggregate, &stored, arena, ret_ops, ret_count, problem);
     if (error == 0 && change->kind == GS_WRITE_PUT) {
-        keep_given(schema, ret_ops, ret_count, arena);
+        error = gs_write_keep_given(schema, seen, arena, ret_ops, ret_count);
     }
     return error;
 }

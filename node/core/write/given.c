@@ -1,0 +1,89 @@
+/* A document that leaves out a field with an initial value keeps it. The same document then creates an aggregate, and
+ * changes nothing when it is sent again. */
+#include "node/core/write/prepare.h"
+
+#include <globalstate/fields.h>
+#include <globalstate/schema.h>
+
+#include <string.h>
+
+struct keeping {
+    const struct gs_schema *schema;
+    const struct gs_aggregate *seen;
+    struct gs_arena *arena;
+    struct gs_op *ops;
+    uint32_t count, capacity;
+};
+
+/* True if the aggregate has a field with an initial value below the path. */
+static bool has_given_below(const struct keeping *keeping, const struct gs_path *path) {
+    struct gs_slice names[GS_PATH_DEPTH_MAX];
+    bool has = false;
+    for (uint32_t i = 0; i < keeping->schema->count && !has && path->depth > 0; i++) {
+        const struct gs_schema_field *field = &keeping->schema->fields[i];
+        if (field->path.depth <= path->depth || !gs_schema_gives(field)) {
+            continue;
+        }
+        const struct gs_path below = {.depth = field->path.depth, .names = names};
+        memcpy(names, field->path.names, field->path.depth * sizeof *names);
+        memcpy(names, path->names, path->depth * sizeof *names);
+        has = gs_schema_find(keeping->schema, &below) == field && gs_aggregate_field(keeping->seen, &below, NULL) != 0;
+    }
+    return has;
+}
+
+static int add_op(struct keeping *keeping, const struct gs_op *op);
+
+/* Adds an unset of each field of the map that `unset` names. */
+static int unset_each(struct keeping *keeping, const struct gs_op *unset) {
+    struct gs_buffer list = {0};
+    struct gs_reader reader;
+    gs_aggregate_names(keeping->seen, &unset->path, &list);
+    const void *copy = list.failed != 0 ? NULL : gs_arena_copy(keeping->arena, list.bytes, list.length);
+    gs_reader_init(&reader, copy, copy != NULL ? list.length : 0);
+    reader.nodes_left = UINT32_MAX;
+    gs_buffer_close(&list);
+    int error = copy != NULL ? 0 : GS_ENOMEM;
+    for (uint32_t left = error == 0 ? gs_read_array(&reader, UINT32_MAX) : 0; left > 0 && error == 0; left--) {
+        struct gs_op op = *unset;
+        struct gs_slice *names = gs_arena_alloc(keeping->arena, (unset->path.depth + 1) * sizeof *names);
+        if (names == NULL) {
+            return GS_ENOMEM;
+        }
+        memcpy(names, unset->path.names, unset->path.depth * sizeof *names);
+        names[op.path.depth++] = gs_read_str(&reader, SIZE_MAX);
+        op.path.names = names;
+        error = add_op(keeping, &op);
+    }
+    return error;
+}
+
+/* The recursion goes no deeper than a path of the schema. */
+static int add_op(struct keeping *keeping, const struct gs_op *op) {
+    const struct gs_schema_field *field = op->kind == GS_OP_UNSET ? gs_schema_find(keeping->schema, &op->path) : NULL;
+    if (field != NULL && gs_schema_gives(field)) {
+        return 0;
+    }
+    if (op->kind == GS_OP_UNSET && has_given_below(keeping, &op->path)) {
+        return unset_each(keeping, op);
+    }
+    if (gs_arena_grow(keeping->arena, &keeping->ops, keeping->count, &keeping->capacity, 8, sizeof *op) != 0) {
+        return GS_ENOMEM;
+    }
+    keeping->ops[keeping->count++] = *op;
+    return 0;
+}
+
+int gs_write_keep_given(const struct gs_schema *schema, const struct gs_aggregate *seen, struct gs_arena *arena,
+                        const struct gs_op **ops, uint32_t *count) {
+    struct keeping keeping = {.schema = schema, .seen = seen, .arena = arena};
+    int error = 0;
+    for (uint32_t i = 0; schema != NULL && i < *count && error == 0; i++) {
+        error = add_op(&keeping, &(*ops)[i]);
+    }
+    if (schema != NULL && error == 0) {
+        *ops = keeping.ops;
+        *count = keeping.count;
+    }
+    return error;
+}
