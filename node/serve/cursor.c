@@ -11,6 +11,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* The origin of an annex entry is its index, then the number of bytes that it holds, then these. */
+enum { CHUNK_BYTES = GS_ORIGIN_SIZE - 2, ENTRIES_MAX = 230 /* that surely fit the text of a token */ };
+
 struct gs_cursor_log gs_cursor_log_of(const char *region, const struct gs_origin_name *origins, uint32_t count) {
     struct gs_cursor_log log = {.origins = origins, .origin_count = count};
     for (uint32_t i = 0; i < count; i++) {
@@ -54,6 +57,44 @@ static bool read_log(struct gs_slice text, uint8_t ret_log[GS_CURSOR_LOG_SIZE]) 
     return text.length == 2 * GS_CURSOR_LOG_SIZE;
 }
 
+int gs_cursor_add_annex(struct gs_causal_token *token, struct gs_slice annex) {
+    if (annex.length > GS_CURSOR_ANNEX_MAX) {
+        return GS_ETOOBIG;
+    }
+    uint32_t chunks = (uint32_t)((annex.length + CHUNK_BYTES - 1) / CHUNK_BYTES);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < token->count && count + chunks < ENTRIES_MAX; i++) {
+        if (token->heads[i].seq > 0) {
+            token->heads[count++] = token->heads[i];
+        }
+    }
+    token->count = count;
+    for (size_t at = 0; at < annex.length; at += CHUNK_BYTES) {
+        size_t length = annex.length - at < CHUNK_BYTES ? annex.length - at : CHUNK_BYTES;
+        gs_origin chunk = {.bytes = {(uint8_t)(at / CHUNK_BYTES), (uint8_t)length}};
+        memcpy(chunk.bytes + 2, annex.bytes + at, length);
+        gs_causal_token_raise(token, &chunk, 0);
+    }
+    return 0;
+}
+
+static void take_annex(struct gs_cursor *cursor) {
+    struct gs_causal_token *token = &cursor->cut;
+    uint32_t count = 0;
+    cursor->annex_length = 0;
+    for (uint32_t i = 0; cursor->has_cut && i < token->count; i++) {
+        const uint8_t *chunk = token->heads[i].origin.bytes;
+        if (token->heads[i].seq > 0) {
+            token->heads[count++] = token->heads[i];
+        } else if ((uint32_t)chunk[0] * CHUNK_BYTES == cursor->annex_length && chunk[1] <= CHUNK_BYTES &&
+                   cursor->annex_length + chunk[1] <= GS_CURSOR_ANNEX_MAX) {
+            memcpy(cursor->annex + cursor->annex_length, chunk + 2, chunk[1]);
+            cursor->annex_length += chunk[1];
+        }
+    }
+    token->count = count;
+}
+
 bool gs_cursor_parse(struct gs_slice text, struct gs_cursor *ret_cursor) {
     struct gs_slice part;
     uint64_t position = 0;
@@ -68,6 +109,7 @@ bool gs_cursor_parse(struct gs_slice text, struct gs_cursor *ret_cursor) {
                                 gs_causal_token_parse(text, &ret_cursor->cut) != 0)) {
         return false;
     }
+    take_annex(ret_cursor);
     ret_cursor->position = position;
     ret_cursor->event = event;
     return true;
@@ -111,6 +153,28 @@ static bool is_closed_before(struct gs_gateway *gateway, const gs_origin *origin
     return before;
 }
 
+/* True if the node has no peers, is not told to find any, and does not write under this origin itself. */
+static bool has_no_source(struct gs_gateway *gateway, const gs_origin *origin) {
+    struct gs_node_status *status = malloc(sizeof *status);
+    if (status != NULL) {
+        gs_gateway_status(gateway, status);
+    }
+    bool alone =
+        status != NULL && status->loop_mono_ms != 0 && status->peers_configured == 0 && status->peer_count == 0;
+    free(status);
+    struct gs_command *names = alone ? gs_command_new(GS_COMMAND_ORIGINS) : NULL;
+    if (names == NULL) {
+        return false;
+    }
+    gs_gateway_call(gateway, names);
+    bool none = names->error == 0;
+    for (uint32_t i = 0; none && i < names->origin_count; i++) {
+        none = !names->origins[i].is_latest || !gs_origin_equal(&names->origins[i].origin, origin);
+    }
+    gs_command_free(names);
+    return none;
+}
+
 bool gs_cursor_is_lost(const struct gs_cursor *cursor, struct gs_gateway *gateway) {
     struct gs_causal_token *one = cursor->has_cut ? malloc(sizeof *one) : NULL;
     struct gs_causal_lag lag;
@@ -119,7 +183,8 @@ bool gs_cursor_is_lost(const struct gs_cursor *cursor, struct gs_gateway *gatewa
         one->count = 1;
         one->heads[0] = cursor->cut.heads[i];
         lost = gs_causal_gate_await(gs_gateway_causal_gate(gateway), one, 0, 0, &lag) == GS_EBUSY &&
-               is_closed_before(gateway, &one->heads[0].origin, one->heads[0].seq);
+               (is_closed_before(gateway, &one->heads[0].origin, one->heads[0].seq) ||
+                has_no_source(gateway, &one->heads[0].origin));
     }
     free(one);
     return lost;
@@ -178,12 +243,28 @@ static int look_for(struct gs_history_reader *reader, const gs_origin *origin, u
     return error == GS_ENOTFOUND ? 0 : error;
 }
 
+/* GS_EGONE unless the origin's events after `seq` all lie after the record at `floor`. */
+static int check_floor(struct gs_history_reader *reader, const gs_origin *origin, uint64_t seq, uint64_t floor) {
+    struct gs_buffer bytes = {0};
+    struct gs_record parts;
+    struct gs_batch_head head;
+    uint64_t found = 0;
+    int error = reader->methods->origin_record(reader, origin, seq + 1, &bytes, &found);
+    error = error == 0 ? gs_record_parse(gs_slice_make(bytes.bytes, bytes.length), &parts) : error;
+    error = error == 0 ? gs_batch_parse_head(parts.batch.bytes, parts.batch.length, &head) : error;
+    bool gone = error == GS_ENOTFOUND || (error == 0 && (found <= floor || head.first_seq > seq + 1));
+    gs_buffer_close(&bytes);
+    return gone ? GS_EGONE : error;
+}
+
 static int find_by_cut(const struct gs_cursor *cursor, const struct gs_cursor_log *log, const struct gs_base *base,
-                       struct gs_history_reader *reader, uint64_t *position, uint64_t *event) {
+                       uint64_t floor, struct gs_history_reader *reader, uint64_t *position, uint64_t *event) {
     int error = 0;
-    for (uint32_t i = 0; i < base->heads.count; i++) {
-        if (gs_causal_token_seq(&cursor->cut, &base->heads.heads[i].origin) < base->heads.heads[i].seq) {
-            return GS_EGONE;
+    for (uint32_t i = 0; error == 0 && floor > 0 && i < base->heads.count; i++) {
+        const gs_origin *origin = &base->heads.heads[i].origin;
+        uint64_t seq = gs_causal_token_seq(&cursor->cut, origin);
+        if (seq < base->heads.heads[i].seq) {
+            error = floor < base->position ? check_floor(reader, origin, seq, floor) : GS_EGONE;
         }
     }
     for (uint32_t i = 0; error == 0 && i < log->origin_count; i++) {
@@ -195,6 +276,12 @@ static int find_by_cut(const struct gs_cursor *cursor, const struct gs_cursor_lo
 
 int gs_cursor_find(const struct gs_cursor *cursor, const struct gs_cursor_log *log, struct gs_history_reader *reader,
                    uint64_t *ret_position, uint64_t *ret_event) {
+    return gs_cursor_find_above(cursor, log, reader, UINT64_MAX, ret_position, ret_event);
+}
+
+int gs_cursor_find_above(const struct gs_cursor *cursor, const struct gs_cursor_log *log,
+                         struct gs_history_reader *reader, uint64_t floor, uint64_t *ret_position,
+                         uint64_t *ret_event) {
     uint64_t last = 0;
     uint64_t indexed = 0;
     struct gs_base base = {0};
@@ -202,12 +289,13 @@ int gs_cursor_find(const struct gs_cursor *cursor, const struct gs_cursor_log *l
     error = error == 0 ? reader->methods->base(reader, &base) : error;
     uint64_t position = last + 1;
     uint64_t event = 0;
+    floor = floor < base.position ? floor : base.position;
     if (error == 0 && gs_cursor_is_of(cursor, log)) {
-        error = cursor->position <= base.position ? GS_EGONE : cursor->position > last + 1 ? GS_EINVAL : 0;
+        error = cursor->position <= floor ? GS_EGONE : cursor->position > last + 1 ? GS_EINVAL : 0;
         position = cursor->position;
         event = cursor->event;
     } else if (error == 0) {
-        error = find_by_cut(cursor, log, &base, reader, &position, &event);
+        error = find_by_cut(cursor, log, &base, floor, reader, &position, &event);
     }
     gs_base_close(&base);
     if (error == 0) {

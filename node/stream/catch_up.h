@@ -4,11 +4,6 @@
 
 #include "node/stream/hub.h"
 
-/* Views and texts that many clients are about to be sent. */
-struct gs_hub_slot;
-struct gs_hub_slot *gs_hub_slots_new(void); /* NULL when out of memory */
-void gs_hub_slots_free(struct gs_hub_slot *slots);
-
 /* Changes mark it from now on, or no longer. */
 void gs_hub_watch(struct gs_hub *hub, struct gs_subscription *subscription);
 void gs_hub_unwatch(struct gs_subscription *subscription);
@@ -24,5 +19,8 @@ void gs_subscription_settle(struct gs_subscription *subscription);
  * moment. Other errors end the connection. */
 int gs_catch_up(struct gs_hub *hub, struct gs_subscription *subscription, struct gs_buffer *out);
 int gs_snapshot_page(struct gs_hub *hub, struct gs_subscription *subscription, struct gs_buffer *out);
+
+/* Sets `has_volatile`: is one of the subscription's types volatile now? Waits for the core, and has its errors. */
+int gs_snapshot_find_volatile(struct gs_hub *hub, struct gs_subscription *subscription);
 
 #endif

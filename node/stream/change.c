@@ -55,14 +55,13 @@ static void write_event(const struct gs_tail *tail, const struct gs_past_record 
 
 /* What the events of a change say about it. */
 struct said {
-    uint32_t known; /* that `since` stands for */
+    uint32_t known; /* that the client got in another region */
     bool touched;   /* a field that is wanted */
 };
 
 /* Names the events, oldest first; leaves the last one's record loaded. */
 static int write_events(struct gs_tail *tail, const struct gs_change_ask *ask, const struct gs_history_entry *entries,
                         uint32_t count, struct gs_past_record **ret_record, struct said *said, struct gs_buffer *out) {
-    const struct gs_cursor *since = ask->subscription->since;
     gs_json_array(out, NULL);
     for (uint32_t i = count; i-- > 0;) {
         int error = gs_tail_record(tail, entries[i].position, ret_record);
@@ -75,7 +74,8 @@ static int write_events(struct gs_tail *tail, const struct gs_change_ask *ask, c
         if (delta == NULL) {
             return GS_ECORRUPT;
         }
-        if (since != NULL && since->has_cut && gs_causal_token_seq(&since->cut, &record->head.origin) >= event->seq) {
+        const struct gs_origin_progress *heard = gs_progress_find(&ask->subscription->progress, &record->head.origin);
+        if (heard != NULL && heard->passed >= event->seq) {
             said->known++;
             continue;
         }
@@ -128,11 +128,27 @@ static int write_without_state(struct gs_tail *tail, const struct gs_change_ask 
     return error == 0 && takes_away(delta_of(&record->events[event], ask)) ? write_outcome(tail, ask, out) : error;
 }
 
+/* The members of the state's document, without its braces. */
+static void write_state(const struct gs_change_ask *ask, struct gs_buffer *out) {
+    struct gs_slice document = ask->view->json;
+    struct gs_buffer cut = {0};
+    if (ask->subscription->show.count > 0) {
+        gs_fields_write_document(&ask->subscription->show, document, &cut);
+        document = gs_slice_make(cut.bytes, cut.length);
+    }
+    if (cut.failed == 0) {
+        gs_buffer_append(out, document.bytes + 1, document.length - 2);
+    } else {
+        out->failed = cut.failed;
+    }
+    gs_buffer_close(&cut);
+}
+
 /* The members of a state, or of the only event; else names alone. */
 static int write_content(struct gs_tail *tail, const struct gs_change_ask *ask, const struct gs_past_record *record,
                          uint32_t event, struct gs_buffer *out) {
     if (ask->view != NULL && ask->view->json.length > 2) {
-        gs_buffer_append(out, ask->view->json.bytes + 1, ask->view->json.length - 2);
+        write_state(ask, out);
     } else if (ask->view != NULL) { /* of a volatile aggregate that is gone nothing is left to show */
         gs_json_slice(out, "aggregateType", ask->type);
         gs_json_slice(out, "aggregateId", ask->id);

@@ -11,12 +11,13 @@ enum { GS_CHANGE_EVENTS_MAX = 20 /* that are named */ };
 extern const struct gs_view_fields gs_change_no_fields;
 
 struct gs_change_ask {
+    uint64_t hash; /* gs_recent_hash of the aggregate */
     struct gs_slice type;
     struct gs_slice id;
     uint64_t from, to; /* what came after the version `from`, up to `to`; the same: the aggregate is volatile */
     bool ops;          /* of the last version, which is the only one */
     const struct gs_view *view;                 /* the state at `to`; NULL: without it */
-    const struct gs_subscription *subscription; /* whose `fields` and `since` say whether it wants the change */
+    const struct gs_subscription *subscription; /* its `fields`, `show` and progress shape the change */
 };
 
 /* Appends the members of "change" but for its id and cursor, unless the subscription does not want the change: then

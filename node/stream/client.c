@@ -3,6 +3,7 @@
 
 #include "node/http/routes/members.h"
 #include "node/http/server/problem.h"
+#include "node/stream/resume.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
@@ -128,68 +129,10 @@ static int write_reset(struct gs_subscription *subscription, struct gs_buffer *o
     return 1;
 }
 
-/* What has changed after the records before `position` has to be known. If it is not, the log is read; GS_EBUSY until
- * then. Where that would be too much, the client gets the states anew. */
-static int reach_back(struct gs_hub *hub, struct gs_subscription *subscription, uint64_t position) {
-    uint64_t floor = gs_recent_floor(&hub->recent);
-    if (position > floor) {
-        return 0;
-    }
-    if (position <= hub->tail.base) {
-        gs_subscription_reset(subscription, "history_gone");
-    } else if (floor - position >= GS_PAST_RECORDS_READ || position <= hub->past.refused) {
-        gs_subscription_reset(subscription, "too_long_ago");
-    } else if (hub->past.position == 0 && position < hub->past.wanted) {
-        hub->past.wanted = position;
-    }
-    return GS_EBUSY;
-}
-
-/* Where `since` is in this region's log. GS_EBUSY: the region, or what is known of its past, is not there yet. */
-static int find_place(struct gs_hub *hub, struct gs_subscription *subscription) {
-    struct gs_tail *tail = &hub->tail;
-    struct gs_causal_lag lag;
-    uint64_t position = 0;
-    uint64_t event = 0;
-    if (!gs_cursor_is_of(subscription->since, &tail->log)) {
-        int error = gs_causal_gate_await(gs_gateway_causal_gate(tail->gateway), &subscription->since->cut, 0, 0, &lag);
-        if (error != 0 && gs_cursor_is_lost(subscription->since, tail->gateway)) {
-            gs_subscription_reset(subscription, "history_gone");
-            return GS_EBUSY;
-        }
-        if (error != 0) {
-            return GS_HTTP_ENOTCAUGHTUP;
-        }
-        subscription->shown_turn = hub->turns; /* the last of it may have been stored since this turn's look */
-    }
-    int error = gs_cursor_find(subscription->since, &tail->log, tail->past.reader, &position, &event);
-    if (error == GS_EGONE || error == GS_EINVAL) {
-        gs_subscription_reset(subscription, "history_gone");
-        return GS_EBUSY;
-    }
-    if (error != 0 || position > tail->position + 1) {
-        return error == GS_ENOMEM ? error : GS_EBUSY;
-    }
-    uint64_t tick = (position - 1) << GS_TICK_BITS;
-    if (reach_back(hub, subscription, position) != 0) {
-        return GS_EBUSY;
-    }
-    subscription->place = gs_place_new(tick, position, subscription->since_text);
-    subscription->progress = tick;
-    subscription->behind = subscription->place != NULL;
-    subscription->step = GS_STEP_FOLLOW;
-    return subscription->behind ? 0 : GS_ENOMEM;
-}
-
 static int next_of(struct gs_hub *hub, struct gs_subscription *subscription, struct gs_buffer *out) {
-    if (subscription->step == GS_STEP_FOLLOW && reach_back(hub, subscription, subscription->place->position) != 0) {
-        return GS_EBUSY; /* it has slept for so long */
-    }
-    if (subscription->step == GS_STEP_WAIT) {
-        int error = find_place(hub, subscription);
-        if (error != 0 && subscription->step == GS_STEP_WAIT) {
-            return error;
-        }
+    int error = subscription->step == GS_STEP_WAIT ? gs_resume_from_cursor(hub, subscription) : 0;
+    if (error != 0) {
+        return error;
     }
     return subscription->step == GS_STEP_RESET      ? write_reset(subscription, out)
            : subscription->step == GS_STEP_SNAPSHOT ? gs_snapshot_page(hub, subscription, out)

@@ -3,6 +3,7 @@
 #include "node/clock.h"
 #include "node/serve/news.h"
 #include "node/stream/catch_up.h"
+#include "node/stream/views.h"
 
 #include <sodium.h>
 #include <stdlib.h>
@@ -24,12 +25,13 @@ static const struct gs_slice no_id;
 
 int gs_hub_open(struct gs_hub *hub, struct gs_gateway *gateway, const char *region, void (*wake)(void *owner)) {
     *hub = (struct gs_hub){.tail = {.gateway = gateway, .region = region}, .wake = wake};
-    hub->past.wanted = UINT64_MAX;
     randombytes_buf(hub->recent.secret, sizeof hub->recent.secret);
+    memcpy(hub->unlogged.secret, hub->recent.secret, sizeof hub->recent.secret);
     hub->watchers = calloc(WATCHERS, sizeof(struct gs_selector *));
     hub->watcher_count = WATCHERS;
-    hub->slots = gs_hub_slots_new();
-    if (hub->watchers == NULL || hub->slots == NULL) {
+    hub->views = gs_hub_views_new();
+    hub->scratch = malloc(sizeof *hub->scratch);
+    if (hub->watchers == NULL || hub->views == NULL || hub->scratch == NULL) {
         gs_hub_close(hub);
         return GS_ENOMEM;
     }
@@ -39,9 +41,11 @@ int gs_hub_open(struct gs_hub *hub, struct gs_gateway *gateway, const char *regi
 void gs_hub_close(struct gs_hub *hub) {
     gs_tail_close(&hub->tail);
     gs_recent_close(&hub->recent);
-    gs_recent_close(&hub->past.recent);
+    gs_recent_close(&hub->unlogged);
+    gs_journal_close(&hub->journal);
     gs_place_release(hub->head);
-    gs_hub_slots_free(hub->slots);
+    gs_hub_views_free(hub->views);
+    free(hub->scratch);
     free(hub->watchers);
     *hub = (struct gs_hub){0};
 }
@@ -76,6 +80,7 @@ void gs_hub_watch(struct gs_hub *hub, struct gs_subscription *subscription) {
         }
         *chain = selector;
     }
+    gs_subscription_sort_selectors(subscription);
 }
 
 void gs_hub_unwatch(struct gs_subscription *subscription) {
@@ -119,7 +124,6 @@ static void fall_behind(struct gs_hub *hub, struct gs_subscription *subscription
     if (subscription->step == GS_STEP_FOLLOW && !subscription->behind) {
         subscription->behind = true;
         subscription->place = gs_place_retain(hub->head);
-        subscription->progress = hub->head->tick;
         hub->wake(subscription->client->owner);
     }
 }
@@ -133,18 +137,25 @@ static void mark(struct gs_hub *hub, uint64_t hash, struct gs_slice type, struct
     }
 }
 
-static int on_change(void *context, struct gs_slice type, struct gs_slice id) {
+static int on_record(void *context, const struct gs_past_record *record) {
     struct gs_hub *hub = context;
-    mark(hub, gs_recent_hash(&hub->recent, type, id), type, id);
-    mark(hub, gs_recent_hash(&hub->recent, type, no_id), type, id);
-    return 0;
+    const struct gs_journal_record *summary = NULL;
+    int error = gs_journal_add(&hub->journal, &hub->recent, record, &summary);
+    for (uint32_t i = 0; error == 0 && i < summary->change_count; i++) {
+        const struct gs_journal_change *change = &summary->changes[i];
+        error =
+            gs_recent_note(&hub->recent, change->hash, change->type, change->id, summary->position, change->version);
+        mark(hub, change->hash, change->type, change->id);
+        mark(hub, change->type_hash, change->type, change->id);
+    }
+    return error;
 }
 
 static int move_head(struct gs_hub *hub) {
     struct gs_buffer cursor = {0};
     gs_tail_write_cursor(&hub->tail, &cursor);
     struct gs_place *head = cursor.failed != 0 ? NULL
-                                               : gs_place_new(hub->recent.tick, hub->tail.position + 1,
+                                               : gs_place_new(hub->unlogged.tick, hub->tail.position + 1,
                                                               gs_slice_make(cursor.bytes, cursor.length));
     gs_buffer_close(&cursor);
     if (head == NULL) {
@@ -155,18 +166,30 @@ static int move_head(struct gs_hub *hub) {
     return 0;
 }
 
-/* Who still needs older records asks for them again. */
-static void end_past(struct gs_hub *hub) {
-    gs_recent_close(&hub->past.recent);
-    hub->past.position = 0;
-    hub->past.wanted = UINT64_MAX;
+/* Volatile changes may have been missed: subscriptions that may hold such states have to get them anew. */
+static void begin_run(struct gs_hub *hub) {
+    hub->run = (uint64_t)randombytes_random() << 16 | randombytes_uniform(UINT16_MAX) | 1;
+    hub->generation = hub->tail.generation;
+    for (struct gs_client *client = hub->clients; client != NULL; client = client->next) {
+        for (struct gs_subscription *one = client->subscriptions; one != NULL; one = one->next) {
+            if (one->has_volatile && (one->step == GS_STEP_FOLLOW || one->behind)) {
+                one->volatile_is_stale = true;
+                fall_behind(hub, one);
+            }
+        }
+    }
 }
 
 /* Nothing is known of what was before the end of the log. */
 static int begin(struct gs_hub *hub) {
-    end_past(hub);
+    gs_journal_close(&hub->journal);
     gs_recent_begin(&hub->recent, hub->tail.position);
-    return move_head(hub);
+    gs_recent_begin(&hub->unlogged, hub->tail.position);
+    int error = move_head(hub);
+    if (error == 0) {
+        begin_run(hub);
+    }
+    return error;
 }
 
 /* Places in the log of before mean nothing any more. */
@@ -186,9 +209,9 @@ static int take_names(struct gs_hub *hub) {
     struct gs_buffer names = {0};
     int error = 0;
     if (gs_news_take_names(gs_gateway_news(hub->tail.gateway), &names)) {
+        begin_run(hub);
         reset_all(hub); /* nobody knows which are missing */
     }
-    hub->recent.step = hub->recent.tick;
     for (size_t at = 0; at < names.length && error == 0;) {
         const char *name = (const char *)names.bytes + at;
         const char *slash = strchr(name, '/');
@@ -197,37 +220,13 @@ static int take_names(struct gs_hub *hub) {
         if (slash != NULL) {
             struct gs_slice type = gs_slice_make(name, (size_t)(slash - name));
             struct gs_slice id = gs_slice_make(slash + 1, length - type.length - 1);
-            error = gs_recent_note(&hub->recent, type, id, hub->tail.position, 0);
-            (void)on_change(hub, type, id);
+            uint64_t hash = gs_recent_hash(&hub->recent, type, id);
+            error = gs_recent_note(&hub->unlogged, hash, type, id, hub->tail.position, 0);
+            mark(hub, hash, type, id);
+            mark(hub, gs_recent_hash(&hub->recent, type, no_id), type, id);
         }
     }
     gs_buffer_close(&names);
-    return error;
-}
-
-/* Records of before the floor, for cursors that are older; a part of them each time. */
-static int read_past(struct gs_hub *hub) {
-    if (hub->past.position == 0) {
-        hub->past.position = hub->past.wanted - 1;
-        hub->past.last = gs_recent_floor(&hub->recent);
-        gs_recent_begin(&hub->past.recent, hub->past.position);
-        hub->past.recent.step = UINT64_MAX;
-        memcpy(hub->past.recent.secret, hub->recent.secret, sizeof hub->recent.secret);
-    }
-    if (hub->past.position < hub->tail.base) { /* the log has been cut meanwhile */
-        end_past(hub);
-        return 0;
-    }
-    uint64_t last = hub->past.last < hub->tail.indexed ? hub->past.last : hub->tail.indexed;
-    int error = gs_tail_read_past(&hub->tail, &hub->past.recent, &hub->past.position, last);
-    if (hub->past.recent.count + hub->recent.count > GS_RECENT_MAX) {
-        hub->past.refused = hub->past.wanted;
-        end_past(hub);
-    } else if (error == 0 && hub->past.position >= hub->past.last) {
-        error = gs_recent_join(&hub->recent, &hub->past.recent);
-        hub->past.position = 0;
-        hub->past.wanted = UINT64_MAX;
-    }
     return error;
 }
 
@@ -277,6 +276,9 @@ static int look(struct gs_hub *hub) {
     if (error == GS_EWENTBACK || (error == 0 && hub->head == NULL)) {
         error = begin(hub);
         reset_all(hub);
+    } else if (error == 0 && hub->generation != hub->tail.generation) {
+        gs_journal_close(&hub->journal);
+        begin_run(hub); /* the core was loaded again, without its volatile aggregates */
     }
     hub->idle = hub->idle && error != 0;
     return error;
@@ -285,9 +287,9 @@ static int look(struct gs_hub *hub) {
 /* What was written since the last turn. */
 static int read_on(struct gs_hub *hub, bool *ret_more) {
     uint64_t position = hub->tail.position;
-    int error = gs_tail_read(&hub->tail, &hub->recent, on_change, hub, ret_more);
+    int error = gs_tail_read(&hub->tail, on_record, hub, ret_more);
     error = error == 0 ? take_names(hub) : error;
-    if (hub->tail.position != position || hub->recent.tick != hub->head->tick) {
+    if (hub->tail.position != position || hub->unlogged.tick != hub->head->tick) {
         int failed = move_head(hub);
         error = error == 0 ? failed : error;
     }
@@ -317,10 +319,6 @@ uint32_t gs_hub_turn(struct gs_hub *hub) {
     uint64_t now_ms = gs_mono_ms();
     hub->turns += error == 0 ? 1 : 0;
     error = error == 0 ? read_on(hub, &more) : error;
-    if (error == 0 && hub->past.wanted != UINT64_MAX) {
-        error = read_past(hub);
-        more = true;
-    }
     bool waiting = hub->waiting > 0;
     if (hub->tail.position != position || now_ms - hub->woken_ms >= WAITING_MS) {
         hub->woken_ms = now_ms;
@@ -330,8 +328,7 @@ uint32_t gs_hub_turn(struct gs_hub *hub) {
     if (error != 0) {
         return AWAY_MS;
     }
-    bool digs = hub->past.wanted != UINT64_MAX && hub->past.position < hub->tail.indexed;
-    if (more && !digs && hub->tail.position >= hub->tail.indexed) {
+    if (more && hub->tail.position >= hub->tail.indexed) {
         return hurry(hub, now_ms);
     }
     return more ? SOON_MS : waiting ? WAITING_MS : distant ? DISTANT_MS : 0;

@@ -1,15 +1,16 @@
 /* The hub: who has subscribed to what, and what each client hears next.
  *
- *     log ──tail──▶ recent: aggregates by their last change ──▶ subscriptions that are behind ──▶ messages
+ *     log ──tail──▶ journal: the changes of each record ──scan──▶ subscriptions that are behind ──▶ messages
  *
  * Nothing is queued for anybody. A change marks the subscriptions that it concerns as behind; a client that can take a
- * message is shown what has changed since the place up to which it has heard everything. So a client that does not read
- * costs what one does that reads, however much happens, and hears of each aggregate once when it reads again.
+ * message is sent the next change in the log after its progress. So a client that does not read costs what one does
+ * that reads, however much happens. With a large backlog it is sent each aggregate once, at its first unsent change.
  *
  * What holds for each subscription
- * 1. All changes before its place, and up to the versions in `shown`, were sent, or do not concern it.
+ * 1. All changes before its progress, and up to the versions in `shown`, were sent, or do not concern it.
  * 2. A message's cursor is a place of which 1 holds when the message has arrived.
  * 3. Versions of an aggregate rise from message to message, each by `merged`.
+ * 4. Messages are in the order of the first event that each stands for.
  *
  * One thread owns a hub. It may wait for the core (views, lists), never for the index. */
 #ifndef GS_NODE_STREAM_HUB_H
@@ -20,7 +21,8 @@
 
 enum {
     GS_SINGLE_CHANGES_MAX = 100,  /* changes of an aggregate that come one by one to who wants its operations */
-    GS_PAST_RECORDS_READ = 200000 /* of the log, for cursors from before; beyond, states are sent anew */
+    GS_ORDERED_CHANGES_MAX = 16,  /* with a backlog of so many, only neighbouring changes are merged */
+    GS_PAST_RECORDS_READ = 200000 /* that a pattern scans from before `recent`; beyond, states are sent anew */
 };
 
 struct gs_client {
@@ -41,20 +43,18 @@ struct gs_client {
 
 struct gs_hub {
     struct gs_tail tail;
-    struct gs_recent recent;
+    struct gs_journal journal;
+    struct gs_recent recent;       /* the newest version of each aggregate that has changed in the log */
+    struct gs_recent unlogged;     /* volatile and repaired aggregates; the same secret */
+    uint64_t run;                  /* random, not 0: identifies the time in which `unlogged` has missed nothing */
+    uint64_t generation;           /* of the store, when the run began */
+    struct gs_cursor *scratch;     /* owned; for use within one call */
     struct gs_place *head;         /* the end of what was read */
     struct gs_selector **watchers; /* chains by hash */
     uint32_t watcher_count;
     struct gs_client *clients;
     uint32_t client_count;
-    struct {
-        struct gs_recent recent;
-        uint64_t position; /* 0: nothing is read */
-        uint64_t last;
-        uint64_t wanted;  /* the earliest place that somebody waits for; UINT64_MAX: nobody */
-        uint64_t refused; /* up to there too much has changed since */
-    } past;
-    struct gs_hub_slot *slots; /* catch_up.c */
+    struct gs_hub_views *views; /* views.c */
     uint64_t turns;
     bool idle;                         /* there were no clients: what was written meanwhile need not be read */
     uint32_t waiting;                  /* clients */

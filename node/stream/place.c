@@ -52,23 +52,19 @@ static int widen(struct gs_shown *shown) {
     return 0;
 }
 
-int gs_shown_put(struct gs_shown *shown, uint64_t hash, uint64_t version) {
+int gs_shown_put(struct gs_shown *shown, const struct gs_shown_item *item) {
     if (shown->count * 4 >= shown->capacity * 3 && widen(shown) != 0) {
         return GS_ENOMEM;
     }
-    struct gs_shown_item *item = slot(shown, hash);
-    shown->count += item->hash == 0 ? 1 : 0;
-    *item = (struct gs_shown_item){.hash = hash, .version = version};
+    struct gs_shown_item *own = slot(shown, item->hash);
+    shown->count += own->hash == 0 ? 1 : 0;
+    *own = *item;
     return 0;
 }
 
-bool gs_shown_get(const struct gs_shown *shown, uint64_t hash, uint64_t *ret_version) {
+const struct gs_shown_item *gs_shown_find(const struct gs_shown *shown, uint64_t hash) {
     const struct gs_shown_item *item = shown->count == 0 ? NULL : slot(shown, hash);
-    if (item == NULL || item->hash == 0) {
-        return false;
-    }
-    *ret_version = item->version;
-    return true;
+    return item != NULL && item->hash != 0 ? item : NULL;
 }
 
 void gs_shown_close(struct gs_shown *shown) {

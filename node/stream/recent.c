@@ -28,8 +28,7 @@ void gs_recent_close(struct gs_recent *recent) {
 
 void gs_recent_begin(struct gs_recent *recent, uint64_t position) {
     gs_recent_close(recent);
-    /* After all changes of that record, which gs_recent_join may bring. */
-    recent->floor = recent->tick = recent->step = ((position + 1) << GS_TICK_BITS) - 1;
+    recent->floor = recent->tick = ((position + 1) << GS_TICK_BITS) - 1;
 }
 
 uint64_t gs_recent_hash(const struct gs_recent *recent, struct gs_slice type, struct gs_slice id) {
@@ -130,8 +129,7 @@ static int reserve_order(struct gs_recent *recent) {
                                sizeof *recent->order);
 }
 
-static struct gs_recent_item *add(struct gs_recent *recent, uint64_t hash, struct gs_slice type, struct gs_slice id,
-                                  uint64_t version) {
+static struct gs_recent_item *add(struct gs_recent *recent, uint64_t hash, struct gs_slice type, struct gs_slice id) {
     size_t length = type.length + 1 + id.length;
     struct gs_recent_item *item = malloc(sizeof *item + length);
     if (item == NULL || widen(recent, recent->count + 1) != 0) {
@@ -139,8 +137,7 @@ static struct gs_recent_item *add(struct gs_recent *recent, uint64_t hash, struc
         return NULL;
     }
     *item = (struct gs_recent_item){.hash = hash,
-                                    .version = version > 0 ? version - 1 : 0,
-                                    .changed = recent->floor,
+                                    .type_hash = gs_recent_hash(recent, type, (struct gs_slice){0}),
                                     .type_length = (uint32_t)type.length,
                                     .key_length = (uint32_t)length};
     memcpy(item->key, type.bytes, type.length);
@@ -151,9 +148,8 @@ static struct gs_recent_item *add(struct gs_recent *recent, uint64_t hash, struc
     return item;
 }
 
-int gs_recent_note(struct gs_recent *recent, struct gs_slice type, struct gs_slice id, uint64_t position,
+int gs_recent_note(struct gs_recent *recent, uint64_t hash, struct gs_slice type, struct gs_slice id, uint64_t position,
                    uint64_t version) {
-    uint64_t hash = gs_recent_hash(recent, type, id);
     struct gs_recent_item *item = gs_recent_find(recent, hash, type, id);
     if (item == NULL && recent->count >= GS_RECENT_MAX) {
         forget_oldest(recent);
@@ -161,17 +157,12 @@ int gs_recent_note(struct gs_recent *recent, struct gs_slice type, struct gs_sli
     if (reserve_order(recent) != 0) {
         return GS_ENOMEM;
     }
-    item = item != NULL ? item : add(recent, hash, type, id, version);
+    item = item != NULL ? item : add(recent, hash, type, id);
     if (item == NULL) {
         return GS_ENOMEM;
     }
     uint64_t first = position << GS_TICK_BITS;
     uint64_t tick = recent->tick < first ? first + 1 : recent->tick + 1;
-    if (item->changed <= recent->step) {
-        /* A repair is in no record, and is noted without a version: the events before it are not new. */
-        item->before = item->version == 0 && version > 0 ? version - 1 : item->version;
-        item->before_changed = item->changed;
-    }
     item->version = version;
     item->changed = recent->tick = tick;
     recent->order[recent->order_count++] = (struct gs_recent_order){.tick = tick, .item = item};
@@ -190,49 +181,4 @@ uint32_t gs_recent_after(const struct gs_recent *recent, uint64_t tick) {
         }
     }
     return low;
-}
-
-/* Of an aggregate that both have, the newer one stays, and knows since when it was as it had been. */
-static void merge_item(struct gs_recent *recent, struct gs_recent_item *item) {
-    struct gs_recent_item *newer = gs_recent_find(recent, item->hash, gs_recent_type(item), gs_recent_id(item));
-    if (newer == NULL) {
-        put(recent, item);
-        recent->count++;
-        return;
-    }
-    if (newer->before_changed <= recent->floor) {
-        newer->before_changed = item->changed;
-    }
-    free(item);
-}
-
-int gs_recent_join(struct gs_recent *recent, struct gs_recent *older) {
-    tidy_order(recent);
-    tidy_order(older);
-    uint32_t capacity = older->order_count + recent->order_count + BUCKETS_FIRST;
-    struct gs_recent_order *order = malloc(capacity * sizeof *order);
-    if (order == NULL || widen(recent, recent->count + older->count) != 0) {
-        free(order);
-        return GS_ENOMEM;
-    }
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < older->order_count; i++) {
-        struct gs_recent_item *item = older->order[i].item;
-        if (gs_recent_find(recent, item->hash, gs_recent_type(item), gs_recent_id(item)) == NULL) {
-            order[count++] = older->order[i];
-        }
-        merge_item(recent, item);
-    }
-    if (recent->order_count > 0) {
-        memcpy(order + count, recent->order, recent->order_count * sizeof *order);
-    }
-    free(recent->order);
-    recent->order = order;
-    recent->order_count += count;
-    recent->order_capacity = capacity;
-    recent->floor = older->floor;
-    free(older->buckets);
-    free(older->order);
-    *older = (struct gs_recent){0};
-    return 0;
 }

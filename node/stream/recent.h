@@ -1,8 +1,7 @@
 /* Which aggregates have changed lately, each once, in the order of their last changes.
  *
- * It is what lets a reader sleep for as long as it likes: it remembers one number, and finds here what has changed
- * since, however often. Changes have ticks, which rise: the record's position in the log, then a count. What changed
- * at or before `floor` may not be here; the log has it, and gs_recent_join adds it.
+ * A reader remembers one number, and finds here what has changed since, however often. Changes have ticks, which rise:
+ * the record's position in the log, then a count. What changed at or before `floor` may not be here.
  *
  * Bounded: past GS_RECENT_MAX aggregates the quarter that changed longest ago goes, and the floor rises. */
 #ifndef GS_NODE_STREAM_RECENT_H
@@ -14,11 +13,9 @@ enum { GS_RECENT_MAX = 262144, GS_TICK_BITS = 22 /* for changes between two reco
 
 struct gs_recent_item {
     struct gs_recent_item *next; /* of the same bucket */
-    uint64_t hash;
+    uint64_t hash, type_hash;
     uint64_t changed; /* tick of its last change */
-    uint64_t version; /* since then; 0: it is volatile */
-    uint64_t before;  /* its version from the tick `before_changed` until `changed` */
-    uint64_t before_changed;
+    uint64_t version; /* since then; 0: the change is in no record */
     uint32_t type_length;
     uint32_t key_length;
     uint8_t key[]; /* "type/id" */
@@ -29,7 +26,6 @@ struct gs_recent {
     uint8_t secret[16]; /* so that nobody can choose names of one bucket */
     uint64_t floor;
     uint64_t tick; /* of the last change */
-    uint64_t step; /* what changes after this tick is one step: what an aggregate was before stays known */
     struct gs_recent_item **buckets;
     uint32_t bucket_count, count;
     struct gs_recent_order {
@@ -56,18 +52,14 @@ static inline struct gs_slice gs_recent_id(const struct gs_recent_item *item) {
 
 uint64_t gs_recent_hash(const struct gs_recent *recent, struct gs_slice type, struct gs_slice id);
 
-/* The aggregate has changed, in the record at `position` or, if it is volatile (`version` 0), after it. GS_ENOMEM:
- * nothing has changed. */
-int gs_recent_note(struct gs_recent *recent, struct gs_slice type, struct gs_slice id, uint64_t position,
+/* The aggregate has changed, in the record at `position` or, if it is volatile (`version` 0), after it. `hash`
+ * is its gs_recent_hash. GS_ENOMEM: nothing has changed. */
+int gs_recent_note(struct gs_recent *recent, uint64_t hash, struct gs_slice type, struct gs_slice id, uint64_t position,
                    uint64_t version);
 /* Borrowed until the next change; NULL: it has not changed since the floor. */
 struct gs_recent_item *gs_recent_find(const struct gs_recent *recent, uint64_t hash, struct gs_slice type,
                                       struct gs_slice id);
 /* Those that changed last after `tick`, in order: the first index of `order`; then each whose item has that tick. */
 uint32_t gs_recent_after(const struct gs_recent *recent, uint64_t tick);
-
-/* Adds what changed before: `older` begins further back and ends at the floor of `recent`; it is emptied. GS_ENOMEM:
- * nothing has changed. */
-int gs_recent_join(struct gs_recent *recent, struct gs_recent *older);
 
 #endif

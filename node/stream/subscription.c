@@ -2,9 +2,11 @@
 
 #include "node/http/routes/members.h"
 #include "node/http/server/fault.h"
+#include "node/stream/hub.h"
 
 #include <globalstate/json.h>
 
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,13 +23,40 @@ bool gs_selector_matches(const struct gs_selector *selector, struct gs_slice typ
                : gs_slice_compare(selector->id, id) == 0;
 }
 
-bool gs_subscription_matches(const struct gs_subscription *subscription, struct gs_slice type, struct gs_slice id) {
-    for (uint32_t i = 0; i < subscription->selector_count; i++) {
-        if (gs_selector_matches(&subscription->selectors[i], type, id)) {
+static int compare_hashes(const void *a, const void *b) {
+    uint64_t left = (*(struct gs_selector *const *)a)->hash;
+    uint64_t right = (*(struct gs_selector *const *)b)->hash;
+    return (left > right) - (left < right);
+}
+
+void gs_subscription_sort_selectors(struct gs_subscription *subscription) {
+    qsort(subscription->by_hash, subscription->selector_count, sizeof(struct gs_selector *), compare_hashes);
+}
+
+static bool has_selector(const struct gs_subscription *subscription, uint64_t hash, struct gs_slice type,
+                         struct gs_slice id) {
+    uint32_t low = 0;
+    for (uint32_t high = subscription->selector_count; low < high;) {
+        uint32_t middle = low + (high - low) / 2;
+        if (subscription->by_hash[middle]->hash < hash) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    for (; low < subscription->selector_count && subscription->by_hash[low]->hash == hash; low++) {
+        if (gs_selector_matches(subscription->by_hash[low], type, id)) {
             return true;
         }
     }
     return false;
+}
+
+bool gs_subscription_wants(const struct gs_subscription *subscription, uint64_t hash, uint64_t type_hash,
+                           struct gs_slice type, struct gs_slice id) {
+    return (has_selector(subscription, hash, type, id) ||
+            (subscription->has_patterns && has_selector(subscription, type_hash, type, id))) &&
+           gs_principal_covers(&subscription->client->principal, type, id);
 }
 
 bool gs_subscription_takes_states(const struct gs_subscription *subscription, const struct gs_principal *principal) {
@@ -37,6 +66,7 @@ bool gs_subscription_takes_states(const struct gs_subscription *subscription, co
 void gs_subscription_free(struct gs_subscription *subscription) {
     if (subscription != NULL) {
         gs_place_release(subscription->place);
+        gs_progress_close(&subscription->progress);
         gs_shown_close(&subscription->shown);
         free(subscription->since);
         gs_arena_close(&subscription->arena);
@@ -93,6 +123,8 @@ static int read_selector(struct gs_slice value, uint32_t index, const struct gs_
         error = gs_problem_set(problem, GS_HTTP_EFORBIDDEN, prefix, "the token's aggregates do not include this one");
     }
     selector->subscription = subscription;
+    subscription->by_hash[index] = selector;
+    subscription->has_patterns = subscription->has_patterns || selector->is_prefix;
     return error;
 }
 
@@ -107,7 +139,8 @@ static int read_aggregates(struct gs_slice value, const struct gs_principal *pri
     }
     if (error == 0) {
         subscription->selectors = gs_arena_alloc(&subscription->arena, count * sizeof *subscription->selectors);
-        error = subscription->selectors == NULL ? GS_ENOMEM : 0;
+        subscription->by_hash = gs_arena_alloc(&subscription->arena, count * sizeof(struct gs_selector *));
+        error = subscription->selectors == NULL || subscription->by_hash == NULL ? GS_ENOMEM : 0;
     }
     for (uint32_t i = 0; i < count && error == 0; i++) {
         subscription->selectors[i] = (struct gs_selector){0};
@@ -139,6 +172,49 @@ static int read_fields(struct gs_slice value, struct gs_subscription *subscripti
     return error;
 }
 
+/* Folds a value into a hash that is the same in every region. */
+static uint64_t mix(uint64_t hash, struct gs_slice value) {
+    uint8_t key[crypto_shorthash_KEYBYTES] = {0};
+    uint8_t result[crypto_shorthash_BYTES];
+    for (size_t i = 0; i < sizeof hash; i++) {
+        key[i] = (uint8_t)(hash >> (8 * i));
+    }
+    crypto_shorthash(result, value.bytes != NULL ? value.bytes : key, value.length, key);
+    for (size_t i = 0; i < sizeof hash; i++) {
+        hash = hash << 8 | result[i];
+    }
+    return hash;
+}
+
+static int read_show(struct gs_slice value, struct gs_subscription *subscription, struct gs_problem *problem) {
+    struct gs_fields *show = &subscription->show;
+    struct gs_arena *arena = &subscription->arena;
+    struct gs_reader reader;
+    uint32_t count = 0;
+    int error = gs_member_array(value, "", "show", &reader, &count, problem);
+    if (error == 0 && (count == 0 || count > GS_FIELDS_MAX)) {
+        error = gs_problem_set(problem, GS_EINVAL, "/show", "must have 1 to %d items", GS_FIELDS_MAX);
+    }
+    if (error == 0) {
+        show->items = gs_arena_alloc(arena, count * sizeof *show->items);
+        show->paths = gs_arena_alloc(arena, count * sizeof *show->paths);
+        error = show->items == NULL || show->paths == NULL ? GS_ENOMEM : 0;
+    }
+    for (uint32_t i = 0; i < count && error == 0; i++) {
+        struct gs_slice text = {0};
+        error = read_text(gs_skip_value(&reader), SIZE_MAX, &text) && text.length > 0 ? 0 : GS_EINVAL;
+        error = error == 0 ? keep(subscription, text, &text) : error;
+        error = error == 0 ? gs_field_parse(text, arena, &show->items[i]) : error;
+        error = error == 0 ? gs_path_parse(text, arena, &show->paths[i]) : error;
+        if (error != 0 && error != GS_ENOMEM) {
+            return gs_problem_set(problem, GS_EINVAL, "/show", "must be JSON Pointers like \"/bag/iron\"");
+        }
+    }
+    show->count = count;
+    subscription->show_hash = mix(0, value);
+    return error;
+}
+
 static int read_content(struct gs_slice value, const struct gs_principal *principal,
                         struct gs_subscription *subscription, struct gs_problem *problem) {
     static const char *const names[] = {"state", "changes", "none", "versions"};
@@ -161,7 +237,8 @@ static int read_content(struct gs_slice value, const struct gs_principal *princi
     return gs_problem_set(problem, GS_EINVAL, "/content", "must be \"state\", \"changes\", \"none\" or \"versions\"");
 }
 
-static int read_since(struct gs_slice value, struct gs_subscription *subscription, struct gs_problem *problem) {
+static int read_since(struct gs_slice value, const char *member, struct gs_subscription *subscription,
+                      struct gs_problem *problem) {
     struct gs_slice text = {0};
     if (read_text(value, GS_CURSOR_MAX, &text) && gs_slice_is(text, "now")) {
         subscription->from_now = true;
@@ -172,9 +249,9 @@ static int read_since(struct gs_slice value, struct gs_subscription *subscriptio
         return GS_ENOMEM;
     }
     if (!read_text(value, GS_CURSOR_MAX, &text) || !gs_cursor_parse(text, subscription->since)) {
-        return gs_problem_set(problem, GS_EINVAL, "/since", "is not a cursor that a node gave out");
+        return gs_problem_set(problem, GS_EINVAL, member, "is not a cursor that a node gave out");
     }
-    return keep(subscription, text, &subscription->since_text);
+    return 0;
 }
 
 static int read_name(struct gs_slice value, struct gs_subscription *subscription, struct gs_problem *problem) {
@@ -189,13 +266,13 @@ static int read_name(struct gs_slice value, struct gs_subscription *subscription
 
 int gs_subscription_read(struct gs_slice value, const struct gs_principal *principal,
                          struct gs_subscription **ret_subscription, struct gs_problem *problem) {
-    static const char *const names[] = {"id", "aggregates", "content", "fields", "since"};
-    struct gs_slice members[5];
+    static const char *const names[] = {"id", "aggregates", "content", "fields", "since", "show", "page"};
+    struct gs_slice members[7];
     struct gs_subscription *subscription = calloc(1, sizeof *subscription);
     if (subscription == NULL) {
         return gs_problem_set(problem, GS_ENOMEM, NULL, "no memory for a subscription");
     }
-    int error = gs_members_read(value, "", names, 5, members, problem);
+    int error = gs_members_read(value, "", names, 7, members, problem);
     error = error == 0 ? read_name(members[0], subscription, problem) : error;
     error = error == 0 ? read_content(members[2], principal, subscription, problem) : error;
     error = error == 0 ? read_aggregates(members[1], principal, subscription, problem) : error;
@@ -203,12 +280,20 @@ int gs_subscription_read(struct gs_slice value, const struct gs_principal *princ
         error = read_fields(members[3], subscription, problem);
     }
     if (error == 0 && members[4].bytes != NULL) {
-        error = read_since(members[4], subscription, problem);
+        error = read_since(members[4], "/since", subscription, problem);
+    }
+    if (error == 0 && members[6].bytes != NULL) {
+        error = members[4].bytes == NULL ? read_since(members[6], "/page", subscription, problem)
+                                         : gs_problem_set(problem, GS_EINVAL, "/page", "cannot be combined with since");
+    }
+    if (error == 0 && members[5].bytes != NULL) {
+        error = read_show(members[5], subscription, problem);
     }
     if (error != 0) {
         gs_subscription_free(subscription);
         return error == GS_ENOMEM ? gs_problem_set(problem, error, NULL, "no memory for a subscription") : error;
     }
+    subscription->fingerprint = mix(mix(subscription->show_hash + subscription->content, members[1]), members[3]);
     subscription->step = subscription->since != NULL ? GS_STEP_WAIT : GS_STEP_SNAPSHOT;
     *ret_subscription = subscription;
     return 0;

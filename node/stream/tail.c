@@ -77,7 +77,7 @@ static int begin(struct gs_tail *tail, const struct gs_causal_token *stored) {
     }
     gs_past_records_close(&tail->records);
     tail->hash = (gs_hash){0};
-    if (error == 0 && tail->last > tail->base) {
+    if (error == 0 && tail->last > tail->base.position) {
         error = read_hash(tail, tail->last, &tail->hash);
     }
     tail->position = error == 0 ? tail->last : 0;
@@ -89,7 +89,7 @@ static int begin(struct gs_tail *tail, const struct gs_causal_token *stored) {
  * log: then the last record that was read is not there. */
 static bool is_same_log(struct gs_tail *tail, uint64_t generation) {
     gs_hash hash = {0};
-    if (!tail->begun || tail->last < tail->position || tail->position < tail->base) {
+    if (!tail->begun || tail->last < tail->position || tail->position < tail->base.position) {
         return false;
     }
     if (tail->generation == generation || tail->position == 0) {
@@ -108,11 +108,8 @@ static int look(struct gs_tail *tail, const struct gs_causal_token *stored) {
         return error;
     }
     struct gs_history_reader *reader = tail->past.reader;
-    struct gs_base base = {0};
     error = reader->methods->extent(reader, &tail->last, &tail->indexed);
-    error = error == 0 ? reader->methods->base(reader, &base) : error;
-    tail->base = base.position;
-    gs_base_close(&base);
+    error = error == 0 ? reader->methods->base(reader, &tail->base) : error;
     if (error == 0 && !is_same_log(tail, generation)) {
         bool was_another = tail->begun;
         error = begin(tail, stored);
@@ -149,77 +146,34 @@ void gs_tail_close(struct gs_tail *tail) {
     gs_tail_rest(tail);
     gs_past_records_close(&tail->records);
     gs_command_free(tail->names);
+    gs_base_close(&tail->base);
     free(tail->heads);
     *tail = (struct gs_tail){0};
 }
 
-struct step {
-    struct gs_recent *recent;
-    int (*changed)(void *context, struct gs_slice type, struct gs_slice id);
-    void *context;
-    uint64_t position; /* at which changes are noted */
-    uint32_t changes;
-};
-
-static int read_events(const struct gs_past_record *record, struct step *step) {
-    struct gs_slice versions = gs_slice_make(record->versions.bytes, record->versions.length);
-    struct gs_version_vector vector = {0};
-    int error = 0;
-    for (uint32_t i = 0; i < record->head.count && error == 0; i++) {
-        for (uint32_t j = 0; j < record->events[i].change_count && error == 0; j++) {
-            const struct gs_event_change *change = &record->events[i].changes[j];
-            uint64_t version = 0;
-            error = gs_version_number_read(&versions, &version);
-            error = error == 0 ? gs_version_vector_read(&versions, &vector) : error;
-            error = error == 0 ? gs_recent_note(step->recent, change->aggregate_type, change->aggregate_id,
-                                                step->position, version)
-                               : error;
-            if (error == 0 && step->changed != NULL) {
-                error = step->changed(step->context, change->aggregate_type, change->aggregate_id);
-            }
-            step->changes++;
-        }
-    }
-    gs_version_vector_close(&vector);
-    return error;
-}
-
-int gs_tail_read(struct gs_tail *tail, struct gs_recent *recent,
-                 int (*changed)(void *context, struct gs_slice type, struct gs_slice id), void *context,
+int gs_tail_read(struct gs_tail *tail, int (*read)(void *context, const struct gs_past_record *record), void *context,
                  bool *ret_more) {
     uint64_t end =
         tail->indexed < tail->position + GS_TAIL_RECORDS_MAX ? tail->indexed : tail->position + GS_TAIL_RECORDS_MAX;
-    struct step step = {.recent = recent, .changed = changed, .context = context};
+    uint32_t changes = 0;
     int error = 0;
-    recent->step = recent->tick;
-    while (error == 0 && tail->position < end && step.changes < GS_TAIL_CHANGES_MAX) {
+    while (error == 0 && tail->position < end && changes < GS_TAIL_CHANGES_MAX) {
         struct gs_past_record *record = NULL;
-        step.position = tail->position + 1;
-        error = gs_tail_record(tail, step.position, &record);
+        error = gs_tail_record(tail, tail->position + 1, &record);
         if (error == 0 && gs_past_origin(&tail->past, &record->head.origin) == NULL) {
             error = load_names(tail); /* somebody writes for the first time */
         }
-        error = error == 0 ? read_events(record, &step) : error;
+        error = error == 0 ? read(context, record) : error;
         error = error == 0 ? set_head(tail, &record->head.origin, gs_batch_last_seq(&record->head)) : error;
+        for (uint32_t i = 0; error == 0 && i < record->head.count; i++) {
+            changes += record->events[i].change_count;
+        }
         if (error == 0) {
             tail->hash = record->head.hash;
             tail->position++;
         }
     }
     *ret_more = tail->position < tail->last;
-    return error;
-}
-
-int gs_tail_read_past(struct gs_tail *tail, struct gs_recent *older, uint64_t *position, uint64_t last) {
-    struct step step = {.recent = older};
-    int error = 0;
-    for (uint32_t i = 0; i < GS_TAIL_RECORDS_MAX && error == 0 && *position < last; i++) {
-        struct gs_past_record *record = NULL;
-        step.position = *position + 1;
-        error = gs_tail_record(tail, step.position, &record);
-        error = error == 0 ? read_events(record, &step) : error;
-        *position += error == 0 ? 1 : 0;
-    }
     return error;
 }
 

@@ -8,7 +8,6 @@
 #include "node/history/past.h"
 #include "node/serve/cursor.h"
 #include "node/serve/gateway.h"
-#include "node/stream/recent.h"
 
 enum { GS_TAIL_RECORDS_MAX = 256, GS_TAIL_CHANGES_MAX = 65536 /* of one step */ };
 
@@ -23,7 +22,7 @@ struct gs_tail {
     bool begun;
     uint64_t position;            /* of the last record that was read */
     gs_hash hash;                 /* its own */
-    uint64_t base;                /* up to there records may be gone */
+    struct gs_base base;          /* of this look: up to its position, records may be gone; owned */
     uint64_t indexed, last;       /* of this look */
     struct gs_causal_head *heads; /* what the log holds up to `position`, sorted; owned */
     uint32_t head_count, head_capacity;
@@ -35,13 +34,10 @@ int gs_tail_look(struct gs_tail *tail);
 void gs_tail_rest(struct gs_tail *tail);
 void gs_tail_close(struct gs_tail *tail);
 
-/* Reads on, as far as one step goes: `recent` hears of each change, and `changed` of each aggregate. 0, and whether
- * there is more to read now; or an error, after which the step begins again. */
-int gs_tail_read(struct gs_tail *tail, struct gs_recent *recent,
-                 int (*changed)(void *context, struct gs_slice type, struct gs_slice id), void *context,
+/* Reads on, as far as one step goes, and calls `read` with each record, which is borrowed. 0, and whether there is more
+ * to read now; or an error, also of `read`, after which the same record is read again. */
+int gs_tail_read(struct gs_tail *tail, int (*read)(void *context, const struct gs_past_record *record), void *context,
                  bool *ret_more);
-/* The same for records of before: those after `*position`, up to `last`. Moves `*position`. */
-int gs_tail_read_past(struct gs_tail *tail, struct gs_recent *older, uint64_t *position, uint64_t last);
 
 /* A record of this look: borrowed until the next one is asked for. Errors: gs_past_record_load. */
 int gs_tail_record(struct gs_tail *tail, uint64_t position, struct gs_past_record **ret_record);

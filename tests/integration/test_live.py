@@ -620,7 +620,20 @@ class Truncated(Live):
         self.assertEqual(socket.receive(), {"reset": {"id": "s", "reason": "history_gone"}})
         self.assertEqual(self.snapshot(socket)["items"][0]["state"], {"n": 700})
         self.silence(socket, "combat/b")
+        self.check_other_type(old)
         self.check_subscriptions(old)
+
+    def check_other_type(self, old):
+        """A type that is retained resumes at the same cursor, also at one that looks like another region's."""
+        position, event, log, cut = old.split(".")
+        for since in (old, f"{position}.{event}.{int(log, 16) ^ 1:08x}.{cut}"):
+            for name in ("player/a", "player/*"):
+                socket = self.connect(name, content="changes", since=since)
+                self.assertEqual([self.change(socket)["version"] for _ in range(7)], list(range(1, 8)))
+            events = self.node.call("GET", f"/events?since={since}&type=player").json["events"]
+            self.assertEqual([event["version"] for event in events], list(range(1, 8)))
+            for query in ("", "&type=combat"):
+                self.assertEqual(self.node.call("GET", f"/events?since={since}{query}").status, 410)
 
     def take(self, name):
         answer = self.node.call("POST", f"/subscriptions/{name}/take", {"limit": 1000, "waitMs": 10000})

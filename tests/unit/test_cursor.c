@@ -33,6 +33,39 @@ static void test_round_trip(void **state) {
     gs_buffer_close(&out);
 }
 
+/* An annex comes back as it was, and stands for no event. */
+static void test_annex(void **state) {
+    (void)state;
+    static struct gs_cursor cursor;
+    static struct gs_causal_token token;
+    static uint8_t annex[GS_CURSOR_ANNEX_MAX + 1];
+    static const size_t lengths[] = {0, 1, 14, 15, GS_CURSOR_ANNEX_MAX};
+    const struct gs_cursor_log log = {.id = {1}};
+    char written[GS_CAUSAL_TOKEN_MAX + 1];
+    for (size_t i = 0; i < sizeof annex; i++) {
+        annex[i] = (uint8_t)(251 - i);
+    }
+    for (size_t i = 0; i < sizeof lengths / sizeof *lengths; i++) {
+        for (uint32_t origins = 1; origins <= GS_CAUSAL_ORIGINS_MAX; origins += GS_CAUSAL_ORIGINS_MAX - 1) {
+            struct gs_buffer out = {0};
+            token.count = 0;
+            for (uint32_t n = 0; n < origins; n++) {
+                gs_causal_token_raise(&token, &(gs_origin){.bytes = {(uint8_t)n, 0xff}}, INT64_MAX);
+            }
+            assert_int_equal(gs_cursor_add_annex(&token, gs_slice_make(annex, lengths[i])), 0);
+            gs_causal_token_text(&token, written);
+            gs_cursor_write(1, 0, &log, text(written), &out);
+            assert_true(gs_cursor_parse(gs_slice_make(out.bytes, out.length), &cursor));
+            assert_int_equal(cursor.annex_length, lengths[i]);
+            assert_memory_equal(cursor.annex, annex, lengths[i]);
+            assert_in_range(cursor.cut.count, 1, origins);
+            assert_true(cursor.cut.heads[cursor.cut.count - 1].seq == INT64_MAX);
+            gs_buffer_close(&out);
+        }
+    }
+    assert_int_equal(gs_cursor_add_annex(&token, gs_slice_make(annex, sizeof annex)), GS_ETOOBIG);
+}
+
 /* Cursors without a token are of the region that is asked: earlier versions gave them out. */
 static void test_plain(void **state) {
     (void)state;
@@ -71,6 +104,7 @@ static void test_refused(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_round_trip),
+        cmocka_unit_test(test_annex),
         cmocka_unit_test(test_plain),
         cmocka_unit_test(test_refused),
     };

@@ -34,11 +34,15 @@ static void write_records(uint64_t seed) {
     }
 }
 
+static int note_one(struct gs_recent *recent, struct gs_slice id, uint64_t position, uint64_t version) {
+    return gs_recent_note(recent, gs_recent_hash(recent, type, id), type, id, position, version);
+}
+
 static void note(struct gs_recent *recent, int record) {
     char text[8];
     for (int i = 0; i < NAMES; i++) {
         for (uint64_t version = versions[record - 1][i] + 1; version <= versions[record][i]; version++) {
-            assert_int_equal(gs_recent_note(recent, type, name(i, text), (uint64_t)record, version), 0);
+            assert_int_equal(note_one(recent, name(i, text), (uint64_t)record, version), 0);
         }
     }
 }
@@ -76,19 +80,6 @@ static void check_after(const struct gs_recent *recent, int place, int last) {
     assert_int_equal(found, changed);
 }
 
-/* What an aggregate was before the last step is known, however many events that had. */
-static void check_before(const struct gs_recent *recent, int step, int last) {
-    for (uint32_t at = gs_recent_after(recent, recent->step); at < recent->order_count; at++) {
-        const struct gs_recent_item *item = recent->order[at].item;
-        int number = number_of(item);
-        if (item->changed == recent->order[at].tick) {
-            assert_true(item->before_changed <= recent->step);
-            assert_true(item->before == versions[step][number]);
-            assert_true(item->version == versions[last][number]);
-        }
-    }
-}
-
 static struct gs_recent begin(uint64_t position) {
     struct gs_recent recent = {0};
     gs_recent_begin(&recent, position);
@@ -101,45 +92,14 @@ static void test_against_model(void **state) {
         struct random random = {seed + 100};
         struct gs_recent recent = begin(FIRST);
         write_records(seed);
-        for (int record = FIRST, step = 0; record < RECORDS;) {
-            step = record;
-            recent.step = recent.tick;
+        for (int record = FIRST; record < RECORDS;) {
             for (uint32_t count = random_below(&random, 4); count > 0 && record < RECORDS; count--) {
                 note(&recent, ++record);
             }
-            check_before(&recent, step, record);
             check_after(&recent, FIRST + (int)random_below(&random, (uint32_t)(record - FIRST + 1)), record);
         }
         gs_recent_close(&recent);
     }
-}
-
-static void test_older_ones_join(void **state) {
-    (void)state;
-    struct gs_recent recent = begin(FIRST);
-    struct gs_recent older = begin(0);
-    write_records(7);
-    older.step = UINT64_MAX;
-    uint64_t end = recent.tick;
-    for (int record = 1; record <= FIRST; record++) {
-        note(&older, record);
-    }
-    for (int record = FIRST + 1; record <= FIRST + 20; record++) {
-        note(&recent, record);
-    }
-    assert_int_equal(gs_recent_join(&recent, &older), 0);
-    assert_int_equal(gs_recent_floor(&recent), 0);
-    /* Who had heard everything when the table began has not to hear again of what joined. */
-    for (uint32_t at = gs_recent_after(&recent, end); at < recent.order_count; at++) {
-        assert_true(recent.order[at].tick >> GS_TICK_BITS > FIRST);
-    }
-    for (int place = 0; place <= FIRST + 20; place++) {
-        check_after(&recent, place, FIRST + 20);
-    }
-    note(&recent, FIRST + 21);
-    check_after(&recent, 3, FIRST + 21);
-    gs_recent_close(&recent);
-    gs_recent_close(&older);
 }
 
 /* Past its bound the table forgets the oldest, and says from where on it is whole. */
@@ -149,7 +109,7 @@ static void test_bounded(void **state) {
     char text[16];
     for (uint32_t i = 1; i <= GS_RECENT_MAX + 10; i++) {
         size_t length = (size_t)snprintf(text, sizeof text, "x%u", (unsigned)i);
-        assert_int_equal(gs_recent_note(&recent, type, gs_slice_make(text, length), i, 1), 0);
+        assert_int_equal(note_one(&recent, gs_slice_make(text, length), i, 1), 0);
     }
     assert_true(recent.count < GS_RECENT_MAX);
     assert_int_equal(gs_recent_floor(&recent), GS_RECENT_MAX / 4);
@@ -158,27 +118,10 @@ static void test_bounded(void **state) {
     gs_recent_close(&recent);
 }
 
-/* A repaired aggregate is named like a volatile one. Its next event is one more, not the last of all that it had. */
-static void test_after_a_repair(void **state) {
-    (void)state;
-    static const uint64_t noted[] = {7, 0, 8};
-    struct gs_recent recent = begin(0);
-    char text[8];
-    struct gs_slice id = name(1, text);
-    for (uint64_t i = 0; i < 3; i++) {
-        recent.step = recent.tick;
-        assert_int_equal(gs_recent_note(&recent, type, id, i + 1, noted[i]), 0);
-    }
-    assert_int_equal(gs_recent_find(&recent, gs_recent_hash(&recent, type, id), type, id)->before, 7);
-    gs_recent_close(&recent);
-}
-
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_against_model),
-        cmocka_unit_test(test_older_ones_join),
         cmocka_unit_test(test_bounded),
-        cmocka_unit_test(test_after_a_repair),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

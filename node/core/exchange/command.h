@@ -229,6 +229,9 @@ struct gs_command {
      * GS_ETYPE, with a problem. */
     const struct gs_entries_wanted *entries;
     struct gs_path entries_path;
+    /* Not NULL: the view of the one aggregate shows this earlier state of it, and has no ETag. The core supplies the
+     * region, the home and the schema. Borrowed. */
+    const struct gs_document *earlier;
 
     /* LIST */
     struct gs_slice list_type;

@@ -1,9 +1,11 @@
 #include "node/core/exchange/update.h"
 #include "node/core/exchange/view.h"
 #include "node/core/log/group.h"
+#include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 #include "node/core/show/show.h"
 #include "node/core/state/cells.h"
+#include "node/core/state/document.h"
 #include "node/core/tools/order.h"
 #include "node/core/volatile/volatile.h"
 
@@ -96,6 +98,27 @@ static int read_entries(struct gs_core *core, struct gs_command *command, struct
     return gs_group_answer(core, command, group, update);
 }
 
+static int read_earlier(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    struct gs_document document = *command->earlier;
+    const struct gs_rules *rules = gs_rules_find(core, document.type);
+    struct gs_buffer json = {0};
+    uint8_t key[GS_CELL_KEY_MAX];
+    document.region = core->self->region;
+    document.home = gs_home_region(core, document.type, document.id);
+    document.schema = rules != NULL ? &rules->schema : NULL;
+    if (gs_document_write(&document, gs_registry_namer(core), &json) == 0) {
+        command->views[0] = gs_view_new(gs_cell_key(document.type, document.id, key),
+                                        gs_slice_make(json.bytes, json.length), (struct gs_slice){0});
+    }
+    gs_buffer_close(&json);
+    command->error = command->views[0] != NULL ? 0 : GS_ENOMEM;
+    if (command->error == 0) {
+        command->views[0]->exists = gs_aggregate_exists(document.aggregate);
+        command->views[0]->version = document.version;
+    }
+    return gs_update_answer(update, command);
+}
+
 int gs_read_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     int lost = 0;
     if (gs_cold_holds_keys(core, command, update, &lost) || lost != 0) { /* first: it brings the home, too */
@@ -112,6 +135,9 @@ int gs_read_command(struct gs_core *core, struct gs_command *command, struct gs_
     if (views != NULL) {
         memset(views, 0, size);
         command->views = views;
+    }
+    if (views != NULL && command->earlier != NULL) {
+        return read_earlier(core, command, update);
     }
     for (uint32_t i = 0; i < command->key_count && gs_expiry_any(core); i++) {
         const struct gs_read_key *key = &command->keys[i];

@@ -21,6 +21,7 @@
       - {name: id, in: query, description: "With `type`: only what changed this aggregate.", schema: {type: string, pattern: "^[A-Za-z0-9_.:-]{1,128}$"}}
       - {name: wait, in: query, description: "Milliseconds that an answer without events is held back for the next one.", schema: {type: integer, minimum: 0, maximum: 60000, default: 0}}
       - {name: actor, in: query, description: Only what this subject wrote., schema: {type: string}}
+      - {name: Prefer, in: header, description: "`cursors`: the answer also has the cursor after each event.", schema: {type: string}}
       - {$ref: "#/components/parameters/Limit"}
     responses:
       "200":

@@ -59,6 +59,9 @@ static int show_record(struct gs_feed *feed, struct gs_http_fault *fault) {
                                     feed->out, &shown);
         feed->shown += shown ? 1 : 0;
         pass_event(feed);
+        if (shown && feed->after_event != NULL) {
+            feed->after_event(feed->context);
+        }
     }
     if (error == 0 && feed->place.event >= feed->record.head.count) {
         feed->place = (struct gs_feed_place){.position = feed->place.position + 1};

@@ -26,6 +26,8 @@ struct gs_feed {
     struct gs_causal_token *cut;         /* NULL, or what the log holds before the place: kept up with it */
     uint32_t shown;                      /* events, so far */
     bool skips_gone; /* records that the log does not have any more are passed over; else they are an error */
+    void (*after_event)(void *context); /* NULL, or called when an event was shown and the place is after it */
+    void *context;
     /* Its own. */
     struct gs_past_record record;
 };

@@ -75,6 +75,11 @@ static void take_base(struct gs_feed_follow *follow, const struct gs_base *base)
     follow->knows_cut = true;
 }
 
+/* The position up to which events that the feed shows may have been removed. */
+static uint64_t floor_of(const struct gs_feed_follow *follow, const struct gs_base *base) {
+    return follow->feed.type.length > 0 ? gs_base_floor(base, follow->feed.type) : base->position;
+}
+
 static int find_place(struct gs_feed_follow *follow, const struct gs_base *base, struct gs_http_fault *fault) {
     struct gs_feed_place *place = &follow->feed.place;
     if (follow->since == NULL) {
@@ -84,7 +89,8 @@ static int find_place(struct gs_feed_follow *follow, const struct gs_base *base,
         }
         return 0;
     }
-    int error = gs_cursor_find(follow->since, &follow->log, follow->look.past.reader, &place->position, &place->event);
+    int error = gs_cursor_find_above(follow->since, &follow->log, follow->look.past.reader, floor_of(follow, base),
+                                     &place->position, &place->event);
     if (error == GS_EINVAL) {
         return gs_problem_set(&fault->problem, GS_EINVAL, "since",
                               "lies after the end of this region's log: it is of another region, or of a lost disk");
@@ -96,7 +102,7 @@ static int find_place(struct gs_feed_follow *follow, const struct gs_base *base,
     if (follow->since->has_cut) {
         *follow->cut = follow->since->cut;
     }
-    follow->feed.known = gs_cursor_is_of(follow->since, &follow->log) ? NULL : &follow->since->cut;
+    follow->feed.known = follow->since->has_cut ? &follow->since->cut : NULL;
     return 0;
 }
 
@@ -111,8 +117,12 @@ static int look(struct gs_feed_follow *follow, struct gs_http_fault *fault) {
     } else if (!follow->placed) {
         error = find_place(follow, &base, fault);
         follow->placed = error == 0;
-    } else if (follow->feed.place.position <= base.position) {
+    } else if (follow->feed.place.position <= floor_of(follow, &base)) {
         error = gs_look_feed_gone(&base, fault);
+    }
+    follow->feed.skips_gone = follow->feed.place.position <= base.position;
+    if (error == 0 && follow->knows_cut && !follow->feed.skips_gone) {
+        take_base(follow, &base); /* the cut lacks the records that were skipped */
     }
     gs_base_close(&base);
     return error;

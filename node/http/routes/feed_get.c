@@ -19,13 +19,44 @@
 
 enum { CHECK_MS = 1000 /* how often a token is looked at */, WRITE_BYTES = 65536 };
 
+/* The members of "cursors", for a client that may stop in the middle of a page. */
+struct cursors {
+    struct gs_feed_follow *follow;
+    struct gs_buffer json;
+};
+
+static void add_cursor(void *context) {
+    struct cursors *cursors = context;
+    gs_buffer_text(&cursors->json, cursors->json.length > 1 ? ",\"" : "\"");
+    gs_feed_follow_write_cursor(cursors->follow, &cursors->json);
+    gs_buffer_byte(&cursors->json, '"');
+}
+
+static int write_page_events(struct gs_feed_follow *follow, struct gs_buffer *out, struct gs_http_fault *fault) {
+    struct cursors cursors = {.follow = follow};
+    bool wanted = gs_http_prefers(follow->request, "cursors");
+    follow->feed.after_event = wanted ? add_cursor : NULL;
+    follow->feed.context = &cursors;
+    gs_buffer_byte(&cursors.json, '[');
+    gs_json_array(out, "events");
+    int error = gs_feed_write(&follow->feed, follow->last, fault);
+    gs_json_end_array(out);
+    gs_buffer_byte(&cursors.json, ']');
+    follow->feed.after_event = NULL;
+    follow->feed.context = NULL;
+    error = error == 0 ? cursors.json.failed : error;
+    if (error == 0 && wanted) {
+        gs_json_raw(out, "cursors", gs_slice_make(cursors.json.bytes, cursors.json.length));
+    }
+    gs_buffer_close(&cursors.json);
+    return error;
+}
+
 static int write_page(struct gs_feed_follow *follow, struct gs_buffer *out, struct gs_http_fault *fault) {
     struct gs_buffer cursor = {0};
     out->length = 0;
     gs_json_object(out, NULL);
-    gs_json_array(out, "events");
-    int error = gs_feed_write(&follow->feed, follow->last, fault);
-    gs_json_end_array(out);
+    int error = write_page_events(follow, out, fault);
     gs_feed_follow_write_cursor(follow, &cursor);
     gs_json_slice(out, "next", gs_slice_make(cursor.bytes, cursor.length));
     gs_json_bool(out, "more", follow->feed.place.position <= follow->last);

@@ -67,6 +67,7 @@ Feed:
     events:
       type: array
       items: {$ref: "#/components/schemas/FeedEvent"}
+    cursors: {type: array, items: {type: string}, description: "With `Prefer: cursors`: the cursor after each of the events."}
     next: {type: string, description: "`since` of the next request, now or any time later."}
     more: {type: boolean, description: There is more already.}
 FeedEvent:

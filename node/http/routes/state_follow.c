@@ -119,6 +119,10 @@ int gs_state_follow(struct gs_http_request *request, struct gs_slice type, struc
         return error;
     }
     error = gs_feed_follow_open(&following.feed, gs_slice_make("now", 3), "since", fault);
+    if (gs_event_stream_last(request).length > 0) {
+        following.etag[0] =
+            '?'; /* unlike that of any view: the client may show a state that has ended without a trace */
+    }
     error = error == 0 ? write_state(&following, &text, fault) : error;
     if (error == 0 && gs_event_stream_begin(request, response)) {
         stream(&following, &text);

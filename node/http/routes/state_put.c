@@ -139,16 +139,7 @@ static int make_delete(struct gs_http_request *request, struct making *making, s
 
 /* Whether the client has asked for less (RFC 7240): Prefer: return=minimal. */
 static bool prefers_minimal(const struct gs_http_request *request) {
-    for (int i = 0; i < request->info->num_headers; i++) {
-        struct gs_slice rest = gs_text_slice(request->info->http_headers[i].value);
-        struct gs_slice wish;
-        while (strcasecmp(request->info->http_headers[i].name, "Prefer") == 0 && gs_slice_next(&rest, ',', &wish)) {
-            if (gs_slice_is_nocase(wish, "return=minimal") || gs_slice_is_nocase(wish, "return=\"minimal\"")) {
-                return true;
-            }
-        }
-    }
-    return false;
+    return gs_http_prefers(request, "return=minimal") || gs_http_prefers(request, "return=\"minimal\"");
 }
 
 /* The state after the write; 204 if that is none. A replayed answer comes without one: then it is the state now. */

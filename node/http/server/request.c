@@ -6,6 +6,7 @@
 #include <globalstate/json.h>
 
 #include <stdio.h>
+#include <strings.h>
 
 enum { CHUNKS_PIECE = 16384 };
 
@@ -101,6 +102,19 @@ int gs_http_request_open(struct gs_http_request *request, struct gs_http_context
     }
     return gs_http_target_parse(request->info->local_uri_raw, request->info->query_string, &request->arena,
                                 &request->target, fault);
+}
+
+bool gs_http_prefers(const struct gs_http_request *request, const char *preference) {
+    for (int i = 0; i < request->info->num_headers; i++) {
+        struct gs_slice rest = gs_text_slice(request->info->http_headers[i].value);
+        struct gs_slice wish;
+        while (strcasecmp(request->info->http_headers[i].name, "Prefer") == 0 && gs_slice_next(&rest, ',', &wish)) {
+            if (gs_slice_is_nocase(wish, preference)) {
+                return true;
+            }
+        }
+    }
+    return false;
 }
 
 void gs_http_request_close(struct gs_http_request *request) {

@@ -54,6 +54,9 @@ void gs_http_request_open_broken(struct gs_http_request *request, struct gs_http
                                  struct mg_connection *connection);
 void gs_http_request_close(struct gs_http_request *request);
 
+/* True if a `Prefer` header (RFC 7240) lists this preference. */
+bool gs_http_prefers(const struct gs_http_request *request, const char *preference);
+
 /* Reads the body into request->body. GS_HTTP_ELENGTH, GS_HTTP_EBODY, GS_HTTP_ETIMEOUT, GS_ENOMEM. */
 int gs_http_request_read_body(struct gs_http_request *request, struct gs_http_fault *fault);
 
