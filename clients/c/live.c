@@ -9,16 +9,18 @@
 enum {
     REMEMBERED = 1024, /* events: another region may tell the last ones again */
     WAIT_MAX_MS = 30000,
-    ANSWER_MS = 5000
+    ANSWER_MS = 5000,
+    LIMIT_DEFAULT = 100
 };
 
 struct gs_live {
     struct gs_text query;        /* "&type=…&id=…" */
-    struct gs_text cursor;       /* before the page */
+    struct gs_text cursor;       /* after the last event that was heard */
     struct gs_text page;         /* an answer of which not all was heard; else "" */
     uint32_t heard;              /* events of the page */
     uint64_t events[REMEMBERED]; /* hashes of their ids */
     uint32_t event_count;
+    uint32_t limit; /* of a page, after an answer was lost; 0: the node's default */
 };
 
 static int add_parameter(struct gs_text *query, const char *name, const char *value) {
@@ -59,14 +61,18 @@ const char *gs_live_cursor(const struct gs_live *live) {
 static int fetch(struct gs_live *live, struct gs_client *client, const char *since, uint32_t wait_ms) {
     struct gs_text path = {0};
     struct gs_reply reply;
+    static const char *const headers[] = {"Prefer: cursors", NULL};
     char wait[32];
+    char limit[32];
+    snprintf(limit, sizeof limit, "&limit=%u", live->limit);
     snprintf(wait, sizeof wait, "&wait=%u", wait_ms);
     int error = gs_text_set(&path, "/events");
     error = error == 0 ? add_parameter(&path, "?since=", since) : error;
     error = error == 0 ? gs_text_append(&path, gs_text_or_empty(&live->query), live->query.length) : error;
     error = error == 0 && wait_ms > 0 ? gs_text_append(&path, wait, strlen(wait)) : error;
+    error = error == 0 && live->limit > 0 ? gs_text_append(&path, limit, strlen(limit)) : error;
     if (error == 0) {
-        const struct gs_request request = {.method = "GET", .path = path.bytes};
+        const struct gs_request request = {.method = "GET", .path = path.bytes, .headers = headers};
         error = gs_client_send_for(client, &request, wait_ms, wait_ms + ANSWER_MS, &reply);
     }
     free(path.bytes);
@@ -75,7 +81,11 @@ static int fetch(struct gs_live *live, struct gs_client *client, const char *sin
     if (error != 0 && passes) {
         return GS_ENOANSWER;
     }
+    if (error == GS_ENOANSWER) { /* connections may be too short for a whole page */
+        live->limit = 1;
+    }
     if (error == 0) {
+        live->limit = 2 * live->limit < LIMIT_DEFAULT ? 2 * live->limit : 0;
         struct gs_text page = live->page;
         live->page = client->answer.body;
         client->answer.body = page;
@@ -104,9 +114,22 @@ static bool is_new(const struct gs_live *live, uint64_t event) {
     return true;
 }
 
+/* On an error the cursor stays as it was. */
+static int move_cursor(struct gs_live *live, struct gs_json_part quoted) {
+    struct gs_text cursor = {0};
+    int error = gs_text_append(&cursor, quoted.at + 1, quoted.length - 2);
+    if (error == 0) {
+        free(live->cursor.bytes);
+        live->cursor = cursor;
+    }
+    return error;
+}
+
 static int hear(struct gs_live *live, int (*heard)(void *context, const char *event), void *context) {
     struct gs_json_items events = gs_json_items(gs_json_at(gs_json_whole(gs_text_or_empty(&live->page)), "/events"));
+    struct gs_json_items cursors = gs_json_items(gs_json_at(gs_json_whole(gs_text_or_empty(&live->page)), "/cursors"));
     for (uint32_t i = 0; gs_json_next(&events); i++) {
+        bool has_cursor = gs_json_next(&cursors) && cursors.value.length > 2; /* older nodes send none */
         struct gs_json_part id = gs_json_at(events.value, "/eventId");
         uint64_t event = gs_text_hash(id.at, id.length);
         if (i < live->heard || !is_new(live, event)) {
@@ -122,6 +145,9 @@ static int hear(struct gs_live *live, int (*heard)(void *context, const char *ev
         }
         live->events[live->event_count++ % REMEMBERED] = event;
         live->heard = i + 1;
+        if (has_cursor && move_cursor(live, cursors.value) != 0) {
+            return GS_ENOMEM;
+        }
     }
     return turn_page(live);
 }

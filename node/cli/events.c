@@ -32,6 +32,7 @@ struct wanted {
     bool follow;
     bool json;
     uint64_t limit;
+    unsigned page; /* events in one request, at most */
     uint64_t printed;
 };
 
@@ -100,7 +101,7 @@ static void print_events(struct wanted *wanted, struct gs_slice answer) {
 
 static void write_path(const struct wanted *wanted, const char *cursor, struct gs_buffer *path) {
     uint64_t left = wanted->limit - wanted->printed;
-    unsigned limit = left < PAGE ? (unsigned)left : PAGE;
+    unsigned limit = left < wanted->page ? (unsigned)left : wanted->page;
     if (wanted->type[0] != '\0') {
         gs_buffer_printf(path, "/events?limit=%u&type=%s%s%s&since=%s&wait=%d", limit, wanted->type,
                          wanted->id != NULL ? "&id=" : "", wanted->id != NULL ? wanted->id : "", cursor,
@@ -177,7 +178,7 @@ int gs_cli_events(int argc, char **argv) {
     const char *token_file = NULL;
     const char *limit = "1000000000";
     const char *since = NULL;
-    struct wanted wanted = {.command = "events"};
+    struct wanted wanted = {.command = "events", .page = PAGE};
     struct gs_option options[] = {
         {"url", &url, 1, 0, "the node (default http://127.0.0.1:8087)"},
         {"token-file", &token_file, 1, 0, "file with a JWT"},
@@ -237,7 +238,9 @@ static int watch(struct wanted *wanted, const char *const *urls, uint32_t url_co
             free(cursor);
             cursor = next;
             pause_ms = PAUSE_MS;
+            wanted->page = 2 * wanted->page < PAGE ? 2 * wanted->page : PAGE;
         }
+        wanted->page = 1; /* connections may be too short for a whole page */
         gs_region_close(&wanted->region);
         wanted->region = (struct gs_region_view){0};
         if (status != 0 && !may_try_again(wanted->status)) {
@@ -267,7 +270,7 @@ int gs_cli_watch(int argc, char **argv) {
     const char *urls[URLS_MAX] = {"http://127.0.0.1:8087"};
     const char *token_file = NULL;
     const char *limit = "1000000000";
-    struct wanted wanted = {.command = "watch", .cursor = "now"};
+    struct wanted wanted = {.command = "watch", .cursor = "now", .page = PAGE};
     struct gs_option options[] = {
         {"url", urls, URLS_MAX, 0, "a node, and others to go on with when it falls (default http://127.0.0.1:8087)"},
         {"token-file", &token_file, 1, 0, "file with a JWT"},

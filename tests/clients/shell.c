@@ -2,6 +2,7 @@
  *
  *     METHOD PATH [BODY]     → ERROR STATUS CODE KEY JSON, with tabs between
  *     LISTEN [TYPE [SINCE]]  → each event as it comes, until stdin ends; then the cursor
+ *     TAKE COUNT SINCE       → the cursor after so many events
  *
  * usage: client_shell TIMEOUT_MS REGION… (TOKEN in the environment) */
 #include <globalstate/client.h>
@@ -42,6 +43,20 @@ static void listen_to(struct gs_client *client, const char *type, const char *si
     gs_live_free(live);
 }
 
+static int count_down(void *context, const char *event) {
+    (void)event;
+    unsigned long *left = context;
+    return *left > 0 ? (--*left, 0) : 1;
+}
+
+static void take(struct gs_client *client, unsigned long count, const char *since) {
+    struct gs_live *live = gs_live_new(NULL, NULL, since);
+    while (live != NULL && count > 0 && gs_live_listen(live, client, 0, count_down, &count) == 0) {
+    }
+    printf("%s\n", live != NULL ? gs_live_cursor(live) : "");
+    gs_live_free(live);
+}
+
 static void send_request(struct gs_client *client, const char *method, const char *path, const char *body) {
     const struct gs_request request = {.method = method, .path = path, .body = body};
     struct gs_reply reply;
@@ -69,6 +84,10 @@ int main(int count, char **arguments) {
         }
         if (strcmp(words[0], "LISTEN") == 0) {
             listen_to(client, words[1], words[2]);
+            break;
+        }
+        if (strcmp(words[0], "TAKE") == 0 && words[2] != NULL) {
+            take(client, strtoul(words[1], NULL, 10), words[2]);
             break;
         }
         send_request(client, words[0], words[1], words[2]);

@@ -148,6 +148,14 @@ class Mocked(unittest.TestCase):
             "now&type=player", "1.0&type=player", *[f"{at}.0&type=player&wait=500" for at in (1, 2, 2, 3)],
             "now&type=player", "9.0&type=player&wait=500"])
 
+    def test_cursor_within_a_page(self):
+        """A program that stops in the middle of a page continues after the last event that it took."""
+        near = Region(self, (200, {"events": [{"eventId": name} for name in ("e1", "e2", "e3")], "next": "9.0",
+                                   "cursors": ["1.1", "1.2", "1.3"], "more": False}, {}))
+        client = Client(self, near)
+        client.say("TAKE 2 1.0")
+        self.assertEqual(client.until(lambda _: True), "1.2")
+
 
 @unittest.skipUnless(os.path.isdir(BUILD), "what a sanitizer has built needs its library")
 class Installed(unittest.TestCase):

@@ -212,6 +212,8 @@ export interface Subscribe {
     content?: "state" | "changes" | "none" | "versions";
     /** Only changes that touch one of these paths. */
     fields?: string[];
+    /** States have only these fields (JSON Pointers), as with `fields` of a read. */
+    show?: string[];
     /** Go on after this cursor, instead of with the states as they are. */
     since?: string;
 }

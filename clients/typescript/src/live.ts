@@ -151,7 +151,9 @@ export class Live {
     #hear(message: Message): void {
         const body = message.snapshot ?? message.change ?? message.reset ?? message.error;
         const subscribed = this.#subscribed.get(body?.id ?? "");
-        if (subscribed !== undefined && message.error !== undefined) {
+        if (message.error !== undefined && subscribed?.dropsPages(message.error)) {
+            this.#send?.(subscribed.request());
+        } else if (subscribed !== undefined && message.error !== undefined) {
             const { id: _, ...problem } = message.error;
             subscribed.fail(new Problem(problem as ProblemDocument));
         } else {

@@ -28,7 +28,7 @@ export interface Subscription<T = Free> {
 
 /** What a node says. */
 export interface Message {
-    snapshot?: { id: string; items: State<any>[]; more: boolean; cursor: string };
+    snapshot?: { id: string; items: State<any>[]; more: boolean; resumable?: boolean; cursor: string };
     change?: LiveChange<any> & { id: string };
     reset?: { id: string; reason: string };
     error?: Partial<ProblemDocument> & { id?: string };
@@ -82,6 +82,7 @@ export class Subscribed<T> implements Subscription<T> {
     readonly #clocks = new Memory<Known>(); // of aggregates that it does not hold
     readonly #events = new Memory<true>();
     #page: State<T>[] = [];
+    #pageCursor: string | undefined; // where an unfinished snapshot continues
     #forgetful = false; // there are volatile aggregates, which no cursor leads back to
     #settled = false;
     #resolve!: () => void;
@@ -104,12 +105,22 @@ export class Subscribed<T> implements Subscription<T> {
     /** How it is asked for on a new connection. */
     request(): object {
         const { since: _, ...subscribe } = this.subscribe;
+        if (this.#pageCursor !== undefined) {
+            return { subscribe: { id: this.id, ...subscribe, page: this.#pageCursor } };
+        }
         const since = this.#forgetful || this.cursor === undefined ? {} : { since: this.cursor };
         this.#page = [];
         if (this.subscribe.since !== undefined && this.subscribe.since !== "now") {
             this.#settle(); // no states come
         }
         return { subscribe: { id: this.id, ...subscribe, ...since } };
+    }
+
+    /** True if `error` says that the node cannot continue a snapshot; the next request begins it again. */
+    dropsPages(error: Partial<ProblemDocument>): boolean {
+        const drops = error.field === "/page" && this.#pageCursor !== undefined;
+        this.#pageCursor = undefined;
+        return drops;
     }
 
     lost(cause: Error): void {
@@ -133,6 +144,7 @@ export class Subscribed<T> implements Subscription<T> {
     hear({ snapshot, change, reset }: Message): void {
         if (snapshot !== undefined) {
             this.#page.push(...snapshot.items);
+            this.#pageCursor = snapshot.more && snapshot.resumable ? snapshot.cursor : undefined;
             if (!snapshot.more) {
                 this.#show(this.#page, snapshot.cursor);
             }
@@ -141,6 +153,8 @@ export class Subscribed<T> implements Subscription<T> {
             this.#settle();
             this.#apply(rest);
         } else if (reset !== undefined) {
+            this.#page = [];
+            this.#pageCursor = undefined;
             this.handlers.reset?.({ reason: reset.reason });
         }
     }

@@ -11,7 +11,7 @@ class Connection {
     onmessage: ((event: object) => void) | null = null;
     onclose: ((event: object) => void) | null = null;
     onerror: ((event: object) => void) | null = null;
-    readonly sent: { subscribe?: { id: string; since?: string }; unsubscribe?: string }[] = [];
+    readonly sent: { subscribe?: { id: string; since?: string; page?: string; show?: string[] }; unsubscribe?: string }[] = [];
 
     constructor(readonly url: string) {
         Connection.last = this;
@@ -100,6 +100,30 @@ test("a connection that is lost among the first pages begins again", async () =>
     next.say("snapshot", { items: [state("bob", { eu: 1 }, 1)], more: false, cursor: "c1" });
     assert.deepEqual(told, [["bob"]]);
     live.close();
+});
+
+test("pages that the node can resume continue on the next connection", async () => {
+    const { live, connection, told } = await follow({ show: ["/gold"] });
+    connection.say("snapshot", { items: [state("ada", { eu: 1 }, 1)], more: true, resumable: true, cursor: "p1" });
+    const next = await connection.end();
+    assert.deepEqual([next.sent[0]?.subscribe?.page, next.sent[0]?.subscribe?.show], ["p1", ["/gold"]]);
+    next.say("snapshot", { items: [state("bob", { eu: 1 }, 1)], more: false, cursor: "c1" });
+    assert.deepEqual(told, [["ada", "bob"]]);
+    assert.equal((await next.end()).sent[0]?.subscribe?.since, "c1");
+    live.close();
+});
+
+test("pages begin again after a reset, and at a node that cannot resume them", async () => {
+    for (const [kind, body] of [["reset", { reason: "history_gone" }], ["error", { field: "/page" }]] as const) {
+        const { live, connection, told } = await follow();
+        connection.say("snapshot", { items: [state("ada", { eu: 1 }, 1)], more: true, resumable: true, cursor: "p1" });
+        const next = await connection.end();
+        next.say(kind, body);
+        assert.deepEqual(next.sent.map(({ subscribe }) => subscribe?.page), kind === "error" ? ["p1", undefined] : ["p1"]);
+        next.say("snapshot", { items: [state("bob", { eu: 1 }, 1)], more: false, cursor: "c1" });
+        assert.deepEqual(told.at(-1), ["bob"]);
+        live.close();
+    }
 });
 
 test("a reset is told, and the states after it are all there are", async () => {
