@@ -408,8 +408,9 @@ static bool has_rules_below(const struct gs_schema *schema, const struct gs_path
 /* Rules apply to the fields of maps. A collection or an array in the place of such a map would hold values that they
  * never judge. `value` is that of a register. */
 static int judge_container(const struct judging *judging, const struct gs_path *path, int type, struct gs_slice value) {
-    bool holds_values = type == GS_TYPE_REGISTER ? gs_is_array(value) && count_elements(value) > 0
-                                                 : type != GS_TYPE_MAP && gs_type_find(type)->entries;
+    bool holds_values = type == GS_TYPE_REGISTER
+                            ? gs_is_array(value) && count_elements(value) > 0
+                            : type == GS_TYPE_MVREGISTER || (type != GS_TYPE_MAP && gs_type_find(type)->entries);
     return holds_values
                ? violate(judging->violations, "type", path,
                          "is a %s; wanted: a map, as the schema has rules for fields in it", gs_type_name(type))
@@ -424,10 +425,8 @@ static int judge_new_container(const struct judging *judging, const struct gs_ch
         return 0;
     }
     const struct gs_violations *violations = judging->violations;
-    for (uint32_t i = 0; i < violations->count; i++) {
-        if (gs_path_compare(&violations->items[i].path, &change->path) == 0) {
-            return 0; /* an earlier change has reported it */
-        }
+    if (violations->count > 0 && gs_path_compare(&violations->items[violations->count - 1].path, &change->path) == 0) {
+        return 0; /* the change before has reported it */
     }
     return judge_container(judging, &change->path, type, change->value);
 }

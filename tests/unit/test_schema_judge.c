@@ -265,6 +265,7 @@ static void a_collection_cannot_take_the_place_of_a_map_with_rules(void **state)
                   "{'op':'score','path':'/stats','member':'b','to':99}]",
                   "type /stats");
     assert_breaks(game, "[{'op':'set','path':'/stats','value':[99]}]", "type /stats");
+    assert_breaks(game, "[{'op':'create','path':'/stats','type':'mvregister'}]", "type /stats");
     assert_breaks(game, "[{'op':'set','path':'/stats','value':null},{'op':'add','path':'/other','value':1}]", "");
     assert_breaks(game, "[{'op':'set','path':'/stats','value':[99]}]", "type /stats");
     replica_write(&game->ada, 1, "[{'op':'unset','path':'/stats'},{'op':'add','path':'/stats','value':1}]",
