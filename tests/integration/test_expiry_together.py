@@ -81,7 +81,7 @@ class Together(unittest.TestCase):
     def assert_ends_as(self, kind, states):
         """All regions come to these states, none of which expires, and nothing else of the type is left."""
         def shown(node):
-            items = node.call("GET", f"/state/{kind}").json["items"]
+            items = node.call("GET", f"/state/{kind}?limit=1000").json["items"]
             return {item["aggregateId"]: (item["state"], item.get("expiresAt")) for item in items}
         self.cluster.wait_linked()
         self.cluster.wait_converged()
@@ -170,6 +170,29 @@ class Together(unittest.TestCase):
             self.network.heal()
         self.assert_ends_as("sale", {"absent": {"new": 1}, "batch": {"bids": 2}, "atomic": {"bids": 2},
                                      "back": read["back"].json["state"]})
+
+    def test_batches_and_aggregates_that_need_several_commits(self):
+        names = [f"many/n{number}" for number in range(999)]
+        self.call(EU, "POST", "/events", {"events": [
+            {"eventType": "open", **event(name, op("set", "/open", value=True), EXPIRE)} for name in names]}, 201)
+        self.create("many/large")
+
+        def fill(region, prefix):
+            for part in range(12):
+                self.patch(region, "many/large", *(op("score", "/board", member=f"{prefix * 200}{part}-{number}", to=1)
+                                                   for number in range(500)), status=204, Prefer="return=minimal")
+        fill(EU, "e")
+        self.cluster.wait_converged()
+        self.network.isolate(US)
+        try:
+            fill(US, "u")
+            self.pass_the_expiry()
+            bids = [{"eventType": "bid", **event(name, BID)} for name in ("many/large", *names)]
+            self.call(US, "POST", "/events", {"events": [bids[1], bids[0], *bids[2:500]]}, 201)
+            self.call(US, "POST", "/events", {"atomic": True, "events": bids[500:]}, 201)
+        finally:
+            self.network.heal()
+        self.assert_ends_as("many", {name[5:]: {"bids": 1} for name in ("many/large", *names)})
 
     def test_writes_of_a_region_that_is_down_at_the_expiry(self):
         self.create("cart/gone", "cart/again", "cart/longer")

@@ -130,12 +130,17 @@ static void test_the_writer_deletes_its_own_late_writes(void **state) {
     struct sim_world *world = *state;
     uint64_t at_ms = create(world);
     sim_sessions_isolate(world, B, true);
-    write_every_type(world, B, OLD_WRITES);
+    write_every_type(world, B, WITHOUT_RIGHTS);
     run_to(world, at_ms + 100);
     sim_sessions_restart(world, A);
     sim_sessions_restart(world, C);
-    sim_sessions_isolate(world, B, false);
-    sim_sessions_restart(world, B);
+    sim_node_crash(world, &world->nodes[B]);
+    /* After a reboot it waits for every peer, and region C is cut off. */
+    world->nodes[B].has_numbered = world->nodes[B].goes_on = false;
+    sim_node_start(world, &world->nodes[B]);
+    sim_set_links(world, &world->nodes[B], 1U << A, false);
+    sim_run(world, 1000);
+    assert_true(world->nodes[B].core->waiting_for_peers);
     assert_settles_to(world, "");
 }
 

@@ -74,9 +74,9 @@ bool gs_cold_holds_page(struct gs_core *core, struct gs_command *command, struct
 /* False: some of what the events change is cold, and was asked for. */
 bool gs_cold_has_events(struct gs_core *core, const struct gs_event *events, uint32_t count, int *ret_error);
 
-/* Waiting commands and batches are tried again within a few milliseconds, even if no state arrives. */
-void gs_cold_retry_soon(struct gs_core *core);
-/* Takes a command that cannot go on yet for another reason than a missing state, and tries it again then. */
+/* Waiting commands and batches are tried again within `ms`, even if no state arrives. */
+void gs_cold_retry_in(struct gs_core *core, uint64_t ms);
+/* Takes a command that cannot go on yet for another reason than a missing state, and tries it again shortly. */
 void gs_cold_defer(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 
 /* GS_CORE_LOADED: 0 or GS_ENOMEM. */

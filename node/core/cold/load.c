@@ -14,7 +14,7 @@
 
 enum {
     RETRY_MS = 250, /* after a load that failed, for what must not fail */
-    SOON_MS = 5
+    DEFER_MS = 5
 };
 
 bool gs_cold_is_off(const struct gs_core *core) {
@@ -151,15 +151,15 @@ static bool hold(struct gs_core *core, struct gs_command *command, const struct 
     return true;
 }
 
-void gs_cold_retry_soon(struct gs_core *core) {
-    uint64_t soon = core->mono_ms + SOON_MS;
+void gs_cold_retry_in(struct gs_core *core, uint64_t ms) {
+    uint64_t soon = core->mono_ms + ms;
     bool is_set = core->cold.retry_mono_ms != 0 && core->cold.retry_mono_ms < soon;
     core->cold.retry_mono_ms = is_set ? core->cold.retry_mono_ms : soon;
 }
 
 void gs_cold_defer(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     static const struct gs_cell no_load; /* nothing is asked for it, so the command goes on at every retry */
-    gs_cold_retry_soon(core);
+    gs_cold_retry_in(core, DEFER_MS);
     (void)hold(core, command, &no_load, update);
 }
 

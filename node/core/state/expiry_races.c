@@ -14,7 +14,8 @@
 #include <string.h>
 
 enum {
-    ENDS_MAX = 8, /* concurrent deletions and postponements of one aggregate; with more, its tombstone is not used */
+    ENDS_MAX = 8,  /* concurrent deletions and postponements of one aggregate; with more, its tombstone is not used */
+    RETRY_MS = 50, /* for a batch that waits */
     PRUNE_MS = 1000,
     PRUNE_MAX = 8192 /* tombstones at a time */
 };
@@ -111,12 +112,12 @@ static int can_spend(void *context, const struct gs_rights *rights) {
 static bool must_precede(const struct gs_core *core, const struct gs_cell *cell, const struct gs_batch_head *head,
                          const struct gs_event *event, const struct gs_delta *delta) {
     struct gs_expiry expiry;
-    if (cell == NULL || !gs_expiry_find(cell, &expiry) || !agrees(core, cell, &expiry) || has_homes(core, cell) ||
-        !supersedes(delta, &expiry)) {
+    if (cell == NULL || !gs_expiry_find(cell, &expiry) || !agrees(core, cell, &expiry) || !supersedes(delta, &expiry)) {
         return false;
     }
     struct rights_search search = {.core = core, .cell = cell};
-    return misses_writes(core, cell, head, is_recent(core, event) && !cell->has_unaware_write) ||
+    bool of_any_region = is_recent(core, event) && !cell->has_unaware_write;
+    return (!has_homes(core, cell) && misses_writes(core, cell, head, of_any_region)) ||
            gs_aggregate_visit_rights(cell->aggregate, can_spend, &search) > 0;
 }
 
@@ -139,7 +140,7 @@ int gs_expiry_precede(struct gs_core *core, const struct gs_batch_head *head, co
         }
     }
     if (error == GS_EBUSY) {
-        gs_cold_retry_soon(core);
+        gs_cold_retry_in(core, RETRY_MS);
         return GS_EGAP;
     }
     return error;

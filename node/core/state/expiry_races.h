@@ -13,7 +13,7 @@
  *   dropped when every member has applied the deletion, at a restart, or beyond GS_TOMBSTONES_MAX.
  *
  * A postponement, and a write whose region received the expiry time only after it had passed, are not removed. Types
- * with homes have no concurrent writes. */
+ * with homes have no concurrent writes, but other regions may hold rights. */
 #ifndef GS_NODE_CORE_STATE_EXPIRY_RACES_H
 #define GS_NODE_CORE_STATE_EXPIRY_RACES_H
 
