@@ -61,10 +61,14 @@ void gs_answer_quantile(struct gs_answer *answer, const char *name, const struct
     gs_json_uint(answer->out, name, gs_quantiles_at(quantiles, percent / 100.0));
 }
 
-uint64_t gs_answer_count(struct gs_answer *answer, const struct gs_hot *hot) {
-    uint64_t count = hot->count - hot->error / 2;
-    gs_answer_note(answer, (double)(hot->error - hot->error / 2) / (double)count);
-    return count;
+uint64_t gs_answer_count(struct gs_answer *answer, const struct gs_hot *hot, uint64_t margin) {
+    gs_answer_note(answer, hot->is_exact ? 0 : fmin((double)margin / (double)hot->count, 1));
+    return hot->count;
+}
+
+uint64_t gs_answer_margin(struct gs_answer *answer, const struct gs_hottest *names) {
+    gs_answer_note(answer, names->lost > 0 ? 1 : 0); /* it is not known whose occurrences are missing */
+    return gs_hottest_margin(names);
 }
 
 /* As many steps as all of them have: those before the first event of any tell nothing. */

@@ -25,8 +25,10 @@ void gs_answer_note(struct gs_answer *answer, double error);
 void gs_answer_rate(struct gs_answer *answer, const char *name, uint64_t count);
 /* The value that `percent` of them do not exceed; null if there are none. */
 void gs_answer_quantile(struct gs_answer *answer, const char *name, const struct gs_quantiles *quantiles, int percent);
-/* What a name's count is, halfway between the least and the most that it can be; noted. */
-uint64_t gs_answer_count(struct gs_answer *answer, const struct gs_hot *hot);
+/* The margin of error of a top list's counts. Occurrences that the list has lost are noted in the answer's error. */
+uint64_t gs_answer_margin(struct gs_answer *answer, const struct gs_hottest *names);
+/* A name's count. Unless it is exact, the margin is noted in the answer's error. */
+uint64_t gs_answer_count(struct gs_answer *answer, const struct gs_hot *hot, uint64_t margin);
 
 /* `forecast`, of the sum of `count` series; its list is called `name`. */
 void gs_answer_forecast(struct gs_answer *answer, const char *name, struct gs_series *const *series, uint32_t count);

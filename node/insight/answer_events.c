@@ -7,11 +7,12 @@ static void write_counts(struct gs_answer *answer, const char *list, const char 
                          const struct gs_hottest *names) {
     const struct gs_hot *items[GS_INSIGHT_LISTED];
     uint32_t count = gs_hottest_list(names, items, GS_INSIGHT_LISTED);
+    uint64_t margin = gs_answer_margin(answer, names);
     gs_json_array(answer->out, list);
     for (uint32_t i = 0; i < count; i++) {
         gs_json_object(answer->out, NULL);
         gs_json_slice(answer->out, member, gs_slice_make(items[i]->name, items[i]->length));
-        gs_json_uint(answer->out, "count", gs_answer_count(answer, items[i]));
+        gs_json_uint(answer->out, "count", gs_answer_count(answer, items[i], margin));
         gs_json_end_object(answer->out);
     }
     gs_json_end_array(answer->out);

@@ -25,12 +25,9 @@ static void write_names(struct gs_answer *answer, const struct gs_hottest *names
     const struct gs_hot *items[GS_INSIGHT_HOTTEST];
     uint32_t count = gs_hottest_list(names, items, GS_INSIGHT_HOTTEST);
     bool aggregates = strcmp(list, "hottest") == 0;
+    uint64_t margin = gs_answer_margin(answer, names);
     gs_json_array(answer->out, list);
-    for (uint32_t i = 0; i < count; i++) {
-        double half = (double)items[i]->error / 2;
-        if (half > GS_INSIGHT_HOT_ERROR * ((double)items[i]->count - half)) {
-            continue;
-        }
+    for (uint32_t i = 0; i < count && items[i]->count >= GS_INSIGHT_HOT_MARGINS * margin; i++) {
         const char *slash = aggregates ? memchr(items[i]->name, '/', items[i]->length) : items[i]->name;
         size_t type = (size_t)(slash - items[i]->name);
         gs_json_object(answer->out, NULL);
@@ -40,8 +37,9 @@ static void write_names(struct gs_answer *answer, const struct gs_hottest *names
         } else {
             gs_json_slice(answer->out, "actor", gs_slice_make(items[i]->name, items[i]->length));
         }
-        gs_json_uint(answer->out, "changes", gs_answer_count(answer, items[i]));
-        gs_json_uint(answer->out, "bytes", items[i]->bytes);
+        gs_json_uint(answer->out, "changes", gs_answer_count(answer, items[i], margin));
+        double scale = (double)items[i]->count / (double)items[i]->seen; /* sizes are known only while it is tracked */
+        gs_json_uint(answer->out, "bytes", (uint64_t)((double)items[i]->bytes * scale));
         gs_json_end_object(answer->out);
     }
     gs_json_end_array(answer->out);

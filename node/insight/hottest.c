@@ -87,7 +87,8 @@ static int grow(struct gs_hottest *hottest, struct gs_memory *memory) {
                               .heap = gs_memory_zalloc(memory, capacity * sizeof *more.heap),
                               .count = hottest->count,
                               .capacity = capacity,
-                              .full = hottest->full,
+                              .others = hottest->others,
+                              .total = hottest->total,
                               .lost = hottest->lost};
     if (more.items == NULL || more.buckets == NULL || more.heap == NULL) {
         free_arrays(&more, memory);
@@ -123,7 +124,7 @@ static int rename_item(struct gs_hot *item, struct gs_memory *memory, struct gs_
     return 0;
 }
 
-/* A name that is not there, with a count that may be too great by `error`. */
+/* Begins to track a name. There must be fewer than GS_HOTTEST_KEPT. */
 static int insert(struct gs_hottest *hottest, struct gs_memory *memory, const struct gs_hot *wanted) {
     struct gs_slice name = gs_slice_make(wanted->name, wanted->length);
     if (hottest->count == hottest->capacity && grow(hottest, memory) != 0) {
@@ -131,8 +132,9 @@ static int insert(struct gs_hottest *hottest, struct gs_memory *memory, const st
     }
     uint16_t index = (uint16_t)hottest->count;
     struct gs_hot *item = &hottest->items[index];
-    *item =
-        (struct gs_hot){.hash = wanted->hash, .count = wanted->count, .error = wanted->error, .bytes = wanted->bytes};
+    *item = *wanted;
+    item->name = NULL;
+    item->room = 0;
     if (rename_item(item, memory, name) != 0) {
         return GS_ENOMEM;
     }
@@ -143,7 +145,7 @@ static int insert(struct gs_hottest *hottest, struct gs_memory *memory, const st
     return 0;
 }
 
-/* In the place of the least, whose count it takes over. */
+/* Tracks a name instead of the one with the smallest count, whose occurrences move into the sketch. */
 static int replace(struct gs_hottest *hottest, struct gs_memory *memory, const struct gs_hot *wanted) {
     uint16_t index = hottest->heap[0];
     struct gs_hot *item = &hottest->items[index];
@@ -151,21 +153,45 @@ static int replace(struct gs_hottest *hottest, struct gs_memory *memory, const s
         return GS_ENOMEM;
     }
     unlink_item(hottest, index);
-    hottest->full = true;
+    gs_count_sketch_add(hottest->others, item->hash, item->seen);
     item->hash = wanted->hash;
-    item->error = item->count + wanted->error;
-    item->count += wanted->count;
+    item->count = wanted->count;
+    item->seen = wanted->seen;
     item->bytes = wanted->bytes;
+    item->is_exact = false;
     link_item(hottest, index);
     sink(hottest, index);
     return 0;
 }
 
+static int open_sketch(struct gs_hottest *hottest, struct gs_memory *memory) {
+    if (hottest->others == NULL) {
+        hottest->others = gs_memory_zalloc(memory, sizeof *hottest->others);
+    }
+    return hottest->others != NULL ? 0 : GS_ENOMEM;
+}
+
+/* Counts a name that is not tracked in the sketch, or as lost if there is no memory for one. */
+static int count_untracked(struct gs_hottest *hottest, struct gs_memory *memory, const struct gs_hot *item) {
+    if (open_sketch(hottest, memory) != 0) {
+        hottest->lost += item->seen;
+        return GS_ENOMEM;
+    }
+    gs_count_sketch_add(hottest->others, item->hash, item->seen);
+    return 0;
+}
+
+static uint64_t estimate(const struct gs_count_sketch *others, uint64_t hash) {
+    return others != NULL ? gs_count_sketch_estimate(others, hash) : 0;
+}
+
 int gs_hottest_add(struct gs_hottest *hottest, struct gs_memory *memory, uint64_t hash, struct gs_slice name,
                    uint64_t count, uint64_t bytes) {
     struct gs_hot *item = find(hottest, hash);
+    hottest->total += count;
     if (item != NULL) {
         item->count += count;
+        item->seen += count;
         item->bytes += bytes;
         sink(hottest, (uint16_t)(item - hottest->items));
         return 0;
@@ -174,19 +200,25 @@ int gs_hottest_add(struct gs_hottest *hottest, struct gs_memory *memory, uint64_
         const uint8_t *bytes;
         char *name;
     } text = {.bytes = name.bytes}; /* it is only read */
-    uint16_t length = (uint16_t)(name.length < UINT16_MAX ? name.length : UINT16_MAX);
-    const struct gs_hot wanted = {.hash = hash, .count = count, .bytes = bytes, .name = text.name, .length = length};
-    int error = hottest->count < GS_HOTTEST_KEPT && !hottest->full ? insert(hottest, memory, &wanted) : GS_ENOMEM;
-    if (error != 0 && hottest->count > 0) {
-        error = replace(hottest, memory, &wanted);
+    const struct gs_hot wanted = {.hash = hash,
+                                  .count = count + estimate(hottest->others, hash),
+                                  .seen = count,
+                                  .bytes = bytes,
+                                  .name = text.name,
+                                  .length = (uint16_t)(name.length < UINT16_MAX ? name.length : UINT16_MAX),
+                                  .is_exact = hottest->others == NULL};
+    if (hottest->count < GS_HOTTEST_KEPT && insert(hottest, memory, &wanted) == 0) {
+        return 0;
     }
-    hottest->lost += error != 0 ? count : 0;
-    return error;
+    bool displaces = hottest->count > 0 && wanted.count > count_at(hottest, 0);
+    if (displaces && open_sketch(hottest, memory) == 0 && replace(hottest, memory, &wanted) == 0) {
+        return 0;
+    }
+    return count_untracked(hottest, memory, &wanted);
 }
 
-/* How often a name may have come that is not there. */
-static uint64_t least(const struct gs_hottest *hottest) {
-    return hottest->lost + (hottest->full ? count_at(hottest, 0) : 0);
+uint64_t gs_hottest_margin(const struct gs_hottest *hottest) {
+    return hottest->others != NULL ? gs_count_sketch_error(hottest->others) : 0;
 }
 
 static int compare_counts(const void *a, const void *b) {
@@ -199,65 +231,72 @@ static int compare_counts(const void *a, const void *b) {
                             gs_slice_make((*right)->name, (*right)->length));
 }
 
-/* Both, as one: names are borrowed from the two. */
+/* The tracked names of both, with the occurrences that either has counted exactly. The names are borrowed. */
 static uint32_t join(const struct gs_hottest *a, const struct gs_hottest *b, struct gs_hot *ret_items) {
     uint32_t count = 0;
     for (uint32_t i = 0; i < a->count; i++) {
         struct gs_hot *item = &ret_items[count++];
         const struct gs_hot *same = find(b, a->items[i].hash);
         *item = a->items[i];
-        item->count += same != NULL ? same->count : least(b);
-        item->error += same != NULL ? same->error : least(b);
+        item->seen += same != NULL ? same->seen : 0;
         item->bytes += same != NULL ? same->bytes : 0;
+        item->is_exact = item->is_exact && (same != NULL ? same->is_exact : b->others == NULL);
     }
     for (uint32_t i = 0; i < b->count; i++) {
         if (find(a, b->items[i].hash) == NULL) {
             struct gs_hot *item = &ret_items[count++];
             *item = b->items[i];
-            item->count += least(a);
-            item->error += least(a);
+            item->is_exact = item->is_exact && a->others == NULL;
         }
     }
     return count;
 }
 
-/* What is in both and what is in one are both as good as the names that came, so the greatest of all are kept. */
+/* Adds the sketches, estimates all tracked names again, and keeps the largest. Changes nothing if it fails. */
 static int merge(struct gs_hottest *hottest, struct gs_memory *memory, const struct gs_hottest *other,
                  struct gs_hot *items, const struct gs_hot **order) {
-    struct gs_hottest merged = {.lost = hottest->lost + other->lost};
+    struct gs_hottest merged = {.total = hottest->total, .lost = hottest->lost + other->lost};
     uint32_t count = join(hottest, other, items);
-    bool full = hottest->full || other->full || count > GS_HOTTEST_KEPT;
+    bool needs_sketch = hottest->others != NULL || other->others != NULL || count > GS_HOTTEST_KEPT;
+    if (needs_sketch && open_sketch(&merged, memory) != 0) {
+        return GS_ENOMEM;
+    }
+    if (hottest->others != NULL) {
+        *merged.others = *hottest->others;
+    }
+    if (other->others != NULL) {
+        gs_count_sketch_merge(merged.others, other->others);
+    }
     for (uint32_t i = 0; i < count; i++) {
+        items[i].count = items[i].seen + (items[i].is_exact ? 0 : estimate(merged.others, items[i].hash));
         order[i] = &items[i];
     }
     qsort(order, count, sizeof(*order), compare_counts);
     int error = 0;
-    for (uint32_t i = 0; i < count && i < GS_HOTTEST_KEPT && error == 0; i++) {
-        error = insert(&merged, memory, order[i]);
+    for (uint32_t i = 0; i < count && error == 0; i++) {
+        error = i < GS_HOTTEST_KEPT ? insert(&merged, memory, order[i]) : count_untracked(&merged, memory, order[i]);
     }
     if (error != 0) {
         gs_hottest_close(&merged, memory);
         return error;
     }
-    merged.full = full;
     gs_hottest_close(hottest, memory);
     *hottest = merged;
     return 0;
 }
 
 int gs_hottest_merge(struct gs_hottest *hottest, struct gs_memory *memory, const struct gs_hottest *other) {
-    if (other->count == 0) {
+    if (other->total == other->lost) {
+        hottest->total += other->total;
         hottest->lost += other->lost;
         return 0;
     }
-    size_t most = hottest->count + other->count;
+    size_t most = hottest->count + other->count + 1;
     struct gs_hot *items = gs_memory_alloc(memory, most * sizeof *items);
     const struct gs_hot **order = gs_memory_alloc(memory, most * sizeof *order);
     int error = items == NULL || order == NULL ? GS_ENOMEM : merge(hottest, memory, other, items, order);
-    hottest->lost += error != 0 ? other->lost : 0;
-    for (uint32_t i = 0; error != 0 && i < other->count; i++) {
-        hottest->lost += other->items[i].count;
-    }
+    hottest->total += other->total;
+    hottest->lost += error != 0 ? other->total : 0;
     gs_memory_free(memory, items, most * sizeof *items);
     gs_memory_free(memory, order, most * sizeof *order);
     return error;
@@ -279,5 +318,6 @@ void gs_hottest_close(struct gs_hottest *hottest, struct gs_memory *memory) {
         gs_memory_free(memory, hottest->items[i].name, hottest->items[i].room);
     }
     free_arrays(hottest, memory);
+    gs_memory_free(memory, hottest->others, sizeof *hottest->others);
     *hottest = (struct gs_hottest){0};
 }

@@ -1,26 +1,29 @@
-/* The names that come most often, of any number of them, in bounded memory: Space-Saving (Metwally, Agrawal, El Abbadi:
- * "Efficient computation of frequent and top-k elements in data streams", 2005).
+/* The most frequent names of a stream with any number of names, in bounded memory.
  *
- * GS_HOTTEST_KEPT names are kept with a count each. Another one takes the place of the least, and its count too, since
- * it may have come as often before: so `count - error <= true count <= count`. While fewer names than that have come,
- * every count is exact. A name that came in more than one of GS_HOTTEST_KEPT cases is always there. Merging keeps all
- * of this (Agarwal and others: "Mergeable summaries", 2012). */
+ * Up to GS_HOTTEST_KEPT names are tracked, and their occurrences are counted exactly. All other occurrences go into a
+ * Count Sketch (count_sketch.h), which is allocated when the first name finds no room. A name whose estimate exceeds
+ * the smallest tracked count replaces that name, and the replaced name's occurrences move into the sketch. No
+ * occurrence is forgotten, so a name's count does not depend on when it began to be tracked, and frequent names add no
+ * noise to the sketch. Merging keeps these properties. */
 #ifndef GS_NODE_INSIGHT_HOTTEST_H
 #define GS_NODE_INSIGHT_HOTTEST_H
+
+#include "node/insight/count_sketch.h"
 
 #include <globalstate/memory.h>
 
 enum { GS_HOTTEST_KEPT = 256 };
 
 struct gs_hot {
-    uint64_t hash; /* of the name; two of one hash are one */
-    uint64_t count;
-    uint64_t error; /* the count may be too great by up to this */
-    uint64_t bytes; /* that came with the name since it is kept: at least so many in all */
+    uint64_t hash;  /* of the name; two of one hash are one */
+    uint64_t count; /* `seen`, plus the sketch's estimate unless `is_exact` */
+    uint64_t seen;  /* occurrences while the name was tracked: a lower bound */
+    uint64_t bytes; /* of those occurrences */
     char *name;     /* owned */
     uint16_t length, room;
     uint16_t next;  /* with the same bucket; index + 1, 0: none */
     uint16_t place; /* in `heap` */
+    bool is_exact;  /* the sketch holds no occurrence of the name */
 };
 
 /* Zero-initialise. */
@@ -29,8 +32,9 @@ struct gs_hottest {
     uint16_t *buckets;    /* owned, as many as items have room for: index + 1, 0: none */
     uint16_t *heap;       /* owned: indexes, the least count first */
     uint32_t count, capacity;
-    bool full;     /* there were others: one that is not kept may have come as often as the least that is */
-    uint64_t lost; /* came when there was no memory at all */
+    struct gs_count_sketch *others; /* owned; NULL while every name is tracked */
+    uint64_t total;                 /* occurrences of all names */
+    uint64_t lost;                  /* those that were dropped for lack of memory */
 };
 
 /* The name came `count` times, with `bytes`. At most UINT16_MAX bytes of it. 0 or GS_ENOMEM (then it is in `lost`). */
@@ -41,6 +45,8 @@ int gs_hottest_merge(struct gs_hottest *hottest, struct gs_memory *memory, const
 /* The greatest counts, at most `max`, the greatest first; names in order where counts are equal. Borrowed until the
  * next change. Returns how many. */
 uint32_t gs_hottest_list(const struct gs_hottest *hottest, const struct gs_hot **ret_items, uint32_t max);
+/* The margin of error of the counts that are not exact, without `lost`. 0 while every name is tracked. */
+uint64_t gs_hottest_margin(const struct gs_hottest *hottest);
 /* NULL: it is not kept. */
 const struct gs_hot *gs_hottest_find(const struct gs_hottest *hottest, uint64_t hash);
 void gs_hottest_close(struct gs_hottest *hottest, struct gs_memory *memory);

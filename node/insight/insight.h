@@ -24,8 +24,9 @@ enum {
     GS_INSIGHT_LISTED = 100    /* event types, regions and rules, likewise */
 };
 
-/* One whose count may be further off is not named among the hottest. */
-#define GS_INSIGHT_HOT_ERROR 0.05
+/* A name is listed among the hottest if its count is at least this many margins of error. Smaller counts may be noise.
+ */
+enum { GS_INSIGHT_HOT_MARGINS = 2 };
 
 struct gs_insight;
 

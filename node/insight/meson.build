@@ -5,6 +5,7 @@ insight_lib = static_library(
     'answer.c',
     'answer_events.c',
     'answer_state.c',
+    'count_sketch.c',
     'distinct.c',
     'feed.c',
     'forecast.c',

@@ -10,6 +10,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -72,6 +73,8 @@ static uint32_t fashion(struct random *random, uint32_t part) {
 }
 
 static void check_bounds(const struct gs_hottest *hottest, const uint32_t *counts, uint32_t events) {
+    uint64_t margin = gs_hottest_margin(hottest);
+    assert_in_range(margin, 1, events / GS_HOTTEST_KEPT / 4);
     for (uint32_t name = 0; name < NAMES; name++) {
         const struct gs_hot *item = gs_hottest_find(hottest, hash_of(name));
         if (item == NULL) {
@@ -79,8 +82,8 @@ static void check_bounds(const struct gs_hottest *hottest, const uint32_t *count
         } else {
             char text[16];
             int length = snprintf(text, sizeof text, "n%u", name);
-            assert_true(item->count >= counts[name] && item->count - item->error <= counts[name]);
-            assert_true(item->error <= events / GS_HOTTEST_KEPT);
+            assert_true(item->seen <= counts[name]);
+            assert_true((uint64_t)llabs((long long)item->count - counts[name]) <= (item->is_exact ? 0 : margin));
             assert_int_equal(item->length, length);
             assert_memory_equal(item->name, text, (size_t)length);
         }
@@ -114,7 +117,7 @@ static void test_hottest_bounds(void **state) {
         assert_int_equal(gs_hottest_list(&parts[0], top, 10), 10);
         for (uint32_t i = 0; seed % 2 == 1 && i < 5; i++) { /* Zipf's greatest come in their order, and are exact */
             assert_int_equal(top[i]->hash, hash_of(i));
-            assert_true(top[i]->error * 100 <= top[i]->count);
+            assert_true((uint64_t)llabs((long long)top[i]->count - counts[i]) * 100 <= counts[i]);
             assert_true(top[i]->bytes <= UINT64_C(10) * counts[i]);
         }
         gs_hottest_close(&parts[0], NULL);
@@ -132,7 +135,7 @@ static void test_few_names_are_exact(void **state) {
     uint32_t count = gs_hottest_list(&parts[0], items, GS_HOTTEST_KEPT);
     assert_int_equal(count, GS_HOTTEST_KEPT);
     for (uint32_t i = 0; i < count; i++) {
-        assert_int_equal(items[i]->error, 0);
+        assert_true(items[i]->is_exact);
         assert_int_equal(items[i]->bytes, items[i]->count * 10);
     }
     gs_hottest_close(&parts[0], NULL);
@@ -154,10 +157,13 @@ static void test_hottest_without_memory(void **state) {
         (void)gs_hottest_merge(&hottest, &memory, &other);
         uint64_t counted = hottest.lost;
         for (uint32_t i = 0; i < hottest.count; i++) {
-            assert_true(hottest.items[i].count - hottest.items[i].error <= 4);
-            counted += hottest.items[i].count;
+            assert_true(hottest.items[i].count <= 4);
+            counted += hottest.items[i].seen;
         }
-        assert_true(counted >= 40);
+        for (uint32_t name = 0; hottest.others != NULL && name < 10; name++) {
+            counted += gs_count_sketch_estimate(hottest.others, hash_of(name));
+        }
+        assert_int_equal(counted, 40);
         gs_hottest_close(&hottest, &memory);
         gs_hottest_close(&other, &memory);
         assert_int_equal(failing.live, 0);

@@ -71,7 +71,7 @@ StateAnalytics:
         max: {$ref: "#/components/schemas/Count"}
     hottest:
       type: array
-      description: "Aggregates by their changes: at most ten, and only those whose counts are known to 5 %."
+      description: "Aggregates by their changes: at most ten, and only those whose count is at least twice its margin of error. Beyond 256 aggregates, `changes` and `bytes` are estimates."
       items:
         type: object
         additionalProperties: false
