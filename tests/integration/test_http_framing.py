@@ -324,6 +324,16 @@ class Slow(Raw):
             connection.close()
         self.assertEqual(self.server.call("GET", "/state/player/short").status, 404)
 
+    def test_half_a_head_is_a_timeout(self):
+        with self.server.connect() as fresh, self.server.connect() as reused:
+            self.assertEqual(self.server.call("GET", "/health", connection=reused).status, 200)
+            for connection in (fresh, reused):
+                connection.send(b"GET /health HTTP/1.1\r\nHost: loc")
+            for connection in (fresh, reused):
+                answer = connection.read()
+                self.assertEqual((answer.status, answer.json["code"]), (408, "request_timeout"))
+                self.assertTrue(connection.closed())
+
     def test_a_byte_too_many_is_the_next_request(self):
         with self.server.connect() as connection:
             connection.send(self.server.head("PUT", "/state/player/over", body=b"{}") + b"{}}")

@@ -20,6 +20,7 @@ struct gs_http_session {
     uint64_t banned_until_ms; /* 0: its subject is not banned */
     struct gs_watch first_head;
     bool awaits_head;
+    uint64_t head_deadline_ms; /* monotonic: when the time for the next request's head ends */
 };
 
 static void end_await(struct gs_http_context *context, struct gs_http_session *session) {
@@ -31,6 +32,9 @@ static void end_await(struct gs_http_context *context, struct gs_http_session *s
 
 struct gs_http_session *gs_http_session_new(struct gs_http_context *context) {
     struct gs_http_session *session = calloc(1, sizeof *session);
+    if (session != NULL) {
+        session->head_deadline_ms = gs_mono_ms() + context->request_timeout_ms;
+    }
     if (session != NULL && gs_connections_add(&context->connections, &session->connection)) {
         gs_watchdog_wake(&context->watchdog);
     }
@@ -54,10 +58,15 @@ void gs_http_session_begin(struct gs_http_context *context, struct gs_http_sessi
     }
 }
 
-void gs_http_session_end(struct gs_http_session *session) {
+void gs_http_session_end(const struct gs_http_context *context, struct gs_http_session *session) {
     if (session != NULL) {
         gs_connections_end(&session->connection);
+        session->head_deadline_ms = gs_mono_ms() + context->idle_timeout_ms;
     }
+}
+
+bool gs_http_session_head_is_late(const struct gs_http_session *session) {
+    return session != NULL && gs_mono_ms() >= session->head_deadline_ms;
 }
 
 void gs_http_session_free(struct gs_http_context *context, struct gs_http_session *session) {

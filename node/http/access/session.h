@@ -21,7 +21,10 @@ void gs_http_session_await(struct gs_http_context *context, struct gs_http_sessi
 /* A request of the connection begins, and has been answered. NULL is allowed. */
 void gs_http_session_begin(struct gs_http_context *context, struct gs_http_session *session,
                            const struct mg_request_info *info);
-void gs_http_session_end(struct gs_http_session *session);
+void gs_http_session_end(const struct gs_http_context *context, struct gs_http_session *session);
+/* True if the time for the head of the next request has ended: the request timeout for the first request of a
+ * connection, the idle timeout for later ones. NULL is allowed. */
+bool gs_http_session_head_is_late(const struct gs_http_session *session);
 
 /* Finds out who sent the request, and sets request->principal, which then lives as long as the connection makes no
  * other request. GS_HTTP_ETOKEN, one and the same for every kind of missing or bad token; GS_ENOMEM. When auth is off:

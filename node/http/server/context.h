@@ -34,6 +34,7 @@ struct gs_http_context {
     uint64_t started_ms;         /* wall clock */
     struct gs_priority priority; /* of the threads that serve */
     uint32_t request_timeout_ms; /* for a body to arrive as a whole */
+    uint32_t idle_timeout_ms;    /* between two requests of a connection */
     struct gs_watchdog watchdog;
     struct gs_connections connections;
     struct gs_ipv6_door ipv6_door;

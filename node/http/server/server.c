@@ -57,7 +57,7 @@ static int on_request(struct mg_connection *connection) {
     }
     gs_http_session_begin(context, session, info);
     int status = gs_http_route_request(context, connection);
-    gs_http_session_end(session);
+    gs_http_session_end(context, session);
     return status;
 }
 
@@ -65,6 +65,9 @@ static int on_request(struct mg_connection *connection) {
  * which follows the target. An HTTP/2 client that asks nobody first begins with the method PRI. */
 static int head_fault(const struct mg_connection *connection) {
     const struct mg_request_info *info = mg_get_request_info(connection);
+    if (gs_http_session_head_is_late(mg_get_user_connection_data(connection))) {
+        return GS_HTTP_ETIMEOUT; /* CivetWeb reports an incomplete head as a malformed one */
+    }
     if (info == NULL || info->request_uri == NULL || info->http_version == NULL || info->num_headers != 0 ||
         info->http_version != info->request_uri + strlen(info->request_uri) + 1 + strlen("HTTP/")) {
         return GS_HTTP_EREQUEST;
@@ -241,6 +244,7 @@ static int open_context(struct gs_http_server *server, const struct gs_http_conf
     context->auth_off = config->auth.off;
     context->request_timeout_ms =
         config->request_timeout_ms != 0 ? config->request_timeout_ms : GS_HTTP_REQUEST_TIMEOUT_MS;
+    context->idle_timeout_ms = config->idle_timeout_ms != 0 ? config->idle_timeout_ms : GS_HTTP_IDLE_TIMEOUT_MS;
     context->waits_max = threads / WAITS_SHARE;
     snprintf(context->region, sizeof context->region, "%s", config->region);
     snprintf(context->version, sizeof context->version, "%s", config->version != NULL ? config->version : "");
