@@ -44,6 +44,7 @@ crdt_lib = static_library(
     'encoding/codec_read.c',
     'encoding/codec_write.c',
     'encoding/number.c',
+    'encoding/text.c',
     'encoding/utf8.c',
     'json/document.c',
     'json/read.c',

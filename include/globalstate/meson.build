@@ -17,5 +17,6 @@ install_headers(
   'parts.h',
   'rights.h',
   'schema.h',
+  'text.h',
   subdir: 'globalstate',
 )

@@ -2,6 +2,7 @@
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
+#include <globalstate/text.h>
 
 #include <dirent.h>
 #include <errno.h>
@@ -293,7 +294,10 @@ static int load(const char *folder, struct gs_buffer *ret_value, struct gs_probl
         return gs_problem_set(problem, GS_EIO, NULL, "%s is no backup: %s cannot be read: %s", folder, manifest_name,
                               strerror(errno));
     }
-    int error = gs_json_parse((const char *)text.bytes, text.length, DEPTH_MAX, ret_value, NULL);
+    struct gs_slice json = gs_slice_make(text.bytes, text.length);
+    int error = gs_text_refuse_wide(json, manifest_name, problem) != 0
+                    ? GS_EIO
+                    : gs_text_parse_json(json, DEPTH_MAX, ret_value, NULL);
     gs_buffer_close(&text);
     return error;
 }

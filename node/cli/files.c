@@ -1,5 +1,8 @@
 #include "node/cli/files.h"
 
+#include <globalstate/codec.h>
+#include <globalstate/text.h>
+
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -9,9 +12,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { TRUST_FILE_MAX = 1024 * 1024 };
+enum { TRUST_FILE_MAX = 1024 * 1024, LINE_FILE_MAX = 16 * 1024 };
 
-int gs_file_read(const char *path, size_t max, struct gs_buffer *ret_text, struct gs_problem *problem) {
+static int read_bytes(const char *path, size_t max, struct gs_buffer *ret_text, struct gs_problem *problem) {
     int file = open(path, O_RDONLY | O_CLOEXEC);
     if (file < 0) {
         return gs_problem_set(problem, GS_EIO, path, "cannot read %s: %s", path, strerror(errno));
@@ -33,14 +36,59 @@ int gs_file_read(const char *path, size_t max, struct gs_buffer *ret_text, struc
     return error != 0 ? error : ret_text->failed;
 }
 
-int gs_file_read_line(const char *path, struct gs_buffer *ret_text, struct gs_problem *problem) {
-    int error = gs_file_read(path, 16 * 1024, ret_text, problem);
-    while (error == 0 && ret_text->length > 0 &&
-           (ret_text->bytes[ret_text->length - 1] == '\n' || ret_text->bytes[ret_text->length - 1] == '\r')) {
-        ret_text->length--;
+static struct gs_slice contents(const struct gs_buffer *text) {
+    return gs_slice_make(text->bytes, text->length);
+}
+
+static void drop_mark(struct gs_buffer *text) {
+    struct gs_slice rest = gs_text_skip_mark(contents(text));
+    if (rest.length < text->length) {
+        memmove(text->bytes, rest.bytes, rest.length);
+        sodium_memzero(text->bytes + rest.length, text->length - rest.length); /* the file may hold a secret */
+        text->length = rest.length;
     }
-    gs_buffer_byte(ret_text, '\0');
-    return error != 0 ? error : ret_text->failed;
+}
+
+int gs_file_read(const char *path, size_t max, struct gs_buffer *ret_text, struct gs_problem *problem) {
+    int error = read_bytes(path, max, ret_text, problem);
+    drop_mark(ret_text);
+    return error != 0 ? error : gs_text_refuse_wide(contents(ret_text), path, problem);
+}
+
+/* Replaces the trailing line breaks with a NUL. */
+static int end_line(struct gs_buffer *text) {
+    while (text->length > 0 && (text->bytes[text->length - 1] == '\n' || text->bytes[text->length - 1] == '\r')) {
+        text->length--;
+    }
+    gs_buffer_byte(text, '\0');
+    return text->failed;
+}
+
+int gs_file_read_line(const char *path, struct gs_buffer *ret_text, struct gs_problem *problem) {
+    int error = gs_file_read(path, LINE_FILE_MAX, ret_text, problem);
+    if (error == 0 && !gs_utf8_valid(ret_text->bytes, ret_text->length)) {
+        error = gs_problem_set(problem, GS_EUTF8, path, "cannot read %s", path);
+        gs_text_explain(contents(ret_text), problem);
+    }
+    return error != 0 ? error : end_line(ret_text);
+}
+
+/* Random bytes may begin like UTF-16 by chance, but a third of them is never zero. */
+static bool has_many_zeros(struct gs_slice bytes) {
+    size_t zeros = 0;
+    for (size_t i = 0; i < bytes.length; i++) {
+        zeros += bytes.bytes[i] == 0 ? 1 : 0;
+    }
+    return 3 * zeros >= bytes.length;
+}
+
+int gs_file_read_secret(const char *path, struct gs_buffer *ret_secret, struct gs_problem *problem) {
+    int error = read_bytes(path, LINE_FILE_MAX, ret_secret, problem);
+    drop_mark(ret_secret);
+    if (error == 0 && has_many_zeros(contents(ret_secret))) {
+        error = gs_text_refuse_wide(contents(ret_secret), path, problem);
+    }
+    return error != 0 ? error : end_line(ret_secret);
 }
 
 int gs_file_write_secret(const char *path, const void *bytes, size_t length, struct gs_problem *problem) {
@@ -121,6 +169,7 @@ int gs_trust_file_read(const char *path, struct gs_trust *ret_trust, struct gs_p
         if (error != 0) {
             struct gs_problem cause = *problem; /* its field is the line */
             gs_problem_set(problem, error, path, "%s, %s: %s", path, cause.field, cause.detail);
+            gs_text_explain(contents(&text), problem);
         }
     }
     gs_buffer_close(&text);

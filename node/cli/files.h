@@ -7,10 +7,14 @@
 
 #include <globalstate/memory.h>
 
-/* Appends a whole file of at most `max` bytes. GS_EIO or GS_ETOOBIG, with the reason in `problem->detail`. */
+/* Reads a whole text file of at most `max` bytes into an empty buffer, without a UTF-8 byte-order mark. GS_EIO,
+ * GS_ETOOBIG, or GS_EUTF8 for UTF-16 and UTF-32, with the reason in `problem->detail`. Comments may be in any 8-bit
+ * encoding. */
 int gs_file_read(const char *path, size_t max, struct gs_buffer *ret_text, struct gs_problem *problem);
-/* The same as a NUL-terminated line without its trailing newline. */
+/* The same as a NUL-terminated line without its trailing newline. The line must be valid UTF-8. */
 int gs_file_read_line(const char *path, struct gs_buffer *ret_text, struct gs_problem *problem);
+/* The same for an HS256 secret, which may be text or arbitrary bytes. */
+int gs_file_read_secret(const char *path, struct gs_buffer *ret_secret, struct gs_problem *problem);
 /* Makes a file that only its owner may read. GS_EBUSY if it exists: a secret is never overwritten. */
 int gs_file_write_secret(const char *path, const void *bytes, size_t length, struct gs_problem *problem);
 

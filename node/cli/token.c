@@ -40,7 +40,7 @@ struct life {
 static int read_secret(const struct wanted *wanted, struct gs_buffer *ret_secret, struct gs_problem *problem) {
     const char *secret = getenv("JWT_SECRET");
     if (wanted->secret_file != NULL) {
-        return gs_file_read_line(wanted->secret_file, ret_secret, problem);
+        return gs_file_read_secret(wanted->secret_file, ret_secret, problem);
     }
     if (secret == NULL) {
         return gs_problem_set(problem, GS_EINVAL, "", "--secret-file, --key-file or JWT_SECRET is required");

@@ -5,6 +5,8 @@
 #include "node/cli/files.h"
 #include "node/clock.h"
 
+#include <globalstate/text.h>
+
 #include <sodium.h>
 #include <string.h>
 
@@ -32,7 +34,7 @@ static int read_secret(const struct gs_serve_config *config, struct gs_token_key
         return 0;
     }
     struct gs_buffer text = {0};
-    int error = gs_file_read_line(config->jwt_secret_file, &text, problem);
+    int error = gs_file_read_secret(config->jwt_secret_file, &text, problem);
     if (error == 0) {
         error = keep(keys, text.bytes, text.length - 1, &keys->auth.secret, problem);
     }
@@ -72,6 +74,7 @@ static int read_keys(const struct gs_serve_config *config, struct gs_token_keys 
         if (error != 0) {
             struct gs_problem cause = *problem;
             gs_problem_set(problem, error, "JWT_KEYS_FILE", "%s, %s", config->jwt_keys_file, cause.detail);
+            gs_text_explain(gs_slice_make(text.bytes, text.length), problem);
         }
     }
     wipe(&text);
@@ -91,6 +94,7 @@ static int read_denied(const struct gs_serve_config *config, struct gs_token_key
         if (error != 0) {
             struct gs_problem cause = *problem;
             gs_problem_set(problem, error, "JWT_DENY_FILE", "%s, %s", path, cause.detail);
+            gs_text_explain(gs_slice_make(text.bytes, text.length), problem);
         }
     }
     gs_buffer_close(&text);

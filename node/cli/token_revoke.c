@@ -10,6 +10,7 @@
 #include "node/serve/terminal.h"
 
 #include <globalstate/json.h>
+#include <globalstate/text.h>
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -63,11 +64,15 @@ static int add_line(struct gs_slice id, int64_t expires_s, struct gs_buffer *lin
 
 static int add_token(const char *text, struct gs_buffer *lines, struct gs_problem *problem) {
     struct gs_buffer claims = {0};
-    char line[GS_JWT_TOKEN_MAX + 2];
+    char line[GS_JWT_TOKEN_MAX + sizeof "\xef\xbb\xbf\n"];
+    int error = 0;
     if (strcmp(text, "-") == 0) {
+        memset(line, '\n', sizeof line); /* the encoding is recognised by zeros, so none may be left over */
         text = fgets(line, sizeof line, stdin) != NULL ? line : "";
+        error = gs_text_refuse_wide(gs_slice_make(line, sizeof line), "the standard input", problem);
     }
-    int error = read_claims(gs_slice_make(text, strcspn(text, "\r\n")), &claims, problem);
+    struct gs_slice token = gs_text_skip_mark(gs_slice_make(text, strcspn(text, "\r\n")));
+    error = error != 0 ? error : read_claims(token, &claims, problem);
     struct gs_slice map = gs_slice_make(claims.bytes, claims.length);
     struct gs_slice id = error == 0 ? gs_map_get(map, "jti") : (struct gs_slice){0};
     if (error == 0 && (id.bytes == NULL || gs_value_kind(id) != GS_KIND_STR)) {
@@ -120,6 +125,7 @@ static int update(const char *path, const struct gs_buffer *lines, struct gs_pro
         gs_buffer_text(&text, "# JTI EXPIRES (seconds since 1970)\n");
     } else if (error == 0) {
         error = copy_lines(gs_slice_make(old.bytes, old.length), &text, problem);
+        gs_text_explain(gs_slice_make(old.bytes, old.length), error != 0 ? problem : NULL);
     }
     gs_buffer_append(&text, lines->bytes, lines->length);
     if (error == 0 && text.failed != 0) {

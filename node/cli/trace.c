@@ -4,6 +4,7 @@
 #include "node/core/tools/table.h"
 
 #include <globalstate/json.h>
+#include <globalstate/text.h>
 
 #include <stdlib.h>
 #include <string.h>
@@ -139,16 +140,21 @@ static int add_event(struct reading *reading, struct gs_slice object) {
 static int read_lines(gzFile file, uint32_t limit, struct reading *reading) {
     char *line = malloc(LINE_BYTES_MAX);
     int error = line != NULL ? 0 : wrong(reading, GS_ENOMEM, "out of memory");
+    z_off_t offset = 0;
     while (error == 0 && (limit == 0 || reading->trace->count < limit) && gzgets(file, line, LINE_BYTES_MAX) != NULL) {
-        size_t length = strlen(line);
+        size_t length = (size_t)(gztell(file) - offset); /* not strlen: UTF-16 has zero bytes */
+        offset += (z_off_t)length;
         reading->line++;
         if (length == LINE_BYTES_MAX - 1 && line[length - 1] != '\n') {
             error = wrong(reading, GS_ETOOBIG, "is longer than 1 MiB");
             continue;
         }
+        if (strspn(line, " \t\r\n") == length) {
+            continue;
+        }
         reading->value.length = 0;
         struct gs_problem json = {0};
-        if (gs_json_parse(line, length, GS_VALUE_DEPTH_MAX, &reading->value, &json) != 0) {
+        if (gs_text_parse_json(gs_slice_make(line, length), GS_VALUE_DEPTH_MAX, &reading->value, &json) != 0) {
             error = wrong(reading, GS_EJSON, json.detail);
             continue;
         }

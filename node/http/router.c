@@ -12,6 +12,8 @@
 #include "node/http/server/problem.h"
 #include "node/http/server/text.h"
 
+#include <globalstate/text.h>
+
 #include <stdio.h>
 
 /* What always enters the core. */
@@ -97,6 +99,9 @@ static int read_body(struct gs_http_request *request, struct gs_http_fault *faul
     int error = 0;
     if (!optional || framing->has_length || framing->chunked) {
         error = gs_http_request_read_body(request, fault);
+    }
+    if (gs_text_skip_mark(request->body).length == 0) { /* some tools write a mark before no text at all */
+        request->body.length = 0;
     }
     if (error == 0 && optional && request->body.length == 0) {
         request->body = gs_text_slice("{}");

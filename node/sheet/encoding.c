@@ -3,6 +3,7 @@
 #include "node/sheet/pages.h"
 
 #include <globalstate/codec.h>
+#include <globalstate/text.h>
 
 #include <iconv.h>
 #include <stdio.h>
@@ -31,15 +32,6 @@ static int from_head(const uint8_t *head, size_t length, struct gs_sheet_encodin
     static const struct {
         const char *bytes;
         size_t length;
-        const char *name;
-    } marks[] = {{"\xef\xbb\xbf", 3, "UTF-8"},
-                 {"\xff\xfe\0\0", 4, "UTF-32LE"},
-                 {"\0\0\xfe\xff", 4, "UTF-32BE"},
-                 {"\xff\xfe", 2, "UTF-16LE"},
-                 {"\xfe\xff", 2, "UTF-16BE"}};
-    static const struct {
-        const char *bytes;
-        size_t length;
         const char *what;
     } others[] = {
         {"PK\x03\x04", 4, "a workbook or an archive: open it in its program, and save the sheet as CSV (UTF-8)"},
@@ -51,10 +43,10 @@ static int from_head(const uint8_t *head, size_t length, struct gs_sheet_encodin
             return gs_problem_set(problem, GS_EINVAL, "", "the file is %s", others[i].what);
         }
     }
-    for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++) {
-        if (length >= marks[i].length && memcmp(head, marks[i].bytes, marks[i].length) == 0) {
-            return set(ret, marks[i].name, (uint32_t)marks[i].length);
-        }
+    size_t mark = 0;
+    const char *name = gs_text_mark(gs_slice_make(head, length), &mark);
+    if (name != NULL) {
+        return set(ret, name, (uint32_t)mark);
     }
     size_t zeros[2] = {0};
     for (size_t i = 0; i < length; i++) {
@@ -64,7 +56,8 @@ static int from_head(const uint8_t *head, size_t length, struct gs_sheet_encodin
     if (length >= 4 && (zeros[0] > many || zeros[1] > many) && (zeros[0] == 0 || zeros[1] == 0)) {
         return set(ret, zeros[1] > many ? "UTF-16LE" : "UTF-16BE", 0);
     }
-    return 0;
+    name = gs_text_wide_encoding(gs_slice_make(head, length));
+    return name != NULL ? set(ret, name, 0) : 0;
 }
 
 static bool is_latin(uint8_t byte) {

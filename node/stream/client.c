@@ -7,6 +7,7 @@
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
+#include <globalstate/text.h>
 
 #include <stdio.h>
 #include <string.h>
@@ -94,7 +95,7 @@ int gs_hub_hear(struct gs_hub *hub, struct gs_client *client, struct gs_slice me
     struct gs_buffer value = {0};
     struct gs_problem problem = {0};
     char id[GS_SUBSCRIPTION_ID_MAX + 1] = "";
-    int error = gs_json_parse((const char *)message.bytes, message.length, DEPTH_MAX, &value, &problem);
+    int error = gs_text_parse_json(message, DEPTH_MAX, &value, &problem);
     if (error == 0) {
         error = gs_members_read(gs_slice_make(value.bytes, value.length), "", names, 2, members, &problem);
     }

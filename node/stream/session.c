@@ -7,6 +7,7 @@
 
 #include <globalstate/codec.h>
 #include <globalstate/json_document.h>
+#include <globalstate/text.h>
 
 #include <stdlib.h>
 #include <string.h>
@@ -209,6 +210,15 @@ void gs_session_tick(struct gs_session *session, uint64_t wall_ms, uint64_t mono
     }
 }
 
+/* The close reason for a message that is not valid UTF-8. */
+static const char *encoding_reason(const struct gs_buffer *message) {
+    const char *wide = gs_text_wide_encoding(gs_slice_make(message->bytes, message->length));
+    if (wide == NULL) {
+        return "messages are UTF-8; this one may be Latin-1 or Windows-1252";
+    }
+    return strstr(wide, "16") != NULL ? "messages are UTF-8, not UTF-16" : "messages are UTF-8, not UTF-32";
+}
+
 int gs_session_receive(struct gs_session *session, const void *bytes, size_t length) {
     struct gs_buffer *message = &session->message;
     session->quiet_since_ms = gs_mono_ms();
@@ -226,7 +236,7 @@ int gs_session_receive(struct gs_session *session, const void *bytes, size_t len
         return message->failed;
     }
     if (!gs_utf8_valid(message->bytes, message->length)) {
-        gs_session_end(session, LWS_CLOSE_STATUS_INVALID_PAYLOAD, "messages are UTF-8");
+        gs_session_end(session, LWS_CLOSE_STATUS_INVALID_PAYLOAD, encoding_reason(message));
         return 0;
     }
     int error = gs_hub_hear(session->hub, session->client, gs_slice_make(message->bytes, message->length));

@@ -368,7 +368,7 @@ class Bodies(Api):
         cases = [(b"", "malformed_json"), (b"{", "malformed_json"), (b"{}x", "malformed_json"),
                  (b"{'a':1}", "malformed_json"),
                  (b'{"a":1,}', "malformed_json"), (b"\x00", "malformed_json"), (b'{"a":NaN}', "malformed_json"),
-                 (b'{"a":01}', "malformed_json"), (b'{"a":+1}', "malformed_json"), (b"\xef\xbb\xbf{}",
+                 (b'{"a":01}', "malformed_json"), (b'{"a":+1}', "malformed_json"), (b"{}\xef\xbb\xbf",
                      "malformed_json"),
                  (b'{"a":1,"a":2}', "duplicate_key"), (b'{"a":1,"\\u0061":2}', "duplicate_key"),
                  (b'{"a":"\xff"}', "invalid_utf8"), (b'{"a":"\xed\xa0\x80"}', "invalid_utf8"),

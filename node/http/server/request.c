@@ -3,7 +3,7 @@
 #include "node/clock.h"
 #include "node/http/server/text.h"
 
-#include <globalstate/json.h>
+#include <globalstate/text.h>
 
 #include <stdio.h>
 #include <strings.h>
@@ -201,8 +201,7 @@ int gs_http_request_read_body(struct gs_http_request *request, struct gs_http_fa
 int gs_http_request_parse_body(struct gs_http_request *request, int depth_max, struct gs_arena *arena,
                                struct gs_slice *ret_value, struct gs_http_fault *fault) {
     struct gs_buffer value = {0};
-    const char *text = request->body.length == 0 ? "" : (const char *)request->body.bytes;
-    int error = gs_json_parse(text, request->body.length, depth_max, &value, &fault->problem);
+    int error = gs_text_parse_json(request->body, depth_max, &value, &fault->problem);
     if (error == 0 && value.failed != 0) {
         error = gs_fault_set(fault, value.failed);
     }
