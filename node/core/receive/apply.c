@@ -128,7 +128,10 @@ static int apply_event(struct gs_core *core, const struct gs_batch_head *head, c
         if (error != 0) {
             return error;
         }
-        error = gs_ledger_meet(core, cell, &change->delta, false);
+        /* A PUT or DELETE may have had a Base-Version, and then conflicts with writes of its own origin. */
+        bool may_have_base =
+            gs_slice_is(event->event_type, "state.put") || gs_slice_is(event->event_type, "state.delete");
+        error = gs_ledger_meet(core, cell, &change->delta, may_have_base);
         if (error != 0) {
             return error;
         }

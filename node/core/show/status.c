@@ -130,7 +130,9 @@ uint32_t gs_core_peer_lags(const struct gs_core *core, struct gs_peer_lag *ret_l
 }
 
 static void write_counters(const struct gs_core *core, struct gs_buffer *out) {
-    const struct gs_core_stats *stats = &core->stats;
+    struct gs_core_stats computed; /* core->stats lacks the figures that gs_core_get_stats derives */
+    gs_core_get_stats(core, &computed);
+    const struct gs_core_stats *stats = &computed;
     const struct {
         const char *name;
         uint64_t value;
