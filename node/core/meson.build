@@ -123,6 +123,7 @@ core_lib = static_library(
     'tools/rng.c',
     'tools/table.c',
     'volatile/cells.c',
+    'volatile/repeatable.c',
     'volatile/spread.c',
     'volatile/write.c',
     'waits/elsewhere.c',

@@ -164,7 +164,8 @@ class Volatile(unittest.TestCase):
         refused("POST", "/events", {"atomic": True, "events": [
             {"eventType": "a", **spot}, {"eventType": "b", **player}]})
         self.assertEqual([eu.state("spot/ada"), eu.state("player/ada")], [{}, {}])
-        refused("PATCH", "/state/ticket/t1", change, {"Idempotency-Key": "once"})
+        refused("PATCH", "/state/ticket/t1", {"ops": [{"op": "increment", "path": "/x", "by": 1}]},
+                {"Idempotency-Key": "once"})
         refused("PATCH", "/state/ticket/t1", change, {"Stored-In": "2"})
         refused("GET", "/events/ticket/t1")
         refused("GET", "/state/ticket/t1?atVersion=1")

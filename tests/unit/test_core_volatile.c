@@ -500,7 +500,7 @@ static void test_what_needs_a_log_is_refused(void **state) {
     struct core_fixture *fixture = *state;
     int answered = 0;
     struct gs_command *command = core_write_new(1, &answered);
-    struct gs_write *write = core_write_set(command, 0, "a", "[{'op':'set','path':'/x','value':1}]");
+    struct gs_write *write = core_write_set(command, 0, "a", "[{'op':'increment','path':'/x','by':1}]");
     write->idempotency.present = true;
     write_all(fixture, command, &answered);
     assert_int_equal(command->results[0].error, GS_EVOLATILE);

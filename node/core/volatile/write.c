@@ -3,6 +3,7 @@
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/forms.h"
 #include "node/core/replica.h"
+#include "node/core/volatile/repeatable.h"
 #include "node/core/volatile/volatile.h"
 #include "node/core/write/prepare.h"
 
@@ -180,17 +181,13 @@ static int stage_change(struct gs_core *core, struct staging *staging, const str
 
 static int check_write(const struct gs_core *core, const struct gs_write *write, struct gs_problem *problem) {
     int error = gs_write_check(write, problem);
-    if (error == 0 && write->idempotency.present) {
-        error = gs_problem_set(problem, GS_EVOLATILE, "Idempotency-Key",
-                               "the aggregate is volatile: no region remembers that it was written");
-    }
     for (uint32_t i = 0; i < write->change_count && error == 0; i++) {
         if (gs_volatile_ttl_ms(core, write->changes[i].aggregate_type) == 0) {
             error = gs_problem_set(problem, GS_EVOLATILE, "/changes",
                                    "volatile and durable aggregates cannot change in one event");
         }
     }
-    return error;
+    return error == 0 && write->idempotency.present ? gs_volatile_check_repeatable(write, problem) : error;
 }
 
 /* One event. What it would write is staged; a refusal is in the result. */

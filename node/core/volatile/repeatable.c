@@ -1,0 +1,63 @@
+#include "node/core/volatile/repeatable.h"
+
+/* True if one path is the other, or leads to it. */
+static bool paths_overlap(const struct gs_path *a, const struct gs_path *b) {
+    for (uint32_t i = 0; i < a->depth && i < b->depth; i++) {
+        if (gs_slice_compare(a->names[i], b->names[i]) != 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* A named increment and a reset take effect only the first time. A retry would repeat an earlier operation that
+ * overwrites the same field, and then omit them. */
+static bool follows_overwrite(const struct gs_op *ops, uint32_t index) {
+    for (uint32_t i = 0; i < index; i++) {
+        enum gs_op_kind kind = ops[i].kind;
+        bool overwrites = kind == GS_OP_SET || kind == GS_OP_MAKE_MAP || kind == GS_OP_UNSET || kind == GS_OP_SCORE_TO;
+        if (overwrites && paths_overlap(&ops[i].path, &ops[index].path)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* NULL if the operation is idempotent. Otherwise the words that follow its name in the error message. */
+static const char *why_not_repeatable(const struct gs_op *ops, uint32_t index) {
+    static const char overwritten[] = " after another write to its field";
+    switch (ops[index].kind) {
+    case GS_OP_INCREMENT:
+    case GS_OP_INCREMENT_ONCE:
+        if (ops[index].member.length == 0) {
+            return " without \"once\"";
+        }
+        return follows_overwrite(ops, index) ? overwritten : NULL;
+    case GS_OP_RESET:
+        return follows_overwrite(ops, index) ? overwritten : NULL;
+    case GS_OP_SCORE_BY:
+        return " with \"by\"";
+    case GS_OP_INSERT:
+    case GS_OP_DELETE:
+        return "";
+    default:
+        return NULL;
+    }
+}
+
+int gs_volatile_check_repeatable(const struct gs_write *write, struct gs_problem *problem) {
+    for (uint32_t i = 0; i < write->change_count; i++) {
+        const struct gs_write_change *change = &write->changes[i];
+        for (uint32_t j = 0; change->kind == GS_WRITE_OPS && j < change->op_count; j++) {
+            const char *why = why_not_repeatable(change->ops, j);
+            if (why != NULL) {
+                return gs_problem_set(
+                    problem, GS_EVOLATILE, "Idempotency-Key",
+                    "the aggregate is volatile, so a retry is carried out again, and \"%s\"%s (%s/%u) "
+                    "is not idempotent: send the write without a key",
+                    gs_op_name(change->ops[j].kind), why, change->prefix != NULL ? change->prefix : "", (unsigned)j);
+            }
+        }
+    }
+    return 0;
+}
