@@ -2,6 +2,7 @@
 #include "node/cli/command_line.h"
 #include "node/cli/files.h"
 #include "node/cli/options.h"
+#include "node/core/write/dot_names.h"
 #include "node/serve/terminal.h"
 
 #include <sodium.h>
@@ -43,6 +44,9 @@ int gs_cli_keygen(int argc, char **argv) {
     if (!gs_region_name_valid(region, strlen(region))) {
         return gs_cli_usage("keygen", "\"%s\" is not a region name (1..%d of A-Z a-z 0-9 _ . -)", region,
                             GS_REGION_NAME_MAX);
+    }
+    if (gs_is_dot_name(gs_slice_make(region, strlen(region)))) {
+        return gs_cli_usage("keygen", "--region: " GS_DOT_NAME_REASON);
     }
     struct gs_key_pair pair;
     struct gs_problem problem = {0};

@@ -4,7 +4,10 @@
 #include "node/cli/command_line.h"
 #include "node/cli/files.h"
 #include "node/cli/options.h"
+#include "node/core/write/dot_names.h"
 #include "node/serve/terminal.h"
+
+#include <globalstate/text.h>
 
 #include <sodium.h>
 #include <stdio.h>
@@ -39,6 +42,7 @@ static int read_trust(const struct request *request, bool may_lack, struct gs_bu
         if (error != 0) {
             struct gs_problem cause = *problem;
             gs_problem_set(problem, error, request->file, "%s, %s: %s", request->file, cause.field, cause.detail);
+            gs_text_explain(gs_slice_make(ret_text->bytes, ret_text->length), problem);
         }
     }
     return error;
@@ -81,6 +85,9 @@ static int write_checked(const struct request *request, const struct gs_buffer *
 }
 
 static int add(const struct request *request, struct gs_buffer *text, struct gs_problem *problem) {
+    if (gs_is_dot_name(gs_slice_make(request->region, strlen(request->region)))) {
+        return gs_problem_set(problem, GS_EINVAL, "region", "--region: " GS_DOT_NAME_REASON);
+    }
     if (text->length > 0 && text->bytes[text->length - 1] != '\n') {
         gs_buffer_text(text, "\n");
     }

@@ -6,6 +6,7 @@
 #include "node/core/state/cells.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/volatile/volatile.h"
+#include "node/core/write/dot_names.h"
 #include "node/core/write/prepare.h"
 #include "node/core/write/spend.h"
 #include "node/core/write/transfer.h"
@@ -75,6 +76,19 @@ static int check_precondition(const struct gs_write_change *change, const struct
         result->current_version = version;
     }
     return error;
+}
+
+/* A client may not create an aggregate that no URL can name. */
+static int check_new_name(const struct gs_write_change *change, const struct gs_write_target *target,
+                          struct gs_problem *problem) {
+    bool bad_type = gs_is_dot_name(change->aggregate_type);
+    if ((!bad_type && !gs_is_dot_name(change->aggregate_id)) || target->write->internal ||
+        gs_aggregate_exists(target->aggregate)) {
+        return 0;
+    }
+    char field[GS_PROBLEM_FIELD_MAX];
+    name_member(change->prefix, bad_type ? "aggregateType" : "aggregateId", field);
+    return gs_problem_set(problem, GS_EINVAL, field, GS_DOT_NAME_REASON);
 }
 
 /* The ops of a change: as given, the difference to a document, or "unset everything". */
@@ -206,7 +220,8 @@ int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *
     struct gs_arena *arena = violations->arena;
     const struct gs_rules *rules = find_rules(core, target->write, change);
     const struct gs_aggregate *aggregate = target->aggregate;
-    int error = check_precondition(change, target, result);
+    int error = check_new_name(change, target, &result->problem);
+    error = error != 0 ? error : check_precondition(change, target, result);
     error = error != 0 ? error : gs_write_check_base(core, change, target, result);
     const struct gs_op *ops = NULL;
     const uint32_t *numbers = NULL;

@@ -1,5 +1,6 @@
 #include "node/http/server/target.h"
 
+#include "node/core/write/dot_names.h"
 #include "node/http/server/text.h"
 
 static int hex_digit(uint8_t c) {
@@ -59,7 +60,10 @@ static int parse_path(const char *path, struct gs_arena *arena, struct gs_http_t
         if (error != 0) {
             return error;
         }
-        if (gs_slice_is(*segment, ".") || gs_slice_is(*segment, "..")) {
+        /* Token issuers choose subjects, and every subject can be banned and erased: "%2E" names the subject ".". */
+        bool is_encoded_subject =
+            target->segment_count == 2 && gs_slice_is(target->segments[0], "subjects") && length > segment->length;
+        if (gs_is_dot_name(*segment) && !is_encoded_subject) {
             return gs_problem_set(&fault->problem, GS_HTTP_EREQUEST, NULL, "\".\" and \"..\" are not followed");
         }
         if (at[length] == '\0') {

@@ -1,5 +1,6 @@
 Name:
   type: string
+  description: No aggregate can be created with the type or id `.` or `..`.
   pattern: "^[A-Za-z0-9_.:-]{1,128}$"
 Region:
   type: string
