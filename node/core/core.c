@@ -201,6 +201,7 @@ static int go_on(struct gs_core *core, struct gs_command *command, struct gs_upd
 static int step_loaded(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
     int error = gs_cold_loaded(core, event, update);
     error = error != 0 ? error : gs_cold_go_on(core, go_on, update);
+    error = error != 0 ? error : gs_homes_loaded(core, update);
     error = error == 0 && core->stats.held > 0 ? gs_held_retry(core) : error;
     return error == 0 && core->cold.batches_wait ? gs_causal_look_again(core) : error;
 }
@@ -561,9 +562,7 @@ void gs_core_get_stats(const struct gs_core *core, struct gs_core_stats *ret_sta
     gs_members_count(core, ret_stats);
     ret_stats->imported = core->import.done;
     ret_stats->import_refused = core->import.refused;
-    for (uint32_t i = 0; i < core->import.item_count; i++) {
-        ret_stats->import_waiting += core->import.items[i].done ? 0 : 1;
-    }
+    ret_stats->import_waiting = gs_import_waiting(&core->import);
     ret_stats->requests_known = core->idempotency.count;
     ret_stats->conflicts_known = core->ledger.count;
     ret_stats->keep_behind =

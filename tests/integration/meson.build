@@ -67,6 +67,8 @@ process_tests = [
   ['bans', files('test_bans.py'), [], 240],
   ['bases', files('test_bases.py'), [], 180],
   ['linearizable', files('test_linearizable.py'), [], 120],
+  ['requests', files('test_requests.py'), [], 180],
+  ['encodings', files('test_encodings.py'), [], 120],
   ['api_errors', files('test_api_errors.py'), [], 120],
   ['identity', files('test_identity.py'), [], 240],
   ['closing', files('test_closing.py'), [], 240],

@@ -434,6 +434,8 @@ class Levels(unittest.TestCase):
         shown = [node.call("GET", "/state/player/p7").json, *node.call("GET", "/state/player?limit=50").json["items"],
                  node.call("PATCH", "/state/player/p8", {"ops": [{"op": "increment", "path": "/gold", "by": 1}]}).json]
         self.assertEqual([item["home"] for item in shown], [{"region": EU}] * 52)
+        homes = {node.call("GET", f"/state/player/p{i}/home").json["region"] for i in range(0, PLAYERS, 50)}
+        self.assertEqual(homes, {EU})
         wait_for("the loads are counted", lambda: metric(node, "gs_cold_loads_total") > 52)
         self.assertEqual(metric(node, "gs_cold_loads_blocking_total"), 0)
 

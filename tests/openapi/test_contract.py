@@ -179,6 +179,8 @@ class Everything(unittest.TestCase):
             self.assertEqual(self.call("POST", f"/state/fault/{id}/home", {"region": "eu-west"}).status, 503)
         for body in ({}, {"region": ""}, {"region": "no region"}, {"region": "nowhere"}, {"region": 1}):
             self.assertEqual(self.call("POST", "/state/sword/ada/home", body).status, 400)
+        stale = self.call("POST", "/state/sword/ada/home", {"region": "eu-west"}, {"If-Match": '"x"'})
+        self.assertEqual(stale.status, 412)
         self.assertEqual(self.server.call("PUT", "/schema/fault", {"public": {"maxAgeSeconds": 5}}).status, 200)
 
     def test_3_syncs(self):
@@ -261,15 +263,16 @@ class Everything(unittest.TestCase):
     def test_4_volatile(self):
         """State without a log: what needs one is refused."""
         lifetime = {"fields": {}, "lifetime": {"kind": "volatile", "ttlSeconds": 60}}
-        path, change = "/state/spot/s1", {"ops": [{"op": "set", "path": "/x", "value": 1}]}
+        path, change = "/state/spot/s1", {"ops": [{"op": "increment", "path": "/n", "by": 1}]}
         spot, key = {"aggregateType": "spot", "aggregateId": "s1", **change}, {"Idempotency-Key": self.new_id()}
         self.assertEqual(self.call("PUT", "/schema/spot", lifetime).status, 200)
         self.assertEqual(self.call("PUT", path, {"x": 1}).status, 201)
         self.assertEqual(self.call("PATCH", path, change).status, 200)
         self.assertEqual(self.call("GET", "/state/spot").json["items"][0]["version"], 2)
         self.assertEqual(self.call("POST", "/events", {"eventType": "moved", **spot}).status, 201)
+        stored = {"Stored-In": "1"}
         for method, where, body, headers in (
-                ("PUT", path, {"x": 1}, key), ("PATCH", path, change, key), ("DELETE", path, None, key),
+                ("PUT", path, {"x": 1}, stored), ("PATCH", path, change, key), ("DELETE", path, None, stored),
                 ("POST", "/events", {"eventType": "moved", **spot}, key), ("GET", path + "?atVersion=1", None, None),
                 ("GET", "/events/spot/s1", None, None), ("GET", path + "/conflicts", None, None),
                 ("GET", path + "/stability", None, None), ("POST", path + "/rollback", {"toVersion": 1}, None),

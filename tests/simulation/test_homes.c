@@ -3,6 +3,7 @@
 #include "node/core/home/home.h"
 #include "node/core/replica.h"
 #include "node/core/state/expiry.h"
+#include "node/core/waits/waits.h"
 #include "node/core/write/write.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/homes.h"
@@ -12,6 +13,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include <cmocka.h>
 #include <sodium.h>
@@ -401,6 +403,45 @@ static void test_a_dead_home_is_named_within_a_second(void **state) {
     assert_int_equal(finish(world, begin(world, 2, SIM_HOME_READ, 0), SIM_HOME_UNKNOWN), 0);
 }
 
+/* Large batches keep the region that gives the homes busy, and silent, for longer than GS_HOME_SILENCE_MS. */
+static void test_a_large_batch_waits_for_a_busy_region(void **state) {
+    struct sim_world *world = *state;
+    const struct sim_home_call wanted = {
+        .kind = SIM_HOME_SET, .count = 1, .batch_of = {.events = 100, .atomic = true, .apart = true}};
+    finish(world, sim_homes_call(world, &world->nodes[0], &wanted, 0), SIM_HOME_WRITTEN);
+    sim_run(world, 200);
+    world->nodes[0].paused_until_ms = world->now_ms + 1800;
+    finish(world, sim_homes_call(world, &world->nodes[1], &wanted, 0), SIM_HOME_WRITTEN);
+    sim_run(world, 200);
+
+    world->nodes[1].paused_until_ms = world->now_ms + 10000; /* a region that stays silent is still named */
+    sim_run(world, 100);
+    const struct sim_home_call *refused = sim_homes_call(world, &world->nodes[0], &wanted, 0);
+    assert_in_range(finish(world, refused, SIM_HOME_REFUSED), 1, GS_HOME_GONE_MS);
+    assert_false(refused->starved);
+}
+
+static bool is_cold(struct sim_world *world, uint32_t node, const char *id) {
+    return gs_home_record(world->nodes[node].core, thing, gs_slice_make(id, strlen(id)))->aggregate == NULL;
+}
+
+/* Runs until the home record of the first aggregate has left the node's memory. Returns the count of blocking reads. */
+static uint64_t await_eviction(struct sim_world *world, uint32_t node) {
+    for (int i = 0; i < 600 && !is_cold(world, node, "0"); i++) {
+        sim_run(world, 100);
+    }
+    assert_true(is_cold(world, node, "0"));
+    return world->nodes[node].core->stats.cold_fetched;
+}
+
+static void test_a_query_for_the_newest_state_does_not_block_the_home(void **state) {
+    struct sim_world *world = *state;
+    write_at(world, 0);
+    uint64_t fetched = await_eviction(world, 0);
+    assert_in_range(finish(world, begin(world, 1, SIM_HOME_READ, 0), SIM_HOME_SAW), 2 * FAR_MS, GS_WAIT_LOOK_MS - 1);
+    assert_int_equal(world->nodes[0].core->stats.cold_fetched, fetched);
+}
+
 /* Each holds a thread of the server, which names a quarter of its threads. */
 static void test_those_that_wait_leave_threads_to_others(void **state) {
     struct sim_world *world = *state;
@@ -555,6 +596,9 @@ int main(void) {
         SCENE(test_no_home_goes_to_who_is_gone),
         SCENE(test_two_do_not_wait_for_each_other),
         SCENE(test_a_dead_home_is_named_within_a_second),
+        SCENE(test_a_large_batch_waits_for_a_busy_region),
+        cmocka_unit_test_setup_teardown(test_a_query_for_the_newest_state_does_not_block_the_home, open_cold,
+                                        close_world),
         SCENE(test_those_that_wait_leave_threads_to_others),
         SCENE(test_the_newest_from_far_away),
         SCENE(test_the_newest_is_waited_for),

@@ -114,6 +114,7 @@ static void test_writes_to_things_with_homes_are_listed_at_once(void **state) {
     assert_non_null(gs_home_type_add(fixture->core, gs_slice_make("t", 1)));
     run(fixture, 1);
     assert_int_equal(core_stats(fixture).import_refused, BATCHES);
+    assert_int_equal(core_stats(fixture).import_waiting, 0);
 }
 
 int main(void) {

@@ -68,6 +68,8 @@ int gs_cold_read(const struct gs_core *core, const struct gs_cell *cell, struct 
  * `*ret_error`: 0 or GS_ENOMEM. */
 bool gs_cold_holds_write(struct gs_core *core, struct gs_command *command, struct gs_update *update, int *ret_error);
 bool gs_cold_holds_keys(struct gs_core *core, struct gs_command *command, struct gs_update *update, int *ret_error);
+/* The same for the home record that GS_COMMAND_HOME names. */
+bool gs_cold_holds_home(struct gs_core *core, struct gs_command *command, struct gs_update *update, int *ret_error);
 /* … of a page of GS_COMMAND_LIST or GS_COMMAND_CONTRADICTIONS: `limit` aggregates after `after`. */
 bool gs_cold_holds_page(struct gs_core *core, struct gs_command *command, struct gs_slice after, uint32_t limit,
                         struct gs_update *update, int *ret_error);

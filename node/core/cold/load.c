@@ -214,6 +214,12 @@ bool gs_cold_holds_keys(struct gs_core *core, struct gs_command *command, struct
     return hold(core, command, missing, update);
 }
 
+bool gs_cold_holds_home(struct gs_core *core, struct gs_command *command, struct gs_update *update, int *ret_error) {
+    const struct gs_cell *missing = NULL;
+    *ret_error = look(core, home_of(core, command->list_type, command->list_id), &missing);
+    return hold(core, command, missing, update);
+}
+
 bool gs_cold_holds_page(struct gs_core *core, struct gs_command *command, struct gs_slice after, uint32_t limit,
                         struct gs_update *update, int *ret_error) {
     const struct gs_cell *missing = NULL;

@@ -532,6 +532,16 @@ int gs_import_answered(struct gs_core *core, struct gs_update *update) {
     return 0;
 }
 
+uint32_t gs_import_waiting(const struct gs_import *import) {
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < import->item_count; i++) {
+        const struct gs_import_item *item = &import->items[i];
+        bool only_listed = item->error == GS_EHOME || item->error == GS_EUNSUPPORTED;
+        count += item->done || only_listed ? 0 : 1;
+    }
+    return count;
+}
+
 void gs_import_close(struct gs_core *core) {
     struct gs_import *import = &core->import;
     for (uint32_t i = 0; i < import->note_count; i++) {

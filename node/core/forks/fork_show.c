@@ -1,6 +1,7 @@
 /* Forks, for people: where the histories part, which one is here, who waits, what was decided, what is imported. */
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_decision.h"
+#include "node/core/forks/fork_import.h"
 #include "node/core/forks/fork_point.h"
 #include "node/core/forks/forks.h"
 #include "node/core/origins/registry.h"
@@ -171,15 +172,11 @@ static void write_event(struct decoded *decoded, const struct gs_buffer *bytes, 
 
 static void write_imports(const struct gs_core *core, bool with_changes, struct gs_buffer *out) {
     const struct gs_import *import = &core->import;
-    uint32_t waiting = 0;
     uint32_t shown = 0;
     struct decoded decoded = {0};
-    for (uint32_t i = 0; i < import->item_count; i++) {
-        waiting += import->items[i].done ? 0 : 1;
-    }
     gs_json_object(out, "imports");
     gs_json_uint(out, "written", import->done);
-    gs_json_uint(out, "waiting", waiting);
+    gs_json_uint(out, "waiting", gs_import_waiting(import));
     gs_json_array(out, "refused");
     for (uint32_t i = 0; i < import->item_count && shown < GS_IMPORT_REFUSED_MAX; i++) {
         const struct gs_import_item *item = &import->items[i];

@@ -192,12 +192,8 @@ static void look_again(struct gs_homes_asked *asked, struct gs_home_wanted *want
 /* Who holds it, which is us if it was ours to make. 0, GS_EBUSY or GS_EINVAL: later, or a failure of the core. */
 static int find_holder(struct gs_core *core, const struct gs_home_wanted *wanted,
                        const struct gs_origin_state **ret_holder) {
-    struct gs_cell *record = gs_home_record(core, type_of(wanted), id_of(wanted));
-    if (record != NULL && record->aggregate == NULL) {
-        int error = gs_cold_ask(core, record);
-        return error != 0 ? error : GS_EBUSY;
-    }
-    int error = gs_home_holder(core, type_of(wanted), id_of(wanted), ret_holder);
+    int error = gs_home_load(core, type_of(wanted), id_of(wanted));
+    error = error != 0 ? error : gs_home_holder(core, type_of(wanted), id_of(wanted), ret_holder);
     if (error == 0 && *ret_holder == NULL && gs_keeper_is_self(core, type_of(wanted), id_of(wanted))) {
         error = gs_home_begin(core, type_of(wanted), id_of(wanted));
         *ret_holder = core->self;
@@ -291,5 +287,6 @@ void gs_homes_close(struct gs_core *core) {
     free(homes->asked.all);
     free(homes->moves);
     free(homes->ended);
+    free(homes->deferred);
     *homes = (struct gs_homes){0};
 }

@@ -57,10 +57,15 @@ static int end(struct gs_core *core, const struct gs_home_ended *ended) {
     struct gs_slice type = gs_slice_make(ended->names, ended->type_length);
     struct gs_slice id = gs_slice_make(ended->names + ended->type_length, ended->id_length);
     const struct gs_origin_state *holder = NULL;
-    if (exists(gs_cell_find(core, type, id)) || gs_home_holder(core, type, id, &holder) != 0 || holder != core->self) {
+    const struct gs_cell *record = gs_home_record(core, type, id);
+    if (exists(gs_cell_find(core, type, id)) || record == NULL || record->unreadable) {
         return 0;
     }
-    int error = gs_home_end(core, type, id);
+    int error = gs_home_load(core, type, id);
+    if (error != 0 || gs_home_holder(core, type, id, &holder) != 0 || holder != core->self) {
+        return error;
+    }
+    error = gs_home_end(core, type, id);
     return error == GS_EINVAL ? 0 : error;
 }
 

@@ -65,14 +65,22 @@ static void say_silent(const struct gs_core *core, const struct gs_origin_state 
     snprintf(home->why, sizeof home->why, "its home %s has not been heard of since %s", holder->region, since);
 }
 
-/* Whoever is asked has a moment to show that he is there, and again after each word. */
+static bool is_large(const struct gs_command *command) {
+    return command->waiting.need_count > GS_HOME_FEW;
+}
+
+/* Whoever is asked has a moment to show that he is there, and again after each word. Large requests can keep a healthy
+ * region busy for longer than that, so they wait for as long as its link is up and it does not count as gone. */
 static void look_at_region(const struct gathering *gathering, const struct gs_origin_state *holder, struct home *home) {
     const struct gs_core *core = gathering->core;
     const struct gs_peer_state *peer = gs_members_link(core, &holder->key);
-    bool linked = peer != NULL && gs_detector_hears(core, peer) && gs_forms_may_send(core, &holder->key, GS_FORM_HOMES);
+    bool large = is_large(gathering->command);
+    bool linked = peer != NULL && (large ? !gs_home_is_gone(core, holder) : gs_detector_hears(core, peer)) &&
+                  gs_forms_may_send(core, &holder->key, GS_FORM_HOMES);
+    uint64_t silence_ms = large ? GS_HOME_GONE_MS : GS_HOME_SILENCE_MS;
     home->holder = holder;
-    if (linked && peer->heard_mono_ms + GS_HOME_SILENCE_MS > home->patience_mono_ms) {
-        home->patience_mono_ms = peer->heard_mono_ms + GS_HOME_SILENCE_MS;
+    if (linked && peer->heard_mono_ms + silence_ms > home->patience_mono_ms) {
+        home->patience_mono_ms = peer->heard_mono_ms + silence_ms;
     }
     if (!linked || core->mono_ms >= home->patience_mono_ms) {
         say_silent(core, holder, home);
@@ -157,9 +165,12 @@ static bool may_wait(const struct gs_core *core, const struct gs_command *comman
 
 static void refuse(struct gathering *gathering, uint32_t index, const struct home *home) {
     struct gs_write_result *result = &gathering->command->results[index];
-    const char *busy = gs_homes_have_room(gathering->core, gathering->command)
-                           ? "other regions were before this one for too long"
-                           : "no more requests can wait for homes here";
+    const char *busy = "other regions were before this one for too long";
+    if (!gs_homes_have_room(gathering->core, gathering->command)) {
+        busy = "no more requests can wait for homes here";
+    } else if (is_large(gathering->command)) {
+        busy = "the homes of this large request did not all arrive in time; send a longer Wait, or fewer aggregates";
+    }
     gathering->refused = true;
     gathering->failed = index;
     gathering->core->homes.refused++;
@@ -239,7 +250,7 @@ static int ask(const struct gathering *gathering, const struct home *home, struc
     if (need->asked == mark && gs_origin_equal(&need->asked_of, &home->holder->origin)) {
         return 0;
     }
-    if (gathering->command->waiting.need_count > GS_HOME_FEW &&
+    if (is_large(gathering->command) &&
         gs_homes_comes_first(core, name, &core->self->origin, gathering->command->waiting.since_ms)) {
         return 0; /* an older client here asks for it: the questions of many batches would fill the links */
     }
@@ -309,7 +320,7 @@ static int ask_for_all(struct gathering *gathering, uint32_t first, uint32_t end
 bool gs_homes_are_as_before(const struct gs_core *core, const struct gs_wait *wait) {
     const struct gs_command *command = wait->command;
     struct home home;
-    return command->waiting.need_count > GS_HOME_FEW && core->mono_ms < wait->look_mono_ms && may_wait(core, command) &&
+    return is_large(command) && core->mono_ms < wait->look_mono_ms && may_wait(core, command) &&
            is_concerned(core, &command->writes[wait->watched.write], wait->watched.change, &home) &&
            mark_of(core, &home) == wait->watched.mark;
 }

@@ -22,6 +22,7 @@
 
 struct gs_cell;
 struct gs_core;
+struct gs_home_deferred;
 struct gs_home_wanted;
 struct gs_origin_state;
 struct gs_peer_state;
@@ -44,8 +45,9 @@ enum {
     GS_HOME_WAITS_OWN = 64,  /* … and so many commands of the node's own, which name no such number */
     GS_HOME_BACK_MS = 1500,  /* a home that comes back within that was taken from another one who uses it, too */
     GS_HOME_FEW = 32, /* a command of more aggregates asks again for a home that has moved on only now and then */
-    GS_HOME_WANTED_MAX = 65536, /* homes that others have asked for */
-    GS_HOME_TOLD_MAX = 4096,    /* types that are taken on a peer's word */
+    GS_HOME_WANTED_MAX = 65536,  /* homes that others have asked for */
+    GS_HOME_DEFERRED_MAX = 1024, /* queries of peers that wait for a home record to load */
+    GS_HOME_TOLD_MAX = 4096,     /* types that are taken on a peer's word */
     GS_HOME_MOVES_KEPT = 4096,
     GS_HOME_ENDED_MAX = 4096,
     GS_HOME_END_MS = 1000 /* after it was deleted: it may be made anew at once */
@@ -114,6 +116,8 @@ struct gs_homes {
     struct gs_home_moves *moves; /* owned; GS_HOME_MOVES_KEPT, or NULL */
     struct gs_home_ended *ended; /* owned; a ring of GS_HOME_ENDED_MAX, or NULL: what does not fit keeps its home */
     uint32_t ended_head, ended_count;
+    struct gs_home_deferred *deferred; /* owned; newest.c */
+    uint32_t deferred_count, deferred_capacity;
     uint64_t gift_group; /* the last commit that gives a home away: who wants it back asks again once that is stored */
     uint64_t questions;  /* of the newest state, ever */
     uint64_t latest_since_ms; /* of all who have asked: clients that come here now stand behind them */
@@ -151,6 +155,9 @@ bool gs_home_is_only_told(const struct gs_home_type *home);
 bool gs_home_names(struct gs_slice record_type, struct gs_slice *ret_type);
 /* The aggregate that says who holds the home; NULL: nobody ever did. */
 struct gs_cell *gs_home_record(const struct gs_core *core, struct gs_slice type, struct gs_slice id);
+/* 0 if the functions below can read the home record without blocking on the store. GS_EBUSY: the record is not in
+ * memory, and an asynchronous load was requested. GS_ENOMEM. */
+int gs_home_load(struct gs_core *core, struct gs_slice type, struct gs_slice id);
 /* Who holds it; NULL: nobody. 0; GS_EBUSY: an origin does whose log has not begun here yet, as after a crash of this
  * node; or why a record that is not in memory could not be read. */
 int gs_home_holder(struct gs_core *core, struct gs_slice type, struct gs_slice id,
@@ -211,6 +218,8 @@ uint32_t gs_homes_waiting(const struct gs_core *core);
 bool gs_home_holds_read(struct gs_core *core, struct gs_command *command, struct gs_update *update, int *ret_error);
 int gs_home_head_word(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_head_word *word,
                       struct gs_update *update);
+/* Loads have finished: answers the queries of peers that waited for home records. 0 or GS_ENOMEM. */
+int gs_homes_loaded(struct gs_core *core, struct gs_update *update);
 
 /* show.c */
 /* A write is answered again, which `by` has carried out: its result says so if it needed homes. */

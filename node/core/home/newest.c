@@ -7,10 +7,19 @@
 #include "node/core/peers/members.h"
 #include "node/core/peers/peer.h"
 #include "node/core/replica.h"
+#include "node/core/state/cells.h"
 #include "node/core/waits/waits.h"
 
 #include <stdio.h>
 #include <string.h>
+
+/* A peer's query that is answered when the home record has been loaded. */
+struct gs_home_deferred {
+    gs_peer peer;
+    uint64_t number;
+    uint8_t type_length, id_length;
+    uint8_t names[2 * GS_ID_BYTES_MAX];
+};
 
 /* The home said so much: is it here? */
 static bool has_arrived(const struct gs_core *core, const struct gs_command *command) {
@@ -118,9 +127,32 @@ static uint64_t last_written(const struct gs_core *core) {
     return core->writer.first_seq + core->writer.count - 1;
 }
 
+/* A query that finds no room is dropped: the peer repeats it. */
+static void defer(struct gs_homes *homes, const struct gs_peer_state *peer, const struct gs_head_word *question) {
+    if (homes->deferred_count == GS_HOME_DEFERRED_MAX ||
+        gs_array_reserve((void **)&homes->deferred, &homes->deferred_capacity, homes->deferred_count,
+                         sizeof *homes->deferred) != 0) {
+        return;
+    }
+    struct gs_home_deferred *deferred = &homes->deferred[homes->deferred_count++];
+    *deferred = (struct gs_home_deferred){.peer = peer->id,
+                                          .number = question->number,
+                                          .type_length = (uint8_t)question->type.length,
+                                          .id_length = (uint8_t)question->id.length};
+    memcpy(deferred->names, question->type.bytes, question->type.length);
+    memcpy(deferred->names + question->type.length, question->id.bytes, question->id.length);
+}
+
 static int answer(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_head_word *question,
                   struct gs_update *update) {
     struct gs_buffer message = {0};
+    int error = gs_home_load(core, question->type, question->id);
+    if (error == GS_EBUSY) {
+        defer(&core->homes, peer, question);
+    }
+    if (error != 0) {
+        return error == GS_EBUSY ? 0 : error;
+    }
     const struct gs_head_word word = {.number = question->number,
                                       .is_home = gs_home_step_of(core, question->type) == GS_HOME_OWNED &&
                                                  gs_home_is_here(core, question->type, question->id),
@@ -145,4 +177,25 @@ int gs_home_head_word(struct gs_core *core, const struct gs_peer_state *peer, co
         }
     }
     return 0;
+}
+
+int gs_homes_loaded(struct gs_core *core, struct gs_update *update) {
+    struct gs_homes *homes = &core->homes;
+    uint32_t count = homes->deferred_count;
+    int error = 0;
+    homes->look = homes->look || homes->ended_count > 0; /* ended.c may wait for a record, too */
+    homes->deferred_count = 0; /* queries that still wait are added again, at or before their old position */
+    for (uint32_t i = 0; i < count && error == 0; i++) {
+        const struct gs_home_deferred deferred = homes->deferred[i];
+        const struct gs_head_word word = {.asks = true,
+                                          .number = deferred.number,
+                                          .type = gs_slice_make(deferred.names, deferred.type_length),
+                                          .id =
+                                              gs_slice_make(deferred.names + deferred.type_length, deferred.id_length)};
+        const struct gs_cell *record = gs_home_record(core, word.type, word.id);
+        const struct gs_peer_state *peer = gs_peer_find(core, deferred.peer);
+        bool load_failed = record != NULL && record->aggregate == NULL && !record->asked;
+        error = peer != NULL && !load_failed ? gs_home_head_word(core, peer, &word, update) : 0;
+    }
+    return error;
 }

@@ -37,6 +37,15 @@ struct gs_cell *gs_home_record(const struct gs_core *core, struct gs_slice type,
     return gs_cell_find(core, name_record(type, record), id);
 }
 
+int gs_home_load(struct gs_core *core, struct gs_slice type, struct gs_slice id) {
+    struct gs_cell *record = core->homes.types.count > 0 ? gs_home_record(core, type, id) : NULL;
+    if (record == NULL || record->aggregate != NULL) {
+        return 0;
+    }
+    int error = gs_cold_ask(core, record);
+    return error != 0 ? error : GS_EBUSY;
+}
+
 uint64_t gs_home_name(struct gs_slice type, struct gs_slice id) {
     uint8_t hash[16];
     uint64_t name = 0;

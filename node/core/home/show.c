@@ -72,7 +72,6 @@ void gs_home_show_replayed(const struct gs_core *core, const struct gs_write *wr
 int gs_home_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     const struct gs_home_type *home = gs_home_type_find(core, command->list_type);
     const char *missing[MISSING_SHOWN];
-    struct gs_cell *record = gs_home_record(core, command->list_type, command->list_id);
     if (home == NULL || !home->wanted) {
         command->error = GS_ENOTFOUND;
         gs_problem_set(&command->problem, GS_ENOTFOUND, "aggregateType",
@@ -83,7 +82,10 @@ int gs_home_command(struct gs_core *core, struct gs_command *command, struct gs_
     if (command->error != 0) {
         return gs_update_answer(update, command);
     }
-    int error = record != NULL ? gs_cold_fetch(core, record) : 0;
+    int error = 0;
+    if (gs_cold_holds_home(core, command, update, &error) || error != 0) {
+        return error;
+    }
     uint32_t count = gs_homes_missing(core, command->list_type, MISSING_SHOWN, missing);
     gs_json_object(&command->json, NULL);
     if (command->list_id.length > 0) {
@@ -96,6 +98,6 @@ int gs_home_command(struct gs_core *core, struct gs_command *command, struct gs_
     }
     gs_json_end_array(&command->json);
     gs_json_end_object(&command->json);
-    command->error = error != 0 ? error : command->json.failed;
+    command->error = command->json.failed;
     return gs_update_answer(update, command);
 }

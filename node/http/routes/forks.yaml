@@ -75,7 +75,7 @@ Forks:
       required: [written, waiting, refused]
       properties:
         written: {allOf: [{$ref: "#/components/schemas/Count"}], description: Since the node started.}
-        waiting: {allOf: [{$ref: "#/components/schemas/Count"}], description: "Those that are refused for now included."}
+        waiting: {allOf: [{$ref: "#/components/schemas/Count"}], description: "Includes refused events that are tried again, but not those that only an operator can repeat."}
         refused:
           type: array
           maxItems: 1000

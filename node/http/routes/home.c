@@ -111,6 +111,33 @@ static int admit_move(struct gs_http_request *request, struct gs_slice type, str
     return error;
 }
 
+/* Conditions refer to the aggregate, whose ETag a move does not change. They are evaluated before the home is fetched,
+ * so that a refusal moves nothing. */
+static int check_conditions(struct gs_http_request *request, struct gs_slice type, struct gs_slice id,
+                            struct gs_http_fault *fault) {
+    struct gs_precondition wanted = {0};
+    int error = gs_http_precondition(request, &wanted, fault);
+    if (error != 0 || !(wanted.has_etag || wanted.must_exist || wanted.must_not_exist)) {
+        return error;
+    }
+    struct gs_view *view = gs_http_newest_view(request, type, id, fault);
+    if (view == NULL) {
+        return fault->problem.code;
+    }
+    if (wanted.must_not_exist && view->exists) {
+        error = gs_problem_set(&fault->problem, GS_EPRECONDITION, "If-None-Match", "the aggregate exists");
+    } else if ((wanted.must_exist || wanted.has_etag) && !view->exists) {
+        error = gs_problem_set(&fault->problem, GS_EPRECONDITION, "If-Match", "the aggregate does not exist");
+    } else if (wanted.has_etag && strcmp(wanted.etag, view->etag) != 0) {
+        error = gs_problem_set(&fault->problem, GS_EPRECONDITION, "If-Match",
+                               "the aggregate has changed: its ETag is %s", view->etag);
+    }
+    fault->has_current_version = error != 0;
+    fault->current_version = view->version;
+    gs_view_release(view);
+    return error;
+}
+
 /* The one right that there is goes to the region; to ours it has come by then. */
 static void fill_move(struct gs_http_request *request, struct gs_slice region, struct gs_op *op,
                       struct gs_write_change *change) {
@@ -148,6 +175,7 @@ static int move(struct gs_http_request *request, struct gs_slice type, struct gs
         gs_http_audit_remark(request, region);
         error = admit_move(request, type, region, fault);
     }
+    error = error != 0 ? error : check_conditions(request, type, id, fault);
     if (error == 0) {
         fill_move(request, region, &op, &change);
         error = gs_http_write(request, command, fault);

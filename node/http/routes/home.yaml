@@ -18,8 +18,9 @@
     summary: Make another region the home of an aggregate
     description: |
       The region that is asked takes the home over, and gives it to the other one. Homes follow their use by themselves:
-      the next write in a third region brings it there.
-    parameters: [{$ref: "#/components/parameters/Wait"}]
+      the next write in a third region brings it there. `If-Match` and `If-None-Match` are compared with the aggregate's
+      newest state just before the move.
+    parameters: [{$ref: "#/components/parameters/IfMatch"}, {$ref: "#/components/parameters/IfNoneMatch"}, {$ref: "#/components/parameters/Wait"}]
     requestBody:
       required: true
       content:
@@ -34,7 +35,7 @@
       "200":
         description: It is decided.
         content: {application/json: {schema: {$ref: "#/components/schemas/Home"}}}
-    x-problems: [not_found, home_unreachable, region_retired, starting, store_outcome_unknown]
+    x-problems: [not_found, precondition_failed, home_unreachable, region_retired, starting, store_outcome_unknown]
 
 Home:
   type: object

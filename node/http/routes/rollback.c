@@ -281,6 +281,7 @@ static int recognise(struct rollback *rollback, int refusal, struct gs_http_resp
         gs_gateway_call(rollback->request->context->gateway, rollback->command);
         if (rollback->command->error == 0 && rollback->command->results[0].replayed) {
             *fault = ignored;
+            gs_http_name_homes(rollback->request, rollback->command);
             return answer_event(rollback, response, fault);
         }
     }
