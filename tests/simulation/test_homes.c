@@ -506,10 +506,9 @@ static void test_an_empty_disk_is_told(void **state) {
     finish(world, begin(world, 2, SIM_HOME_SWAP, 0), SIM_HOME_SAW);
 }
 
-/* The region that has set the moment is not its home any more, and is not waited for. */
-static void test_a_thing_ends_in_time_wherever_it_is(void **state) {
+/* Node 0 creates the first aggregate, and lets it expire in 20 seconds. */
+static void create_expiring(struct sim_world *world) {
     static const char text[] = "[{\"op\":\"expire\",\"inSeconds\":20}]";
-    struct sim_world *world = *state;
     struct gs_write_change change = {.aggregate_type = thing, .aggregate_id = gs_slice_make("0", 1)};
     struct gs_buffer value = {0};
     struct gs_arena arena = {0};
@@ -522,14 +521,33 @@ static void test_a_thing_ends_in_time_wherever_it_is(void **state) {
     write_at(world, 0);
     sim_node_step(world, &world->nodes[0], &(struct gs_core_event){.type = GS_CORE_TICK});
     assert_int_equal(gs_write_own(world->nodes[0].core, &write), 0);
+    gs_arena_close(&arena);
+    gs_buffer_close(&value);
+}
+
+/* The region that has set the moment is not its home any more, and is not waited for. */
+static void test_a_thing_ends_in_time_wherever_it_is(void **state) {
+    struct sim_world *world = *state;
+    create_expiring(world);
     write_at(world, 1);
-    const struct gs_cell *cell = gs_cell_find(world->nodes[1].core, thing, change.aggregate_id);
+    const struct gs_cell *cell = gs_cell_find(world->nodes[1].core, thing, gs_slice_make("0", 1));
     sim_run(world, gs_expiry_at(cell) - 10 - sim_node_wall_ms(world, &world->nodes[1]));
     assert_true(gs_aggregate_exists(cell->aggregate));
     sim_run(world, 20);
     assert_false(gs_aggregate_exists(cell->aggregate));
-    gs_arena_close(&arena);
-    gs_buffer_close(&value);
+}
+
+/* Neither the deletion nor the end of the home reads an evicted record on the event loop. */
+static void test_expiry_does_not_block_on_the_home(void **state) {
+    struct sim_world *world = *state;
+    struct gs_core *core = world->nodes[0].core;
+    const struct gs_origin_state *holder = NULL;
+    create_expiring(world);
+    uint64_t fetched = await_eviction(world, 0);
+    sim_run(world, 35000); /* the clocks of the nodes differ by seconds */
+    assert_int_equal(core->stats.cold_fetched, fetched);
+    assert_int_equal(gs_home_holder(core, thing, gs_slice_make("0", 1), &holder), 0);
+    assert_null(holder);
 }
 
 static void declare_step(struct gs_core *core, enum gs_home_step step) {
@@ -605,6 +623,7 @@ int main(void) {
         SCENE(test_the_newest_after_a_way_round),
         SCENE(test_an_empty_disk_is_told),
         SCENE(test_a_thing_ends_in_time_wherever_it_is),
+        cmocka_unit_test_setup_teardown(test_expiry_does_not_block_on_the_home, open_cold, close_world),
         SCENE(test_a_retired_region_rests),
         SCENE(test_a_retired_region_still_knows_what_is_overruled),
         cmocka_unit_test_setup_teardown(test_who_has_stopped_stays_so, open_plain, close_world),

@@ -142,8 +142,14 @@ static int ask_for_due(struct gs_core *core) {
  */
 static int take_turn(struct gs_core *core, struct gs_cell *cell) {
     struct gs_expiry expiry;
-    if (cell->aggregate == NULL) { /* it is on its way; one that cannot be read holds nobody up */
-        return gs_expiry_put(core, cell, core->now_ms + (cell->unreadable ? REFUSED_MS : LOADING_MS));
+    int home = gs_home_load(core, gs_cell_type(cell), gs_cell_id(cell));
+    if (home == GS_ENOMEM) {
+        return home;
+    }
+    if (cell->aggregate == NULL || home != 0) { /* it is on its way; one that cannot be read holds nobody up */
+        bool unreadable =
+            cell->unreadable || (home != 0 && gs_home_record(core, gs_cell_type(cell), gs_cell_id(cell))->unreadable);
+        return gs_expiry_put(core, cell, core->now_ms + (unreadable ? REFUSED_MS : LOADING_MS));
     }
     if (!gs_expiry_find(cell, &expiry) || !gs_expiry_has_passed(core, expiry.at_ms)) {
         return gs_expiry_review(core, cell);
