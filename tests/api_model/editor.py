@@ -1,0 +1,246 @@
+"""Turns the operations of one event on one aggregate into records: the Writer of tests/model/model.py, with schemas,
+documents, `once` names, seasons, guards and expiry added (crdt/SEMANTICS.md, docs/api.md, docs/rules.md)."""
+import collections
+from typing import Any, Iterable, Optional
+
+import guards
+from outcomes import Skip, text
+from schemas import Schema
+from state import EXPIRY, GRANT, SEASON, Entry, Interval, Path, State
+from model import (BOUNDED, COUNTER, EMPTY, FLAG_DW, FLAG_EW, HYPERLOGLOG, LEADERBOARD, LIST, MAP, MAX, MIN, MVREGISTER,
+                   REGISTER, SET, SET_RW, TYPES, UNSET, Refused, Writer)
+from values import is_int, pointer, to_pointer
+
+
+class Editor(Writer):
+    def __init__(self, before: State, schema: Schema, origin: bytes, clock: int) -> None:
+        super().__init__([], origin, clock, clock)
+        self.start = self.view = before
+        self.schema = schema
+        self.refusals: set[str] = set()  # the codes of all operations that fail; a node reports one of them
+        self.spent: collections.Counter[Path] = collections.Counter()  # from bounded counters
+        self.drops_rights = False
+        self.granted: set[Path] = set()
+        self.counted_names: list[str] = []  # of the `once` increments that count
+        self.features: set[str] = set()  # that took effect
+
+    def record(self, kind: int, path: Path, value: Any = None, takes: Iterable[Any] = ()) -> Entry:
+        entry = Entry(kind, (self.origin, self.seq, len(self.made)), path, value, takes, self.clock)
+        entry.season = self.view.seasons.get(path, 0)
+        self.made.append(entry)
+        return entry
+
+    def commit(self) -> None:
+        self.view = State(self.start.records + self.made)
+
+    def run(self, ops: list[dict[str, Any]]) -> None:
+        for op in ops:
+            try:
+                self.run_one(op)
+            except Refused as refusal:
+                self.refusals.add(refusal.code)
+        if not self.start.exists and self.schema.initial_paths():
+            if not self.view.exists and not self.refusals:
+                raise Skip("a write that creates only the initial fields")
+            for path in self.schema.initial_paths():
+                if not self.view.types(path):
+                    self.create_declared_bounded(path)
+
+    def run_one(self, op: dict[str, Any]) -> None:
+        if op["op"] == "expire":
+            if not self.view.exists:
+                raise Refused("guard_failed")
+            self.expire(op["when"])
+            return
+        path = self.schema.stored(pointer(op["path"]))
+        if op["op"] == "require":
+            self.require(path, op)
+        elif op["op"] == "reset":
+            self.reset(path, op["season"])
+        elif op.get("force"):
+            self.walk(path)
+            self.remove_all(path)
+        elif op["op"] == "set" and not path:
+            self.put(op["value"])
+        else:
+            if op["op"] in ("remove", "delete") and self.declared(path) not in (None, SET, LEADERBOARD):
+                raise Skip("a removal from an absent field of a declared type")
+            self.apply({"bound": 0, **op, "path": to_pointer(path)})
+        if path != pointer(op["path"]):
+            self.features.add("rename")
+
+    # What a schema creates
+
+    def declared(self, path: Path) -> Optional[int]:
+        """The type that the schema gives to a field that is not there yet."""
+        field = self.schema.field(path)
+        return TYPES[field["type"]] if field and not self.view.types(path) else None
+
+    def walk(self, path: Path) -> None:
+        super().walk(path)
+        if any(self.declared(path[:depth]) not in (None, MAP) for depth in range(1, len(path))):
+            raise Skip("a path through an absent field of a declared type")
+
+    def typed(self, path: Path, *kinds: int) -> int:
+        kind, declared = super().typed(path, *kinds), self.declared(path)
+        if declared is None:
+            return kind
+        if declared not in kinds:
+            raise Refused("type_mismatch", path)
+        if declared == BOUNDED:
+            self.create_declared_bounded(path)
+        return declared
+
+    def create_declared_bounded(self, path: Path, value: Optional[int] = None) -> None:
+        field = self.schema.field(path)
+        bound = field.get("min", 0)
+        amount = (field.get("initial", bound) if value is None else value) - bound
+        if amount < 0:
+            raise Skip("a first value below the bound")
+        self.change_cell(BOUNDED, path, 0 if "initial" in field else amount, bound)
+        if "initial" in field and amount > 0:
+            earlier = {name for at, name in self.view.used_names(GRANT) if at == path and name.startswith("initial")}
+            self.add_named(GRANT, path, amount, f"initial/{len(earlier) + 1}")
+            self.features.add("initial")
+
+    def create(self, path: Path, name: str, bound: int = 0, initial: Optional[int] = None) -> None:
+        if self.declared(path) == BOUNDED == TYPES[name]:
+            raise Skip("`create` of a bounded counter that the schema declares")
+        if self.declared(path) not in (None, TYPES[name]):
+            raise Refused("type_mismatch", path)
+        super().create(path, name, bound, initial)
+
+    def set(self, path: Path, value: Any, in_document: bool = False) -> None:
+        self.walk(path)
+        declared = self.declared(path)
+        if declared in (None, REGISTER) or declared == MAP and isinstance(value, dict):
+            if isinstance(value, dict) and (self.schema.field(path) or {}).get("type", "map") != "map":
+                raise Skip("an object for a field of another declared type")
+            super().set(path, value, in_document)
+        elif declared == BOUNDED and is_int(value):
+            self.create_declared_bounded(path, value)
+        elif declared == COUNTER and is_int(value):
+            self.increment(path, value)
+        elif declared in (MAX, MIN) and value is not None:
+            self.set_extremum(path, value, declared)
+        elif declared in (FLAG_EW, FLAG_DW) and isinstance(value, bool):
+            self.switch(path, value)
+        elif declared in (SET, SET_RW):
+            self.set_set(path, value, declared)
+        elif declared == LIST:
+            self.set_list(path, value)
+        elif declared == LEADERBOARD:
+            self.set_board(path, value)
+        elif declared in (MVREGISTER, HYPERLOGLOG, MAX, MIN):
+            raise Skip("`set` of an absent field whose declared type shows a derived value")
+        else:
+            raise Refused("type_mismatch", path)
+
+    def set_extremum(self, path: Path, value: Any, kind: int) -> None:
+        if (self.schema.field(path) or {}).get("type") not in (None, "max" if kind == MAX else "min"):
+            raise Skip("`set` of an extremum whose declared type is another")
+        super().set_extremum(path, value, kind)
+
+    # Documents
+
+    def put(self, document: dict[str, Any]) -> None:
+        """Writes only what differs. A field with an `initial` value stays when the document leaves it out."""
+        if document.keys() & self.schema.aliases.keys():
+            self.features.add("rename")
+        if not self.view.exists:
+            self.make_map(())
+        self.put_members((), self.schema.stored_document(document))
+
+    def put_members(self, path: Path, members: dict[str, Any]) -> None:
+        lacking = [name for name in self.view.names(path) if name not in members]
+        for name, value in sorted(members.items()):
+            child = (*path, name)
+            try:
+                if self.view.is_map(child) and isinstance(value, dict) and value:
+                    self.put_members(child, value)
+                elif not self.view.types(child) or text(self.view.value(child)) != text(value):
+                    self.set(child, value, in_document=True)
+            except Refused as refusal:
+                self.refusals.add(refusal.code)
+        for name in lacking:
+            if (*path, name) not in self.schema.initial_paths():
+                self.unset((*path, name))
+
+    def remove_all(self, path: Path = ()) -> None:
+        """Gives up the rights of the bounded counters at or below `path`, and unsets it. The empty path is DELETE."""
+        for bounded in self.view.bounded_paths():
+            if bounded[:len(path)] == path and self.view.rights(bounded) > 0:
+                self.change_cell(BOUNDED, bounded, 0, self.view.bound(bounded))
+                self.made[-1].voids = frozenset(entry.dot for entry in self.view.records if entry.path == bounded)
+                self.commit()
+                self.drops_rights = True
+        self.unset(path)
+        if not path:
+            self.expire(None)
+
+    # Counters
+
+    def count(self, kind: int, path: Path, member: Optional[str], by: int, *_: Any) -> None:
+        """Regions apply events in causal order and amounts are small, so frames and overflow need no model."""
+        self.record(kind, path, by).member = member
+        self.commit()
+
+    def need(self, path: Path, by: int) -> None:
+        if self.view.rights(path) < by:
+            self.refusals.add("insufficient_rights")
+        self.spent[path] += by
+
+    def change_cell(self, kind: int, path: Path, by: int, bound: int, **_: Any) -> None:
+        entry = self.record(kind, path, by, [seen.dot for seen in self.view.presence(path, BOUNDED)])
+        entry.presence, entry.bound, entry.cell = True, bound, (entry,)
+        self.commit()
+
+    def add_named(self, kind: int, path: Path, by: int, name: str) -> None:
+        self.record(kind, path, by).name = self.view.current_name(path, name)
+        if kind == GRANT:
+            self.granted.add(path)
+        self.commit()
+
+    def increment_once(self, path: Path, by: int, name: str) -> None:
+        kind = GRANT if self.typed(path, COUNTER, BOUNDED) == BOUNDED else COUNTER
+        if (path, name) in self.view.used_names(kind):
+            return
+        if (path, name) in self.view.used_names(GRANT) and not self.view.types(path):
+            return
+        if kind == GRANT:
+            self.change_cell(BOUNDED, path, 0, self.view.bound(path))
+        self.add_named(kind, path, by, name)
+        self.counted_names.append(name)
+        self.features.add("grant")
+
+    # Seasons, guards and expiry
+
+    def reset(self, path: Path, season: int) -> None:
+        self.typed(path, LEADERBOARD)
+        current = self.view.seasons.get(path, 0)
+        if season < current:
+            raise Refused("invalid_argument", path)
+        if season > current:
+            self.record(SEASON, path, season)
+            self.record(LEADERBOARD, path, None, [seen.dot for seen in self.view.presence(path, LEADERBOARD)])
+            self.made[-1].presence = True
+            self.commit()
+            self.features.add("season")
+
+    def keep(self, path: Path, kind: int) -> None:
+        if kind in EMPTY and all(entry.unspecified for entry in self.view.presence(path, kind)):
+            self.record(kind, path).presence = True
+            self.commit()
+
+    def require(self, path: Path, op: dict[str, Any]) -> None:
+        if path[:1] in self.schema.initial_paths() and not self.view.types(path[:1]):
+            raise Skip("a guard on an initial field that is not there yet")
+        if not guards.holds(self.view, path, op):
+            raise Refused("guard_failed", path)
+        self.features.add("guard")
+
+    def expire(self, when: Optional[Interval]) -> None:
+        seen = [entry.dot for entry in self.view.expiry_records]
+        if when is not None or seen:
+            self.record(UNSET if when is None else EXPIRY, ("gs.expiresAt",), when, seen)
+            self.commit()

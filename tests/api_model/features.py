@@ -1,0 +1,79 @@
+"""Which pairs of features have met: both took effect on one aggregate of a scenario that the model judged."""
+import collections
+import itertools
+import random
+from typing import Iterable
+
+FEATURES = {  # and what counts as taking effect
+    "initial": "a schema's initial value was granted",
+    "rename": "a field was changed under its new name",
+    "index": "an index query found the aggregate",
+    "home": "a write moved the home to another region",
+    "rule": "a rule refused a write",
+    "flag": "a breach between regions was flagged",
+    "compensation": "a breach between regions was compensated",
+    "volatile": "a volatile aggregate was changed",
+    "grant": "a `once` increment counted",
+    "guard": "a `require` held in an accepted write",
+    "expiry": "the aggregate expired",
+    "season": "a new season began",
+    "re-creation": "a deleted aggregate was created again",
+    "rollback": "a rollback changed the state",
+    "retry": "a write was repeated with its key",
+    "listener": "a listener resumed and received a change that it had missed",
+    "worker": "an event of a dead worker came again",
+    "eviction": "a request made a region load the aggregate from its store",
+    "restart": "a region used an aggregate that it had before its restart",
+    "concurrent writes": "separated regions both changed the aggregate",
+    "base version": "a write with an outdated Base-Version changed the state",
+    "several aggregates": "one event changed this and another aggregate",
+    "batch": "an event of a batch changed the aggregate",
+    "past": "an earlier, different state was read",
+}
+Pair = frozenset[str]
+EXCLUDED = {  # pairs that the docs rule out
+    # A volatile aggregate is only in memory and has no history. Its `initial` values would be rights without a log.
+    *(frozenset(("volatile", other)) for other in (
+        "initial", "home", "flag", "compensation", "rollback", "worker", "eviction", "base version", "past")),
+    # Only one region at a time writes to an aggregate with a home.
+    *(frozenset(("home", other)) for other in ("flag", "compensation", "concurrent writes")),
+}
+FOCUS_SIZE = 11
+
+
+def pairs_of(features: Iterable[str]) -> set[Pair]:
+    return {frozenset(pair) for pair in itertools.combinations(features, 2)}
+
+
+class Coverage:
+    def __init__(self) -> None:
+        self.met: collections.Counter[Pair] = collections.Counter()
+
+    def add(self, features: Iterable[str]) -> None:
+        self.met.update(pairs_of(features))
+
+    def unmet(self) -> set[Pair]:
+        return pairs_of(FEATURES) - EXCLUDED - self.met.keys()
+
+    def choose(self, rng: random.Random, count: int) -> list[list[str]]:
+        """The features on which each of `count` scenarios concentrates, chosen greedily to cover the unmet pairs."""
+        chosen, wanted = [], set()
+        for _ in range(count):
+            wanted = wanted or self.unmet() or pairs_of(FEATURES) - EXCLUDED
+            focus = list(rng.choice(sorted(map(sorted, wanted))))
+            while len(focus) < FOCUS_SIZE:
+                fitting = [name for name in FEATURES if name not in focus and not pairs_of([*focus, name]) & EXCLUDED]
+                focus.append(max(fitting, key=lambda name: len(pairs_of([*focus, name]) & wanted) + 2 * rng.random()))
+            wanted -= pairs_of(focus)
+            chosen.append(focus)
+        return chosen
+
+    def table(self) -> str:
+        """How often each pair met: `-` marks an excluded pair, and `!` one that never met."""
+        def cell(pair: Pair) -> str:
+            return "-" if pair in EXCLUDED else str(min(self.met[pair], 999) or "!")
+
+        names = list(FEATURES)
+        lines = [f"{row + 1:2} {name:18}" + "".join(f"{cell(frozenset((name, other))):>4}" for other in names[:row])
+                 for row, name in enumerate(names)]
+        return "\n".join([*lines, " " * 21 + "".join(f"{column:4}" for column in range(1, len(names)))])

@@ -1,0 +1,31 @@
+"""Differences from the docs that are known and not fixed yet. The change that fixes one removes its entry.
+
+Each entry is matched at one place, by the narrow condition that it describes. Without its entry, a match is a failure.
+"""
+import collections
+
+from outcomes import Difference
+
+KNOWN = {
+    "spending a grant that the same request makes":
+        "A request that spends from a bounded counter which it also creates with `initial`, or grants to with `once`, "
+        "is refused with insufficient_rights.",
+    "lease to a worker that has disconnected":
+        "A waiting `take` whose connection has closed still leases the next event.",
+    "field filter with a new name":
+        "A listener whose `fields` has the new name of a renamed field misses its changes.",
+    "past state without the new name":
+        "A state of the past, or of a rollback's dry run, shows a renamed field under its stored name only.",
+    "ETag unchanged by a rename":
+        "If-None-Match is answered 304 although a rename has changed the names in the document.",
+    "simultaneous rollbacks both count":
+        "Two linked regions that cancel one event at the same time both change its bounded counter or list.",
+}
+
+occurred: collections.Counter[str] = collections.Counter()
+
+
+def tolerate(name: str, detail: str) -> None:
+    if name not in KNOWN:
+        raise Difference(name, detail)
+    occurred[name] += 1

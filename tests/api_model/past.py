@@ -1,0 +1,162 @@
+"""The steps about an aggregate's past: `history`, `past`, `rollback` and `rollback_twice`."""
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any, Optional
+
+import known
+import undo
+from editor import Editor
+from outcomes import Difference, Skip, Undetermined, expect, text
+from regions import TRANSIENT, code_of
+from schemas import Schema
+from session import Sent, Session, Step, actor_of, expect_refusal, expect_status
+from state import RELEASE, State
+from world import REGIONS, Event
+from model import BOUNDED, COUNTER, LIST, SET
+
+History = list[tuple[dict[str, Any], Optional[Event]]]
+
+
+def history(session: Session, step: Step) -> History:
+    """Checks that the region lists each client event once, after all that its writer had seen."""
+    key, region, world = step["on"], step["in"], session.world
+    if world.schema(key).ttl:
+        raise Skip("a volatile aggregate has no history")
+    answer = session.get(region, f"/events/{session.name(key)}?limit=1000")
+    expect_status("history", answer, 200, 404)
+    items = answer.json["events"] if answer.status == 200 else []
+    expect("history: versions", [item["version"] for item in items], list(range(1, len(items) + 1)))
+    found = [(item, session.identify(item, region, "history")) for item in items]
+    listed = [event for _, event in found if event]
+    required = [event for event in world.history(key, world.known[region]) if event.identity[0] and not event.optional]
+    expect("history: events", sorted(repr(event) for event in listed if not event.optional),
+           sorted(map(repr, required)))
+    for index, event in enumerate(listed):
+        if any(later in event.saw for later in listed[index:]):
+            raise Difference("history: order", f"{key} in {region}: {listed}")
+    return found
+
+
+def point_in_past(session: Session, step: Step, number: int) -> tuple[dict[str, Any], State]:
+    """The history entry of the event that step `number` wrote, and the state at its version or (`byTime`) its time."""
+    event, found = session.event_of(number, step["on"], step["in"]), history(session, step)
+    item = next(item for item, each in found if each is event)
+    member = "timestamp" if step.get("byTime") else "version"
+    prefix = [(other, each) for other, each in found if other[member] <= item[member]]
+    if any(each is None and other["version"] > item["version"] for other, each in prefix):
+        raise Skip("a node's own event has the same time")
+    events = [each for _, each in prefix if each]
+    return item, session.world.state_after(step["on"], sorted(events, key=lambda each: each.clock)
+                                           if step.get("byTime") else events)
+
+
+def compare_past(session: Session, what: str, key: str, seen: dict[str, Any], state: State) -> None:
+    shown = session.world.schema(key).shown(state.document or {})
+    if text(seen) == text(state.document or {}) != text(shown):
+        known.tolerate("past state without the new name", f"{what} of {key}: {text(seen)}")
+    else:
+        expect(f"{what}: state", seen, shown, key)
+
+
+def past(session: Session, step: Step) -> None:
+    key = step["on"]
+    item, state = point_in_past(session, step, step["after"])
+    query = f"at={item['timestamp']}" if step.get("byTime") else f"atVersion={item['version']}"
+    answer = session.get(step["in"], f"/state/{session.name(key)}?{query}")
+    expect_status("past", answer, 200)
+    expect("past: exists", answer.json["exists"], state.exists)
+    compare_past(session, "past", key, answer.json["state"], state)
+    if text(state.document) != text(session.world.state(key, step["in"]).document):
+        session.took_effect(key, "past")
+
+
+def plan(session: Session, step: Step) -> tuple[dict[str, Any], Editor]:
+    """The request's body and the model's changes."""
+    key, region, world = step["on"], step["in"], session.world
+    if "cancel" in step:
+        event = session.event_of(step["cancel"], key, region)
+        if not world.is_linked and (world.schema(key).has_homes or any(
+                record.kind not in (COUNTER, SET) or record.name or record.takes for record in event.changes[key])):
+            raise Skip("separated regions cancel only increments and additions exactly once")
+        if any(other.kind in ("rollback", "compensation") and other.clock > event.clock
+               for other in world.history(key, world.known[region])):
+            raise Skip("a later rollback may have cancelled the event")
+        target = undo.state_without(world, key, region, [event])
+        body = {"events": [next(item["eventId"] for item, each in history(session, step) if each is event)]}
+    elif world.is_linked:
+        item, target = point_in_past(session, step, step["to"])
+        body = {"to": item["timestamp"]} if step.get("byTime") else {"toVersion": item["version"]}
+    else:
+        raise Skip("a rollback to a version while the regions are separated")
+    now = world.state(key, region)
+    if world.may_show_dropped_rights(key, region):
+        raise Skip("creating an expired aggregate again while a separated region holds its rights")
+    if not now.exists and now.expiry_records or target.depends_on_unspecified():
+        raise Skip("an absent aggregate that still has an expiry time, or an unspecified target")
+    editor = world.editor(now, Schema(), region)
+    undo.restore(editor, target, releases_names=True)
+    return body, editor
+
+
+def rollback(session: Session, step: Step) -> None:
+    key, region = step["on"], step["in"]
+    body, editor = plan(session, step)
+    path, headers = f"/state/{session.name(key)}/rollback", {"Wait": "10000"}
+    changes_nothing = text(editor.start.document) == text(editor.view.document)
+    releases_names = any(record.kind == RELEASE for record in editor.made)
+    if step.get("dryRun"):
+        if changes_nothing or editor.refusals:
+            raise Skip("a dry run of a rollback that may be refused")
+        answer = session.regions.call(region, "POST", path + "?dryRun=true", body, headers)
+        expect_status("dry run", answer, 200)
+        compare_past(session, "dry run", key, answer.json["after"], editor.view)
+        return
+    if step.get("keyed"):
+        headers["Idempotency-Key"] = f"key-{session.serial}-{step['n']}"
+    transient = TRANSIENT | ({"insufficient_rights"} - editor.refusals)
+    answer = session.regions.call(region, "POST", path, body, headers, actor=actor_of(step),
+                                  transient=lambda answer: code_of(answer) in transient)
+    if editor.refusals:
+        expect_refusal("rollback", answer.status, answer.json, editor.refusals)
+    elif not (changes_nothing and code_of(answer) == "already_rolled_back" and not releases_names):
+        expect_status("rollback", answer, 201)
+        commit(session, step, editor)
+        if step.get("keyed"):
+            session.sent[step["n"]] = Sent(("POST", path, body, headers), region, answer, [key])
+    session.verify("after a rollback", key, region)
+
+
+def commit(session: Session, step: Step, editor: Editor) -> None:
+    event = session.world.draft("rollback", step["in"], {step["on"]: editor.made})
+    event.drops_rights = editor.drops_rights
+    session.commit(step, event, "gs.rollback")
+    if editor.drops_rights:
+        session.settle("after a rollback", step["on"], REGIONS)
+    if text(editor.start.document) != text(editor.view.document):
+        session.took_effect(step["on"], "rollback")
+    if editor.start.expiry is not editor.view.expiry:
+        session.regions.synchronise()
+
+
+def rollback_twice(session: Session, step: Step) -> None:
+    """Two linked regions cancel one event at the same time. It is cancelled once."""
+    key, regions = step["on"], (step["in"], step["and"])
+    body, editor = plan(session, step)
+    if not session.world.is_linked or editor.refusals or text(editor.start.document) == text(editor.view.document):
+        raise Skip("the regions are separated, or the rollback may be refused")
+    session.regions.synchronise()
+    with ThreadPoolExecutor(2) as pool:
+        answers = list(pool.map(lambda region: session.regions.call(
+            region, "POST", f"/state/{session.name(key)}/rollback", body, {"Wait": "10000"}, actor=actor_of(step)),
+            regions))
+    session.regions.merge_tokens([answer.headers["causal-token"] for answer in answers])
+    outcomes = sorted(code_of(answer) or "written" for answer in answers)
+    if outcomes == ["written", "written"] or "insufficient_rights" in outcomes:
+        item = session.fetch(key, step["in"])
+        if text(item and item["state"]) != text(session.world.schema(key).shown(editor.view.document)):
+            if not any(record.kind in (BOUNDED, LIST) for record in editor.made):
+                raise Difference("simultaneous rollbacks: state", text(item))
+            known.tolerate("simultaneous rollbacks both count", text(item))
+        raise Undetermined("two rollbacks did not wait for each other")
+    expect("simultaneous rollbacks: answers", outcomes, ["already_rolled_back", "written"])
+    commit(session, step, editor)
+    session.verify("after simultaneous rollbacks", key, step["in"])

@@ -1,0 +1,221 @@
+"""For each feature, a few steps that make it take effect on a scenario's main aggregate, mixed with random steps."""
+import random
+from typing import Any, Optional
+
+from generate import Draws, Steps, declare, rename
+from scenario import Scenario
+from session import Step
+from vocabulary import RULES, WORDS, op
+from world import DURABLE_TYPES, REGIONS, VOLATILE_TYPE, type_of
+
+RANDOM_STEPS = 3  # between two faults
+REPEAT_CHANCE = 0.12  # that the recipe of a feature runs although the feature has taken effect
+# A declaration, an operation that makes room, and operations of which any two together break the rule.
+BREACHES = [
+    ({"type": "set", "maxSize": 1}, op("set", "/slots", value=[]), [op("add", "/slots", value=word) for word in WORDS]),
+    ({"type": "counter", "max": 10}, op("set", "/load", value=0),
+     [op("increment", "/load", by=by) for by in (6, 7, 8)]),
+    ({"type": "list", "maxSize": 1}, op("set", "/seats", value=[]),
+     [op("insert", "/seats", index=0, values=[word]) for word in WORDS]),
+]
+
+
+class Recipes(Draws):
+    """A method `make_NAME` yields the steps for the feature NAME that fit between the last fault and the next."""
+
+    def __init__(self, rng: random.Random, scenario: Scenario, focus: list[str], faults: list[Step]) -> None:
+        super().__init__(rng, scenario, f"{VOLATILE_TYPE if 'volatile' in focus else DURABLE_TYPES[0]}/a")
+        self.focus, self.faults = focus, [step["do"] for step in faults]
+        self.last_fault = self.next_fault = ""
+        self.breach: Optional[list[dict[str, Any]]] = None  # prepared for the next separation
+
+    def phase(self, index: int) -> Steps:
+        self.last_fault, self.next_fault = ["", *self.faults][index], [*self.faults, ""][index]
+        if index == 0:
+            ttl = 1 if "volatile" in self.focus and "expiry" in self.focus else 3600
+            yield from self.schema(lambda document: document.update(lifetime={"kind": "volatile", "ttlSeconds": ttl}),
+                                   VOLATILE_TYPE)
+        due = [name for name in self.focus if self.lacks(name) and self.rng.random() < 0.6
+               or self.rng.random() < REPEAT_CHANCE]
+        work = [name for name in due if name not in ("eviction", "flag", "compensation", "expiry")]
+        work += [""] * RANDOM_STEPS
+        self.rng.shuffle(work)
+        # These depend on the state that a fault leaves or finds, so they come first or last.
+        work = [*["eviction"] * (self.last_fault == "evict"), "breach", *work, "room", *["expiry"] * ("expiry" in due)]
+        for name in work:
+            yield from getattr(self, "make_" + name.replace(" ", "_").replace("-", "_"))() if name else self.any_steps()
+
+    def lacks(self, feature: str) -> bool:
+        return feature not in self.session.features[self.key]
+
+    def existing(self, region: Optional[str] = None) -> Steps:
+        region = region or self.region()
+        if not self.world.state(self.key, region).exists:
+            yield self.patch(op("set", "/name", value="ada"), region=region)
+
+    def make_initial(self) -> Steps:
+        yield from self.schema(lambda document: declare(document, "/gems", min=0, initial=100))
+        yield self.patch(op("increment", "/gems", by=self.rng.choice((-10, 5, 5))))
+
+    def make_rename(self) -> Steps:
+        if not self.world.schema(self.key).aliases or self.rng.random() < 0.7:
+            yield from self.existing()
+            yield from self.schema(rename)
+        for alias in sorted(self.world.schema(self.key).aliases)[-1:]:
+            yield self.patch(op("increment", "/" + alias, by=self.rng.choice((-2, 3))))
+
+    def make_index(self) -> Steps:
+        yield from self.schema(lambda document: declare(document, "/name", index=True))
+        yield self.patch(op("set", "/name", value=self.rng.choice(WORDS[:3])))
+        yield self.step("query", type=type_of(self.key), where=["/name", "gte", "a"], descending=False)
+
+    def make_home(self) -> Steps:
+        yield from self.schema(lambda document: document.update(writes="home"))
+        region = self.region()
+        yield self.touch(region)
+        yield self.touch(self.region(region))
+
+    def make_rule(self) -> Steps:
+        yield from self.schema(lambda document: declare(document, "/name", **RULES["/name"]))
+        yield self.patch(op("set", "/name", value="x" * (10 + self.count)))
+
+    def make_room(self) -> Steps:
+        """Before a separation, declares the rule that `make_breach` breaks."""
+        modes = [name for name in ("flag", "compensation") if name in self.focus]
+        if modes and self.next_fault == "separate":
+            mode = self.rng.choice([name for name in modes if self.lacks(name)] or modes)
+            declaration, clear, self.breach = self.rng.choice(BREACHES)
+
+            def change(document: dict[str, Any]) -> None:
+                document["fields"][clear["path"]] = declaration
+                document["onRemoteBreach"] = "flag" if mode == "flag" else "compensate"
+
+            yield from self.existing()
+            yield from self.schema(change)
+            yield self.patch(clear)
+
+    def make_breach(self) -> Steps:
+        for group, each in zip(self.world.groups, self.breach or []):
+            changes = {self.key: [each]}
+            if self.rng.random() < 0.3:
+                changes[self.neighbour(self.key)] = [op("increment", "/paid", by=5)]
+            yield self.step("events", group[0], events=[changes])
+        self.breach = None
+
+    def make_volatile(self) -> Steps:
+        yield from self.existing()
+        yield self.touch()
+
+    def make_grant(self) -> Steps:
+        words = self.words(self.key, self.region())
+        grant = words.grant(words.any_name("/gold"))
+        yield from self.existing()
+        yield self.touch()
+        before = self.count
+        yield self.step("events", events=[{self.key: [grant]}])
+        if "rollback" in self.focus and self.rng.random() < 0.5:
+            yield self.step("rollback", on=self.key, **self.rng.choice([{"to": before}, {"cancel": before + 1}]))
+        yield self.step("events", events=[{self.key: [grant, op("increment", "/claims", by=1)]}])
+
+    def make_guard(self) -> Steps:
+        yield from self.existing()
+        region = self.region()
+        yield self.patch(op("score", "/board", member=self.rng.choice(WORDS[:2]), to=900), region=region)
+        for _ in range(2):
+            yield self.patch(self.words(self.key, region).guard(), op("set", "/note", value=self.count), region=region)
+
+    def make_expiry(self) -> Steps:
+        has_dependencies = self.world.schema(self.key).has_homes or self.world.schema(self.key).initial_paths() or any(
+            self.world.state(self.key, region).has_rights() for region in REGIONS)
+        if not self.world.is_linked and (has_dependencies or self.scenario.regions.stopped):
+            return  # the result would depend on when a node can write the deletion
+        yield from self.existing()
+        yield self.patch({"op": "expire", "inMs": 1500 if self.next_fault in ("separate", "stop") else 250})
+
+    def make_season(self) -> Steps:
+        region = self.region()
+        yield self.patch(op("score", "/board", member="ada", by=5), region=region)
+        yield self.patch(self.words(self.key, region).season(1), region=region)
+
+    def make_re_creation(self) -> Steps:
+        yield from self.existing()
+        yield self.step("delete", on=self.key)
+        yield from self.existing()
+
+    def make_rollback(self) -> Steps:
+        yield self.touch()
+        first = self.count
+        yield self.write()
+        yield self.touch()
+        yield self.step("rollback", on=self.key, **self.rng.choice([{"to": first}, {"cancel": self.count}]))
+
+    def make_retry(self) -> Steps:
+        yield self.touch(keyed=True) if type_of(self.key) == VOLATILE_TYPE else self.patch(
+            op("increment", "/claims", by=1), keyed=True)
+        yield self.step("retry", of=self.count)
+
+    def make_listener(self) -> Steps:
+        rng = self.rng
+        who = rng.choice(("first", "second"))
+        if who not in self.session.listeners:
+            names = ["/note", self.words(self.key, self.region()).any_name("/gold")]
+            yield self.step("listen", who=who, content=rng.choice(("state", "state", "changes", "changes", "none")),
+                            types=[VOLATILE_TYPE] if type_of(self.key) == VOLATILE_TYPE else list(DURABLE_TYPES),
+                            **rng.choice([{}, {}, {}, {"fields": names}]))
+        if rng.random() < 0.7:
+            yield {"do": "disconnect", "who": who}
+        yield self.touch()
+        yield self.write()
+        yield self.step("hear", who=who, **rng.choice([{}, {"holds": rng.randint(1, 4)}]))
+
+    def make_worker(self) -> Steps:
+        if self.session.queue is None or self.rng.random() < 0.2:
+            yield self.step("subscribe")
+        if self.rng.random() < 0.15:
+            yield {"do": "take", "limit": 100, "outcome": "done"}
+            yield self.step("abandon", on=self.key)
+        if self.session.queue is not None and not self.session.queue.lost:
+            yield self.touch(self.session.queue.region)
+        outcomes = ("done", "done", "die", "fail") if self.session.queue and self.session.queue.lost else ("die",)
+        yield {"do": "take", "limit": self.rng.choice((2, 100)), "outcome": self.rng.choice(outcomes)}
+
+    def make_eviction(self) -> Steps:
+        region = self.region()
+        yield self.rng.choice([self.step("read", region, on=self.key), self.rollback(), self.retry(),
+                               self.patch(*self.words(self.key, region).ops(), region=region)])
+
+    def make_restart(self) -> Steps:
+        yield from self.existing()
+        for region in sorted({region for region, _ in self.scenario.restarted}):
+            yield self.step("read", region, on=self.key)
+
+    def make_concurrent_writes(self) -> Steps:
+        if self.world.is_linked or self.scenario.regions.stopped:
+            return
+        field = self.words(self.key, self.region()).field()
+        for group in self.world.groups:
+            yield self.patch(*self.words(self.key, group[0]).change(field), region=group[0])
+            yield self.touch(group[0])
+
+    def make_base_version(self) -> Steps:
+        yield from self.existing()
+        region = self.region()
+        yield self.step("read", region, on=self.key)
+        base, document = self.count, self.words(self.key, region).document()
+        yield self.patch(*self.words(self.key, region).ops(), region=region)
+        yield self.touch(region)
+        yield self.step("put", on=self.key, document={**document, "note": -base}, base=base)
+
+    def make_several_aggregates(self) -> Steps:
+        amounts = {self.key: -3, self.neighbour(self.key): 3}
+        changes = {key: [op("increment", "/paid", by=by)] for key, by in amounts.items()}
+        yield self.step("events", events=[changes])
+
+    def make_batch(self) -> Steps:
+        events = [{key: [op("increment", "/paid", by=1)]} for key in (self.key, self.neighbour(self.key), self.key)]
+        yield self.step("events", mode=self.rng.choice(("batch", "atomic")), events=events)
+
+    def make_past(self) -> Steps:
+        yield self.touch()
+        yield self.touch()
+        yield self.step("past", on=self.key, after=self.earlier(self.key))

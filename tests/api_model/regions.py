@@ -1,0 +1,143 @@
+"""Three real regions, and the faults that affect all scenarios at once: separation, restart and eviction."""
+import itertools
+import re
+import signal
+import time
+from typing import Any, Callable, Optional, TypeVar
+
+import search_path  # noqa: F401
+from cluster import Cluster, wait_for
+from forwarder import Network
+from http_client import Answer, token
+from world import REGIONS, Groups
+
+T = TypeVar("T")
+CACHE_BYTES = 1 << 20  # the smallest that a node accepts
+BALLAST_COUNT = 12  # aggregates of an eighth of the cache
+SETTINGS = {"GS_L1_BYTES": str(CACHE_BYTES), "GS_ACK_INTERVAL": "100", "GS_QUEUE_TARGET": "0"}
+REQUEST_SECONDS, IDLE_SECONDS = 60, 3
+# Refusals of which docs/errors.md says that nothing was applied and that the request is to be repeated.
+TRANSIENT = {"overloaded", "index_not_ready", "starting", "not_caught_up", "region_too_old", "home_unreachable"}
+
+
+def code_of(answer: Answer) -> Optional[str]:
+    return answer.json.get("code") if answer.status >= 400 else None
+
+
+class Regions:
+    def __init__(self, program: str, patience: float) -> None:
+        self.patience = patience  # seconds that a wait may take
+        self.network = Network()
+        self.cluster = Cluster(program, regions=REGIONS, network=self.network, **SETTINGS)
+        self.clients = {region: self.cluster[region].client(timeout=REQUEST_SECONDS) for region in REGIONS}
+        self.groups: Groups = (REGIONS,)
+        self.stopped: Optional[str] = None
+        self.tokens: dict[str, Optional[str]] = dict.fromkeys(REGIONS)  # the newest causal token of each one's group
+        self.origins = {region: bytes.fromhex(self.cluster[region].status()["origin"]) for region in REGIONS}
+        self.serials = itertools.count(1)  # for the type names of scenarios
+        self.used_at = dict.fromkeys(REGIONS, 0.0)
+
+    def __enter__(self) -> "Regions":
+        self.cluster.wait_linked()
+        self.write_ballast(REGIONS[0], {"op": "set", "path": "/text", "value": "x" * (CACHE_BYTES // 8)}, 1)
+        self.synchronise()
+        return self
+
+    def __exit__(self, *exception: Any) -> None:
+        for client in self.clients.values():
+            client.close()
+        self.cluster.__exit__(None)  # checks the logs for sanitizer reports
+
+    def wait(self, what: Any, condition: Callable[[], Optional[T]]) -> T:
+        return wait_for(what, condition, self.patience, every=0.01)
+
+    def running(self) -> list[str]:
+        return [region for region in REGIONS if region != self.stopped]
+
+    def send(self, region: str, method: str, path: str, body: Any = None, headers: Optional[dict[str, str]] = None,
+             actor: str = "tester") -> Answer:
+        """One request, which the region answers after everything that its group has answered before."""
+        fields = {"Causal-Token": self.tokens[region], "Causal-Wait": "10000", **(headers or {})}
+        client = self.clients[region]
+        if time.monotonic() - self.used_at[region] > IDLE_SECONDS:
+            client.close()  # the node may be closing an idle connection
+        answer = client.call(method, path, body, fields, token(actor))
+        self.used_at[region] = time.monotonic()
+        if "causal-token" in answer.headers and code_of(answer) not in TRANSIENT:
+            group = next(group for group in self.groups if region in group)
+            self.tokens.update(dict.fromkeys(group, answer.headers["causal-token"]))
+        return answer
+
+    def call(self, region: str, method: str, path: str, *arguments: Any, transient: Optional[Callable[[Answer], bool]]
+             = None, **options: Any) -> Answer:
+        """Like `send`, but repeats the request while the answer is a transient refusal."""
+        answers = []
+
+        def attempt() -> bool:
+            answers.append(self.send(region, method, path, *arguments, **options))
+            return not (transient(answers[-1]) if transient else code_of(answers[-1]) in TRANSIENT)
+
+        self.wait(lambda: f"{method} {path} in {region} is still answered {answers[-1].body[:400]!r}", attempt)
+        return answers[-1]
+
+    def synchronise(self) -> None:
+        """Returns when every running region has applied what its group had at the call."""
+        for region in self.running() + self.running()[:-1]:
+            self.call(region, "GET", "/state/none/none")
+
+    def metric(self, region: str, name: str) -> float:
+        page = self.send(region, "GET", "/metrics").body.decode()
+        return float(re.search(f"^{re.escape(name)} (\\S+)$", page, re.M)[1])
+
+    # Faults
+
+    def separate(self, groups: Groups, silently: bool) -> None:
+        self.synchronise()
+        self.groups = groups
+        for ours, theirs in itertools.combinations(groups, 2):
+            for a, b in itertools.product(ours, theirs):
+                (self.network.pause if silently else self.network.cut)(a, b)
+
+    def stop(self, region: str, killed: bool) -> None:
+        self.synchronise()
+        self.clients[region].close()
+        status = self.cluster[region].stop(signal.SIGKILL if killed else signal.SIGTERM)
+        assert killed or status == 0, f"{region} ended with {status}: {self.cluster[region].log()[-2000:]}"
+        self.stopped, self.groups = region, ((region,), tuple(other for other in REGIONS if other != region))
+
+    def join(self) -> None:
+        """Ends a separation, or starts the stopped region."""
+        self.network.heal()
+        if self.stopped:
+            self.cluster[self.stopped].start()
+        self.cluster.wait_linked()
+        tokens = [self.tokens[group[0]] for group in self.groups]
+        self.stopped, self.groups = None, (REGIONS,)
+        self.merge_tokens(tokens)
+
+    def merge_tokens(self, tokens: list[Optional[str]]) -> None:
+        """Returns when all regions have applied what any of the tokens stands for."""
+        for each in tokens:
+            self.call(REGIONS[0], "GET", "/state/none/none", None, {"Causal-Token": each})
+        self.synchronise()
+
+    def write_ballast(self, region: str, op: dict[str, Any], times: int) -> None:
+        for first in range(0, BALLAST_COUNT, 6):
+            events = [{"aggregateType": "ballast", "aggregateId": str(number), "eventType": "load", "ops": [op]}
+                      for number in range(first, first + 6) for _ in range(times)]
+            answer = self.call(region, "POST", "/events", {"events": events})
+            assert answer.status in (201, 207), answer
+
+    def evict(self) -> None:
+        """Uses aggregates that together exceed the cache, and often enough that the cache prefers them."""
+        def evictions() -> list[float]:
+            return [self.metric(region, 'gs_cache_evictions_total{level="l1"}') for region in self.running()]
+
+        def has_turned_over() -> bool:
+            for group in self.groups:
+                if group[0] != self.stopped:
+                    self.write_ballast(group[0], {"op": "increment", "path": "/n", "by": 1}, 3)
+            return all(now >= then + BALLAST_COUNT for now, then in zip(evictions(), before))
+
+        before = evictions()
+        wait_for(lambda: f"evictions rise from {before}: {evictions()}", has_turned_over)

@@ -1,0 +1,58 @@
+"""Which rules of a schema a change breaks (docs/rules.md). A change that makes nothing worse passes."""
+from typing import Any, Iterator, Optional
+
+from schemas import Schema
+from state import ABSENT, Path, lookup
+from values import is_number
+
+Document = Optional[dict[str, Any]]
+
+
+def size(value: Any, kinds: tuple[type, ...]) -> Optional[int]:
+    return len(value) if isinstance(value, kinds) else None
+
+
+def exceeds(limit: Optional[float], old: Any, new: Any, sign: int = 1) -> bool:
+    if limit is None or not is_number(new) or sign * new <= sign * limit:
+        return False
+    return not is_number(old) or sign * new > sign * old
+
+
+def broken_by(field: dict[str, Any], old: Any, new: Any, is_created: bool) -> Iterator[str]:
+    if field.get("required") and new is ABSENT and (is_created or old is not ABSENT):
+        yield "required"
+    if old == new and type(old) is type(new):
+        return
+    if field.get("immutable") and old is not ABSENT:
+        yield "immutable"
+    if exceeds(field.get("max"), old, new):
+        yield "max"
+    if exceeds(field.get("min"), old, new, -1):
+        yield "min"
+    if exceeds(field.get("maxSize"), size(old, (list, dict)), size(new, (list, dict))):
+        yield "maxSize"
+    if exceeds(field.get("maxLength"), size(old, (str,)), size(new, (str,))):
+        yield "maxLength"
+    if "transitions" in field:
+        source, target = ("" if value is ABSENT else value for value in (old, new))
+        if not isinstance(source, str) or target not in field["transitions"].get(source, []):
+            yield "transitions"
+
+
+def paths_of(pattern: Path, *documents: Document) -> set[Path]:
+    if pattern[-1] != "*":
+        return {pattern}
+    parents = [lookup(document, pattern[:-1]) for document in documents]
+    return {(*pattern[:-1], name) for parent in parents if isinstance(parent, dict) for name in parent}
+
+
+def violations(schema: Schema, before: Document, after: Document) -> set[tuple[str, Path]]:
+    """Pairs of a rule and a stored path. Deleting the whole aggregate breaks no rule."""
+    if after is None:
+        return set()
+    found = {(rule, path) for pattern, field in schema.fields.items() for path in paths_of(pattern, before, after)
+             for rule in broken_by(field, lookup(before, path), lookup(after, path), before is None)}
+    if schema.document.get("closed"):
+        named = {path[0] for path in schema.fields}
+        found |= {("closed", (name,)) for name in after if name not in named and name not in (before or {})}
+    return found

@@ -1,0 +1,176 @@
+"""Plays the steps of one scenario, and accounts for time and for the faults of the cluster."""
+import collections
+import time
+from typing import Callable, Optional
+
+import listeners
+import past
+import reads
+import schema_changes
+import verdicts
+import workers
+import writes
+from outcomes import Difference, Skip, Undetermined
+from regions import Regions
+from session import Session, Step, seconds
+from waits import WaitExpired
+from websocket import Closed
+from world import KEYS, REGIONS, TYPES
+
+STEPS: dict[str, Callable[[Session, Step], object]] = {
+    "patch": writes.write, "put": writes.write, "delete": writes.write, "events": writes.write, "retry": writes.retry,
+    "read": reads.read, "read_all": reads.read_all, "list": reads.list_type, "query": reads.query,
+    "entries": reads.entries, "history": past.history, "past": past.past, "rollback": past.rollback,
+    "rollback_twice": past.rollback_twice, "schema": schema_changes.set_schema, "violations": verdicts.violations,
+    "listen": listeners.listen, "disconnect": listeners.disconnect, "hear": listeners.hear,
+    "subscribe": workers.subscribe, "take": workers.take, "drain": workers.drain, "abandon": workers.abandon,
+}
+MARGIN_SECONDS = 0.05  # no step begins this close to an expiry time
+NEAR_SECONDS = 60  # `lapse` waits for the expiry times that are nearer than this
+
+
+def keys_in(step: Step) -> list[str]:
+    return [step["on"]] if "on" in step else sorted({key for event in step.get("events", []) for key in event})
+
+
+class Scenario:
+    def __init__(self, regions: Regions) -> None:
+        self.regions, self.session = regions, Session(regions)
+        self.world = self.session.world
+        self.script: list[Step] = []  # what has been played, without the steps that were skipped
+        self.difference: Optional[Difference] = None
+        self.undetermined: Optional[str] = None
+        self.skipped: collections.Counter[str] = collections.Counter()
+        self.maybe_evicted: set[tuple[str, str]] = set()  # this and the next: region and aggregate
+        self.restarted: set[tuple[str, str]] = set()
+
+    @property
+    def is_running(self) -> bool:
+        return self.difference is None and self.undetermined is None
+
+    def attempt(self, action: Callable[[], object]) -> None:
+        """Runs `action` and records how it ended. If an expiry time passes meanwhile, either order is right."""
+        if not self.is_running:
+            return
+        times = []
+        try:
+            self.pass_time()
+            times = [when for when, _, _ in self.world.expiries()]
+            action()
+        except Difference as difference:
+            self.difference = difference
+        except WaitExpired as error:
+            self.difference = Difference("a wait ran out", str(error), waited=True)
+        except (EOFError, Closed, ConnectionError) as error:
+            self.difference = Difference("a node closed a connection", repr(error))
+        except Undetermined as reason:
+            self.undetermined = str(reason)
+        times += [when for when, _, _ in self.world.expiries()]
+        if any(when.earliest <= time.time() for when in times) and not self.undetermined:
+            self.difference, self.undetermined = None, "an expiry time passed during a step"
+
+    def pass_time(self, horizon: float = MARGIN_SECONDS) -> None:
+        """Waits for the expiry times within `horizon` seconds, and applies those that have passed to the model."""
+        volatile = set()
+        while due := [each for each in self.world.expiries() if each[0].earliest <= time.time() + horizon]:
+            when, key, region = min(due, key=lambda each: each[0].earliest)
+            time.sleep(max(0.0, when.latest + 0.003 - time.time()))
+            self.world.expire(key, region)
+            self.session.took_effect(key, "expiry")
+            if self.world.schema(key).ttl:
+                volatile.add((key, region))
+        for key, region in sorted(volatile):
+            self.session.settle("after an expiry", key, self.world.group(region))
+
+    def play(self, step: Step) -> None:
+        def action() -> None:
+            self.script.append(step)
+            try:
+                self.perform(step)
+            except Skip as reason:
+                self.script.pop()
+                self.skipped[str(reason)] += 1
+
+        self.attempt(action)
+
+    def perform(self, step: Step) -> None:
+        region = step.get("in")
+        if region is not None and region == self.regions.stopped:
+            raise Skip("the region is stopped")
+        places = {(region, key) for key in keys_in(step)}
+        watches_loads = len(places) == 1 and places <= self.maybe_evicted
+        loads = watches_loads and self.regions.metric(region, "gs_cold_loads_total")
+        STEPS[step["do"]](self.session, step)
+        if watches_loads and self.regions.metric(region, "gs_cold_loads_total") > loads:
+            self.session.took_effect(keys_in(step)[0], "eviction")
+        for _, key in places & self.restarted:
+            self.session.took_effect(key, "restart")
+        self.maybe_evicted -= places
+
+    # Steps of the whole cluster; see rounds.py
+
+    def existing(self, regions: list[str]) -> set[tuple[str, str]]:
+        return {(region, key) for region in regions for key in KEYS if self.world.state(key, region).exists}
+
+    def before_fault(self, step: Step) -> None:
+        if self.is_running:
+            self.script.append(step)
+        for listener in self.session.listeners.values():
+            if step["do"] == "stop" and listener.region == step["region"]:
+                listener.disconnect()
+        if step["do"] == "lapse" and self.is_running:
+            self.attempt(lambda: self.pass_time(NEAR_SECONDS))
+        elif step["do"] == "join":
+            self.attempt(self.await_expiry_events)
+
+    def await_expiry_events(self) -> None:
+        """If separated regions disagree on an expiry time, the result is defined only once the node has deleted."""
+        for event in self.world.since_separation():
+            (key, *_), region = event.changes, event.region
+            if event.kind != "expiry" or self.world.schema(key).ttl:
+                continue
+            when = self.world.state_of(key, event.saw).expiry
+            others = [other for other in self.world.history(key, self.world.events) if other not in event.saw]
+            if all(self.world.state_of(key, other.saw).expiry is when and (
+                    other.kind == "expiry" or self.world.state_of(key, other.saw | {other}).expiry is when)
+                    for other in others if other.concurrent_with(event)):
+                continue
+            if region == self.regions.stopped or event.drops_rights or self.world.schema(key).has_homes:
+                raise Undetermined("regions disagreed on an expiry time, and one of them could not delete by itself")
+            self.regions.wait(f"{region} deletes the expired {key}", lambda: any(
+                item["eventType"] == "gs.expired" and seconds(item["timestamp"]) >= when.earliest - 0.002
+                for item in self.session.get(region, f"/events/{self.session.name(key)}?limit=1000").json["events"]))
+
+    def after_fault(self, step: Step, stopped: Optional[str]) -> None:
+        """`stopped` is the region that was stopped before the step."""
+        if step["do"] in ("separate", "stop"):
+            self.world.regroup(self.regions.groups)
+        elif step["do"] == "evict":
+            self.maybe_evicted = {place for place in self.existing(self.regions.running())
+                                  if not self.world.schema(place[1]).ttl}
+        elif step["do"] == "join":
+            if self.is_running and any(when.earliest <= time.time() for when, _, _ in self.world.expiries()):
+                self.undetermined = "an expiry time passed during a step"
+            separated = self.world.since_separation()
+            self.world.regroup(self.regions.groups)
+            self.restarted |= self.existing([stopped] if stopped else [])
+            self.attempt(lambda: verdicts.merge(self.session, separated))
+
+    def final_steps(self) -> list[Step]:
+        """Every scenario ends with these checks, so a script need not contain them."""
+        steps: list[Step] = [{"do": "read_all", "in": region} for region in REGIONS]
+        steps += [{"do": "list", "in": REGIONS[index], "type": kind} for index, kind in enumerate(TYPES)]
+        steps += [{"do": "history", "in": REGIONS[index % 3], "on": key} for index, key in enumerate(KEYS)
+                  if self.world.history(key, self.world.events)]
+        steps += [{"do": "hear", "n": 0, "in": each.region, "who": who} for who, each in self.session.listeners.items()]
+        return [*steps, {"do": "violations", "in": REGIONS[0]}, {"do": "drain"}]
+
+    def finish(self) -> None:
+        length = len(self.script)
+        for step in self.final_steps():
+            self.play(step)
+        del self.script[length:]
+        for listener in self.session.listeners.values():
+            listener.disconnect()
+        if self.session.queue:
+            self.session.queue.close()

@@ -1,0 +1,173 @@
+"""What the steps of one scenario share: the model, the regions, and the comparison of an aggregate between the two."""
+import collections
+import datetime
+from dataclasses import dataclass
+from typing import Any, Iterable, Optional
+
+from outcomes import Difference, Skip, expect, text
+from regions import Answer, Regions, code_of
+from state import State
+from waits import WaitExpired
+from world import KEYS, Event, World, type_of
+
+Step = dict[str, Any]
+VOLATILE_LAG_SECONDS = 60  # another region counts the time to live from when the state reaches it
+STATUS = {"invalid_argument": 400, "number_out_of_range": 400, "not_found": 404, "version_conflict": 409,
+          "insufficient_rights": 409, "rights_left": 409, "already_rolled_back": 409, "idempotency_key_reused": 409,
+          "rename_conflict": 409, "precondition_failed": 412, "type_mismatch": 422, "guard_failed": 422,
+          "rule_violated": 422, "volatile_type": 422, "not_indexed": 422, "home_unreachable": 503}
+
+
+def seconds(timestamp: str) -> float:
+    return datetime.datetime.fromisoformat(timestamp.replace("Z", "+00:00")).timestamp()
+
+
+def timestamp(when: float) -> str:
+    return datetime.datetime.fromtimestamp(when, datetime.timezone.utc).isoformat(timespec="milliseconds")[:-6] + "Z"
+
+
+def expect_status(what: str, answer: Answer, *statuses: int) -> None:
+    if answer.status not in statuses:
+        raise Difference(f"{what}: {code_of(answer) or answer.status} instead of {statuses[0]}",
+                         answer.body[:500].decode(errors="replace"))
+
+
+def expect_refusal(what: str, status: int, body: Any, codes: Iterable[str]) -> None:
+    """`body` is that of an answer, or the entry of one event in the answer to a batch."""
+    code = body.get("code") if status >= 400 else None
+    if code not in codes or status != STATUS[code]:
+        raise Difference(f"{what}: {code or 'accepted'} instead of {' or '.join(sorted(codes))}", text(body)[:600])
+
+
+@dataclass
+class Version:
+    """What a `read` step saw, for later conditional requests."""
+
+    key: str
+    etag: str
+    events: frozenset[Event]
+    shown: Any
+
+
+@dataclass
+class Sent:
+    """An accepted request with an Idempotency-Key."""
+
+    request: tuple[str, str, Any, dict[str, str]]
+    region: str
+    answer: Answer
+    keys: list[str]
+
+
+class Session:
+    def __init__(self, regions: Regions) -> None:
+        self.regions, self.world, self.serial = regions, World(regions.origins), next(regions.serials)
+        self.features: dict[str, set[str]] = collections.defaultdict(set)  # that took effect, by aggregate
+        self.versions: dict[int, Version] = {}  # this and the next two: by the number of the step
+        self.sent: dict[int, Sent] = {}
+        self.written: dict[int, list[Event]] = collections.defaultdict(list)
+        self.aliases_ever: dict[str, dict[str, str]] = collections.defaultdict(dict)  # of all schemas, by type
+        self.verdicts: list[Any] = []  # see verdicts.py
+        self.listeners: dict[str, Any] = {}  # see listeners.py
+        self.queue: Any = None  # see workers.py
+
+    def name(self, key: str) -> str:
+        """The name in the cluster of a type or an aggregate. Each scenario has types of its own."""
+        kind, slash, rest = key.partition("/")
+        return f"{kind}-{self.serial}{slash}{rest}"
+
+    def address(self, key: str) -> dict[str, str]:
+        return dict(zip(("aggregateType", "aggregateId"), self.name(key).split("/")))
+
+    def key_of(self, item: dict[str, Any]) -> str:
+        return f"{item['aggregateType'].removesuffix(f'-{self.serial}')}/{item['aggregateId']}"
+
+    def get(self, region: str, path: str, headers: Optional[dict[str, str]] = None) -> Answer:
+        return self.regions.call(region, "GET", path, None, headers)
+
+    def took_effect(self, key: str, *features: str) -> None:
+        self.features[key].update(features)
+
+    def commit(self, step: Step, event: Event, event_type: str) -> None:
+        event.identity = (actor_of(step), event_type)
+        self.world.add(event)
+        self.written[step["n"]].append(event)
+
+    def event_of(self, number: int, key: str, region: str) -> Event:
+        """The last event that step `number` wrote to the aggregate."""
+        events = [event for event in self.written.get(number, []) if key in event.changes]
+        if not events or events[-1].optional or events[-1] not in self.world.known[region]:
+            raise Skip("the step that it refers to wrote nothing that this region has")
+        return events[-1]
+
+    def identify(self, item: dict[str, Any], region: str, what: str) -> Optional[Event]:
+        """The model's event for one that a region reports. None for an event of a node itself."""
+        identity = (item["actor"], item["eventType"])
+        if not item["actor"].startswith("step") or item["eventType"].startswith("gs.") and identity[1] != "gs.rollback":
+            return None
+        found = next((event for event in self.world.known[region] if event.identity == identity), None)
+        if found is None:
+            raise Difference(f"{what}: an event that was refused or cannot be here", f"{region}: {text(item)}")
+        return found
+
+    def shown(self, key: str, region: str) -> Optional[dict[str, Any]]:
+        return self.world.schema(key).shown(self.world.state(key, region).document)
+
+    def compare(self, what: str, key: str, region: str, item: Optional[dict[str, Any]]) -> None:
+        """Compares a state document of the API, or None for an absent aggregate, with the model."""
+        state = self.world.state(key, region)
+        if item is not None and state.document is None and self.has_expired(key, region):
+            raise Difference(f"{what}: an expired aggregate is shown", f"{key} in {region}: {text(item)}")
+        expect(f"{what}: state", item and item["state"], self.shown(key, region), f"{key} in {region}")
+        if item is not None:
+            compare_expiry(what, state, item, VOLATILE_LAG_SECONDS if self.world.schema(key).ttl else 0)
+
+    def has_expired(self, key: str, region: str) -> bool:
+        return any(event.kind == "expiry" for event in self.world.history(key, self.world.known[region]))
+
+    def fetch(self, key: str, region: str) -> Optional[dict[str, Any]]:
+        answer = self.get(region, "/state/" + self.name(key))
+        expect_status("read", answer, 200, 404)
+        return answer.json if answer.status == 200 else None
+
+    def verify(self, what: str, key: str, region: str) -> None:
+        self.compare(what, key, region, self.fetch(key, region))
+
+    def settle(self, what: str, key: str, regions: Iterable[str]) -> None:
+        """Waits for what no causal token covers: volatile state, and events that the nodes write by themselves."""
+        regions = [region for region in regions if region != self.regions.stopped]
+        last = [Difference(what, "")]
+
+        def agrees() -> bool:
+            try:
+                for region in regions:
+                    self.verify(what, key, region)
+            except Difference as difference:
+                last[0] = difference
+                return False
+            return True
+
+        self.eventually(lambda: last[0], agrees)
+
+    def eventually(self, difference: Any, condition: Any) -> None:
+        """Waits for `condition()`. When the wait runs out, `difference()` describes the failure."""
+        try:
+            self.regions.wait("", condition)
+        except WaitExpired:
+            found = difference()
+            raise Difference(found.kind, found.detail, waited=True) from None
+
+    def keys_of(self, kind: str) -> list[str]:
+        return [key for key in KEYS if type_of(key) == kind]
+
+
+def actor_of(step: Step) -> str:
+    return f"step{step['n']}"
+
+
+def compare_expiry(what: str, state: State, item: dict[str, Any], lag: float) -> None:
+    when, shown = state.expiry, item.get("expiresAt")
+    if when is None and shown is None:
+        return
+    if when is None or shown is None or not when.earliest - 0.003 <= seconds(shown) <= when.latest + 0.003 + lag:
+        raise Difference(f"{what}: expiry time", f"got {shown}, expected {when and timestamp(when.earliest)}")

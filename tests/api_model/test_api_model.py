@@ -1,0 +1,140 @@
+#!/usr/bin/env python3
+"""Compares three real regions with a model of the documented API, under random scenarios that mix all features.
+
+Without options it replays the regression scripts, then plays random rounds until every pair of features has met.
+"""
+import argparse
+import collections
+import pathlib
+import random
+import re
+import sys
+import tempfile
+import time
+
+import known
+import scripts
+from features import Coverage
+from generate import draw_faults
+from outcomes import Difference
+from recipes import Recipes
+from regions import Regions
+from rounds import Source, play_round, replay
+from scenario import Scenario
+from session import Step
+from shrink import Shrinker
+from waits import WaitExpired
+
+SCENARIOS_PER_ROUND = 12
+ROUNDS_MAX = 40  # to meet all pairs; three or four are usual
+SHRINK_PATIENCE_SECONDS = 3
+
+
+class Run:
+    def __init__(self, regions: Regions, options: argparse.Namespace) -> None:
+        self.regions, self.options = regions, options
+        self.coverage = Coverage()
+        self.failures: dict[str, list[Scenario]] = collections.defaultdict(list)  # by the kind of difference
+        self.totals: collections.Counter[str] = collections.Counter()
+        self.skipped: collections.Counter[str] = collections.Counter()
+        self.undetermined: collections.Counter[str] = collections.Counter()
+
+    def account(self, scenarios: list[Scenario]) -> None:
+        for scenario in scenarios:
+            self.totals.update(scenarios=1, steps=len(scenario.script))
+            self.skipped += scenario.skipped
+            if scenario.undetermined:
+                self.undetermined[scenario.undetermined] += 1
+            if scenario.difference:
+                self.failures[scenario.difference.kind].append(scenario)
+
+    def replay_files(self, paths: list[pathlib.Path]) -> None:
+        for path in paths:
+            self.account(replay(self.regions, [scripts.load(path)]))
+
+    def play_random_round(self, number: int) -> None:
+        rng = random.Random(f"{self.options.seed}/{number}")
+        faults = draw_faults(rng)
+
+        def source(focus: list[str], seed: float) -> Source:
+            made: dict[Scenario, Recipes] = {}
+            return lambda scenario, index: made.setdefault(
+                scenario, Recipes(random.Random(seed), scenario, focus, faults)).phase(index)
+
+        sources = [source(focus, rng.random()) for focus in self.coverage.choose(rng, SCENARIOS_PER_ROUND)]
+        scenarios = play_round(self.regions, faults, sources)
+        self.account(scenarios)
+        for scenario in scenarios:
+            for features in scenario.session.features.values():
+                self.coverage.add(features)
+
+    def play_random(self) -> None:
+        end, number = time.monotonic() + self.options.seconds, 0
+        while not self.failures or self.options.keep_going:
+            wants_pairs = self.coverage.unmet() and number < ROUNDS_MAX and not self.failures
+            if time.monotonic() >= end and not wants_pairs:
+                break
+            number += 1
+            self.play_random_round(number)
+
+    def report_failure(self, scenarios: list[Scenario], folder: pathlib.Path) -> Difference:
+        shortest = min(scenarios, key=lambda scenario: (scenario.difference.waited, len(scenario.script)))
+        script: list[Step] = shortest.script
+        shrinker = Shrinker(self.regions, script, shortest.difference, self.options.shrink_seconds)
+        shrinker.run()
+        path = folder / (re.sub(r"\W+", "-", shortest.difference.kind).strip("-") + ".jsonl")
+        path.write_text(scripts.render(shrinker.script, str(shrinker.difference)[:700]), encoding="utf-8")
+        print(f"\n{len(scenarios)} scenario(s); shrunk from {len(script)} to {len(shrinker.script)} steps:")
+        print(path.read_text(encoding="utf-8"), end="")
+        print(f"again: {sys.executable} {sys.argv[0]} {self.options.program} --script {path}", flush=True)
+        return shortest.difference
+
+    def print_summary(self, seconds: float) -> None:
+        print(f"{self.totals['scenarios']} scenarios, {self.totals['steps']} steps in {seconds:.0f} s")
+        for title, counts in (("known differences", {name: known.occurred[name] for name in known.KNOWN}),
+                              ("steps that were skipped", self.skipped),
+                              ("scenarios that ended early", self.undetermined)):
+            print(f"{title}: {sum(counts.values())}")
+            for name, count in sorted(counts.items(), key=lambda item: -item[1]):
+                print(f"{count:8} {name}")
+        if self.coverage.met:
+            print(f"pairs of features that met on one aggregate:\n{self.coverage.table()}", flush=True)
+
+
+def parse_options() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("program", help="the globalstate program")
+    parser.add_argument("--seed", type=int, default=1)
+    parser.add_argument("--seconds", type=float, default=0, help="play random rounds for at least this long")
+    parser.add_argument("--script", type=pathlib.Path, action="append", help="replay only this script")
+    parser.add_argument("--no-regressions", action="store_true", help="play only random rounds")
+    parser.add_argument("--keep-going", action="store_true", help="continue after a difference, and report each kind")
+    parser.add_argument("--shrink-seconds", type=float, help="for each difference (default: 60; 0 with --script)")
+    parser.add_argument("--patience", type=float, default=30, help="seconds after which a wait has run out")
+    options = parser.parse_args()
+    if options.shrink_seconds is None:
+        options.shrink_seconds = 0 if options.script else 60
+    return options
+
+
+def main() -> None:
+    options, start = parse_options(), time.monotonic()
+    print(f"seed {options.seed}", flush=True)
+    with Regions(options.program, options.patience) as regions:
+        run = Run(regions, options)
+        run.replay_files(options.script or ([] if options.no_regressions else sorted(scripts.REGRESSIONS.glob("*"))))
+        if not options.script:
+            run.play_random()
+        run.print_summary(time.monotonic() - start)
+        regions.patience = min(regions.patience, SHRINK_PATIENCE_SECONDS)
+        folder = pathlib.Path(tempfile.mkdtemp(prefix="gs-api-model-")) if run.failures else None
+        differences = [run.report_failure(scenarios, folder) for scenarios in run.failures.values()]
+    if differences:
+        error = WaitExpired if all(difference.waited for difference in differences) else AssertionError
+        raise error("the regions differ from the model: " + "; ".join(difference.kind for difference in differences))
+    if not options.script and run.coverage.unmet():
+        raise AssertionError(f"features that never met: {sorted(map(sorted, run.coverage.unmet()))}")
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,130 @@
+"""What happens when separated regions meet again: merged states, verdicts and compensation (docs/rules.md)."""
+from dataclasses import dataclass
+
+import rules
+import undo
+from outcomes import Difference, Skip, Undetermined, expect, text
+from schemas import Schema
+from session import Session, Step
+from state import Path
+from world import DURABLE_TYPES, KEYS, REGIONS, Event, World
+from model import BOUNDED, UNSET
+from values import pointer
+
+
+@dataclass
+class Verdict:
+    event: Event
+    key: str
+    violations: set[tuple[str, Path]]
+    schema: Schema
+    done: str = "flagged"
+
+
+def check_determined(world: World, key: str, events: list[Event]) -> None:
+    """`events` are those of the aggregate that were written during the separation."""
+    state = world.state(key, REGIONS[0])
+    if any(state.rights(path) < 0 for path in state.bounded_paths()):
+        raise Difference("separated regions spent the same rights", f"{key}: {text(state.document)}")
+    if state.depends_on_unspecified():
+        raise Undetermined("separated regions emptied a collection that a rollback restored")
+    for removal in (event for event in events if any(record.kind == UNSET for record in event.changes[key])):
+        for other in (event for event in events if event.concurrent_with(removal)):
+            if any(event.kind == "expiry" and (other is event or other in event.saw) for event in events):
+                continue  # the change ended with its aggregate
+            unset = [record.path for record in removal.changes[key] if record.kind == UNSET]
+            if any(record.kind == BOUNDED and record.path[:len(path)] == path
+                   for record in other.changes[key] for path in unset):
+                raise Undetermined("a deletion met a change of a bounded counter")
+
+
+def breaches(world: World, separated: list[Event]) -> list[Verdict]:
+    """In the order of the clocks, each event is judged against the earlier events that are not compensated."""
+    found: list[Verdict] = []
+    for event in separated:
+        compensated = {verdict.event for verdict in found if verdict.schema.compensates}
+        for key in event.changes if event.kind == "write" else ():
+            schema = world.schema(key)
+            earlier = [other for other in world.history(key, world.events) if other.clock < event.clock]
+            if schema.ttl or all(other in event.saw and other not in compensated for other in earlier):
+                continue
+            kept = [other for other in earlier if other not in compensated]
+            broken = rules.violations(schema, world.state_of(key, kept).document,
+                                      world.state_of(key, [*kept, event]).document)
+            if broken:
+                found.append(Verdict(event, key, broken, schema))
+    return found
+
+
+def compensate(world: World, verdicts: list[Verdict]) -> None:
+    cancelled = {verdict.event for verdict in verdicts if verdict.schema.compensates}
+    changes = {}
+    for key in sorted({key for event in cancelled for key in event.changes}):
+        editor = world.editor(world.state(key, REGIONS[0]), Schema(), REGIONS[0])
+        try:
+            undo.restore(editor, undo.state_without(world, key, REGIONS[0], cancelled), releases_names=False)
+        except Skip as reason:
+            raise Undetermined(f"compensation: {reason}") from None
+        if editor.refusals or editor.view.depends_on_unspecified():
+            raise Undetermined("compensation of rights that were spent, or of an unspecified state")
+        changes[key] = editor.made
+    if changes:
+        world.add(world.draft("compensation", REGIONS[0], changes))
+    for verdict in verdicts:
+        verdict.done = "compensated" if verdict.event in cancelled else "flagged"
+
+
+def merge(session: Session, separated: list[Event]) -> None:
+    """`separated` are the events that were written while the regions could not all reach each other."""
+    world = session.world
+    by_key = {key: list(world.history(key, separated)) for key in KEYS}
+    for key, events in by_key.items():
+        if not world.schema(key).ttl:
+            check_determined(world, key, events)
+    verdicts = breaches(world, separated)
+    compensate(world, verdicts)
+    session.verdicts += verdicts
+    if verdicts:
+        await_verdicts(session)
+    for key, events in by_key.items():
+        if world.schema(key).ttl or any(key in verdict.event.changes for verdict in verdicts) or any(
+                event.kind == "expiry" for event in events):
+            session.settle("after the regions met", key, REGIONS)
+        elif events:
+            for region in REGIONS:
+                session.verify("after the regions met", key, region)
+        changing = [event for event in events if event.identity[0] and not event.optional]
+        if any(a.concurrent_with(b) for a in changing for b in changing):
+            session.took_effect(key, "concurrent writes")
+    for verdict in verdicts:
+        session.took_effect(verdict.key, "compensation" if verdict.done == "compensated" else "flag")
+
+
+def listed(session: Session, region: str) -> list[list[str]]:
+    rows = []
+    for kind in DURABLE_TYPES:
+        for item in session.get(region, f"/violations?type={session.name(kind)}&limit=1000").json["items"]:
+            key, event = session.key_of(item), session.identify(item, region, "violations")
+            schema = next((each.schema for each in session.verdicts if each.event is event and each.key == key),
+                          session.world.schema(key))
+            broken = {(each["rule"], schema.stored(pointer(each["path"]))) for each in item["violations"]}
+            rows.append([repr(event), key, item["done"], text(sorted(broken))])
+    return sorted(rows)
+
+
+def expected(session: Session) -> list[list[str]]:
+    return sorted([repr(each.event), each.key, each.done, text(sorted(each.violations))] for each in session.verdicts)
+
+
+def await_verdicts(session: Session) -> None:
+    for region in REGIONS:
+        session.eventually(lambda: Difference("violations: a breach has no verdict",
+                                              f"got {listed(session, region)}, expected {expected(session)}"),
+                           lambda: {tuple(row[:3]) for row in expected(session)} <= {
+                               tuple(row[:3]) for row in listed(session, region)})
+        violations(session, {"in": region})
+    session.regions.synchronise()
+
+
+def violations(session: Session, step: Step) -> None:
+    expect("violations", listed(session, step["in"]), expected(session), step["in"])

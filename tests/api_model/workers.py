@@ -1,0 +1,126 @@
+"""The steps of a named subscription (docs/subscriptions.md): `subscribe`, `take`, `abandon` and `drain`."""
+import json
+import time
+from typing import Any
+
+import known
+import writes
+from outcomes import Difference, Skip, expect, text
+from session import Session, Step, expect_status, seconds
+from world import DURABLE_TYPES, Event
+from http_client import token
+
+SETTINGS = {"ackSeconds": 1, "retries": 100}
+
+
+class Queue:
+    def __init__(self, session: Session, region: str) -> None:
+        self.session, self.world, self.region = session, session.world, region
+        self.path = "/subscriptions/" + session.name("work")
+        self.regions: set[str] = set()  # that have the subscription
+        self.earlier = self.world.known[region]
+        self.done: set[Event] = set()
+        self.leased_until: dict[Event, float] = {}
+        self.lost: set[Event] = set()  # taken by a worker that died
+
+    def open_in(self, region: str) -> None:
+        body = {"types": [self.session.name(kind) for kind in DURABLE_TYPES], **SETTINGS}
+        expect_status("subscription", self.session.regions.call(region, "PUT", self.path, body), 200, 201)
+        self.regions.add(region)
+        self.region = region
+
+    def close(self) -> None:
+        for region in self.regions:
+            self.session.regions.call(region, "DELETE", self.path)
+
+    def pending(self) -> list[Event]:
+        due = self.world.known[self.region] - self.earlier - self.done
+        return [event for event in self.world.events
+                if event in due and event.identity[0] and not event.optional and self.concerns(event)]
+
+    def concerns(self, event: Event) -> bool:
+        return any(key.startswith(DURABLE_TYPES) and not self.world.schema(key).ttl for key in event.changes)
+
+    def take(self, limit: int, outcome: str) -> None:
+        """`outcome` is done, fail (the worker reports that all events failed), or die (it never answers)."""
+        answer = self.session.regions.call(self.region, "POST", self.path + "/take", {"limit": limit})
+        expect_status("take", answer, 200)
+        items, received = answer.json["events"], time.time()
+        events = [event for item in items if (event := self.session.identify(item, self.region, "worker"))]
+        if len(items) > limit:
+            raise Difference("worker: more events than the limit", text(answer.json))
+        for index, event in enumerate(events):
+            self.check_delivery(event, events[:index], received)
+        if not items:
+            return
+        until = seconds(answer.json["until"])
+        if outcome == "die":
+            self.leased_until.update(dict.fromkeys(events, until))
+            self.lost.update(events)
+        else:
+            self.finish(answer.json["lease"], until, events, [item["eventId"] for item in items] * (outcome == "fail"))
+
+    def check_delivery(self, event: Event, before_in_answer: list[Event], received: float) -> None:
+        if event in self.done or event in self.earlier or event in before_in_answer or not self.concerns(event):
+            raise Difference("worker: an event that is done or not subscribed", repr(event))
+        if received < self.leased_until.get(event, 0):
+            raise Difference("worker: an event that another worker holds", repr(event))
+        for other in self.pending():
+            if other in event.saw and other not in before_in_answer and other.changes.keys() & event.changes.keys():
+                raise Difference("worker: order", f"{event} came before {other}")
+        if event in self.lost:
+            for key in event.changes:
+                self.session.took_effect(key, "worker")
+
+    def finish(self, lease: str, until: float, events: list[Event], failed: list[str]) -> None:
+        body: dict[str, Any] = {"lease": lease, "failed": failed}
+        answer = self.session.regions.call(self.region, "POST", self.path + "/done", body)
+        expect_status("done", answer, 204, *[410] * (time.time() >= until - 0.002))
+        if answer.status == 204 and not failed:
+            self.done.update(events)
+
+    def drain(self) -> None:
+        self.session.eventually(lambda: Difference("worker: an event never comes", str(self.pending())),
+                                lambda: self.take(100, "done") or not self.pending())
+
+
+def find(session: Session) -> Queue:
+    if session.queue is None or session.queue.region == session.regions.stopped:
+        raise Skip("there is no subscription in a running region")
+    return session.queue
+
+
+def subscribe(session: Session, step: Step) -> None:
+    """Creates the subscription, or moves the service to a region that continues where the last one stood."""
+    if not session.world.is_linked or session.queue and len(session.queue.regions | {step["in"]}) != 2:
+        raise Skip("the regions are separated, or the service cannot move there")
+    if session.queue and step["in"] in session.queue.regions:
+        raise Skip("the service has been there")
+    session.queue = session.queue or Queue(session, step["in"])
+    session.queue.open_in(step["in"])
+
+
+def take(session: Session, step: Step) -> None:
+    find(session).take(step["limit"], step["outcome"])
+
+
+def drain(session: Session, _: Step) -> None:
+    find(session).drain()
+
+
+def abandon(session: Session, step: Step) -> None:
+    """A worker disconnects while its `take` waits. The event that is written next must not be leased."""
+    queue = find(session)
+    if queue.pending() or session.get(queue.region, queue.path).json["lag"]["events"]:
+        raise Skip("events are waiting")
+    body = json.dumps({"waitMs": 1000})
+    with session.regions.cluster[queue.region].client().open() as connection:
+        connection.send(f"POST {queue.path}/take HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer {token()}\r\n"
+                        f"Content-Type: application/json\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
+        time.sleep(0.02)  # if the node has not read the request yet, the step only tests less
+    time.sleep(0.02)
+    writes.write(session, {"do": "events", "n": step["n"], "in": queue.region, "events": [{step["on"]: []}]})
+    status = session.get(queue.region, queue.path).json
+    if status["leased"]:
+        known.tolerate("lease to a worker that has disconnected", text(status))
+    expect("worker: parked events", status["parked"], 0)

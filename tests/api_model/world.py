@@ -1,0 +1,129 @@
+"""The events of one scenario, and which region has which of them. States are computed from these sets."""
+from dataclasses import dataclass
+from typing import Iterable, Iterator
+
+from editor import Editor
+from outcomes import Skip
+from schemas import Schema
+from state import Entry, Interval, State
+
+REGIONS = ("eu", "us", "ap")
+DURABLE_TYPES, VOLATILE_TYPE = ("hero", "item"), "spot"
+TYPES = (*DURABLE_TYPES, VOLATILE_TYPE)
+IDS = ("a", "b")
+KEYS = tuple(f"{kind}/{name}" for kind in TYPES for name in IDS)
+Groups = tuple[tuple[str, ...], ...]
+
+
+def type_of(key: str) -> str:
+    return key.split("/")[0]
+
+
+@dataclass(eq=False)
+class Event:
+    """`kind` is write, delete or rollback for a client's event, and expiry or compensation for a node's own."""
+
+    kind: str
+    region: str
+    clock: float
+    saw: frozenset["Event"]
+    changes: dict[str, list[Entry]]  # by aggregate; of a volatile one, all records of its new state
+    identity: tuple[str, str] = ("", "")  # the actor and the event type, by which the test recognises the event
+    optional: bool = False  # the event changes nothing, and the docs do not say whether it is written
+    drops_rights: bool = False  # each region then gives up its own rights, in an event of its own
+
+    def concurrent_with(self, other: "Event") -> bool:
+        return other is not self and other not in self.saw and self not in other.saw
+
+    def __repr__(self) -> str:
+        return f"{self.kind} of {self.identity[0] or 'a node'} in {self.region}"
+
+
+class World:
+    def __init__(self, origins: dict[str, bytes]) -> None:
+        self.origins = origins  # of the regions; they order concurrent insertions into a list
+        self.events: list[Event] = []
+        self.known: dict[str, frozenset[Event]] = {region: frozenset() for region in REGIONS}
+        self.groups: Groups = (REGIONS,)  # regions that reach each other; a stopped region is a group of its own
+        self.schemas = {kind: Schema() for kind in TYPES}
+        self.clock = self.events_when_linked = 0
+        self.states: dict[tuple[str, tuple[Event, ...]], State] = {}
+
+    @property
+    def is_linked(self) -> bool:
+        return len(self.groups) == 1
+
+    def group(self, region: str) -> tuple[str, ...]:
+        return next(group for group in self.groups if region in group)
+
+    def schema(self, key: str) -> Schema:
+        return self.schemas[type_of(key)]
+
+    def history(self, key: str, among: Iterable[Event]) -> tuple[Event, ...]:
+        return tuple(sorted((event for event in among if key in event.changes), key=lambda event: event.clock))
+
+    def state_of(self, key: str, among: Iterable[Event]) -> State:
+        events = self.history(key, among)
+        if self.schema(key).ttl:
+            events = events[-1:]  # the later write wins as a whole
+        if (key, events) not in self.states:
+            self.states[key, events] = State(record for event in events for record in event.changes[key])
+        return self.states[key, events]
+
+    def state(self, key: str, region: str) -> State:
+        return self.state_of(key, self.known[region])
+
+    def state_after(self, key: str, prefix: list[Event]) -> State:
+        """The state after the client events `prefix` of a region's history, and the nodes' events before them."""
+        among = frozenset(prefix).union(*(event.saw for event in prefix))
+        own = [event for event in self.history(key, self.events) if not event.identity[0] and event not in among]
+        if own and any(prefix[-1].concurrent_with(event) for event in self.events):
+            raise Skip("the place of a node's own event in the history is open")
+        if prefix[-1].drops_rights:
+            raise Skip("regions give up their rights in events of their own")
+        return self.state_of(key, among)
+
+    def editor(self, before: State, schema: Schema, region: str) -> Editor:
+        self.clock += 1
+        return Editor(before, schema, self.origins[region], self.clock)
+
+    def draft(self, kind: str, region: str, changes: dict[str, list[Entry]]) -> Event:
+        return Event(kind, region, self.clock, self.known[region], changes)
+
+    def add(self, event: Event) -> None:
+        """Requests carry causal tokens, so all regions of the writer's group have the event at their next request."""
+        self.events.append(event)
+        for region in self.group(event.region):
+            self.known[region] |= {event}
+
+    def regroup(self, groups: Groups) -> None:
+        self.groups, self.events_when_linked = groups, len(self.events)
+        for group in groups:
+            self.known.update(dict.fromkeys(group, frozenset().union(*(self.known[region] for region in group))))
+
+    def expiries(self) -> Iterator[tuple[Interval, str, str]]:
+        """The expiry time of each aggregate that has one, with the aggregate and one region, for each group."""
+        for group in self.groups:
+            for key in KEYS:
+                if when := self.state(key, group[0]).expiry:
+                    yield when, key, group[0]
+
+    def expire(self, key: str, region: str) -> None:
+        before = self.state(key, region)
+        if self.schema(key).ttl:
+            last = self.history(key, self.known[region])[-1]
+            self.add(Event("expiry", region, last.clock + 0.5, self.known[region], {key: []}))
+            return
+        editor = self.editor(before, Schema(), region)
+        editor.remove_all()
+        event = self.draft("expiry", region, {key: editor.made})
+        event.drops_rights = editor.drops_rights
+        self.add(event)
+
+    def may_show_dropped_rights(self, key: str, region: str) -> bool:
+        """Whether the aggregate expired while a region that holds some of its rights could not give them up."""
+        return any(event.drops_rights and key in event.changes and event in self.known[region]
+                   for event in self.since_separation())
+
+    def since_separation(self) -> list[Event]:
+        return [] if self.is_linked else self.events[self.events_when_linked:]

@@ -1,0 +1,334 @@
+"""The write steps: `patch`, `put`, `delete`, `events` (one event, a batch or an atomic batch), and `retry`."""
+import time
+from typing import Any, Optional
+
+import known
+from outcomes import Difference, Skip, Undetermined, expect, text
+from predict import DELETE, Ops, Prediction, predict
+from regions import TRANSIENT, Answer, code_of
+from session import Sent, Session, Step, Version, actor_of, expect_refusal, expect_status, timestamp
+from state import Interval, Period
+from world import Event
+from values import pointer, to_pointer
+
+SEPARATED_WAIT_MS, LINKED_WAIT_MS = 50, 10_000
+
+
+class Write:
+    """One request. Its events are predicted before it is sent, so that an undetermined request is never sent."""
+
+    def __init__(self, session: Session, step: Step) -> None:
+        self.session, self.world, self.step, self.region = session, session.world, step, step["in"]
+        self.route, self.mode = step["do"], step.get("mode", "single")
+        self.period = Period(time.time())
+        self.events = [{key: [self.timed(op) for op in ops] for key, ops in event.items()} for event in events_of(step)]
+        self.keys = sorted({key for event in self.events for key in event})
+        self.headers = {"Wait": str(LINKED_WAIT_MS if self.world.is_linked else SEPARATED_WAIT_MS)}
+        if step.get("keyed"):
+            self.headers["Idempotency-Key"] = f"key-{session.serial}-{step['n']}"
+        self.members: dict[str, Any] = {}  # of the body, beside the operations
+        self.base: Optional[frozenset[Event]] = None
+        self.may_lack_rights = self.spends_grant = self.drops_rights = False
+        self.precondition_refusals = self.add_conditions()
+        self.before = {key: self.world.state(key, self.region) for key in self.keys}
+
+    def timed(self, op: dict[str, Any]) -> dict[str, Any]:
+        """A script gives an expiry time relative to the step (`inMs`). The model needs it as an interval (`when`)."""
+        if op["op"] != "expire":
+            return op
+        if "inMs" in op:
+            at = round(self.period.start + op["inMs"] / 1000, 3)
+            return {"op": "expire", "at": timestamp(at + 0.0001), "when": Interval(at, at)}
+        return {**op, "when": self.period.after(op["inSeconds"]) if "inSeconds" in op else None}
+
+    def add_conditions(self) -> set[str]:
+        """Adds the step's preconditions to the request. Returns the code of the one that fails, if any."""
+        step, key = self.step, self.keys[0]
+        if "base" in step:
+            version = self.version(step["base"])
+            self.headers["Base-Version"], self.base = version.etag, version.events
+        if "ifMatch" in step:
+            version = self.version(step["ifMatch"])
+            self.headers["If-Match"] = version.etag
+            return set() if is_unchanged(self.session, version, self.region) else {"precondition_failed"}
+        if step.get("ifAbsent"):
+            self.headers["If-None-Match"] = "*"
+            return {"precondition_failed"} if self.world.state(key, self.region).exists else set()
+        if "versionOffset" in step:
+            item = self.session.fetch(key, self.region)
+            if item is None or self.world.state(key, self.region).bounded_paths() or self.session.has_expired(
+                    key, self.region):
+                raise Skip("nodes may write events of their own to the aggregate")
+            self.members["expectedVersion"] = item["version"] + step["versionOffset"]
+            return {"version_conflict"} if step["versionOffset"] else set()
+        return set()
+
+    def version(self, number: int) -> Version:
+        version = self.session.versions.get(number)
+        if version is None or version.key != self.keys[0] or not version.events <= self.world.known[self.region]:
+            raise Skip("the read that it refers to is missing, or saw what this region lacks")
+        return version
+
+    def request(self) -> tuple[str, str, Any, dict[str, str]]:
+        def sendable(ops: Ops) -> Ops:
+            return [{name: value for name, value in op.items() if name != "when"} for op in ops]
+
+        def event_body(index: int) -> dict[str, Any]:
+            changes = [{**self.session.address(key), "ops": sendable(ops)} for key, ops in self.events[index].items()]
+            return {"eventType": self.event_type(index), **(changes[0] if len(changes) == 1 else {"changes": changes})}
+
+        if self.route == "events":
+            bodies = [event_body(index) for index in range(len(self.events))]
+            body = bodies[0] if self.mode == "single" else {"events": bodies, "atomic": self.mode == "atomic"}
+            return "POST", "/events", body, self.headers
+        body = {"patch": {"ops": sendable(self.events[0][self.keys[0]]), **self.members},
+                "put": self.step.get("document"), "delete": None}[self.route]
+        return self.route.upper(), "/state/" + self.session.name(self.keys[0]), body, self.headers
+
+    def event_type(self, index: int) -> str:
+        return f"event{index}" if self.route == "events" else "state." + self.route
+
+    def predict(self, index: int) -> Prediction:
+        prediction = predict(self.world, self.region, self.events[index], self.period, self.step.get("keyed", False),
+                             self.base)
+        prediction.refusals |= self.precondition_refusals
+        if self.mode == "atomic" and len({bool(self.world.schema(key).ttl) for key in self.keys}) > 1:
+            prediction.refusals.add("volatile_type")
+        return prediction
+
+    def predict_all(self) -> list[Prediction]:
+        """Each event sees those before it that are accepted. The model is left as it was."""
+        events, known_before, predictions = list(self.world.events), dict(self.world.known), []
+        try:
+            for index in range(len(self.events)):
+                predictions.append(self.predict(index))
+                if not predictions[-1].refusals:
+                    self.world.add(predictions[-1].event)
+        finally:
+            self.world.events, self.world.known = events, known_before
+        return predictions
+
+    # Refusals that depend on where rights and homes are
+
+    def home_is_unreachable(self) -> bool:
+        homed = [key for key in self.keys if self.world.schema(key).has_homes and not self.world.is_linked]
+        homes = [self.session.get(self.region, f"/state/{self.session.name(key)}/home").json["region"] for key in homed]
+        return any(home not in self.world.group(self.region) for home in homes)
+
+    def lacks_own_rights(self, predictions: list[Prediction]) -> bool:
+        """A separated region is sure to spend only the rights that it holds itself."""
+        for key in self.keys:
+            editors = [prediction.editors[key] for prediction in predictions if key in prediction.editors]
+            for path in {path for editor in editors for path in editor.spent}:
+                rights = (self.session.fetch(key, self.region) or {}).get("rights", {}).get(to_pointer(path), {})
+                if rights.get("regions", {}).get(self.region, 0) < sum(editor.spent[path] for editor in editors):
+                    return True
+        return False
+
+    def spends_own_grant(self, predictions: list[Prediction]) -> bool:
+        editors = [(key, editor) for prediction in predictions for key, editor in prediction.editors.items()]
+        granted = {(key, path) for key, editor in editors for path in editor.granted}
+        return any((key, path) in granted for key, editor in editors for path in editor.spent)
+
+    def play(self) -> None:
+        predictions = self.predict_all()
+        if self.home_is_unreachable() and (not self.step.get("probe") or self.mode == "batch"):
+            raise Skip("the home is unreachable")
+        self.may_lack_rights = not self.world.is_linked and self.lacks_own_rights(predictions)
+        self.spends_grant = self.spends_own_grant(predictions)
+        self.drops_rights = any(prediction.event.drops_rights for prediction in predictions)
+        expects_success = not any(prediction.refusals for prediction in predictions)
+
+        def is_transient(answer: Answer) -> bool:
+            code = code_of(answer)
+            if code == "insufficient_rights":  # a loaded machine can make a linked region look unreachable
+                return expects_success and not self.may_lack_rights and not self.spends_grant
+            return code in TRANSIENT and not (code == "home_unreachable" and self.home_is_unreachable())
+
+        if not self.world.is_linked:
+            time.sleep(0.002)  # so that the nodes' clocks order concurrent writes as the model's clock does
+        request = self.request()
+        answer = self.session.regions.call(self.region, *request, transient=is_transient, actor=actor_of(self.step))
+        self.period.end(time.time())
+        if self.mode == "batch":
+            self.judge_batch(answer)
+        else:
+            self.judge_whole(answer, predictions)
+        if answer.status < 400 and self.step.get("keyed") and b'"status":503' not in answer.body:
+            self.session.sent[self.step["n"]] = Sent(request, self.region, answer, self.keys)
+        self.follow_up(answer)
+
+    def is_permitted_refusal(self, problem: dict[str, Any], predictions: list[Prediction]) -> bool:
+        code = problem.get("code")
+        if code == "home_unreachable" or code == "insufficient_rights" and self.may_lack_rights:
+            return True
+        if code == "insufficient_rights" and self.spends_grant and not any(
+                code in prediction.refusals for prediction in predictions):
+            known.tolerate("spending a grant that the same request makes", text(problem))
+            return True
+        return False
+
+    def judge_whole(self, answer: Answer, predictions: list[Prediction]) -> None:
+        """All events of the request are written, or none."""
+        refusals = set().union(*(prediction.refusals for prediction in predictions))
+        body = answer.json if answer.body else {}
+        if answer.status >= 400 and self.is_permitted_refusal(body, predictions):
+            return
+        if refusals:
+            self.judge_refusal(answer.status, body, predictions, refusals)
+            return
+        exists = predictions[-1].editors[self.keys[0]].view.exists if self.route != "events" else True
+        if (self.base is None or self.route != "put") and not self.drops_rights:
+            created = self.route == "events" or self.route == "put" and not self.before[self.keys[0]].exists
+            expect_status("write", answer, 201 if created else 200 if exists and self.route != "delete" else 204)
+        expect_status("write", answer, 200, 201, 204)
+        for index, prediction in enumerate(predictions):
+            self.accept(index, prediction, body["events"][index] if self.mode == "atomic" else body)
+        if self.route in ("patch", "put") and not self.drops_rights:
+            self.session.compare("answer", self.keys[0], self.region, body or None)
+
+    def judge_batch(self, answer: Answer) -> None:
+        expect_status("batch", answer, 201, 207)
+        results = answer.json["events"]
+        expect("batch: status", [answer.status, len(results)],
+               [207 if any("error" in result for result in results) else 201, len(self.events)])
+        for index, result in enumerate(results):
+            try:
+                prediction = self.predict(index)
+            except Skip as reason:
+                raise Undetermined(str(reason)) from None
+            problem = result.get("error")
+            if problem and (problem["code"] in TRANSIENT or self.is_permitted_refusal(problem, [prediction])):
+                continue
+            if prediction.refusals:
+                self.judge_refusal(problem["status"] if problem else 201, problem or result, [prediction],
+                                   prediction.refusals)
+            elif problem:
+                raise Difference(f"batch: {problem['code']} instead of 201", text(problem),
+                                 waited=problem["code"] == "insufficient_rights")
+            else:
+                self.accept(index, prediction, result)
+
+    def judge_refusal(self, status: int, body: Any, predictions: list[Prediction], refusals: set[str]) -> None:
+        expect_refusal("write", status, body, refusals)
+        refused = next(prediction for prediction in predictions if prediction.refusals)
+        if refusals == {"rule_violated"} and len(refused.violations) == 1:
+            (key, wanted), = refused.violations.items()
+            seen = {(item["rule"], self.world.schema(key).stored(pointer(item["path"]))) for item in body["violations"]}
+            expect("write: violations", sorted(seen), sorted(wanted))
+            self.session.took_effect(key, "rule")
+
+    def accept(self, index: int, prediction: Prediction, result: dict[str, Any]) -> None:
+        event = prediction.event
+        event.optional = self.route != "events" and all(
+            text(editor.start.document) == text(editor.view.document) for editor in prediction.editors.values())
+        for key, editor in prediction.editors.items():
+            if self.route == "events" and not editor.schema.ttl:
+                change = next(each for each in result.get("changes", [result]) if self.session.key_of(each) == key)
+                compare_ops(change["ops"], self.events[index][key], editor.counted_names)
+            if editor.schema.has_homes:
+                self.check_single_home(key, event)
+            self.session.took_effect(key, *self.features(key, prediction))
+        self.session.commit(self.step, event, self.event_type(index))
+
+    def check_single_home(self, key: str, event: Event) -> None:
+        rivals = [other for other in self.world.history(key, self.world.events) if other not in event.saw]
+        if any(other.identity[0] and not other.optional for other in rivals) and not event.optional:
+            raise Difference("home: two separated regions both wrote", f"{key}: {rivals[-1]} and {event}")
+
+    def features(self, key: str, prediction: Prediction) -> list[str]:
+        editor, history = prediction.editors[key], self.world.history(key, self.world.known[self.region])
+        if text(editor.start.document) == text(editor.view.document):
+            return sorted(editor.features & {"guard"})
+        found = {
+            "volatile": editor.schema.ttl,
+            "home": editor.schema.has_homes and history and history[-1].region != self.region,
+            "re-creation": not editor.start.exists and any(event.kind == "delete" for event in history),
+            "base version": self.base is not None and any(event not in self.base for event in history),
+            "several aggregates": len(prediction.editors) > 1,
+            "retry": editor.schema.ttl and self.step.get("keyed"),  # a volatile write has no other effect of its key
+            "batch": self.mode != "single",
+        }
+        return [*editor.features, *(name for name, applies in found.items() if applies)]
+
+    def follow_up(self, answer: Answer) -> None:
+        """Checks the state, also after a refusal, and waits for effects that causal tokens do not cover."""
+        for key in self.keys:
+            schema, state = self.world.schema(key), self.world.state(key, self.region)
+            if schema.has_homes and answer.status in (200, 201) and state is not self.before[key]:
+                expect("home: header", answer.headers.get("home"), self.region)
+            if schema.ttl or self.drops_rights:
+                self.session.settle("after a write", key, self.world.group(self.region))
+            elif self.route not in ("patch", "put") or answer.status >= 400:
+                self.session.verify("after a write", key, self.region)
+            if state.expiry is not self.before[key].expiry:
+                self.session.regions.synchronise()
+
+
+def events_of(step: Step) -> list[dict[str, Ops]]:
+    if step["do"] == "events":
+        return step["events"]
+    put = [{"op": "set", "path": "", "value": step.get("document")}]
+    return [{step["on"]: {"patch": step.get("ops"), "put": put, "delete": DELETE}[step["do"]]}]
+
+
+def compare_ops(listed: Ops, requested: Ops, counted_names: list[str]) -> None:
+    """The answer lists the increments that counted: all of them, except a `once` increment that had counted before."""
+    def amounts(ops: Ops) -> list[int]:
+        return [op["by"] for op in ops if op["op"] == "increment" and "once" not in op and op["by"]]
+
+    names = [op["once"] for op in listed if "once" in op and not op["once"].startswith("initial")]
+    expect("answer: `once` increments in ops", names, counted_names)
+    if not any(op["op"] == "set" for op in requested):
+        expect("answer: increments in ops", amounts(listed), amounts(requested))
+
+
+def is_unchanged(session: Session, version: Version, region: str) -> bool:
+    """Whether the ETag of an earlier read must still match. Between the clear cases the docs leave it open."""
+    world, key = session.world, version.key
+    then, now = world.state_of(key, version.events), world.state(key, region)
+    if text(then.document) != text(now.document):
+        if world.schema(key).ttl and any(event.kind != "write" for event in world.history(key, world.events)):
+            raise Skip("a volatile aggregate that was created again")
+        return False
+    if then is not now or now.bounded_paths() or session.has_expired(key, region):
+        raise Skip("events that left the document as it was")
+    if text(version.shown) != text(session.shown(key, region)):
+        raise Skip("a rename changed the names in the document")
+    return True
+
+
+def write(session: Session, step: Step) -> None:
+    Write(session, step).play()
+
+
+def event_summaries(body: Optional[dict[str, Any]]) -> list[Any]:
+    return [event["error"]["code"] if "error" in event else
+            [event["eventId"], [change["ops"] for change in event.get("changes", [event])]]
+            for event in body.get("events", [body])]
+
+
+def retry(session: Session, step: Step) -> None:
+    """Repeats a request with its key, possibly in another region, or (`altered`) sends another one under that key."""
+    sent, region, world = session.sent.get(step["of"]), step["in"], session.world
+    if sent is None or any(world.schema(key).ttl for key in sent.keys):
+        raise Skip("no durable write with a key to repeat")
+    if not world.is_linked and (region != sent.region or any(world.schema(key).has_homes for key in sent.keys)):
+        raise Skip("the region may not have heard of the first request")
+    method, path, body, headers = sent.request
+    actor = actor_of({"n": step["of"]})
+    if step.get("altered"):
+        other = {"ops": [{"op": "increment", "path": "/altered", "by": 1}]}
+        answer = session.regions.call(region, "PATCH", "/state/" + session.name(sent.keys[0]), other,
+                                      {"Idempotency-Key": headers["Idempotency-Key"]}, actor=actor)
+        expect_refusal("reused key", answer.status, answer.json if answer.body else {}, ["idempotency_key_reused"])
+        return
+    answer = session.regions.call(region, method, path, body, headers, actor=actor)
+    expect_status("retry", answer, 200, 201, 204, 207)
+    expect("retry: Idempotency-Replayed", answer.headers.get("idempotency-replayed"), "true")
+    if method == "POST":
+        expect("retry: events", event_summaries(answer.json), event_summaries(sent.answer.json))
+    for key in sent.keys:
+        session.verify("after a retry", key, region)
+        if any(key in event.changes and not event.optional for event in session.written[step["of"]]):
+            session.took_effect(key, "retry")
