@@ -494,11 +494,17 @@ static int add_required(struct judging *judging) {
     return error;
 }
 
-/* Nothing of the aggregate stays, and nothing comes. */
+static bool unsets_root(const struct gs_change *change) {
+    return change->kind == GS_OP_UNSET && change->path.depth == 0;
+}
+
+/* Nothing of the aggregate stays, and nothing comes. A deletion first draws and spends its writer's rights. */
 static bool takes_all(const struct gs_delta *delta) {
-    bool all = delta->count > 0;
+    bool all = delta->count > 0 && unsets_root(&delta->changes[delta->count - 1]);
     for (uint32_t i = 0; i < delta->count && all; i++) {
-        all = delta->changes[i].kind == GS_OP_UNSET && delta->changes[i].path.depth == 0;
+        const struct gs_change *change = &delta->changes[i];
+        all =
+            unsets_root(change) || change->kind == GS_OP_DRAW || (change->kind == GS_OP_INCREMENT_BC && change->by < 0);
     }
     return all;
 }
