@@ -55,14 +55,6 @@ void gs_rights_name(struct gs_slice type, struct gs_slice id, const struct gs_pa
     gs_buffer_close(&name);
 }
 
-static bool is_at(const struct gs_op *op, const struct gs_path *path) {
-    bool same = op->path.depth == path->depth;
-    for (uint32_t i = 0; same && i < path->depth; i++) {
-        same = gs_slice_compare(op->path.names[i], path->names[i]) == 0;
-    }
-    return same;
-}
-
 /* Rights that the op takes; less than 0: that it makes. */
 static int64_t count_taken(const struct gs_op *op) {
     struct gs_reader reader;
@@ -154,24 +146,84 @@ static struct counter *obtain(struct search *search, const struct gs_rights *rig
     return counter;
 }
 
-static int look_at_counter(void *context, const struct gs_rights *rights) {
-    struct search *search = context;
-    struct counter *counter = NULL;
-    for (uint32_t i = 0; i < search->op_count; i++) {
-        int64_t taken = is_at(&search->ops[i], &rights->path) ? count_taken(&search->ops[i]) : 0;
-        if (taken == 0) {
-            continue;
-        }
-        counter = counter != NULL ? counter : obtain(search, rights);
-        if (counter == NULL) {
-            return search->too_many ? 0 : GS_ENOMEM;
-        }
-        if (__builtin_add_overflow(counter->taken, taken, &counter->taken)) {
-            counter->taken = taken > 0 ? INT64_MAX : INT64_MIN;
-        }
-        counter->lacking.needed = counter->taken > counter->lacking.needed ? counter->taken : counter->lacking.needed;
+/* What one op does at one path. */
+struct effect {
+    struct search *search;
+    uint32_t depth; /* of the path */
+    bool sets;
+    int64_t amount; /* the value that it sets, or else the rights that it takes */
+};
+
+static int add_effect(void *context, const struct gs_rights *rights) {
+    const struct effect *effect = context;
+    if (rights->path.depth != effect->depth) {
+        return 0;
     }
+    int64_t total = 0;
+    if (effect->sets && __builtin_sub_overflow(rights->value, effect->amount, &total)) {
+        return 0; /* the write is refused with counter_overflow */
+    }
+    if (effect->sets && total == 0) {
+        return 0; /* so that a document's unchanged counters do not count toward GS_LACKING_MAX */
+    }
+    struct counter *counter = obtain(effect->search, rights);
+    if (counter == NULL) {
+        return effect->search->too_many ? 0 : GS_ENOMEM;
+    }
+    if (!effect->sets && __builtin_add_overflow(counter->taken, effect->amount, &total)) {
+        total = effect->amount > 0 ? INT64_MAX : INT64_MIN;
+    }
+    counter->taken = total;
+    counter->lacking.needed = total > counter->lacking.needed ? total : counter->lacking.needed;
     return 0;
+}
+
+static int add_effect_at(struct search *search, const struct gs_path *path, bool sets, int64_t amount) {
+    struct effect effect = {.search = search, .depth = path->depth, .sets = sets, .amount = amount};
+    return gs_aggregate_visit_rights_below(search->cell->aggregate, path, add_effect, &effect);
+}
+
+/* A `set` spends the difference of each bounded counter that it lowers, also as a member of an object. */
+static int add_set(struct search *search, struct gs_slice names[GS_PATH_DEPTH_MAX], uint32_t depth,
+                   struct gs_slice value) {
+    struct gs_reader reader;
+    gs_reader_init(&reader, value.bytes, value.length);
+    reader.nodes_left = UINT32_MAX;
+    struct gs_path path = {.depth = depth, .names = names};
+    enum gs_kind kind = gs_value_kind(value);
+    if (kind == GS_KIND_INT) {
+        return add_effect_at(search, &path, true, gs_read_int(&reader));
+    }
+    if (kind == GS_KIND_DOUBLE) { /* 5.0 is 5; a fraction is refused with type_mismatch before rights matter */
+        double number = gs_read_double(&reader);
+        return number >= -0x1p63 && number < 0x1p63 ? add_effect_at(search, &path, true, (int64_t)number) : 0;
+    }
+    int error = 0;
+    uint32_t count = kind == GS_KIND_MAP && depth < GS_PATH_DEPTH_MAX ? gs_read_map(&reader, UINT32_MAX) : 0;
+    for (uint32_t i = 0; i < count && error == 0 && reader.error == 0; i++) {
+        names[depth] = gs_read_str(&reader, SIZE_MAX);
+        error = add_set(search, names, depth + 1, gs_skip_value(&reader));
+    }
+    return error;
+}
+
+/* Adds what the ops of one change take from the bounded counters of their aggregate. */
+static int add_ops(struct search *search) {
+    int error = 0;
+    for (uint32_t i = 0; i < search->op_count && error == 0; i++) {
+        const struct gs_op *op = &search->ops[i];
+        int64_t taken = count_taken(op);
+        if (taken != 0) {
+            error = add_effect_at(search, &op->path, false, taken);
+        } else if (op->kind == GS_OP_SET && op->path.depth <= GS_PATH_DEPTH_MAX) {
+            struct gs_slice names[GS_PATH_DEPTH_MAX];
+            for (uint32_t j = 0; j < op->path.depth; j++) {
+                names[j] = op->path.names[j];
+            }
+            error = add_set(search, names, op->path.depth, op->value);
+        }
+    }
+    return error;
 }
 
 /* What the writes take, as the state is now. 0 or GS_ENOMEM; an op that does not fit it takes nothing. */
@@ -188,7 +240,7 @@ static int find_counters(struct search *search, const struct gs_command *command
             }
             error = gs_write_resolve_ops(search->core, write, search->cell->aggregate, change, search->arena,
                                          &search->ops, &search->op_count, &ignored);
-            error = error != 0 ? error : gs_aggregate_visit_rights(search->cell->aggregate, look_at_counter, search);
+            error = error != 0 ? error : add_ops(search);
         }
     }
     return error == GS_ENOMEM ? error : 0;
