@@ -113,6 +113,7 @@ core_lib = static_library(
     'state/compact.c',
     'state/document.c',
     'state/expiry.c',
+    'state/expiry_grants.c',
     'state/expiry_races.c',
     'state/expiry_schedule.c',
     'state/idempotency.c',

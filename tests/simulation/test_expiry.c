@@ -251,6 +251,23 @@ static void test_a_region_spends_its_rights_before_it_sees_the_new_counter(void 
     assert_settles_to(world, "{'gold':7}");
 }
 
+/* Each region is cut off once, so the keeper, who alone can spend a grant, is the writer, the creator and neither. */
+static void test_a_new_counter_inherits_no_late_grant(void **state) {
+    struct sim_world *world = *state;
+    for (uint32_t writer = 0; writer < NODES; writer++) {
+        char ops[160];
+        (void)snprintf(ops, sizeof ops, "[{'op':'increment','path':'/gold','by':50,'once':'late%u'}]", writer);
+        accept_write(world, A, "[" GOLD(0) ",{'op':'increment','path':'/gold','by':5,'once':'first'}]");
+        sim_run(world, 3000); /* the regions agree on keepers */
+        uint64_t at_ms = create(world);
+        sim_sessions_isolate(world, writer, true);
+        accept_write(world, writer, ops);
+        run_to(world, at_ms);
+        accept_write(world, (writer + 1) % NODES, "[" GOLD(7) "]");
+        assert_settles_to(world, "{'gold':7}");
+    }
+}
+
 static void test_a_wrong_clock_hides_nothing_once_it_is_known(void **state) {
     struct sim_world *world = *state;
     accept_write(world, A, "[{'op':'set','path':'/n','value':1},{'op':'expire','inSeconds':300}]");
@@ -415,6 +432,7 @@ int main(int argc, char **argv) {
         WARM_AND_COLD(test_a_new_counter_inherits_no_rights),
         WARM_AND_COLD(test_rights_of_an_unreachable_region_stay_hidden),
         WARM_AND_COLD(test_a_region_spends_its_rights_before_it_sees_the_new_counter),
+        WARM_AND_COLD(test_a_new_counter_inherits_no_late_grant),
         WARM_AND_COLD(test_a_wrong_clock_hides_nothing_once_it_is_known),
         WARM_AND_COLD(test_a_clock_that_is_set_back_shows_it_again),
         cmocka_unit_test(test_seeded_worlds),

@@ -6,6 +6,7 @@
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/expiry.h"
+#include "node/core/state/expiry_grants.h"
 
 #include <globalstate/expiry.h>
 #include <globalstate/rights.h>
@@ -29,7 +30,8 @@ struct gs_tombstone {
     struct gs_table_entry entry; /* key: the cell's */
     struct gs_cell *cell;        /* borrowed; a cell that has had an event is never freed */
     struct gs_tombstone *newer, *next_queued;
-    struct gs_aggregate *late; /* owned: the join of the late writes that are not deleted yet; or NULL */
+    struct gs_aggregate *late;    /* owned: the join of the late writes that are not deleted yet; or NULL */
+    struct gs_late_grants grants; /* among those writes, if this region is the keeper */
     bool is_queued;
     uint32_t end_count;  /* may pass ENDS_MAX */
     struct event_id set; /* the event that set the expiry time */
@@ -153,13 +155,19 @@ static struct gs_tombstone *find_tombstone(const struct gs_core *core, const str
                                : NULL;
 }
 
+static void forget_late(struct gs_tombstone *tombstone) {
+    gs_aggregate_free(tombstone->late);
+    tombstone->late = NULL;
+    gs_late_grants_clear(&tombstone->grants);
+}
+
 static void drop_oldest(struct gs_tombstones *all) {
     struct gs_tombstone *oldest = all->oldest;
     all->oldest = oldest->newer;
     all->newest = all->oldest != NULL ? all->newest : NULL;
     oldest->cell->has_tombstone = false;
     gs_table_remove(&all->table, &oldest->entry);
-    gs_aggregate_free(oldest->late);
+    forget_late(oldest);
     free(oldest);
 }
 
@@ -237,8 +245,7 @@ static int collect_late(struct gs_core *core, struct gs_tombstone *tombstone, co
         return tombstone->late != NULL ? gs_aggregate_apply(tombstone->late, delta) : 0;
     }
     if (late && ends) { /* the writes before a postponement stay with it */
-        gs_aggregate_free(tombstone->late);
-        tombstone->late = NULL;
+        forget_late(tombstone);
     }
     if (!late || ends) {
         return 0;
@@ -249,7 +256,9 @@ static int collect_late(struct gs_core *core, struct gs_tombstone *tombstone, co
         all->queued = tombstone;
     }
     tombstone->late = tombstone->late != NULL ? tombstone->late : gs_aggregate_new(NULL);
-    return tombstone->late != NULL ? gs_aggregate_apply(tombstone->late, delta) : GS_ENOMEM;
+    int error = tombstone->late != NULL ? gs_aggregate_apply(tombstone->late, delta) : GS_ENOMEM;
+    bool is_keeper = gs_keeper_is_self(core, gs_cell_type(tombstone->cell), gs_cell_id(tombstone->cell));
+    return error == 0 && is_keeper ? gs_late_grants_before(&tombstone->grants, tombstone->cell, delta) : error;
 }
 
 /* Notes what arrives after the expiry time: that time itself, or a write whose region did not know it. */
@@ -276,6 +285,7 @@ int gs_expiry_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_
     struct gs_tombstone *tombstone = find_tombstone(core, cell);
     int error = tombstone != NULL ? collect_late(core, tombstone, head, event, delta) : 0;
     error = error != 0 ? error : gs_cell_apply(core, cell, delta);
+    error = error == 0 && tombstone != NULL ? gs_late_grants_after(&tombstone->grants, cell) : error;
     if (error != 0) {
         return error;
     }
@@ -287,16 +297,20 @@ int gs_expiry_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_
 /* 0, GS_EBUSY, or a failure of the core. Rights are left to their holders. */
 static int delete_late(struct gs_core *core, struct gs_tombstone *tombstone) {
     struct gs_aggregate *late = tombstone->late;
-    if (late == NULL || !gs_aggregate_exists(late) || gs_aggregate_has_only_rights(late) ||
-        !gs_expiry_may_delete(core)) {
+    if (late == NULL || !gs_expiry_may_delete(core)) {
         return 0;
     }
     int error = gs_cold_fetch(core, tombstone->cell);
     if (error != 0) {
         return error == GS_ENOMEM ? error : 0;
     }
-    error = gs_expiry_delete(core, tombstone->cell, late);
-    return error == GS_EINVAL ? 0 : error;
+    if (gs_aggregate_exists(late) && !gs_aggregate_has_only_rights(late)) {
+        error = gs_expiry_delete(core, tombstone->cell, late);
+    }
+    if (error != 0 && error != GS_EINVAL) {
+        return error;
+    }
+    return gs_late_grants_spend(core, &tombstone->grants, tombstone->cell);
 }
 
 /* No write that is concurrent with a causally stable deletion can arrive any more. */
@@ -325,8 +339,7 @@ int gs_tombstones_step(struct gs_core *core) {
         }
         all->queued = first->next_queued;
         first->is_queued = false;
-        gs_aggregate_free(first->late);
-        first->late = NULL;
+        forget_late(first);
     }
     return all->oldest != NULL && core->mono_ms >= all->prune_mono_ms ? prune(core) : 0;
 }

@@ -1,0 +1,112 @@
+#include "node/core/state/expiry_grants.h"
+
+#include "node/core/index/where.h"
+#include "node/core/state/cells.h"
+#include "node/core/write/write.h"
+
+#include <globalstate/rights.h>
+
+struct gs_late_grant {
+    struct gs_path path;
+    int64_t amount; /* until it is measured: the pool before the delta */
+};
+
+struct counter {
+    const struct gs_path *path;
+    int64_t pool;
+    bool is_present; /* it exists, and is not unset */
+};
+
+static int copy_counter(void *context, const struct gs_rights *rights) {
+    struct counter *counter = context;
+    if (rights->path.depth == counter->path->depth) {
+        counter->pool = rights->pool;
+        counter->is_present = !rights->is_unset;
+    }
+    return 0;
+}
+
+static int find_counter(const struct gs_cell *cell, const struct gs_path *path, struct counter *ret_counter) {
+    *ret_counter = (struct counter){.path = path};
+    return gs_aggregate_visit_rights_below(cell->aggregate, path, copy_counter, ret_counter);
+}
+
+static bool is_measuring(const struct gs_late_grants *grants, const struct gs_path *path) {
+    for (uint32_t i = grants->measured; i < grants->count; i++) {
+        if (gs_index_is_path(&grants->items[i].path, path)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int gs_late_grants_before(struct gs_late_grants *grants, const struct gs_cell *cell, const struct gs_delta *delta) {
+    for (uint32_t i = 0; i < delta->count; i++) {
+        const struct gs_change *change = &delta->changes[i];
+        struct gs_late_grant grant = {0};
+        struct counter counter;
+        if (change->kind != GS_OP_GRANT_ONCE || is_measuring(grants, &change->path)) {
+            continue;
+        }
+        if (find_counter(cell, &change->path, &counter) != 0 ||
+            gs_path_copy(&change->path, &grants->arena, &grant.path) != 0 ||
+            gs_arena_grow(&grants->arena, &grants->items, grants->count, &grants->capacity, 4, sizeof grant) != 0) {
+            return GS_ENOMEM;
+        }
+        grant.amount = counter.pool;
+        grants->items[grants->count++] = grant;
+    }
+    return 0;
+}
+
+int gs_late_grants_after(struct gs_late_grants *grants, const struct gs_cell *cell) {
+    for (; grants->measured < grants->count; grants->measured++) {
+        struct gs_late_grant *grant = &grants->items[grants->measured];
+        struct counter counter;
+        if (find_counter(cell, &grant->path, &counter) != 0) {
+            return GS_ENOMEM;
+        }
+        grant->amount = counter.pool - grant->amount;
+    }
+    return 0;
+}
+
+/* 0, GS_EBUSY, or a failure of the core. A counter that is unset is spent as a whole (node/core/write/spend.h). */
+static int spend(struct gs_core *core, const struct gs_cell *cell, const struct gs_late_grant *grant) {
+    static const char type[] = "gs.rights.spent";
+    struct counter counter;
+    int error = find_counter(cell, &grant->path, &counter);
+    if (error != 0 || !counter.is_present || grant->amount <= 0) {
+        return error;
+    }
+    struct gs_buffer number = {0};
+    gs_write_int(&number, -grant->amount);
+    const struct gs_op op = {
+        .kind = GS_OP_INCREMENT, .path = grant->path, .value = gs_slice_make(number.bytes, number.length)};
+    const struct gs_write_change change = {.aggregate_type = gs_cell_type(cell),
+                                           .aggregate_id = gs_cell_id(cell),
+                                           .kind = GS_WRITE_BACK,
+                                           .ops = &op,
+                                           .op_count = 1};
+    const struct gs_write write = {
+        .event_type = gs_slice_make(type, sizeof type - 1), .internal = true, .change_count = 1, .changes = &change};
+    error = number.failed != 0 ? GS_ENOMEM : gs_write_own(core, &write);
+    gs_buffer_close(&number);
+    return error == GS_EINVAL ? 0 : error;
+}
+
+int gs_late_grants_spend(struct gs_core *core, struct gs_late_grants *grants, const struct gs_cell *cell) {
+    while (grants->count > 0) {
+        int error = spend(core, cell, &grants->items[grants->count - 1]);
+        if (error != 0) {
+            return error;
+        }
+        grants->measured = --grants->count;
+    }
+    return 0;
+}
+
+void gs_late_grants_clear(struct gs_late_grants *grants) {
+    gs_arena_close(&grants->arena);
+    *grants = (struct gs_late_grants){0};
+}
