@@ -389,6 +389,57 @@ static void test_it_is_not_stored_in_time(void **state) {
     gs_command_free(command);
 }
 
+enum comeback { STAYS_AWAY, RECONNECTS_EMPTY, WRITES_AS_NEW_INCARNATION };
+
+/* Region 0 names the write in a batch and disconnects. Returns the count once region 1 has the write, too. */
+static uint32_t count_copies(struct core_fixture *fixture, enum comeback comeback) {
+    gs_origin self = gs_core_origin(fixture->core);
+    int answered = 0;
+    struct gs_command *command = ask_for("[{'op':'set','path':'/x','value':2}]", &answered);
+    command->stored_in = 4;
+    core_ask(fixture, command);
+    core_settle(fixture);
+    struct gs_head head = *gs_vector_find(gs_core_stored(fixture->core), &self);
+    struct gs_buffer record = author_write(fixture, 0, "b", "[{'op':'set','path':'/x','value':3}]", &head);
+    core_push(fixture, 0, &record);
+    gs_buffer_close(&record);
+    core_settle(fixture);
+    core_step(fixture, (struct gs_core_event){.type = GS_CORE_PEER_DOWN, .peer = {.peer = 1}});
+    if (comeback == RECONNECTS_EMPTY) {
+        core_link(fixture, 0, NULL, 0);
+    } else if (comeback == WRITES_AS_NEW_INCARNATION) {
+        struct test_author next;
+        test_author_init(&next, 0);
+        next.keys = fixture->authors[0].keys;
+        next.incarnation = gs_incarnation_make(CORE_NOW_MS, (const uint8_t[6]){1});
+        next.origin = gs_origin_derive(&next.keys.public_key, &next.incarnation);
+        test_author_batch(&next, 1, 0, &record);
+        core_push(fixture, 1, &record);
+        gs_buffer_close(&record);
+        core_settle(fixture);
+        assert_int_equal(core_seq(fixture, &next.origin), 1);
+    }
+    say_stored(fixture, 1, false, &self, head.seq);
+    core_tick(fixture, 1000);
+    assert_int_equal(answered, 1);
+    assert_int_equal(command->error, GS_ENOTSTORED);
+    uint32_t count = command->stored_count;
+    gs_command_free(command);
+    return count;
+}
+
+static void test_a_disconnected_region_counts_by_its_batches(void **state) {
+    assert_int_equal(count_copies(*state, STAYS_AWAY), 3);
+}
+
+static void test_a_region_that_reconnects_without_the_write_does_not_count(void **state) {
+    assert_int_equal(count_copies(*state, RECONNECTS_EMPTY), 2);
+}
+
+static void test_an_earlier_incarnation_does_not_count(void **state) {
+    assert_int_equal(count_copies(*state, WRITES_AS_NEW_INCARNATION), 2);
+}
+
 /* Whoever asks is told when it is on our disk, and not before. */
 static void test_we_say_what_we_have_stored(void **state) {
     struct core_fixture *fixture = *state;
@@ -453,6 +504,9 @@ int main(void) {
         WAITING(test_gifts_are_bounded),
         WAITING(test_a_write_is_stored_elsewhere),
         WAITING(test_it_is_not_stored_in_time),
+        WAITING(test_a_disconnected_region_counts_by_its_batches),
+        WAITING(test_a_region_that_reconnects_without_the_write_does_not_count),
+        WAITING(test_an_earlier_incarnation_does_not_count),
         WAITING(test_we_say_what_we_have_stored),
         WAITING(test_if_match_passes_over_rights),
         WAITING(test_if_match_passes_over_nothing_else),

@@ -3,6 +3,7 @@
  * name, and, if it can, as soon as we ask: one question a commit, one word for each of its own. */
 #include "node/core/exchange/update.h"
 #include "node/core/log/group.h"
+#include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/forms.h"
 #include "node/core/peers/members.h"
@@ -46,19 +47,35 @@ static int list_needed(struct gs_core *core, const struct gs_command *command, s
     return error;
 }
 
-static bool has_all(const struct gs_core *core, const gs_public_key *key, const struct gs_vector *needed) {
-    const struct gs_peer_state *peer = gs_members_link(core, key);
-    struct gs_vector known = {0};
-    bool all = gs_stable_known(core, key, &known) == 0;
+static bool link_reports_all(const struct gs_peer_state *peer, const struct gs_vector *needed) {
+    bool all = true;
     for (uint32_t i = 0; all && i < needed->count; i++) {
         const struct gs_head *head = &needed->heads[i];
-        bool said =
-            peer != NULL && (gs_vector_seq(&peer->told, &head->origin) >= head->seq ||
-                             (peer->stored.seq >= head->seq && gs_origin_equal(&peer->stored.origin, &head->origin)));
-        all = said || gs_vector_seq(&known, &head->origin) >= head->seq;
+        all = gs_vector_seq(&peer->told, &head->origin) >= head->seq ||
+              (peer->stored.seq >= head->seq && gs_origin_equal(&peer->stored.origin, &head->origin));
     }
-    gs_vector_close(&known);
     return all;
+}
+
+static bool log_shows_all(const struct gs_core *core, const gs_public_key *key, const struct gs_vector *needed) {
+    for (uint32_t i = 0; i < core->origin_count; i++) {
+        const struct gs_origin_state *origin = core->origins[i];
+        if (origin->is_latest && memcmp(&origin->key, key, sizeof *key) == 0) {
+            struct gs_vector shown = {0};
+            bool all = gs_stable_shown(core, origin, &shown) == 0 && gs_vector_covers(&shown, needed);
+            gs_vector_close(&shown);
+            return all;
+        }
+    }
+    return false;
+}
+
+/* A region may have lost its disk since it wrote a batch. So its batches count only while no link brings its vector,
+ * and only those of its latest incarnation. */
+static bool has_all(const struct gs_core *core, const gs_public_key *key, const struct gs_vector *needed) {
+    const struct gs_peer_state *peer = gs_members_link(core, key);
+    return (peer != NULL && link_reports_all(peer, needed)) ||
+           ((peer == NULL || !peer->heard) && log_shows_all(core, key, needed));
 }
 
 static uint32_t count_regions(const struct gs_core *core, const struct gs_vector *needed) {
