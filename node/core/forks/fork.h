@@ -146,6 +146,8 @@ struct gs_import_item {
     uint32_t note;   /* index */
     uint32_t record; /* in the note */
     uint32_t event;  /* in the record */
+    bool has_key;
+    uint8_t key[16]; /* of the event's request */
     int error;       /* 0, or why it was refused */
     char *detail;    /* owned; of a refusal */
     bool done;
@@ -171,6 +173,7 @@ struct gs_import {
     uint64_t retry_mono_ms; /* refused ones are tried again */
     uint64_t done;          /* events written again, ever */
     uint32_t refused;
+    uint32_t untried; /* items that are neither done nor refused */
 };
 
 #endif

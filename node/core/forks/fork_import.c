@@ -13,6 +13,7 @@
 #include "node/core/receive/held.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
+#include "node/core/state/idempotency.h"
 #include "node/core/write/write.h"
 
 #include <globalstate/json.h>
@@ -42,6 +43,11 @@ static int decode(struct gs_slice bytes, struct gs_arena *arena, struct gs_batch
     return error != 0 ? error : gs_record_attach(&record, *ret_events, ret_head->count);
 }
 
+/* True if a change of this type only records the answer to a request that wrote nothing. */
+static bool records_answer(struct gs_slice type) {
+    return gs_slice_is(type, GS_REQUEST_TYPE);
+}
+
 /* Acknowledgements say what a life had applied that has ended, and what nodes decide about origins they decide anew;
  * decisions about forks have counted. */
 static bool is_worth_writing(const struct gs_event *event) {
@@ -50,7 +56,7 @@ static bool is_worth_writing(const struct gs_event *event) {
         return false;
     }
     struct gs_slice type = event->changes[0].aggregate_type;
-    return type.length < 3 || memcmp(type.bytes, "gs.", 3) != 0 ||
+    return type.length < 3 || memcmp(type.bytes, "gs.", 3) != 0 || records_answer(type) ||
            gs_slice_compare(type, gs_slice_make(quarantine, sizeof quarantine - 1)) == 0;
 }
 
@@ -83,6 +89,12 @@ static int add_record(struct gs_core *core, uint32_t note_index, struct gs_slice
                                                                           .note = note_index,
                                                                           .record = note->record_count,
                                                                           .event = i};
+            import->untried++;
+        }
+        if (error == 0 && events[i].idempotency.present) {
+            struct gs_import_item *item = &import->items[import->item_count - 1];
+            item->has_key = true;
+            memcpy(item->key, events[i].idempotency.key, sizeof item->key);
         }
     }
     gs_arena_close(&arena);
@@ -99,7 +111,10 @@ static void read_done(struct gs_import *import, uint32_t note, struct gs_reader 
         uint32_t event = gs_read_u32(reader, UINT32_MAX);
         for (uint32_t j = import->item_count; j > 0 && import->items[j - 1].note == note; j--) {
             struct gs_import_item *item = &import->items[j - 1];
-            item->done = item->done || (item->record == record && item->event == event);
+            if (!item->done && item->record == record && item->event == event) {
+                item->done = true;
+                import->untried--;
+            }
         }
     }
 }
@@ -331,6 +346,7 @@ static bool has_home(const struct gs_core *core, const struct gs_event *event) {
 
 static void refuse(struct gs_import *import, struct gs_import_item *item, int error, const char *detail) {
     import->refused += item->error == 0 ? 1 : 0;
+    import->untried -= item->error == 0 ? 1 : 0;
     free(item->detail);
     item->error = error;
     item->detail = strdup(detail);
@@ -445,6 +461,22 @@ static uint32_t find_next(const struct gs_core *core, bool again) {
     return next;
 }
 
+bool gs_import_is_pending(const struct gs_core *core, const struct gs_command *command) {
+    const struct gs_import *import = &core->import;
+    const struct gs_idempotency *request = &command->writes[0].idempotency;
+    if (import->untried == 0 || !request->present || command->owner == import) {
+        return false;
+    }
+    for (uint32_t i = 0; i < import->item_count; i++) {
+        const struct gs_import_item *item = &import->items[i];
+        if (!item->done && item->error == 0 && item->has_key &&
+            memcmp(item->key, request->key, sizeof item->key) == 0 && !is_for_others(core, item)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static int settle_notes(struct gs_core *core) {
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < core->import.note_count; i++) {
@@ -501,11 +533,13 @@ static void take_result(struct gs_core *core, const struct gs_command *command, 
     if (command->error != 0 || error == GS_EOVERLOADED || error == GS_ENOMEM) {
         return; /* tried again */
     }
-    if (error != 0 && error != GS_EIDEMPOTENCY) { /* the key's request has arrived otherwise */
+    bool answered = command->results[index].replayed && records_answer(command->writes[index].changes->aggregate_type);
+    if (error != 0 && error != GS_EIDEMPOTENCY && !answered) { /* the key's request has arrived otherwise */
         refuse(import, item, error, command->results[index].problem.detail);
         return;
     }
     import->refused -= item->error != 0 ? 1 : 0;
+    import->untried -= item->error == 0 ? 1 : 0;
     item->error = 0;
     item->done = true;
     import->done++;

@@ -4,11 +4,15 @@
 
 #include "node/core/forks/fork.h"
 
+struct gs_command;
 struct gs_core;
 struct gs_update;
 
 int gs_import_recover(struct gs_core *core, const char *name, struct gs_slice bytes);
 int gs_import_tick(struct gs_core *core, struct gs_update *update);
+/* True if the command, which has at least one write, repeats a request whose events this node is about to write again.
+ * The node must not decide that request a second time: it could refuse what it then writes. */
+bool gs_import_is_pending(const struct gs_core *core, const struct gs_command *command);
 /* Takes the answers to our own command out of the update. */
 int gs_import_answered(struct gs_core *core, struct gs_update *update);
 /* How many events are still to be written. Events that are only listed, for an operator to repeat, do not count. */

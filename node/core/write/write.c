@@ -1,6 +1,7 @@
 #include "node/core/write/write.h"
 #include "node/core/closing/closing.h"
 #include "node/core/exchange/update.h"
+#include "node/core/forks/fork_import.h"
 #include "node/core/log/group.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
@@ -683,6 +684,9 @@ static int go_on(struct gs_core *core, struct gs_command *command, struct gs_upd
     }
     if (core->waiting_for_peers || (is_full(core, command->write_count) && core->writer.count > 0)) {
         return gs_backlog_push(core, command, update);
+    }
+    if (command->results == NULL && gs_import_is_pending(core, command)) {
+        return refuse(command, GS_EUNCERTAIN, update);
     }
     int lost = 0;
     if (gs_cold_holds_write(core, command, update, &lost) || lost != 0) {
