@@ -250,6 +250,29 @@ static void test_atomic_is_nothing(void **state) {
     gs_command_free(next);
 }
 
+/* Each of the two increments of "a" is within the limit, and together they exceed it. */
+static void test_atomic_counts_its_own_gains(void **state) {
+    struct core_fixture *fixture = *state;
+    int answered = 0;
+    struct gs_command *command = core_write_new(1, &answered);
+    struct gs_write *write = core_write_set(command, 0, "t",
+                                            "[{'op':'set','path':'/schema','value':[{'fields':{'/n':"
+                                            "{'type':'counter','maxGain':{'by':1,'perSeconds':60}}}}]}]");
+    ((struct gs_write_change *)write->changes)->aggregate_type = gs_slice_make("gs.schema", 9);
+    write->internal = true;
+    core_ask(fixture, command);
+    core_settle(fixture);
+    assert_int_equal(command->results[0].error, 0);
+    gs_command_free(command);
+    command = ask_atomic(fixture, ONE_MORE);
+    assert_int_equal(command->results[1].error, GS_ERULE);
+    assert_shows(fixture, "a", "");
+    assert_shows(fixture, "b", "");
+    gs_command_free(command);
+    core_write(fixture, "a", ONE_MORE); /* The refused batch has not used up the limit. */
+    assert_shows(fixture, "a", "{'n':1}");
+}
+
 /* The second write's If-Match holds before the first one, and no longer after it. */
 static void test_atomic_preconditions_see_the_writes_before(void **state) {
     struct core_fixture *fixture = *state;
@@ -514,6 +537,7 @@ int main(void) {
         STARTED(test_keys_expire),
         STARTED(test_atomic_is_all),
         STARTED(test_atomic_is_nothing),
+        STARTED(test_atomic_counts_its_own_gains),
         STARTED(test_atomic_preconditions_see_the_writes_before),
         STARTED(test_atomic_with_a_used_key_is_nothing),
         STARTED(test_atomic_finds_room_for_all_its_data_or_waits),

@@ -308,15 +308,19 @@ void gs_rules_close(struct gs_core *core) {
 struct asker {
     const struct gs_core *core;
     struct gs_slice aggregate;
+    const struct gs_gains *rehearsed;
 };
 
 static int64_t tell_gained(void *context, const struct gs_schema_field *rule, const struct gs_path *path) {
     const struct asker *asker = context;
-    return gs_gains_sum(&asker->core->rules.gains, asker->aggregate, path, rule, asker->core->now_ms);
+    uint64_t now_ms = asker->core->now_ms;
+    int64_t sum = gs_gains_sum(&asker->core->rules.gains, asker->aggregate, path, rule, now_ms);
+    int64_t more = asker->rehearsed != NULL ? gs_gains_sum(asker->rehearsed, asker->aggregate, path, rule, now_ms) : 0;
+    return __builtin_add_overflow(sum, more, &sum) ? INT64_MAX : sum;
 }
 
 int gs_rules_judge(const struct gs_core *core, const struct gs_write_change *change,
-                   const struct gs_aggregate *aggregate, const struct gs_delta *delta,
+                   const struct gs_aggregate *aggregate, const struct gs_delta *delta, const struct gs_gains *rehearsed,
                    struct gs_violations *violations) {
     const struct gs_rules *rules = gs_rules_find(core, change->aggregate_type);
     if (rules == NULL) {
@@ -326,7 +330,7 @@ int gs_rules_judge(const struct gs_core *core, const struct gs_write_change *cha
     gs_buffer_append(&name, change->aggregate_type.bytes, change->aggregate_type.length);
     gs_buffer_byte(&name, '/');
     gs_buffer_append(&name, change->aggregate_id.bytes, change->aggregate_id.length);
-    struct asker asker = {.core = core, .aggregate = gs_slice_make(name.bytes, name.length)};
+    struct asker asker = {.core = core, .aggregate = gs_slice_make(name.bytes, name.length), .rehearsed = rehearsed};
     int error = name.failed != 0 ? GS_ENOMEM
                                  : gs_schema_judge(&rules->schema, aggregate, delta, tell_gained, &asker, violations);
     gs_buffer_close(&name);

@@ -73,9 +73,10 @@ int gs_rules_count(struct gs_core *core, const struct gs_cell *cell, const struc
 bool gs_rules_are_current(const struct gs_core *core);
 void gs_rules_close(struct gs_core *core);
 
-/* What the delta of a client's change would break; `violations` grows. 0 or GS_ENOMEM. */
+/* What the delta of a client's change would break; `violations` grows. `rehearsed`: gains that are not applied yet and
+ * count, too, or NULL. 0 or GS_ENOMEM. */
 int gs_rules_judge(const struct gs_core *core, const struct gs_write_change *change,
-                   const struct gs_aggregate *aggregate, const struct gs_delta *delta,
+                   const struct gs_aggregate *aggregate, const struct gs_delta *delta, const struct gs_gains *rehearsed,
                    struct gs_violations *violations);
 /* One violation after the other, as JSON objects. */
 void gs_rules_write(const struct gs_violations *violations, struct gs_buffer *out);

@@ -10,6 +10,7 @@
 struct gs_cell;
 struct gs_schema;
 struct gs_stamp;
+struct gs_gains;
 struct gs_violations;
 struct gs_core;
 struct gs_write_scratch;
@@ -42,6 +43,7 @@ int gs_readable_check(const struct gs_core *core, const struct gs_write_change *
 struct gs_write_target {
     const struct gs_aggregate *aggregate; /* borrowed */
     const struct gs_write *write;         /* that the change is of; borrowed */
+    const struct gs_gains *rehearsed;     /* gains of the earlier writes of an atomic batch, or NULL; borrowed */
     uint64_t version;
     char etag[GS_ETAG_SIZE]; /* if the change's precondition is about one; "": it has none */
 };
@@ -62,6 +64,7 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
 int gs_write_rehearse(struct gs_core *core, struct gs_command *command, struct gs_arena *arena, uint32_t *ret_failed);
 const struct gs_aggregate *gs_scratch_aggregate(const struct gs_write_scratch *scratch,
                                                 const struct gs_write_change *change, uint64_t *ret_version);
+const struct gs_gains *gs_scratch_gains(const struct gs_write_scratch *scratch);
 /* A first part of what the write takes away, of about `bytes` when it is encoded, as an event of its own; without
  * changes if all that goes is less. 0, GS_ENOMEM, or why the ops cannot be found. */
 int gs_write_prepare_part(struct gs_core *core, const struct gs_write *write, size_t bytes, struct gs_arena *arena,

@@ -23,6 +23,7 @@ struct copy {
 struct gs_write_scratch {
     const struct gs_core *core;
     struct gs_table copies; /* which lie in the rehearsal's arena */
+    struct gs_gains gains;  /* of the writes so far: they count against a maxGain, too */
 };
 
 /* A name that is too long is cut: its write is refused anyway. */
@@ -50,6 +51,10 @@ const struct gs_aggregate *gs_scratch_aggregate(const struct gs_write_scratch *s
     const struct copy *copy = find_copy(scratch, change);
     *ret_version = copy->version;
     return copy->aggregate != NULL ? copy->aggregate : copy->real;
+}
+
+const struct gs_gains *gs_scratch_gains(const struct gs_write_scratch *scratch) {
+    return &scratch->gains;
 }
 
 static int catch_up(struct copy *copy) {
@@ -103,6 +108,10 @@ static int rehearse_one(struct gs_core *core, struct gs_write_scratch *scratch, 
         copy->first = copy->aggregate == NULL ? delta : NULL;
         error = copy->aggregate != NULL ? gs_aggregate_apply(copy->aggregate, delta) : 0;
         copy->version++;
+        const struct gs_rules *rules = gs_rules_find(core, write->changes[i].aggregate_type);
+        if (error == 0 && rules != NULL && rules->counts_gains) {
+            error = gs_gains_note(&scratch->gains, &rules->schema, copy->entry.key, delta);
+        }
     }
     if (error == 0) {
         core->clock = prepared.event.clock;
@@ -116,6 +125,7 @@ int gs_write_rehearse(struct gs_core *core, struct gs_command *command, struct g
     struct gs_batch_writer real = core->writer;
     gs_hlc clock = core->clock;
     memcpy(scratch.copies.secret, core->cells.secret, sizeof scratch.copies.secret);
+    memcpy(scratch.gains.table.secret, core->cells.secret, sizeof scratch.gains.table.secret);
     gs_batch_writer_begin(&writer, &core->self->origin, real.first_seq + real.count);
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < command->write_count; i++) {
@@ -134,6 +144,7 @@ int gs_write_rehearse(struct gs_core *core, struct gs_command *command, struct g
         gs_aggregate_free(((struct copy *)entry)->aggregate);
     }
     gs_table_close(&scratch.copies);
+    gs_gains_close(&scratch.gains);
     gs_batch_writer_close(&writer);
     return error;
 }

@@ -22,6 +22,7 @@ static struct gs_write_target target_of(struct gs_core *core, const struct gs_wr
     struct gs_cell *cell = gs_cell_find(core, change->aggregate_type, change->aggregate_id);
     struct gs_write_target target = {.version = cell != NULL ? cell->version : 0};
     *ret_cell = cell;
+    target.rehearsed = scratch != NULL ? gs_scratch_gains(scratch) : NULL;
     target.aggregate = scratch != NULL ? gs_scratch_aggregate(scratch, change, &target.version)
                        : cell != NULL  ? cell->aggregate
                                        : core->empty;
@@ -249,7 +250,7 @@ int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *
         error = error == GS_ETYPE && change->base != NULL ? refuse_merge(target->version, result) : error;
     }
     if (error == 0 && rules != NULL) {
-        error = gs_rules_judge(core, change, aggregate, ret_delta, violations);
+        error = gs_rules_judge(core, change, aggregate, ret_delta, target->rehearsed, violations);
         error = error != 0 ? error : gs_check_judge(core, change, target, ret_delta, violations, &result->problem);
     }
     return error;
