@@ -82,9 +82,7 @@ void sim_join_sides(struct sim_world *world) {
             sim_node_crash(world, node);
             node->wants_snapshot = node->goes_on = false;
             sim_disk_clear(&node->disk);
-            sim_node_disk_changed(node);
-            sim_forgive(world, node);
-            world->reseeded++;
+            sim_operator_replaced_disk(world, node, SIM_REPAIR_WIPE);
         }
     }
     for (uint32_t i = 0; i < world->plan.nodes; i++) {

@@ -1,9 +1,14 @@
 #include "tests/simulation/checks.h"
 #include "node/core/check.h"
+#include "node/core/origins/registry.h"
+#include "node/core/receive/causal.h"
+#include "node/core/replica.h"
 
 #include "gossip/message.h"
 #include "gossip/snapshot.h"
 #include "tests/simulation/forker.h"
+#include "tests/simulation/items.h"
+#include "tests/simulation/losses.h"
 
 #include <globalstate/json.h>
 
@@ -67,15 +72,16 @@ void sim_check_identity(struct sim_world *world, struct gs_slice record) {
         return;
     }
     if (world->forker != NULL && gs_origin_equal(&head.origin, &world->forker->branches[0].author.origin)) {
-        return; /* that is what it does */
+        (void)sim_judges(world, SIM_CHECK_IDENTITY, "signed by the member that forks");
+        return;
     }
     if (world->plan.images && world->copy != 0) {
         gs_origin cloned = gs_origin_derive(&world->nodes[world->copy].keys.public_key, &head.incarnation);
         if (gs_origin_equal(&head.origin, &cloned)) {
-            return; /* it cannot know */
+            (void)sim_judges(world, SIM_CHECK_IDENTITY, "signed by a region that runs beside its own image");
+            return;
         }
     }
-    sim_judged(world, SIM_CHECK_IDENTITY);
     if (2 * world->identity_count >= world->identity_capacity) {
         grow_identities(world);
     }
@@ -84,8 +90,12 @@ void sim_check_identity(struct sim_world *world, struct gs_slice record) {
     if (slot->first_seq == 0) {
         *slot = (struct sim_identity){.origin = head.origin, .first_seq = head.first_seq, .hash = head.hash};
         world->identity_count++;
-    } else if (memcmp(slot->hash.bytes, head.hash.bytes, GS_HASH_SIZE) != 0 &&
-               !(world->plan.lying_disks && lacks_a_node(world))) { /* which may have been the only one that had it */
+    }
+    bool differs = memcmp(slot->hash.bytes, head.hash.bytes, GS_HASH_SIZE) != 0;
+    bool excused = differs && world->plan.lying_disks && lacks_a_node(world);
+    if (sim_judges(world, SIM_CHECK_IDENTITY,
+                   excused ? "a disk lied, and the retired region may hold the batch" : NULL) &&
+        differs) {
         sim_fail(world, "identity: origin %02x%02x wrote two batches that begin at seq %llu", head.origin.bytes[0],
                  head.origin.bytes[1], (unsigned long long)head.first_seq);
     }
@@ -113,6 +123,7 @@ void sim_check_sent(struct sim_world *world, const struct sim_node *node, struct
     for (uint32_t i = 0; message.kind == GS_MESSAGE_BATCHES && i < message.record_count; i++) {
         struct gs_batch_head head;
         sim_check_identity(world, message.records[i]);
+        sim_judged(world, SIM_CHECK_DURABLE);
         bool parsed = parse(message.records[i], &head);
         struct gs_head end = {.origin = head.origin, .seq = gs_batch_last_seq(&head), .hash = head.hash};
         if (!parsed || !on_disk(node, &end)) {
@@ -120,6 +131,7 @@ void sim_check_sent(struct sim_world *world, const struct sim_node *node, struct
         }
     }
     for (uint32_t i = 0; i < message.vector.count; i++) {
+        sim_judged(world, SIM_CHECK_DURABLE);
         if (!on_disk(node, &message.vector.heads[i])) {
             sim_fail(world, "durable: node %u tells of a head that is not on its disk", node->index);
         }
@@ -174,7 +186,7 @@ void sim_check_shown(struct sim_world *world, const struct sim_node *node) {
     }
     (void)gs_core_visit(node->core, find_versions, versions);
     for (uint32_t i = 0; i < SIM_AGGREGATES; i++) {
-        if (versions[i] < node->shown[i]) {
+        if (node->shown[i] > 0 && sim_judges(world, SIM_CHECK_SHOWN, NULL) && versions[i] < node->shown[i]) {
             sim_fail(world, "shown: node %u answered with version %llu of t/%u, and after a restart has only %llu",
                      node->index, (unsigned long long)node->shown[i], i, (unsigned long long)versions[i]);
         }
@@ -183,7 +195,8 @@ void sim_check_shown(struct sim_world *world, const struct sim_node *node) {
 
 void sim_check_fresh(struct sim_world *world, const struct sim_node *node) {
     for (uint32_t i = 0; i < SIM_AGGREGATES; i++) {
-        if (node->cached[i].present && node->cached[i].version < node->shown[i]) {
+        if (node->cached[i].present && sim_judges(world, SIM_CHECK_FRESH, NULL) &&
+            node->cached[i].version < node->shown[i]) {
             sim_fail(world, "fresh: node %u still offers version %llu of t/%u after it has shown %llu", node->index,
                      (unsigned long long)node->cached[i].version, i, (unsigned long long)node->shown[i]);
         }
@@ -260,6 +273,7 @@ void sim_check_agreement(struct sim_world *world) {
         for (uint32_t j = 0; j < i; j++) {
             const struct gs_core *other = world->nodes[j].core;
             if (other != NULL && !is_ahead(other) && gs_vector_equal(gs_core_applied(core), gs_core_applied(other)) &&
+                sim_judges(world, SIM_CHECK_AGREEMENT, NULL) &&
                 memcmp(digests[i], digests[j], sizeof digests[i]) != 0) {
                 if (getenv("SIM_DUMP") != NULL) {
                     (void)gs_core_visit(core, dump, NULL);
@@ -280,32 +294,35 @@ uint64_t sim_members(const struct sim_world *world, const struct sim_node *node)
     return members;
 }
 
+/* Judges that the region holds the event. Returns false if it does not, and has no excuse. */
+static bool is_at_member(struct sim_world *world, enum sim_check check, uint32_t region, const struct gs_head *head) {
+    bool holds = sim_region_holds(world, region, &head->origin, head->seq);
+    const struct sim_loss *loss = holds ? NULL : sim_loss_find(world, region, &head->origin, head->seq);
+    return !sim_judges(world, check, loss != NULL ? sim_loss_reason(loss) : NULL) || holds;
+}
+
 void sim_check_removed(struct sim_world *world, const struct sim_node *node, const struct gs_head *head) {
-    const struct sim_plan *plan = &world->plan;
-    for (uint32_t i = 0; i < plan->nodes; i++) {
-        bool whole = !plan->wiped_disks && !plan->restored_disks && !plan->lying_disks && world->reseeded == 0;
-        if (whole && (node->truncation_members >> i & 1) != 0 && !on_disk(&world->nodes[i], head)) {
+    for (uint32_t i = 0; i < world->plan.nodes; i++) {
+        if (i != node->index && (node->truncation_members >> i & 1) != 0 &&
+            !is_at_member(world, SIM_CHECK_REMOVED, i, head)) {
             sim_fail(world, "removed: node %u removes a batch that node %u has not", node->index, i);
         }
     }
 }
 
 void sim_check_stable(struct sim_world *world) {
-    if (world->plan.wiped_disks || world->plan.restored_disks || world->plan.lying_disks || world->plan.forks ||
-        world->plan.clones || world->failed) {
-        return; /* who has lost what it had acknowledged takes it back */
-    }
-    for (uint32_t i = 0; i < world->plan.nodes; i++) {
+    for (uint32_t i = 0; i < world->plan.nodes && !world->failed; i++) {
         struct gs_vector stable = {0};
         if (world->nodes[i].core == NULL || gs_core_stable(world->nodes[i].core, &stable) != 0) {
             continue;
         }
+        uint64_t members = sim_members(world, &world->nodes[i]);
         for (uint32_t j = 0; j < world->plan.nodes; j++) {
-            const struct gs_core *other = world->nodes[j].core;
-            bool member = other != NULL && !sim_is_out(world, j) &&
-                          has_written(world->nodes[i].core, &world->nodes[j].keys.public_key);
-            if (member && !gs_vector_covers(gs_core_stored(other), &stable)) {
-                sim_fail(world, "stable: node %u holds something for stable that node %u does not have", i, j);
+            bool member = (members >> j & 1) != 0 && !sim_is_out(world, j) && sim_region_of(world, j) == j;
+            for (uint32_t k = 0; member && k < stable.count; k++) {
+                if (stable.heads[k].seq > 0 && !is_at_member(world, SIM_CHECK_STABLE, j, &stable.heads[k])) {
+                    sim_fail(world, "stable: node %u holds something for stable that node %u does not have", i, j);
+                }
             }
         }
         gs_vector_close(&stable);
@@ -327,26 +344,17 @@ bool sim_all_agree(const struct sim_world *world) {
     return true;
 }
 
-/* What a log holds, as far as the clients' calls and the sums go. */
+/* What a log holds, as far as the sums go. */
 struct tally {
-    uint8_t seen[SIM_CALLS_MAX][8];
     int64_t sums[SIM_AGGREGATES];
     int64_t rights[SIM_AGGREGATES]; /* made and not spent */
     bool gifts[SIM_AGGREGATES][SIM_GIFTS];
     bool grants[SIM_AGGREGATES][SIM_GIFTS];
 };
 
-static void count_event(struct tally *tally, const struct gs_event *event) {
-    unsigned call = 0;
-    unsigned item = 0;
-    char type[GS_ID_BYTES_MAX + 1] = "";
-    memcpy(type, event->event_type.bytes, event->event_type.length);
-    char *end = NULL;
-    if (strncmp(type, "op.", 3) == 0) {
-        call = (unsigned)strtoul(type + 3, &end, 10);
-        item = (unsigned)strtoul(end + 1, NULL, 10);
-        tally->seen[call % SIM_CALLS_MAX][item % 8]++;
-    }
+static void count_event(void *context, const gs_origin *origin, const struct gs_event *event) {
+    struct tally *tally = context;
+    (void)origin;
     for (uint32_t i = 0; i < event->change_count; i++) {
         const struct gs_event_change *change = &event->changes[i];
         for (uint32_t j = 0; j < change->delta.count && !sim_is_internal(change->aggregate_type); j++) {
@@ -370,36 +378,6 @@ static void count_event(struct tally *tally, const struct gs_event *event) {
     }
 }
 
-static void tally_disk(struct sim_world *world, const struct sim_node *node, struct tally *ret_tally) {
-    for (uint32_t i = 0; i < node->disk.count; i++) {
-        struct gs_arena arena = {0};
-        struct gs_event *events = NULL;
-        struct gs_batch_head head;
-        if (!parse(gs_slice_make(node->disk.records[i].bytes, node->disk.records[i].length), &head) ||
-            gs_batch_decode(&head, &arena, &events) != 0) {
-            sim_fail(world, "record %u of node %u does not decode", i, node->index);
-        }
-        for (uint32_t j = 0; events != NULL && j < head.count; j++) {
-            count_event(ret_tally, &events[j]);
-        }
-        gs_arena_close(&arena);
-    }
-}
-
-static void check_calls(struct sim_world *world, const struct tally *tally) {
-    for (uint32_t i = 0; i < world->call_count; i++) {
-        const struct sim_call *call = &world->calls[i];
-        for (uint32_t j = 0; j < call->writes; j++) {
-            uint32_t times = tally->seen[i][j];
-            if (call->forgiven || call->refused || times == 1) {
-                continue;
-            }
-            sim_fail(world, "kept: call %u item %u was acknowledged by node %u and is in the log %u times", i, j,
-                     call->node, times);
-        }
-    }
-}
-
 static int check_sum(void *context, struct gs_slice type, struct gs_slice id, uint64_t version,
                      const struct gs_aggregate *aggregate) {
     struct {
@@ -416,6 +394,7 @@ static int check_sum(void *context, struct gs_slice type, struct gs_slice id, ui
     gs_reader_init(&reader, sum.bytes, sum.length);
     int64_t shown = sum.length > 0 ? gs_read_int(&reader) : 0;
     int64_t expected = check->tally->sums[id.bytes[0] - '0'];
+    sim_judged(check->world, SIM_CHECK_EXACT);
     if (shown != expected) {
         sim_fail(check->world, "exact: t/%c shows %lld, its log sums to %lld", id.bytes[0], (long long)shown,
                  (long long)expected);
@@ -428,16 +407,49 @@ static int check_sum(void *context, struct gs_slice type, struct gs_slice id, ui
     return error;
 }
 
-static void check_queue(struct sim_world *world, const struct sim_node *node) {
-    struct gs_core_stats stats = {0};
-    if (node->core != NULL) {
-        gs_core_get_stats(node->core, &stats);
+/* Returns why the event can never arrive, or NULL if nothing explains that. */
+static const char *why_missing(const struct sim_world *world, const struct gs_head *missing) {
+    for (uint32_t i = 0; i < world->plan.nodes; i++) {
+        const struct sim_loss *loss = sim_loss_find(world, i, &missing->origin, missing->seq);
+        if (loss != NULL) {
+            return sim_loss_reason(loss);
+        }
+        if (sim_is_out(world, i) && sim_region_holds(world, i, &missing->origin, missing->seq)) {
+            return "only the retired region has the missing batch";
+        }
     }
-    /* A disk that was wiped, or a node that was taken out, may have been the only one with what they wait for. */
-    if (stats.causal_bytes > 0 && !world->plan.wiped_disks && !world->plan.restored_disks && !world->plan.lying_disks &&
-        !world->plan.byzantine && !world->plan.clones && !lacks_a_node(world)) {
-        sim_fail(world, "bounded: %llu bytes wait in node %u, which lacks nothing",
-                 (unsigned long long)stats.causal_bytes, node->index);
+    return NULL;
+}
+
+/* Returns why the first batch in the origin's causal queue may wait forever, or NULL if it may not. */
+static const char *why_waiting(const struct sim_world *world, const struct gs_core *core,
+                               const struct gs_origin_state *origin) {
+    if (world->byzantine != NULL &&
+        memcmp(&origin->key, &world->nodes[world->plan.nodes].keys.public_key, sizeof origin->key) == 0) {
+        return "signed by the Byzantine member";
+    }
+    struct gs_head missing = {.origin = origin->origin, .seq = gs_vector_seq(&core->applied, &origin->origin) + 1};
+    struct gs_batch_head head;
+    if (gs_causal_peek(core, origin, &head) && gs_causal_unblocked(core, &head, &missing)) {
+        return NULL;
+    }
+    return why_missing(world, &missing);
+}
+
+static void check_queue(struct sim_world *world, const struct sim_node *node) {
+    bool any = false;
+    for (uint32_t i = 0; i < node->core->origin_count; i++) {
+        const struct gs_origin_state *origin = node->core->origins[i];
+        bool waits = origin->waiting != NULL;
+        any = any || waits;
+        if (sim_judges(world, SIM_CHECK_BOUNDED, waits ? why_waiting(world, node->core, origin) : NULL) && waits) {
+            sim_fail(world, "bounded: batch %02x%02x:%llu waits in node %u for nothing that was lost",
+                     origin->origin.bytes[0], origin->origin.bytes[1], (unsigned long long)origin->waiting->first_seq,
+                     node->index);
+        }
+    }
+    if (!any && node->core->stats.causal_bytes > 0) {
+        sim_fail(world, "bounded: node %u counts bytes in an empty causal queue", node->index);
     }
 }
 
@@ -449,8 +461,7 @@ void sim_check_end(struct sim_world *world) {
         }
         struct tally *tally = calloc(1, sizeof *tally);
         sim_check_chain(world, node);
-        tally_disk(world, node, tally);
-        check_calls(world, tally);
+        sim_disk_visit(world, &node->disk, count_event, tally);
         struct {
             struct sim_world *world;
             const struct tally *tally;
@@ -462,6 +473,8 @@ void sim_check_end(struct sim_world *world) {
         free(tally);
     }
     sim_check_clocks(world, &world->nodes[0]); /* they all hold the same */
+    sim_check_items(world, &world->nodes[0]);
+    sim_check_survival(world);
 }
 
 static bool on_any_disk(const struct sim_world *world, const struct sim_identity *identity) {
@@ -493,32 +506,17 @@ static void forget_identities(struct sim_world *world) {
     world->identity_count = count;
 }
 
-void sim_forgive(struct sim_world *world, const struct sim_node *node) {
-    struct tally *tally = calloc(1, sizeof *tally);
-    for (uint32_t i = 0; i < world->plan.nodes; i++) {
-        if (!sim_is_out(world, i)) {
-            tally_disk(world, &world->nodes[i], tally);
-        }
-    }
+void sim_forgive(struct sim_world *world, struct sim_node *node) {
+    world->disk_changes++;
+    sim_losses_record(world, node, SIM_LOSS_FAULT);
     forget_identities(world);
     sim_homes_forgive(world, node);
-    for (uint32_t i = 0; i < world->call_count; i++) {
-        struct sim_call *call = &world->calls[i];
-        bool elsewhere = true;
-        for (uint32_t j = 0; j < call->writes; j++) {
-            elsewhere = elsewhere && tally->seen[i][j] > 0;
-        }
-        /* One that is still to be repeated may meet a node that has forgotten its key, while the first attempt lives on
-         * elsewhere. */
-        if (!elsewhere || (call->node == node->index && !call->acked)) {
-            call->forgiven = true;
-        }
-    }
-    free(tally);
+    sim_items_disk_lost(world, node);
 }
 
 void sim_check_memory(struct sim_world *world, const struct sim_node *node, const struct gs_invariant *broken) {
     if (broken == NULL && (world->steps % MEMORY_EVERY == 0 || world->steps == 0)) {
+        sim_judged(world, SIM_CHECK_MEMORY);
         broken = gs_core_check(node->core, GS_CHECK_ALL);
     }
     if (broken != NULL) {

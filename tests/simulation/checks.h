@@ -1,4 +1,4 @@
-/* What must hold, whatever happens. Each check reports through sim_fail.
+/* What must hold, whatever happens. Each check counts its cases with sim_judges and reports through sim_fail.
  *
  *   identity    (origin, seq) names one batch in the whole history, lost disks and dead messages included
  *   durable     what a node sends about the log, answers or publishes is on its disk (promise 1 of core.h)
@@ -6,17 +6,19 @@
  *   shown       a restarted node is never behind what an answer or a published view has shown
  *   fresh       a published view is never behind what an answer has shown: own writes are visible at once
  *   agreement   equal vectors, equal bytes (G2)
- *   kept        no acknowledged event is lost, and none is there twice (G1, G9)
+ *   kept        no acknowledged event is lost (G1); once: none is there twice (G9). See items.h
+ *   refusal     a write is refused only for a cause that existed (refusals.c)
  *   exact       counters are the sum of the increments in the log
  *   bound       no bounded counter is ever below its bound, nobody spends rights that it does not hold (G6)
- *   elsewhere   a write that is to be stored in two regions is on two disks when it is answered
+ *   stored-in   a write with `Stored-In` is on that many disks when it is answered, and survives the loss of fewer
  *   clock       an event is later than all that it supersedes, and than its origin's events before it
  *   retry       a request is recognised wherever its event has arrived (G9)
  *   bounded     nothing is left in the causal queue when there is nothing to wait for
- *   stable      what a node holds for stable is applied by every node that has lost no disk
+ *   stable      what a node holds for stable is on the disk of every member that has not lost it since
  *   closed      a life that has ended is closed everywhere, at one end, which all of it that anybody has lies before
  *   removed     what a node removes from its log is on every disk, and in a state on its own
  *   memory      what the core promises about its own memory holds (node/core/check.h)
+ *   unaided     an operator is needed only after disk faults, and rarely (operator.c)
  *   quiet       when nobody writes, the log stops growing */
 #ifndef GS_TESTS_SIMULATION_CHECKS_H
 #define GS_TESTS_SIMULATION_CHECKS_H
@@ -35,8 +37,12 @@ void sim_check_fresh(struct sim_world *world, const struct sim_node *node);
 void sim_check_memory(struct sim_world *world, const struct sim_node *node, const struct gs_invariant *broken);
 /* Every event of a disk; clocks.c. */
 void sim_check_clocks(struct sim_world *world, const struct sim_node *node);
-/* A write that was answered; where no disk is ever lost. */
-void sim_check_elsewhere(struct sim_world *world, const struct gs_command *command);
+/* stored_in.c: the answer to a client's call; and, after sim_check_items, all such calls. */
+void sim_check_stored_in(struct sim_world *world, const struct sim_node *node, const struct gs_command *command);
+void sim_check_survival(struct sim_world *world);
+/* refusals.c: notes the causes for which the running node could refuse its open calls now; and judges one refusal. */
+void sim_refusals_sample(struct sim_world *world, const struct sim_node *node);
+void sim_check_refusal(struct sim_world *world, const struct gs_command *command, uint32_t index);
 /* What each node holds for stable, against all others. */
 void sim_check_stable(struct sim_world *world);
 /* True for aggregates that the ordinary clients do not write: the nodes' own, and the things of homes.h. */
@@ -45,7 +51,7 @@ bool sim_is_internal(struct gs_slice type);
 bool sim_all_closed(struct sim_world *world);
 /* Nodes that have written, as far as this one knows: a set. */
 uint64_t sim_members(const struct sim_world *world, const struct sim_node *node);
-/* A node removes this batch: no other may ever lack it, unless disks get lost. */
+/* A node removes this batch: every other member has it, or had it and lost it. */
 void sim_check_removed(struct sim_world *world, const struct sim_node *node, const struct gs_head *head);
 /* All pairs of running nodes with equal vectors. */
 void sim_check_agreement(struct sim_world *world);
@@ -61,7 +67,7 @@ void sim_check_members(struct sim_world *world);
 /* At the end, when all nodes agree. */
 void sim_check_end(struct sim_world *world);
 /* After a disk was lost or put back: calls and numbers that no disk remembers are forgiven. */
-void sim_forgive(struct sim_world *world, const struct sim_node *node);
+void sim_forgive(struct sim_world *world, struct sim_node *node);
 /* True if all nodes run and have equal vectors with everything stored. */
 bool sim_all_agree(const struct sim_world *world);
 

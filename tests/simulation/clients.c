@@ -1,11 +1,12 @@
 /* Clients: each call is one request, with an idempotency key, that is repeated until it is answered. What it asks for
  * is a function of the seed and its number, so that a retry asks for the same. */
 #include "tests/simulation/checks.h"
+#include "tests/simulation/items.h"
 
 #include <stdio.h>
 #include <string.h>
 
-enum { WRITES_MAX = 4, OPS_MAX = 3 };
+enum { OPS_MAX = 3 };
 
 static struct gs_slice text(struct gs_command *command, const char *words) {
     return gs_slice_make(gs_arena_copy(&command->arena, words, strlen(words)), strlen(words));
@@ -246,8 +247,8 @@ static struct gs_command *draw_command(const struct sim_world *world, struct sim
         return sim_draw_schema(call, &rng);
     }
     struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
-    struct gs_write *writes = gs_arena_alloc(&command->arena, WRITES_MAX * sizeof *writes);
-    call->writes = 1 + (uint32_t)sim_below(&rng, WRITES_MAX);
+    struct gs_write *writes = gs_arena_alloc(&command->arena, SIM_ITEMS_MAX * sizeof *writes);
+    call->writes = 1 + (uint32_t)sim_below(&rng, SIM_ITEMS_MAX);
     for (uint32_t i = 0; i < call->writes; i++) {
         draw_write(command, &rng, call->number, i, &writes[i]);
     }
@@ -257,12 +258,25 @@ static struct gs_command *draw_command(const struct sim_world *world, struct sim
     return command;
 }
 
+/* Returns how many regions are to store the call. A retired region may never reach another one again. */
+static uint32_t draw_stored_in(const struct sim_world *world, const struct sim_call *call) {
+    const struct sim_plan *plan = &world->plan;
+    uint32_t staying = plan->nodes - (plan->retires ? 1 : 0);
+    if (world->healed && sim_is_out(world, call->node)) {
+        return 1;
+    }
+    if (plan->stored_in && call->number % 2 == 1) {
+        return call->number % 8 == 7 && staying > 2 ? 3 : 2;
+    }
+    return plan->rights && call->number % 8 == 1 && plan->nodes > 2 ? 2 : 1;
+}
+
 /* In half of the calls that lack rights, others are asked for them; some writes are to be on another disk, too. */
 static void draw_patience(const struct sim_world *world, const struct sim_call *call, struct gs_command *command) {
-    if (world->plan.rights && command->kind == GS_COMMAND_WRITE) {
+    if ((world->plan.rights || world->plan.stored_in) && command->kind == GS_COMMAND_WRITE) {
         command->wait_ms = call->number % 2 != 0 ? 1000 : 0;
         command->waits_max = 100;
-        command->stored_in = call->number % 8 == 1 && world->plan.nodes > 2 && !world->plan.retires ? 2 : 1;
+        command->stored_in = draw_stored_in(world, call);
     }
 }
 
@@ -277,10 +291,7 @@ void sim_client_act(struct sim_world *world, uint32_t number) {
         return;
     }
     struct gs_command *command = draw_command(world, call);
-    if (world->plan.retires && call->node == world->plan.nodes - 1) {
-        call->forgiven = true; /* what it takes without the others hearing of it stays on its disk */
-        call->node = call->moved ? 0 : call->node;
-    }
+    call->node = call->moved ? 0 : call->node;
     struct sim_node *node = &world->nodes[call->node];
     if (node->core == NULL) {
         gs_command_free(command);
@@ -302,6 +313,7 @@ void sim_client_act(struct sim_world *world, uint32_t number) {
 /* What is shown to anybody is on the disk. */
 static void note_shown(struct sim_world *world, struct sim_node *node, uint8_t digit, uint64_t version) {
     uint32_t aggregate = (uint32_t)(digit - '0');
+    sim_judged(world, SIM_CHECK_DURABLE);
     if (version > node->durable[aggregate]) {
         sim_fail(world, "durable: node %u shows version %llu of t/%u, its disk amounts to %llu", node->index,
                  (unsigned long long)version, aggregate, (unsigned long long)node->durable[aggregate]);
@@ -323,42 +335,31 @@ void sim_client_published(struct sim_world *world, struct sim_node *node, const 
     }
 }
 
-/* By a schema, for lack of rights, or while somebody cannot read what counts once, or because the other region has not
- * been heard of, or is ourselves. */
-static bool may_be_refused(const struct gs_write *write, const struct gs_write_result *result) {
-    const struct gs_write_change *change = &write->changes[0];
-    bool transfers = change->op_count == 2 && change->ops[1].kind == GS_OP_TRANSFER;
-    return result->error == GS_ERULE || result->error == GS_EBOUND || result->error == GS_EOLDREGION ||
-           result->error == GS_ERIGHTS || (transfers && result->error == GS_EINVAL);
-}
-
-/* All or nothing: one of its writes was refused. */
-static bool is_nothing(const struct gs_command *command) {
-    bool refused = false;
+/* Judges the refusals among the results, and returns true if there are any. */
+static bool check_refusals(struct sim_world *world, const struct gs_command *command) {
+    struct sim_call *call = command->owner;
+    bool any = false;
     for (uint32_t i = 0; i < command->write_count; i++) {
-        refused = refused || may_be_refused(&command->writes[i], &command->results[i]);
+        call->items[i].error = command->results[i].error;
+        if (command->results[i].error != 0) {
+            sim_check_refusal(world, command, i);
+            any = true;
+        }
     }
-    return refused && command->atomic;
+    return any;
 }
 
 static void check_results(struct sim_world *world, struct sim_node *node, struct gs_command *command) {
-    if (is_nothing(command)) {
-        struct sim_call *call = command->owner;
-        call->refused = true;
+    struct sim_call *call = command->owner;
+    if (check_refusals(world, command) && command->atomic) {
         return;
     }
     for (uint32_t i = 0; i < command->write_count; i++) {
         const struct gs_write_result *result = &command->results[i];
-        if (may_be_refused(&command->writes[i], result)) {
-            struct sim_call *call = command->owner;
-            call->refused = true;
+        if (result->error != 0) {
             continue;
         }
-        if (result->error != 0) {
-            sim_fail(world, "node %u refused a write: %s %s", node->index, gs_error_name(result->error),
-                     result->problem.detail);
-            return;
-        }
+        call->items[i].accepted = true;
         bool counts = !result->replayed && !command->writes[i].internal;
         for (uint32_t j = 0; counts && j < command->writes[i].change_count; j++) {
             uint8_t digit = command->writes[i].changes[j].aggregate_id.bytes[0];
@@ -369,7 +370,10 @@ static void check_results(struct sim_world *world, struct sim_node *node, struct
             }
         }
     }
-    sim_check_elsewhere(world, command);
+    if (sim_is_out(world, node->index)) {
+        sim_items_retired(world);
+    }
+    sim_check_stored_in(world, node, command);
     sim_check_rights(world, node);
     for (uint32_t i = 0; i < command->key_count; i++) {
         note_shown(world, node, command->keys[i].aggregate_id.bytes[0], command->views[i]->version);
@@ -394,9 +398,10 @@ void sim_client_answered(struct sim_world *world, struct sim_node *node, struct 
     call->active = false;
     call->command = NULL;
     sim_trace(world, &command->error, sizeof command->error);
+    sim_tell(world, node->index, "answers client call %u: %s", call->number, gs_error_name(command->error));
     if (command->error == GS_ERETIRED) {
         call->moved = true; /* to another region; what the retired one has taken of it may be lost, or arrive as well */
-        call->forgiven = true;
+        sim_items_moved(world, call, &world->nodes[0]);
     }
     if (command->error == 0) {
         call->acked = true;
@@ -425,14 +430,33 @@ void sim_client_crashed(struct sim_world *world, const struct sim_node *node) {
     }
 }
 
+/* Returns why another node need not recognise the call, or NULL. */
+static const char *why_not_repeated(const struct sim_call *call, bool started) {
+    bool any_accepted = false;
+    for (uint32_t i = 0; i < call->writes; i++) {
+        const struct sim_item *item = &call->items[i];
+        if (item->accepted && item->in_log == 0) {
+            return "an item was lost";
+        }
+        if (!item->accepted && item->in_log > 0) {
+            return "a refused item was accepted in an attempt that was lost";
+        }
+        any_accepted = any_accepted || item->accepted;
+    }
+    if (!any_accepted) {
+        return "all items were refused, so nothing is remembered";
+    }
+    return started ? NULL : "the other node still waits for its peers";
+}
+
 static void repeat_elsewhere(struct sim_world *world, struct sim_call *call) {
     struct gs_command *command = draw_command(world, call);
     uint32_t others = world->plan.nodes - (world->plan.retires ? 1 : 0);
     struct sim_node *node = &world->nodes[(call->node + 1) % others];
     struct gs_core_stats stats;
     gs_core_get_stats(node->core, &stats);
-    if (!stats.started) {
-        gs_command_free(command); /* it would wait until the node has heard of its peers */
+    if (!sim_judges(world, SIM_CHECK_RETRY, why_not_repeated(call, stats.started))) {
+        gs_command_free(command);
         return;
     }
     sim_requests_recall(node, command);
@@ -443,12 +467,14 @@ static void repeat_elsewhere(struct sim_world *world, struct sim_call *call) {
     /* The step may store other things: what was about to be, or what a node that was upgraded reads. */
     uint64_t events = stats.events_local;
     gs_core_get_stats(node->core, &stats);
-    bool again = stats.events_local != events && !world->plan.mixed;
+    bool wrote = stats.events_local != events;
+    bool again =
+        sim_judges(world, SIM_CHECK_RETRY_WRITES, wrote && world->plan.mixed ? "mixed versions" : NULL) && wrote;
     if (error != 0 || update.answer_count != 1 || again) {
         sim_fail(world, "retry: call %u is carried out again by node %u", call->number, node->index);
     }
     for (uint32_t i = 0; error == 0 && i < update.answer_count * command->write_count; i++) {
-        if (command->results[i].error != 0 || !command->results[i].replayed) {
+        if (command->results[i].error != call->items[i].error || !command->results[i].replayed) {
             sim_fail(world, "retry: node %u does not recognise call %u item %u", node->index, call->number, i);
         }
     }
@@ -461,7 +487,7 @@ void sim_client_repeat_elsewhere(struct sim_world *world) {
         sim_cold_end(world, &world->nodes[i]);
     }
     for (uint32_t i = 0; i < world->call_count && !world->failed; i++) {
-        if (world->calls[i].writes > 0 && !world->calls[i].forgiven && !world->calls[i].refused) {
+        if (world->calls[i].writes > 0) {
             repeat_elsewhere(world, &world->calls[i]);
         }
     }

@@ -75,7 +75,8 @@ static bool is_strange(const struct sim_world *world, const gs_origin *origin) {
 static int check_claim(void *context, const gs_origin *origin, gs_point at) {
     const struct checking *checking = context;
     const struct gs_delta *delta = checking->delta;
-    if (is_strange(checking->world, origin) || is_strange(checking->world, &delta->origin)) {
+    bool strange = is_strange(checking->world, origin) || is_strange(checking->world, &delta->origin);
+    if (!sim_judges(checking->world, SIM_CHECK_CLOCK, strange ? "an origin whose clock was wrong" : NULL)) {
         return 0;
     }
     const struct stamped *claimed = find(checking, origin, at.seq);
@@ -90,7 +91,7 @@ static int check_claim(void *context, const gs_origin *origin, gs_point at) {
 
 static void check_event(struct checking *checking, const gs_origin *origin, const struct gs_event *event) {
     const struct stamped *before = find(checking, origin, event->seq - 1);
-    if (before != NULL && before->clock >= event->clock) {
+    if (before != NULL && sim_judges(checking->world, SIM_CHECK_CLOCK, NULL) && before->clock >= event->clock) {
         sim_fail(checking->world, "clock: event %llu is not later than the one before it",
                  (unsigned long long)event->seq);
     }
@@ -151,7 +152,7 @@ void sim_clock_signed(struct sim_world *world, struct sim_node *node, const stru
     bool far = gs_hlc_ms(head->clock_last) > sim_wall_ms(world) + FAR_MS;
     bool knows = node->asked_ms != 0 && world->now_ms > node->asked_ms + KNOWS_MS &&
                  world->now_ms > node->clock_set_ms + KNOWS_MS && world->plan.loss_percent == 0;
-    if (far && knows) {
+    if (sim_judges(world, SIM_CHECK_CLOCK_AHEAD, far && !knows ? "the node could not know the time" : NULL) && far) {
         sim_fail(world, "clock: node %u signs with a clock that is %llu s ahead, and has others to ask", node->index,
                  (unsigned long long)(gs_hlc_ms(head->clock_last) - sim_wall_ms(world)) / 1000);
     }

@@ -47,9 +47,12 @@ void sim_clone_heal(struct sim_world *world) {
     }
     sim_node_crash(world, copy);
     copy->epoch++; /* it is not started again */
-    sim_node_close(copy);
+    sim_disk_clear(&copy->disk);
     world->plan.nodes--;
     sim_forgive(world, copy);
+    sim_node_close(copy);
+    const struct sim_node *original = &world->nodes[ORIGINAL];
+    world->stale_life = original->core != NULL ? gs_core_origin(original->core) : original->life;
 }
 
 void sim_clone_act(struct sim_world *world) {

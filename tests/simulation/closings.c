@@ -4,6 +4,7 @@
 #include "node/core/replica.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/homes.h"
+#include "tests/simulation/items.h"
 
 #include <globalstate/rights.h>
 
@@ -69,6 +70,7 @@ void sim_order_retirement(struct sim_world *world, struct sim_node *node) {
         int length = snprintf(region, sizeof region, "region-%u", world->plan.nodes - 1);
         command->retire.region = gs_slice_make(gs_arena_copy(&command->arena, region, (size_t)length), (size_t)length);
         world->retiring = true;
+        sim_items_retired(world);
         world->retirement = command;
         world->retirement_node = node->index;
         sim_node_step(world, node, &(struct gs_core_event){.type = GS_CORE_COMMAND, .command = command});

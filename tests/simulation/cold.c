@@ -83,6 +83,7 @@ void sim_cold_loaded(struct sim_world *world, struct sim_node *node, const struc
         item.error = fetch(node, &load, &state, &item.is_rebuilt);
         item.state = gs_slice_make(state.bytes, state.length);
         const struct gs_cell *cell = gs_cell_find(node->core, load.type, load.id);
+        sim_judged(world, SIM_CHECK_COLD);
         if (item.error != 0 && cell != NULL && cell->aggregate == NULL && cell->version == load.version) {
             sim_fail(world, "cold: node %u has let go of a state that is not on its disk", node->index);
         }

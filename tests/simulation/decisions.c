@@ -3,6 +3,7 @@
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 #include "tests/simulation/checks.h"
+#include "tests/simulation/losses.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -236,6 +237,7 @@ void sim_node_cut(struct sim_world *world, struct sim_node *node, const struct g
     node->pending_keep = NULL;
     sim_disk_clear(&node->disk);
     node->disk = kept;
+    sim_losses_record(world, node, SIM_LOSS_CUT);
     sim_homes_forgive(world, node);
     sim_node_disk_changed(node);
 }

@@ -89,3 +89,30 @@ void sim_disk_clear(struct sim_disk *disk) {
     }
     *disk = (struct sim_disk){0};
 }
+
+void sim_disk_raise_heads(const struct sim_disk *disk, struct gs_vector *heads) {
+    for (uint32_t i = disk->count; i-- > 0;) {
+        const struct gs_head *head = &disk->records[i].head;
+        if (gs_vector_seq(heads, &head->origin) < head->seq) {
+            (void)gs_vector_set(heads, head);
+        }
+    }
+}
+
+void sim_disk_visit(struct sim_world *world, const struct sim_disk *disk, sim_event_fn visit, void *context) {
+    for (uint32_t i = 0; i < disk->count; i++) {
+        struct gs_arena arena = {0};
+        struct gs_event *events = NULL;
+        struct gs_record record;
+        struct gs_batch_head head;
+        if (gs_record_parse(gs_slice_make(disk->records[i].bytes, disk->records[i].length), &record) != 0 ||
+            gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) != 0 ||
+            gs_batch_decode(&head, &arena, &events) != 0) {
+            sim_fail(world, "record %u of a disk does not decode", i);
+        }
+        for (uint32_t j = 0; events != NULL && j < head.count; j++) {
+            visit(context, &head.origin, &events[j]);
+        }
+        gs_arena_close(&arena);
+    }
+}

@@ -1,4 +1,5 @@
 #include "tests/simulation/checks.h"
+#include "tests/simulation/items.h"
 
 static void cut_link(struct sim_world *world) {
     uint32_t a = (uint32_t)sim_below(&world->rng, world->plan.nodes);
@@ -50,12 +51,8 @@ static void find(struct sim_world *world, struct sim_node *node) {
     node->machine = node->lost_machine;
     sim_node_disk_changed(node);
     sim_forgive(world, node);
-    for (uint32_t i = 0; i < world->call_count; i++) {
-        struct sim_call *call = &world->calls[i];
-        if (call->is_lost && call->node == node->index) {
-            call->forgiven = call->is_lost = false;
-        }
-    }
+    sim_items_disk_found(world, node);
+    world->stale_life = node->lost_life;
 }
 
 /* The disk is lost, maybe for good; the key is kept. Where disks are found again, one region loses its own only: what
@@ -73,6 +70,7 @@ static void wipe(struct sim_world *world, struct sim_node *node) {
     sim_node_crash(world, node);
     if (kept) {
         sim_disk_copy(&node->lost, &node->disk);
+        node->lost_life = node->life;
         node->lost_has_numbered = node->has_numbered;
         node->lost_numbered = node->numbered;
         node->lost_machine = node->machine;
@@ -82,16 +80,7 @@ static void wipe(struct sim_world *world, struct sim_node *node) {
     sim_tell(world, node->index, "loses its disk");
     sim_disk_clear(&node->disk);
     sim_node_disk_changed(node);
-    bool forgiven[SIM_CALLS_MAX];
-    for (uint32_t i = 0; i < world->call_count; i++) {
-        forgiven[i] = world->calls[i].forgiven;
-    }
     sim_forgive(world, node);
-    for (uint32_t i = 0; i < world->call_count; i++) {
-        struct sim_call *call = &world->calls[i];
-        bool lost = kept && call->forgiven && !forgiven[i] && call->acked && call->node == node->index;
-        call->is_lost = call->is_lost || lost;
-    }
 }
 
 void sim_set_links(struct sim_world *world, const struct sim_node *node, uint64_t set, bool cut) {

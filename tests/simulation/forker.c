@@ -169,6 +169,7 @@ void sim_forker_check(struct sim_world *world) {
     for (uint32_t i = 0; world->forker != NULL && i < world->plan.nodes && !world->failed; i++) {
         uint32_t seen[2 * SIM_FORK_BATCHES_MAX] = {0};
         count_events(world, &world->nodes[i], seen);
+        sim_judged(world, SIM_CHECK_IMPORTED);
         for (uint32_t j = 0; j < 2 * SIM_FORK_BATCHES_MAX; j++) {
             if (seen[j] > allowed) {
                 sim_fail(world, "kept: event %u of the forked region is in the log of node %u %u times", j, i, seen[j]);

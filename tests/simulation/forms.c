@@ -36,6 +36,7 @@ void sim_forms_look(struct sim_world *world) {
         if (core == NULL || !gs_forms_may_write(core, FORM)) {
             continue;
         }
+        sim_judged(world, SIM_CHECK_FORMS);
         for (uint32_t j = 0; j < world->plan.nodes; j++) {
             if (!world->nodes[j].upgraded && !sim_is_out(world, j)) {
                 sim_fail(world, "forms: node %u may write what node %u cannot read", i, j);

@@ -197,18 +197,25 @@ static uint32_t read_value(const struct gs_view *view) {
     return value;
 }
 
-/* A region that is being retired; or one whose old machine runs again, as it was, after another has taken its place. */
-static bool may_be_overruled(const struct sim_world *world, uint32_t node) {
-    return sim_is_out(world, node) || sim_is_cloned(world, node) ||
-           (world->found > 0 && node == world->plan.seed % world->plan.nodes);
+/* Returns why the others may have ended this incarnation of the node without its knowing, or NULL. An incarnation that
+ * began after the copy was switched off, or after the old disk came back, has no such excuse. */
+static const char *why_overruled(const struct sim_world *world, uint32_t node, const gs_origin *life) {
+    if (sim_is_out(world, node)) {
+        return "decided by a region that is being retired";
+    }
+    if (sim_is_cloned(world, node) && !world->healed) {
+        return "decided by a region that runs twice";
+    }
+    return gs_origin_equal(life, &world->stale_life) ? "decided by an incarnation that another one has replaced" : NULL;
 }
 
 static void note_read(struct sim_world *world, const struct gs_command *command, struct sim_home_call *made) {
     gs_public_key key;
     bool asked = gs_core_origin_key(world->nodes[made->node].core, &command->newest.said.origin, &key);
-    for (uint32_t i = 0; asked && i < world->plan.nodes; i++) {
-        made->overruled = made->overruled || (may_be_overruled(world, i) &&
-                                              memcmp(&world->nodes[i].keys.public_key, &key, sizeof key) == 0);
+    for (uint32_t i = 0; asked && made->overruled == NULL && i < world->plan.nodes; i++) {
+        if (memcmp(&world->nodes[i].keys.public_key, &key, sizeof key) == 0) {
+            made->overruled = why_overruled(world, i, &command->newest.said.origin);
+        }
     }
     made->outcome = SIM_HOME_SAW;
     made->value = world->homes->told[made->first] = read_value(command->views[0]);
@@ -257,7 +264,8 @@ bool sim_homes_answered(struct sim_world *world, struct gs_command *command) {
     }
     made->command = NULL;
     made->ended_ms = world->now_ms;
-    made->overruled = may_be_overruled(world, made->node);
+    const gs_origin life = gs_core_origin(world->nodes[made->node].core);
+    made->overruled = why_overruled(world, made->node, &life);
     if (command->error != 0) {
         snprintf(made->why, sizeof made->why, "%s", gs_error_name(command->error));
     } else if (made->kind == SIM_HOME_READ) {

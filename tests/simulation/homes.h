@@ -44,7 +44,7 @@ struct sim_home_call {
     uint64_t seq;
     gs_hash batch;                   /* … and its batch: a forked origin has two events of one number */
     bool lost;                       /* with the last disk that held it */
-    bool overruled;                  /* who decided may have been ended by the others, and not have heard of it */
+    const char *overruled;           /* why the region that decided may have been overruled, or NULL */
     char why[GS_PROBLEM_DETAIL_MAX]; /* it was refused, … */
     bool starved;                    /* … though all that it waited for answered */
 };

@@ -10,7 +10,7 @@
  *   time      each write can be given a moment between its call and its answer, in the order of the lines of all things
  *   seen      so can each read and each guard that failed, at which the thing held what they said
  *
- * Left out of `seen` is who may have seen a write that was lost afterwards, and what a region said that was overruled;
+ * Left out of `seen` is who may have seen a write that was lost afterwards, and what an overruled incarnation said;
  * of `line`, what a region wrote before the type had homes for it, if it lost a disk, was cloned or was retired: the
  * life that wrote it has then taken no part in the agreement. Where all disks were lost and a backup has come back, two
  * clusters were joined: the order of what they wrote is not judged, but that of all calls after the faults is. */
@@ -21,6 +21,8 @@
 #include <string.h>
 
 enum { ORIGINS_MAX = 512, NEAR_MS = 20 /* a message arrives before the copy has taken its link */ };
+
+static const char joined[] = "two clusters were joined";
 
 /* What an origin had applied when it wrote its last batch so far. */
 struct writer {
@@ -94,14 +96,23 @@ static bool is_in_line(const struct reading *reading, const struct sim_home_call
             !sim_is_cloned(reading->world, made->node));
 }
 
+static const char *why_unordered(const struct reading *reading, const struct sim_home_call *one,
+                                 const struct sim_home_call *other) {
+    if (!is_in_line(reading, one) || !is_in_line(reading, other)) {
+        return "written before homes, by a region that then lost a disk, was cloned or was retired";
+    }
+    return has_place(reading, one) || has_place(reading, other) ? NULL : joined;
+}
+
 /* Two writes of a thing may not know of each other only if both are early. */
 static void check_past(const struct reading *reading, const struct writer *writer, uint32_t number, uint32_t thing) {
     const struct sim_home_call *made = &reading->homes->calls[number];
-    for (uint32_t i = 0; i < reading->count && is_in_line(reading, made); i++) {
+    for (uint32_t i = 0; i < reading->count; i++) {
         const struct sim_home_call *other = &reading->homes->calls[reading->order[i]];
         const struct gs_head *at = &reading->written[reading->order[i]].at;
-        if (touches(other, thing) && is_in_line(reading, other) &&
-            (has_place(reading, made) || has_place(reading, other))) {
+        bool both_early = made->kind == SIM_HOME_EARLY && other->kind == SIM_HOME_EARLY;
+        if (touches(other, thing) && !both_early &&
+            sim_judges(reading->world, SIM_CHECK_HOME_LINE, why_unordered(reading, made, other))) {
             require(reading, gs_vector_seq(&writer->seen, &at->origin) >= at->seq, number,
                     "line: two regions changed a thing without seeing each other");
         }
@@ -195,9 +206,16 @@ static void check_kept(struct reading *reading, uint32_t number) {
     const struct sim_home_call *made = &reading->homes->calls[number];
     struct written *written = &reading->written[reading->by_request[made->request]];
     bool is_there = written->at.seq == made->seq && gs_origin_equal(&written->at.origin, &made->origin);
-    require(reading,
-            is_there || (made->lost && may_lose(reading->world, made->node)) || sim_is_out(reading->world, made->node),
-            number, "kept: it is not in the log");
+    const char *exemption = NULL;
+    if (!is_there && sim_is_out(reading->world, made->node)) {
+        exemption = "only the retired region held it";
+    } else if (!is_there && made->lost && may_lose(reading->world, made->node)) {
+        exemption = sim_is_cloned(reading->world, made->node) ? "written by a region that ran twice"
+                                                              : "the last disk that held it was lost";
+    }
+    if (sim_judges(reading->world, SIM_CHECK_HOME_KEPT, exemption)) {
+        require(reading, is_there, number, "kept: it is not in the log");
+    }
     if (is_there && !made->lost) {
         at_most(&written->latest_ms, made->ended_ms);
     }
@@ -221,27 +239,34 @@ static bool fits(const struct sim_home_call *made, uint32_t value) {
     return (value == made->value) != (made->kind == SIM_HOME_SWAP);
 }
 
-/* True if a write that is not in the log would explain it, and was gone only afterwards; or if writes were on no
- * disk, and came back with a backup that has replaced what the call saw. */
-static bool saw_what_was_lost(const struct reading *reading, const struct sim_home_call *made) {
+/* Returns why the call may have seen a value that the final log does not explain, or NULL. The node must have lost
+ * records after the answer. Then either a write of this thing that is not in the log explains the value, or a write of
+ * this thing was on no disk, and came back with a backup that replaced what the call saw. */
+static const char *why_seen_is_lost(const struct reading *reading, const struct sim_home_call *made) {
     bool forgot = reading->homes->loss_ms[made->node] >= made->ended_ms || sim_is_out(reading->world, made->node);
-    if (forgot && reading->world->plan.images) {
-        return true; /* it stood on a branch that was not kept */
-    }
     for (uint32_t i = 1; forgot && i <= reading->homes->count; i++) {
         const struct sim_home_call *other = &reading->homes->calls[i];
+        if (other->kind == SIM_HOME_EARLY || !touches(other, made->first) || other->begun_ms > made->ended_ms) {
+            continue;
+        }
         bool gone = reading->written[i].at.seq == 0 &&
                     (other->outcome == SIM_HOME_UNKNOWN || other->outcome == SIM_HOME_WRITTEN);
         uint32_t value = other->kind == SIM_HOME_DELETE && other->first == made->first ? 0 : other->request;
         if (other->lost && !gone && other->ended_ms <= made->ended_ms) {
-            return true;
+            return "a lost write of the thing came back";
         }
-        if (gone && other->kind != SIM_HOME_EARLY && touches(other, made->first) && other->begun_ms <= made->ended_ms &&
-            fits(made, value)) {
-            return true;
+        if (gone && fits(made, value)) {
+            return "a write that was lost later explains the value";
         }
     }
-    return false;
+    return NULL;
+}
+
+static const char *why_not_seen(const struct reading *reading, const struct sim_home_call *made) {
+    if (!has_place(reading, made)) {
+        return joined;
+    }
+    return made->overruled != NULL ? made->overruled : why_seen_is_lost(reading, made);
 }
 
 /* Where only one place in the line fits, that binds the writes around it, and through them all other calls. */
@@ -284,8 +309,7 @@ void sim_homes_judge(struct sim_world *world, const struct sim_node *node) {
     check_time(reading);
     for (uint32_t i = 1; i <= homes->count; i++) {
         const struct sim_home_call *made = &homes->calls[i];
-        if (made->outcome == SIM_HOME_SAW && has_place(reading, made) && !made->overruled &&
-            !saw_what_was_lost(reading, made)) {
+        if (made->outcome == SIM_HOME_SAW && sim_judges(world, SIM_CHECK_HOME_SEEN, why_not_seen(reading, made))) {
             check_seen(reading, i);
         }
     }

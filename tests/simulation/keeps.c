@@ -294,6 +294,7 @@ static bool same_closings(const struct gs_closings *a, const struct gs_closings 
 void sim_keep_check(struct sim_world *world, const struct sim_node *node, const struct gs_core *kept,
                     const struct gs_core *whole) {
     struct comparing comparing = {.world = world, .node = node, .other = kept};
+    sim_judged(world, SIM_CHECK_CHECKPOINT);
     (void)gs_core_visit(whole, look_up, &comparing);
     comparing.other = whole;
     (void)gs_core_visit(kept, look_up, &comparing);

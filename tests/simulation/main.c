@@ -82,6 +82,7 @@ static void print_plan(const struct sim_plan *plan) {
         {plan->slow_links, "slow-links"},
         {plan->byzantine, "byzantine"},
         {plan->rights, "rights"},
+        {plan->stored_in, "stored-in"},
         {plan->leaves, "leaves"},
         {plan->retires, "retires"},
         {plan->patient, "patient"},

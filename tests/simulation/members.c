@@ -34,22 +34,44 @@ void sim_members_start(struct sim_world *world, const struct sim_node *node) {
     }
 }
 
+/* Returns why a node may doubt a member that it can hear, or NULL. */
+static const char *why_unsteady(const struct sim_world *world) {
+    const struct sim_plan *plan = &world->plan;
+    if (plan->loss_percent > 0 && !world->healed) {
+        return "messages are lost";
+    }
+    if (plan->clones && !world->healed) {
+        return "a copy may take a link over";
+    }
+    if (plan->slow_links) {
+        return "slow links";
+    }
+    return plan->retires ? "a region is retired" : NULL;
+}
+
 void sim_check_steady(struct sim_world *world) {
     const struct sim_plan *plan = &world->plan;
-    bool calm = (plan->loss_percent == 0 || world->healed) && !plan->slow_links && (!plan->clones || world->healed);
+    const char *exemption = why_unsteady(world);
+    if (world->now_ms >= STEADY_MS && plan->nodes > STEADY_NODES_MAX) {
+        (void)sim_judges(world, SIM_CHECK_STEADY, "too many nodes");
+    }
     for (uint32_t a = 0; a < plan->nodes && plan->nodes <= STEADY_NODES_MAX; a++) {
         for (uint32_t b = 0; b < plan->nodes; b++) {
             bool direct = is_good(world, a, b);
             bool lost = world->direct[a][b] && !direct; /* from now on it is others who must help */
             world->direct[a][b] = direct;
-            if (a == b || !calm || world->plan.retires || lost || !can_hear_of(world, a, b)) {
+            if (a != b && exemption != NULL && world->now_ms >= STEADY_MS && can_hear_of(world, a, b)) {
+                (void)sim_judges(world, SIM_CHECK_STEADY, exemption);
+            }
+            if (a == b || exemption != NULL || lost || !can_hear_of(world, a, b)) {
                 world->steady_ms[a][b] = world->now_ms;
                 continue;
             }
             enum gs_peer_life life;
             enum gs_peer_reach reach;
             gs_core_peer_life(world->nodes[a].core, &world->nodes[b].keys.public_key, &life, &reach);
-            if (world->now_ms - world->steady_ms[a][b] >= STEADY_MS && life != GS_PEER_ALIVE) {
+            if (world->now_ms - world->steady_ms[a][b] >= STEADY_MS && sim_judges(world, SIM_CHECK_STEADY, NULL) &&
+                life != GS_PEER_ALIVE) {
                 sim_fail(world, "members: node %u can hear of node %u for %d ms and takes it for %s", a, b, STEADY_MS,
                          life == GS_PEER_SUSPECT ? "suspect"
                          : life == GS_PEER_DEAD  ? "dead"
@@ -81,7 +103,10 @@ static bool find_stranger(const struct sim_world *world, uint32_t *ret_a, uint32
 void sim_check_members(struct sim_world *world) {
     uint32_t a = 0;
     uint32_t b = 0;
-    for (uint64_t waited = 0; !world->failed && !world->plan.retires && find_stranger(world, &a, &b); waited += 500) {
+    if (!sim_judges(world, SIM_CHECK_MEMBERS, world->plan.retires ? "a region is retired" : NULL)) {
+        return;
+    }
+    for (uint64_t waited = 0; !world->failed && find_stranger(world, &a, &b); waited += 500) {
         if (waited >= MEMBERS_SETTLE_MS) {
             sim_fail(world, "members: node %u does not come to know and hear node %u", a, b);
             return;

@@ -1,4 +1,5 @@
 #include "tests/simulation/checks.h"
+#include "tests/simulation/items.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -144,11 +145,15 @@ void sim_node_start(struct sim_world *world, struct sim_node *node) {
     sim_tell_start(world, node);
 }
 
-static void count_versions(struct sim_node *node, const struct gs_batch_head *head) {
+/* `world` is NULL for a batch that was on the disk already. */
+static void count_versions(struct sim_world *world, struct sim_node *node, const struct gs_batch_head *head) {
     struct gs_arena arena = {0};
     struct gs_event *events = NULL;
     (void)gs_batch_decode(head, &arena, &events);
     for (uint32_t i = 0; events != NULL && i < head->count; i++) {
+        if (world != NULL) {
+            sim_items_stored(world, node, &events[i]);
+        }
         for (uint32_t j = 0; j < events[i].change_count && !sim_is_internal(events[i].changes[j].aggregate_type); j++) {
             node->durable[events[i].changes[j].aggregate_id.bytes[0] - '0']++;
         }
@@ -165,9 +170,10 @@ void sim_node_disk_changed(struct sim_node *node) {
         const struct sim_record *bytes = &node->disk.records[i];
         if (gs_record_parse(gs_slice_make(bytes->bytes, bytes->length), &record) == 0 &&
             gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) == 0) {
-            count_versions(node, &head);
+            count_versions(NULL, node, &head);
         }
     }
+    sim_disk_raise_heads(&node->disk, &node->held);
 }
 
 /* Appends the records of a finished commit to the disk. */
@@ -186,7 +192,8 @@ static void make_durable(struct sim_world *world, struct sim_node *node) {
         size_t length = (size_t)(reader.at - start);
         sim_disk_append(&node->disk, start, length, &head);
         sim_tell_stored(world, node, &head);
-        count_versions(node, &head);
+        count_versions(world, node, &head);
+        (void)gs_vector_set(&node->held, &node->disk.records[node->disk.count - 1].head);
         sim_clock_signed(world, node, &head);
         sim_check_identity(world, gs_slice_make(start, length));
     }
@@ -250,6 +257,7 @@ void sim_node_close(struct sim_node *node) {
     sim_disk_clear(&node->disk);
     sim_disk_clear(&node->backup);
     sim_disk_clear(&node->lost);
+    gs_vector_close(&node->held);
 }
 
 void sim_node_leave(struct sim_world *world, struct sim_node *node) {
@@ -386,7 +394,9 @@ void sim_node_step(struct sim_world *world, struct sim_node *node, struct gs_cor
     uint64_t epoch = node->epoch;
     event->now_ms = sim_node_wall_ms(world, node);
     event->mono_ms = world->now_ms;
+    sim_refusals_sample(world, node);
     int error = gs_core_step(node->core, event, &update);
+    sim_refusals_sample(world, node);
     if (error != 0) {
         sim_fail(world, "node %u: step %d failed: %s", node->index, (int)event->type, gs_error_name(error));
     }

@@ -6,6 +6,7 @@
 
 static int check_counter(void *context, const struct gs_rights *rights) {
     struct sim_world *world = context;
+    sim_judged(world, SIM_CHECK_BOUND);
     if (rights->value < rights->bound) {
         sim_fail(world, "bound: a counter shows %lld, below its bound %lld", (long long)rights->value,
                  (long long)rights->bound);
@@ -52,30 +53,4 @@ static int check_total(void *context, const struct gs_rights *rights) {
 int sim_check_rights_sum(struct sim_world *world, const struct gs_aggregate *aggregate, int64_t expected) {
     struct sum sum = {world, expected};
     return gs_aggregate_visit_rights(aggregate, check_total, &sum);
-}
-
-static uint32_t count_disks(const struct sim_world *world, const gs_origin *origin, uint64_t seq) {
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < world->plan.nodes; i++) {
-        const struct sim_disk *disk = &world->nodes[i].disk;
-        bool found = false;
-        for (uint32_t j = disk->count; j-- > 0 && !found;) {
-            found = gs_origin_equal(&disk->records[j].head.origin, origin) && disk->records[j].head.seq >= seq;
-        }
-        count += found ? 1 : 0;
-    }
-    return count;
-}
-
-void sim_check_elsewhere(struct sim_world *world, const struct gs_command *command) {
-    const struct sim_plan *plan = &world->plan;
-    bool loses = plan->wiped_disks || plan->restored_disks || plan->lying_disks || plan->found_disks || plan->asides ||
-                 plan->byzantine || plan->retention_ms > 0;
-    for (uint32_t i = 0; command->stored_in == 2 && !loses && i < command->write_count; i++) {
-        const struct gs_write_result *result = &command->results[i];
-        if (result->error == 0 && result->seq > 0 && count_disks(world, &result->origin, result->seq) < 2) {
-            sim_fail(world, "elsewhere: event %llu was answered as stored in two regions, and is on one disk",
-                     (unsigned long long)result->seq);
-        }
-    }
 }

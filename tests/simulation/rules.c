@@ -21,6 +21,20 @@ static const char *const schemas[] = {
     "max\":{\"type\":\"max\",\"index\":true},\"/map\":{\"type\":\"map\"}},\"closed\":true}]",
 };
 
+bool sim_rules_constrain(const struct gs_core *core, struct gs_slice field) {
+    const struct gs_rules *rules = gs_rules_find(core, gs_slice_make("t", 1));
+    if (rules == NULL) {
+        return false;
+    }
+    if (rules->counts_gains) {
+        return gs_slice_is(field, "n") || gs_slice_is(field, "reg");
+    }
+    if (rules->schema.closed) {
+        return !gs_slice_is(field, "n") && !gs_slice_is(field, "max");
+    }
+    return gs_slice_is(field, "max") || gs_slice_is(field, "set");
+}
+
 struct gs_command *sim_draw_schema(struct sim_call *call, struct sim_rng *rng) {
     struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
     struct gs_write *write = gs_arena_alloc(&command->arena, sizeof *write);

@@ -12,6 +12,7 @@
 #include "node/core/snapshot/staged.h"
 #include "node/core/tools/table.h"
 #include "tests/simulation/checks.h"
+#include "tests/simulation/losses.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -89,6 +90,7 @@ static void check_successor(struct sim_world *world, const struct sim_node *node
                                 .restore = {.staged = staged, .position = node->disk.base.position}};
     if (memory != NULL && disk != NULL) {
         gs_hash roots[2];
+        sim_judged(world, SIM_CHECK_SNAPSHOT);
         uint64_t counts[2];
         (void)sim_keep_restore(world, node, disk, &low, true);
         (void)sim_keep_restore(world, node, memory, &low, false);
@@ -163,5 +165,6 @@ void sim_set_aside(struct sim_world *world, struct sim_node *node) {
     }
     memcpy(node->disk.notes, notes, sizeof notes);
     sim_node_disk_changed(node);
+    sim_losses_record(world, node, SIM_LOSS_SET_ASIDE);
     world->aside++;
 }

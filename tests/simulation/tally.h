@@ -17,13 +17,60 @@
 enum sim_kind { KIND_ANY, KIND_FORKS, KIND_FOUND, KIND_SNAPSHOTS, KIND_CLOCKS, KIND_VOLATILE, KIND_HOMES, SIM_KINDS };
 
 /* Each has a row in floors.c. */
-enum sim_check { SIM_CHECK_IDENTITY, SIM_CHECK_CHAIN, SIM_CHECK_EXPIRED_UNSEEN, SIM_CHECK_EXPIRED_GONE, SIM_CHECKS };
+enum sim_check {
+    SIM_CHECK_IDENTITY,
+    SIM_CHECK_CHAIN,
+    SIM_CHECK_DURABLE,
+    SIM_CHECK_SHOWN,
+    SIM_CHECK_FRESH,
+    SIM_CHECK_VERSION,
+    SIM_CHECK_AGREEMENT,
+    SIM_CHECK_KEPT,
+    SIM_CHECK_ONCE,
+    SIM_CHECK_REFUSAL,
+    SIM_CHECK_RETRY,
+    SIM_CHECK_RETRY_WRITES,
+    SIM_CHECK_STORED_IN,
+    SIM_CHECK_SURVIVES,
+    SIM_CHECK_EXACT,
+    SIM_CHECK_BOUND,
+    SIM_CHECK_CLOCK,
+    SIM_CHECK_CLOCK_AHEAD,
+    SIM_CHECK_BOUNDED,
+    SIM_CHECK_STABLE,
+    SIM_CHECK_REMOVED,
+    SIM_CHECK_TRUNCATION,
+    SIM_CHECK_CHECKPOINT,
+    SIM_CHECK_SNAPSHOT,
+    SIM_CHECK_COLD,
+    SIM_CHECK_CLOSED,
+    SIM_CHECK_RESTART,
+    SIM_CHECK_IMPORTED,
+    SIM_CHECK_FORMS,
+    SIM_CHECK_STEADY,
+    SIM_CHECK_MEMBERS,
+    SIM_CHECK_MEMORY,
+    SIM_CHECK_VERIFY,
+    SIM_CHECK_REPAIR,
+    SIM_CHECK_QUIET,
+    SIM_CHECK_UNAIDED,
+    SIM_CHECK_UNWIPED,
+    SIM_CHECK_VOLATILE,
+    SIM_CHECK_VOLATILE_SAME,
+    SIM_CHECK_HOME_LINE,
+    SIM_CHECK_HOME_KEPT,
+    SIM_CHECK_HOME_SEEN,
+    SIM_CHECK_EXPIRED_UNSEEN,
+    SIM_CHECK_EXPIRED_GONE,
+    SIM_CHECKS
+};
 
 enum { SIM_REASONS_MAX = 8 };
 
 struct sim_floor {
     const char *name;
     uint8_t percent[SIM_KINDS]; /* of worlds, at most 99; 0: this kind of world need not cover the check */
+    bool has_own_worlds;        /* another program runs the check, and applies a floor of its own */
 };
 
 extern const struct sim_floor sim_floors[SIM_CHECKS];

@@ -98,7 +98,7 @@ static void test_every_check_has_a_floor(void **state) {
             highest = sim_floors[check].percent[kind] > highest ? sim_floors[check].percent[kind] : highest;
         }
         assert_non_null(sim_floors[check].name);
-        assert_in_range(highest, 1, 99);
+        assert_in_range(highest, sim_floors[check].has_own_worlds ? 0 : 1, 99);
     }
 }
 

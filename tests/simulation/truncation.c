@@ -68,6 +68,7 @@ static int cut(void *context, struct gs_slice type, struct gs_slice id, uint64_t
     struct cutting *cutting = context;
     const struct sim_disk *disk = &cutting->node->disk;
     uint64_t gone = count_events(disk, type, id, floor);
+    sim_judged(cutting->world, SIM_CHECK_TRUNCATION);
     for (uint32_t i = 0; i < disk->keep_count; i++) {
         for (uint32_t j = 0; j < disk->keeps[i]->count; j++) {
             const struct gs_keep_state *state = &disk->keeps[i]->states[j];
@@ -82,7 +83,6 @@ static int cut(void *context, struct gs_slice type, struct gs_slice id, uint64_t
     return GS_ECORRUPT;
 }
 
-/* Every other node that has lost no disk, ever, has it. */
 static int drop(void *context, uint64_t position) {
     struct cutting *cutting = context;
     struct sim_world *world = cutting->world;
@@ -173,6 +173,15 @@ static struct sim_node *find_source(struct sim_world *world, const struct sim_no
     return NULL;
 }
 
+/* A core also reports that it is behind when a peer has answered a request that was long delayed. That passes. */
+static bool lacks_removed_records(const struct sim_world *world, const struct sim_node *node) {
+    bool lacks = false;
+    for (uint32_t i = 0; i < world->plan.nodes; i++) {
+        lacks = lacks || gs_base_is_behind(&world->nodes[i].disk.base, gs_core_stored(node->core));
+    }
+    return lacks;
+}
+
 void sim_reseed(struct sim_world *world) {
     for (uint32_t i = 0; i < world->plan.nodes && !world->failed; i++) {
         struct sim_node *node = &world->nodes[i];
@@ -181,10 +190,12 @@ void sim_reseed(struct sim_world *world) {
         if (world->plan.asides && world->now_ms - node->behind_ms < PATIENCE_MS) {
             continue; /* it may find a way by itself */
         }
-        struct sim_node *source = lost ? find_source(world, node) : NULL;
+        bool stuck = lost && (node->wants_snapshot || lacks_removed_records(world, node));
+        struct sim_node *source = stuck ? find_source(world, node) : NULL;
         if (source == NULL || !sim_chance(&world->rng, 10)) {
             continue;
         }
+        enum sim_repair repair = node->wants_snapshot ? SIM_REPAIR_SNAPSHOT : SIM_REPAIR_RESEED;
         sim_node_crash(world, node);
         node->wants_snapshot = node->goes_on = false;
         sim_disk_copy(&node->disk, &source->disk);
@@ -192,8 +203,6 @@ void sim_reseed(struct sim_world *world) {
             gs_buffer_close(&node->disk.notes[j].bytes);
             node->disk.notes[j] = (struct gs_core_note){0};
         }
-        sim_node_disk_changed(node);
-        sim_forgive(world, node);
-        world->reseeded++;
+        sim_operator_replaced_disk(world, node, repair);
     }
 }

@@ -81,7 +81,8 @@ void sim_check_verified(struct sim_world *world, const struct sim_node *node) {
     if (node->core != NULL) {
         gs_core_get_stats(node->core, &stats);
     }
-    if (stats.verify_differing > 0 && !world->flipped) {
+    if (sim_judges(world, SIM_CHECK_VERIFY, world->flipped ? "the simulator has damaged a state" : NULL) &&
+        stats.verify_differing > 0) {
         sim_fail(world, "verify: node %u finds a difference where there is none", node->index);
     }
 }
@@ -189,6 +190,7 @@ void sim_check_repair(struct sim_world *world) {
     (void)gs_indexes_follow(damaged->core, gs_cell_type(cell), gs_cell_id(cell), /* … nor what it is found under */
                             gs_aggregate_exists(cell->aggregate) ? cell->aggregate : NULL, false);
     world->flipped = true;
+    sim_judged(world, SIM_CHECK_REPAIR);
     damaged->core->digest.looked[0].changes = damaged->core->digest.changes; /* as if all had been written long ago */
     damaged->core->digest.scrubbed_mono_ms = 0;
     snprintf(name, sizeof name, "\"aggregateId\":\"%.*s\"", (int)gs_cell_id(cell).length,

@@ -33,6 +33,7 @@ void sim_check_version(struct sim_world *world, const struct sim_node *node, con
         bool own = gs_origin_equal(&record->head.origin, origin) && record->first_seq <= seq && record->head.seq >= seq;
         after += count_after(record, aggregate, seq, own, &found);
     }
+    sim_judged(world, SIM_CHECK_VERSION);
     if (!found || node->durable[aggregate] - after != version) {
         sim_fail(world, "version: node %u answered version %llu of t/%u for event %llu, its log says %llu", node->index,
                  (unsigned long long)version, aggregate, (unsigned long long)seq,

@@ -113,6 +113,7 @@ void sim_volatile_look(struct sim_world *world) {
         for (const struct gs_volatile_cell *cell = core != NULL ? core->volatiles.oldest : NULL; cell != NULL;
              cell = cell->newer) {
             if (cell->aggregate != NULL && cell->until_mono_ms > world->now_ms &&
+                sim_judges(world, SIM_CHECK_VOLATILE, NULL) &&
                 written_ms(cell) + TTL_MS + ways_ms < cell->until_mono_ms) {
                 sim_fail(world, "volatile: node %u is to show %s until %llu ms, written at %llu ms", i, cell->name,
                          (unsigned long long)cell->until_mono_ms, (unsigned long long)written_ms(cell));
@@ -137,8 +138,10 @@ void sim_volatile_check(struct sim_world *world) {
     if (!world->failed) {
         sim_run_for(world, LOST_MS);
     }
-    for (uint32_t i = 1; i < world->plan.nodes && !world->failed && world->now_ms < healed_ms + TTL_MS / 2; i++) {
-        if (!same(world->nodes[0].core, world->nodes[i].core)) {
+    for (uint32_t i = 1; i < world->plan.nodes && !world->failed; i++) {
+        bool late = world->now_ms >= healed_ms + TTL_MS / 2;
+        if (sim_judges(world, SIM_CHECK_VOLATILE_SAME, late ? "the world settled so late that states expire" : NULL) &&
+            !same(world->nodes[0].core, world->nodes[i].core)) {
             sim_fail(world, "volatile: nodes 0 and %u differ, and nobody writes", i);
         }
     }

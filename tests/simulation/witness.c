@@ -56,6 +56,9 @@ static bool is_sound(const struct sim_world *world, const struct gs_core *core) 
 void sim_witness_die(struct sim_world *world, struct sim_node *node, bool with_machine) {
     node->has_numbered = node->has_numbered && !with_machine;
     node->goes_on = node->has_numbered && is_sound(world, node->core);
+    if (node->has_numbered && !node->goes_on) {
+        (void)sim_judges(world, SIM_CHECK_RESTART, "its life may end for another reason");
+    }
     node->life = gs_core_origin(node->core);
 }
 
@@ -75,6 +78,7 @@ void sim_witness_look(struct sim_world *world) {
             sim_fail(world, "restart: node %u has begun another life, and nothing but its process had died", i);
         }
         node->goes_on = false;
+        sim_judged(world, SIM_CHECK_RESTART);
         world->restarts++;
     }
 }

@@ -103,6 +103,7 @@ void sim_plan_draw(uint64_t seed, struct sim_plan *ret_plan) {
         plan.chaos_ms += 20000;
         plan.byzantine = false; /* it scatters its batches, and each is an exchange away from the next */
     }
+    plan.stored_in = seed % 8 == 1 || seed % 8 == 6;
     plan.mixed = seed % 5 == 2;
     plan.rules = seed % 7 == 4 && !plan.rights;
     *ret_plan = plan;
@@ -311,6 +312,7 @@ void sim_run_for(struct sim_world *world, uint64_t ms) {
  * everything healed is asked for again after 5 s (node/core/peers/sync.c). */
 static void check_quiet(struct sim_world *world) {
     struct gs_vector before = {0};
+    sim_judged(world, SIM_CHECK_QUIET);
     run_until(world, world->now_ms + LAST_MS, false);
     if (!world->failed && gs_vector_copy(&before, gs_core_stored(world->nodes[0].core)) == 0) {
         run_until(world, world->now_ms + QUIET_MS, false);
@@ -411,6 +413,7 @@ bool sim_world_run(struct sim_world *world, const struct sim_plan *plan) {
                  sim_forms_open(world) ? "written" : "not written");
     }
     sim_check_agreement(world);
+    (void)sim_judges(world, SIM_CHECK_CLOSED, sim_has_guest(world) ? "a member that does not vote" : NULL);
     sim_check_end(world);
     for (uint32_t i = 0; i < plan->nodes && !world->failed; i++) {
         if (world->nodes[i].core != NULL) {
@@ -435,6 +438,7 @@ bool sim_world_run(struct sim_world *world, const struct sim_plan *plan) {
         sim_run_for(world, 500); /* links are up */
         sim_check_repair(world);
     }
+    sim_operator_count_world(world);
     return !world->failed;
 }
 
@@ -457,5 +461,6 @@ void sim_world_close(struct sim_world *world) {
     sim_homes_close(world);
     free(world->events);
     free(world->identities);
+    free(world->losses);
     gs_trust_close(&world->trust);
 }

@@ -18,6 +18,7 @@ enum {
     SIM_NODES_MAX = 64,
     /* and a Byzantine peer behind them */ SIM_CALLS_MAX = 512,
     SIM_AGGREGATES = 4,
+    SIM_ITEMS_MAX = 4,  /* writes in one call */
     SIM_GIFTS = 6,      /* names under which an increment of an aggregate counts once, … */
     SIM_GIFT = 1000000, /* … and by how much */
     SIM_GRANT = 9,      /* the same of a bounded counter */
@@ -66,6 +67,7 @@ struct sim_plan {
     bool homes;          /* any node writes aggregates that have one home each: homes.c */
     bool clones, images; /* a copy of a region runs beside it; of its whole machine: clones.c */
     bool mixed;          /* some nodes are of an older version at first: forms.c */
+    bool stored_in;      /* half of the calls ask for `Stored-In`: stored_in.c */
     bool tells;          /* what happens is printed: story.c */
     uint64_t chaos_ms;
     uint64_t settle_ms;
@@ -100,6 +102,9 @@ struct sim_node {
     struct sim_disk disk;
     struct sim_disk backup;       /* a copy of the disk at some time before */
     struct sim_disk lost;         /* a disk that may be found; empty: none */
+    struct gs_vector held;        /* losses.h: the most that the disk has held since its last loss; owned */
+    uint32_t replaced;            /* times that an operator replaced the disk */
+    gs_origin lost_life;          /* the incarnation on `lost` */
     uint64_t behind_ms;           /* since when it has been behind others' logs; 0: it is not */
     bool wants_snapshot;          /* its core has one to install, whose giver has lost it meanwhile: sim_reseed */
     bool backup_due;              /* the next fault of this kind puts it back */
@@ -143,20 +148,34 @@ struct sim_link {
     bool cut[2];      /* messages from the lower (0) or the higher (1) node vanish */
 };
 
+/* One write of a call (items.h). */
+struct sim_item {
+    bool accepted;
+    int error;                 /* of a refused item; 0 if it was refused only because its batch is atomic */
+    bool stored;               /* the call's node has an event of it on disk */
+    uint32_t repeats;          /* times that the call's node came to lack that event before the client had an answer */
+    const char *lost;          /* why it need not be in the final log, or NULL */
+    uint32_t in_log;           /* its events in the final log */
+    uint32_t causes;           /* refusals.c: the causes for a refusal that were seen */
+    const char *cause_unknown; /* refusals.c: why a cause may have been missed, or NULL */
+    uint32_t stored_in;        /* stored_in.c: the number of regions that the answer promised for the event below */
+    gs_origin origin;
+    uint64_t seq;
+    bool falsely_claimed; /* one of these regions was a member that lies */
+};
+
 /* One thing that a client wants, until it knows that it is done. */
 struct sim_call {
     uint32_t number;
     uint32_t node;
     bool active; /* a command is with the core */
     bool acked;
-    bool refused;    /* for lack of rights: it did nothing */
-    bool forgiven;   /* the only disk that held it was lost */
-    bool is_lost;    /* … for as long as it is not found: its node's, after it was acknowledged */
     bool moved;      /* its region was retired */
     bool leads_back; /* a rollback */
     uint64_t epoch;
     struct gs_command *command; /* owned while active */
     uint32_t writes;            /* 0: a read */
+    struct sim_item items[SIM_ITEMS_MAX];
 };
 
 enum sim_event_type {
@@ -201,6 +220,7 @@ struct sim_decisions {
     uint32_t decider;
 };
 
+struct sim_loss;
 struct sim_byzantine;
 struct sim_homes;
 struct sim_forker;
@@ -243,6 +263,11 @@ struct sim_world {
     uint32_t event_count, event_capacity;
     struct sim_identity *identities; /* checks.c: (origin, first_seq) → hash, over the whole history */
     uint32_t identity_count, identity_capacity;
+    struct sim_loss *losses; /* losses.h; owned */
+    uint32_t loss_count, loss_capacity;
+    uint32_t disk_changes;         /* times that a fault or an operator took a disk away or put it back */
+    bool wiped;                    /* an operator has wiped a node: apart.c */
+    gs_origin stale_life;          /* the incarnation on the disk that was found last, or that ran beside a copy */
     bool retiring;                 /* the last node's retirement is asked for, */
     bool retired;                  /* … and decided */
     struct gs_command *retirement; /* owned while it is with a core, */
@@ -362,6 +387,17 @@ void sim_reseed(struct sim_world *world);
 /* apart.c: where logs have grown apart for good, one side is kept, and the others begin anew. */
 void sim_join_sides(struct sim_world *world);
 
+/* operator.c */
+enum sim_repair {
+    SIM_REPAIR_RESEED,   /* the node lacked records that others had removed */
+    SIM_REPAIR_SNAPSHOT, /* the simulator could not install a snapshot, because the sender's disk had changed */
+    SIM_REPAIR_WIPE      /* logs had grown apart for good */
+};
+/* An operator has emptied the disk of a node that is down, or has copied another node's disk to it. */
+void sim_operator_replaced_disk(struct sim_world *world, struct sim_node *node, enum sim_repair repair);
+/* Counts the world for the checks "unaided" and "unwiped". At the end. */
+void sim_operator_count_world(struct sim_world *world);
+
 /* snapshot.c */
 /* A core has one to install; taken. */
 void sim_install(struct sim_world *world, struct sim_node *node, struct gs_core_install *wanted);
@@ -377,6 +413,11 @@ void sim_disk_copy(struct sim_disk *to, const struct sim_disk *from);
 /* The last records are gone. */
 void sim_disk_cut(struct sim_disk *disk, uint32_t records);
 void sim_disk_clear(struct sim_disk *disk);
+/* Raises `heads` to the last record of each origin on the disk. */
+void sim_disk_raise_heads(const struct sim_disk *disk, struct gs_vector *heads);
+/* Calls `visit` for each event on the disk, in log order, including those of removed records. */
+typedef void (*sim_event_fn)(void *context, const gs_origin *origin, const struct gs_event *event);
+void sim_disk_visit(struct sim_world *world, const struct sim_disk *disk, sim_event_fn visit, void *context);
 
 /* nodes.c */
 /* The disk is another one now: what it amounts to. The node must be down. */
@@ -452,6 +493,8 @@ struct sim_node *sim_link_other(struct sim_world *world, const struct sim_node *
 
 /* rules.c: a schema for the type that clients write, or none any more. */
 struct gs_command *sim_draw_schema(struct sim_call *call, struct sim_rng *rng);
+/* True if the schema in force at the core can refuse a change of this top-level field. */
+bool sim_rules_constrain(const struct gs_core *core, struct gs_slice field);
 
 /* volatiles.c */
 void sim_volatile_act(struct sim_world *world);

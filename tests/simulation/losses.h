@@ -1,0 +1,34 @@
+/* Which batches each disk has held and then lost. Checks ask here, so that they exempt only the node and the batches
+ * that a fault touched. A copy of a region (clones.c) counts as the region. */
+#ifndef GS_TESTS_SIMULATION_LOSSES_H
+#define GS_TESTS_SIMULATION_LOSSES_H
+
+#include "tests/simulation/world.h"
+
+enum sim_loss_cause {
+    SIM_LOSS_FAULT,    /* the disk was wiped, restored, replaced or switched off, or it lied */
+    SIM_LOSS_CUT,      /* the node cut a branch out of its log, after a decision about a fork */
+    SIM_LOSS_SET_ASIDE /* the node put its log aside to start from a snapshot */
+};
+
+/* A disk no longer holds the events of `origin` in (after, last]. */
+struct sim_loss {
+    enum sim_loss_cause cause;
+    uint32_t region;
+    gs_origin origin;
+    uint64_t after, last;
+    gs_origin life;      /* the region's own origin at the time */
+    uint64_t links_made; /* links with a greater id were made after the loss */
+};
+
+/* Records what the node's disk has lost since the last call. */
+void sim_losses_record(struct sim_world *world, struct sim_node *node, enum sim_loss_cause cause);
+/* Returns the latest loss of the event by the region, or NULL. It is valid until another loss is recorded. */
+const struct sim_loss *sim_loss_find(const struct sim_world *world, uint32_t region, const gs_origin *origin,
+                                     uint64_t seq);
+/* Returns the reason under which a check counts an exemption for this loss. */
+const char *sim_loss_reason(const struct sim_loss *loss);
+/* True if a disk of the region holds the event, as a record or as part of a stored state. */
+bool sim_region_holds(const struct sim_world *world, uint32_t region, const gs_origin *origin, uint64_t seq);
+
+#endif
