@@ -150,6 +150,13 @@ class Homes(Case):
                           move(412, {"If-Match": "*"}, "absent"), move(400, {"If-Match": "unquoted"}),
                           move(200, {"If-Match": f"{old}, {new}"})], [EU, EU, EU, EU, AP])
 
+
+class Restarts(Case):
+    def tearDown(self):
+        if not cluster[EU].alive():
+            cluster[EU].start()
+        cluster.wait_linked()
+
     def test_a_replayed_rollback_names_the_home(self):
         self.call(200, "PATCH", "/state/sword/undone", {"ops": [SET]}, WAIT)
         written = self.call(201, "POST", "/events", event("sword", "undone", INCREMENT)).json
@@ -157,11 +164,10 @@ class Homes(Case):
                    {"Idempotency-Key": "undo"})
         self.assertEqual(self.call(201, *request).headers["home"], EU)
         cluster.wait_converged()
-        for region in REGIONS:
-            self.assertEqual(self.call(200, *request, region).headers.get("home"), EU)
+        self.assertEqual(self.call(200, *request, US).headers.get("home"), EU)
+        cluster[EU].stop()
+        self.assertEqual(self.call(200, *request, US).headers.get("home"), EU)
 
-
-class Restart(Case):
     def test_every_view_counts_the_conflicts_of_the_ledger(self):
         def counts(node):
             metrics = dict(line.split()[:2] for line in node.call("GET", "/metrics").body.decode().splitlines() if line)
@@ -178,7 +184,6 @@ class Restart(Case):
         wait_for(lambda: counts(cluster[EU]), lambda: counts(cluster[EU]) == [2] * 4)
         self.assertIn("conflicts 2 ", command("status").stdout)
         self.assertEqual(json.loads(command("status", "--json").stdout)["regions"][0]["counters"]["conflictsKnown"], 2)
-        cluster.wait_linked()
 
 
 if __name__ == "__main__":
