@@ -37,6 +37,7 @@ struct gathering {
     uint64_t look_mono_ms;          /* gs_wait.look_mono_ms */
     bool refused;                   /* one cannot come: its write has an error */
     uint32_t failed;                /* … which is this one */
+    struct gs_keeper keeper;        /* the last one that was looked up */
 };
 
 struct gs_home_shown gs_home_show_away(const struct gs_core *core, const struct gs_origin_state *holder) {
@@ -88,10 +89,10 @@ static void look_at_region(const struct gathering *gathering, const struct gs_or
 }
 
 /* Nobody holds it: it is its keeper's to make. */
-static int look_at_keeper(const struct gathering *gathering, struct home *home) {
+static int look_at_keeper(struct gathering *gathering, struct home *home) {
     struct gs_core *core = gathering->core;
-    struct gs_keeper keeper;
-    gs_keeper_find(core, home->type, home->id, &keeper);
+    gs_keeper_find_next(core, home->type, home->id, &gathering->keeper);
+    const struct gs_keeper keeper = gathering->keeper;
     if (!keeper.draws) {
         home->away = !keeper.soon;
         snprintf(home->why, sizeof home->why, "%s", keeper.why);
@@ -108,7 +109,7 @@ static int look_at_keeper(const struct gathering *gathering, struct home *home) 
     return 0;
 }
 
-static int look_at(const struct gathering *gathering, struct home *home) {
+static int look_at(struct gathering *gathering, struct home *home) {
     struct gs_core *core = gathering->core;
     uint64_t since = gathering->command->waiting.home_mono_ms;
     home->patience_mono_ms = (since != 0 ? since : core->mono_ms) + GS_HOME_SILENCE_MS;

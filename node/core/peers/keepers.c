@@ -188,6 +188,16 @@ void gs_keeper_find(const struct gs_core *core, struct gs_slice type, struct gs_
     }
 }
 
+void gs_keeper_find_next(const struct gs_core *core, struct gs_slice type, struct gs_slice id,
+                         struct gs_keeper *keeper) {
+    struct view view;
+    if (keeper->draws && read_view(core, &view, keeper)) {
+        keeper->origin = pick(&view, type, id);
+    } else {
+        gs_keeper_find(core, type, id, keeper);
+    }
+}
+
 bool gs_keeper_is_self(const struct gs_core *core, struct gs_slice type, struct gs_slice id) {
     struct gs_keeper keeper;
     if (gs_volatile_ttl_ms(core, type) > 0) {

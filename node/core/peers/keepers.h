@@ -52,6 +52,10 @@ struct gs_keeper {
 };
 
 void gs_keeper_find(const struct gs_core *core, struct gs_slice type, struct gs_slice id, struct gs_keeper *ret_keeper);
+/* The same for many aggregates within one step. `*keeper` is zero or the previous result: the members' agreement, which
+ * is the expensive part and the same for all aggregates, is not checked again. */
+void gs_keeper_find_next(const struct gs_core *core, struct gs_slice type, struct gs_slice id,
+                         struct gs_keeper *keeper);
 /* True if this node may draw from the aggregate's pools now. */
 bool gs_keeper_is_self(const struct gs_core *core, struct gs_slice type, struct gs_slice id);
 /* An aggregate has changed. */
