@@ -113,7 +113,12 @@ static int invert_field(struct inverting *inverting, const struct gs_dot_map *ma
     const struct gs_type_ops *ops = gs_field_ops(past);
     if (ops->needs_create ||
         ops->leads_back) { /* the type knows how it comes and stays, and what its bookkeeping binds it to */
+        uint32_t count = inverting->list.count;
         error = ops->invert(held ? &held->store : NULL, same_type, &past->store, path, &inverting->list);
+        /* A bounded counter that was dropped, and shows only other regions' shares, needs its presence back. */
+        if (error == 0 && inverting->list.count == count && same_type && past->presence && !shown->presence) {
+            error = gs_op_list_push_integer(&inverting->list, GS_OP_INCREMENT, path, 0);
+        }
     } else {
         error = same_type ? lead_back(inverting, shown, past, path) : make_again(inverting, past, path);
     }

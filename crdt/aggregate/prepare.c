@@ -3,6 +3,7 @@
 #include "crdt/delta/path.h"
 #include "crdt/dots/root.h"
 #include "crdt/types/bounded_counter.h"
+#include "crdt/types/release.h"
 #include "crdt/types/type.h"
 
 #include <globalstate/json.h>
@@ -204,8 +205,8 @@ int gs_preparing_resolve_list(struct gs_preparing *preparing, const struct gs_op
 static int refuse_unset(struct gs_preparing *preparing, const struct gs_op *op, int error) {
     return error == GS_ENOMEM ? error
                               : gs_preparing_fail(preparing, error, "", &op->path,
-                                                  "is or holds a bounded counter above its bound: its rights must be "
-                                                  "spent before it can be taken away");
+                                                  "is or holds a bounded counter above its bound: spend its rights "
+                                                  "first, or drop it by an unset with \"force\":true");
 }
 
 static int emit_unset(struct gs_preparing *preparing, const struct gs_op *op, struct gs_cleared *cleared,
@@ -322,13 +323,30 @@ static const char *name_op(const struct gs_op *op) {
     return op->kind == GS_OP_INCREMENT_ONCE ? "increment with \"once\"" : gs_op_name((int)op->kind);
 }
 
+/* True if the op's name is used in the bounded counter at the place. */
+static bool is_granted(const struct gs_op *op, const struct gs_place *place, uint32_t *ret_uses) {
+    const struct gs_names names = gs_names_find(place->parent, place->name, true);
+    const struct gs_once_name name = gs_once_name_read(op->member);
+    return gs_name_is_used(&names, &name, ret_uses);
+}
+
 /* True if there was a bounded counter, and the name counted in it: neither it nor another field is made again by that.
  */
 static bool has_counted(const struct gs_op *op, const struct gs_place *place) {
-    const struct gs_field *dead =
-        place->parent ? gs_dot_map_find(place->parent, place->name, GS_TYPE_BOUNDED_COUNTER) : NULL;
-    const struct gs_once_name name = gs_once_name_read(op->member);
-    return !op->once && dead && dead->store.bounded && gs_pool_has(dead->store.bounded->pool, &name);
+    uint32_t uses = 0;
+    return !op->once && is_granted(op, place, &uses);
+}
+
+/* A name that a rollback has released is granted in its next generation. */
+static int resolve_grant(struct gs_preparing *preparing, const struct gs_op *op, const struct gs_place *place,
+                         const struct gs_field *field) {
+    struct gs_op grant = *op;
+    int64_t by = 0;
+    bool is_valid = !op->once && gs_integer_read(op->value, &by) && by > 0; /* the type refuses other amounts */
+    if (is_valid && is_granted(op, place, &grant.generation)) {
+        return 0;
+    }
+    return gs_preparing_resolve_field(preparing, &grant, GS_OP_GRANT_ONCE, field);
 }
 
 /* An op on a name that nothing is under: it makes a field of the type that the schema says, or that it implies. */
@@ -375,6 +393,9 @@ static int resolve(struct gs_preparing *preparing, const struct gs_op *op) {
     if (op->kind == GS_OP_SET) {
         return gs_preparing_set(preparing, &op->path, op->value, false);
     }
+    if (gs_op_is_marker(op)) { /* it makes nothing visible, so any type may be at its path */
+        return gs_preparing_emit(preparing, &(struct gs_change){.kind = op->kind, .path = op->path, .once = op->once});
+    }
     struct gs_place place;
     int error = gs_preparing_find(preparing, &op->path, &place);
     if (error != 0) {
@@ -389,7 +410,8 @@ static int resolve(struct gs_preparing *preparing, const struct gs_op *op) {
     int kind = -1;
     const struct gs_field *field = find_field(op, &place, &kind);
     if (field) {
-        return gs_preparing_resolve_field(preparing, op, kind, field);
+        return kind == GS_OP_GRANT_ONCE ? resolve_grant(preparing, op, &place, field)
+                                        : gs_preparing_resolve_field(preparing, op, kind, field);
     }
     if (place.shown) {
         /* What a PUT made of a number or an array is a register: the way out belongs into the refusal. */

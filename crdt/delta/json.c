@@ -1,7 +1,7 @@
 /* Deltas for people, and what they claim to have seen. */
 #include "crdt/delta/path.h"
 #include "crdt/dots/root.h"
-#include "crdt/types/once.h"
+#include "crdt/types/release.h"
 #include "crdt/types/type.h"
 
 #include <globalstate/json_document.h>
@@ -47,10 +47,14 @@ static void write_change(const struct gs_change *change, struct gs_buffer *out) 
 }
 
 void gs_delta_write_json(const struct gs_delta *delta, struct gs_buffer *out) {
+    const char *separator = "";
     gs_buffer_byte(out, '[');
     for (uint32_t i = 0; i < delta->count; i++) {
-        gs_buffer_text(out, i > 0 ? "," : "");
-        write_change(&delta->changes[i], out);
+        if (!gs_once_is_markers(delta->changes[i].once)) {
+            gs_buffer_text(out, separator);
+            write_change(&delta->changes[i], out);
+            separator = ",";
+        }
     }
     gs_buffer_byte(out, ']');
 }

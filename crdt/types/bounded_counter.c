@@ -13,6 +13,7 @@
  * Store: struct gs_bounded_counter, allocated with the first change. */
 #include "crdt/types/bounded_counter.h"
 #include "crdt/encoding/number.h"
+#include "crdt/types/release.h"
 #include "crdt/types/type.h"
 
 #include <globalstate/json_document.h>
@@ -249,7 +250,8 @@ static int resolve_transfer(const struct gs_bounded_counter *counter, int64_t by
 /* Nothing to do where the name has counted. */
 static int resolve_once(const struct gs_bounded_counter *counter, const struct gs_op *op, int64_t by,
                         struct gs_arena *arena, struct gs_change *change) {
-    const struct gs_once_name name = gs_once_name_read(op->member);
+    const struct gs_once_name first = gs_once_name_read(op->member);
+    const struct gs_once_name name = gs_name_generation(&first, op->generation);
     if (op->once) { /* of an event that is written again; what an inverse takes back is none of ours */
         change->once = op->once;
         return op->kind == GS_OP_GRANT_ONCE ? 1 : GS_ETYPE;
@@ -263,7 +265,7 @@ static int resolve_once(const struct gs_bounded_counter *counter, const struct g
     if (gs_bounded_counter_value(counter) + by > INT64_MAX) {
         return GS_EOVERFLOW;
     }
-    return gs_once_make(&name, by, arena, &change->once) == 0 ? 1 : GS_ENOMEM;
+    return gs_once_make(&name, 1, by, arena, &change->once) == 0 ? 1 : GS_ENOMEM;
 }
 
 int gs_bounded_counter_draw(const union gs_store *store, const gs_origin *origin, struct gs_memory *memory,
@@ -530,6 +532,7 @@ const struct gs_kind_info gs_kind_grant_once = {
     .parts = GS_PART_DOTS | GS_PART_BOUND | GS_PART_ONCE,
     .traits = GS_KIND_PRESENT | GS_KIND_MARKS,
     .is_valid = is_grant_valid,
+    .write_op = gs_counter_write_op_once,
     .write_change = gs_counter_write_once,
 };
 

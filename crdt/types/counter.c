@@ -5,6 +5,7 @@
 #include "crdt/types/counter.h"
 #include "crdt/delta/path.h"
 #include "crdt/encoding/number.h"
+#include "crdt/types/release.h"
 #include "crdt/types/type.h"
 
 #include <globalstate/json_document.h>
@@ -432,20 +433,20 @@ int gs_counter_continue(const struct gs_counter *counter, const gs_origin *write
     return 1;
 }
 
-/* Nothing to do where the name has counted, or was taken away. */
+/* Nothing to do where the name is used: it has counted, and no rollback has released it. */
 static int resolve_once(const struct gs_counter *counter, const struct gs_op *op, int64_t by, struct gs_arena *arena,
                         struct gs_change *change) {
     const struct gs_once_name name = gs_once_name_read(op->member);
-    const struct gs_step *step =
-        gs_line_step(counter ? gs_once_find(counter->once, true, &name.series) : NULL, (gs_point){.seq = name.place});
+    const struct gs_once *lines = counter ? counter->once : NULL;
+    uint32_t uses = 0;
     gs_wide after = (counter ? gs_counter_sum(counter) : 0) + by;
-    if (step && step->turn > 0) {
+    if (gs_name_is_used(&(struct gs_names){.uses = lines, .markers = lines}, &name, &uses)) {
         return 0;
     }
     if ((after > INT64_MAX && by > 0) || (after < INT64_MIN && by < 0)) {
         return GS_EOVERFLOW;
     }
-    return gs_once_make(&name, by, arena, &change->once) == 0 ? 1 : GS_ENOMEM;
+    return gs_once_make(&name, gs_turn_next(2 * uses), by, arena, &change->once) == 0 ? 1 : GS_ENOMEM;
 }
 
 /* How far the origin has counted here; at 0 if it has not. */
@@ -579,7 +580,7 @@ static void write_name(struct gs_slice name, struct gs_buffer *out) {
     }
 }
 
-static void write_op_once(const struct gs_op *op, struct gs_buffer *out) {
+void gs_counter_write_op_once(const struct gs_op *op, struct gs_buffer *out) {
     gs_json_value(out, "by", op->value);
     write_name(op->member, out);
 }
@@ -612,6 +613,6 @@ const struct gs_kind_info gs_kind_increment_once = {
     .parts = GS_PART_ONCE,
     .traits = GS_KIND_MARKS,
     .check = check_once,
-    .write_op = write_op_once,
+    .write_op = gs_counter_write_op_once,
     .write_change = gs_counter_write_once,
 };

@@ -247,10 +247,10 @@ struct gs_once_name gs_once_name_read(struct gs_slice name) {
     return read;
 }
 
-int gs_once_make(const struct gs_once_name *name, int64_t amount, struct gs_arena *arena,
+int gs_once_make(const struct gs_once_name *name, uint32_t turn, int64_t amount, struct gs_arena *arena,
                  const struct gs_once **ret_once) {
     struct gs_step steps[2] = {{.to = {.seq = name->place - 1}},
-                               {.to = {.seq = name->place}, .turn = 1, .amount = amount}};
+                               {.to = {.seq = name->place}, .turn = turn, .amount = amount}};
     bool first = name->place == 1;
     struct gs_line line = {.id = name->series, .series = true, .count = 2U - first, .steps = &steps[first]};
     struct gs_once once = {.lines = &line, .count = 1};

@@ -84,8 +84,8 @@ struct gs_once_name {
 struct gs_once_name gs_once_name_read(struct gs_slice name);
 /* A series that clients cannot name: what a rollback brings back where an unset has cancelled it. */
 extern const gs_origin gs_once_restored;
-/* One place at its first turn, in `*ret_once`, whose memory is in the arena. 0 or GS_ENOMEM. */
-int gs_once_make(const struct gs_once_name *name, int64_t amount, struct gs_arena *arena,
+/* One place at `turn`, in `*ret_once`, whose memory is in the arena. 0 or GS_ENOMEM. */
+int gs_once_make(const struct gs_once_name *name, uint32_t turn, int64_t amount, struct gs_arena *arena,
                  const struct gs_once **ret_once);
 
 static inline bool gs_step_is_on(const struct gs_step *step) {

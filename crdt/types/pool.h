@@ -1,7 +1,8 @@
 /* What a bounded counter has that no origin holds yet: amounts that count once under their names, as a plain counter's
  * do (once.h), and how much of them each origin has *drawn*, which are rights of its own from then on.
  *
- * Only places at turn 0 or 1 are there: a name that has counted stays, since what it gave may be spent. Amounts are
+ * Only places at turn 0 or 1 are there: a name that has counted stays, since what it gave may be spent (a name
+ * that a rollback has released counts again at another place: release.h). Amounts are
  * greater than 0; of two under one name the greater counts. So the sum only grows, and what is left of it (the sum,
  * less all that was drawn) is never less than none as long as nobody draws what somebody else has drawn: who may is the
  * caller's to know (rights.h). */

@@ -1,6 +1,7 @@
 /* Types and kinds of changes by number, and the changes that go to fields of any type. */
 #include "crdt/types/type.h"
 
+#include <globalstate/json.h>
 #include <globalstate/json_document.h>
 
 #include <stdio.h>
@@ -123,8 +124,30 @@ static int read_nothing(const struct gs_asked *asked, struct gs_op *op) {
 
 const struct gs_op_form gs_form_plain = {.read = read_nothing};
 
+static int read_unset(const struct gs_asked *asked, struct gs_op *op) {
+    struct gs_slice force = gs_asked_member(asked, "force");
+    struct gs_reader reader;
+    if (force.length == 0) {
+        return 0;
+    }
+    if (gs_value_kind(force) != GS_KIND_BOOL) {
+        return gs_asked_refuse(asked, GS_EINVAL, "/force", "\"force\" must be true or false");
+    }
+    gs_reader_init(&reader, force.bytes, force.length);
+    op->leaves_rights = gs_read_bool(&reader);
+    return 0;
+}
+
+static void write_unset(const struct gs_op *op, struct gs_buffer *out) {
+    if (op->leaves_rights) {
+        gs_json_bool(out, "force", true);
+    }
+}
+
+static const struct gs_op_form unset_form = {.may = {"force"}, .read = read_unset};
+
 const struct gs_kind_info gs_kind_unset = {
-    .op = "unset", .parts = GS_PART_CLEARED, .traits = GS_KIND_AT_ROOT, .form = &gs_form_plain};
+    .op = "unset", .parts = GS_PART_CLEARED, .traits = GS_KIND_AT_ROOT, .form = &unset_form, .write_op = write_unset};
 
 /* An optional integer; `*ret_integer` keeps what it is where the member is absent. */
 static int read_integer(const struct gs_asked *asked, const char *name, int64_t *ret_integer) {

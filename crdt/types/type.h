@@ -323,7 +323,8 @@ GS_TYPE_TABLE(GS_DECLARE_TYPE, GS_DECLARE_KIND)
 int gs_counter_invert(const union gs_store *now, bool alive, const union gs_store *past, const struct gs_path *path,
                       struct gs_op_list *list);
 
-/* The members `by` and `once` of a change that counts once. */
+/* The members `by` and `once` of an op, and of a change, that counts once. */
+void gs_counter_write_op_once(const struct gs_op *op, struct gs_buffer *out);
 void gs_counter_write_once(const struct gs_change *change, struct gs_buffer *out);
 
 /* The functions of `type`, or NULL if there is no such type. */

@@ -91,6 +91,16 @@ int gs_aggregate_diff(const struct gs_aggregate *aggregate, struct gs_slice docu
 int gs_aggregate_inverse(const struct gs_aggregate *now, const struct gs_aggregate *past, struct gs_arena *arena,
                          struct gs_op **ret_ops, uint32_t *ret_count, struct gs_problem *problem);
 
+/* Extends the `*count` ops that gs_aggregate_inverse made, in the same arena, so that `once` names are also as they
+ * were: a name that was unused in `past` counts again, and one that was used does not. Without this call every name
+ * that has counted stays used. 0 or GS_ENOMEM (then the ops must not be used). */
+int gs_aggregate_inverse_names(const struct gs_aggregate *now, const struct gs_aggregate *past, struct gs_arena *arena,
+                               struct gs_op **ops, uint32_t *count);
+/* True if the op changes only whether names are used; clients are not shown such ops. */
+bool gs_op_is_marker(const struct gs_op *op);
+/* True if it is a marker that lets names count again. */
+bool gs_op_releases_names(const struct gs_op *op);
+
 /* Appends the state as JSON: an object; map → object, set → array sorted by encoding, counters of both kinds, max and
  * min → number, flag → boolean, mvregister → array of its values sorted by encoding, leaderboard → array of
  * {"member", "score"} from the highest score down, hyperloglog → its estimate, register → its winner. A name with two

@@ -111,7 +111,8 @@ struct gs_op {
     struct gs_slice target_name; /* transfer: who gets the rights, as the client named it */
     gs_origin target;            /* transfer: the origin that this is; takeover: the origin that held the rights */
     bool has_target;             /* false: the name is none, or the caller has not looked it up */
-    bool leaves_rights; /* unset: takes bounded counters away though they have rights, which others are to spend */
+    bool leaves_rights;  /* unset: takes bounded counters away though they have rights, which others are to spend */
+    uint32_t generation; /* set while a grant is prepared: how often its name, which is released, has counted */
     /* The change that it does once more, or NULL: it leaves leaderboards alone that are in a later season than then. */
     const struct gs_change *again;
 };

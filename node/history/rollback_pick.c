@@ -4,6 +4,8 @@
  * back, by operations of an origin that nobody has, which later events merge with as with any region's. A later event
  * that builds on what goes (it overwrote that, or took it away) is done once more as it was asked for: what it wanted
  * is there, whatever it found. */
+#include "node/core/write/spend.h"
+#include "node/history/rollback_bounded.h"
 #include "node/history/rollback_planning.h"
 
 #include <globalstate/rights.h>
@@ -15,8 +17,7 @@ enum { PAGE = 128 };
 
 struct picking {
     const struct gs_rollback_goal *goal;
-    struct gs_aggregate *state; /* without what goes */
-    uint64_t stamps;            /* origins that have been used for what is taken back */
+    struct gs_replay replay;
 };
 
 static bool is_picked(const struct gs_rollback_goal *goal, const gs_origin *origin, uint64_t seq) {
@@ -57,35 +58,29 @@ static int find_first(struct gs_planning *planning, const struct gs_rollback_goa
                                   : error;
 }
 
-/* An origin of its own for each operation, so that its first event is always next. */
-static struct gs_stamp next_stamp(struct picking *picking, gs_hlc clock) {
-    struct gs_stamp stamp = {.seq = 1, .clock = clock};
-    picking->stamps++;
-    memcpy(stamp.origin.bytes, &picking->stamps, sizeof picking->stamps);
-    return stamp;
-}
-
-/* A bounded counter falls here whoever holds its rights: whether this region may do it, the core says. */
-static int spend(struct picking *picking, const struct gs_op *op, const struct gs_stamp *stamp) {
+static int spend(struct picking *picking, const struct gs_op *op) {
     struct gs_reader reader;
-    struct gs_change change = {.kind = GS_OP_INCREMENT_BC, .path = op->path, .bound = INT64_MAX};
     gs_reader_init(&reader, op->value.bytes, op->value.length);
-    change.by = gs_read_int(&reader);
-    const struct gs_delta delta = {
-        .origin = stamp->origin, .seq = stamp->seq, .clock = stamp->clock, .count = 1, .changes = &change};
-    return gs_aggregate_apply(picking->state, &delta);
+    return gs_replay_add(&picking->replay, &op->path, gs_read_int(&reader));
 }
 
 static int carry_out(struct gs_planning *planning, struct picking *picking, const struct gs_op *op, gs_hlc clock) {
     struct gs_arena arena = {0};
     struct gs_delta delta;
-    const struct gs_stamp stamp = next_stamp(picking, clock);
-    int error = gs_aggregate_prepare(picking->state, op, 1, &stamp, "", &arena, &delta, planning->problem);
+    const struct gs_stamp stamp = gs_replay_stamp(&picking->replay, clock);
+    int error = gs_aggregate_prepare(picking->replay.state, op, 1, &stamp, "", &arena, &delta, planning->problem);
+    if (error == GS_ERIGHTS) {
+        *planning->problem = (struct gs_problem){0};
+        error = gs_replay_drain(&picking->replay, &op->path);
+        if (error == 0) {
+            error = gs_aggregate_prepare(picking->replay.state, op, 1, &stamp, "", &arena, &delta, planning->problem);
+        }
+    }
     if (error == GS_EBOUND) {
         *planning->problem = (struct gs_problem){0};
-        error = spend(picking, op, &stamp);
+        error = spend(picking, op);
     } else if (error == 0 && delta.count > 0) {
-        error = gs_aggregate_apply(picking->state, &delta);
+        error = gs_aggregate_apply(picking->replay.state, &delta);
     }
     gs_arena_close(&arena);
     return error;
@@ -93,13 +88,14 @@ static int carry_out(struct gs_planning *planning, struct picking *picking, cons
 
 /* Applies an event and takes its effect back. The stamp is older than any: whatever was written since wins. */
 static int take_back(struct gs_planning *planning, struct picking *picking, const struct gs_delta *delta) {
-    struct gs_aggregate *past = gs_aggregate_clone(picking->state, NULL);
+    struct gs_aggregate *past = gs_aggregate_clone(picking->replay.state, NULL);
     struct gs_arena arena = {0};
     struct gs_op *ops = NULL;
     uint32_t count = 0;
-    int error = past == NULL ? GS_ENOMEM : gs_aggregate_apply(picking->state, delta);
+    int error = past == NULL ? GS_ENOMEM : gs_aggregate_apply(picking->replay.state, delta);
+    error = error != 0 ? error : gs_replay_cancel_unsets(&picking->replay, delta);
     if (error == 0) {
-        error = gs_aggregate_inverse(picking->state, past, &arena, &ops, &count, planning->problem);
+        error = gs_planning_invert(planning, picking->replay.state, past, &arena, &ops, &count);
     }
     for (uint32_t i = 0; i < count && error == 0; i++) {
         error = carry_out(planning, picking, &ops[i], 1);
@@ -135,11 +131,11 @@ static bool spends_picked(const struct gs_aggregate *state, const struct gs_chan
 
 /* An event that stays. */
 static int keep(struct gs_planning *planning, struct picking *picking, const struct gs_delta *delta, bool *ret_builds) {
-    int error = gs_aggregate_apply(picking->state, delta);
+    int error = gs_aggregate_apply(picking->replay.state, delta);
     *ret_builds = false;
     for (uint32_t i = 0; i < delta->count && error == 0; i++) {
         const struct gs_change *change = &delta->changes[i];
-        *ret_builds = *ret_builds || spends_picked(picking->state, change);
+        *ret_builds = *ret_builds || spends_picked(picking->replay.state, change);
         if (!builds_on(picking->goal, delta, i)) {
             continue;
         }
@@ -173,24 +169,6 @@ static void count_cancelled(const struct gs_rollback_goal *goal, const struct gs
     }
 }
 
-/* An earlier rollback of nothing but what goes has taken that back already. To do it twice comes to the same, but for
- * amounts of bounded counters: those are given back. */
-static int give_back(struct gs_planning *planning, struct picking *picking, const struct gs_delta *delta) {
-    int error = 0;
-    for (uint32_t i = 0; i < delta->count && error == 0; i++) {
-        const struct gs_change *change = &delta->changes[i];
-        struct gs_buffer value = {0};
-        if (change->kind == GS_OP_INCREMENT_BC && change->by > INT64_MIN) {
-            gs_write_int(&value, -change->by);
-            const struct gs_op op = {
-                .kind = GS_OP_INCREMENT, .path = change->path, .value = gs_slice_make(value.bytes, value.length)};
-            error = value.failed != 0 ? GS_ENOMEM : carry_out(planning, picking, &op, delta->clock);
-        }
-        gs_buffer_close(&value);
-    }
-    return error;
-}
-
 static int replay(struct gs_planning *planning, uint64_t version, const struct gs_event *event, void *context) {
     struct picking *picking = context;
     struct gs_rollback_plan *plan = planning->plan;
@@ -204,8 +182,13 @@ static int replay(struct gs_planning *planning, uint64_t version, const struct g
     uint32_t others = 0;
     count_cancelled(picking->goal, event, &picked, &others);
     plan->repeats = plan->repeats || picked > 0;
-    int error = keep(planning, picking, delta, &builds);
-    error = error == 0 && picked > 0 && others == 0 ? give_back(planning, picking, delta) : error;
+    /* A region that gives up its share asks for nothing, so that is not done once more. */
+    bool is_spent = gs_slice_is(event->event_type, GS_SPENT_EVENT_TYPE);
+    int error = is_spent ? gs_aggregate_apply(picking->replay.state, delta) : keep(planning, picking, delta, &builds);
+    error = error != 0 ? error : gs_replay_correct_drops(&picking->replay, delta, is_spent);
+    /* An earlier rollback of nothing but what goes has taken that back already. To do it twice comes to the same, but
+     * for amounts of bounded counters: those are given back. */
+    error = error == 0 && picked > 0 && others == 0 ? gs_replay_give_back(&picking->replay, delta) : error;
     return error != 0 || !builds
                ? error
                : gs_planning_name(planning, version, event, &plan->dependents[plan->dependent_count++]);
@@ -221,10 +204,10 @@ int gs_planning_pick(struct gs_planning *planning, const struct gs_rollback_goal
     int error = plan->cancelled == NULL || plan->dependents == NULL ? GS_ENOMEM : 0;
     error = error == 0 ? find_first(planning, goal, &first) : error;
     error = error == 0 ? gs_planning_rebuild(planning, first - 1, &plan->target) : error;
-    picking.state = plan->target;
+    picking.replay = (struct gs_replay){.state = plan->target, .arena = &plan->arena};
     error = error == 0 ? gs_planning_walk(planning, first, plan->current, replay, &picking) : error;
     error = error == 0 ? gs_planning_rebuild(planning, plan->current, &plan->before) : error;
-    return error == 0 ? gs_aggregate_inverse(plan->before, plan->target, &plan->arena, &plan->ops, &plan->op_count,
-                                             planning->problem)
-                      : error;
+    return error == 0
+               ? gs_planning_invert(planning, plan->before, plan->target, &plan->arena, &plan->ops, &plan->op_count)
+               : error;
 }

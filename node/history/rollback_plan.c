@@ -218,6 +218,14 @@ int gs_planning_rebuild(const struct gs_planning *planning, uint64_t version, st
     return error;
 }
 
+int gs_planning_invert(const struct gs_planning *planning, const struct gs_aggregate *now,
+                       const struct gs_aggregate *past, struct gs_arena *arena, struct gs_op **ret_ops,
+                       uint32_t *ret_count) {
+    int error = gs_aggregate_inverse(now, past, arena, ret_ops, ret_count, planning->problem);
+    return error == 0 && planning->releases_names ? gs_aggregate_inverse_names(now, past, arena, ret_ops, ret_count)
+                                                  : error;
+}
+
 static int resolve_goal(const struct gs_planning *planning, const struct gs_rollback_goal *goal) {
     struct gs_history_reader *reader = planning->past->reader;
     struct gs_rollback_plan *plan = planning->plan;
@@ -243,15 +251,16 @@ static int plan_back(struct gs_planning *planning) {
     error = error == 0 ? settle(planning, &found) : error;
     error = error == 0 ? gs_planning_rebuild(planning, plan->to_version, &plan->target) : error;
     error = error == 0 ? gs_planning_rebuild(planning, plan->current, &plan->before) : error;
-    return error == 0 ? gs_aggregate_inverse(plan->before, plan->target, &plan->arena, &plan->ops, &plan->op_count,
-                                             planning->problem)
-                      : error;
+    return error == 0
+               ? gs_planning_invert(planning, plan->before, plan->target, &plan->arena, &plan->ops, &plan->op_count)
+               : error;
 }
 
 int gs_rollback_plan_make(const struct gs_past *past, struct gs_slice type, struct gs_slice id,
                           const struct gs_rollback_goal *goal, struct gs_rollback_plan *plan,
                           struct gs_problem *problem) {
-    struct gs_planning planning = {.past = past, .type = type, .id = id, .plan = plan, .problem = problem};
+    struct gs_planning planning = {
+        .past = past, .type = type, .id = id, .plan = plan, .problem = problem, .releases_names = goal->releases_names};
     int error = resolve_goal(&planning, goal);
     if (error == 0 && goal->event_count > 0) {
         error = gs_planning_pick(&planning, goal);

@@ -58,6 +58,7 @@ struct gs_rollback_goal {
     uint64_t time_ms;
     uint32_t event_count;
     const struct gs_rollback_event *events;
+    bool releases_names; /* `once` names that are unused at the goal count again: for a person's rollback */
 };
 
 /* Where the aggregate is at the goal already, the plan has neither operations nor events. GS_ENOTFOUND (no such

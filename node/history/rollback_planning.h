@@ -11,6 +11,7 @@ struct gs_planning {
     struct gs_rollback_plan *plan;
     struct gs_past_record record;
     struct gs_problem *problem;
+    bool releases_names; /* of the goal */
 };
 
 /* One event, valid until the next. */
@@ -28,6 +29,11 @@ const struct gs_delta *gs_planning_delta(const struct gs_planning *planning, con
 int gs_planning_name(struct gs_planning *planning, uint64_t version, const struct gs_event *event,
                      struct gs_cancelled *ret_cancelled);
 int gs_planning_rebuild(const struct gs_planning *planning, uint64_t version, struct gs_aggregate **ret_aggregate);
+
+/* gs_aggregate_inverse, with the names if the goal releases them. */
+int gs_planning_invert(const struct gs_planning *planning, const struct gs_aggregate *now,
+                       const struct gs_aggregate *past, struct gs_arena *arena, struct gs_op **ret_ops,
+                       uint32_t *ret_count);
 
 /* The state without the events that the goal names, all others as they are: fills in cancelled, dependents, ops, before
  * and target. */

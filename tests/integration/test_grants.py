@@ -152,7 +152,7 @@ class Grants(unittest.TestCase):
                     "GET", f"/state/player/kay{number}").status == 404)
 
     def test_rolled_back(self):
-        """What a name gave goes again, in whatever region, and does not come back by the name."""
+        """What a name gave goes again, in whatever region, and then the name counts once more."""
         for region in REGIONS:
             player = "joe-" + region
             self.write(REGIONS[0], player, CREATE, grant(100, "initial"))
@@ -162,8 +162,10 @@ class Grants(unittest.TestCase):
             path = "/state/player/" + player
             answer = self.cluster[region].call("POST", path + "/rollback", {"toVersion": 1}, {"Wait": "8000"})
             self.assertEqual(answer.status, 201, answer)
-            self.write(REGIONS[2], player, grant(50, "bonus"))
             self.everywhere(player, {"gold": 100})
+            self.write(REGIONS[2], player, grant(50, "bonus"), grant(100, "initial"))
+            self.write(REGIONS[0], player, grant(50, "bonus"))
+            self.everywhere(player, {"gold": 150})
 
     def test_a_member_that_is_away_or_lost(self):
         """Before all have agreed on who the members are nobody spends; afterwards one may be away. A region that begins

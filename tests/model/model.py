@@ -378,24 +378,25 @@ class Writer(ListWriter):
         self.count(COUNTER, path, None, by, self.view.exact_sum(path), self.view.at(path, COUNTER))
 
     def increment_once(self, path, by, name):
-        """> if its turn is 0, it becomes 1, with the amount `by`; else nothing happens"""
+        """> If the name is unused, the place gets its next odd turn, with the amount `by`; else nothing happens"""
         kind = self.typed(path, COUNTER, BOUNDED)
         key, place = once.place_of(name)
-        granted = once.is_on(once.step_at(self.view.grants.get(path, {}).get(key, ()), (place, 0)))
+        granted, grants = once.usage(name, self.view.lines(path), self.view.grants.get(path, {}))
         if kind == BOUNDED:
             if by <= 0:
                 raise Refused("invalid_argument", path)
             if not granted:
-                self.grant(path, by, name, {key: once.single(place, 1, by)})
+                self.grant(path, by, name, {once.generation(key, grants): once.single(place, 1, by)})
             return
         if granted and not self.view.types(path):  # > nor does it make a field of another type
             return
-        if once.step_at(self.view.lines(path).get(key, ()), (place, 0))[1] > 0:
+        used, uses = once.usage(name, self.view.lines(path))
+        if used:
             return
         after = self.view.exact_sum(path) + by
         if (after > INT_MAX and by > 0) or (after < INT_MIN and by < 0):
             raise Refused("counter_overflow", path)
-        self.turn(path, name, {key: once.single(place, 1, by)})
+        self.turn(path, name, {key: once.single(place, 2 * uses + 1, by)})
 
     def grant(self, path, by, name, lines):
         """> what is granted under a name is nobody's until it is drawn; it renews presence"""
@@ -789,10 +790,14 @@ class Writer(ListWriter):
             self.typed(path, MVREGISTER)
             self.write_values(path, op["value"])
         elif kind == "lines":  # likewise: what an inverse makes of a counter
-            self.walk(path)
-            self.turn(path, "", {(key[0], bytes.fromhex(key[1])): tuple((tuple(end), turn, amount)
-                                                                        for end, turn, amount in line)
-                                 for key, line in op["lines"]})
+            lines = {(key[0], bytes.fromhex(key[1])): tuple((tuple(end), turn, amount) for end, turn, amount in line)
+                     for key, line in op["lines"]}
+            if not once.are_markers(lines):  # > Markers add nothing and do not make a counter visible.
+                self.walk(path)
+            if op["grants"]:
+                self.grant(path, once.effect(lines), "gs.rollback", lines)
+            else:
+                self.turn(path, "", lines)
         elif kind == "increment" and "once" in op:
             self.increment_once(path, op["by"], op["once"])
         elif kind in ("enable", "disable"):

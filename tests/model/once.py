@@ -13,6 +13,35 @@ def place_of(name):
     return (0, hashlib.blake2b(bytes([len(digits)]) + series.encode(), digest_size=16).digest()), int(digits or 0) + 1
 
 
+def derived(key, tag, number):
+    """> its first 10 bytes, 0, a tag and a big-endian uint32"""
+    return 0, key[1][:10] + bytes([0, tag]) + number.to_bytes(4, "big")
+
+
+def generation(key, uses):
+    """> Tag 1: the series of a bounded counter's grants under a name that has counted that often before"""
+    return derived(key, 1, uses) if uses else key
+
+
+def are_markers(lines):
+    """> Tag 2: markers"""
+    return all(key[0] == 0 and key in [derived(key, 2, number) for number in range(4)] for key in lines)
+
+
+def usage(name, lines, grants=None):
+    """(used, uses) of a name in a counter with these lines, or in the bounded counter beside it with these grants.
+    > A name is *used* while its place is on, or uses + reservations > releases."""
+    key, place = place_of(name)
+    turn = step_at(lines.get(key, ()), (place, 0))[1]
+    uses, on, first = (turn + 1) // 2, turn % 2 == 1, 0
+    if grants is not None:
+        uses, on, first = 0, False, 2
+        while is_on(step_at(grants.get(generation(key, uses), ()), (place, 0))):
+            uses += 1
+    releases, reservations = (step_at(lines.get(derived(key, 2, first + i), ()), (place, 0))[1] // 2 for i in (0, 1))
+    return on or uses + reservations > releases, uses
+
+
 def step_at(line, point):
     return next((step for step in line if step[0] >= point), (None, 0, 0))
 

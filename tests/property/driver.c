@@ -9,6 +9,7 @@
  *   put R SEQ CLOCK DOCUMENT          → delta N COUNT HEX OPS | empty | error …           gs_aggregate_diff
  *   keep R S                          → ok        a copy of R as it is now, as replica S
  *   back R SEQ CLOCK S                → delta N COUNT HEX OPS | empty OPS | error …       gs_aggregate_inverse to S
+ *   rollback R SEQ CLOCK S            → likewise, with gs_aggregate_inverse_names
  *   settle R | compact R              → ok        all that R has applied is stable; drops what is not needed
  *   deliver N R | join A B            → ok        decodes and applies a delta; joins A into B
  *   json R | exists R | conflicts R | rights R → JSON
@@ -260,7 +261,7 @@ static void write_lines(struct gs_buffer *out, const struct gs_op *op) {
     gs_path_write(&op->path, &path);
     gs_json_write_string(path.bytes, path.length, out);
     gs_buffer_close(&path);
-    gs_buffer_text(out, ",\"lines\":[");
+    gs_buffer_printf(out, ",\"grants\":%s,\"lines\":[", op->kind == GS_OP_GRANT_ONCE ? "true" : "false");
     for (uint32_t i = 0; i < op->once->count; i++) {
         const struct gs_line *line = &op->once->lines[i];
         gs_buffer_printf(out, "%s[[%d,\"", i == 0 ? "" : ",", !line->series);
@@ -366,7 +367,7 @@ static void do_keep(struct driver *driver, const struct words *words) {
 }
 
 /* Brings R back to what S shows. */
-static void do_back(struct driver *driver, const struct words *words) {
+static void lead_back(struct driver *driver, const struct words *words, bool with_names) {
     struct replica *replica = replica_get(driver, words->word[1]);
     const struct gs_aggregate *past = replica_get(driver, words->word[4])->state;
     struct gs_stamp stamp = {.origin = replica->origin,
@@ -378,6 +379,9 @@ static void do_back(struct driver *driver, const struct words *words) {
     struct gs_op *ops = NULL;
     uint32_t count = 0;
     int error = gs_aggregate_inverse(replica->state, past, &arena, &ops, &count, &problem);
+    if (error == 0 && with_names) {
+        error = gs_aggregate_inverse_names(replica->state, past, &arena, &ops, &count);
+    }
     if (error != 0) {
         say_error(driver, "error", error, &problem);
     } else if (count == 0) {
@@ -388,6 +392,14 @@ static void do_back(struct driver *driver, const struct words *words) {
         write_ops_json(&driver->out, ops, count);
     }
     gs_arena_close(&arena);
+}
+
+static void do_back(struct driver *driver, const struct words *words) {
+    lead_back(driver, words, false);
+}
+
+static void do_rollback(struct driver *driver, const struct words *words) {
+    lead_back(driver, words, true);
 }
 
 /* Every replica knows what R knows, and nothing is on its way. */
@@ -673,6 +685,7 @@ static const struct command commands[] = {
     {"settle", 2, do_settle},
     {"compact", 2, do_compact},
     {"back", 5, do_back},
+    {"rollback", 5, do_rollback},
     {"deliver", 3, do_deliver},
     {"join", 3, do_join},
     {"json", 2, do_json},

@@ -13,7 +13,7 @@ All of them duplicate. Checked, at random points and after everything was delive
     of a delta is its changes
  e  after the diff to a document the state is that document, and the next diff is empty
  e' a document that was made from an earlier state changes what came since as if both had been written at once
- f  the inverse leads back to a state that was kept before
+ f  the inverse leads back to a state that was kept before; with names, each `once` name is used if it was then
  g  dropping bookkeeping that is stable changes no canonical bytes, then or later
 """
 
@@ -122,6 +122,7 @@ class Run:
         self.forms = ("full", "canonical")  # in which replicas that know the same are the same
         self.kept = []  # documents of states that the driver keeps
         self.kept_known = []  # the events in them; None when bookkeeping may have gone since
+        self.kept_events = []  # the same, whatever has gone
         self.deltas = {}  # step number of the op → (event, driver's number of the delta)
 
     def play(self):
@@ -185,7 +186,8 @@ class Run:
                  model.REMOVE_MEMBER: "remove", model.HYPERLOGLOG: "observe",
                  model.BOUNDED: "increment", model.TRANSFER: "transfer", model.TAKEOVER: "takeover",
                  model.LIST: "insert", model.DELETE: "delete", model.ONCE: "increment", model.DRAW: "draw"}
-        records = [r for r in event.records if not r.follows]
+        records = [r for r in event.records
+                   if not r.follows and not (r.kind == model.ONCE and model.once.are_markers(r.lines[r.path]))]
         switches = {True: "enable", False: "disable"}
         creates = [r for r in event.records if r.creates or (r.presence and r.kind != model.BOUNDED)]
         wanted = [("create", model.to_pointer(r.path), None) if r in creates else
@@ -254,6 +256,7 @@ class Run:
             self.driver.expect("ok", "keep", replica, SCRATCH + 1 + len(self.kept))
             self.kept.append(json.loads(self.driver.ask("json", replica)))
             self.kept_known.append(list(self.known[replica]))
+            self.kept_events.append(list(self.known[replica]))
 
     def beside(self, _, replica, clock, which, seed):
         """A document of who had read a state that was kept, in whatever replica, written beside what came since."""
@@ -282,10 +285,11 @@ class Run:
         """Leads to a state that was kept, by new operations."""
         if model.mixes_frames(self.known[replica]) or not self.kept or not self.driver:
             return
-        which %= len(self.kept)
+        with_names, which = which // len(self.kept) % 3 > 0, which % len(self.kept)
         wanted = self.kept[which]
         self.seq[replica] += 1
-        answer = self.driver.ask("back", replica, self.seq[replica], clock, SCRATCH + 1 + which).split(" ", 4)
+        answer = self.driver.ask("rollback" if with_names else "back", replica, self.seq[replica], clock,
+                                 SCRATCH + 1 + which).split(" ", 4)
         if answer[0] == "error":
             if answer[1] not in REFUSED_BACK:
                 raise Failure("back to %s: %s" % (compact(wanted), answer))
@@ -299,6 +303,21 @@ class Run:
         got = json.loads(self.driver.ask("json", replica))
         if not same(got, wanted, spelled=False):  # nothing is written for the sake of a spelling
             raise Failure("back to %s gives %s" % (compact(wanted), compact(got)))
+        if with_names and self.mode == "causal":
+            self.check_names(self.known[replica], self.kept_events[which])
+
+    def check_names(self, known, then):
+        """Each name is used as it was then. A counter that was hidden behind another type is not brought back."""
+        if not {event.id for event in then} <= {event.id for event in known}:
+            return
+        views = [model.View(model.records_of(events)) for events in (known, then)]
+        for path, name in {(model.pointer(op["path"]), op["once"]) for e in known for op in e.ops if "once" in op}:
+            if any(len(view.types(path[:n + 1])) > 1 for view in views for n in range(len(path))):
+                continue
+            now, past = ([model.once.usage(name, view.lines(path), grants)[0]
+                          for grants in (None, view.grants.get(path, {}))] for view in views)
+            if now != past:
+                raise Failure("%s at %s is used (plain, bounded) %s, and was %s" % (name, path, now, past))
 
     def check_put(self, replica, document):
         got = json.loads(self.driver.ask("json", replica))
@@ -491,6 +510,20 @@ NAMES = ("a", "b", "c")
 SCALARS = (0, 1, -2, 5, 2.5, 5.0, "s", "é~/", None, True)
 
 
+class Names:
+    """Few `once` names in plain and bounded counters, with many rollbacks."""
+
+    @staticmethod
+    def generate(rng):
+        path, roll = rng.choice(("/plain", "/map/plain", "/map/bounded", "/map/bounded")), rng.random()
+        if roll < 0.15:
+            return {"op": "unset", "path": rng.choice((path, "/map"))}
+        create = [{"op": "create", "path": path, "type": "bounded_counter", "bound": 0, "initial": 0}]
+        named = {"by": rng.choice((2, 2, 3)), "once": rng.choice(("n1", "n2", "n3"))}
+        return create * path.endswith("bounded") + [
+            {"op": "increment", "path": path, **(named if roll < 0.75 else {"by": rng.choice((4, -2))})}]
+
+
 class Mixed:
     """Few names, nested paths, every op: type conflicts, paths through scalars, re-creation."""
 
@@ -543,7 +576,7 @@ class Mixed:
 
 
 def load_types():
-    found = {"mixed": Mixed}
+    found = {"mixed": Mixed, "names": Names}
     folder = os.path.join(HERE, "types")
     for name in sorted(os.listdir(folder)):
         if name.endswith(".py"):
@@ -565,6 +598,8 @@ def random_step(rng, kind, count, numbers):
         ops = [op for _ in range(rng.choice((1, 1, 1, 1, 1, 2, 3))) for op in as_list(kind.generate(rng))]
         ops = [{**op, "from": kind.past_life(replica).hex()} if op.get("from") == "mine" else op for op in ops]
         return ["op", replica, rng.randint(1, 6), rng.choice((0, 0, 0, 2)), ops, rng.choice((0, 0, 0, 4))]
+    if roll < 0.7 and kind is Names:
+        return ["keep", replica] if roll < 0.53 else ["back", replica, rng.randint(1, 6), rng.randrange(1 << 30)]
     if roll < 0.55 and kind is Mixed:
         return ["put", replica, rng.randint(1, 6), rng.randrange(1 << 30)]
     if roll < 0.58 and kind is Mixed:

@@ -361,7 +361,7 @@ static void count_event(void *context, const gs_origin *origin, const struct gs_
             const struct gs_change *op = &change->delta.changes[j];
             if (op->kind == GS_OP_INCREMENT && op->path.depth == 1 && op->path.names[0].bytes[0] == 'n') {
                 tally->sums[change->aggregate_id.bytes[0] - '0'] += op->by;
-            } else if (op->kind == GS_OP_INCREMENT_ONCE && op->member.length > 0) {
+            } else if (op->kind == GS_OP_INCREMENT_ONCE && gs_slice_is(op->path.names[0], "n")) {
                 bool *given =
                     &tally->gifts[change->aggregate_id.bytes[0] - '0'][op->member.bytes[op->member.length - 1] - '0'];
                 tally->sums[change->aggregate_id.bytes[0] - '0'] += *given ? 0 : SIM_GIFT;

@@ -228,6 +228,7 @@ static struct gs_command *draw_once(struct sim_call *call, struct sim_rng *rng) 
     call->writes = 1;
     command->writes = write;
     command->write_count = 1;
+    sim_once_add_reward(command);
     return command;
 }
 

@@ -112,6 +112,91 @@ static void test_what_counts_once_waits(void **state) {
     }
 }
 
+static struct gs_command *give_patiently(struct core_fixture *fixture, int *answered) {
+    struct gs_command *command = core_write_new(1, answered);
+    core_write_set(command, 0, "a", "[{'op':'increment','path':'/n','by':5,'once':'gift'}]");
+    command->wait_ms = 1000;
+    command->waits_max = 10;
+    core_ask(fixture, command);
+    core_settle(fixture);
+    return command;
+}
+
+static void test_a_write_waits_for_a_version_that_is_not_known_yet(void **state) {
+    struct core_fixture *fixture = *state;
+    int answered = 0;
+    struct gs_command *command = give_patiently(fixture, &answered);
+    core_tick(fixture, 1500);
+    assert_int_equal(answered, 0);
+    for (uint32_t i = 0; i < CORE_AUTHORS; i++) {
+        core_declare(fixture, i, GS_FORM_NEWEST);
+    }
+    core_tick(fixture, 100);
+    core_settle(fixture);
+    assert_int_equal(answered, 1);
+    assert_int_equal(command->results[0].error, 0);
+    gs_command_free(command);
+}
+
+static void test_a_write_does_not_wait_for_a_version_that_is_too_old(void **state) {
+    struct core_fixture *fixture = *state;
+    int answered = 0;
+    for (uint32_t i = 0; i < CORE_AUTHORS; i++) {
+        core_declare(fixture, i, GS_FORM_ASKS);
+    }
+    struct gs_command *command = give_patiently(fixture, &answered);
+    assert_int_equal(answered, 1);
+    assert_int_equal(command->results[0].error, GS_EOLDREGION);
+    gs_command_free(command);
+}
+
+static int copy_a(void *context, struct gs_slice type, struct gs_slice id, uint64_t version,
+                  const struct gs_aggregate *aggregate) {
+    (void)type;
+    (void)version;
+    if (gs_slice_is(id, "a")) {
+        *(struct gs_aggregate **)context = gs_aggregate_clone(aggregate, NULL);
+    }
+    return 0;
+}
+
+/* Rolls "a" back to before its first event, and gives again. True if that counted. */
+static bool counts_after_rollback(struct core_fixture *fixture) {
+    int answered = 0;
+    struct gs_aggregate *now = NULL;
+    struct gs_aggregate *nothing = gs_aggregate_new(NULL);
+    struct gs_command *command = core_write_new(1, &answered);
+    core_write_set(command, 0, "a", "[]");
+    struct gs_write_change *change = (struct gs_write_change *)command->writes[0].changes;
+    struct gs_op *ops = NULL;
+    gs_core_visit(fixture->core, copy_a, (void *)&now);
+    assert_int_equal(gs_aggregate_inverse(now, nothing, &command->arena, &ops, &change->op_count, NULL), 0);
+    assert_int_equal(gs_aggregate_inverse_names(now, nothing, &command->arena, &ops, &change->op_count), 0);
+    change->kind = GS_WRITE_BACK;
+    change->ops = ops;
+    core_ask(fixture, command);
+    core_settle(fixture);
+    assert_int_equal(command->results[0].error, 0);
+    gs_command_free(command);
+    gs_aggregate_free(now);
+    gs_aggregate_free(nothing);
+    command = give(fixture);
+    bool counted = !command->results[0].changes[0].skipped[0];
+    gs_command_free(command);
+    return counted;
+}
+
+static void test_names_are_released_only_when_all_members_follow(void **state) {
+    struct core_fixture *fixture = *state;
+    for (uint32_t i = 0; i < CORE_AUTHORS; i++) {
+        core_declare(fixture, i, i == 1 ? GS_FORM_SEASONS : GS_FORM_RELEASES);
+    }
+    gs_command_free(give(fixture));
+    assert_false(counts_after_rollback(fixture));
+    core_declare(fixture, 1, GS_FORM_RELEASES);
+    assert_true(counts_after_rollback(fixture));
+}
+
 static void test_seasons_wait(void **state) {
     struct core_fixture *fixture = *state;
     static const char reset[] = "[{'op':'reset','path':'/b','season':1}]";
@@ -230,6 +315,12 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_what_counts_once_waits, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_grants_wait, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_seasons_wait, open_fixture, close_fixture),
+        cmocka_unit_test_setup_teardown(test_a_write_waits_for_a_version_that_is_not_known_yet, open_fixture,
+                                        close_fixture),
+        cmocka_unit_test_setup_teardown(test_a_write_does_not_wait_for_a_version_that_is_too_old, open_fixture,
+                                        close_fixture),
+        cmocka_unit_test_setup_teardown(test_names_are_released_only_when_all_members_follow, open_fixture,
+                                        close_fixture),
         cmocka_unit_test_setup_teardown(test_a_rollback_goes_on_in_the_older_form, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_a_node_declares_itself, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_a_node_says_where_it_is, open_fixture, close_fixture),

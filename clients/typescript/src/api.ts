@@ -9,7 +9,7 @@ export type VectorClock = { [region: string]: number };
 /** One change of one field, or a word on the whole aggregate. */
 export type Op =
     | { op: "set"; path: string; value: unknown }
-    | { op: "unset"; path: string }
+    | { op: "unset"; path: string; force?: boolean }
     | { op: "increment"; path: string; by: number; once?: string }
     | { op: "add" | "remove"; path: string; value: unknown }
     | { op: "max" | "min"; path: string; by: number }

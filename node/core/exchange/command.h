@@ -91,6 +91,9 @@ struct gs_change_result {
     bool created;         /* the aggregate did not exist before */
     char *vector_json;    /* {"eu-west":12,…}, owned by the command's arena */
     struct gs_view *view; /* the state after it, if the command wants views; a reference */
+    /* Both are NULL unless the change has `once` increments; in the command's arena (node/core/write/counted.h). */
+    const struct gs_op *stored_ops; /* the change's ops, with the paths under which fields are stored */
+    const bool *skipped;            /* for each op: it did not count. NULL in a replayed result */
 };
 
 /* Who else holds rights of the bounded counter that a write lacks, most first. */
@@ -198,7 +201,7 @@ struct gs_command {
     uint32_t waits_max;    /* unless so many wait already */
     uint32_t stored_count; /* GS_ENOTSTORED: as many regions have it */
     struct {               /* the core's own: */
-        uint64_t until_mono_ms, since_ms, ask_mono_ms;
+        uint64_t began_mono_ms, until_mono_ms, since_ms, ask_mono_ms;
         uint32_t next;                  /* the first write that is not carried out yet */
         uint64_t group;                 /* to be stored before the answer */
         struct gs_write_before *before; /* of each change: what its aggregate was at when the command began to wait */

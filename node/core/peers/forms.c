@@ -127,6 +127,29 @@ bool gs_forms_may_write(const struct gs_core *core, uint32_t form) {
     return form <= core->config.reads && gs_forms_who_lacks(core, form) == NULL;
 }
 
+/* A declaration is never taken back, so its existence is enough, and the document need not be read. */
+static bool has_declared(const struct gs_core *core, const gs_public_key *key) {
+    char id[KEY_TEXT_SIZE];
+    return gs_cell_find(core, gs_slice_make(GS_MEMBER_TYPE, strlen(GS_MEMBER_TYPE)), name_member(key, id)) != NULL;
+}
+
+enum gs_undeclared gs_forms_undeclared(const struct gs_core *core) {
+    enum gs_undeclared undeclared = GS_UNDECLARED_NONE;
+    for (uint32_t i = 0; core->config.version != NULL && i < core->config.trust->count; i++) {
+        const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
+        if (has_declared(core, &trusted->key) || !gs_stable_counts(core, trusted)) {
+            continue;
+        }
+        if (went_back(core, &trusted->key)) {
+            return GS_UNDECLARED_NONE;
+        }
+        bool is_self = memcmp(&trusted->key, &core->config.keys.public_key, sizeof trusted->key) == 0;
+        bool linked = is_self || gs_detector_hears(core, gs_members_link(core, &trusted->key));
+        undeclared = linked && undeclared != GS_UNDECLARED_UNLINKED ? GS_UNDECLARED_LINKED : GS_UNDECLARED_UNLINKED;
+    }
+    return undeclared;
+}
+
 static const char *own_location(const struct gs_core *core) {
     return core->config.location != NULL ? core->config.location : "";
 }

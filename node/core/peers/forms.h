@@ -28,7 +28,8 @@ enum gs_form {
     GS_FORM_FINGERPRINTS = 7, /* digests by the fingerprints of large aggregates: node/core/digest/whole.h */
     GS_FORM_SEASONS = 8,      /* of leaderboards: GS_OP_RESET, and all that is written behind one */
     GS_FORM_RENAMES = 9,      /* schemas that inherit the names of renamed fields: node/core/rules/renames.h */
-    GS_FORM_NEWEST = GS_FORM_RENAMES
+    GS_FORM_RELEASES = 10,    /* rollbacks that let `once` names count again: crdt/types/release.h */
+    GS_FORM_NEWEST = GS_FORM_RELEASES
 };
 
 struct gs_core;
@@ -42,6 +43,15 @@ const char *gs_forms_who_lacks(const struct gs_core *core, uint32_t form);
 /* The same for one that is known to be unable. A region declares itself before its first write: one that has written
  * nothing may only be new. */
 const char *gs_forms_who_is_too_old(const struct gs_core *core, uint32_t form);
+
+enum gs_undeclared {
+    GS_UNDECLARED_NONE,    /* all live members have declared, or one is known to run a version that never does */
+    GS_UNDECLARED_LINKED,  /* some have not declared yet, and all of those can be reached */
+    GS_UNDECLARED_UNLINKED /* some have not declared yet, and one of those cannot be reached */
+};
+/* Whether a gate that is closed may still open by itself. */
+enum gs_undeclared gs_forms_undeclared(const struct gs_core *core);
+
 /* True if this member can read the form: for messages that only it gets. */
 bool gs_forms_may_send(const struct gs_core *core, const gs_public_key *to, uint32_t form);
 

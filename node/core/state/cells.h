@@ -55,7 +55,8 @@ struct gs_cell {
     uint8_t type_length;
     bool listed : 1;                         /* in core->listed */
     bool behind : 1, dirty : 1, unclean : 1; /* it is in the list of that */
-    bool has_rights : 1, leaves_rights : 1;  /* gs_keep_marks, as of when it became cold */
+    bool has_rights : 1, leaves_rights : 1;  /* gs_keep_marks, as of when it became cold; `leaves_rights` of a cell in
+                                                memory: it may be so */
     bool is_passing : 1;                     /* it was loaded, and nobody has written to it since */
     bool asked : 1;                          /* its state is to be loaded … */
     bool asked_by_index : 1;                 /* … to be indexed, and for nobody else */

@@ -5,6 +5,7 @@
 #include "node/core/replica.h"
 #include "node/core/volatile/repeatable.h"
 #include "node/core/volatile/volatile.h"
+#include "node/core/write/counted.h"
 #include "node/core/write/prepare.h"
 
 #include <string.h>
@@ -148,6 +149,7 @@ static int stage_change(struct gs_core *core, struct staging *staging, const str
     bool existed = gs_aggregate_exists(target.aggregate);
     error = error != 0 ? error : gs_write_prepare_change(core, change, &target, &stamp, violations, &delta, result);
     error = error != 0 ? error : prepare_empty(core, change, &stamp, &staging->arena, &target, &delta);
+    error = error != 0 ? error : gs_counted_report(core, change, target.aggregate, &delta, result->arena, ret_change);
     ret_change->version = target.version;
     if (error != 0 || is_idle(change, &target)) {
         return error;

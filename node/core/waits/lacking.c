@@ -8,6 +8,7 @@
 #include "node/core/state/cells.h"
 #include "node/core/waits/waits.h"
 #include "node/core/write/prepare.h"
+#include "node/core/write/spend.h"
 
 #include <globalstate/json.h>
 #include <globalstate/rights.h>
@@ -226,9 +227,20 @@ static int add_ops(struct search *search) {
     return error;
 }
 
+/* The ops of a change as they are prepared: with what its unsets spend. */
+static int resolve_ops(struct search *search, const struct gs_write *write, const struct gs_write_change *change) {
+    const struct gs_aggregate *aggregate = search->cell->aggregate;
+    struct gs_problem ignored = {0};
+    const uint32_t *numbers = NULL;
+    int error = gs_write_resolve_ops(search->core, write, aggregate, change, search->arena, &search->ops,
+                                     &search->op_count, &ignored);
+    return error != 0 ? error
+                      : gs_spend_unset_ops(search->core, change, aggregate, search->arena, &search->ops,
+                                           &search->op_count, &numbers);
+}
+
 /* What the writes take, as the state is now. 0 or GS_ENOMEM; an op that does not fit it takes nothing. */
 static int find_counters(struct search *search, const struct gs_command *command, uint32_t first, uint32_t end) {
-    struct gs_problem ignored = {0};
     int error = 0;
     for (uint32_t i = first; i < end && error != GS_ENOMEM; i++) {
         const struct gs_write *write = &command->writes[i];
@@ -238,8 +250,7 @@ static int find_counters(struct search *search, const struct gs_command *command
             if (search->cell == NULL || search->cell->aggregate == NULL) { /* the write waits for that first */
                 continue;
             }
-            error = gs_write_resolve_ops(search->core, write, search->cell->aggregate, change, search->arena,
-                                         &search->ops, &search->op_count, &ignored);
+            error = resolve_ops(search, write, change);
             error = error != 0 ? error : add_ops(search);
         }
     }

@@ -33,6 +33,7 @@ int gs_waits_add(struct gs_core *core, const struct gs_wait *wait, struct gs_upd
 /* Each one that is looked at goes, or is added again behind those before it: the order stays, in the same memory. */
 int gs_waits_step(struct gs_core *core, struct gs_update *update) {
     struct gs_waits *waits = &core->waits;
+    waits->started_mono_ms = waits->started_mono_ms != 0 ? waits->started_mono_ms : core->mono_ms;
     if (waits->count == 0 || (!waits->news && core->mono_ms < waits->look_mono_ms)) {
         waits->news = false;
         return 0;

@@ -42,10 +42,11 @@ struct gs_wait {
 struct gs_waits {
     struct gs_wait *list; /* owned, as are the vectors in it; oldest first */
     uint32_t count, capacity;
-    bool news;             /* something has moved that somebody may wait for */
-    bool shut;             /* nobody waits any more */
-    bool any_reads;        /* all that is applied is news */
-    uint64_t look_mono_ms; /* the next look at the latest */
+    bool news;                /* something has moved that somebody may wait for */
+    bool shut;                /* nobody waits any more */
+    bool any_reads;           /* all that is applied is news */
+    uint64_t look_mono_ms;    /* the next look at the latest */
+    uint64_t started_mono_ms; /* of the core's first step */
 };
 
 /* True if the command may wait now: it wants to, its time is not up, and there is room. */
@@ -70,6 +71,11 @@ int gs_rights_await(struct gs_core *core, struct gs_command *command, uint32_t f
 int gs_rights_explain(struct gs_core *core, struct gs_command *command, uint32_t index);
 /* Names a counter for gs_lacking. */
 void gs_rights_name(struct gs_slice type, struct gs_slice id, const struct gs_path *path, uint8_t ret_counter[16]);
+
+/* delays.c: `*ret_waits` if one of the writes from `first` to `end` should wait for an event that another region is
+ * about to write; the command is then taken. 0, or a failure of the core. */
+int gs_delays_await(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end, bool *ret_waits,
+                    struct gs_update *update);
 
 /* giving.c: a region asks us for rights. */
 int gs_rights_asked(struct gs_core *core, struct gs_peer_state *peer, const struct gs_rights_question *question);

@@ -31,11 +31,15 @@ int gs_write_resolve_ops(const struct gs_core *core, const struct gs_write *writ
  * `schema` may be NULL. 0 or GS_ENOMEM. */
 int gs_write_keep_given(const struct gs_schema *schema, const struct gs_aggregate *seen, struct gs_arena *arena,
                         const struct gs_op **ops, uint32_t *count);
+/* The ops that a client sent, with the paths under which `aggregate` stores the fields; they borrow from the change and
+ * the schema. 0 or GS_ENOMEM. */
+int gs_write_stored_ops(const struct gs_core *core, const struct gs_write_change *change,
+                        const struct gs_aggregate *aggregate, struct gs_arena *arena, const struct gs_op **ret_ops);
 /* the ops as every live member can read them: while one cannot read what counts once, an op that a client named is
  * refused (GS_EOLDREGION, at PREFIX/N/once), and what leads a counter back is a plain increment. So is a reset refused
- * while one cannot read seasons. */
+ * while one cannot read seasons. A rollback releases no names while a member would still take them for used. */
 int gs_readable_admit(const struct gs_core *core, const struct gs_write_change *change, struct gs_arena *arena,
-                      const struct gs_op **ops, uint32_t count, struct gs_problem *problem);
+                      const struct gs_op **ops, uint32_t *count, struct gs_problem *problem);
 /* The same for what they became: a bounded counter takes them in a form of its own. */
 int gs_readable_check(const struct gs_core *core, const struct gs_write_change *change, const struct gs_op *ops,
                       uint32_t count, const struct gs_delta *delta, struct gs_problem *problem);

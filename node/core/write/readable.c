@@ -1,4 +1,4 @@
-/* Ops that some members cannot read yet: increments that count once, and seasons. */
+/* Ops that some members cannot read yet: increments that count once, released names, and seasons. */
 #include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/write/prepare.h"
@@ -19,8 +19,32 @@ static int refuse(const struct gs_core *core, const struct gs_write_change *chan
                           region != NULL ? region : "this", what);
 }
 
-int gs_readable_admit(const struct gs_core *core, const struct gs_write_change *change, struct gs_arena *arena,
-                      const struct gs_op **ops, uint32_t count, struct gs_problem *problem) {
+/* Takes out of a rollback what it does to names, as far as a member cannot follow it. 0 or GS_ENOMEM. */
+static int admit_names(const struct gs_core *core, struct gs_arena *arena, const struct gs_op **ops, uint32_t *count) {
+    if (*count == 0 || gs_forms_may_write(core, GS_FORM_RELEASES)) {
+        return 0;
+    }
+    bool readable = gs_forms_may_write(core, GS_FORM_GRANTS);
+    struct gs_op *kept = gs_arena_alloc(arena, *count * sizeof *kept);
+    uint32_t left = 0;
+    if (kept == NULL) {
+        return GS_ENOMEM;
+    }
+    for (uint32_t i = 0; i < *count; i++) {
+        const struct gs_op *op = &(*ops)[i];
+        if (op->kind == GS_OP_GRANT_ONCE && !readable) {
+            kept[left++] = (struct gs_op){.kind = GS_OP_INCREMENT, .path = op->path, .value = op->value};
+        } else if (!(readable ? gs_op_releases_names(op) : gs_op_is_marker(op))) {
+            kept[left++] = *op;
+        }
+    }
+    *ops = kept;
+    *count = left;
+    return 0;
+}
+
+static int admit_ops(const struct gs_core *core, const struct gs_write_change *change, struct gs_arena *arena,
+                     const struct gs_op **ops, uint32_t count, struct gs_problem *problem) {
     struct gs_op *plain = NULL;
     for (uint32_t i = 0; i < count; i++) {
         if ((*ops)[i].kind == GS_OP_RESET && !gs_forms_may_write(core, GS_FORM_SEASONS)) {
@@ -41,6 +65,12 @@ int gs_readable_admit(const struct gs_core *core, const struct gs_write_change *
     }
     *ops = plain != NULL ? plain : *ops;
     return 0;
+}
+
+int gs_readable_admit(const struct gs_core *core, const struct gs_write_change *change, struct gs_arena *arena,
+                      const struct gs_op **ops, uint32_t *count, struct gs_problem *problem) {
+    int error = change->kind == GS_WRITE_BACK ? admit_names(core, arena, ops, count) : 0;
+    return error != 0 ? error : admit_ops(core, change, arena, ops, *count, problem);
 }
 
 int gs_readable_check(const struct gs_core *core, const struct gs_write_change *change, const struct gs_op *ops,

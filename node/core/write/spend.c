@@ -52,11 +52,8 @@ static int spend(struct spending *spending, const struct gs_rights *rights, int6
     return spending->only_unset ? add(spending, &unset) : 0;
 }
 
-static int look_at_counter(void *context, const struct gs_rights *rights) {
-    struct spending *spending = context;
-    if (!rights->is_unset && spending->only_unset) {
-        return 0;
-    }
+/* What this region is to spend of the counter. */
+static int64_t find_share(struct spending *spending, const struct gs_rights *rights) {
     int64_t held = 0;
     for (uint32_t i = 0; i < rights->count; i++) {
         const struct gs_rights_holder *holder = &rights->holders[i];
@@ -69,6 +66,12 @@ static int look_at_counter(void *context, const struct gs_rights *rights) {
         held = held < INT64_MAX - rights->pool ? held + rights->pool : INT64_MAX;
     }
     spending->left = spending->left || (rights->pool > 0 && !draws);
+    return held;
+}
+
+static int look_at_counter(void *context, const struct gs_rights *rights) {
+    struct spending *spending = context;
+    int64_t held = rights->is_unset || !spending->only_unset ? find_share(spending, rights) : 0;
     return held > 0 ? spend(spending, rights, held) : 0;
 }
 
@@ -97,21 +100,69 @@ static bool are_related(const struct gs_path *a, const struct gs_path *b) {
     return true;
 }
 
-/* What an earlier op of the event leaves of the rights is not known here: it is spent a moment later. */
-static bool is_touched(const struct gs_op *ops, uint32_t count, const struct gs_path *path) {
+bool gs_spend_is_touched(const struct gs_op *ops, uint32_t count, const struct gs_path *path) {
     for (uint32_t i = 0; i < count; i++) {
-        if (are_related(&ops[i].path, path)) {
+        if (ops[i].kind != GS_OP_EXPIRE && are_related(&ops[i].path, path)) {
             return true;
         }
     }
     return false;
 }
 
+/* One unset among the ops of a change. */
+struct dropping {
+    struct spending *spending;
+    const struct gs_op *ops;
+    uint32_t count;
+    uint32_t index;
+    bool forced;
+};
+
+/* Applies the increments before the unset to `*held`. False if an earlier op does anything else to the counter. */
+static bool follow_earlier(const struct dropping *dropping, const struct gs_path *path, int64_t *held) {
+    for (uint32_t i = 0; i < dropping->index; i++) {
+        const struct gs_op *op = &dropping->ops[i];
+        struct gs_reader reader;
+        if (op->kind == GS_OP_REQUIRE || !gs_spend_is_touched(op, 1, path) ||
+            (op->kind == GS_OP_CREATE && op->type == GS_TYPE_BOUNDED_COUNTER)) {
+            continue;
+        }
+        gs_reader_init(&reader, op->value.bytes, op->value.length);
+        if (op->kind != GS_OP_INCREMENT || __builtin_add_overflow(*held, gs_read_int(&reader), held)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool is_written_again(const struct dropping *dropping, const struct gs_path *path) {
+    for (uint32_t i = dropping->index + 1; i < dropping->count; i++) {
+        const struct gs_op *op = &dropping->ops[i];
+        if (op->kind != GS_OP_UNSET && op->kind != GS_OP_REQUIRE && gs_spend_is_touched(op, 1, path)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A share that cannot be computed here is spent a moment later. A counter that the same event writes again must be
+ * gone by then, so the shares of all regions are spent. */
+static int drop_counter(void *context, const struct gs_rights *rights) {
+    const struct dropping *dropping = context;
+    bool all = dropping->forced && is_written_again(dropping, &rights->path);
+    int64_t held = find_share(dropping->spending, rights);
+    if (all && __builtin_sub_overflow(rights->value, rights->bound, &held)) {
+        held = INT64_MAX;
+    }
+    return follow_earlier(dropping, &rights->path, &held) && held > 0 ? spend(dropping->spending, rights, held) : 0;
+}
+
 static bool takes_away(const struct gs_write_change *change, const struct gs_op *op) {
     static const uint8_t empty_map = 0x80;
     bool all = change->kind == GS_WRITE_BACK ||
                (change->kind == GS_WRITE_PUT && change->document.length == 1 && change->document.bytes[0] == empty_map);
-    return op->kind == GS_OP_UNSET && !op->leaves_rights && (all || op->path.depth == 0);
+    bool forced = change->kind == GS_WRITE_OPS && op->leaves_rights;
+    return op->kind == GS_OP_UNSET && (forced || (!op->leaves_rights && (all || op->path.depth == 0)));
 }
 
 int gs_spend_unset_ops(const struct gs_core *core, const struct gs_write_change *change,
@@ -131,10 +182,10 @@ int gs_spend_unset_ops(const struct gs_core *core, const struct gs_write_change 
         struct gs_op op = (*ops)[i];
         int error = 0;
         if (takes_away(change, &op)) {
+            struct dropping dropping = {
+                .spending = &spending, .ops = *ops, .count = *count, .index = i, .forced = op.leaves_rights};
             op.leaves_rights = true;
-            error = is_touched(*ops, i, &op.path)
-                        ? 0
-                        : gs_aggregate_visit_rights_below(aggregate, &op.path, look_at_counter, &spending);
+            error = gs_aggregate_visit_rights_below(aggregate, &op.path, drop_counter, &dropping);
         }
         error = error != 0 ? error : add(&spending, &op);
         for (; error == 0 && numbered < spending.count; numbered++) {
@@ -174,7 +225,8 @@ static bool may_leave_rights(const struct gs_aggregate *aggregate, const struct 
     return false;
 }
 
-static int note(struct gs_core *core, const struct gs_cell *cell) {
+static int note(struct gs_core *core, struct gs_cell *cell) {
+    cell->leaves_rights = true;
     struct gs_spend_note *note = malloc(sizeof *note + gs_cell_type(cell).length + gs_cell_id(cell).length);
     if (note == NULL) {
         return GS_ENOMEM;
@@ -187,19 +239,19 @@ static int note(struct gs_core *core, const struct gs_cell *cell) {
     return 0;
 }
 
-int gs_spend_notice(struct gs_core *core, const struct gs_cell *cell, const struct gs_delta *delta) {
+int gs_spend_notice(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta) {
     bool left = may_leave_rights(cell->aggregate, delta) && gs_aggregate_exists(cell->aggregate);
     return left ? note(core, cell) : 0;
 }
 
-int gs_spend_restored(struct gs_core *core, const struct gs_cell *cell) {
+int gs_spend_restored(struct gs_core *core, struct gs_cell *cell) {
     bool left =
         cell->aggregate != NULL ? gs_aggregate_visit_rights(cell->aggregate, is_there, NULL) != 0 : cell->leaves_rights;
     return left ? note(core, cell) : 0;
 }
 
 static int spend_of(struct gs_core *core, const struct gs_cell *cell) {
-    static const char type[] = "gs.rights.spent";
+    static const char type[] = GS_SPENT_EVENT_TYPE;
     struct gs_arena arena = {0};
     struct spending spending = {
         .core = core, .type = gs_cell_type(cell), .id = gs_cell_id(cell), .arena = &arena, .only_unset = true};

@@ -13,6 +13,7 @@
 #include "node/core/state/ledger.h"
 #include "node/core/volatile/volatile.h"
 #include "node/core/write/backlog.h"
+#include "node/core/write/counted.h"
 #include "node/core/write/prepare.h"
 #include "node/core/write/write_expired.h"
 
@@ -160,7 +161,9 @@ static int replay_write(struct gs_core *core, const struct gs_idempotency_entry 
         result->changes[i].version = known->versions[i];
         result->changes[i].vector_json = vector.failed == 0 ? gs_arena_copy(arena, vector.bytes, vector.length) : NULL;
         gs_buffer_close(&vector);
-        if (result->changes[i].vector_json == NULL) {
+        const struct gs_aggregate *aggregate = cell != NULL ? cell->aggregate : core->empty;
+        if (result->changes[i].vector_json == NULL ||
+            gs_counted_report(core, &write->changes[i], aggregate, NULL, arena, &result->changes[i]) != 0) {
             return fail_write(result, GS_ENOMEM);
         }
     }
@@ -182,7 +185,9 @@ static int accept_write(struct gs_core *core, struct gs_command *command, const 
             return GS_ENOMEM;
         }
         result->changes[i].created = cell->expired || !gs_aggregate_exists(cell->aggregate);
-        int error = gs_cell_apply(core, cell, &event->changes[i].delta);
+        int error = gs_counted_report(core, change, cell->aggregate, &event->changes[i].delta, &command->arena,
+                                      &result->changes[i]);
+        error = error != 0 ? error : gs_cell_apply(core, cell, &event->changes[i].delta);
         if (error == 0 && change->base != NULL) {
             error = gs_ledger_meet(core, cell, &event->changes[i].delta, true);
         }
@@ -449,6 +454,7 @@ int gs_write_apply(struct gs_core *core, const struct gs_event *event) {
 
 void gs_write_begin(const struct gs_core *core, struct gs_command *command) {
     memset(&command->waiting, 0, sizeof command->waiting);
+    command->waiting.began_mono_ms = core->mono_ms;
     command->waiting.until_mono_ms = core->mono_ms + command->wait_ms;
     command->waiting.home_until_mono_ms =
         core->mono_ms + (command->wait_ms > GS_HOME_WAIT_MS ? command->wait_ms : GS_HOME_WAIT_MS);
@@ -563,6 +569,16 @@ static int gather_homes(struct gs_core *core, struct gs_command *command, uint32
     return error;
 }
 
+/* The writes from `first` to `end` may have to wait for events of other regions. */
+static int await_events(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end, bool *ret_waits,
+                        struct gs_update *update) {
+    int error = gs_delays_await(core, command, first, end, ret_waits, update);
+    if (*ret_waits && command->waiting.before != NULL) {
+        note_before(core, command);
+    }
+    return error;
+}
+
 /* Homes that came for writes of which nothing was written. 0 or GS_ENOMEM. */
 static int leave_homes(struct gs_core *core, const struct gs_command *command) {
     int error = 0;
@@ -606,6 +622,10 @@ static bool is_rehearsed(const struct gs_command *command) {
 /* One after another. `*ret_waits`: the command goes on when rights have come. */
 static int carry_out_all(struct gs_core *core, struct gs_command *command, bool *ret_waits, struct gs_update *update) {
     for (uint32_t i = command->waiting.next; i < command->write_count; i++) {
+        int delayed = command->atomic ? 0 : await_events(core, command, i, i + 1, ret_waits, update);
+        if (delayed != 0 || *ret_waits) {
+            return delayed;
+        }
         if (gs_volatile_concerns(core, &command->writes[i])) {
             int failed = gs_volatile_write(core, command, i, update);
             if (failed != 0) {
@@ -698,7 +718,10 @@ static int go_on(struct gs_core *core, struct gs_command *command, struct gs_upd
     }
     uint32_t failing = 0;
     bool waits = false;
-    int error = 0;
+    int error = command->atomic ? await_events(core, command, 0, command->write_count, &waits, update) : 0;
+    if (error != 0 || waits) {
+        return waits ? 0 : fail(command, error, update);
+    }
     if (command->atomic && command->write_count > 1 && core->homes.types.count > 0 &&
         count_known(core, command, &failing) == 0) {
         error = gather_homes(core, command, 0, command->write_count, &waits, &failing, update);

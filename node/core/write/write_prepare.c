@@ -92,6 +92,13 @@ static int check_new_name(const struct gs_write_change *change, const struct gs_
     return gs_problem_set(problem, GS_EINVAL, field, GS_DOT_NAME_REASON);
 }
 
+int gs_write_stored_ops(const struct gs_core *core, const struct gs_write_change *change,
+                        const struct gs_aggregate *aggregate, struct gs_arena *arena, const struct gs_op **ret_ops) {
+    const struct gs_rules *rules = change->kind == GS_WRITE_OPS ? gs_rules_find(core, change->aggregate_type) : NULL;
+    *ret_ops = change->ops;
+    return gs_schema_store_ops(rules != NULL ? &rules->schema : NULL, aggregate, arena, ret_ops, change->op_count);
+}
+
 /* The ops of a change: as given, the difference to a document, or "unset everything". */
 static int list_ops(const struct gs_core *core, const struct gs_aggregate *aggregate,
                     const struct gs_write_change *change, struct gs_arena *arena, const struct gs_op **ret_ops,
@@ -237,7 +244,7 @@ int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *
     stamp->base = change->base;
     stamp->schema = schema;
     if (error == 0) {
-        error = gs_readable_admit(core, change, arena, &ops, count, &result->problem);
+        error = gs_readable_admit(core, change, arena, &ops, &count, &result->problem);
     }
     if (error == 0) {
         const char *prefix = change->kind == GS_WRITE_OPS && change->prefix != NULL ? change->prefix : "";

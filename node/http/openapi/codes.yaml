@@ -24,7 +24,7 @@ already_rolled_back: [409, "Nothing: what was to be cancelled is cancelled alrea
 idempotency_key_reused: [409, "Use a new key for a new request."]
 insufficient_rights: [409, "All regions that could be asked do not hold so many rights of the bounded counter: `rights` says who else holds how many. Take less, or repeat when those regions can be reached."]
 region_retired: [409, "Use another region: this one has been retired for good, and only answers reads."]
-rights_left: [409, "Spend the rights of the bounded counter first: bring it to its bound, then take it away. DELETE of the aggregate, or a PUT of {}, does both."]
+rights_left: [409, "Spend the rights of the bounded counter first: bring it to its bound, then take it away. An unset with `force`, DELETE of the aggregate, or a PUT of {}, does both."]
 home_unreachable: [503, "Repeat it after `Retry-After`: nothing was written, and nothing will be. Where a region is away, `home` names it, and when it was heard last: if it does not come back, retire it, and its homes pass on. Else `detail` says what the write has waited for. Reads go on."]
 region_too_old: [409, "Upgrade or start the region that the detail names, or retire it; until then, do without what it cannot read."]
 rename_conflict: [409, "Change the schema as the detail says: a renamed field would lose its value, or two fields would become one. `force=true` accepts that."]

@@ -9,11 +9,28 @@ static void write_aggregate(const struct gs_write_change *change, struct gs_buff
     gs_json_slice(out, "aggregateId", change->aggregate_id);
 }
 
+/* The ops as they were sent, without the `once` increments that did not count. */
+static void write_counted(struct gs_slice ops, const bool *skipped, struct gs_buffer *out) {
+    struct gs_reader reader;
+    gs_reader_init(&reader, ops.bytes, ops.length);
+    uint32_t count = gs_read_array(&reader, GS_OPS_PER_EVENT_MAX);
+    gs_json_array(out, "ops");
+    for (uint32_t i = 0; i < count; i++) {
+        struct gs_slice op = gs_skip_value(&reader);
+        if (!skipped[i]) {
+            gs_json_value(out, NULL, op);
+        }
+    }
+    gs_json_end_array(out);
+}
+
 /* The members version, vectorClock and ops of one aggregate. */
 static void write_change(const struct gs_change_result *result, struct gs_slice ops, struct gs_buffer *out) {
     gs_json_uint(out, "version", result->version);
     gs_json_raw(out, "vectorClock", gs_text_slice(result->vector_json != NULL ? result->vector_json : "{}"));
-    if (ops.bytes != NULL) {
+    if (result->skipped != NULL) {
+        write_counted(ops, result->skipped, out);
+    } else if (ops.bytes != NULL) {
         gs_json_value(out, "ops", ops);
     } else {
         gs_json_array(out, "ops");

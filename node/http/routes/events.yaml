@@ -147,7 +147,7 @@ Event:
     seq: {$ref: "#/components/schemas/Count"}
     timestamp: {$ref: "#/components/schemas/Time"}
     actor: {type: string, description: Subject of the token that wrote it.}
-    ops: {$ref: "#/components/schemas/Ops"}
+    ops: {allOf: [{$ref: "#/components/schemas/Ops"}], description: "As sent, without the `once` increments that did not count."}
     data: {$ref: "#/components/schemas/Free"}
     metadata: {$ref: "#/components/schemas/Free"}
     unchanged: {type: boolean, description: There was nothing to do.}

@@ -4,6 +4,7 @@
  * and the answer is 207. With "atomic":true it is all or nothing, and the fault's field says which item it was. */
 #include "node/http/handlers.h"
 #include "node/http/routes/event_item.h"
+#include "node/http/routes/event_replayed.h"
 #include "node/http/routes/members.h"
 #include "node/http/routes/writing.h"
 #include "node/http/server/problem.h"
@@ -212,6 +213,9 @@ static int post(struct posting *posting, struct gs_http_response *response, stru
     }
     if (error == 0) {
         error = collect_faults(posting, fault);
+    }
+    if (error == 0) {
+        error = gs_replayed_find_skipped(posting->request, command, fault);
     }
     if (error == 0) {
         write_answer(posting, response);

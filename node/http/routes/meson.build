@@ -8,6 +8,7 @@ http_route_sources = files(
   'dashboard.c',
   'decision.c',
   'event_parse.c',
+  'event_replayed.c',
   'event_write.c',
   'events_post.c',
   'feed.c',

@@ -358,7 +358,8 @@ static int run(struct rollback *rollback, struct gs_http_response *response, str
 
 int gs_handle_roll_back_state(struct gs_http_request *request, struct gs_http_response *response,
                               struct gs_http_fault *fault) {
-    struct rollback rollback = {.request = request, .command = gs_command_new(GS_COMMAND_WRITE)};
+    struct rollback rollback = {
+        .request = request, .goal.releases_names = true, .command = gs_command_new(GS_COMMAND_WRITE)};
     if (rollback.command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }

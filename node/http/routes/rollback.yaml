@@ -10,7 +10,8 @@
       without some events, and names the events that it cancels. Nothing is taken out of history, and a rollback can be
       rolled back. Other aggregates that a cancelled event changed stay as they are. Two regions that cancel
       the same events at once cancel them once. While they cannot reach each other that does not hold for what is taken
-      from a bounded_counter, and for what is put back into a list.
+      from a bounded_counter, and for what is put back into a list. A `once` name that was unused in the target state
+      counts again.
     parameters:
       - {name: dryRun, in: query, description: "`true` shows what would happen, and does nothing.", schema: {type: string, enum: ["true", "false"]}}
       - {$ref: "#/components/parameters/IdempotencyKey"}

@@ -5,8 +5,10 @@
 void gs_rollback_write_ops(const struct gs_rollback_plan *plan, struct gs_buffer *out) {
     gs_json_array(out, "ops");
     for (uint32_t i = 0; i < plan->op_count; i++) {
-        gs_json_name(out, NULL);
-        gs_op_write_json(&plan->ops[i], out);
+        if (!gs_op_is_marker(&plan->ops[i])) {
+            gs_json_name(out, NULL);
+            gs_op_write_json(&plan->ops[i], out);
+        }
     }
     gs_json_end_array(out);
 }

@@ -62,6 +62,11 @@ OpUnset:
   properties:
     op: {type: string, enum: [unset]}
     path: {$ref: "#/components/schemas/Pointer"}
+    force:
+      type: boolean
+      description: >-
+        `true` also drops bounded counters above their bound, as DELETE does: each region gives up its share when it hears
+        of it. Otherwise such an unset is refused (`rights_left`).
 OpIncrement:
   type: object
   description: Adds to a counter; negative too. From a bounded_counter only what the region holds rights for is taken.

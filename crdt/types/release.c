@@ -1,0 +1,204 @@
+#include "crdt/types/release.h"
+#include "crdt/dots/dot_map.h"
+#include "crdt/types/bounded_counter.h"
+
+#include <globalstate/error.h>
+
+#include <string.h>
+
+/* A derived id is the prefix of the name's series, two bytes that say what it is, and a number, big-endian. */
+enum { PREFIX_SIZE = 10, TAG_AT = PREFIX_SIZE + 1, NUMBER_AT = PREFIX_SIZE + 2, NUMBER_SIZE = 4 };
+enum tag { TAG_GENERATION = 1, TAG_MARKER = 2 };
+enum marker { MARKER_RELEASES = 0, MARKER_RESERVATIONS = 1, MARKER_BOUNDED = 2 /* added to either */ };
+
+static struct gs_memory *const libc = NULL;
+
+static gs_origin derive(const gs_origin *series, enum tag tag, uint32_t number) {
+    gs_origin id = {{0}};
+    memcpy(id.bytes, series->bytes, PREFIX_SIZE);
+    id.bytes[TAG_AT] = (uint8_t)tag;
+    for (int i = 0; i < NUMBER_SIZE; i++) {
+        id.bytes[NUMBER_AT + i] = (uint8_t)(number >> (8 * (NUMBER_SIZE - 1 - i)));
+    }
+    return id;
+}
+
+static gs_origin marker_id(const gs_origin *series, enum marker marker, bool bounded) {
+    return derive(series, TAG_MARKER, (uint32_t)marker + (bounded ? MARKER_BOUNDED : 0U));
+}
+
+static bool is_marker(const struct gs_line *line, enum marker marker) {
+    const gs_origin plain = marker_id(&line->id, marker, false);
+    const gs_origin bounded = marker_id(&line->id, marker, true);
+    return line->series && (gs_origin_equal(&line->id, &plain) || gs_origin_equal(&line->id, &bounded));
+}
+
+static bool is_any_marker(const struct gs_line *line) {
+    return is_marker(line, MARKER_RELEASES) || is_marker(line, MARKER_RESERVATIONS);
+}
+
+static bool are_markers(const struct gs_once *once, bool only_releases) {
+    bool all = once != NULL && once->count > 0;
+    for (uint32_t i = 0; all && i < once->count; i++) {
+        const struct gs_line *line = &once->lines[i];
+        all = only_releases ? is_marker(line, MARKER_RELEASES) : is_any_marker(line);
+        for (uint32_t j = 0; all && j < line->count; j++) { /* a peer must not hide an amount in a marker */
+            all = !gs_step_is_on(&line->steps[j]) && line->steps[j].amount == 0;
+        }
+    }
+    return all;
+}
+
+bool gs_once_is_markers(const struct gs_once *once) {
+    return are_markers(once, false);
+}
+
+bool gs_once_is_releases(const struct gs_once *once) {
+    return are_markers(once, true);
+}
+
+struct gs_names gs_names_find(const struct gs_dot_map *parent, struct gs_slice field, bool bounded) {
+    const struct gs_field *plain = parent ? gs_dot_map_find(parent, field, GS_TYPE_COUNTER) : NULL;
+    struct gs_names names = {.bounded = bounded, .markers = plain ? plain->store.counter.once : NULL};
+    if (!bounded) {
+        names.uses = names.markers;
+        return names;
+    }
+    const struct gs_field *held = parent ? gs_dot_map_find(parent, field, GS_TYPE_BOUNDED_COUNTER) : NULL;
+    const struct gs_pool *pool = held && held->store.bounded ? held->store.bounded->pool : NULL;
+    names.uses = pool ? &pool->granted : NULL;
+    return names;
+}
+
+struct gs_once_name gs_name_generation(const struct gs_once_name *name, uint32_t uses) {
+    return (struct gs_once_name){.series = uses > 0 ? derive(&name->series, TAG_GENERATION, uses) : name->series,
+                                 .place = name->place};
+}
+
+/* The state of a name, which holds for all places of its series up to `last`. */
+struct usage {
+    uint32_t uses;
+    uint32_t reservations;
+    uint32_t releases;
+    bool on;        /* in a plain counter */
+    int64_t amount; /* of the last use */
+    uint64_t last;
+};
+
+static struct gs_step read_step(const struct gs_once *once, const gs_origin *id, uint64_t place, struct usage *usage) {
+    const struct gs_step *step = gs_line_step(gs_once_find(once, true, id), (gs_point){.seq = place});
+    if (!step) {
+        return (struct gs_step){0};
+    }
+    usage->last = step->to.seq < usage->last ? step->to.seq : usage->last;
+    return *step;
+}
+
+static struct usage read_usage(const struct gs_names *names, const struct gs_once_name *name) {
+    struct usage usage = {.last = GS_PLACE_MAX};
+    struct gs_step step = read_step(names->uses, &name->series, name->place, &usage);
+    if (!names->bounded) {
+        usage.uses = (step.turn + 1) / 2;
+        usage.on = gs_step_is_on(&step);
+    }
+    while (names->bounded && step.turn > 0) {
+        const struct gs_once_name next = gs_name_generation(name, ++usage.uses);
+        usage.amount = step.amount;
+        step = read_step(names->uses, &next.series, name->place, &usage);
+    }
+    const gs_origin releases = marker_id(&name->series, MARKER_RELEASES, names->bounded);
+    const gs_origin reservations = marker_id(&name->series, MARKER_RESERVATIONS, names->bounded);
+    usage.releases = read_step(names->markers, &releases, name->place, &usage).turn / 2;
+    usage.reservations = read_step(names->markers, &reservations, name->place, &usage).turn / 2;
+    return usage;
+}
+
+static bool is_used(const struct usage *usage) {
+    return usage->on || usage->uses + usage->reservations > usage->releases;
+}
+
+bool gs_name_is_used(const struct gs_names *names, const struct gs_once_name *name, uint32_t *ret_uses) {
+    const struct usage usage = read_usage(names, name);
+    *ret_uses = usage.uses;
+    return is_used(&usage);
+}
+
+/* Consecutive places of one series. */
+struct run {
+    uint64_t first;
+    uint64_t last;
+};
+
+/* Runs are added to a series in ascending order, so each is appended and a long series costs linear time. */
+static int add_run(struct gs_once *once, const gs_origin *id, struct run run, uint32_t turn, int64_t amount) {
+    struct gs_step steps[2] = {{.to.seq = run.first - 1}, {.to.seq = run.last, .turn = turn, .amount = amount}};
+    const struct gs_line *found = gs_once_find(once, true, id);
+    if (!found) {
+        bool first = run.first == 1;
+        const struct gs_line line = {.id = *id, .series = true, .count = 2U - first, .steps = &steps[first]};
+        return gs_once_join_line(once, libc, &line);
+    }
+    struct gs_line *line = &once->lines[found - once->lines];
+    int error = line->steps[line->count - 1].to.seq < steps[0].to.seq ? gs_line_push(line, libc, &steps[0]) : 0;
+    return error != 0 ? error : gs_line_push(line, libc, &steps[1]);
+}
+
+static int add_marker(struct gs_once *once, gs_origin id, struct run run, uint32_t number) {
+    return add_run(once, &id, run, 2 * (number < GS_TURN_MAX / 2 ? number : GS_TURN_MAX / 2), 0);
+}
+
+/* What a bounded counter gets back under a name is the name's next grant, so that a concurrent use of the name is the
+ * same grant and does not add to it. */
+static int use_again(const gs_origin *series, bool bounded, struct run run, const struct usage *now, int64_t amount,
+                     struct gs_names_change *change) {
+    int64_t places = (int64_t)(run.last - run.first + 1);
+    int64_t each = change->budget / places < amount ? change->budget / places : amount;
+    if (each <= 0) {
+        return add_marker(&change->reservations, marker_id(series, MARKER_RESERVATIONS, bounded), run,
+                          now->releases - now->uses + 1);
+    }
+    const struct gs_once_name next = gs_name_generation(&(struct gs_once_name){.series = *series}, now->uses);
+    change->budget -= each * places;
+    return add_run(&change->grants, &next.series, run, 1, each);
+}
+
+static int invert_series(const struct gs_names *now, const struct gs_names *past, const struct gs_line *line,
+                         struct gs_names_change *change) {
+    struct gs_once_name name = {.series = line->id, .place = 1};
+    int error = 0;
+    while (error == 0 && name.place <= line->steps[line->count - 1].to.seq) {
+        const struct usage is = read_usage(now, &name);
+        const struct usage was = read_usage(past, &name);
+        const struct run run = {.first = name.place, .last = is.last < was.last ? is.last : was.last};
+        if (is_used(&is) && !is_used(&was)) {
+            error = add_marker(&change->releases, marker_id(&line->id, MARKER_RELEASES, now->bounded), run,
+                               is.uses + is.reservations);
+        } else if (!is_used(&is) && is_used(&was) && !was.on) {
+            error = use_again(&line->id, now->bounded, run, &is, was.amount, change);
+        }
+        name.place = run.last + 1;
+    }
+    return error;
+}
+
+/* True if the line is the series of a client's name: not a generation, a marker or what an inverse has restored. */
+static bool is_named(const struct gs_line *line) {
+    const gs_origin generation = derive(&line->id, TAG_GENERATION, 0);
+    bool is_generation = memcmp(line->id.bytes, generation.bytes, NUMBER_AT + 1) == 0;
+    return line->series && !is_generation && !is_any_marker(line) && !gs_origin_equal(&line->id, &gs_once_restored);
+}
+
+int gs_names_invert(const struct gs_names *now, const struct gs_names *past, struct gs_names_change *change) {
+    int error = 0;
+    for (uint32_t i = 0; now->uses && i < now->uses->count && error == 0; i++) {
+        const struct gs_line *line = &now->uses->lines[i];
+        error = is_named(line) ? invert_series(now, past, line, change) : 0;
+    }
+    return error;
+}
+
+void gs_names_change_close(struct gs_names_change *change) {
+    gs_once_close(&change->releases, libc);
+    gs_once_close(&change->reservations, libc);
+    gs_once_close(&change->grants, libc);
+}

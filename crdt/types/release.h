@@ -1,0 +1,56 @@
+/* Released names: how a rollback lets a `once` name count again.
+ *
+ * A name has three numbers, each of which only grows:
+ *
+ * - *uses*: how often it has counted. In a counter that follows from the turn of its place (once.h). In a bounded
+ *   counter each use is a grant of its own (pool.h), in the series of the next *generation*.
+ * - *reservations*: how often a rollback has made it used without an amount.
+ * - *releases*: the sum of the other two, as the last rollback that released the name saw it.
+ *
+ * A name is used while uses + reservations > releases. Replicas that release it concurrently write the same number, and
+ * replicas that use it again concurrently write the same turn or generation, so each of these happens once.
+ *
+ * Releases and reservations are *markers*: series of the plain counter at the same path, whose places have twice the
+ * number as their turn. An even turn adds nothing and does not make the counter visible, so markers need no encoding of
+ * their own. The ids of a name's series, generations and markers share a prefix (crdt/FORMAT.md). */
+#ifndef GS_CRDT_RELEASE_H
+#define GS_CRDT_RELEASE_H
+
+#include "crdt/types/once.h"
+
+struct gs_dot_map;
+
+/* The names of the counter, or of the bounded counter, at one path. Both pointers are borrowed and may be NULL. */
+struct gs_names {
+    bool bounded;
+    const struct gs_once *uses;
+    const struct gs_once *markers;
+};
+
+/* The names of the field in `parent` (may be NULL), whether the field is visible or not. */
+struct gs_names gs_names_find(const struct gs_dot_map *parent, struct gs_slice field, bool bounded);
+
+/* True if an increment under the name does not count. `ret_uses`: how often the name has counted. */
+bool gs_name_is_used(const struct gs_names *names, const struct gs_once_name *name, uint32_t *ret_uses);
+
+/* The place of a bounded counter's grant under a name that has counted `uses` times before. */
+struct gs_once_name gs_name_generation(const struct gs_once_name *name, uint32_t uses);
+
+/* True if the lines are nothing but markers; and if they are nothing but releases. `once` may be NULL. */
+bool gs_once_is_markers(const struct gs_once *once);
+bool gs_once_is_releases(const struct gs_once *once);
+
+/* What a rollback writes for the names of one field. Zero-initialise; the lines are owned, in libc's memory. */
+struct gs_names_change {
+    struct gs_once releases;
+    struct gs_once reservations;
+    struct gs_once grants; /* bounded counter: names that become used again with an amount */
+    int64_t budget;        /* in: how much the rollback adds to a bounded counter; out: what `grants` leave of it */
+};
+
+/* Finds what makes each name of `now` used or unused as it is in `past`. A name that is on in a plain counter of the
+ * past needs nothing here: the counter's inverse turns it on. 0 or GS_ENOMEM; close `change` in both cases. */
+int gs_names_invert(const struct gs_names *now, const struct gs_names *past, struct gs_names_change *change);
+void gs_names_change_close(struct gs_names_change *change);
+
+#endif

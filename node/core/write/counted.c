@@ -1,0 +1,71 @@
+#include "node/core/write/counted.h"
+#include "node/core/write/prepare.h"
+
+#include <globalstate/schema.h>
+
+static bool is_same(const struct gs_op *op, const struct gs_change *change) {
+    bool same = op->path.depth == change->path.depth && gs_slice_compare(op->member, change->member) == 0;
+    for (uint32_t i = 0; same && i < op->path.depth; i++) {
+        same = gs_slice_compare(op->path.names[i], change->path.names[i]) == 0;
+    }
+    if (!same || change->kind != GS_OP_GRANT_ONCE) {
+        return same;
+    }
+    struct gs_reader reader; /* the schema's `initial` is a grant as well, whose name a client may also use */
+    gs_reader_init(&reader, op->value.bytes, op->value.length);
+    return gs_read_int(&reader) == gs_change_gain(change);
+}
+
+int gs_counted_compare(uint32_t count, const struct gs_delta *delta, struct gs_arena *arena,
+                       struct gs_change_result *result) {
+    const struct gs_op *ops = result->stored_ops;
+    bool *skipped = gs_arena_alloc(arena, count * sizeof *skipped);
+    if (skipped == NULL) {
+        return GS_ENOMEM;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        skipped[i] = ops[i].kind == GS_OP_INCREMENT_ONCE;
+    }
+    uint32_t first = 0; /* no op before it can still be matched */
+    for (uint32_t i = 0; i < delta->count; i++) {
+        const struct gs_change *change = &delta->changes[i];
+        if (change->kind != GS_OP_INCREMENT_ONCE && change->kind != GS_OP_GRANT_ONCE) {
+            continue;
+        }
+        while (first < count && !skipped[first]) {
+            first++;
+        }
+        for (uint32_t j = first; j < count; j++) {
+            if (skipped[j] && is_same(&ops[j], change)) {
+                skipped[j] = false;
+                break;
+            }
+        }
+    }
+    result->skipped = skipped;
+    return 0;
+}
+
+int gs_counted_report(const struct gs_core *core, const struct gs_write_change *change,
+                      const struct gs_aggregate *aggregate, const struct gs_delta *delta, struct gs_arena *arena,
+                      struct gs_change_result *result) {
+    bool any = false;
+    for (uint32_t i = 0; change->kind == GS_WRITE_OPS && i < change->op_count && !any; i++) {
+        any = change->ops[i].kind == GS_OP_INCREMENT_ONCE;
+    }
+    if (!any) {
+        return 0;
+    }
+    const struct gs_op *ops = NULL;
+    int error = gs_write_stored_ops(core, change, aggregate, arena, &ops);
+    /* A stored path may borrow from the schema, which can change before the answer is written. */
+    struct gs_op *copy = error == 0 ? gs_arena_copy(arena, ops, change->op_count * sizeof *ops) : NULL;
+    for (uint32_t i = 0; copy != NULL && error == 0 && i < change->op_count; i++) {
+        error = ops[i].kind == GS_OP_INCREMENT_ONCE ? gs_path_copy(&ops[i].path, arena, &copy[i].path) : 0;
+    }
+    if (copy == NULL || error != 0) {
+        return GS_ENOMEM;
+    }
+    result->stored_ops = copy;
+    return delta != NULL ? gs_counted_compare(change->op_count, delta, arena, result) : 0;
+}

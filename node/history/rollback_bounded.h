@@ -1,0 +1,40 @@
+/* Bounded counters in the state that a rollback by events builds (rollback_pick.c).
+ *
+ * That state is never stored, so its counters change whoever holds their rights: whether this region may make the final
+ * change, the core decides. Events that drop a counter record the amounts that its regions gave up. Without the
+ * cancelled events those amounts are wrong, and are corrected here. All functions return 0, GS_ENOMEM or GS_EOVERFLOW.
+ */
+#ifndef GS_NODE_HISTORY_ROLLBACK_BOUNDED_H
+#define GS_NODE_HISTORY_ROLLBACK_BOUNDED_H
+
+#include <globalstate/aggregate.h>
+
+/* Set `state` and `arena`, which are borrowed; zero-initialise the rest. */
+struct gs_replay {
+    struct gs_aggregate *state; /* without the cancelled events */
+    struct gs_arena *arena;
+    uint64_t stamps;                  /* origins that have been used for corrections */
+    struct gs_replayed_unset *unsets; /* from the first cancelled one on, oldest first; in the arena */
+    uint32_t unset_count;
+    uint32_t unset_capacity;
+};
+
+/* A stamp of an origin that is used only once, so that its first event is always next. */
+struct gs_stamp gs_replay_stamp(struct gs_replay *replay, gs_hlc clock);
+
+/* Adds to the bounded counter at `path`, which becomes visible. */
+int gs_replay_add(struct gs_replay *replay, const struct gs_path *path, int64_t by);
+/* Spends all rights at and below `path`, so that it can be unset. */
+int gs_replay_drain(struct gs_replay *replay, const struct gs_path *path);
+
+/* For a cancelled event, after it was applied and before it is taken back: spends the other regions' shares of the
+ * counters that it drops, so that its whole effect is taken back, and records its unsets. */
+int gs_replay_cancel_unsets(struct gs_replay *replay, const struct gs_delta *delta);
+/* Corrects an event that stays, after it was applied: no counter that it drops ends below its bound. If it `is_spent`,
+ * a gs.rights.spent event, what it gave up because of a cancelled unset is returned. */
+int gs_replay_correct_drops(struct gs_replay *replay, const struct gs_delta *delta, bool is_spent);
+/* Reverses the amounts of an earlier rollback of the cancelled events, after it was applied, since they have been taken
+ * back already. */
+int gs_replay_give_back(struct gs_replay *replay, const struct gs_delta *delta);
+
+#endif
