@@ -201,10 +201,10 @@ static uint64_t find_window_end(const struct gs_tail *tail, const struct annex *
 
 static int take_origins(struct gs_hub *hub, struct gs_subscription *subscription, const struct annex *annex) {
     struct gs_progress *progress = &subscription->progress;
-    /* Whether single changes were merged depends on a count of events, which is exact only in the same log. */
-    bool inherits = (annex->flags & HAS_WINDOW) != 0 &&
-                    (gs_subscription_merges_all(subscription) || gs_cursor_is_of(subscription->since, &hub->tail.log));
-    uint64_t end = inherits ? find_window_end(&hub->tail, annex) : 0;
+    /* Whether single changes were merged depends on a count of events in the window. Where an origin's events in it
+     * begin is known only from the offset, until one is passed; so another log leaves such an origin out. */
+    bool knows_all = gs_subscription_merges_all(subscription) || gs_cursor_is_of(subscription->since, &hub->tail.log);
+    uint64_t end = (annex->flags & HAS_WINDOW) != 0 ? find_window_end(&hub->tail, annex) : 0;
     if (end > progress->position) {
         progress->window_end = end;
         progress->window = 1;
@@ -217,7 +217,7 @@ static int take_origins(struct gs_hub *hub, struct gs_subscription *subscription
         }
         entry->parts = annex->origins[i].parts;
         entry->first = progress->inherited ? annex->origins[i].first : 0;
-        entry->limit = progress->inherited ? annex->origins[i].limit : 0;
+        entry->limit = progress->inherited && (knows_all || entry->first != 0) ? annex->origins[i].limit : 0;
     }
     return 0;
 }

@@ -167,8 +167,8 @@ static int count_in_window(struct gs_scan *scan, const struct name *name, const 
         error = load(scan, entries[i].position, &record);
         const struct gs_origin_progress *entry = error == 0 ? gs_progress_find(scan->progress, &record->origin) : NULL;
         uint64_t seq = entry != NULL ? record->first_seq + entries[i].event : 0;
-        if (entry == NULL || seq > entry->limit ||
-            (range->descending && (entry->first == 0 || seq < entry->first || seq > entry->passed))) {
+        if (entry == NULL || seq < entry->first || seq > entry->limit ||
+            (range->descending && (entry->first == 0 || seq > entry->passed))) {
             break;
         }
         ++*count;
@@ -247,9 +247,11 @@ static int scan_record(struct gs_scan *scan) {
         return error;
     }
     const struct gs_journal_record *record = scan->record;
+    uint64_t bits = scan->subscription->hash_bits;
     for (uint32_t index = progress->index; index < record->change_count; index++, scan->work++) {
         const struct gs_journal_change *change = &record->changes[index];
-        if (gs_subscription_wants(scan->subscription, change->hash, change->type_hash, change->type, change->id) &&
+        if ((bits & (gs_hash_bit(change->hash) | gs_hash_bit(change->type_hash))) != 0 &&
+            gs_subscription_wants(scan->subscription, change->hash, change->type_hash, change->type, change->id) &&
             !gs_progress_has(progress, record, change)) {
             return examine(scan, index);
         }

@@ -31,6 +31,9 @@ static int compare_hashes(const void *a, const void *b) {
 
 void gs_subscription_sort_selectors(struct gs_subscription *subscription) {
     qsort(subscription->by_hash, subscription->selector_count, sizeof(struct gs_selector *), compare_hashes);
+    for (uint32_t i = 0; i < subscription->selector_count; i++) {
+        subscription->hash_bits |= gs_hash_bit(subscription->selectors[i].hash);
+    }
 }
 
 static bool has_selector(const struct gs_subscription *subscription, uint64_t hash, struct gs_slice type,

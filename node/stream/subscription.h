@@ -76,6 +76,7 @@ struct gs_subscription {
     struct gs_selector *selectors;
     struct gs_selector **by_hash; /* the same, sorted */
     uint32_t selector_count;
+    uint64_t hash_bits; /* gs_hash_bit of each selector: most changes are ruled out by this alone */
     bool has_patterns;
     struct gs_slice *fields;
     uint32_t field_count;
@@ -115,6 +116,10 @@ void gs_subscription_free(struct gs_subscription *subscription);
 bool gs_subscription_takes_states(const struct gs_subscription *subscription, const struct gs_principal *principal);
 
 bool gs_selector_matches(const struct gs_selector *selector, struct gs_slice type, struct gs_slice id);
+static inline uint64_t gs_hash_bit(uint64_t hash) {
+    return UINT64_C(1) << (hash >> 58);
+}
+
 /* To be called when the selectors have their hashes, before gs_subscription_wants. */
 void gs_subscription_sort_selectors(struct gs_subscription *subscription);
 /* True if a selector names the aggregate, and the client may see it. The hashes are those of gs_recent_hash. */

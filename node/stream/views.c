@@ -124,7 +124,6 @@ static struct gs_view *render(struct gs_hub *hub, const struct gs_change_ask *as
 
 static struct gs_view *rebuild(struct gs_hub *hub, const struct gs_change_ask *ask) {
     const struct gs_past_point point = {.kind = GS_POINT_VERSION, .version = ask->to};
-    struct gs_past past = hub->tail.past;
     struct gs_past_state state = {0};
     struct gs_problem problem = {0};
     int error = 0;
@@ -132,9 +131,8 @@ static struct gs_view *rebuild(struct gs_hub *hub, const struct gs_change_ask *a
     bool is_small =
         current != NULL && !current->is_volatile && !current->is_part && current->json.length < GS_VIEW_LARGE;
     gs_view_release(current);
-    past.records = &hub->tail.records;
     hub->views->budget -= REBUILD_COST;
-    if (!is_small || gs_past_rebuild(&past, ask->type, ask->id, &point, &state, &problem) != 0) {
+    if (!is_small || gs_past_rebuild(&hub->tail.past, ask->type, ask->id, &point, &state, &problem) != 0) {
         return NULL;
     }
     hub->views->budget -= (int64_t)(state.replayed + (gs_aggregate_bytes(state.aggregate) / 1024));
@@ -145,7 +143,7 @@ static struct gs_view *rebuild(struct gs_hub *hub, const struct gs_change_ask *a
 
 const struct gs_view *gs_hub_earlier_view(struct gs_hub *hub, const struct gs_change_ask *ask) {
     struct view_slot *slot = slot_of(hub->views->earlier, ask->hash + ask->to);
-    if (slot->view == NULL || hub->turns - slot->turn >= FRESH_TURNS) {
+    if (slot->view == NULL || slot->turn != hub->turns) { /* an erasure changes the past */
         gs_view_release(slot->view);
         slot->view = has_budget(hub->views) ? rebuild(hub, ask) : NULL;
         slot->turn = hub->turns;

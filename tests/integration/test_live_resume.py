@@ -177,7 +177,7 @@ class Regions(unittest.TestCase):
         self.post([event(name) for name in [*names, end]])
         self.indexed(self.eu, self.us)
         for content, nodes, messages in (("state", [self.eu, self.us], 21), ("versions", [self.us, self.eu], 21),
-                                         ("changes", [self.eu], 33), ("none", [self.us], 33)):
+                                         ("changes", [self.eu], 33), ("none", [self.us, self.eu], 33)):
             for wanted in ([f"{kind}/*"], [*set(names), end]):
                 listener = self.listener(*wanted, content=content, since=since)
                 self.get_through(listener, nodes, 3, end, messages // 3)

@@ -4,7 +4,7 @@
  * (node/serve/cursor.h): it stays good for as long as the log does, across restarts, and skips or repeats nothing.
  * With actor=SUBJECT only what that subject wrote is shown, with type and id what changed those aggregates. Without
  * `since` the feed begins at the first event, or, where old ones are gone, at the first from which on it is whole; a
- * cursor of before is a 410. since=now begins after the last.
+ * cursor of before is a 410, unless `type` names one whose events are retained. since=now begins after the last.
  *
  * wait=MS: an answer without events is held back until there is one. Accept: text/event-stream: the answer goes on. */
 #include "node/clock.h"
