@@ -53,7 +53,7 @@ class Listener:
         return self
 
     def hear(self):
-        message = self.socket.receive(60)
+        message = self.socket.receive(24)  # the node pings after 25 s, which would begin the wait again
         (kind, body), = message.items()
         assert kind != "error", message
         self.transcript.add(self.region, message)
