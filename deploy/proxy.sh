@@ -45,7 +45,9 @@ proxy_run() {
     node=$(node_url "$region")
     shift
     env -i PATH="$PATH:/usr/sbin" GS_PROXY_BIND="127.0.0.1:$(proxy_port "$region")" GS_PROXY_CERT="$proxy_cert" \
-        GS_PROXY_NODE="${node#http://}" "$@"
+        GS_PROXY_NODE="${node#http://}" GS_PROXY_STREAM="127.0.0.1:$((${node##*:} + 1))" \
+        ${GS_CORS_ORIGINS:+"GS_CORS_ORIGINS=$GS_CORS_ORIGINS"} \
+        ${GS_PROXY_METRICS_FROM:+"GS_PROXY_METRICS_FROM=$GS_PROXY_METRICS_FROM"} "$@"
 }
 
 # proxy_start REGION: starts it, or lets a running one read configuration and certificate again.

@@ -1,18 +1,20 @@
 # Varnish 7 in front of one region's node: serves public state to any number of players. docs/edge.md has the steps.
 #
-#   varnishd -f /etc/varnish/globalstate.vcl -a :6081 -s malloc,256m
+#   varnishd -f /etc/varnish/globalstate.vcl -a :6081 -a purge=127.0.0.1:6083 -s malloc,256m
 #
-# The node: GS_PURGE_URL=http://127.0.0.1:6081/purge
+# The node: GS_PURGE_URL=http://127.0.0.1:6083/purge
 vcl 4.1;
 
 backend node {
     .host = "127.0.0.1";
     .port = "8087";
     .connect_timeout = 1s;
+    # The node repeats each purge after 5 s, for fetches that were under way: do not raise this.
     .first_byte_timeout = 5s;
 }
 
-# Who may say that something has changed: the node.
+# Only the node may purge. It uses the listener named "purge", because on the public one a proxy on this machine has the
+# same address as the node.
 acl purgers {
     "127.0.0.1";
     "::1";
@@ -20,7 +22,7 @@ acl purgers {
 
 sub vcl_recv {
     if (req.url == "/purge") {
-        if (client.ip !~ purgers) {
+        if (local.socket != "purge" || client.ip !~ purgers) {
             return (synth(403));
         }
         if (req.method != "POST" || req.http.Surrogate-Key !~ "^[A-Za-z0-9_.:/ -]+$") {
@@ -62,4 +64,9 @@ sub vcl_backend_response {
 sub vcl_deliver {
     set resp.http.Access-Control-Allow-Origin = "*";
     unset resp.http.Surrogate-Key;
+    unset resp.http.Cache-Tag;
+    # The time for which a stale answer may be served is this cache's, not a browser's.
+    if (resp.http.Cache-Control) {
+        set resp.http.Cache-Control = regsub(resp.http.Cache-Control, ", stale-while-revalidate=[0-9]+", "");
+    }
 }

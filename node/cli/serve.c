@@ -357,6 +357,7 @@ static int start_node(struct service *service, struct gs_problem *problem) {
         .redis_url = config->redis_url,
         .redis_timeout_ms = (uint32_t)config->redis_timeout_ms,
         .purge_url = config->purge_url,
+        .purge_header = config->purge_header,
         .breaker_threshold = config->breaker_threshold,
         .queue_target_ms = config->queue_target_ms,
         .request_priority = service->request_priority,

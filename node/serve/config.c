@@ -41,6 +41,7 @@ enum setting {
     TRUSTED_PROXIES,
     CORS_ORIGINS,
     PURGE_URL,
+    PURGE_HEADER,
     HTTP_LOG,
     QUEUE_TARGET,
     SCHEDULING,
@@ -130,7 +131,9 @@ static const struct {
                       "origins of pages that may call this node from a browser: https://play.example …"},
     [PURGE_URL] = {"GS_PURGE_URL", "purge-url", NULL,
                    "address of a cache in front that is told what has changed of public types: "
-                   "http://127.0.0.1:6081/purge"},
+                   "http://127.0.0.1:6083/purge"},
+    [PURGE_HEADER] = {"GS_PURGE_HEADER", "purge-header", NULL,
+                      "a header for every call to GS_PURGE_URL, such as a CDN's API key: NAME: VALUE"},
     [HTTP_LOG] = {"GS_HTTP_LOG", "http-log", "errors",
                   "requests to log, a JSON line each: off, errors (5xx), refusals (and 4xx), all"},
     [QUEUE_TARGET] =
@@ -342,6 +345,11 @@ static int read_choice(const char *values[SETTING_COUNT], enum setting setting, 
                           choices_text);
 }
 
+static bool is_header_line(const char *text) {
+    const char *colon = text + strcspn(text, ": \t");
+    return colon > text && *colon == ':' && colon[1 + strspn(colon + 1, " ")] != '\0' && strpbrk(text, "\r\n") == NULL;
+}
+
 static int read_http(const char *values[SETTING_COUNT], struct gs_serve_config *config, struct gs_problem *problem) {
     static const char *const levels[] = {"off", "errors", "refusals", "all", NULL};
     static const char *const schedulings[] = {"shared", "realtime", NULL};
@@ -369,7 +377,11 @@ static int read_http(const char *values[SETTING_COUNT], struct gs_serve_config *
     config->purge_url = values[PURGE_URL];
     if (error == 0 && config->purge_url != NULL && !gs_url_is_http(config->purge_url)) { /* it may hold a password */
         error = gs_problem_set(problem, GS_EINVAL, settings[PURGE_URL].name,
-                               "this is no address like http://127.0.0.1:6081/purge");
+                               "this is no address like http://127.0.0.1:6083/purge");
+    }
+    config->purge_header = values[PURGE_HEADER];
+    if (error == 0 && config->purge_header != NULL && !is_header_line(config->purge_header)) { /* it may be a secret */
+        error = gs_problem_set(problem, GS_EINVAL, settings[PURGE_HEADER].name, "must be one line, NAME: VALUE");
     }
     if (error == 0) {
         error = read_choice(values, HTTP_LOG, levels, "off, errors, refusals and all", &config->http_log, problem);

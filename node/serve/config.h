@@ -47,6 +47,7 @@ struct gs_serve_config {
     const char *trusted_proxies; /* "" : none */
     const char *cors_origins;    /* "" : none */
     const char *purge_url;       /* NULL: nobody is told */
+    const char *purge_header;    /* NULL: none */
     uint32_t queue_target_ms;
     bool realtime; /* GS_SCHEDULING (priority.h) */
     uint32_t breaker_threshold;

@@ -840,7 +840,7 @@ int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node
     node->rebuilder = gs_rebuilder_new(config->loop, gs_gateway_history(node->gateway), on_rebuilt, node);
     node->warm_list = gs_warm_list_new(config->loop, node->gateway, config->notes_directory);
     node->verdicts = gs_verdicts_new(config->loop, node->gateway, &config->core.keys.public_key);
-    node->purger = config->purge_url != NULL ? gs_purger_new(config->purge_url) : NULL;
+    node->purger = config->purge_url != NULL ? gs_purger_new(config->purge_url, config->purge_header) : NULL;
     bool purger = (config->purge_url != NULL) == (node->purger != NULL);
     bool insight = gs_node_open_insight(node) == 0;
     bool pulse = gs_gateway_start_pulse(node->gateway, &config->request_priority) == 0;

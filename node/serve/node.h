@@ -34,7 +34,8 @@ struct gs_node_config {
     size_t cache_bytes;    /* of states and views in memory */
     const char *redis_url; /* node/cache/redis_url.h; NULL: none */
     uint32_t redis_timeout_ms;
-    const char *purge_url;               /* of a cache in front (purger.h); NULL: there is none */
+    const char *purge_url; /* of a cache in front (purger.h); NULL: there is none */
+    const char *purge_header;
     struct gs_priority request_priority; /* of the threads that call the gateway */
     uint32_t queue_target_ms;            /* admission.h */
     uint32_t breaker_threshold;          /* failures of the store in a row; 0: GS_BREAKER_THRESHOLD */

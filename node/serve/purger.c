@@ -17,7 +17,9 @@
 
 struct key {
     struct gs_table_entry entry;
-    struct key *next; /* that came after it */
+    struct key *next;   /* that came after it */
+    uint64_t repeat_ms; /* once it has been sent: when to send it again, on the monotonic clock */
+    bool is_repetition; /* the aggregate has not changed since the key was first sent */
     uint8_t bytes[];
 };
 
@@ -28,7 +30,10 @@ struct gs_purger {
     atomic_bool stopping;
     struct gs_table waiting;
     struct key *first, *last;
-    CURL *curl; /* the thread's */
+    /* The rest is the thread's. `sent` holds the keys of the last GS_PURGE_REPEAT_MS, the oldest first. */
+    struct key *sent, **sent_end;
+    uint64_t retry_after_ms; /* of the last answer */
+    CURL *curl;
     struct curl_slist *headers;
     char reason[CURL_ERROR_SIZE];
 };
@@ -40,11 +45,15 @@ static struct gs_slice type_of(struct gs_slice key) {
 }
 
 /* Under the lock. True if it is new. */
-static bool put(struct gs_purger *purger, struct gs_slice key) {
+static bool put(struct gs_purger *purger, struct gs_slice key, bool is_repetition) {
     if (purger->waiting.count >= GS_PURGE_KEYS_MAX) {
         key = type_of(key);
     }
-    if (purger->waiting.count >= 2 * GS_PURGE_KEYS_MAX || gs_table_find(&purger->waiting, key) != NULL) {
+    struct key *known = (struct key *)gs_table_find(&purger->waiting, key);
+    if (known != NULL) {
+        known->is_repetition = known->is_repetition && is_repetition;
+    }
+    if (known != NULL || purger->waiting.count >= 2 * GS_PURGE_KEYS_MAX) {
         return false;
     }
     struct key *fresh = malloc(sizeof *fresh + key.length);
@@ -53,6 +62,7 @@ static bool put(struct gs_purger *purger, struct gs_slice key) {
     }
     memcpy(fresh->bytes, key.bytes, key.length);
     fresh->next = NULL;
+    fresh->is_repetition = is_repetition;
     fresh->entry.key = gs_slice_make(fresh->bytes, key.length);
     if (gs_table_insert(&purger->waiting, &fresh->entry) != 0) {
         free(fresh);
@@ -72,7 +82,7 @@ void gs_purger_put(struct gs_purger *purger, struct gs_slice key) {
         return;
     }
     pthread_mutex_lock(&purger->lock);
-    if (put(purger, key) && purger->waiting.count == 1) {
+    if (put(purger, key, false) && purger->waiting.count == 1) {
         pthread_cond_signal(&purger->wake);
     }
     pthread_mutex_unlock(&purger->lock);
@@ -82,8 +92,9 @@ void gs_purger_put(struct gs_purger *purger, struct gs_slice key) {
 static struct key *take(struct gs_purger *purger) {
     struct key *taken = purger->first;
     struct key **end = &purger->first;
-    for (size_t bytes = 0; *end != NULL && bytes + (*end)->entry.key.length < GS_PURGE_CALL_BYTES_MAX;
-         end = &(*end)->next) {
+    for (size_t bytes = 0, count = 0;
+         *end != NULL && count < GS_PURGE_CALL_KEYS_MAX && bytes + (*end)->entry.key.length < GS_PURGE_CALL_BYTES_MAX;
+         end = &(*end)->next, count++) {
         bytes += (*end)->entry.key.length + 1;
         gs_table_remove(&purger->waiting, &(*end)->entry);
     }
@@ -131,6 +142,7 @@ static bool tell(struct gs_purger *purger, const struct key *keys) {
     gs_buffer_byte(&header, '\0');
     struct curl_slist first = {.data = (char *)header.bytes, .next = purger->headers};
     long status = 0;
+    curl_off_t retry_s = 0;
     CURLcode code = CURLE_OUT_OF_MEMORY;
     purger->reason[0] = '\0';
     if (body.failed == 0 && header.failed == 0) {
@@ -139,7 +151,10 @@ static bool tell(struct gs_purger *purger, const struct key *keys) {
         curl_easy_setopt(purger->curl, CURLOPT_HTTPHEADER, &first);
         code = curl_easy_perform(purger->curl);
         curl_easy_getinfo(purger->curl, CURLINFO_RESPONSE_CODE, &status);
+        curl_easy_getinfo(purger->curl, CURLINFO_RETRY_AFTER, &retry_s);
     }
+    retry_s = retry_s < GS_PURGE_RETRY_AFTER_MAX_S ? retry_s : GS_PURGE_RETRY_AFTER_MAX_S;
+    purger->retry_after_ms = retry_s > 0 ? 1000 * (uint64_t)retry_s : 0;
     gs_buffer_close(&body);
     gs_buffer_close(&header);
     if (code != CURLE_OK && purger->reason[0] == '\0') {
@@ -163,11 +178,45 @@ static bool tell_next(struct gs_purger *purger) {
     pthread_mutex_unlock(&purger->lock);
     bool told = tell(purger, keys);
     pthread_mutex_lock(&purger->lock);
-    for (const struct key *key = keys; !told && key != NULL; key = key->next) {
-        (void)put(purger, key->entry.key);
+    uint64_t repeat_ms = gs_mono_ms() + GS_PURGE_REPEAT_MS;
+    while (keys != NULL) {
+        struct key *key = keys;
+        keys = key->next;
+        if (told && !key->is_repetition) {
+            key->next = NULL;
+            key->repeat_ms = repeat_ms;
+            *purger->sent_end = key;
+            purger->sent_end = &key->next;
+            continue;
+        }
+        if (!told) {
+            (void)put(purger, key->entry.key, key->is_repetition);
+        }
+        free(key);
     }
-    free_keys(keys);
     return told;
+}
+
+/* Under the lock: queues the repetitions that are due. False after it has waited because no key is queued. */
+static bool has_work(struct gs_purger *purger) {
+    uint64_t now_ms = gs_mono_ms();
+    while (purger->sent != NULL && purger->sent->repeat_ms <= now_ms) {
+        struct key *key = purger->sent;
+        purger->sent = key->next;
+        (void)put(purger, key->entry.key, true);
+        free(key);
+    }
+    purger->sent_end = purger->sent != NULL ? purger->sent_end : &purger->sent;
+    if (purger->first != NULL) {
+        return true;
+    }
+    if (purger->sent != NULL) {
+        struct timespec until = gs_mono_after(purger->sent->repeat_ms - now_ms);
+        (void)pthread_cond_timedwait(&purger->wake, &purger->lock, &until);
+    } else {
+        pthread_cond_wait(&purger->wake, &purger->lock);
+    }
+    return false;
 }
 
 static void *run(void *argument) {
@@ -175,8 +224,7 @@ static void *run(void *argument) {
     uint64_t pause_ms = 0; /* 0: the last call went well */
     pthread_mutex_lock(&purger->lock);
     while (!atomic_load(&purger->stopping)) {
-        if (purger->first == NULL) {
-            pthread_cond_wait(&purger->wake, &purger->lock);
+        if (!has_work(purger)) {
             continue;
         }
         rest(purger, pause_ms > 0 ? pause_ms : GS_PURGE_GATHER_MS);
@@ -192,15 +240,17 @@ static void *run(void *argument) {
         }
         uint64_t longer_ms = pause_ms > 0 ? 2 * pause_ms : GS_PURGE_PAUSE_MS;
         pause_ms = told ? 0 : longer_ms < GS_PURGE_PAUSE_MAX_MS ? longer_ms : GS_PURGE_PAUSE_MAX_MS;
+        pause_ms = !told && purger->retry_after_ms > pause_ms ? purger->retry_after_ms : pause_ms;
     }
     pthread_mutex_unlock(&purger->lock);
     return NULL;
 }
 
-static bool prepare(struct gs_purger *purger, const char *url) {
+static bool prepare(struct gs_purger *purger, const char *url, const char *header) {
     purger->curl = curl_easy_init();
     purger->headers = curl_slist_append(NULL, "Content-Type: application/json");
     struct curl_slist *more = curl_slist_append(purger->headers, "Expect:");
+    more = more != NULL && header != NULL ? curl_slist_append(more, header) : more;
     if (purger->curl == NULL || purger->headers == NULL || more == NULL ||
         curl_easy_setopt(purger->curl, CURLOPT_URL, url) != CURLE_OK) {
         return false;
@@ -223,22 +273,24 @@ static void close_parts(struct gs_purger *purger) {
     curl_easy_cleanup(purger->curl);
     curl_slist_free_all(purger->headers);
     free_keys(purger->first);
+    free_keys(purger->sent);
     gs_table_close(&purger->waiting);
     pthread_cond_destroy(&purger->wake);
     pthread_mutex_destroy(&purger->lock);
     free(purger);
 }
 
-struct gs_purger *gs_purger_new(const char *url) {
+struct gs_purger *gs_purger_new(const char *url, const char *header) {
     struct gs_purger *purger = calloc(1, sizeof *purger);
     if (purger == NULL) {
         return NULL;
     }
+    purger->sent_end = &purger->sent;
     curl_global_init(CURL_GLOBAL_DEFAULT);
     pthread_mutex_init(&purger->lock, NULL);
     gs_mono_cond_init(&purger->wake);
     randombytes_buf(purger->waiting.secret, sizeof purger->waiting.secret);
-    if (!prepare(purger, url) || pthread_create(&purger->thread, NULL, run, purger) != 0) {
+    if (!prepare(purger, url, header) || pthread_create(&purger->thread, NULL, run, purger) != 0) {
         close_parts(purger);
         return NULL;
     }

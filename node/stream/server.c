@@ -1,6 +1,8 @@
 #include "node/stream/server.h"
 
 #include "node/clock.h"
+#include "node/http/access/client.h"
+#include "node/http/server/address.h"
 #include "node/http/server/listen.h"
 #include "node/http/server/problem.h"
 #include "node/serve/news.h"
@@ -11,6 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <uv.h>
 
 enum {
@@ -24,6 +27,8 @@ enum {
     ALIVE_PROBES = 4,
     ALIVE_PROBE_S = 15 /* of TCP: finds out that a silent client is gone */
 };
+
+static const char protocol_name[] = "globalstate";
 
 struct gs_stream_server {
     uv_loop_t loop;
@@ -169,8 +174,11 @@ static int answer(struct lws *wsi, const struct gs_http_fault *fault) {
     gs_buffer_append(&text, room, sizeof room);
     gs_buffer_printf(&text,
                      "HTTP/1.1 %d %s\r\nContent-Type: application/problem+json\r\nContent-Length: %zu\r\n"
-                     "Connection: close\r\n\r\n",
-                     info.status, info.name, body.length);
+                     "%sConnection: close\r\n\r\n",
+                     info.status, info.name, body.length,
+                     info.status == 401   ? "WWW-Authenticate: Bearer\r\n"
+                     : info.status == 426 ? "Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
+                                          : "");
     gs_buffer_append(&text, body.bytes, body.length);
     if (text.failed == 0) {
         (void)lws_write(wsi, text.bytes + LWS_PRE, text.length - LWS_PRE, LWS_WRITE_HTTP_HEADERS);
@@ -193,6 +201,33 @@ static int check_path(struct lws *wsi, struct gs_http_fault *fault) {
     return lws_hdr_copy(wsi, path, sizeof path, WSI_TOKEN_GET_URI) > 0 && strcmp(path, "/stream") == 0
                ? 0
                : gs_fault_set(fault, GS_HTTP_EROUTE);
+}
+
+static bool offers_our_protocol(const char *list) {
+    size_t length = 0;
+    for (const char *at = list; *(at += strspn(at, ", \t")) != '\0'; at += length) {
+        length = strcspn(at, ", \t");
+        if (length == strlen(protocol_name) && memcmp(at, protocol_name, length) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* libwebsockets would accept any version, and hang up without an answer on an unknown subprotocol. */
+static int confirm_upgrade(struct lws *wsi, const char *wanted) {
+    struct gs_http_fault fault = {0};
+    char text[HEAD_MAX] = "";
+    if (strcasecmp(wanted, "websocket") != 0) {
+        return refuse_request(wsi);
+    }
+    if (lws_hdr_copy(wsi, text, sizeof text, WSI_TOKEN_VERSION) <= 0 || strcmp(text, "13") != 0) {
+        (void)gs_problem_set(&fault.problem, GS_HTTP_EUPGRADE, "Sec-WebSocket-Version", "must be 13");
+    } else if (lws_hdr_copy(wsi, text, sizeof text, WSI_TOKEN_PROTOCOL) > 0 && !offers_our_protocol(text)) {
+        (void)gs_problem_set(&fault.problem, GS_HTTP_EREQUEST, "Sec-WebSocket-Protocol",
+                             "the only subprotocol is %s, and none is needed", protocol_name);
+    }
+    return fault.problem.code != 0 ? answer(wsi, &fault) : 0;
 }
 
 /* Who is let in becomes a client of the hub. */
@@ -219,7 +254,12 @@ static void note_in_audit(const struct gs_stream_server *server, const struct gs
     struct gs_fault_info info = gs_fault_info(fault->problem.code);
     char address[INET6_ADDRSTRLEN] = "";
     bool refused = fault->problem.code != 0;
+    char forwarded[HEAD_MAX];
     (void)lws_get_peer_simple(session->wsi, address, sizeof address);
+    bool is_forwarded = lws_hdr_copy(session->wsi, forwarded, sizeof forwarded, WSI_TOKEN_X_FORWARDED_FOR) > 0;
+    struct in6_addr client =
+        gs_http_client_behind(server->http->trusted_proxies, address, is_forwarded ? forwarded : NULL);
+    gs_http_client_text(&client, address);
     const struct gs_audit_entry entry = {
         .kind = refused ? GS_AUDIT_REFUSAL : GS_AUDIT_READ,
         .time_ms = gs_wall_ms(),
@@ -261,6 +301,8 @@ static int on_event(struct lws *wsi, enum lws_callback_reasons reason, void *use
     switch (reason) {
     case LWS_CALLBACK_HTTP:
         return refuse_request(wsi);
+    case LWS_CALLBACK_HTTP_CONFIRM_UPGRADE:
+        return confirm_upgrade(wsi, in);
     case LWS_CALLBACK_FILTER_PROTOCOL_CONNECTION:
         return admit(server, wsi);
     case LWS_CALLBACK_RECEIVE:
@@ -294,7 +336,7 @@ static int on_event(struct lws *wsi, enum lws_callback_reasons reason, void *use
     return result;
 }
 
-static const struct lws_protocols protocols[] = {{.name = "globalstate", .callback = on_event}, {0}};
+static const struct lws_protocols protocols[] = {{.name = protocol_name, .callback = on_event}, {0}};
 
 static void *serve(void *context) {
     struct gs_stream_server *server = context;

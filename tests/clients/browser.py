@@ -63,10 +63,10 @@ def site(folder):
 
 
 @contextlib.contextmanager
-def browse(url):
+def browse(url, *flags):
     alone = ["--no-sandbox"] if os.geteuid() == 0 else []  # as root it does not start otherwise
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as profile:
-        process = subprocess.Popen([find(), *QUIET, *alone, f"--user-data-dir={profile}", url],
+        process = subprocess.Popen([find(), *QUIET, *alone, *flags, f"--user-data-dir={profile}", url],
                                    stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         try:
             yield

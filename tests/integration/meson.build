@@ -96,6 +96,7 @@ process_tests = [
   ['renames', files('test_renames.py'), [], 180],
   ['schema', files('test_schema.py'), [], 180],
   ['edge', files('test_edge.py'), [], 120],
+  ['proxy', files('test_proxy.py'), [], 180],
   ['rules_check', files('test_rules_check.py'), [], 180],
   ['service', files('test_service.py'), [], 120],
   ['backup', files('test_backup.py'), [], 180],

@@ -18,6 +18,7 @@ import unittest
 
 from cluster import REGIONS, Client, Cluster, wait_for
 from ports import free_port
+from waits import in_time
 
 PROGRAM = sys.argv.pop(1)
 VCL = pathlib.Path(__file__).parents[2] / "deploy" / "varnish.vcl"
@@ -41,17 +42,20 @@ class Cache:
 
     def __init__(self):
         self.port, self.refuse, self.forward, self.calls = free_port(), False, None, []
+        self.retry_after = None
         cache = self
 
         class Handler(http.server.BaseHTTPRequestHandler):
             def do_POST(self):
                 body = self.rfile.read(int(self.headers["Content-Length"]))
-                cache.calls.append((time.monotonic(), json.loads(body), self.headers["Surrogate-Key"], self.path))
+                cache.calls.append((time.monotonic(), json.loads(body), self.headers, self.path))
                 status = 503 if cache.refuse else 200
                 if cache.forward is not None and not cache.refuse:
                     status = call(cache.forward, "POST", "/purge", body, {
                         "Surrogate-Key": self.headers["Surrogate-Key"]}).status
                 self.send_response(status)
+                if cache.retry_after is not None:
+                    self.send_header("Retry-After", cache.retry_after)
                 self.send_header("Content-Length", "0")
                 self.end_headers()
 
@@ -75,7 +79,7 @@ class Varnish:
 
     def __init__(self, node_port):
         self.directory = tempfile.TemporaryDirectory(prefix="gs-varnish-")
-        self.port = free_port()
+        self.port, self.purge_port = free_port(), free_port()
         text = VCL.read_text(encoding="utf-8")
         assert text.count('"8087"') == 1
         vcl = pathlib.Path(self.directory.name, "edge.vcl")
@@ -83,7 +87,8 @@ class Varnish:
         os.chmod(self.directory.name, 0o755)
         self.process = subprocess.Popen(
             ["varnishd", "-F", "-j", "none", "-f", vcl, "-n", os.path.join(self.directory.name, "work"), "-T", "none",
-             "-a", f"127.0.0.1:{self.port}", "-s", "malloc,32m", "-p", "thread_pool_min=10"],
+             "-a", f"127.0.0.1:{self.port}", "-a", f"purge=127.0.0.1:{self.purge_port}",
+             "-s", "malloc,32m", "-p", "thread_pool_min=10"],
             env={**os.environ, "PATH": os.environ["PATH"] + ":/usr/sbin"}, stdin=subprocess.DEVNULL,
             stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
         wait_for("Varnish answers", self.answers)
@@ -163,7 +168,11 @@ class Edge(unittest.TestCase):
             first = node.call("GET", "/public/news/today", bearer="")
             self.assertEqual({name: value for name, value in first.json.items() if name != "updatedAt"}, {
                 "aggregateType": "news", "aggregateId": "today", "state": {"title": "Open"}})
-            self.assertEqual(first.headers["cache-control"], "public, s-maxage=3, stale-while-revalidate=1")
+            self.assertEqual(first.headers["cache-control"],
+                             "public, s-maxage=3, stale-while-revalidate=1, max-age=0, must-revalidate")
+            self.assertEqual([first.headers[name] for name in ("cdn-cache-control", "cache-tag")],
+                             ["max-age=3, stale-while-revalidate=1", "news,news/today"])
+            self.assertEqual(first.headers["access-control-allow-origin"], "*")
             self.assertEqual(first.headers["surrogate-key"], "news news/today")
             other = node.call("GET", "/public/news/today", headers={
                 "Origin": "https://play.example", "X-Request-Id": "mine", "Causal-Wait": "1"})
@@ -212,9 +221,10 @@ class Edge(unittest.TestCase):
                 {"op": "increment", "path": "/n", "by": 1}]} for id in ("a", "b") * 50]
             self.assertEqual(cluster[EU].call("POST", "/events", {"events": events}).status, 201)
             wait_for("both regions tell", lambda: min(map(self.cache.keys().count, ("news/a", "news/b"))) >= 2)
-            self.assertLess(len(self.cache.keys()), 10)
-            for _, body, header, path in self.cache.calls:
-                self.assertEqual((body, path), ({"keys": header.split()}, "/purge"))
+            wait_for("and repeat it", lambda: min(map(self.cache.keys().count, ("news/a", "news/b"))) >= 4)
+            self.assertLess(len(self.cache.keys()), 20)
+            for _, body, headers, path in self.cache.calls:
+                self.assertEqual((body, path), ({"keys": headers["Surrogate-Key"].split()}, "/purge"))
             self.assertEqual(cluster[EU].call("GET", "/public/news/a", bearer="").json["state"], {"n": 50})
             self.cache.calls.clear()
             self.cache.refuse = True
@@ -231,7 +241,7 @@ class Edge(unittest.TestCase):
                      "purge_back" in cluster[EU].log())
             self.cache.calls.clear()
             self.assertEqual(cluster[EU].call("DELETE", "/schema/news").status, 204)
-            wait_for("the whole type", lambda: self.cache.keys().count("news") == 2)
+            wait_for("the whole type", lambda: self.cache.keys().count("news") >= 2)
 
     def test_more_changes_than_are_remembered(self):
         with self.open(regions=[EU]) as cluster:
@@ -244,8 +254,18 @@ class Edge(unittest.TestCase):
             self.cache.refuse = False
             self.cache.calls.clear()
             wait_for("the whole type", lambda: "news" in self.cache.keys())
-            self.assertLessEqual(len(self.cache.keys()), 10001)
-            self.assertLess(max(len(call[2]) for call in self.cache.calls), 4001)
+            self.assertLessEqual(len(set(self.cache.keys())), 10001)
+            self.assertLess(max(len(call[2]["Surrogate-Key"]) for call in self.cache.calls), 4001)
+            self.assertEqual(max(len(call[1]["keys"]) for call in self.cache.calls), 256)
+
+    def test_a_cdn_gets_its_key_and_its_pause(self):
+        self.cache.refuse, self.cache.retry_after = True, "2"
+        with self.open(regions=[EU], GS_PURGE_HEADER="Fastly-Key: secret") as cluster:
+            self.assertEqual(cluster[EU].call("PUT", "/schema/news", NEWS).status, 200)
+            self.assertEqual(cluster[EU].call("PUT", "/state/news/today", {"n": 1}).status, 201)
+            wait_for("a second try", lambda: len(self.cache.calls) >= 2)
+            self.assertGreaterEqual(self.cache.calls[1][0] - self.cache.calls[0][0], 2)
+            self.assertEqual(self.cache.calls[0][2]["Fastly-Key"], "secret")
 
     def test_behind_varnish(self):
         with self.open(regions=[EU]) as cluster:
@@ -256,8 +276,10 @@ class Edge(unittest.TestCase):
             self.addCleanup(varnish.close)
             for path, status in (("/state/news/today", 404), ("/public/news/none", 404), ("/metrics", 404)):
                 self.assertEqual(call(varnish.port, "GET", path, bearer=node.client().bearer).status, status)
+            self.assertEqual(call(varnish.port, "POST", "/purge", b"", {"Surrogate-Key": "news"}).status, 403)
+            self.assertNotIn("stale", call(varnish.port, "GET", "/public/news/today").headers["cache-control"])
             for told in (True, False):
-                self.cache.forward = varnish.port if told else None
+                self.cache.forward = varnish.purge_port if told else None
                 readers = Readers(varnish.port, "/public/news/today")
                 try:
                     written = write_numbers(node, "/state/news/today", 2 * AGE)
@@ -267,7 +289,7 @@ class Edge(unittest.TestCase):
                 age = greatest_age(written, readers.seen)
                 print(f"told: {told}, {len(readers.seen)} answers, {hits:.1%} hits, at most {age:.3f} s old")
                 self.assertEqual({status for _, status, _, _ in readers.seen}, {200})
-                self.assertLess(age, ON_THE_WAY if told else AGE + ON_THE_WAY)
+                in_time(age, ON_THE_WAY if told else AGE + ON_THE_WAY, "showing a change")
                 self.assertGreater(hits, 0.8)
                 if not told:
                     self.assertGreater(age, ON_THE_WAY, "the cache kept nothing: the test shows nothing")

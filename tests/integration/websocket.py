@@ -9,9 +9,9 @@ TEXT, BINARY, CLOSE, PING, PONG = 1, 2, 8, 9, 10
 class Refused(Exception):
     """The server did not upgrade: its status, and its problem document."""
 
-    def __init__(self, status, body):
+    def __init__(self, status, body, head):
         super().__init__(status, body)
-        self.status, self.body = status, body
+        self.status, self.body, self.head = status, body, head
 
     @property
     def json(self):
@@ -25,8 +25,8 @@ class Closed(Exception):
 
 
 class WebSocket:
-    def __init__(self, port, bearer=None, path="/stream", headers=None, timeout=15, receive_buffer=None):
-        self.socket = socket.socket()
+    def __init__(self, port, bearer=None, path="/stream", headers=None, timeout=15, receive_buffer=None, tls=None):
+        self.socket = socket.socket() if tls is None else tls.wrap_socket(socket.socket(), server_hostname="127.0.0.1")
         if receive_buffer is not None:
             self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, receive_buffer)
         self.socket.settimeout(timeout)
@@ -47,7 +47,7 @@ class WebSocket:
             while len(self.rest) < length:
                 self._fill()
             self.socket.close()
-            raise Refused(status, self.rest)
+            raise Refused(status, self.rest, head.decode())
 
     def _fill(self):
         data = self.socket.recv(65536)

@@ -107,6 +107,7 @@ export class Live {
         return new Promise((resolve) => {
             let heard = false;
             let silent = false;
+            let opened = false;
             const finish = (why: string, failed = true): void => {
                 clearTimeout(opening);
                 clearInterval(pulse);
@@ -118,6 +119,9 @@ export class Live {
                     region.failed();
                 }
                 resolve({ cause: new Error(`${region.stream} ${why}`), heard });
+                if (failed && !opened) {
+                    region.streamRefused();
+                }
             };
             const opening = setTimeout(() => finish("does not answer"), CONNECT_MS);
             // Any answer will do; that there is no such subscription is one.
@@ -131,6 +135,7 @@ export class Live {
             }, SILENCE_MS);
             this.#end = () => finish("is not needed any more", false);
             socket.onopen = () => {
+                opened = true;
                 clearTimeout(opening);
                 this.#send = (message) => socket.send(JSON.stringify(message));
                 for (const subscribed of this.#subscribed.values()) {

@@ -7,13 +7,14 @@ const STREAM_PORT = 8088;
 export interface RegionAddress {
     /** Where it takes requests: `https://eu.example`. */
     url: string;
-    /** Where it tells live changes; port 8088 of the same host if it is absent: `wss://eu.example:8088/stream`. */
+    /** Where it serves live changes. The default is `/stream` at an `https` URL's own port, else at port 8088. */
     stream?: string;
 }
 
 export class Region {
     readonly url: string;
-    readonly stream: string;
+    readonly #streams: [string, ...string[]];
+    #streamsRefused = 0;
     #failures = 0;
     #restsUntil = 0;
 
@@ -21,8 +22,18 @@ export class Region {
         const { url, stream } = typeof address === "string" ? { url: address, stream: undefined } : address;
         this.url = url.replace(/\/+$/, "");
         const live = new URL("/stream", url.replace(/^http/, "ws"));
+        const proxied = live.href;
         live.port = String(STREAM_PORT);
-        this.stream = stream ?? live.href;
+        this.#streams = stream !== undefined ? [stream] : live.protocol === "wss:" ? [proxied, live.href] : [live.href];
+    }
+
+    get stream(): string {
+        return this.#streams[this.#streamsRefused % this.#streams.length] ?? this.#streams[0];
+    }
+
+    /** No WebSocket could be opened at `stream`: the next attempt uses the other default, if there is one. */
+    streamRefused(): void {
+        this.#streamsRefused++;
     }
 
     get restsUntil(): number {

@@ -18,8 +18,19 @@ const REST = 3;
 async function connect(signal) {
   const port = (await get("/health", signal)).checks?.stream?.port;
   if (!port) return null;
+  // Behind TLS the shipped proxy serves /stream at the page's own port.
+  const origins = location.protocol === "https:" ? [`wss://${location.host}`, `wss://${location.hostname}:${port}`] : [`ws://${location.hostname}:${port}`];
+  for (const origin of origins) {
+    const socket = await dial(origin, signal);
+    if (socket) return socket;
+  }
+  return null;
+}
+
+/** @param {string} origin @param {AbortSignal} signal @returns {Promise<WebSocket | null>} */
+async function dial(origin, signal) {
   const ticket = open.value && !token() ? "" : `?ticket=${encodeURIComponent((await call("POST", "/stream/ticket", undefined, { signal })).ticket)}`;
-  const socket = new WebSocket(`${location.protocol === "https:" ? "wss" : "ws"}://${location.hostname}:${port}/stream${ticket}`);
+  const socket = new WebSocket(`${origin}/stream${ticket}`);
   const timer = setTimeout(() => socket.close(), CONNECT_MS);
   await new Promise((resolve) => { socket.onopen = socket.onclose = resolve; });
   clearTimeout(timer);

@@ -46,26 +46,27 @@ static bool is_trusted(const struct gs_trusted_proxies *proxies, const struct in
     return false;
 }
 
-/* The last element of the last X-Forwarded-For, if it is an address. */
-static void read_forwarded(const struct mg_request_info *info, struct in6_addr *address) {
-    for (int i = info->num_headers - 1; i >= 0; i--) {
-        if (strcasecmp(info->http_headers[i].name, "X-Forwarded-For") == 0) {
-            const char *value = info->http_headers[i].value;
-            const char *comma = strrchr(value, ',');
-            struct gs_slice last = gs_slice_trim(gs_text_slice(comma != NULL ? comma + 1 : value));
-            (void)gs_http_client_parse((const char *)last.bytes, last.length, address);
-            return;
-        }
+struct in6_addr gs_http_client_behind(const struct gs_trusted_proxies *proxies, const char *peer,
+                                      const char *forwarded) {
+    struct in6_addr client = gs_http_client_from_ipv4((struct in_addr){0});
+    if (gs_http_client_parse(peer, strlen(peer), &client) && forwarded != NULL && is_trusted(proxies, &client)) {
+        const char *comma = strrchr(forwarded, ',');
+        struct gs_slice last = gs_slice_trim(gs_text_slice(comma != NULL ? comma + 1 : forwarded));
+        (void)gs_http_client_parse((const char *)last.bytes, last.length, &client);
     }
+    return client;
 }
 
 void gs_http_client_find(struct gs_http_request *request) {
-    const char *address = request->info->remote_addr;
-    request->client = gs_http_client_from_ipv4((struct in_addr){0});
-    if (gs_http_client_parse(address, strlen(address), &request->client) &&
-        is_trusted(request->context->trusted_proxies, &request->client)) {
-        read_forwarded(request->info, &request->client);
+    const struct mg_request_info *info = request->info;
+    const struct gs_trusted_proxies *proxies = request->context->trusted_proxies;
+    const char *forwarded = NULL;
+    for (int i = 0; i < info->num_headers && proxies->count > 0; i++) {
+        if (strcasecmp(info->http_headers[i].name, "X-Forwarded-For") == 0) {
+            forwarded = info->http_headers[i].value;
+        }
     }
+    request->client = gs_http_client_behind(proxies, info->remote_addr, forwarded);
 }
 
 static int take(struct gs_http_request *request, struct gs_rate_limit *limit, struct gs_slice key, const char *whose,

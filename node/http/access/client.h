@@ -19,6 +19,10 @@ struct gs_trusted_proxies {
 /* IP addresses with commas or blanks between; empty is none. GS_EINVAL with the culprit in the detail. */
 int gs_trusted_proxies_parse(const char *text, struct gs_trusted_proxies *ret_proxies, struct gs_problem *problem);
 
+/* The client behind a connection from `peer`. `forwarded` is the last X-Forwarded-For header, or NULL. */
+struct in6_addr gs_http_client_behind(const struct gs_trusted_proxies *proxies, const char *peer,
+                                      const char *forwarded);
+
 /* Fills in request->client. */
 void gs_http_client_find(struct gs_http_request *request);
 

@@ -150,7 +150,7 @@ headers:
   ContentEncoding:
     {description: "`gzip`, for those who take it.", schema: {type: string, enum: [gzip]}}
   CacheControl:
-    {description: How long caches may give the answer to others., required: true, schema: {type: string}, example: "public, s-maxage=4, stale-while-revalidate=1"}
+    {description: How long caches may give the answer to others., required: true, schema: {type: string}, example: "public, s-maxage=4, stale-while-revalidate=1, max-age=0, must-revalidate"}
   SurrogateKey:
     {description: "What the answer is of, for caches that forget by key: its type, and type and id.", required: true, schema: {type: string}, example: news news/today}
   PresentETag:

@@ -16,7 +16,7 @@
 #include <sodium.h>
 #include <stdio.h>
 
-enum { CACHE_CONTROL_SIZE = 80 };
+enum { CACHE_CONTROL_SIZE = 112 };
 
 /* Names the body itself: a schema that shows fields under other names changes no clock. */
 static void write_etag(const struct gs_buffer *body, char ret_etag[GS_ETAG_SIZE]) {
@@ -28,25 +28,32 @@ static void write_etag(const struct gs_buffer *body, char ret_etag[GS_ETAG_SIZE]
     ret_etag[GS_ETAG_SIZE - 1] = '\0';
 }
 
+static void write_keys(const char *header, const char *separator, struct gs_slice type, struct gs_slice key,
+                       struct gs_buffer *out) {
+    gs_buffer_printf(out, "%s: %.*s%s%.*s\r\n", header, (int)type.length, (const char *)type.bytes, separator,
+                     (int)key.length, (const char *)key.bytes);
+}
+
 /* A fifth of the time that an answer may be old, caches give it out while they fetch a new one, so that nobody waits.
- */
+ * must-revalidate forbids that to browsers; CDNs that obey it have CDN-Cache-Control instead. */
 static int write_headers(struct gs_http_request *request, struct gs_slice key, uint32_t seconds, const char *etag,
                          struct gs_http_response *response) {
     uint32_t stale = seconds > 1 ? (seconds + 4) / 5 : 0;
+    uint32_t fresh = seconds - stale;
     char *text = gs_arena_alloc(&request->arena, CACHE_CONTROL_SIZE);
     if (text == NULL) {
         return GS_ENOMEM;
     }
-    snprintf(text, CACHE_CONTROL_SIZE, "public, s-maxage=%u, stale-while-revalidate=%u", (unsigned)(seconds - stale),
-             (unsigned)stale);
+    snprintf(text, CACHE_CONTROL_SIZE, "public, s-maxage=%u, stale-while-revalidate=%u, max-age=0, must-revalidate",
+             (unsigned)fresh, (unsigned)stale);
     response->shared = text;
     gs_http_response_header(response, "ETag", etag);
     struct gs_slice type = request->target.segments[1];
-    gs_buffer_text(&response->headers, "Surrogate-Key: ");
-    gs_buffer_append(&response->headers, type.bytes, type.length);
-    gs_buffer_byte(&response->headers, ' ');
-    gs_buffer_append(&response->headers, key.bytes, key.length);
-    gs_buffer_text(&response->headers, "\r\n");
+    gs_buffer_printf(&response->headers,
+                     "CDN-Cache-Control: max-age=%u, stale-while-revalidate=%u\r\nAccess-Control-Allow-Origin: *\r\n",
+                     (unsigned)fresh, (unsigned)stale);
+    write_keys("Surrogate-Key", " ", type, key, &response->headers);
+    write_keys("Cache-Tag", ",", type, key, &response->headers);
     return 0;
 }
 

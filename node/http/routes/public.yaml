@@ -18,6 +18,9 @@
           ETag: {$ref: "#/components/headers/PublicETag"}
           Cache-Control: {$ref: "#/components/headers/CacheControl"}
           Surrogate-Key: {$ref: "#/components/headers/SurrogateKey"}
+          Cache-Tag: {description: "The same keys, separated by a comma.", required: true, schema: {type: string}}
+          CDN-Cache-Control: {description: "The lifetimes of `Cache-Control`, for CDNs.", required: true, schema: {type: string}}
+          Access-Control-Allow-Origin: {description: Any page may read the answer., required: true, schema: {type: string, enum: ["*"]}}
         content: {application/json: {schema: {$ref: "#/components/schemas/PublicState"}}}
       "304":
         description: The cache has it already.

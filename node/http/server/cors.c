@@ -5,15 +5,21 @@
 #include <stdio.h>
 
 static bool origin_valid(const char *text, size_t length) {
-    size_t scheme = length > 8 && strncmp(text, "https://", 8) == 0  ? 8
-                    : length > 7 && strncmp(text, "http://", 7) == 0 ? 7
-                                                                     : 0;
-    bool valid = scheme > 0 && length < GS_CORS_ORIGIN_SIZE;
-    for (size_t i = scheme; i < length && valid; i++) {
+    size_t scheme = strspn(text, "abcdefghijklmnopqrstuvwxyz0123456789+.-"); /* web views have their own schemes */
+    bool valid =
+        scheme > 0 && length > scheme + 3 && strncmp(text + scheme, "://", 3) == 0 && length < GS_CORS_ORIGIN_SIZE;
+    for (size_t i = scheme + 3; i < length && valid; i++) {
         char c = text[i];
         valid = (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '.' || c == '-' || c == ':';
     }
     return valid;
+}
+
+/* Browsers leave the scheme's default port out of an origin. */
+static size_t without_default_port(const char *text, size_t length) {
+    const char *port = strncmp(text, "https://", 8) == 0 ? ":443" : strncmp(text, "http://", 7) == 0 ? ":80" : "";
+    size_t shorter = length - strlen(port);
+    return memcmp(text + shorter, port, strlen(port)) == 0 ? shorter : length;
 }
 
 int gs_cors_parse(const char *text, struct gs_cors *ret_cors, struct gs_problem *problem) {
@@ -28,7 +34,7 @@ int gs_cors_parse(const char *text, struct gs_cors *ret_cors, struct gs_problem 
             return gs_problem_set(problem, GS_EINVAL, NULL, "\"%.*s\" is not an origin like https://play.example",
                                   (int)(length < 100 ? length : 100), at);
         }
-        memcpy(cors.origins[cors.count++], at, length);
+        memcpy(cors.origins[cors.count++], at, without_default_port(at, length));
     }
     *ret_cors = cors;
     return 0;

@@ -26,6 +26,7 @@
     X(GS_HTTP_EBODY, 8, 413, "too_large", "a size or count is past its cap")                                         \
     X(GS_HTTP_EMEDIA, 9, 415, "unsupported_media_type", "the body must be application/json")                         \
     X(GS_HTTP_EEXPECT, 10, 417, "expectation_failed", "the only expectation that can be met is 100-continue")        \
+    X(GS_HTTP_EUPGRADE, 34, 426, "upgrade_required", "this version of the WebSocket protocol is not supported")      \
     X(GS_HTTP_EHEAD, 11, 431, "head_too_large", "the request's head is larger than allowed, or has too many fields") \
     X(GS_HTTP_ERATE, 14, 429, "rate_limited", "too many requests")                                                   \
     X(GS_HTTP_ENOTCAUGHTUP, 13, 409, "not_caught_up", "the region does not have what the causal token stands for")   \

@@ -7,6 +7,7 @@ import { GlobalState, type Handlers, Problem, type Subscribe, type Subscription 
 class Connection {
     static last: Connection;
     static opened: () => void = () => {};
+    static refuses: (url: string) => boolean = () => false;
     onopen: ((event: object) => void) | null = null;
     onmessage: ((event: object) => void) | null = null;
     onclose: ((event: object) => void) | null = null;
@@ -16,6 +17,10 @@ class Connection {
     constructor(readonly url: string) {
         Connection.last = this;
         setTimeout(() => {
+            if (Connection.refuses(url)) {
+                this.onclose?.({ code: 1006, reason: "" });
+                return;
+            }
             this.onopen?.({});
             Connection.opened();
         }, 0);
@@ -62,9 +67,18 @@ const state = (aggregateId: string, vectorClock: object, gold: number): object =
 const change = (id: string, clock: object, gold: number, cursor: string, events: string[], merged = events.length): object =>
     ({ ...state(id, clock, gold), cursor, merged, events: events.map((eventId) => ({ eventId })) });
 
+test("an https region without streams at its own port is tried at port 8088", async () => {
+    Connection.refuses = (url) => !url.includes(":8088");
+    const { live, connection } = await follow();
+    Connection.refuses = () => false;
+    assert.equal(connection.url, "wss://eu.example:8088/stream?ticket=t-1");
+    assert.equal((await connection.end()).url, connection.url);
+    live.close();
+});
+
 test("the states come first, in pages, and changes keep them up to date", async () => {
     const { live, connection, told } = await follow();
-    assert.equal(connection.url, "wss://eu.example:8088/stream?ticket=t-1");
+    assert.equal(connection.url, "wss://eu.example/stream?ticket=t-1");
     connection.say("snapshot", { items: [state("ada", { eu: 1 }, 1)], more: true, cursor: "c1" });
     assert.equal(live.cursor, undefined);
     connection.say("snapshot", { items: [state("bob", { eu: 2 }, 2)], more: false, cursor: "c1" });
