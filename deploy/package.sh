@@ -76,8 +76,8 @@ fill() { # TREE
     cp "$root"/docs/{operations,configuration,upgrading}.md "$root"/deploy/prometheus/*.yml \
         "$root/deploy/grafana/globalstate.json" "$tree/usr/share/doc/globalstate/"
     printf 'globalstate (%s) stable; urgency=medium\n\n  * %s\n\n -- %s  %s\n' "$version" \
-        "upgrading.md in this folder describes how to upgrade to this version." "$maintainer" "$(date -R -r "$binary")" |
-        gzip -9n >"$tree/usr/share/doc/globalstate/changelog.gz"
+        "upgrading.md in this folder describes how to upgrade to this version." \
+        "$maintainer" "$(date -R -r "$binary")" | gzip -9n >"$tree/usr/share/doc/globalstate/changelog.gz"
 }
 
 control() { # TREE

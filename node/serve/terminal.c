@@ -1,10 +1,16 @@
 #include "node/serve/terminal.h"
 
-#include "crdt/encoding/utf8.h"
+#include <globalstate/codec.h>
 
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
+
+/* 0: no character begins here. */
+static size_t sequence_length(const uint8_t *bytes, size_t available) {
+    size_t length = bytes[0] < 0x80 ? 1 : bytes[0] < 0xE0 ? 2 : bytes[0] < 0xF0 ? 3 : 4;
+    return length <= available && gs_utf8_valid(bytes, length) ? length : 0;
+}
 
 static uint32_t code_point(const uint8_t *bytes, size_t length) {
     uint32_t code = length == 1 ? bytes[0] : bytes[0] & (0x7FU >> length);
@@ -22,7 +28,7 @@ static bool is_control(uint32_t code) {
 void gs_terminal_escape(struct gs_slice text, struct gs_buffer *out) {
     for (size_t at = 0; at < text.length;) {
         const uint8_t *bytes = text.bytes + at;
-        size_t length = bytes[0] < 0x80 ? 1 : gs_utf8_sequence(bytes, text.length - at);
+        size_t length = sequence_length(bytes, text.length - at);
         if (length == 0) {
             gs_buffer_printf(out, "\\x%02x", bytes[0]);
         } else if (is_control(code_point(bytes, length))) {

@@ -255,7 +255,8 @@ class Partial(unittest.TestCase):
             found = json.loads(answer.body)
             self.assertEqual(found.get("entries", found.get("state")) if wanted else None, wanted)
             self.assertEqual((answer.headers["surrogate-key"], answer.headers["cache-control"]),
-                             ("news news/one", "public, s-maxage=48, stale-while-revalidate=12, max-age=0, must-revalidate"))
+                             ("news news/one",
+                              "public, s-maxage=48, stale-while-revalidate=12, max-age=0, must-revalidate"))
             self.call("GET", path + query, headers={"If-None-Match": answer.headers["etag"]}, status=304, bearer="")
             tags.add(answer.headers["etag"])
         self.assertEqual(len(tags), 3)
