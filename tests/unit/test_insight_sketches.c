@@ -124,6 +124,20 @@ static void test_hottest_bounds(void **state) {
     }
 }
 
+static void test_a_replaced_name_keeps_its_count(void **state) {
+    struct gs_hottest hottest = {0};
+    struct gs_slice name = gs_slice_make("name", 4);
+    (void)state;
+    for (uint32_t i = 0; i <= GS_HOTTEST_KEPT; i++) {
+        assert_int_equal(gs_hottest_add(&hottest, NULL, hash_of(i), name, i == 0 ? 50 : 100, 0), 0);
+    }
+    assert_null(gs_hottest_find(&hottest, hash_of(0)));
+    assert_int_equal(gs_hottest_add(&hottest, NULL, hash_of(0), name, 70, 0), 0);
+    const struct gs_hot *back = gs_hottest_find(&hottest, hash_of(0));
+    assert_int_equal(back != NULL ? back->count : 0, 120);
+    gs_hottest_close(&hottest, NULL);
+}
+
 static void test_few_names_are_exact(void **state) {
     struct gs_hottest parts[2] = {{0}, {0}};
     const struct gs_hot *items[GS_HOTTEST_KEPT];
@@ -205,9 +219,10 @@ static void test_quantiles(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_distinct_counts),        cmocka_unit_test(test_distinct_merges),
-        cmocka_unit_test(test_hottest_bounds),         cmocka_unit_test(test_few_names_are_exact),
-        cmocka_unit_test(test_hottest_without_memory), cmocka_unit_test(test_quantiles),
+        cmocka_unit_test(test_distinct_counts),     cmocka_unit_test(test_distinct_merges),
+        cmocka_unit_test(test_hottest_bounds),      cmocka_unit_test(test_a_replaced_name_keeps_its_count),
+        cmocka_unit_test(test_few_names_are_exact), cmocka_unit_test(test_hottest_without_memory),
+        cmocka_unit_test(test_quantiles),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
