@@ -205,8 +205,9 @@ int gs_preparing_resolve_list(struct gs_preparing *preparing, const struct gs_op
 static int refuse_unset(struct gs_preparing *preparing, const struct gs_op *op, int error) {
     return error == GS_ENOMEM ? error
                               : gs_preparing_fail(preparing, error, "", &op->path,
-                                                  "is or holds a bounded counter above its bound: spend its rights "
-                                                  "first, or drop it by an unset with \"force\":true");
+                                                  "is or holds a bounded counter above its bound: its rights must be "
+                                                  "spent before it can be taken away, or an unset with "
+                                                  "\"force\":true drops it");
 }
 
 static int emit_unset(struct gs_preparing *preparing, const struct gs_op *op, struct gs_cleared *cleared,

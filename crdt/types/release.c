@@ -152,7 +152,8 @@ static int add_marker(struct gs_once *once, gs_origin id, struct run run, uint32
 static int use_again(const gs_origin *series, bool bounded, struct run run, const struct usage *now, int64_t amount,
                      struct gs_names_change *change) {
     int64_t places = (int64_t)(run.last - run.first + 1);
-    int64_t each = change->budget / places < amount ? change->budget / places : amount;
+    int64_t most = places > 1 ? change->budget / places : change->budget;
+    int64_t each = most < amount ? most : amount;
     if (each <= 0) {
         return add_marker(&change->reservations, marker_id(series, MARKER_RESERVATIONS, bounded), run,
                           now->releases - now->uses + 1);

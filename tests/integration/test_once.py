@@ -1,6 +1,6 @@
 """`once` names and dropped bounded counters, together with answers, rollbacks, schemas, partitions and restarts.
 usage: test_once.py GLOBALSTATE"""
-import datetime, itertools, sys, threading, unittest
+import datetime, itertools, re, signal, sys, threading, unittest
 
 from cluster import Cluster, wait_for
 from forwarder import Network
@@ -15,6 +15,7 @@ SCHEMAS = {
     "hero": {"fields": {"/gold": {**BOUNDED, "initial": 100}}},
     "renamed": {"fields": {"/coins": {"type": "counter", "was": "/gold"}, "/stones": {**BOUNDED, "was": "/gems"}}},
     "homed": {"fields": {"/gold": BOUNDED}, "writes": "home"},
+    "capped": {"fields": {"/gold": {"type": "counter", "max": 150}}, "onRemoteBreach": "compensate"},
     "fleeting": {"fields": {}, "lifetime": {"kind": "volatile", "ttlSeconds": 600}},
 }
 COUNTERS = ("plain", "bounded")
@@ -60,6 +61,43 @@ class NewCluster(unittest.TestCase):
             answer = cluster["eu-west"].call("PATCH", "/state/plain/a", {"ops": [CLAIM]})
             self.assertEqual((answer.status, answer.json["code"]), (409, "region_too_old"))
             self.assertIn("us-east", answer.json["detail"])
+
+
+class Storage(unittest.TestCase):
+    def post(self, node, *events):
+        answer = node.call("POST", "/events", {"events": list(events)}, WAIT)
+        self.assertEqual(answer.status, 201, answer)
+        return answer.json["events"]
+
+    def test_released_names_survive_eviction_and_a_snapshot(self):
+        with Cluster(PROGRAM, regions=("eu-west", "us-east"), start=False, GS_L1_BYTES="1048576") as cluster:
+            old, new = cluster
+            cluster.write(cluster.trust_file, old.trust_line + "\n")
+            old.start()
+            old.call("PUT", "/schema/bounded", SCHEMAS["bounded"])
+            names = {node: [fresh(kind) for kind in COUNTERS] for node in cluster}
+            for name in (*names[old], *names[new]):
+                self.post(old, event(name, NAME, add(1, "daily-30")), event(name, CLAIM))
+                self.assertEqual(old.call("POST", f"/state/{name}/rollback", {"toVersion": 1}, WAIT).status, 201)
+            old.stop()
+            cluster.extra["GS_RETENTION"] = "*=1s"
+            old.start()
+
+            def are_gone():
+                filler = {"op": "set", "path": "/text", "value": "x" * 4000}
+                self.post(old, *(event(fresh("filler"), filler) for _ in range(100)))
+                cold = re.search(r"^gs_cold_aggregates (\S+)$", old.call("GET", "/metrics").body.decode(), re.M)
+                return float(cold[1]) > 300 and old.status()["counters"]["recordsRemoved"] > 0
+            wait_for("states are evicted and old events are removed", are_gone, 120, every=0.5)
+            cluster.write(cluster.trust_file, old.trust_line + "\n" + new.trust_line + "\n")
+            old.send_signal(signal.SIGHUP)
+            new.start(wait=False)
+            wait_for("the snapshot is installed", lambda: "a snapshot is installed" in new.log() and new.ready(), 120)
+            cluster.wait_converged()
+            for node in cluster:
+                for name in names[node]:
+                    written = self.post(node, event(name, add(1, "daily-30"), CLAIM, CLAIM))
+                    self.assertEqual((written[0]["ops"], node.state(name)["gold"]), ([CLAIM], 101))
 
 
 class Regions(unittest.TestCase):
@@ -301,6 +339,23 @@ class Regions(unittest.TestCase):
             self.everywhere(name, {})
             self.roll_back(self.a, name, toVersion=1)
             self.counts_once(name, {"name": "Ada", "gold": 100})
+
+    def test_names_stay_used_after_an_expiry_and_a_compensation(self):
+        for kind in COUNTERS:
+            name = fresh(kind)
+            self.write(self.a, name, CLAIM, {"op": "expire", "at": "2020-01-01T00:00:00Z"})
+            self.everywhere(name, {})
+            self.assertFalse(self.counts(self.b, name))
+        name, claims = fresh("capped"), {self.a: add(100, "a"), self.b: add(100, "b")}
+        self.write(self.a, name, add(1))
+        self.cluster.wait_converged()
+        self.network.cut_all()
+        for node, claim in claims.items():
+            self.write(node, name, claim)
+        self.heal()
+        self.everywhere(name, {"gold": 101})
+        self.write(self.c, name, add(-100))
+        self.assertEqual([self.counts(self.c, name, claim) for claim in claims.values()], [False, False])
 
     def test_a_player_that_is_created_again_has_the_initial_value(self):
         name = fresh("hero")
