@@ -1,6 +1,7 @@
 subdir('core')
 subdir('store')
 subdir('history')
+subdir('verdicts')
 subdir('backup')
 subdir('auth')
 subdir('script')

@@ -97,6 +97,7 @@ struct gs_core_config {
     const struct gs_retention *retention; /* borrowed; how long events are to be remembered. NULL: for ever */
     uint64_t bootstrap_events; /* lacking so many, an empty node asks for a snapshot; 0: GS_BOOTSTRAP_EVENTS */
     bool sets_log_aside;       /* the shell does what update.set_aside says (left_behind.c) */
+    bool judges;               /* the shell runs node/verdicts: the log is not truncated past its position */
     bool heals_log;            /* the shell does what update.damaged says */
     uint64_t bootstrap_rate;   /* bytes a second that a snapshot may take; 0: no cap */
     const struct gs_script_calls *scripts; /* borrowed; what runs the checks of types. NULL: none is run */

@@ -215,6 +215,9 @@ int gs_core_note(struct gs_core *core, const char *name, struct gs_slice bytes) 
     if (strcmp(name, GS_NOTE_MEMBERS) == 0) {
         return gs_members_note(core, bytes);
     }
+    if (strcmp(name, GS_NOTE_VERDICTS) == 0) {
+        return gs_judging_restore(&core->rules.judging, bytes);
+    }
     int error = gs_forks_recover(core, name, bytes);
     error = error != 0 ? error : gs_decision_recover(core, name, bytes);
     error = error != 0 ? error : gs_import_recover(core, name, bytes);

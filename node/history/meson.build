@@ -1,18 +1,23 @@
 # Reading the past: events as people see them, states as they were. Knows readers (node/store/history.h), no engine.
+# past_lib is the deterministic part, which the simulator links: tests/tidy checks that it stays pure.
+past_lib = static_library(
+  'gs_past',
+  files(
+    'event_json.c',
+    'past_oldest.c', 'past_record.c',
+    'rebuild.c',
+    'rollback_bounded.c', 'rollback_pick.c', 'rollback_plan.c',
+  ),
+  include_directories: [public_include, root_include],
+  dependencies: [core, gossip, crdt],
+)
 history_lib = static_library(
   'gs_history',
   files(
     'erase.c',
-    'event_json.c',
     'finding.c',
-    'overtaken.c',
-    'past_oldest.c', 'past_record.c',
     'pool.c',
-    'rebuild.c',
     'region_cut.c',
-    'rollback_bounded.c',
-    'rollback_pick.c',
-    'rollback_plan.c',
     'salvage.c',
     'trial.c', 'trial_start.c',
     'verify.c',
@@ -20,4 +25,4 @@ history_lib = static_library(
   include_directories: [public_include, root_include],
   dependencies: [core, gossip, crdt, dependency('threads')],
 )
-history = declare_dependency(link_with: [history_lib, store_lib], include_directories: root_include, dependencies: [core, gossip, crdt, dependency('threads')])
+history = declare_dependency(link_with: [history_lib, past_lib, store_lib], include_directories: root_include, dependencies: [core, gossip, crdt, dependency('threads')])

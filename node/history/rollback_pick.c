@@ -211,3 +211,11 @@ int gs_planning_pick(struct gs_planning *planning, const struct gs_rollback_goal
                ? gs_planning_invert(planning, plan->before, plan->target, &plan->arena, &plan->ops, &plan->op_count)
                : error;
 }
+
+int gs_planning_apply_op(struct gs_replay *replay, const struct gs_op *op, gs_hlc clock, struct gs_problem *problem) {
+    struct gs_planning planning = {.problem = problem};
+    struct picking picking = {.replay = *replay};
+    int error = carry_out(&planning, &picking, op, clock);
+    *replay = picking.replay;
+    return error;
+}

@@ -2,6 +2,7 @@
 #ifndef GS_NODE_HISTORY_ROLLBACK_PLANNING_H
 #define GS_NODE_HISTORY_ROLLBACK_PLANNING_H
 
+#include "node/history/rollback_bounded.h"
 #include "node/history/rollback_plan.h"
 
 struct gs_planning {
@@ -34,6 +35,9 @@ int gs_planning_rebuild(const struct gs_planning *planning, uint64_t version, st
 int gs_planning_invert(const struct gs_planning *planning, const struct gs_aggregate *now,
                        const struct gs_aggregate *past, struct gs_arena *arena, struct gs_op **ret_ops,
                        uint32_t *ret_count);
+
+/* Applies one operation to the state of a replay, whoever holds the rights. Errors: gs_aggregate_prepare. */
+int gs_planning_apply_op(struct gs_replay *replay, const struct gs_op *op, gs_hlc clock, struct gs_problem *problem);
 
 /* The state without the events that the goal names, all others as they are: fills in cancelled, dependents, ops, before
  * and target. */

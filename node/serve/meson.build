@@ -9,7 +9,6 @@ serve_lib = static_library(
     'bans.c',
     'book_keeper.c',
     'causal_gate.c',
-    'compensation.c',
     'config.c',
     'cursor.c',
     'cut_log.c',
@@ -52,6 +51,6 @@ serve_lib = static_library(
     'last_run.c',
   ),
   include_directories: [public_include, root_include],
-  dependencies: [core, history, insight, store_uv, gossip_uv, cache, uv, curl, sodium, threads],
+  dependencies: [core, history, verdicts, insight, store_uv, gossip_uv, cache, uv, curl, sodium, threads],
 )
-serve = declare_dependency(link_with: serve_lib, include_directories: root_include, dependencies: [core, history, insight, store, store_uv, gossip_uv, cache, uv, curl, threads])
+serve = declare_dependency(link_with: serve_lib, include_directories: root_include, dependencies: [core, history, verdicts, insight, store, store_uv, gossip_uv, cache, uv, curl, threads])

@@ -839,7 +839,7 @@ int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node
     node->config.core.fetch_context = node->loader;
     node->rebuilder = gs_rebuilder_new(config->loop, gs_gateway_history(node->gateway), on_rebuilt, node);
     node->warm_list = gs_warm_list_new(config->loop, node->gateway, config->notes_directory);
-    node->verdicts = gs_verdicts_new(config->loop, node->gateway, &config->core.keys.public_key);
+    node->verdicts = gs_verdicts_new(config->loop, node->gateway);
     node->purger = config->purge_url != NULL ? gs_purger_new(config->purge_url, config->purge_header) : NULL;
     bool purger = (config->purge_url != NULL) == (node->purger != NULL);
     bool insight = gs_node_open_insight(node) == 0;

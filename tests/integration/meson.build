@@ -95,6 +95,7 @@ process_tests = [
   ['redis_health', files('test_redis_health.py'), [], 180],
   ['renames', files('test_renames.py'), [], 180],
   ['schema', files('test_schema.py'), [], 180],
+  ['verdicts', files('test_verdicts.py'), [], 300],
   ['edge', files('test_edge.py'), [], 120],
   ['proxy', files('test_proxy.py'), [], 180],
   ['rules_check', files('test_rules_check.py'), [], 180],

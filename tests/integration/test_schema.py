@@ -207,7 +207,7 @@ class Schemas(unittest.TestCase):
                     node.start()
                 for node in cluster:
                     wait_for("verdicts", lambda node=node: len(node.call("GET", "/violations").json["items"]) == 4)
-                time.sleep(3 if restart else 0)  # a start looks at the last hour again
+                time.sleep(3 if restart else 0)  # a start may judge the last events again
                 cluster.wait_converged()
                 for node in cluster:
                     items = node.call("GET", "/violations").json["items"]

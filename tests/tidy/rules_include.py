@@ -53,6 +53,13 @@ LAYERS = {
         PURE_LIBC | {"ctype.h", "sodium.h", "lua.h", "lauxlib.h", "lualib.h"},
         (PUBLIC, "node/script/"),
     ),
+    # Of history and the store the judge knows the readers alone; arrows.py checks the history code that it links.
+    "node/verdicts": Layer(
+        "node/verdicts",
+        PURE_LIBC,
+        (PUBLIC, "gossip/", "node/core/", "node/script/script.h", "node/verdicts/", "node/store/history.h",
+         "node/history/past.h", "node/history/rollback_"),
+    ),
     "node/store": Layer(
         "node/store",
         None,
@@ -72,7 +79,8 @@ def layer_of(path):
     """The layer that `path` belongs to; None for a place that no arrow leads to."""
     if is_transport(path):
         return LAYERS["gossip transport"]
-    for name in ("include", "crdt", "gossip", "node/core", "node/script", "node/store", "node", "clients", "tests"):
+    for name in ("include", "crdt", "gossip", "node/core", "node/script", "node/verdicts", "node/store", "node",
+                 "clients", "tests"):
         if path.startswith(name + "/"):
             return LAYERS[name]
     return None
@@ -81,7 +89,8 @@ def layer_of(path):
 def is_pure(path):
     """No clock, socket, file, thread or randomness in these."""
     layer = layer_of(path)
-    return layer is not None and layer.name in ("include", "crdt", "gossip", "node/core", "node/script")
+    pure = ("include", "crdt", "gossip", "node/core", "node/script", "node/verdicts")
+    return layer is not None and layer.name in pure
 
 
 def resolve(path, is_system, name, present):

@@ -14,6 +14,7 @@
 
 struct gs_fork_choice;
 struct gs_idempotency_entry;
+struct gs_verdict_exchange;
 
 enum gs_command_kind {
     GS_COMMAND_WRITE,          /* one or several events */
@@ -254,8 +255,8 @@ struct gs_command {
     /* ORIGINS; in the arena */
     const struct gs_origin_name *origins; /* sorted by origin */
     uint32_t origin_count;
-    uint64_t final_ms; /* no event stamped before this millisecond can still arrive */
-    bool takes_over;   /* rights of bounded counters that ended origins held may be on their way to this region */
+    uint64_t final_ms;                    /* no event stamped before this millisecond can still arrive */
+    struct gs_verdict_exchange *verdicts; /* NULL, or the judge's input and results (exchange/verdicts.h); borrowed */
 
     /* CONFLICTS: of all aggregates, of a type, or of list_type/list_id; list_limit at most */
     struct gs_slice list_id;

@@ -4,6 +4,7 @@
  *   - every member has it, by the applied log (stable.c), and so has every peer that is linked now: nobody is going to
  *     ask for it. Every trusted key must have been heard of: one that never was may be writing all the while;
  *   - states that are kept on disk, and attested, have all of its events (keep.h): no start and no repair needs it;
+ *   - no verdict that is still to come needs it (rules/judging.h);
  *   - all of its events are past the period for which their types are to be remembered (retention.h).
  * No record goes while an origin is forked: its history may have to be built again. Batches in quarantine, and those
  * that wait, are not in the log.

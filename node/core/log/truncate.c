@@ -75,7 +75,7 @@ int gs_truncate_consider(struct gs_core *core, struct gs_update *update) {
     }
     meet_peers(core, &truncation->stable);
     truncation->retention = core->config.retention;
-    truncation->low = core->truncate_low;
+    truncation->low = gs_judging_truncation_limit(core);
     truncation->now_ms = core->now_ms;
     truncation->turn = core->truncate_turn++;
     core->truncating = true;

@@ -213,15 +213,14 @@ static int copy_document(const struct gs_aggregate *aggregate, struct gs_arena *
 }
 
 /* 0 or GS_ENOMEM. */
-static int inherit_names(const struct gs_aggregate *aggregate, struct page *page) {
+static int inherit_names(const struct gs_aggregate *aggregate, struct gs_arena *arena, struct gs_rules *rules) {
     const struct gs_slice name = gs_slice_make(GS_SCHEMA_LINKS, strlen(GS_SCHEMA_LINKS));
     struct gs_buffer links = {0};
     if (gs_aggregate_field(aggregate, &(struct gs_path){.depth = 1, .names = &name}, &links) == 0) {
         return 0;
     }
-    const void *copy = links.failed != 0 ? NULL : gs_arena_copy(&page->arena, links.bytes, links.length);
-    int error = copy != NULL ? gs_schema_inherit(&page->rules.schema, gs_slice_make(copy, links.length), &page->arena)
-                             : GS_ENOMEM;
+    const void *copy = links.failed != 0 ? NULL : gs_arena_copy(arena, links.bytes, links.length);
+    int error = copy != NULL ? gs_schema_inherit(&rules->schema, gs_slice_make(copy, links.length), arena) : GS_ENOMEM;
     gs_buffer_close(&links);
     return error;
 }
@@ -234,10 +233,20 @@ int gs_rules_read_stored(struct gs_slice state, struct gs_arena *arena, struct g
                : gs_schema_inherit(&ret_rules->schema, gs_map_get(gs_map_get(state, "state"), GS_SCHEMA_LINKS), arena);
 }
 
+int gs_rules_load(const struct gs_aggregate *aggregate, struct gs_arena *arena, struct gs_rules *ret_rules,
+                  bool *ret_readable) {
+    struct gs_slice document = {0};
+    struct gs_problem problem;
+    int error = copy_document(aggregate, arena, &document);
+    *ret_readable = document.length > 0 && gs_rules_read(document, arena, ret_rules, &problem) == 0;
+    return error == 0 && *ret_readable ? inherit_names(aggregate, arena, ret_rules) : error;
+}
+
 int gs_rules_follow(struct gs_core *core, const struct gs_cell *cell) {
     if (!gs_slice_is(gs_cell_type(cell), GS_SCHEMA_TYPE)) {
         return 0;
     }
+    core->rules.judging.has_schemas = true;
     struct page *old = (struct page *)gs_table_find(&core->rules.types, gs_cell_id(cell));
     core->indexes.look = true;
     if (old != NULL) {
@@ -246,16 +255,13 @@ int gs_rules_follow(struct gs_core *core, const struct gs_cell *cell) {
         free_page(core, old);
     }
     struct page *page = gs_aggregate_exists(cell->aggregate) ? calloc(1, sizeof *page) : NULL;
-    struct gs_slice document = {0};
     struct gs_problem problem;
-    int error = page == NULL ? 0 : copy_document(cell->aggregate, &page->arena, &document);
+    int error = page == NULL ? 0 : gs_rules_load(cell->aggregate, &page->arena, &page->rules, &page->readable);
     if (page == NULL) {
         return gs_aggregate_exists(cell->aggregate) ? GS_ENOMEM : 0;
     }
     page->entry.key = gs_cell_id(cell);
     page->version = cell->version;
-    page->readable = document.length > 0 && gs_rules_read(document, &page->arena, &page->rules, &problem) == 0;
-    error = error == 0 && page->readable ? inherit_names(cell->aggregate, page) : error;
     core->names_changed = core->names_changed || (page->readable && page->rules.schema.rename_count > 0);
     if (error == 0 && page->rules.check.length > 0) {
         /* It compiled when it was written. Where it does not now, writes are refused: gs_check_judge. */
@@ -303,6 +309,7 @@ void gs_rules_close(struct gs_core *core) {
         core->config.scripts->close(book->scripts);
     }
     gs_gains_close(&book->gains);
+    gs_judging_close(&book->judging);
 }
 
 struct asker {

@@ -6,6 +6,7 @@
 #define GS_NODE_CORE_RULES_H
 
 #include "node/core/rules/gains.h"
+#include "node/core/rules/judging.h"
 
 #include <globalstate/aggregate.h>
 
@@ -23,7 +24,7 @@ struct gs_write_result;
 /* They also have this map, if the schema renames fields: renames.h. */
 #define GS_SCHEMA_LINKS "names"
 enum { GS_PUBLIC_MAX_S = 86400 };
-/* Its aggregates are verdicts on events that broke rules once regions had merged (node/serve/verdicts.h): one register,
+/* Its aggregates are verdicts on events that broke rules once regions had merged (node/verdicts): one register,
  * "violation", an array whose one element is the verdict. */
 #define GS_VIOLATION_TYPE "gs.violation"
 
@@ -33,7 +34,7 @@ struct gs_slice gs_rules_entry(struct gs_slice document, const char *member);
 struct gs_rules {
     struct gs_schema schema;
     bool counts_gains;        /* some field has a greatest gain */
-    bool compensates;         /* an event that breaks them together with others is taken back: node/serve/verdicts.h */
+    bool compensates;         /* an event that breaks them together with others is taken back: node/verdicts */
     uint32_t volatile_ttl_ms; /* 0: aggregates of the type are durable */
     bool at_home;             /* each aggregate has one region that decides about it: node/core/home */
     uint32_t public_s;        /* anybody may read it, and keep the answer so many seconds; 0: only who has a token */
@@ -50,11 +51,17 @@ int gs_rules_read(struct gs_slice document, struct gs_arena *arena, struct gs_ru
 int gs_rules_read_stored(struct gs_slice state, struct gs_arena *arena, struct gs_rules *ret_rules,
                          struct gs_problem *problem);
 
+/* Reads the rules that a state of gs.schema/TYPE holds into `arena`; the check is not compiled. `*ret_readable` is
+ * false if it holds none, or rules that only a later version understands. 0 or GS_ENOMEM. */
+int gs_rules_load(const struct gs_aggregate *aggregate, struct gs_arena *arena, struct gs_rules *ret_rules,
+                  bool *ret_readable);
+
 /* All that are in force; owned by the core. */
 struct gs_rulebook {
     struct gs_table types;      /* by type */
     struct gs_scripts *scripts; /* where checks run; NULL until there is one */
     struct gs_gains gains;
+    struct gs_judging judging;
 };
 
 /* The rules of a type, or NULL. Borrowed until its schema changes. */

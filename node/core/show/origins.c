@@ -34,22 +34,32 @@ static bool has_origin(const struct gs_core *core, const gs_public_key *key) {
     return false;
 }
 
-static uint64_t final_ms(const struct gs_core *core) {
+bool gs_origins_are_known(const struct gs_core *core) {
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
         if (!trusted->revoked && !has_origin(core, &trusted->key)) {
-            return 0;
+            return false;
         }
+    }
+    return true;
+}
+
+bool gs_origins_is_complete(const struct gs_core *core, const struct gs_origin_state *origin) {
+    const struct gs_trust_entry *trusted = gs_trust_find_key(core->config.trust, &origin->key);
+    return trusted == NULL || trusted->revoked || gs_closing_find(core, &origin->origin) != NULL ||
+           (!origin->is_latest && is_agreed(core, origin));
+}
+
+static uint64_t final_ms(const struct gs_core *core) {
+    if (!gs_origins_are_known(core)) {
+        return 0;
     }
     /* Ours: the next event is stamped now at the earliest, and after all that was seen. */
     uint64_t least = gs_hlc_ms(core->clock) > core->now_ms ? gs_hlc_ms(core->clock) : core->now_ms;
     for (uint32_t i = 0; i < core->origin_count; i++) {
         const struct gs_origin_state *origin = core->origins[i];
-        const struct gs_trust_entry *trusted = gs_trust_find_key(core->config.trust, &origin->key);
-        bool over = trusted == NULL || trusted->revoked || gs_closing_find(core, &origin->origin) != NULL ||
-                    (!origin->is_latest && is_agreed(core, origin));
         uint64_t last = gs_hlc_ms(origin->clock_last);
-        if (origin != core->self && !over && last < least) {
+        if (origin != core->self && !gs_origins_is_complete(core, origin) && last < least) {
             least = last;
         }
     }
@@ -81,6 +91,6 @@ int gs_origins_command(struct gs_core *core, struct gs_command *command, struct 
     command->origins = origins;
     command->origin_count = command->error == 0 ? core->origin_count : 0;
     command->final_ms = final_ms(core);
-    command->takes_over = core->closings.look_for_rights || core->closings.is_looking;
-    return gs_update_answer(update, command);
+    return command->verdicts != NULL && command->error == 0 ? gs_judging_command(core, command, update)
+                                                            : gs_update_answer(update, command);
 }

@@ -6,6 +6,7 @@
 #include "node/core/exchange/command.h"
 
 struct gs_core;
+struct gs_origin_state;
 struct gs_update;
 
 int gs_read_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
@@ -23,6 +24,11 @@ void gs_status_write_log(const struct gs_core *core, struct gs_buffer *out);
 /* What is known of the region of a key, as GET /peers shows it. */
 void gs_status_write_peer(const struct gs_core *core, const struct gs_trust_entry *trusted, struct gs_buffer *out);
 int gs_origins_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
+/* True if every trusted key has an origin. A region that was never heard of may have events of any age. */
+bool gs_origins_are_known(const struct gs_core *core);
+/* True if no more events of the origin are expected: it is closed or untrusted, or it is an earlier incarnation of
+ * which every region has the same events. */
+bool gs_origins_is_complete(const struct gs_core *core, const struct gs_origin_state *origin);
 /* GS_COMMAND_STABILITY (stability.c): by name, who has not shown that it has applied all of one aggregate. */
 int gs_stability_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 

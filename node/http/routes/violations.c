@@ -1,4 +1,4 @@
-/* Verdicts on events that broke rules once regions had merged (node/serve/verdicts.h): aggregates whose names are in
+/* Verdicts on events that broke rules once regions had merged (node/verdicts): aggregates whose names are in
  * the order of time. */
 #include "node/http/handlers.h"
 #include "node/http/query.h"

@@ -1,0 +1,165 @@
+#include "node/core/rules/judging.h"
+
+#include "node/core/exchange/update.h"
+#include "node/core/exchange/verdicts.h"
+#include "node/core/origins/stable.h"
+#include "node/core/replica.h"
+#include "node/core/show/show.h"
+
+#include <string.h>
+
+static bool same_key(const gs_public_key *a, const gs_public_key *b) {
+    return memcmp(a, b, sizeof *a) == 0;
+}
+
+/* True if the linked peer has reported no event of our key that is missing here. */
+static bool has_all_of_ours(const struct gs_core *core, const struct gs_peer_state *peer) {
+    for (uint32_t i = 0; i < peer->told.count; i++) {
+        const struct gs_head *head = &peer->told.heads[i];
+        const struct gs_origin_state *origin = gs_registry_find(core, &head->origin);
+        bool may_be_ours = origin == NULL || same_key(&origin->key, &core->self->key);
+        if (may_be_ours && gs_vector_seq(&core->applied, &head->origin) < head->seq) {
+            return false;
+        }
+    }
+    return peer->heard;
+}
+
+/* True if no other region has an event of an earlier incarnation of ours that is missing here. A region shows that by
+ * its vector, or by a batch that depends on this incarnation: everything that it had by then is applied here. */
+static bool has_earlier_incarnations(const struct gs_core *core) {
+    for (uint32_t i = 0; i < core->origin_count; i++) {
+        const struct gs_origin_state *origin = core->origins[i];
+        bool shown = same_key(&origin->key, &core->self->key) || !origin->is_latest ||
+                     gs_origins_is_complete(core, origin) || gs_vector_seq(&origin->witnessed, &core->self->origin) > 0;
+        for (uint32_t j = 0; !shown && j < core->peer_count; j++) {
+            shown = same_key(&core->peers[j].key, &origin->key) && has_all_of_ours(core, &core->peers[j]);
+        }
+        if (!shown) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Lowers what is final to what `writer` has shown. Its next event is later than its last one, and later than every
+ * event that it has applied. */
+static void limit_by(const struct gs_core *core, const struct gs_origin_state *writer,
+                     struct gs_verdict_origin *origins, gs_hlc *final_clock) {
+    *final_clock = writer->clock_last < *final_clock ? writer->clock_last : *final_clock;
+    for (uint32_t i = 0; i < core->origin_count; i++) {
+        uint64_t seq = gs_vector_seq(&writer->witnessed, &core->origins[i]->origin);
+        if (core->origins[i] != writer && seq < origins[i].acknowledged) {
+            origins[i].acknowledged = seq;
+        }
+    }
+}
+
+static void describe(const struct gs_core *core, const struct gs_command *command, struct gs_verdict_origin *origins) {
+    bool known = gs_origins_are_known(core) && !core->waiting_for_peers;
+    bool caught_up = has_earlier_incarnations(core);
+    /* A compensation may need the rights of bounded counters that are being taken over. */
+    bool may_write = known && !core->retired && !core->closings.look_for_rights && !core->closings.is_looking;
+    for (uint32_t i = 0; i < core->origin_count; i++) {
+        const struct gs_origin_state *origin = core->origins[i];
+        uint64_t seq = gs_vector_seq(&core->applied, &origin->origin);
+        seq += origin == core->self ? core->writer.count : 0;
+        bool owned = origin == core->self || command->origins[i].is_inherited;
+        bool earlier = same_key(&origin->key, &core->self->key) && core->self->is_latest;
+        origins[i] = (struct gs_verdict_origin){.seq = seq,
+                                                .acknowledged = known ? seq : 0,
+                                                .is_complete = gs_origins_is_complete(core, origin),
+                                                .is_ours = owned || earlier,
+                                                .may_write = may_write && (owned || (earlier && caught_up))};
+    }
+    command->verdicts->final_clock = known ? core->clock : 0;
+    for (uint32_t i = 0; i < core->origin_count; i++) {
+        if (core->origins[i] != core->self && !origins[i].is_complete) {
+            limit_by(core, core->origins[i], origins, &command->verdicts->final_clock);
+        }
+    }
+}
+
+/* Other regions wait for our acknowledgement before they judge. An idle cluster would never get it in two cases: a
+ * restart has forgotten that one was due, or an earlier incarnation's last batch is itself an acknowledgement. */
+static void acknowledge(struct gs_core *core) {
+    struct gs_judging *judging = &core->rules.judging;
+    for (uint32_t i = 0; i < core->origin_count && !core->ack_due; i++) {
+        const struct gs_origin_state *origin = core->origins[i];
+        bool awaited = !judging->has_acknowledged || (!origin->is_latest && origin->closed == 0);
+        if (awaited && origin != core->self &&
+            gs_vector_seq(&core->self->witnessed, &origin->origin) < gs_vector_seq(&core->applied, &origin->origin)) {
+            core->ack_due = true;
+            core->ack_mono_ms = core->mono_ms;
+        }
+    }
+    judging->has_acknowledged = true;
+}
+
+int gs_judging_restore(struct gs_judging *judging, struct gs_slice bytes) {
+    gs_buffer_close(&judging->progress);
+    gs_buffer_append(&judging->progress, bytes.bytes, bytes.length);
+    return judging->progress.failed;
+}
+
+static int exchange_progress(struct gs_core *core, struct gs_verdict_exchange *exchange, struct gs_update *update) {
+    struct gs_judging *judging = &core->rules.judging;
+    while (judging->instance == 0) {
+        gs_rng_bytes(&core->rng, &judging->instance, sizeof judging->instance);
+    }
+    if (exchange->instance != judging->instance) {
+        exchange->instance = judging->instance;
+        gs_buffer_close(&exchange->progress);
+        gs_buffer_append(&exchange->progress, judging->progress.bytes, judging->progress.length);
+        return exchange->progress.failed;
+    }
+    if (exchange->progress.length == 0) {
+        return 0;
+    }
+    judging->position = exchange->position;
+    int error = gs_judging_restore(judging, gs_slice_make(exchange->progress.bytes, exchange->progress.length));
+    return error != 0 ? error : gs_update_note(update, GS_NOTE_VERDICTS, &exchange->progress);
+}
+
+int gs_judging_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    struct gs_verdict_exchange *exchange = command->verdicts;
+    struct gs_verdict_origin *origins = gs_arena_alloc(&command->arena, core->origin_count * sizeof *origins + 1);
+    command->error = origins == NULL ? GS_ENOMEM : exchange_progress(core, exchange, update);
+    if (origins == NULL || command->error != 0) {
+        return gs_update_answer(update, command);
+    }
+    describe(core, command, origins);
+    exchange->origins = origins;
+    exchange->has_schemas = core->rules.judging.has_schemas;
+    exchange->now_ms = core->now_ms;
+    exchange->stored_position = core->position;
+    if (!exchange->has_schemas) {
+        return gs_update_answer(update, command);
+    }
+    acknowledge(core);
+    uint64_t group = !gs_group_is_empty(core) ? core->open.number : core->in_flight ? core->flight.number : 0;
+    return gs_group_answer(core, command, group, update);
+}
+
+/* A truncation leaves a stored state in place of the events that it removes, and that state may include later events,
+ * up to the position of its checkpoint. So a limit applies only when the judge has passed that position. */
+uint64_t gs_judging_truncation_limit(struct gs_core *core) {
+    struct gs_judging *judging = &core->rules.judging;
+    if (!core->config.judges || !judging->has_schemas) {
+        return core->truncate_low;
+    }
+    if (judging->next_position == 0 || judging->position >= core->position) {
+        judging->next_limit = core->truncate_low;
+        judging->next_position = core->position;
+    }
+    if (judging->position >= judging->next_position) {
+        judging->limit = judging->next_limit;
+        judging->next_limit = core->truncate_low;
+        judging->next_position = core->position;
+    }
+    return judging->limit;
+}
+
+void gs_judging_close(struct gs_judging *judging) {
+    gs_buffer_close(&judging->progress);
+}

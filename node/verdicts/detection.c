@@ -1,0 +1,212 @@
+#include "node/verdicts/detection.h"
+
+#include "node/verdicts/evaluate.h"
+#include "node/verdicts/verdict.h"
+
+#include <stdlib.h>
+
+enum {
+    EVENTS_MAX = 8192,       /* that one run passes */
+    BUILDS_MAX = 128,        /* states that one run builds from the log */
+    DAMAGED_ROUNDS_MAX = 60, /* time for the log to be healed; then the event is passed unjudged */
+    PATIENCE_MS = 3600000,   /* for the verdict of another region that is running */
+    PAGE = 64
+};
+
+struct run {
+    struct gs_detection *detection;
+    const struct gs_past *past;
+    uint64_t now_ms;
+    struct gs_evaluator evaluator;
+};
+
+static int judge(struct run *run, const struct gs_logged_event *logged, bool is_next) {
+    struct gs_breaches *breaches = &run->detection->breaches;
+    struct gs_breach breach = {.event = {.origin = logged->record->head.origin, .seq = logged->event->seq},
+                               .clock = logged->event->clock,
+                               .position = logged->record->position,
+                               .found_ms = run->now_ms};
+    if (gs_breaches_find(breaches, &breach.event.origin, breach.event.seq) != NULL) {
+        return 0;
+    }
+    int error = gs_evaluate(&run->evaluator, logged, is_next, &breach);
+    if (error == 0 && breach.findings.length > 0) {
+        error = gs_breaches_add(breaches, &breach, logged->event);
+    }
+    gs_buffer_close(&breach.findings);
+    return error;
+}
+
+static int judge_again(struct run *run, const struct gs_history_entry *entry) {
+    struct gs_past_record record = {0};
+    struct gs_problem problem;
+    int error = gs_past_record_load(run->past, entry->position, &record, &problem);
+    if (error == 0 && entry->event < record.head.count) {
+        const struct gs_logged_event logged = {.record = &record, .event = &record.events[entry->event]};
+        const struct gs_sweep_cursor *cursor = gs_sweep_find(&run->detection->sweep, &record.head.origin);
+        if (cursor != NULL && logged.event->seq <= cursor->seq && !gs_breaches_are_full(&run->detection->breaches)) {
+            gs_evaluator_clear(&run->evaluator);
+            error = judge(run, &logged, false);
+        }
+    }
+    gs_past_record_close(&record);
+    return error == GS_ENOTFOUND ? 0 : error;
+}
+
+/* Judges the passed events again that `change` has overtaken, among the aggregate's last GS_EPISODE_MAX. */
+static int judge_overtaken(struct run *run, const struct gs_event_change *change) {
+    struct gs_history_reader *reader = run->past->reader;
+    struct gs_history_entry entries[PAGE];
+    struct gs_history_range range = {0};
+    uint32_t count = PAGE;
+    int error = reader->methods->version(reader, change->aggregate_type, change->aggregate_id, &range.last);
+    range.first = range.last > GS_EPISODE_MAX ? range.last - GS_EPISODE_MAX + 1 : 1;
+    while (error == 0 && count == PAGE && range.first <= range.last) {
+        error = reader->methods->entries(reader, change->aggregate_type, change->aggregate_id, &range, entries, PAGE,
+                                         &count);
+        for (uint32_t i = 0; error == 0 && i < count; i++) {
+            bool overtaken = entries[i].clock >= change->delta.clock && entries[i].clock <= run->detection->sweep.clock;
+            error = overtaken ? judge_again(run, &entries[i]) : 0;
+            range.first = entries[i].version + 1;
+        }
+    }
+    return error;
+}
+
+/* An event is late if later ones have been passed: its origin was unknown then, and had not yet caught up. That is a
+ * new region, or one that lost its disk. */
+static int judge_late(struct run *run, const struct gs_logged_event *late) {
+    run->evaluator.earlier_position = 0;
+    gs_evaluator_clear(&run->evaluator);
+    int error = judge(run, late, true);
+    for (uint32_t i = 0; error == 0 && i < late->event->change_count; i++) {
+        error = judge_overtaken(run, &late->event->changes[i]);
+    }
+    gs_evaluator_clear(&run->evaluator);
+    return error;
+}
+
+static void close_breach(struct run *run, const struct gs_event *event) {
+    struct gs_breaches *breaches = &run->detection->breaches;
+    struct gs_event_name name;
+    enum gs_breach_state state = gs_verdict_read(event, &name);
+    struct gs_breach *breach = state != GS_BREACH_OPEN ? gs_breaches_find(breaches, &name.origin, name.seq) : NULL;
+    if (breach != NULL && breach->state == GS_BREACH_OPEN) {
+        breach->state = state;
+        gs_breaches_mark_decided(breaches, breach);
+        if (breach->compensates) {
+            gs_evaluator_clear(&run->evaluator);
+        }
+    }
+}
+
+static int pass(struct run *run, const struct gs_logged_event *next) {
+    struct gs_detection *detection = run->detection;
+    bool is_late = next->event->change_count > 0 && next->event->clock < detection->sweep.clock;
+    int error = is_late ? judge_late(run, next) : judge(run, next, true);
+    if (error != 0 && (error != GS_ECORRUPT || ++detection->damaged_rounds < DAMAGED_ROUNDS_MAX)) {
+        return error;
+    }
+    detection->damaged_rounds = 0;
+    detection->changed = true;
+    gs_evaluator_pass(&run->evaluator, next->event);
+    close_breach(run, next->event);
+    gs_sweep_pass(&detection->sweep, next);
+    return 0;
+}
+
+/* Gives up the open breaches that need not, or cannot, be waited for. Another region may never write a verdict: it
+ * runs an older version, or no longer has the past. And a full list cannot wait until the sweep reaches the verdicts.
+ */
+static int give_up(struct run *run, gs_hlc final_clock) {
+    struct gs_detection *detection = run->detection;
+    bool full = gs_breaches_are_full(&detection->breaches);
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && i < detection->breaches.count; i++) {
+        struct gs_breach *breach = detection->breaches.items[i];
+        const struct gs_sweep_cursor *writer = gs_sweep_find(&detection->sweep, &breach->event.origin);
+        bool decided = breach->findings.length == 0;
+        bool owed = !decided && writer != NULL && writer->facts->is_ours;
+        bool overdue = !owed && !detection->is_behind && gs_hlc_ms(final_clock) > breach->found_ms + PATIENCE_MS;
+        if (full && !decided) {
+            error = gs_verdict_exists(run->past, breach, &decided);
+        }
+        if ((overdue && breach->state == GS_BREACH_OPEN) || (full && decided)) {
+            breach->state = GS_BREACH_STAYS;
+            detection->changed = true;
+        }
+    }
+    gs_breaches_collect(&detection->breaches);
+    return error;
+}
+
+/* Records up to the base of the log may be gone. */
+static int skip_to_base(struct gs_sweep *sweep, const struct gs_past *past) {
+    struct gs_base base = {0};
+    int error = past->reader->methods->base(past->reader, &base);
+    for (uint32_t i = 0; error == 0 && i < sweep->count; i++) {
+        gs_sweep_skip(&sweep->cursors[i], gs_vector_seq(&base.heads, &sweep->cursors[i].origin));
+    }
+    gs_base_close(&base);
+    return error;
+}
+
+static int sweep_on(struct run *run, gs_hlc final_clock) {
+    struct gs_detection *detection = run->detection;
+    for (uint32_t passed = 0;; passed++) {
+        struct gs_logged_event next = {0};
+        int error = gs_sweep_peek(&detection->sweep, run->past, final_clock, &next);
+        detection->is_behind = next.event != NULL && (passed >= EVENTS_MAX || run->evaluator.builds >= BUILDS_MAX);
+        if (error != 0 || next.event == NULL || detection->is_behind || gs_breaches_are_full(&detection->breaches)) {
+            return error;
+        }
+        error = pass(run, &next);
+        if (error != 0) {
+            return error;
+        }
+    }
+}
+
+/* Records that arrived after the core described the origins may lie anywhere after `facts->stored_position`. */
+static void update_position(struct gs_detection *detection, const struct gs_verdict_exchange *facts) {
+    uint64_t position = gs_sweep_position(&detection->sweep, facts->stored_position);
+    for (uint32_t i = 0; i < detection->breaches.count; i++) {
+        uint64_t needed = detection->breaches.items[i]->position;
+        position = needed <= position ? needed - 1 : position;
+    }
+    detection->changed = detection->changed || position != detection->position;
+    detection->position = position;
+}
+
+int gs_detection_run(struct gs_detection *detection, const struct gs_past *past,
+                     const struct gs_verdict_exchange *facts) {
+    struct run *run = calloc(1, sizeof *run);
+    if (run == NULL) {
+        return GS_ENOMEM;
+    }
+    run->detection = detection;
+    run->past = past;
+    run->now_ms = facts->now_ms;
+    run->evaluator.past = past;
+    run->evaluator.sweep = &detection->sweep;
+    run->evaluator.breaches = &detection->breaches;
+    run->evaluator.calls = detection->calls;
+    run->evaluator.scripts = detection->scripts;
+    run->evaluator.earlier_position = detection->position;
+    int error = skip_to_base(&detection->sweep, past);
+    error = error != 0 ? error : sweep_on(run, facts->final_clock);
+    gs_evaluator_clear(&run->evaluator);
+    error = error != 0 ? error : give_up(run, facts->final_clock);
+    if (error == 0) {
+        update_position(detection, facts);
+    }
+    gs_sweep_end(&detection->sweep);
+    free(run);
+    return error;
+}
+
+void gs_detection_reset(struct gs_detection *detection) {
+    gs_sweep_close(&detection->sweep);
+    gs_breaches_close(&detection->breaches);
+    *detection = (struct gs_detection){.calls = detection->calls, .scripts = detection->scripts};
+}

@@ -1,0 +1,270 @@
+#include "node/verdicts/evaluate.h"
+
+#include "node/core/rules/checks.h"
+#include "node/script/script.h"
+#include "node/verdicts/past_gains.h"
+
+#include <globalstate/fields.h>
+#include <globalstate/json_document.h>
+
+#include <string.h>
+
+enum { SUMMARY_RULES_MAX = 8 };
+
+static void drop_rules(const struct gs_evaluator *evaluator, struct gs_cached_rules *cached) {
+    if (cached->rules.script != NULL) {
+        evaluator->calls->free(cached->rules.script);
+    }
+    gs_arena_close(&cached->arena);
+    *cached = (struct gs_cached_rules){0};
+}
+
+static void drop_state(struct gs_cached_state *cached) {
+    gs_survivors_close(&cached->survivors);
+    *cached = (struct gs_cached_state){0};
+}
+
+void gs_evaluator_clear(struct gs_evaluator *evaluator) {
+    for (int i = 0; i < GS_EVALUATOR_STATES; i++) {
+        drop_state(&evaluator->states[i]);
+    }
+    for (int i = 0; i < GS_EVALUATOR_SCHEMAS; i++) {
+        drop_rules(evaluator, &evaluator->schemas[i]);
+    }
+}
+
+static int copy_name(struct gs_arena *arena, struct gs_slice name, struct gs_slice *ret_copy) {
+    const void *copy = gs_arena_copy(arena, name.bytes, name.length);
+    if (copy != NULL) {
+        *ret_copy = gs_slice_make(copy, name.length);
+    }
+    return copy != NULL ? 0 : GS_ENOMEM;
+}
+
+static int load_rules(const struct gs_evaluator *evaluator, const struct gs_event_change *change,
+                      struct gs_cached_rules *cached) {
+    const struct gs_past_point point = {
+        .kind = GS_POINT_BEFORE, .clock = change->delta.clock, .origin = change->delta.origin};
+    struct gs_past_state schema = {0};
+    struct gs_problem problem = {0};
+    int error = gs_past_rebuild(evaluator->past, gs_slice_make(GS_SCHEMA_TYPE, strlen(GS_SCHEMA_TYPE)),
+                                change->aggregate_type, &point, &schema, &problem);
+    error = error != 0 ? error : gs_rules_load(schema.aggregate, &cached->arena, &cached->rules, &cached->exists);
+    gs_past_state_close(&schema);
+    if (error == 0 && cached->exists && cached->rules.check.length > 0 && evaluator->calls != NULL &&
+        evaluator->calls->compile(evaluator->scripts, cached->rules.check, &cached->rules.script, &problem) ==
+            GS_ENOMEM) {
+        error = GS_ENOMEM;
+    }
+    return error != 0 ? error : copy_name(&cached->arena, change->aggregate_type, &cached->type);
+}
+
+/* The rules of the change's type as of its event; NULL if there were none. */
+static int find_rules(struct gs_evaluator *evaluator, const struct gs_event_change *change,
+                      const struct gs_rules **ret_rules) {
+    struct gs_cached_rules *found = NULL;
+    struct gs_cached_rules *oldest = &evaluator->schemas[0];
+    for (int i = 0; i < GS_EVALUATOR_SCHEMAS && found == NULL; i++) {
+        struct gs_cached_rules *cached = &evaluator->schemas[i];
+        found = gs_slice_compare(cached->type, change->aggregate_type) == 0 ? cached : NULL;
+        oldest = cached->used < oldest->used ? cached : oldest;
+    }
+    if (found == NULL) {
+        found = oldest;
+        drop_rules(evaluator, found);
+        int error = load_rules(evaluator, change, found);
+        if (error != 0) {
+            drop_rules(evaluator, found);
+            return error;
+        }
+    }
+    found->used = ++evaluator->uses;
+    *ret_rules = found->exists ? &found->rules : NULL;
+    return 0;
+}
+
+static struct gs_exclusion exclusion_on(const struct gs_evaluator *evaluator, const struct gs_event_change *change) {
+    const struct gs_episode *episode = gs_breaches_episode(evaluator->breaches, change);
+    return episode != NULL ? (struct gs_exclusion){.breaches = episode->members, .count = episode->count}
+                           : (struct gs_exclusion){0};
+}
+
+static struct gs_cached_state *cached_state(struct gs_evaluator *evaluator, const struct gs_event_change *change) {
+    for (int i = 0; i < GS_EVALUATOR_STATES; i++) {
+        struct gs_cached_state *cached = &evaluator->states[i];
+        if (cached->used > 0 && gs_changes_share_aggregate(&cached->of, change)) {
+            return cached;
+        }
+    }
+    return NULL;
+}
+
+/* The state that the change is judged against. */
+static int find_state(struct gs_evaluator *evaluator, const struct gs_event_change *change,
+                      const struct gs_exclusion *exclusion, const struct gs_aggregate **ret_state) {
+    struct gs_cached_state *cached = cached_state(evaluator, change);
+    if (cached == NULL) {
+        const struct gs_survivors_range range = {
+            .of = change, .only_earlier = true, .earlier_position = evaluator->earlier_position};
+        cached = &evaluator->states[0];
+        for (int i = 1; i < GS_EVALUATOR_STATES; i++) {
+            cached = evaluator->states[i].used < cached->used ? &evaluator->states[i] : cached;
+        }
+        drop_state(cached);
+        evaluator->builds++;
+        struct gs_arena *arena = &cached->survivors.arena;
+        int error = gs_survivors_build(&cached->survivors, evaluator->past, &range, exclusion);
+        error = error != 0 ? error : copy_name(arena, change->aggregate_type, &cached->of.aggregate_type);
+        error = error != 0 ? error : copy_name(arena, change->aggregate_id, &cached->of.aggregate_id);
+        if (error != 0) {
+            drop_state(cached);
+            return error;
+        }
+    }
+    cached->used = ++evaluator->uses;
+    *ret_state = cached->survivors.replay.state;
+    return 0;
+}
+
+void gs_evaluator_pass(struct gs_evaluator *evaluator, const struct gs_event *event) {
+    for (uint32_t i = 0; i < event->change_count; i++) {
+        const struct gs_event_change *change = &event->changes[i];
+        struct gs_cached_state *cached = cached_state(evaluator, change);
+        if (gs_slice_is(change->aggregate_type, GS_SCHEMA_TYPE)) {
+            gs_evaluator_clear(evaluator);
+        } else if (cached != NULL) {
+            const struct gs_exclusion exclusion = exclusion_on(evaluator, change);
+            if (gs_survivors_apply(&cached->survivors, &exclusion, event, &change->delta) != 0) {
+                drop_state(cached);
+            }
+        }
+    }
+}
+
+/* A check that fails, as it may by an error of its own, reports nothing. */
+static int run_check(const struct gs_evaluator *evaluator, const struct gs_event *event,
+                     const struct gs_event_change *change, const struct gs_rules *rules,
+                     const struct gs_aggregate *state, struct gs_violations *violations) {
+    const struct gs_origin_name *writer = gs_past_origin(evaluator->past, &change->delta.origin);
+    const char *region = writer != NULL ? writer->region : "";
+    const struct gs_check_case judged = {.aggregate = state,
+                                         .schema = &rules->schema,
+                                         .delta = &change->delta,
+                                         .type = change->aggregate_type,
+                                         .id = change->aggregate_id,
+                                         .actor = event->actor,
+                                         .event_type = event->event_type,
+                                         .region = gs_slice_make(region, strlen(region)),
+                                         .detached = event->detached};
+    int error = gs_check_run(evaluator->calls, rules->script, &judged, violations, NULL);
+    return error == GS_ECHECK ? 0 : error;
+}
+
+/* A bounded counter is never below its bound. It seems to be if a breach that is left out gave what was spent; then the
+ * spending stays, and the breach cannot be compensated. */
+static void drop_spent_bounds(const struct gs_rules *rules, struct gs_violations *violations) {
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < violations->count; i++) {
+        const struct gs_violation *violation = &violations->items[i];
+        bool is_min = strcmp(violation->rule, "min") == 0;
+        const struct gs_schema_field *field = is_min ? gs_schema_find(&rules->schema, &violation->path) : NULL;
+        if (field == NULL || field->type != GS_TYPE_BOUNDED_COUNTER) {
+            violations->items[count++] = *violation;
+        }
+    }
+    violations->count = count < GS_FINDING_VIOLATIONS ? count : GS_FINDING_VIOLATIONS;
+}
+
+static int write_finding(uint32_t change, const struct gs_violations *violations, struct gs_buffer *out) {
+    struct gs_buffer json = {0};
+    struct gs_buffer summary = {0};
+    gs_json_array(&json, NULL);
+    gs_rules_write(violations, &json);
+    gs_json_end_array(&json);
+    for (uint32_t i = 0; i < violations->count && i < SUMMARY_RULES_MAX; i++) {
+        gs_buffer_text(&summary, i > 0 ? ", " : "");
+        gs_buffer_text(&summary, violations->items[i].rule);
+        gs_buffer_text(&summary, violations->items[i].path.depth > 0 ? " of " : "");
+        gs_path_write(&violations->items[i].path, &summary);
+    }
+    gs_write_array(out, 3);
+    gs_write_uint(out, change);
+    gs_write_bin(out, json.bytes, json.length);
+    gs_write_bin(out, summary.bytes, summary.length);
+    bool failed = json.failed != 0 || summary.failed != 0 || out->failed != 0;
+    gs_buffer_close(&json);
+    gs_buffer_close(&summary);
+    return failed ? GS_ENOMEM : 0;
+}
+
+bool gs_finding_read(struct gs_reader *reader, struct gs_finding *ret_finding) {
+    if (reader->at == reader->end) {
+        return false;
+    }
+    gs_read_array_exact(reader, 3);
+    ret_finding->change = gs_read_u32(reader, UINT32_MAX);
+    ret_finding->violations = gs_read_bin(reader, SIZE_MAX);
+    ret_finding->summary = gs_read_bin(reader, SIZE_MAX);
+    return reader->error == 0;
+}
+
+static int apply_rules(const struct gs_evaluator *evaluator, const struct gs_event *event, uint32_t index,
+                       const struct gs_rules *rules, const struct gs_aggregate *state, struct gs_breach *breach) {
+    const struct gs_event_change *change = &event->changes[index];
+    struct gs_arena arena = {0};
+    struct gs_violations violations = {.arena = &arena};
+    struct gs_past_gains gains = {.past = evaluator->past,
+                                  .breaches = evaluator->breaches,
+                                  .change = change,
+                                  .earlier_position = evaluator->earlier_position};
+    int error = gs_schema_judge(&rules->schema, state, &change->delta, gs_past_gains_sum, &gains, &violations);
+    error = error != 0 ? error : gains.error;
+    if (error == 0 && rules->script != NULL) {
+        error = run_check(evaluator, event, change, rules, state, &violations);
+    }
+    drop_spent_bounds(rules, &violations);
+    if (error == 0 && violations.count > 0) {
+        breach->compensates = breach->compensates || rules->compensates;
+        error = write_finding(index, &violations, &breach->findings);
+    }
+    gs_arena_close(&arena);
+    return error;
+}
+
+static int evaluate_change(struct gs_evaluator *evaluator, const struct gs_event *event, uint32_t index, bool is_next,
+                           struct gs_breach *breach) {
+    const struct gs_event_change *change = &event->changes[index];
+    const gs_origin *writer = &change->delta.origin;
+    const struct gs_exclusion exclusion = exclusion_on(evaluator, change);
+    bool overtaken = !is_next || gs_sweep_may_be_overtaken(evaluator->sweep, writer, change);
+    if (change->delta.count == 0 || (!overtaken && exclusion.count == 0)) {
+        return 0;
+    }
+    const struct gs_rules *rules = NULL;
+    const struct gs_aggregate *state = NULL;
+    int error = find_rules(evaluator, change, &rules);
+    bool in_episode = rules != NULL && rules->compensates && exclusion.count > 0;
+    if (error != 0 || rules == NULL || (!overtaken && !in_episode)) {
+        return error;
+    }
+    error = find_state(evaluator, change, &exclusion, &state);
+    if (error != 0 ||
+        (is_next && !in_episode && !gs_sweep_is_overtaken(evaluator->sweep, writer, gs_aggregate_context(state)))) {
+        return error;
+    }
+    return apply_rules(evaluator, event, index, rules, state, breach);
+}
+
+int gs_evaluate(struct gs_evaluator *evaluator, const struct gs_logged_event *judged, bool is_next,
+                struct gs_breach *breach) {
+    const struct gs_event *event = judged->event;
+    int error = 0;
+    if (event->event_type.length >= 3 && memcmp(event->event_type.bytes, "gs.", 3) == 0) {
+        return 0; /* the node's own events, rollbacks among them, break no rule */
+    }
+    for (uint32_t i = 0; error == 0 && i < event->change_count; i++) {
+        error = evaluate_change(evaluator, event, i, is_next, breach);
+        error = error == GS_EGONE || error == GS_ENOTFOUND ? 0 : error;
+    }
+    return error;
+}

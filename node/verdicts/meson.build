@@ -1,0 +1,19 @@
+# The judge: deterministic, so that the node and the simulator run the same code.
+verdicts_lib = static_library(
+  'gs_verdicts',
+  files(
+    'breaches.c',
+    'compensation.c',
+    'detection.c',
+    'evaluate.c',
+    'judge.c',
+    'past_gains.c',
+    'progress.c',
+    'survivors.c',
+    'sweep.c',
+    'verdict.c',
+  ),
+  include_directories: [public_include, root_include],
+  dependencies: [core, gossip, crdt],
+)
+verdicts = declare_dependency(link_with: [verdicts_lib, past_lib], include_directories: root_include, dependencies: [core, gossip, crdt])

@@ -1,0 +1,97 @@
+#include "node/verdicts/past_gains.h"
+
+#include "node/verdicts/survivors.h"
+#include "node/verdicts/verdict.h"
+
+enum { PAGE = 64 };
+
+struct summing {
+    struct gs_past_gains *gains;
+    const struct gs_path *path;
+    struct gs_arena arena;
+    struct gs_event_name *compensated; /* by the events that were visited; a compensation follows its event */
+    uint32_t count, capacity;
+    int64_t sum;
+};
+
+static bool same_path(const struct gs_path *a, const struct gs_path *b) {
+    bool same = a->depth == b->depth;
+    for (uint32_t i = 0; same && i < a->depth; i++) {
+        same = gs_slice_compare(a->names[i], b->names[i]) == 0;
+    }
+    return same;
+}
+
+static bool is_compensated(const struct summing *summing, const struct gs_delta *delta) {
+    const struct gs_breach *breach = gs_breaches_find(summing->gains->breaches, &delta->origin, delta->seq);
+    bool found = breach != NULL && breach->compensates && breach->state != GS_BREACH_STAYS;
+    for (uint32_t i = 0; !found && i < summing->count; i++) {
+        const struct gs_event_name *name = &summing->compensated[i];
+        found = name->seq == delta->seq && gs_origin_equal(&name->origin, &delta->origin);
+    }
+    return found;
+}
+
+static int add_event(struct summing *summing, const struct gs_event *event, const struct gs_delta *delta) {
+    struct gs_event_name breach;
+    if (gs_verdict_read(event, &breach) == GS_BREACH_COMPENSATED) {
+        int error =
+            gs_arena_grow(&summing->arena, &summing->compensated, summing->count, &summing->capacity, 8, sizeof breach);
+        if (error == 0) {
+            summing->compensated[summing->count++] = breach;
+        }
+        return error;
+    }
+    if (!gs_delta_precedes(delta, &summing->gains->change->delta) || is_compensated(summing, delta)) {
+        return 0;
+    }
+    for (uint32_t i = 0; i < delta->count; i++) {
+        int64_t gain = same_path(&delta->changes[i].path, summing->path) ? gs_change_gain(&delta->changes[i]) : 0;
+        if (__builtin_add_overflow(summing->sum, gain, &summing->sum)) {
+            summing->sum = INT64_MAX;
+        }
+    }
+    return 0;
+}
+
+static int add_entry(struct summing *summing, const struct gs_history_entry *entry) {
+    const struct gs_past *past = summing->gains->past;
+    struct gs_past_record *record = NULL;
+    struct gs_problem problem;
+    int error = gs_past_records_get(past, past->records, entry->position, &record, &problem);
+    const struct gs_event *event =
+        error == 0 && entry->event < record->head.count ? &record->events[entry->event] : NULL;
+    for (uint32_t i = 0; event != NULL && i < event->change_count; i++) {
+        if (gs_changes_share_aggregate(&event->changes[i], summing->gains->change)) {
+            return add_event(summing, event, &event->changes[i].delta);
+        }
+    }
+    return error != 0 ? error : GS_ECORRUPT;
+}
+
+int64_t gs_past_gains_sum(void *context, const struct gs_schema_field *rule, const struct gs_path *path) {
+    struct gs_past_gains *gains = context;
+    const struct gs_event_change *change = gains->change;
+    struct gs_history_reader *reader = gains->past->reader;
+    struct summing summing = {.gains = gains, .path = path};
+    struct gs_history_entry entries[PAGE];
+    struct gs_history_range range = {.first = 1, .descending = true};
+    uint64_t span_ms = rule->gain_seconds * UINT64_C(1000);
+    uint32_t count = PAGE;
+    int error = reader->methods->version(reader, change->aggregate_type, change->aggregate_id, &range.last);
+    while (error == 0 && count == PAGE && range.last > 0) {
+        error = reader->methods->entries(reader, change->aggregate_type, change->aggregate_id, &range, entries, PAGE,
+                                         &count);
+        bool goes_on = false; /* it ends at a page of events that are all too old, and had all been passed */
+        for (uint32_t i = 0; error == 0 && i < count; i++) {
+            bool recent = gs_hlc_ms(entries[i].clock) + span_ms > gs_hlc_ms(change->delta.clock);
+            error = recent && entries[i].clock <= change->delta.clock ? add_entry(&summing, &entries[i]) : 0;
+            goes_on = goes_on || recent || entries[i].position > gains->earlier_position;
+            range.last = entries[i].version - 1;
+        }
+        count = goes_on ? count : 0;
+    }
+    gs_arena_close(&summing.arena);
+    gains->error = gains->error != 0 ? gains->error : error;
+    return summing.sum;
+}

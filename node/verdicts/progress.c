@@ -1,0 +1,105 @@
+#include "node/verdicts/progress.h"
+
+enum { PROGRESS_VERSION = 1 };
+
+static void write_cursor(const struct gs_sweep_cursor *cursor, struct gs_buffer *out) {
+    gs_write_array(out, 4);
+    gs_write_bin(out, cursor->origin.bytes, GS_ORIGIN_SIZE);
+    gs_write_uint(out, cursor->seq);
+    gs_write_uint(out, cursor->floor);
+    gs_write_array(out, 2 * cursor->seen.count);
+    for (uint32_t i = 0; i < cursor->seen.count; i++) {
+        gs_write_bin(out, cursor->seen.heads[i].origin.bytes, GS_ORIGIN_SIZE);
+        gs_write_uint(out, cursor->seen.heads[i].seq);
+    }
+}
+
+static void write_breach(const struct gs_breach *breach, struct gs_buffer *out) {
+    gs_write_array(out, 6);
+    gs_write_bin(out, breach->event.origin.bytes, GS_ORIGIN_SIZE);
+    gs_write_uint(out, breach->event.seq);
+    gs_write_uint(out, breach->found_ms);
+    gs_write_bool(out, breach->compensates);
+    gs_write_uint(out, breach->state);
+    gs_write_bin(out, breach->findings.bytes, breach->findings.length);
+}
+
+void gs_progress_write(const struct gs_sweep *sweep, const struct gs_breaches *breaches, struct gs_buffer *out) {
+    gs_write_array(out, 4);
+    gs_write_uint(out, PROGRESS_VERSION);
+    gs_write_uint(out, sweep->clock);
+    gs_write_array(out, sweep->count);
+    for (uint32_t i = 0; i < sweep->count; i++) {
+        write_cursor(&sweep->cursors[i], out);
+    }
+    gs_write_array(out, breaches->count);
+    for (uint32_t i = 0; i < breaches->count; i++) {
+        write_breach(breaches->items[i], out);
+    }
+}
+
+static int read_cursor(struct gs_reader *reader, struct gs_sweep *sweep) {
+    gs_origin origin;
+    gs_read_array_exact(reader, 4);
+    gs_read_bin_exact(reader, origin.bytes, GS_ORIGIN_SIZE);
+    struct gs_sweep_cursor *cursor = gs_sweep_obtain(sweep, &origin);
+    if (cursor == NULL) {
+        return GS_ENOMEM;
+    }
+    cursor->seq = gs_read_uint(reader);
+    cursor->floor = gs_read_uint(reader);
+    int error = 0;
+    for (uint32_t left = gs_read_array(reader, 2 * GS_VECTOR_MAX); left >= 2 && error == 0; left -= 2) {
+        struct gs_head seen = {0};
+        gs_read_bin_exact(reader, seen.origin.bytes, GS_ORIGIN_SIZE);
+        seen.seq = gs_read_uint(reader);
+        error = gs_vector_set(&cursor->seen, &seen);
+    }
+    return error;
+}
+
+/* A breach whose event is no longer stored is left out. */
+static int read_breach(struct gs_reader *reader, const struct gs_past *past, struct gs_past_record *record,
+                       struct gs_breaches *breaches) {
+    struct gs_breach breach = {0};
+    struct gs_logged_event logged;
+    gs_read_array_exact(reader, 6);
+    gs_read_bin_exact(reader, breach.event.origin.bytes, GS_ORIGIN_SIZE);
+    breach.event.seq = gs_read_uint(reader);
+    breach.found_ms = gs_read_uint(reader);
+    breach.compensates = gs_read_bool(reader);
+    breach.state = (enum gs_breach_state)gs_read_u32(reader, GS_BREACH_STAYS);
+    struct gs_slice findings = gs_read_bin(reader, SIZE_MAX);
+    if (reader->error != 0 || gs_breaches_find(breaches, &breach.event.origin, breach.event.seq) != NULL) {
+        return GS_EFORMAT;
+    }
+    int error = gs_sweep_load(past, &breach.event.origin, breach.event.seq, record, &logged);
+    if (error != 0) {
+        return error == GS_EGONE ? 0 : error;
+    }
+    breach.clock = logged.event->clock;
+    breach.position = record->position;
+    gs_buffer_append(&breach.findings, findings.bytes, findings.length);
+    error = breach.findings.failed != 0 ? GS_ENOMEM : gs_breaches_add(breaches, &breach, logged.event);
+    gs_buffer_close(&breach.findings);
+    return error;
+}
+
+int gs_progress_read(struct gs_slice bytes, const struct gs_past *past, struct gs_sweep *sweep,
+                     struct gs_breaches *breaches) {
+    struct gs_past_record record = {0};
+    struct gs_reader reader;
+    gs_reader_init(&reader, bytes.bytes, bytes.length);
+    reader.nodes_left = UINT32_MAX;
+    gs_read_array_exact(&reader, 4);
+    int error = gs_read_uint(&reader) == PROGRESS_VERSION ? 0 : GS_EFORMAT;
+    sweep->clock = gs_read_uint(&reader);
+    for (uint32_t left = gs_read_array(&reader, GS_VECTOR_MAX); left > 0 && error == 0; left--) {
+        error = read_cursor(&reader, sweep);
+    }
+    for (uint32_t left = gs_read_array(&reader, 2 * GS_BREACHES_MAX); left > 0 && error == 0; left--) {
+        error = read_breach(&reader, past, &record, breaches);
+    }
+    gs_past_record_close(&record);
+    return error == 0 && gs_reader_finish(&reader) != 0 ? GS_EFORMAT : error;
+}

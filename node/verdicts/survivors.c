@@ -1,0 +1,283 @@
+#include "node/verdicts/survivors.h"
+
+#include "node/core/write/spend.h"
+#include "node/history/rollback_planning.h"
+
+enum { PAGE = 128 };
+
+bool gs_delta_precedes(const struct gs_delta *a, const struct gs_delta *b) {
+    return a->clock != b->clock ? a->clock < b->clock : gs_origin_compare(&a->origin, &b->origin) < 0;
+}
+
+static bool names_element(enum gs_op_kind kind) {
+    return kind == GS_OP_ADD || kind == GS_OP_REMOVE || kind == GS_OP_ADD_RW || kind == GS_OP_REMOVE_RW;
+}
+
+static bool names_member(enum gs_op_kind kind) {
+    return kind == GS_OP_SCORE_TO || kind == GS_OP_SCORE_BY || kind == GS_OP_REMOVE_MEMBER;
+}
+
+bool gs_op_overlaps(const struct gs_op *op, const struct gs_change *change) {
+    for (uint32_t i = 0; i < op->path.depth && i < change->path.depth; i++) {
+        if (gs_slice_compare(op->path.names[i], change->path.names[i]) != 0) {
+            return false;
+        }
+    }
+    if (names_element(op->kind) && names_element(change->kind)) {
+        return gs_slice_compare(op->value, change->value) == 0;
+    }
+    return !names_member(op->kind) || !names_member(change->kind) || gs_slice_compare(op->member, change->member) == 0;
+}
+
+struct gs_op gs_change_removal(const struct gs_change *change) {
+    if (names_element(change->kind)) {
+        return (struct gs_op){.kind = GS_OP_REMOVE, .path = change->path, .value = change->value};
+    }
+    if (names_member(change->kind)) {
+        return (struct gs_op){.kind = GS_OP_REMOVE_MEMBER, .path = change->path, .member = change->member};
+    }
+    return (struct gs_op){.kind = GS_OP_UNSET, .path = change->path};
+}
+
+/* True if later changes of the same origin carry its amount, or are placed beside it. */
+static bool is_built_upon(enum gs_op_kind kind) {
+    switch (kind) {
+    case GS_OP_INCREMENT:
+    case GS_OP_INCREMENT_ONCE:
+    case GS_OP_INCREMENT_BC:
+    case GS_OP_GRANT:
+    case GS_OP_GRANT_ONCE:
+    case GS_OP_DRAW:
+    case GS_OP_TRANSFER:
+    case GS_OP_TAKEOVER:
+    case GS_OP_SCORE_BY:
+    case GS_OP_INSERT:
+        return true;
+    default:
+        return false;
+    }
+}
+
+/* True if the change takes effect only by superseding the dots that its writer saw. */
+static bool depends_on_dots(enum gs_op_kind kind) {
+    return kind == GS_OP_UNSET || kind == GS_OP_REMOVE || kind == GS_OP_REMOVE_MEMBER || kind == GS_OP_DISABLE ||
+           kind == GS_OP_ENABLE_DW || kind == GS_OP_ADD_RW || kind == GS_OP_WRITE;
+}
+
+int gs_survivors_apply_op(struct gs_survivors *survivors, const struct gs_op *op, gs_hlc clock) {
+    struct gs_problem problem = {0};
+    int error = gs_planning_apply_op(&survivors->replay, op, clock, &problem);
+    return error == GS_ENOMEM ? error : 0;
+}
+
+static int copy_slice(struct gs_arena *arena, struct gs_slice from, struct gs_slice *ret_copy) {
+    *ret_copy = gs_slice_make(from.length > 0 ? gs_arena_copy(arena, from.bytes, from.length) : NULL, from.length);
+    return from.length > 0 && ret_copy->bytes == NULL ? GS_ENOMEM : 0;
+}
+
+static int remember_place(struct gs_survivors *survivors, const struct gs_change *change) {
+    struct gs_op place = {.kind = change->kind};
+    int error = gs_arena_grow(&survivors->arena, &survivors->omitted, survivors->omitted_count,
+                              &survivors->omitted_capacity, 8, sizeof place);
+    error = error != 0 ? error : gs_path_copy(&change->path, &survivors->arena, &place.path);
+    error = error != 0 ? error : copy_slice(&survivors->arena, change->member, &place.member);
+    if (error == 0 && names_element(change->kind)) {
+        error = copy_slice(&survivors->arena, change->value, &place.value);
+    }
+    if (error == 0) {
+        survivors->omitted[survivors->omitted_count++] = place;
+    }
+    return error;
+}
+
+/* The reversal is stamped before every event, so that whatever is written later wins. */
+static int apply_and_reverse(struct gs_survivors *survivors, const struct gs_delta *delta, struct gs_arena *arena) {
+    struct gs_aggregate *before = gs_aggregate_clone(survivors->replay.state, NULL);
+    struct gs_problem problem = {0};
+    struct gs_op *ops = NULL;
+    uint32_t count = 0;
+    int error = before == NULL ? GS_ENOMEM : gs_aggregate_apply(survivors->replay.state, delta);
+    error = error != 0 ? error : gs_aggregate_inverse(survivors->replay.state, before, arena, &ops, &count, &problem);
+    for (uint32_t i = 0; error == 0 && i < count; i++) {
+        error = gs_survivors_apply_op(survivors, &ops[i], 1);
+    }
+    gs_aggregate_free(before);
+    return error == GS_ENOMEM ? error : 0;
+}
+
+static int exclude(struct gs_survivors *survivors, const struct gs_delta *delta) {
+    struct gs_arena arena = {0};
+    struct gs_change *changes = gs_arena_alloc(&arena, delta->count * sizeof *changes + 1);
+    struct gs_delta part = *delta;
+    int error = changes == NULL ? GS_ENOMEM : 0;
+    part.changes = changes;
+    part.count = 0;
+    for (uint32_t i = 0; error == 0 && i < delta->count; i++) {
+        error = remember_place(survivors, &delta->changes[i]);
+        if (is_built_upon(delta->changes[i].kind)) {
+            changes[part.count++] = delta->changes[i];
+        }
+    }
+    if (error == 0) {
+        error = part.count > 0 ? apply_and_reverse(survivors, &part, &arena)
+                               : gs_aggregate_apply(survivors->replay.state, &part);
+    }
+    gs_arena_close(&arena);
+    return error;
+}
+
+static int is_aware(void *context, const gs_origin *origin, gs_point at) {
+    uint64_t first = gs_vector_seq(context, origin);
+    return first != 0 && at.seq >= first;
+}
+
+static int note_aware(struct gs_survivors *survivors, const struct gs_delta *delta) {
+    const struct gs_head first = {.origin = delta->origin, .seq = delta->seq};
+    return gs_vector_seq(&survivors->aware, &delta->origin) == 0 ? gs_vector_set(&survivors->aware, &first) : 0;
+}
+
+static bool meets_omitted(const struct gs_survivors *survivors, const struct gs_change *change) {
+    for (uint32_t i = 0; i < survivors->omitted_count; i++) {
+        if (gs_op_overlaps(&survivors->omitted[i], change)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A writer that knew of an excluded change did not see what that had replaced, so its removals are carried out against
+ * this state too. That comes first: the event may remove a field and write it anew. */
+static int include(struct gs_survivors *survivors, const struct gs_delta *delta) {
+    bool aware = survivors->aware.count > 0 && (gs_vector_seq(&survivors->aware, &delta->origin) != 0 ||
+                                                gs_delta_visit_claims(delta, is_aware, &survivors->aware) != 0);
+    int error = aware ? note_aware(survivors, delta) : 0;
+    for (uint32_t i = 0; aware && error == 0 && i < delta->count; i++) {
+        const struct gs_change *change = &delta->changes[i];
+        const struct gs_op again = {.kind = change->kind,
+                                    .path = change->path,
+                                    .value = change->value,
+                                    .member = change->member,
+                                    .again = change};
+        if (depends_on_dots(change->kind) && meets_omitted(survivors, change)) {
+            error = gs_survivors_apply_op(survivors, &again, delta->clock);
+        }
+    }
+    error = error != 0 ? error : gs_aggregate_apply(survivors->replay.state, delta);
+    error = error != 0 ? error : gs_replay_correct_drops(&survivors->replay, delta, false);
+    return error == GS_ENOMEM ? error : 0;
+}
+
+static bool is_excluded(const struct gs_exclusion *exclusion, const gs_origin *origin, uint64_t seq) {
+    for (uint32_t i = 0; i < exclusion->count; i++) {
+        const struct gs_event_name *name = &exclusion->breaches[i]->event;
+        if (name->seq == seq && gs_origin_equal(&name->origin, origin)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True for a rollback that cancels excluded breaches and nothing else. */
+static bool cancels_excluded(struct gs_survivors *survivors, const struct gs_exclusion *exclusion,
+                             const struct gs_event *event) {
+    struct gs_slice ids = exclusion->count > 0 ? gs_planning_cancels(event) : (struct gs_slice){0};
+    struct gs_reader reader;
+    gs_reader_init(&reader, ids.bytes, ids.length);
+    uint32_t count = ids.length > 0 ? gs_read_array(&reader, UINT32_MAX) : 0;
+    uint32_t excluded = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        struct gs_rollback_event named;
+        excluded += gs_rollback_event_parse(gs_read_str(&reader, SIZE_MAX), &named) == 0 &&
+                    is_excluded(exclusion, &named.origin, named.seq);
+    }
+    survivors->met_rollback = survivors->met_rollback || excluded > 0;
+    return count > 0 && excluded == count;
+}
+
+/* True if a region gives up its share of a bounded counter because an excluded event dropped the counter. */
+static bool follows_excluded_drop(const struct gs_survivors *survivors, const struct gs_event *event,
+                                  const struct gs_delta *delta) {
+    bool is_spent = delta->count > 0 && gs_slice_is(event->event_type, GS_SPENT_EVENT_TYPE);
+    for (uint32_t i = 0; is_spent && i < survivors->omitted_count; i++) {
+        if (survivors->omitted[i].kind == GS_OP_UNSET && gs_op_overlaps(&survivors->omitted[i], &delta->changes[0])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int gs_survivors_apply(struct gs_survivors *survivors, const struct gs_exclusion *exclusion,
+                       const struct gs_event *event, const struct gs_delta *delta) {
+    if (!is_excluded(exclusion, &delta->origin, delta->seq) && !cancels_excluded(survivors, exclusion, event) &&
+        !follows_excluded_drop(survivors, event, delta)) {
+        return include(survivors, delta);
+    }
+    int error = note_aware(survivors, delta);
+    return error != 0 ? error : exclude(survivors, delta);
+}
+
+/* The first version whose event has at least `clock`, or one more than `current`. */
+static int find_first(const struct gs_past *past, const struct gs_survivors_range *range, gs_hlc clock,
+                      uint64_t current, uint64_t *ret_version) {
+    struct gs_history_entry entries[PAGE];
+    struct gs_history_range versions = {.first = 1, .last = current, .descending = true};
+    uint64_t first = current + 1;
+    uint32_t count = PAGE;
+    int error = 0;
+    while (error == 0 && count == PAGE && versions.last > 0) {
+        error = past->reader->methods->entries(past->reader, range->of->aggregate_type, range->of->aggregate_id,
+                                               &versions, entries, PAGE, &count);
+        for (uint32_t i = 0; error == 0 && i < count; i++) {
+            first = entries[i].clock >= clock ? entries[i].version : first;
+            versions.last = entries[i].position > range->earlier_position ? entries[i].version - 1 : 0;
+        }
+    }
+    *ret_version = first;
+    return error;
+}
+
+struct replay {
+    struct gs_survivors *survivors;
+    const struct gs_exclusion *exclusion;
+    const struct gs_survivors_range *range;
+};
+
+static int replay_event(struct gs_planning *planning, uint64_t version, const struct gs_event *event, void *context) {
+    const struct replay *replay = context;
+    const struct gs_delta *delta = gs_planning_delta(planning, event);
+    (void)version;
+    if (replay->range->only_earlier && !gs_delta_precedes(delta, &replay->range->of->delta)) {
+        return 0;
+    }
+    return gs_survivors_apply(replay->survivors, replay->exclusion, event, delta);
+}
+
+int gs_survivors_build(struct gs_survivors *survivors, const struct gs_past *past,
+                       const struct gs_survivors_range *range, const struct gs_exclusion *exclusion) {
+    struct gs_problem problem = {0};
+    struct gs_planning planning = {
+        .past = past, .type = range->of->aggregate_type, .id = range->of->aggregate_id, .problem = &problem};
+    struct replay replay = {.survivors = survivors, .exclusion = exclusion, .range = range};
+    gs_hlc clock = range->only_earlier ? range->of->delta.clock : UINT64_MAX;
+    for (uint32_t i = 0; i < exclusion->count; i++) {
+        clock = exclusion->breaches[i]->clock < clock ? exclusion->breaches[i]->clock : clock;
+    }
+    survivors->replay.arena = &survivors->arena;
+    uint64_t current = 0;
+    uint64_t first = 0;
+    int error = past->reader->methods->version(past->reader, planning.type, planning.id, &current);
+    error = error != 0 ? error : find_first(past, range, clock, current, &first);
+    error = error != 0 ? error : gs_planning_rebuild(&planning, first - 1, &survivors->replay.state);
+    if (error == 0 && first <= current) {
+        error = gs_planning_walk(&planning, first, current, replay_event, &replay);
+    }
+    gs_past_record_close(&planning.record);
+    return error;
+}
+
+void gs_survivors_close(struct gs_survivors *survivors) {
+    gs_aggregate_free(survivors->replay.state);
+    gs_arena_close(&survivors->arena);
+    gs_vector_close(&survivors->aware);
+    *survivors = (struct gs_survivors){0};
+}

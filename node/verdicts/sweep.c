@@ -1,0 +1,218 @@
+#include "node/verdicts/sweep.h"
+
+#include "node/core/exchange/update.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { SLOTS = 16384 /* in a cursor's `latest`: many more than the events that are between regions at a time */ };
+
+/* The index of the first cursor whose origin is not less. */
+static uint32_t lower_bound(const struct gs_sweep *sweep, const gs_origin *origin) {
+    uint32_t low = 0;
+    uint32_t high = sweep->count;
+    while (low < high) {
+        uint32_t middle = low + (high - low) / 2;
+        if (gs_origin_compare(&sweep->cursors[middle].origin, origin) < 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+struct gs_sweep_cursor *gs_sweep_find(const struct gs_sweep *sweep, const gs_origin *origin) {
+    uint32_t at = lower_bound(sweep, origin);
+    return at < sweep->count && gs_origin_equal(&sweep->cursors[at].origin, origin) ? &sweep->cursors[at] : NULL;
+}
+
+struct gs_sweep_cursor *gs_sweep_obtain(struct gs_sweep *sweep, const gs_origin *origin) {
+    struct gs_sweep_cursor *cursor = gs_sweep_find(sweep, origin);
+    if (cursor != NULL ||
+        gs_array_reserve((void **)&sweep->cursors, &sweep->capacity, sweep->count, sizeof *sweep->cursors) != 0) {
+        return cursor;
+    }
+    uint32_t at = lower_bound(sweep, origin);
+    memmove(&sweep->cursors[at + 1], &sweep->cursors[at], (sweep->count++ - at) * sizeof *sweep->cursors);
+    sweep->cursors[at] = (struct gs_sweep_cursor){.origin = *origin};
+    return &sweep->cursors[at];
+}
+
+static void forget_latest(struct gs_sweep_cursor *cursor) {
+    free(cursor->latest);
+    cursor->latest = NULL;
+}
+
+int gs_sweep_begin(struct gs_sweep *sweep, const struct gs_command *command) {
+    static const struct gs_verdict_origin unknown = {.is_complete = false};
+    for (uint32_t i = 0; i < sweep->count; i++) {
+        sweep->cursors[i].facts = &unknown;
+    }
+    for (uint32_t i = 0; i < command->origin_count; i++) {
+        struct gs_sweep_cursor *cursor = gs_sweep_obtain(sweep, &command->origins[i].origin);
+        if (cursor == NULL) {
+            return GS_ENOMEM;
+        }
+        cursor->facts = &command->verdicts->origins[i];
+        if (cursor->facts->is_complete && cursor->seq >= cursor->facts->seq) {
+            forget_latest(cursor);
+            gs_vector_close(&cursor->seen);
+        }
+    }
+    return 0;
+}
+
+void gs_sweep_skip(struct gs_sweep_cursor *cursor, uint64_t seq) {
+    if (seq > cursor->seq) {
+        cursor->seq = cursor->floor = seq;
+        gs_past_record_close(&cursor->record);
+    }
+}
+
+int gs_sweep_load(const struct gs_past *past, const gs_origin *origin, uint64_t seq, struct gs_past_record *record,
+                  struct gs_logged_event *ret_event) {
+    struct gs_buffer bytes = {0};
+    struct gs_problem problem;
+    uint64_t position = 0;
+    int error = past->reader->methods->origin_record(past->reader, origin, seq, &bytes, &position);
+    gs_buffer_close(&bytes);
+    error = error != 0 ? error : gs_past_record_load(past, position, record, &problem);
+    if (error == GS_ENOTFOUND ||
+        (error == 0 && (record->head.first_seq > seq || gs_batch_last_seq(&record->head) < seq))) {
+        return GS_EGONE;
+    }
+    if (error == 0) {
+        *ret_event = (struct gs_logged_event){.record = record, .event = &record->events[seq - record->head.first_seq]};
+    }
+    return error;
+}
+
+/* The cursor's next event. A batch names only the dependencies that are new, so `seen` accumulates them. */
+static int load_next(struct gs_sweep_cursor *cursor, const struct gs_past *past, struct gs_logged_event *ret_next) {
+    struct gs_past_record *record = &cursor->record;
+    if (record->position != 0 && cursor->seq < gs_batch_last_seq(&record->head)) {
+        *ret_next = (struct gs_logged_event){.record = record,
+                                             .event = &record->events[cursor->seq + 1 - record->head.first_seq]};
+        return 0;
+    }
+    int error = gs_sweep_load(past, &cursor->origin, cursor->seq + 1, record, ret_next);
+    for (uint32_t i = 0; error == 0 && i < record->head.dep_count; i++) {
+        struct gs_head dep;
+        gs_batch_dep(&record->head, i, &dep);
+        error = dep.seq > gs_vector_seq(&cursor->seen, &dep.origin) ? gs_vector_set(&cursor->seen, &dep) : 0;
+    }
+    if (error != 0) {
+        gs_past_record_close(record);
+    }
+    return error;
+}
+
+int gs_sweep_peek(struct gs_sweep *sweep, const struct gs_past *past, gs_hlc final_clock,
+                  struct gs_logged_event *ret_next) {
+    struct gs_logged_event first = {0};
+    bool is_final = false;
+    for (uint32_t i = 0; i < sweep->count; i++) {
+        struct gs_sweep_cursor *cursor = &sweep->cursors[i];
+        struct gs_logged_event next;
+        if (cursor->seq >= cursor->facts->seq) {
+            continue;
+        }
+        int error = load_next(cursor, past, &next);
+        if (error != 0) {
+            return error;
+        }
+        if (first.event == NULL || next.event->clock < first.event->clock) { /* of equal clocks, the least origin */
+            first = next;
+            /* Nobody acknowledges an acknowledgement, and its place in the order does not matter. */
+            is_final = next.event->change_count == 0 || next.event->clock <= final_clock ||
+                       next.event->seq <= cursor->facts->acknowledged;
+        }
+    }
+    *ret_next = is_final ? first : (struct gs_logged_event){0};
+    return 0;
+}
+
+/* FNV-1a. A collision costs one exact comparison. */
+static uint32_t slot_of(const struct gs_event_change *change) {
+    const struct gs_slice names[] = {change->aggregate_type, change->aggregate_id};
+    uint32_t hash = UINT32_C(2166136261);
+    for (size_t i = 0; i < 2; i++) {
+        for (size_t j = 0; j < names[i].length; j++) {
+            hash = (hash ^ names[i].bytes[j]) * UINT32_C(16777619);
+        }
+    }
+    return (hash ^ hash >> 16) % SLOTS;
+}
+
+void gs_sweep_pass(struct gs_sweep *sweep, const struct gs_logged_event *next) {
+    struct gs_sweep_cursor *cursor = gs_sweep_find(sweep, &next->record->head.origin);
+    const struct gs_event *event = next->event;
+    if (cursor->latest == NULL && event->change_count > 0) {
+        cursor->latest = malloc(SLOTS * sizeof *cursor->latest);
+        for (uint32_t i = 0; cursor->latest != NULL && i < SLOTS; i++) {
+            cursor->latest[i] = cursor->seq;
+        }
+    }
+    for (uint32_t i = 0; cursor->latest != NULL && i < event->change_count; i++) {
+        cursor->latest[slot_of(&event->changes[i])] = event->seq;
+    }
+    cursor->seq = event->seq;
+    if (event->change_count > 0) {
+        sweep->clock = gs_hlc_observe(sweep->clock, event->clock);
+    }
+}
+
+uint64_t gs_sweep_position(const struct gs_sweep *sweep, uint64_t limit) {
+    for (uint32_t i = 0; i < sweep->count; i++) {
+        const struct gs_sweep_cursor *cursor = &sweep->cursors[i];
+        if (cursor->seq < cursor->facts->seq && cursor->record.position <= limit) {
+            limit = cursor->record.position > 0 ? cursor->record.position - 1 : 0;
+        }
+    }
+    return limit;
+}
+
+static bool has_applied(const struct gs_sweep_cursor *writer, const struct gs_sweep_cursor *other, uint64_t seq) {
+    return other == writer || seq <= other->floor || seq <= gs_vector_seq(&writer->seen, &other->origin);
+}
+
+bool gs_sweep_may_be_overtaken(const struct gs_sweep *sweep, const gs_origin *writer,
+                               const struct gs_event_change *change) {
+    const struct gs_sweep_cursor *cursor = gs_sweep_find(sweep, writer);
+    uint32_t slot = slot_of(change);
+    for (uint32_t i = 0; i < sweep->count; i++) {
+        const struct gs_sweep_cursor *other = &sweep->cursors[i];
+        if (!has_applied(cursor, other, other->latest != NULL ? other->latest[slot] : other->seq)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool gs_sweep_is_overtaken(const struct gs_sweep *sweep, const gs_origin *writer, const struct gs_context *earlier) {
+    const struct gs_sweep_cursor *cursor = gs_sweep_find(sweep, writer);
+    for (uint32_t i = 0; i < earlier->count; i++) {
+        const struct gs_sweep_cursor *other = gs_sweep_find(sweep, &earlier->entries[i].origin);
+        if (other != NULL && !has_applied(cursor, other, gs_context_seq(earlier, &other->origin))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void gs_sweep_end(struct gs_sweep *sweep) {
+    for (uint32_t i = 0; i < sweep->count; i++) {
+        gs_past_record_close(&sweep->cursors[i].record);
+    }
+}
+
+void gs_sweep_close(struct gs_sweep *sweep) {
+    gs_sweep_end(sweep);
+    for (uint32_t i = 0; i < sweep->count; i++) {
+        forget_latest(&sweep->cursors[i]);
+        gs_vector_close(&sweep->cursors[i].seen);
+    }
+    free(sweep->cursors);
+    *sweep = (struct gs_sweep){0};
+}
