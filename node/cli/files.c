@@ -1,5 +1,7 @@
 #include "node/cli/files.h"
 
+#include "node/auth/jwt.h"
+
 #include <globalstate/codec.h>
 #include <globalstate/text.h>
 
@@ -82,13 +84,26 @@ static bool has_many_zeros(struct gs_slice bytes) {
     return 3 * zeros >= bytes.length;
 }
 
-int gs_file_read_secret(const char *path, struct gs_buffer *ret_secret, struct gs_problem *problem) {
-    int error = read_bytes(path, LINE_FILE_MAX, ret_secret, problem);
-    drop_mark(ret_secret);
-    if (error == 0 && has_many_zeros(contents(ret_secret))) {
-        error = gs_text_refuse_wide(contents(ret_secret), path, problem);
+int gs_file_read_secret(const char *path, struct gs_secret_file *ret_file, struct gs_problem *problem) {
+    int error = read_bytes(path, LINE_FILE_MAX, &ret_file->bytes, problem);
+    error = error != 0 ? error : end_line(&ret_file->bytes);
+    if (error != 0) {
+        return error;
     }
-    return error != 0 ? error : end_line(ret_secret);
+    struct gs_slice whole = gs_slice_make(ret_file->bytes.bytes, ret_file->bytes.length - 1);
+    struct gs_slice unmarked = gs_text_skip_mark(whole);
+    ret_file->secret = unmarked.length >= GS_JWT_SECRET_MIN ? unmarked : whole;
+    ret_file->with_mark = ret_file->secret.length < whole.length ? whole : (struct gs_slice){0};
+    ret_file->wide_encoding = has_many_zeros(whole) ? gs_text_wide_encoding(whole) : NULL;
+    return 0;
+}
+
+void gs_secret_file_close(struct gs_secret_file *file) {
+    if (file->bytes.bytes != NULL) {
+        sodium_memzero(file->bytes.bytes, file->bytes.length);
+    }
+    gs_buffer_close(&file->bytes);
+    *file = (struct gs_secret_file){0};
 }
 
 int gs_file_write_secret(const char *path, const void *bytes, size_t length, struct gs_problem *problem) {

@@ -37,10 +37,25 @@ struct life {
     uint64_t length_s;
 };
 
+/* Appends the secret and a NUL. */
+static int read_secret_file(const char *path, struct gs_buffer *ret_secret, struct gs_problem *problem) {
+    struct gs_secret_file file = {0};
+    int error = gs_file_read_secret(path, &file, problem);
+    if (error == 0 && file.wide_encoding != NULL) {
+        gs_print_to(stderr, "globalstate token: " GS_SECRET_WIDE_WARNING "\n", path, file.wide_encoding);
+    }
+    if (error == 0) {
+        gs_buffer_append(ret_secret, file.secret.bytes, file.secret.length);
+        gs_buffer_byte(ret_secret, '\0');
+    }
+    gs_secret_file_close(&file);
+    return error != 0 ? error : ret_secret->failed;
+}
+
 static int read_secret(const struct wanted *wanted, struct gs_buffer *ret_secret, struct gs_problem *problem) {
     const char *secret = getenv("JWT_SECRET");
     if (wanted->secret_file != NULL) {
-        return gs_file_read_secret(wanted->secret_file, ret_secret, problem);
+        return read_secret_file(wanted->secret_file, ret_secret, problem);
     }
     if (secret == NULL) {
         return gs_problem_set(problem, GS_EINVAL, "", "--secret-file, --key-file or JWT_SECRET is required");

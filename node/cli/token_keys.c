@@ -4,6 +4,7 @@
 #include "node/auth/key_file.h"
 #include "node/cli/files.h"
 #include "node/clock.h"
+#include "node/serve/log.h"
 
 #include <globalstate/text.h>
 
@@ -33,12 +34,23 @@ static int read_secret(const struct gs_serve_config *config, struct gs_token_key
     if (config->jwt_secret_file == NULL) {
         return 0;
     }
-    struct gs_buffer text = {0};
-    int error = gs_file_read_secret(config->jwt_secret_file, &text, problem);
-    if (error == 0) {
-        error = keep(keys, text.bytes, text.length - 1, &keys->auth.secret, problem);
+    struct gs_secret_file file = {0};
+    int error = gs_file_read_secret(config->jwt_secret_file, &file, problem);
+    if (error == 0 && file.wide_encoding != NULL) {
+        gs_log(GS_LOG_WARNING, "secret_encoding", GS_SECRET_WIDE_WARNING, config->jwt_secret_file, file.wide_encoding);
     }
-    wipe(&text);
+    if (error == 0) {
+        struct gs_slice secret = file.with_mark.length > 0 ? file.with_mark : file.secret;
+        error = keep(keys, secret.bytes, secret.length, &keys->auth.secret, problem);
+    }
+    /* Tokens are accepted under both readings of a file with a mark. The policy reserves two of its keys. */
+    if (error == 0 && file.with_mark.length > 0 && keys->auth.key_count + 2 < GS_JWT_KEYS_MAX) {
+        struct gs_jwt_key *key = &keys->keys[keys->auth.key_count];
+        *key = (struct gs_jwt_key){.algorithm = GS_JWT_HS256};
+        error = keep(keys, file.secret.bytes, file.secret.length, &key->bytes, problem);
+        keys->auth.key_count += error == 0 ? 1 : 0;
+    }
+    gs_secret_file_close(&file);
     return error;
 }
 
@@ -106,12 +118,12 @@ int gs_token_keys_read(const struct gs_serve_config *config, struct gs_token_key
     *ret_keys = (struct gs_token_keys){
         .auth = {.issuer = config->jwt_issuer, .audience = config->jwt_audience, .off = config->auth_off}};
     ret_keys->auth.keys = ret_keys->keys;
-    int error = read_secret(config, ret_keys, problem);
+    int error = read_keys(config, ret_keys, problem); /* first: read_secret may append a key */
     if (error == 0) {
         error = read_public_key(config, ret_keys, problem);
     }
     if (error == 0) {
-        error = read_keys(config, ret_keys, problem);
+        error = read_secret(config, ret_keys, problem);
     }
     return error == 0 ? read_denied(config, ret_keys, problem) : error;
 }

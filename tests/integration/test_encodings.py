@@ -88,8 +88,9 @@ class Encodings(unittest.TestCase):
                         JWT_SECRET_FILE=self.node.extra["JWT_SECRET_FILE"])
         self.addCleanup(other.close)
         for setting, text in self.texts.items():
-            variants = foreign(text if setting != "JWT_KEYS_FILE" else " " + text)
-            for data, name in variants[:-1] if setting == "JWT_SECRET_FILE" else variants:  # a secret may be any bytes
+            if setting == "JWT_SECRET_FILE":
+                continue  # a secret may be any bytes
+            for data, name in foreign(text if setting != "JWT_KEYS_FILE" else " " + text):
                 done = other.run("serve", **{**other["eu-west"].environment(), setting: self.save("foreign", data)})
                 self.assertNotEqual(done.returncode, 0)
                 self.assertRegex(done.stderr, f"foreign.*{name}", setting)
@@ -98,7 +99,19 @@ class Encodings(unittest.TestCase):
         path = self.save("comment", f"# Zürich\n{self.node.trust_line}\n".encode("latin-1"))
         self.assertIn("eu-west", self.cluster.run("trust", "list", "--file", path).stdout)
         path = self.save("binary", b"\xff\xfe" + bytes(range(128, 160)))
-        self.assertEqual(self.cluster.run("token", "--subject", "a", "--secret-file", path).returncode, 0)
+        done = self.cluster.run("token", "--subject", "a", "--secret-file", path)
+        self.assertEqual((done.returncode, done.stderr), (0, ""))
+
+    def test_tokens_of_version_0_2_stay_valid(self):
+        """That version signs with the bytes of the secret's file, whatever its encoding."""
+        self.assertEqual(self.node.call("GET", "/cluster", bearer=token(secret=MARK + SECRET)).status, 200)
+        path = self.save("wide", SECRET.encode("UTF-16LE"))
+        with Cluster(PROGRAM, ("eu-west",), JWT_SECRET=None, JWT_SECRET_FILE=path) as other:
+            minted = other.run("token", "--subject", "a", "--scopes", "admin", "--secret-file", path)
+            for bearer in (minted.stdout.strip(), token(secret=SECRET.encode("UTF-16LE").decode())):
+                self.assertEqual(other["eu-west"].call("GET", "/cluster", bearer=bearer).status, 200)
+            self.assertIn("UTF-16LE", minted.stderr)
+            self.assertIn("UTF-16LE", other["eu-west"].log())
 
     def test_files_of_commands(self):
         trace = "".join(json.dumps({"aggregateType": "traced", "aggregateId": name, "eventType": "e", "ops": [
