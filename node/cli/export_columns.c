@@ -1,6 +1,7 @@
 #include "node/cli/export_columns.h"
 
 #include "node/cli/import_fields.h"
+#include "node/sheet/ids.h"
 #include "node/sheet/spelled.h"
 #include "node/sheet/split.h"
 
@@ -10,7 +11,7 @@
 #include <string.h>
 #include <strings.h>
 
-enum { TEXT = 1, NUMBER = 2, SWITCH = 4, VALUE = 8, PARTS_MAX = 100 };
+enum { TEXT = 1, NUMBER = 2, SWITCH = 4, VALUE = 8, PARTS_MAX = 100, KEPT_DIGITS = 15 /* by spreadsheets */ };
 
 static struct gs_slice text_of(struct gs_slice value) {
     struct gs_reader reader;
@@ -18,8 +19,34 @@ static struct gs_slice text_of(struct gs_slice value) {
     return gs_read_str(&reader, SIZE_MAX);
 }
 
-static uint32_t kind_of(struct gs_slice value) {
-    struct gs_slice text;
+static bool names_id(struct gs_slice text, const struct gs_export_style *style) {
+    return text.length == strlen(style->id) && strncasecmp((const char *)text.bytes, style->id, text.length) == 0;
+}
+
+static bool is_long_integer(struct gs_slice value, struct gs_slice json) {
+    return gs_value_kind(value) == GS_KIND_INT && json.length > (size_t)KEPT_DIGITS + (json.bytes[0] == '-');
+}
+
+/* A long integer needs JSON where Excel would round it, and where import would take it for one that was rounded. */
+static uint32_t see_number(struct gs_export_column *column, const struct gs_export_style *style,
+                           struct gs_slice value) {
+    struct gs_buffer buffer = {0};
+    gs_json_write(value, &buffer);
+    struct gs_slice json = gs_slice_make(buffer.bytes, buffer.length);
+    bool is_safe = buffer.failed == 0 &&
+                   (!is_long_integer(value, json) || (!style->is_for_excel && json.bytes[json.length - 1] != '0'));
+    column->has_other_numbers |= !gs_sheet_is_serial(json);
+    gs_buffer_close(&buffer);
+    return is_safe ? NUMBER : NUMBER | VALUE;
+}
+
+/* Tables have no zero bytes; a row with the name of the ids may be taken for a header. */
+static bool needs_json(struct gs_slice text, const struct gs_export_style *style) {
+    return memchr(text.bytes, '\0', text.length) != NULL || names_id(text, style) ||
+           (gs_spelled_closes_quotation(text) && gs_spelled_needs_apostrophe(text));
+}
+
+static uint32_t kind_of(struct gs_export_column *column, const struct gs_export_style *style, struct gs_slice value) {
     switch (gs_value_kind(value)) {
     case GS_KIND_NIL:
         return 0;
@@ -27,10 +54,9 @@ static uint32_t kind_of(struct gs_slice value) {
         return SWITCH;
     case GS_KIND_INT:
     case GS_KIND_DOUBLE:
-        return NUMBER;
+        return see_number(column, style, value);
     case GS_KIND_STR:
-        text = text_of(value);
-        return memchr(text.bytes, '\0', text.length) != NULL ? TEXT | VALUE : TEXT; /* tables have no zero bytes */
+        return needs_json(text_of(value), style) ? TEXT | VALUE : TEXT;
     default:
         return VALUE;
     }
@@ -138,7 +164,7 @@ static int visit_members(struct walk *walk, struct gs_slice map, uint32_t root) 
 static int see(struct gs_export_columns *columns, const char *pointer, uint32_t root, struct gs_slice value) {
     uint32_t column = 0;
     if (columns->columns[root].is_whole) {
-        columns->columns[root].kinds |= kind_of(value);
+        columns->columns[root].kinds |= kind_of(&columns->columns[root], columns->style, value);
         return 0;
     }
     int error = find_or_add(columns, pointer, &column);
@@ -150,11 +176,13 @@ static int see(struct gs_export_columns *columns, const char *pointer, uint32_t 
         columns->columns[root].is_whole = columns->columns[root].parts > PARTS_MAX;
     }
     columns->columns[column].is_used = true;
-    columns->columns[column].kinds |= kind_of(value);
+    columns->columns[column].kinds |= kind_of(&columns->columns[column], columns->style, value);
     return 0;
 }
 
-int gs_export_columns_see(struct gs_export_columns *columns, struct gs_slice state) {
+int gs_export_columns_see(struct gs_export_columns *columns, const struct gs_export_style *style,
+                          struct gs_slice state) {
+    columns->style = style;
     struct walk walk = {.columns = columns, .visit = see, .may_add = true};
     columns->hint = 0;
     int error = visit_members(&walk, state, 0);
@@ -183,6 +211,9 @@ int gs_export_columns_settle(struct gs_export_columns *columns) {
     for (uint32_t i = 0; i < columns->count; i++) {
         struct gs_export_column *column = &columns->columns[i];
         column->is_used = (column->is_used && !is_part(columns, column->pointer)) || column->is_whole;
+        if (column->kinds == NUMBER && !column->has_other_numbers && gs_import_names_days(column->pointer)) {
+            column->kinds |= VALUE;
+        }
     }
     for (uint32_t i = 0; i < columns->count; i++) {
         if (columns->columns[i].is_used) {
@@ -314,6 +345,14 @@ static void write_value(const struct gs_export_column *column, const struct gs_e
     for (size_t i = 0; kind == GS_KIND_DOUBLE && !is_mixed(column) && i < json.length; i++) {
         json.bytes[i] = json.bytes[i] == '.' ? (uint8_t)style->mark : json.bytes[i];
     }
+    /* 1.125 may be 1125 to a reader that does not know the decimal mark; 1.1250 may not. */
+    if (kind == GS_KIND_DOUBLE && !is_mixed(column) && json.length > 4 &&
+        json.bytes[json.length - 4] == (uint8_t)style->mark && memchr(json.bytes, 'e', json.length) == NULL) {
+        gs_buffer_byte(&json, '0');
+    }
+    if (style->is_for_excel && json.failed == 0 && is_long_integer(value, gs_slice_make(json.bytes, json.length))) {
+        gs_buffer_byte(out, '\'');
+    }
     bool is_null = kind == GS_KIND_NIL && !is_mixed(column);
     char right[GS_SPELLED_MAX];
     if (gs_spelled_is_garbled(gs_slice_make(json.bytes, json.length), right)) {
@@ -352,7 +391,7 @@ int gs_export_write_row(struct gs_export_columns *columns, const struct gs_expor
     memset(columns->cells, 0, ((size_t)columns->count + 1) * sizeof *columns->cells);
     int error = visit_members(&walk, state, 0);
     gs_buffer_close(&walk.pointer);
-    gs_buffer_text(out, is_changed(id) ? "'" : "");
+    gs_buffer_text(out, is_changed(id) || names_id(id, style) || gs_sheet_id_is_total(id) ? "'" : "");
     gs_buffer_append(out, id.bytes, id.length);
     for (uint32_t i = 0; i < columns->count; i++) {
         gs_buffer_byte(out, (uint8_t)style->separator);

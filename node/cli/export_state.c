@@ -2,6 +2,7 @@
  * back. For a table the states are kept in a file without a name first: which columns there are is known at the end. */
 #include "node/cli/command_line.h"
 #include "node/cli/export_columns.h"
+#include "node/cli/import_fields.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
 #include "node/clock.h"
@@ -27,7 +28,6 @@ struct exporting {
     const char *type;
     bool is_table;
     struct gs_export_style style;
-    bool has_mark; /* a byte-order mark, by which Excel knows UTF-8 */
     FILE *out;
     uint64_t count;
     FILE *kept; /* of a table: canonical values, each behind its length */
@@ -37,6 +37,13 @@ struct exporting {
 static int complain(const struct exporting *exporting, int error) {
     (void)exporting;
     return gs_cli_fail("export-state", "%s", error == GS_EIO ? strerror(errno) : gs_error_message(error));
+}
+
+/* An item's state; for one without fields {"gs.empty":true}, because a row with nothing but an id is not imported. */
+static struct gs_slice state_of(struct gs_slice item) {
+    static const char empty[] = "\x81\xa8" GS_IMPORT_EMPTY "\xc3";
+    struct gs_slice state = gs_map_get(item, "state");
+    return state.length > 1 ? state : gs_slice_make(empty, sizeof empty - 1);
 }
 
 /* {"id":…, and the state's members}. */
@@ -62,7 +69,7 @@ static int write_line(struct exporting *exporting, struct gs_slice id, struct gs
 }
 
 static int keep(struct exporting *exporting, struct gs_slice item, struct gs_slice state) {
-    int error = gs_export_columns_see(&exporting->columns, state);
+    int error = gs_export_columns_see(&exporting->columns, &exporting->style, state);
     if (error == 0 && (fwrite(&item.length, sizeof item.length, 1, exporting->kept) != 1 ||
                        fwrite(item.bytes, 1, item.length, exporting->kept) != item.length)) {
         error = GS_EIO;
@@ -79,7 +86,7 @@ static int take_items(struct exporting *exporting, struct gs_slice page) {
     for (uint32_t left = gs_value_kind(items) == GS_KIND_ARRAY ? gs_read_array(&reader, UINT32_MAX) : 0;
          left > 0 && status == 0; left--) {
         struct gs_slice item = gs_skip_value(&reader);
-        struct gs_slice state = gs_map_get(item, "state");
+        struct gs_slice state = state_of(item);
         exporting->count++;
         status = exporting->is_table ? keep(exporting, item, state)
                                      : write_line(exporting, gs_map_text(item, "aggregateId"), state);
@@ -174,7 +181,7 @@ static int write_table(struct exporting *exporting) {
     size_t length = 0;
     bool is_terminal = isatty(fileno(exporting->out)) == 1;
     int error = gs_export_columns_settle(&exporting->columns);
-    gs_buffer_text(&out, exporting->has_mark ? "\xef\xbb\xbf" : "");
+    gs_buffer_text(&out, exporting->style.is_for_excel ? "\xef\xbb\xbf" : ""); /* by which Excel knows UTF-8 */
     if (error == 0) {
         gs_export_write_header(&exporting->columns, &exporting->style, &out);
         flush_row(exporting->out, is_terminal, &out);
@@ -189,7 +196,7 @@ static int write_table(struct exporting *exporting) {
         }
         struct gs_slice map = gs_slice_make(item.bytes, item.length);
         error = gs_export_write_row(&exporting->columns, &exporting->style, gs_map_text(map, "aggregateId"),
-                                    gs_map_get(map, "state"), &out);
+                                    state_of(map), &out);
         flush_row(exporting->out, is_terminal, &out);
     }
     gs_buffer_close(&out);
@@ -250,7 +257,7 @@ static bool read_style(const char *format, const char *sheet, struct exporting *
         gs_cli_usage("export-state", "--excel is point or comma, not \"%s\"", sheet);
         return false;
     }
-    exporting->has_mark = sheet != NULL;
+    exporting->style.is_for_excel = sheet != NULL;
     exporting->style.separator = comma ? ';' : ',';
     exporting->style.mark = comma ? ',' : '.';
     return true;

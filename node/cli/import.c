@@ -33,7 +33,7 @@ struct import {
     const char *type;
     const char *url;
     struct gs_buffer token;
-    bool json, dry, again;
+    bool json, dry, again, has_dialect;
     struct gs_sheet_options options;
     struct gs_import_wishes wishes;
 
@@ -44,6 +44,7 @@ struct import {
     struct gs_import_fields fields;
     struct gs_sheet_ids ids;
     struct gs_import_totals totals;
+    struct gs_import_replaced replaced;
 };
 
 static ptrdiff_t read_file(void *context, uint64_t at, void *out, size_t size) {
@@ -144,6 +145,13 @@ static int survey(struct import *import) {
         gs_progress_finish(&progress, import->size);
     }
     import->totals.empty = import->sheet.empty_rows;
+    const struct gs_sheet_splitter *splitter = &import->sheet.splitter;
+    if (error == 0 && !import->has_dialect && splitter->has_null && splitter->escape_line > 0) {
+        error = gs_problem_set(&problem, GS_EINVAL, "",
+                               "line %llu has a backslash that may begin a database's escape, as the file has \\N; say "
+                               "--dialect database or --dialect quoted",
+                               (unsigned long long)splitter->escape_line);
+    }
     gs_sheet_ids_decide(&import->ids);
     error = error != 0 ? error : gs_import_fields_decide(&import->fields, &import->sheet, &import->wishes, &problem);
     if (error != 0) {
@@ -257,14 +265,31 @@ static int transfer(struct import *import) {
         free(batch);
         return error;
     }
-    struct gs_import_sender *sender = gs_import_sender_open(
-        import->url, (const char *)import->token.bytes, import->known.is_volatile ? NULL : salt, hear_refused, import);
+    struct gs_import_sender *sender =
+        gs_import_sender_open(import->url, (const char *)import->token.bytes, import->known.is_volatile ? NULL : salt,
+                              &import->replaced, hear_refused, import);
     if (sender == NULL) {
         return GS_ENOMEM;
     }
     struct gs_import_batch *last = write_rows(import, sender, gs_import_sender_take(sender), &error);
     gs_import_sender_close(sender, last, &import->totals.sent);
     return error;
+}
+
+/* Returns the exit status. */
+static int check_replaced(struct import *import) {
+    struct gs_problem problem = {0};
+    struct gs_import_replaced *replaced = &import->replaced;
+    if (gs_import_replaced_find(replaced, import->url, (const char *)import->token.bytes, import->type, &problem) !=
+        0) {
+        gs_print_to(stderr, "warning: cannot tell whether another import has changed those rows: %s\n", problem.detail);
+    }
+    return replaced->count == 0
+               ? 0
+               : gs_cli_fail("import",
+                             "another import has changed %llu of these rows since this file was imported, such as "
+                             "%s; they were not written, and --again writes them",
+                             (unsigned long long)replaced->count, replaced->first);
 }
 
 static int run(struct import *import) {
@@ -295,13 +320,15 @@ static int run(struct import *import) {
     if (error != 0) {
         return gs_cli_fail("import", "%s: %s", import->path, gs_error_message(error));
     }
-    return import->totals.refused + import->totals.sent.refused > 0 ? 1 : 0;
+    status = import->totals.sent.known > 0 ? check_replaced(import) : 0;
+    return import->totals.refused + import->totals.sent.refused > 0 ? 1 : status;
 }
 
 static void close_import(struct import *import) {
     gs_sheet_close(&import->sheet);
     gs_import_fields_close(&import->fields);
     gs_sheet_ids_close(&import->ids);
+    gs_import_replaced_close(&import->replaced);
     gs_import_known_close(&import->known);
     gs_buffer_close(&import->token);
     if (import->file > STDIN_FILENO) {
@@ -311,7 +338,7 @@ static void close_import(struct import *import) {
 
 /* What the flags say in words. */
 struct words {
-    const char *decimal, *dates, *separator;
+    const char *decimal, *dates, *separator, *dialect;
 };
 
 static bool read_words(const struct words *words, struct import *import) {
@@ -340,6 +367,15 @@ static bool read_words(const struct words *words, struct import *import) {
         }
         import->options.separator = tab ? '\t' : words->separator[0];
     }
+    import->has_dialect = words->dialect != NULL;
+    if (import->has_dialect && strcmp(words->dialect, "quoted") != 0) {
+        bool plain = strcmp(words->dialect, "plain") == 0;
+        if (!plain && strcmp(words->dialect, "database") != 0) {
+            gs_cli_usage("import", "--dialect is quoted, plain or database, not \"%s\"", words->dialect);
+            return false;
+        }
+        import->options.dialect = plain ? GS_SHEET_PLAIN : GS_SHEET_DATABASE;
+    }
     return true;
 }
 
@@ -350,7 +386,7 @@ static bool is_name(const char *text) {
 }
 
 /* Places of those options that are counted. */
-enum { DRY_RUN = 2, COLUMN = 3, TEXT = 4, TRUST_IDS = 10, AGAIN = 11, JSON = 14 };
+enum { DRY_RUN = 2, COLUMN = 3, TEXT = 4, NUMBERS = 5, TRUST_IDS = 12, AGAIN = 13, JSON = 16 };
 
 int gs_cli_import(int argc, char **argv) {
     struct import import = {.url = "http://127.0.0.1:8087", .options = {.id = "id"}, .file = -1};
@@ -358,12 +394,15 @@ int gs_cli_import(int argc, char **argv) {
     const char *token_file = NULL;
     const char *columns[WISHES_MAX];
     const char *texts[WISHES_MAX];
+    const char *numbers[WISHES_MAX];
     struct gs_option options[] = {
         {"type", &import.type, 1, 0, "the type of the aggregates (required)"},
         {"id", &import.options.id, 1, 0, "the column with the ids (default: id)"},
         {"dry-run", NULL, 1, 0, "show what is understood and what would be refused; write nothing"},
         {"column", columns, WISHES_MAX, 0, "\"NAME=FIELD\": another field for a column; \"NAME=\" leaves it out"},
         {"text", texts, WISHES_MAX, 0, "a column that is text as it stands, numbers and dates too"},
+        {"numbers", numbers, WISHES_MAX, 0, "a column whose cells, or the elements of whose lists, are numbers"},
+        {"dialect", &given.dialect, 1, 0, "quoted (default); plain: quotes are text; database: plain, with escapes"},
         {"decimal", &given.decimal, 1, 0, "point or comma, where the file does not tell"},
         {"dates", &given.dates, 1, 0, "day-first or month-first, where the file does not tell"},
         {"encoding", &import.options.encoding, 1, 0, "such as WINDOWS-1250, where the file does not tell"},
@@ -397,6 +436,8 @@ int gs_cli_import(int argc, char **argv) {
     import.wishes.column_count = options[COLUMN].count;
     import.wishes.texts = texts;
     import.wishes.text_count = options[TEXT].count;
+    import.wishes.numbers = numbers;
+    import.wishes.number_count = options[NUMBERS].count;
     import.ids.is_trusted = options[TRUST_IDS].count > 0;
     import.again = options[AGAIN].count > 0;
     import.json = options[JSON].count > 0;

@@ -139,6 +139,12 @@ static enum gs_sheet_kind kind_of(const struct gs_schema_field *field) {
 static void apply_schema(struct gs_import_field *field, const struct gs_schema *schema, const struct gs_schema *names,
                          bool is_exact) {
     const struct gs_schema_field *found = schema != NULL ? find(schema, &field->pointer, !is_exact) : NULL;
+    if (found == NULL && schema != NULL && is_exact) {
+        gs_buffer_append(&field->alike, field->pointer.bytes, field->pointer.length);
+        if (field->alike.failed != 0 || find(schema, &field->alike, true) == NULL) {
+            gs_buffer_close(&field->alike);
+        }
+    }
     field->takes_null = found == NULL || (found->type == GS_TYPE_REGISTER && found->value == GS_SCHEMA_ANY);
     if (found != NULL) {
         field->type = gs_type_name((int)found->type);
@@ -177,6 +183,10 @@ static const char *wish_for(const struct gs_import_wishes *wishes, const char *n
     return NULL;
 }
 
+static bool is_empty_mark(const struct gs_import_field *field) {
+    return field->pointer.length > 0 && strcmp((const char *)field->pointer.bytes, "/" GS_IMPORT_EMPTY) == 0;
+}
+
 static int make_field(struct gs_import_field *field, const struct gs_sheet *sheet, const char *name,
                       const struct gs_schema *schema, const struct gs_import_wishes *wishes) {
     name += !sheet->is_json && strncmp(name, "'/", 2) == 0; /* it keeps the blanks at the pointer's ends */
@@ -185,8 +195,8 @@ static int make_field(struct gs_import_field *field, const struct gs_sheet *shee
     size_t length = strlen(name);
     bool is_marked =
         !sheet->is_json && length > sizeof json - 1 && strcmp(name + length - (sizeof json - 1), json) == 0;
-    if (name[0] == '\0' || (wish != NULL && wish[0] == '\0')) {
-        field->left_out = name[0] == '\0' ? "has no name" : "is not wanted";
+    if ((name[0] == '\0' && !sheet->is_json) || (wish != NULL && wish[0] == '\0')) {
+        field->left_out = wish == NULL ? "has no name" : "is not wanted";
         return 0;
     }
     char *unmarked = strndup(name, length - (is_marked ? sizeof json - 1 : 0));
@@ -199,7 +209,16 @@ static int make_field(struct gs_import_field *field, const struct gs_sheet *shee
     if (field->pointer.failed != 0) {
         return GS_ENOMEM;
     }
+    if (is_empty_mark(field)) {
+        return 0;
+    }
     apply_schema(field, schema, wishes->names, sheet->is_json);
+    if (is_among(wishes->numbers, wishes->number_count, name)) {
+        bool is_open = field->column.kind == GS_SHEET_ANY || field->column.is_likely;
+        field->column.has_numbers = true;
+        field->column.is_likely = false;
+        field->column.kind = is_open ? GS_SHEET_NUMBER : field->column.kind;
+    }
     field->column.kind = is_marked ? GS_SHEET_VALUE : field->column.kind;
     if (is_among(wishes->texts, wishes->text_count, name)) {
         field->column.kind = GS_SHEET_TEXT;
@@ -288,14 +307,8 @@ void gs_import_fields_see(struct gs_import_fields *fields, const struct gs_sheet
     }
 }
 
-/* True for a column that, by its name, has days, and by its cells what a spreadsheet counts them with. */
-static bool has_serials(const struct gs_import_field *field, const char *name) {
-    static const char *const words[] = {"date", "datum",  "day",     "since",   "until",   "birth", "born",
-                                        "seen", "joined", "created", "updated", "release", "expir", "login"};
-    const struct gs_sheet_column *column = &field->column;
-    bool may_be = column->serials > 0 && column->serials == column->filled && !column->is_literal &&
-                  (column->kind == GS_SHEET_TEXT || column->kind == GS_SHEET_ANY);
-    for (size_t i = 0; may_be && i < sizeof words / sizeof words[0]; i++) {
+static bool contains_any(const char *name, const char *const *words, size_t count) {
+    for (size_t i = 0; i < count; i++) {
         for (const char *at = name; *at != '\0'; at++) {
             if (strncasecmp(at, words[i], strlen(words[i])) == 0) {
                 return true;
@@ -303,6 +316,28 @@ static bool has_serials(const struct gs_import_field *field, const char *name) {
         }
     }
     return false;
+}
+
+bool gs_import_names_days(const char *name) {
+    static const char *const words[] = {"date", "datum",  "day",     "since",   "until",   "birth", "born",
+                                        "seen", "joined", "created", "updated", "release", "expir", "login"};
+    return contains_any(name, words, sizeof words / sizeof words[0]);
+}
+
+/* True for a column that, by its name, has days, and by its cells what a spreadsheet counts them with. */
+static bool has_serials(const struct gs_import_field *field, const char *name) {
+    const struct gs_sheet_column *column = &field->column;
+    bool may_be = column->serials > 0 && column->serials == column->filled && !column->is_literal &&
+                  (column->kind == GS_SHEET_TEXT || column->kind == GS_SHEET_ANY);
+    return may_be && gs_import_names_days(name);
+}
+
+/* True for a column that, by its name, has versions, of which one is another version as a number: 1.10. */
+static bool has_versions(const struct gs_sheet_column *column, const char *name) {
+    static const char *const words[] = {"version", "patch", "build", "chapter", "section"};
+    return column->is_guessed && column->kind == GS_SHEET_NUMBER && column->zero.line > 0 &&
+           strncasecmp(name, "conversion", strlen("conversion")) != 0 &&
+           contains_any(name, words, sizeof words / sizeof words[0]);
 }
 
 int gs_import_fields_decide(struct gs_import_fields *fields, const struct gs_sheet *sheet,
@@ -327,6 +362,13 @@ int gs_import_fields_decide(struct gs_import_fields *fields, const struct gs_she
         int error = gs_sheet_column_decide(&field->column, said, &question);
         if (error != 0) {
             return gs_problem_set(problem, error, "", "column \"%s\": %s", sheet->names[i], question.detail);
+        }
+        if (has_versions(&field->column, sheet->names[i])) {
+            return gs_problem_set(
+                problem, GS_EINVAL, "",
+                "column \"%s\": %s (line %llu) may be a version, which would lose its zero as a number; "
+                "say --text COLUMN or --numbers COLUMN",
+                sheet->names[i], field->column.zero.text, (unsigned long long)field->column.zero.line);
         }
     }
     return 0;
@@ -353,6 +395,21 @@ static int take_out(struct gs_buffer *out, size_t begin, struct gs_problem *prob
     return error;
 }
 
+/* Appends the operation for what no `set` of a field can say: an empty aggregate, or an empty mvregister. */
+static bool write_empty(const struct gs_import_field *field, const struct gs_sheet_cell *cell, struct gs_buffer *out) {
+    if (is_empty_mark(field)) {
+        gs_buffer_text(out, "{\"op\":\"set\",\"path\":\"\",\"value\":{}}");
+        return true;
+    }
+    if (field->shows_list && cell->kind != GS_SHEET_STRING && gs_slice_is(cell->text, "[]")) {
+        gs_buffer_text(out, "{\"op\":\"create\",\"type\":\"mvregister\",\"path\":");
+        gs_json_write_string(field->pointer.bytes, field->pointer.length - 1, out);
+        gs_buffer_byte(out, '}');
+        return true;
+    }
+    return false;
+}
+
 int gs_import_fields_write(const struct gs_import_fields *fields, const struct gs_sheet *sheet,
                            const struct gs_sheet_row *row, struct gs_buffer *out, uint32_t *ret_count,
                            struct gs_problem *problem) {
@@ -361,8 +418,7 @@ int gs_import_fields_write(const struct gs_import_fields *fields, const struct g
         const struct gs_import_field *field = &fields->fields[i];
         const struct gs_sheet_cell *cell = &row->cells[i];
         bool is_null = cell->kind == GS_SHEET_JSON && !field->takes_null && gs_slice_is(cell->text, "null");
-        if (i == sheet->id || field->left_out != NULL || cell->kind == GS_SHEET_EMPTY || is_null ||
-            gs_sheet_column_is_nothing(&field->column, cell)) {
+        if (i == sheet->id || field->left_out != NULL || is_null || !gs_sheet_column_has_value(&field->column, cell)) {
             continue;
         }
         const struct gs_sheet_cell *twin = field->twin > 0 ? &row->cells[field->twin - 1] : cell;
@@ -373,6 +429,10 @@ int gs_import_fields_write(const struct gs_import_fields *fields, const struct g
                 sheet->names[field->twin - 1], sheet->names[i]);
         }
         gs_buffer_text(out, *ret_count > 0 ? "," : "");
+        *ret_count += 1;
+        if (write_empty(field, cell, out)) {
+            continue;
+        }
         gs_buffer_append(out, field->op.bytes, field->op.length);
         struct gs_problem found = {0};
         size_t begin = out->length;
@@ -384,7 +444,6 @@ int gs_import_fields_write(const struct gs_import_fields *fields, const struct g
             return gs_problem_set(problem, GS_EINVAL, "", "%s: %s", sheet->names[i], found.detail);
         }
         gs_buffer_byte(out, '}');
-        *ret_count += 1;
     }
     return out->failed;
 }
@@ -393,6 +452,7 @@ void gs_import_fields_close(struct gs_import_fields *fields) {
     for (uint32_t i = 0; i < fields->count; i++) {
         gs_buffer_close(&fields->fields[i].pointer);
         gs_buffer_close(&fields->fields[i].op);
+        gs_buffer_close(&fields->fields[i].alike);
     }
     free(fields->fields);
     *fields = (struct gs_import_fields){0};

@@ -10,6 +10,9 @@
 /* Stands behind a column's name if its cells are JSON: export-state does so where they are of several kinds. */
 #define GS_IMPORT_JSON ":json"
 
+/* The only field that export-state writes for an aggregate without fields; import then creates an empty one. */
+#define GS_IMPORT_EMPTY "gs.empty"
+
 /* What a person has said of columns: "Gold=/stats/gold", "Notes=" to leave it out. */
 struct gs_import_wishes {
     const struct gs_schema *names; /* of fields that some aggregates have, whatever they are; or NULL */
@@ -17,6 +20,8 @@ struct gs_import_wishes {
     uint32_t column_count;
     const char *const *texts; /* names of columns that are text as they stand */
     uint32_t text_count;
+    const char *const *numbers; /* names of columns whose cells, or the elements of whose lists, are numbers */
+    uint32_t number_count;
     struct gs_sheet_said said;
 };
 
@@ -24,6 +29,7 @@ struct gs_import_field {
     struct gs_sheet_column column;
     struct gs_buffer pointer; /* of the field, with a NUL; empty: the column is left out */
     struct gs_buffer op;      /* the operation up to its value */
+    struct gs_buffer alike;   /* with a NUL: a field of the schema that a JSON name differs from only in spelling */
     const char *left_out;     /* why */
     const char *type;         /* by the schema; NULL: it says nothing of the field */
     bool takes_null;
@@ -55,5 +61,8 @@ void gs_import_fields_close(struct gs_import_fields *fields);
 /* The field that a column's name stands for, as a JSON Pointer: a pointer as it is; "stats.wins" is /stats/wins; others
  * are a field's name. `is_exact`: it is a name of JSON, which is nothing else. */
 void gs_import_pointer(const char *name, bool is_exact, struct gs_buffer *out);
+
+/* True if a column's name says that it holds days. */
+bool gs_import_names_days(const char *name);
 
 #endif

@@ -1,16 +1,13 @@
 #include "node/cli/import_known.h"
 
-#include "node/cli/http_client.h"
-
 #include <globalstate/json.h>
 
 #include <stdio.h>
 
 enum { ANSWER_S = 10, DEPTH = GS_VALUE_DEPTH_MAX + 8, LOOKED_AT = 20, NAMES_MAX = 256 };
 
-/* GET: the answer as a value, with its status. */
-static int ask(struct gs_http_client *client, const char *url, const char *path, struct gs_buffer *ret_value,
-               long *ret_status, struct gs_problem *problem) {
+int gs_import_ask(struct gs_http_client *client, const char *url, const char *path, struct gs_buffer *ret_value,
+                  long *ret_status, struct gs_problem *problem) {
     struct gs_http_answer answer = {0};
     int error = gs_http_client_call(client, "GET", path, (struct gs_slice){0}, NULL, &answer, problem);
     *ret_status = answer.status;
@@ -26,12 +23,40 @@ static int ask(struct gs_http_client *client, const char *url, const char *path,
     return error;
 }
 
+/* A token that is limited to some aggregates of the type may read the schema only in the list of all schemas. Leaves
+ * the schema in `document`, and 200 or 404 in `ret_status`. */
+static int find_listed(struct gs_http_client *client, const char *url, const char *type, struct gs_buffer *document,
+                       long *ret_status, struct gs_problem *problem) {
+    struct gs_buffer list = {0};
+    struct gs_reader reader;
+    int error = gs_import_ask(client, url, "/schema", &list, ret_status, problem);
+    struct gs_slice items = gs_map_get(gs_slice_make(list.bytes, error == 0 ? list.length : 0), "items");
+    gs_reader_init(&reader, items.bytes, items.length);
+    reader.nodes_left = UINT32_MAX;
+    *ret_status = 404;
+    for (uint32_t left = gs_value_kind(items) == GS_KIND_ARRAY ? gs_read_array(&reader, UINT32_MAX) : 0; left > 0;
+         left--) {
+        struct gs_slice item = gs_skip_value(&reader);
+        if (gs_slice_is(gs_map_text(item, "aggregateType"), type)) {
+            struct gs_slice schema = gs_map_get(item, "schema");
+            gs_buffer_append(document, schema.bytes, schema.length);
+            *ret_status = 200;
+        }
+    }
+    gs_buffer_close(&list);
+    return error != 0 ? error : document->failed;
+}
+
 static int read_schema(struct gs_import_known *known, struct gs_http_client *client, const char *url, const char *type,
                        struct gs_problem *problem) {
     char path[160];
     long status = 0;
     snprintf(path, sizeof path, "/schema/%s", type);
-    int error = ask(client, url, path, &known->document, &status, problem);
+    int error = gs_import_ask(client, url, path, &known->document, &status, problem);
+    if (status == 403) {
+        *problem = (struct gs_problem){0};
+        error = find_listed(client, url, type, &known->document, &status, problem);
+    }
     if (error == 0 && status == 200) {
         struct gs_slice document = gs_slice_make(known->document.bytes, known->document.length);
         error = gs_schema_read(document, &known->arena, &known->schema, problem);
@@ -86,7 +111,7 @@ static int look_at_some(struct gs_import_known *known, struct gs_http_client *cl
     struct gs_buffer page = {0};
     struct gs_schema_field *fields = gs_arena_alloc(&known->arena, NAMES_MAX * sizeof *fields);
     snprintf(path, sizeof path, "/state/%s?limit=%d", type, LOOKED_AT);
-    int error = fields != NULL ? ask(client, url, path, &page, &status, problem) : GS_ENOMEM;
+    int error = fields != NULL ? gs_import_ask(client, url, path, &page, &status, problem) : GS_ENOMEM;
     struct gs_slice items = gs_map_get(gs_slice_make(page.bytes, page.length), "items");
     struct gs_reader reader;
     gs_reader_init(&reader, items.bytes, items.length);

@@ -3,6 +3,7 @@
 #ifndef GS_NODE_CLI_IMPORT_KNOWN_H
 #define GS_NODE_CLI_IMPORT_KNOWN_H
 
+#include "node/cli/http_client.h"
 #include "node/sheet/ids.h"
 
 #include <globalstate/schema.h>
@@ -20,5 +21,9 @@ struct gs_import_known {
 int gs_import_known_read(struct gs_import_known *known, const char *url, const char *token, const char *type,
                          struct gs_sheet_ids *ids, struct gs_problem *problem);
 void gs_import_known_close(struct gs_import_known *known);
+
+/* Sends a GET, and appends the answer of a 200 as a value. A 404 is no error; other statuses are GS_EINVAL. */
+int gs_import_ask(struct gs_http_client *client, const char *url, const char *path, struct gs_buffer *ret_value,
+                  long *ret_status, struct gs_problem *problem);
 
 #endif

@@ -41,6 +41,7 @@ struct gs_import_sender {
     uint32_t first, full_count; /* of `full`, a ring */
     bool ended;                 /* nothing more comes */
     struct gs_import_results results;
+    struct gs_import_replaced *replaced;
 };
 
 static void fail(struct gs_import_sender *sender, const struct gs_problem *problem) {
@@ -213,6 +214,11 @@ static int send_batch(struct gs_import_sender *sender, struct gs_http_client *cl
         return 0;
     }
     bool known = gs_http_client_header(client, "Idempotency-Replayed") != NULL;
+    if (known) {
+        pthread_mutex_lock(&sender->lock);
+        gs_import_replaced_note(sender->replaced, gs_slice_make(answer->body.bytes, answer->body.length));
+        pthread_mutex_unlock(&sender->lock);
+    }
     if (known && answer->status == 207 && refusals < REFUSALS_MAX && are_final(batch, answer)) {
         return try_anew(sender, client, batch, refusals, answer, problem);
     }
@@ -281,7 +287,8 @@ static void free_sender(struct gs_import_sender *sender) {
 }
 
 struct gs_import_sender *gs_import_sender_open(const char *url, const char *token, const char *salt,
-                                               gs_import_refused_fn refused, void *context) {
+                                               struct gs_import_replaced *replaced, gs_import_refused_fn refused,
+                                               void *context) {
     struct gs_import_sender *sender = calloc(1, sizeof *sender);
     if (sender == NULL) {
         return NULL;
@@ -289,6 +296,7 @@ struct gs_import_sender *gs_import_sender_open(const char *url, const char *toke
     sender->url = url;
     sender->token = token;
     sender->salt = salt;
+    sender->replaced = replaced;
     sender->refused = refused;
     sender->context = context;
     pthread_mutex_init(&sender->lock, NULL);

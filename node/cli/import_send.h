@@ -7,6 +7,8 @@
 #ifndef GS_NODE_CLI_IMPORT_SEND_H
 #define GS_NODE_CLI_IMPORT_SEND_H
 
+#include "node/cli/import_replaced.h"
+
 #include <globalstate/error.h>
 #include <globalstate/memory.h>
 
@@ -36,10 +38,11 @@ typedef void (*gs_import_refused_fn)(void *context, uint64_t line, const char *w
 
 struct gs_import_sender;
 
-/* `salt`: runs with different ones write the same rows again; may be "", or NULL for no keys at all. All texts are
- * borrowed until the sender is closed. NULL when out of memory or threads. */
+/* `salt`: runs with different ones write the same rows again; may be "", or NULL for no keys at all. `replaced` hears
+ * of replayed answers. It and all texts are borrowed until the sender is closed. NULL when out of memory or threads. */
 struct gs_import_sender *gs_import_sender_open(const char *url, const char *token, const char *salt,
-                                               gs_import_refused_fn refused, void *context);
+                                               struct gs_import_replaced *replaced, gs_import_refused_fn refused,
+                                               void *context);
 /* An empty batch to fill, once there is one; NULL when sending has failed. */
 struct gs_import_batch *gs_import_sender_take(struct gs_import_sender *sender);
 /* Sends it. */

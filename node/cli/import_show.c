@@ -23,16 +23,32 @@ static const char *form_of(const struct gs_sheet *sheet) {
                                       : "a separator of its own";
 }
 
-/* What becomes of the first cell that a column has. */
+/* The first cell that would be another value if it was meant as text; else the column's first cell. */
+static const char *example_of(const struct gs_sheet_column *column) {
+    bool is_open = column->is_guessed && column->kind == GS_SHEET_NUMBER;
+    return is_open && column->zero.line > 0        ? column->zero.text
+           : is_open && column->respelled.line > 0 ? column->respelled.text
+                                                   : column->first.text;
+}
+
+/* What becomes of that cell. */
 static void write_example(const struct gs_import_field *field, struct gs_buffer *out) {
-    const char *text = field->column.first.text;
-    struct gs_sheet_cell cell = {field->column.first_kind, gs_slice_make(text, strlen(text))};
+    const char *text = example_of(&field->column);
+    struct gs_sheet_cell cell = {.kind = text == field->column.first.text ? field->column.first_kind : GS_SHEET_TYPED,
+                                 .text = gs_slice_make(text, strlen(text))};
     struct gs_problem problem = {0};
     if (cell.text.length == sizeof field->column.first.text - 1) {
         out->length = 0; /* it was cut */
     } else if (gs_sheet_column_write(&field->column, &cell, out, &problem) != 0) {
         out->length = 0;
         gs_buffer_text(out, "refused");
+    } else if (field->column.kind == GS_SHEET_NUMBER) { /* as the node will show it */
+        struct gs_buffer value = {0};
+        if (gs_json_parse((const char *)out->bytes, out->length, GS_VALUE_DEPTH_MAX, &value, &problem) == 0) {
+            out->length = 0;
+            gs_json_write(gs_slice_make(value.bytes, value.length), out);
+        }
+        gs_buffer_close(&value);
     }
     gs_buffer_byte(out, '\0');
 }
@@ -57,7 +73,7 @@ static void show_column(const char *name, const struct gs_import_field *field) {
     gs_print("  %-20s %-20s %s%s%s%s", name, (const char *)field->pointer.bytes, kind_of(field),
              field->type != NULL ? " (" : "", field->type != NULL ? field->type : "", field->type != NULL ? ")" : "");
     if (example.failed == 0 && example.length > 1) {
-        gs_print(": %s becomes %s", field->column.first.text, (const char *)example.bytes);
+        gs_print(": %s becomes %s", example_of(&field->column), (const char *)example.bytes);
     }
     if (field->column.currency[0] != '\0') {
         gs_print("; %s is left out", field->column.currency);
@@ -100,8 +116,26 @@ static void write_plan(const char *file, const char *type, const struct gs_sheet
     gs_cli_print_line(stdout, &out);
 }
 
+/* On stderr, so that a script's output stays as it is. */
+static void warn(const struct gs_sheet *sheet, const struct gs_import_fields *fields) {
+    for (uint32_t i = 0; i < fields->count; i++) {
+        const struct gs_import_field *field = &fields->fields[i];
+        if (field->alike.length > 0) {
+            gs_print_to(
+                stderr, "warning: \"%s\" is not the schema's field %s; to write that one, say --column '%s=%s'\n",
+                sheet->names[i], (const char *)field->alike.bytes, sheet->names[i], (const char *)field->alike.bytes);
+        }
+    }
+    if (sheet->separator == '\t' && sheet->splitter.escape_line > 0) {
+        gs_print_to(stderr,
+                    "warning: backslashes, as on line %llu, stay as they are; --dialect database undoes escapes\n",
+                    (unsigned long long)sheet->splitter.escape_line);
+    }
+}
+
 void gs_import_show_plan(const char *file, const char *type, const struct gs_sheet *sheet,
                          const struct gs_import_fields *fields, bool has_schema, uint64_t rows, bool json) {
+    warn(sheet, fields);
     if (json) {
         write_plan(file, type, sheet, fields, rows);
         return;

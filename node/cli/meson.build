@@ -26,6 +26,7 @@ globalstate_exe = executable(
     'import.c',
     'import_fields.c',
     'import_known.c',
+    'import_replaced.c',
     'import_send.c',
     'import_show.c',
     'keygen.c',

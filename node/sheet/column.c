@@ -84,6 +84,35 @@ static bool is_grouped(struct gs_slice text, char mark) {
                              memchr(group + 1, other, (size_t)(text.bytes + text.length - group - 1)) != NULL);
 }
 
+/* Only groups of three digits with commas between them. */
+static bool is_triples(struct gs_slice text) {
+    bool is_so = text.length % 4 == 3;
+    for (size_t i = 0; is_so && i < text.length; i++) {
+        is_so = i % 4 == 3 ? text.bytes[i] == ',' : text.bytes[i] >= '0' && text.bytes[i] <= '9';
+    }
+    return is_so;
+}
+
+/* Notes the spellings of a number that would be another value if they were meant as text. */
+static void see_spelling(struct gs_sheet_column *column, const struct gs_sheet_cell *cell, uint64_t line) {
+    struct gs_slice text = cell->text;
+    size_t digits = 0; /* at its end */
+    while (digits < text.length && gs_sheet_is_among(text.bytes[text.length - 1 - digits], "0123456789")) {
+        digits++;
+    }
+    uint8_t before = digits < text.length ? text.bytes[text.length - 1 - digits] : 0;
+    if (digits == 2 && before == '.' && text.bytes[text.length - 1] == '0') {
+        note(&column->zero, cell, line);
+    } else if ((digits == 3 && gs_sheet_is_among(before, ", ")) || gs_sheet_is_among(before, "eE")) {
+        note(&column->respelled, cell, line);
+    }
+    if (!is_triples(text)) {
+        column->has_thousands |= memchr(text.bytes, ',', text.length) != NULL;
+    } else if (text.length > 7) {
+        note(&column->triples, cell, line);
+    }
+}
+
 static bool see_number(struct gs_sheet_column *column, const struct gs_sheet_cell *cell, uint64_t line) {
     struct gs_spelled_number point;
     struct gs_spelled_number comma;
@@ -100,7 +129,8 @@ static bool see_number(struct gs_sheet_column *column, const struct gs_sheet_cel
         note(&column->any_mark, cell, line);
         column->has_whole[point.is_whole ? 0 : 1] |= point.is_whole != comma.is_whole;
     }
-    column->codes += number->is_coded;
+    see_spelling(column, cell, line);
+    column->codes += number->is_coded || number->has_bare_exponent;
     if (column->currency[0] == '\0') {
         memcpy(column->currency, number->currency, sizeof column->currency);
     }
@@ -147,7 +177,7 @@ static bool is_phone(struct gs_slice text) {
 
 /* A number from 30000 on, which is a day of 1982, up to 60000, which is one of 2064; what is behind a mark is a time.
  */
-static bool is_serial(struct gs_slice text) {
+bool gs_sheet_is_serial(struct gs_slice text) {
     return text.length >= 5 && text.bytes[0] >= '3' && text.bytes[0] <= '5' &&
            (text.length == 5 || (text.length > 6 && gs_sheet_is_among(text.bytes[5], ".,")));
 }
@@ -177,6 +207,11 @@ bool gs_sheet_column_is_nothing(const struct gs_sheet_column *column, const stru
     return cell->kind == GS_SHEET_TYPED && !column->is_literal && !is_json && gs_spelled_is_null(cell->text);
 }
 
+bool gs_sheet_column_has_value(const struct gs_sheet_column *column, const struct gs_sheet_cell *cell) {
+    return cell->kind == GS_SHEET_EMPTY ? cell->padded.length > 0 && column->kind == GS_SHEET_TEXT
+                                        : !gs_sheet_column_is_nothing(column, cell);
+}
+
 void gs_sheet_column_see(struct gs_sheet_column *column, const struct gs_sheet_cell *cell, uint64_t line) {
     bool on = false;
     if (cell->kind == GS_SHEET_EMPTY) {
@@ -198,7 +233,7 @@ void gs_sheet_column_see(struct gs_sheet_column *column, const struct gs_sheet_c
         column->exact++;
     } else if (is_plain || (glance.may_be_number && see_number(column, cell, line))) {
         column->numbers++;
-        column->serials += is_serial(cell->text);
+        column->serials += gs_sheet_is_serial(cell->text);
         if (!is_plain) {
             see_long(column, cell->text);
             column->phones += is_phone(cell->text);
@@ -342,6 +377,12 @@ int gs_sheet_column_decide(struct gs_sheet_column *column, struct gs_sheet_said 
             "with --text",
             column->null.text, (unsigned long long)column->null.line, column->null.text);
     }
+    if (column->kind == GS_SHEET_NUMBER && column->is_guessed && said.mark == 0 && column->triples.line > 0 &&
+        !column->has_thousands) {
+        return gs_problem_set(problem, GS_EINVAL, "",
+                              "%s (line %llu) may be one number or a list; say --numbers COLUMN or --text COLUMN",
+                              column->triples.text, (unsigned long long)column->triples.line);
+    }
     if (column->kind == GS_SHEET_DATE) {
         return decide_order(column, said, problem);
     }
@@ -426,9 +467,32 @@ static char find_separator(struct gs_slice text) {
     return found;
 }
 
-static int write_list(const struct gs_sheet_cell *cell, struct gs_buffer *out, struct gs_problem *problem) {
+static int write_element(const struct gs_sheet_column *column, const struct gs_sheet_cell *cell, struct gs_slice item,
+                         struct gs_buffer *out, struct gs_problem *problem) {
+    gs_buffer_text(out, out->failed != 0 || out->bytes[out->length - 1] == '[' ? "" : ",");
+    if (column->has_numbers) {
+        return write_number(column, &(struct gs_sheet_cell){.kind = GS_SHEET_TYPED, .text = item}, out, problem);
+    }
+    if (item.bytes[0] == '"') {
+        return refuse(cell, "has an element in quotes: write the list as JSON, [\"a, b\",\"c\"]", problem);
+    }
+    if (gs_spelled_needs_apostrophe(item)) {
+        return refuse(cell,
+                      "has something in it that may be no text: write the list as JSON, [\"7\"] or [7], "
+                      "or say --numbers COLUMN",
+                      problem);
+    }
+    gs_json_write_string(item.bytes, item.length, out);
+    return 0;
+}
+
+static int write_list(const struct gs_sheet_column *column, const struct gs_sheet_cell *cell, struct gs_buffer *out,
+                      struct gs_problem *problem) {
     char separator = find_separator(cell->text);
     struct gs_slice left = cell->text;
+    if (left.length >= 2 && left.bytes[0] == '{' && left.bytes[left.length - 1] == '}') { /* PostgreSQL's arrays */
+        left = gs_slice_make(left.bytes + 1, left.length - 2);
+    }
     if (separator == 1) {
         return refuse(cell, "has several separators: write the list as JSON, [\"a\",\"b\"]", problem);
     }
@@ -437,13 +501,9 @@ static int write_list(const struct gs_sheet_cell *cell, struct gs_buffer *out, s
         const uint8_t *end = separator != '\0' ? memchr(left.bytes, separator, left.length) : NULL;
         size_t length = end != NULL ? (size_t)(end - left.bytes) : left.length;
         struct gs_slice item = gs_sheet_trim(gs_slice_make(left.bytes, length));
-        if (item.length > 0 && gs_spelled_needs_apostrophe(item)) {
-            return refuse(cell, "has something in it that may be no text: write the list as JSON, [\"7\"] or [7]",
-                          problem);
-        }
-        if (item.length > 0) {
-            gs_buffer_text(out, out->bytes[out->length - 1] == '[' ? "" : ",");
-            gs_json_write_string(item.bytes, item.length, out);
+        int error = item.length > 0 ? write_element(column, cell, item, out, problem) : 0;
+        if (error != 0) {
+            return error;
         }
         length += end != NULL;
         left = gs_slice_make(left.bytes + length, left.length - length);
@@ -512,6 +572,16 @@ int gs_sheet_column_write(const struct gs_sheet_column *column, const struct gs_
         gs_buffer_append(out, text.bytes, text.length);
         return 0;
     }
+    if (cell->padded.length > 0 && column->kind == GS_SHEET_TEXT) {
+        gs_json_write_string(cell->padded.bytes, cell->padded.length, out);
+        return 0;
+    }
+    if (column->kind == GS_SHEET_VALUE && !column->is_guessed && text.length > 1 + KEPT_DIGITS &&
+        text.bytes[0] == '\'' &&
+        gs_sheet_is_among(text.bytes[1], "-0123456789")) { /* a long integer that was protected from a spreadsheet */
+        return write_json(&(struct gs_sheet_cell){.text = gs_slice_make(text.bytes + 1, text.length - 1)}, out,
+                          problem);
+    }
     if (is_exact(column, cell)) {
         bool has_apostrophe = cell->kind == GS_SHEET_TYPED && text.bytes[0] == '\'';
         text = has_apostrophe ? gs_slice_make(text.bytes + 1, text.length - 1) : text;
@@ -544,7 +614,7 @@ int gs_sheet_column_write(const struct gs_sheet_column *column, const struct gs_
     case GS_SHEET_DATE:
         return write_date(column, cell, out, problem);
     case GS_SHEET_LIST:
-        return text.bytes[0] == '[' ? write_json(cell, out, problem) : write_list(cell, out, problem);
+        return text.bytes[0] == '[' ? write_json(cell, out, problem) : write_list(column, cell, out, problem);
     case GS_SHEET_VALUE:
         return write_json(cell, out, problem);
     case GS_SHEET_ANY:

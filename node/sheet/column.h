@@ -29,6 +29,7 @@ struct gs_sheet_column {
     enum gs_sheet_kind kind; /* what is wanted; then what was decided */
     bool is_literal;         /* a text as it stands: dates and numbers in it are left alone */
     bool is_likely;          /* the kind that is wanted is what others have: cells in which it is exact may say else */
+    bool has_numbers;        /* a person has said that the cells, or the elements of lists, are numbers */
     bool is_guessed;         /* decided by the cells alone */
     uint64_t filled;         /* cells with something in them */
     uint64_t exact;          /* of these, values of JSON and texts behind an apostrophe: they need no decision */
@@ -50,10 +51,14 @@ struct gs_sheet_column {
     struct gs_sheet_sight any_order; /* 01/02/2026 */
     struct gs_sheet_sight dots;      /* 01.02.2026 */
     struct gs_sheet_sight short_date;
-    struct gs_sheet_sight odd; /* the first that is no number */
-    char currency[8];          /* the first sign of one, which is left out */
-    char mark;                 /* decided: '.' or ',' */
-    int order;                 /* decided: enum gs_spelled_order */
+    struct gs_sheet_sight odd;       /* the first that is no number */
+    struct gs_sheet_sight zero;      /* a fraction that ends in a zero, which the number loses: 1.10 */
+    struct gs_sheet_sight respelled; /* a number with an exponent or with marks between thousands */
+    struct gs_sheet_sight triples;   /* 101,205,310, which may be a list */
+    bool has_thousands;              /* a number with commas that is unlike such a list: 1,205,310 */
+    char currency[8];                /* the first sign of one, which is left out */
+    char mark;                       /* decided: '.' or ',' */
+    int order;                       /* decided: enum gs_spelled_order */
 };
 
 /* What a person has said of the whole file: '.' or ',', an enum gs_spelled_order; 0 and -1 if nothing. */
@@ -75,10 +80,14 @@ void gs_sheet_column_tell(const struct gs_sheet_column *column, struct gs_sheet_
 int gs_sheet_column_decide(struct gs_sheet_column *column, struct gs_sheet_said said, struct gs_problem *problem);
 /* True for a cell that says nothing here: "NULL" where numbers are. */
 bool gs_sheet_column_is_nothing(const struct gs_sheet_column *column, const struct gs_sheet_cell *cell);
-/* Appends a cell that is not empty, as JSON. GS_EINVAL with what is wrong with it in `problem->detail`; `out` may then
+/* True for a cell that sets its field. Quoted blanks do so only in a column of texts. */
+bool gs_sheet_column_has_value(const struct gs_sheet_column *column, const struct gs_sheet_cell *cell);
+/* Appends a cell that has a value, as JSON. GS_EINVAL with what is wrong with it in `problem->detail`; `out` may then
  * hold part of it. */
 int gs_sheet_column_write(const struct gs_sheet_column *column, const struct gs_sheet_cell *cell, struct gs_buffer *out,
                           struct gs_problem *problem);
+/* True for a number that a spreadsheet may have written for a day of our time: 46053. */
+bool gs_sheet_is_serial(struct gs_slice text);
 /* "whole numbers", for people. */
 const char *gs_sheet_kind_name(enum gs_sheet_kind kind);
 

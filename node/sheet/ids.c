@@ -118,15 +118,22 @@ static int refuse(struct gs_slice id, const char *why, struct gs_problem *proble
                           (const char *)id.bytes, why);
 }
 
-static const char *why_changed(const struct gs_sheet_ids *ids, struct gs_slice id) {
+bool gs_sheet_id_is_total(struct gs_slice id) {
     static const char *const totals[] = {"total", "totals", "sum",    "summe", "gesamt",
                                          "somme", "suma",   "total:", "sum:"};
-    struct gs_spelled_number number;
-    size_t digits = count_digits(id);
     for (size_t i = 0; i < sizeof totals / sizeof totals[0]; i++) {
         if (strlen(totals[i]) == id.length && strncasecmp(totals[i], (const char *)id.bytes, id.length) == 0) {
-            return "looks like a line of totals (--trust-ids takes it)";
+            return true;
         }
+    }
+    return false;
+}
+
+static const char *why_changed(const struct gs_sheet_ids *ids, struct gs_slice id) {
+    struct gs_spelled_number number;
+    size_t digits = count_digits(id);
+    if (gs_sheet_id_is_total(id)) {
+        return "looks like a line of totals (--trust-ids takes it)";
     }
     if (digits == 0) {
         return NULL;

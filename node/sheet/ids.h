@@ -34,4 +34,7 @@ void gs_sheet_ids_decide(struct gs_sheet_ids *ids);
 int gs_sheet_ids_check(const struct gs_sheet_ids *ids, const struct gs_sheet_cell *cell, struct gs_problem *problem);
 void gs_sheet_ids_close(struct gs_sheet_ids *ids);
 
+/* True for a word that begins a line of totals. */
+bool gs_sheet_id_is_total(struct gs_slice id);
+
 #endif

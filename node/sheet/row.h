@@ -17,7 +17,8 @@ enum gs_sheet_cell_kind {
 
 struct gs_sheet_cell {
     enum gs_sheet_cell_kind kind;
-    struct gs_slice text; /* UTF-8; valid until the next row is read */
+    struct gs_slice text;   /* UTF-8; valid until the next row is read */
+    struct gs_slice padded; /* of a quoted cell with blanks at its ends: the text with them; else empty */
 };
 
 struct gs_sheet_row {

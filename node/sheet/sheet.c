@@ -317,7 +317,7 @@ static int add_name(struct gs_sheet *sheet, struct gs_slice key) {
 
 int gs_sheet_open(struct gs_sheet *sheet, const struct gs_sheet_source *source, const struct gs_sheet_options *options,
                   struct gs_problem *problem) {
-    *sheet = (struct gs_sheet){.source = *source, .empty = options->empty};
+    *sheet = (struct gs_sheet){.source = *source, .empty = options->empty, .splitter.dialect = options->dialect};
     int error = gs_sheet_encoding_find(&sheet->source, options->encoding, &sheet->encoding, problem);
     if (error != 0) {
         return error;
@@ -445,6 +445,36 @@ static void check_width(const struct gs_sheet *sheet, struct gs_sheet_row *row) 
     }
 }
 
+/* Names the shape of an object that is no row because it holds all rows. */
+static void check_shape(struct gs_slice object, struct gs_problem *problem) {
+    struct gs_reader reader;
+    gs_reader_init(&reader, object.bytes, object.length);
+    reader.nodes_left = UINT32_MAX;
+    uint32_t count = gs_read_map(&reader, UINT32_MAX);
+    uint32_t objects = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        struct gs_slice key = gs_read_str(&reader, SIZE_MAX);
+        struct gs_slice value = gs_skip_value(&reader);
+        struct gs_reader inner;
+        gs_reader_init(&inner, value.bytes, value.length);
+        inner.nodes_left = UINT32_MAX;
+        objects += gs_value_kind(value) == GS_KIND_MAP;
+        if (gs_value_kind(value) == GS_KIND_ARRAY && gs_read_array(&inner, UINT32_MAX) > 0 &&
+            gs_value_kind(gs_skip_value(&inner)) == GS_KIND_MAP) {
+            gs_problem_set(problem, GS_EINVAL, "",
+                           "has no member for the id (--id names it); if the rows are wrapped in the array \"%.*s\", "
+                           "unwrap them first: jq .NAME FILE",
+                           key.length < 60 ? (int)key.length : 0, (const char *)key.bytes);
+            return;
+        }
+    }
+    if (objects == count && count > 0) {
+        gs_problem_set(problem, GS_EINVAL, "",
+                       "is one object that is keyed by id; make rows of it first: "
+                       "jq 'to_entries | map({id: .key} + .value)' FILE");
+    }
+}
+
 /* The members of an object, as cells under the columns' names. New names get columns of their own. */
 static int spread(struct gs_sheet *sheet, struct gs_slice object, struct gs_sheet_row *row) {
     struct gs_reader reader;
@@ -453,10 +483,14 @@ static int spread(struct gs_sheet *sheet, struct gs_slice object, struct gs_shee
     memset(sheet->cells, 0, sheet->count * sizeof *sheet->cells);
     sheet->json.length = 0;
     gs_buffer_byte(&sheet->json, '\0'); /* so that it has an address when all texts are empty */
+    bool has_exact_id = gs_map_get(object, sheet->names[sheet->id]).length > 0;
     uint32_t guess = 0; /* objects of one file mostly have the same members, in the order of their bytes */
     for (uint32_t left = gs_read_map(&reader, UINT32_MAX); left > 0; left--) {
         struct gs_slice key = gs_read_str(&reader, SIZE_MAX);
         struct gs_slice value = gs_skip_value(&reader);
+        if (!has_exact_id && sheet->cells[sheet->id].kind == GS_SHEET_EMPTY && names_id(key, sheet->names[sheet->id])) {
+            key = gs_slice_make(sheet->names[sheet->id], key.length); /* "Id", as in a header */
+        }
         uint32_t column = guess;
         for (uint32_t i = 0; i < sheet->count && !gs_slice_is(key, sheet->names[column]); i++) {
             column = (column + 1) % sheet->count;
@@ -484,13 +518,17 @@ static int spread(struct gs_sheet *sheet, struct gs_slice object, struct gs_shee
             gs_json_write(value, &sheet->json);
         }
         /* The buffer may move: for now the text is its place in it. */
-        sheet->cells[column] = (struct gs_sheet_cell){is_text ? GS_SHEET_STRING : GS_SHEET_JSON,
-                                                      {(const uint8_t *)(uintptr_t)begin, sheet->json.length - begin}};
+        sheet->cells[column] =
+            (struct gs_sheet_cell){.kind = is_text ? GS_SHEET_STRING : GS_SHEET_JSON,
+                                   .text = {(const uint8_t *)(uintptr_t)begin, sheet->json.length - begin}};
     }
     for (uint32_t i = 0; i < sheet->count && sheet->json.failed == 0; i++) {
         if (sheet->cells[i].kind != GS_SHEET_EMPTY) {
             sheet->cells[i].text.bytes = sheet->json.bytes + (uintptr_t)sheet->cells[i].text.bytes;
         }
+    }
+    if (sheet->cells[sheet->id].kind == GS_SHEET_EMPTY) {
+        check_shape(object, &row->problem);
     }
     row->cells = sheet->cells;
     row->count = sheet->count;

@@ -15,6 +15,7 @@ struct gs_sheet_options {
     const char *encoding; /* NULL: found out */
     char separator;       /* 0: found out */
     const char *empty;    /* a word that stands for an empty cell, or NULL; borrowed until the sheet is closed */
+    enum gs_sheet_dialect dialect;
 };
 
 struct gs_sheet {

@@ -14,8 +14,8 @@ static const char *const switches[] = {
     "prawda", "FAŁSZ", "pravda", "nepravda", "igaz",   "hamis", "ИСТИНА",    "ЛОЖЬ",  "DOĞRU", "YANLIŞ",
 };
 static const char *const answers[] = {
-    "yes", "no", "y",  "n",  "ja",  "nein", "j", "n", "oui", "non", "sí",
-    "no",  "si", "no", "on", "off", "1",    "0", "x", "-",   "✓",   "✗",
+    "yes", "no", "y",  "n",   "ja", "nein", "j", "n", "oui", "non", "sí", "no",
+    "si",  "no", "on", "off", "1",  "0",    "x", "-", "✓",   "✗",   "t",  "f",
 };
 
 static bool find(struct gs_slice text, const char *const *words, size_t count, bool *ret_on) {
@@ -163,7 +163,16 @@ bool gs_spelled_needs_apostrophe(struct gs_slice text) {
     return is_ambiguous(text);
 }
 
+bool gs_spelled_closes_quotation(struct gs_slice text) {
+    const uint8_t *mark = text.length > 0 ? memchr(text.bytes, '\'', text.length) : NULL;
+    return mark != NULL && mark > text.bytes && !gs_sheet_is_among(mark[-1], " (=") &&
+           (mark + 1 == text.bytes + text.length || gs_sheet_is_among(mark[1], " ,.;:?)"));
+}
+
 bool gs_spelled_has_apostrophe(struct gs_slice text) {
-    return text.length > 0 && text.bytes[0] == '\'' &&
-           gs_spelled_needs_apostrophe(gs_slice_make(text.bytes + 1, text.length - 1));
+    if (text.length == 0 || text.bytes[0] != '\'') {
+        return false;
+    }
+    struct gs_slice rest = gs_slice_make(text.bytes + 1, text.length - 1);
+    return gs_spelled_needs_apostrophe(rest) && !gs_spelled_closes_quotation(rest);
 }

@@ -17,7 +17,8 @@ struct gs_spelled_number {
     bool is_coded;             /* zeros in front, as codes have them: 007 */
     bool is_cut;               /* a spreadsheet has left digits out: 1.23E+15 */
     bool is_percent;
-    char currency[8]; /* the sign that stood beside it, or "" */
+    bool has_bare_exponent; /* 1234e5, which is more often a code than a number */
+    char currency[8];       /* the sign that stood beside it, or "" */
 };
 
 /* Reads a number whose decimal mark is `mark`, '.' or ','. The other one, blanks or apostrophes may stand between
@@ -37,7 +38,7 @@ bool gs_spelled_short_date_read(struct gs_slice text, enum gs_spelled_order orde
 
 /* What spreadsheets write for true and false in their languages. */
 bool gs_spelled_switch_read(struct gs_slice text, bool *ret_on);
-/* The same, and what people type: yes, no, on, off, 1, 0, x. */
+/* The same, and what people type: yes, no, on, off, t, f, 1, 0, x. */
 bool gs_spelled_answer_read(struct gs_slice text, bool *ret_on);
 
 /* "#REF!", "#N/A", "#NV": a formula that failed. */
@@ -55,6 +56,9 @@ bool gs_spelled_is_garbled(struct gs_slice text, char ret_right[GS_SPELLED_MAX])
  * '=1+1, '007, '1-2. True if `text` needs one, because it begins like a formula or reads like a number, a date, true or
  * false, a value of JSON; because it is garbled; or because blanks at its ends would go. */
 bool gs_spelled_needs_apostrophe(struct gs_slice text);
+/* True if the text, with an apostrophe before it, would read as a quotation ('-' means none), which keeps its
+ * apostrophe. */
+bool gs_spelled_closes_quotation(struct gs_slice text);
 /* True if the text begins with an apostrophe that was put there for that reason; the rest is the text. */
 bool gs_spelled_has_apostrophe(struct gs_slice text);
 

@@ -142,6 +142,7 @@ static bool take_time(const char *at, char *out, size_t size) {
         }
     }
     int fraction_length = (int)(at - fraction);
+    at += strncmp(at, "\u202f", 3) == 0 ? 3 : strncmp(at, "\u00a0", 2) == 0 ? 2 : 0;
     while (*at == ' ') {
         at++;
     }
@@ -152,10 +153,12 @@ static bool take_time(const char *at, char *out, size_t size) {
         part[0] = part[0] % 12 + ((*at | 32) == 'p' ? 12 : 0);
         at += 2;
     }
+    bool is_hours = (*at == '+' || *at == '-') && strlen(at) == 3 && strspn(at + 1, "0123456789") == 2; /* +00 */
     bool is_zone =
-        *at == '\0' || strcmp(at, "Z") == 0 ||
+        is_hours || *at == '\0' || strcmp(at, "Z") == 0 ||
         ((*at == '+' || *at == '-') && strlen(at) == 6 && at[3] == ':' && strspn(at + 1, "0123456789:") == 5);
-    int length = snprintf(out, size, "T%02d:%02d:%02d%.*s%s", part[0], part[1], part[2], fraction_length, fraction, at);
+    int length = snprintf(out, size, "T%02d:%02d:%02d%.*s%s%s", part[0], part[1], part[2], fraction_length, fraction,
+                          at, is_hours ? ":00" : "");
     return is_zone && part[0] < 24 && part[1] < 60 && part[2] < 61 && length > 0 && (size_t)length < size;
 }
 

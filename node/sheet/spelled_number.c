@@ -186,6 +186,9 @@ bool gs_spelled_number_read(struct gs_slice text, char mark, struct gs_spelled_n
     if (!simplify(text, &core, &number)) {
         return false;
     }
+    if (number.currency[0] != '\0' && strcmp(core.text, "-") == 0) { /* an accountant's zero: $ - */
+        core.text[0] = '0';
+    }
     const char *at = core.text;
     if (!take_whole(&at, mark, digits, &count, &number.is_coded)) {
         return false;
@@ -207,6 +210,7 @@ bool gs_spelled_number_read(struct gs_slice text, char mark, struct gs_spelled_n
         if (end == NULL || end == at + 1 || exponent > EXPONENT_MAX || exponent < -EXPONENT_MAX) {
             return false;
         }
+        number.has_bare_exponent = count == point && count > 1 && at[1] != '+' && at[1] != '-';
         at = end;
         number.is_cut = is_of_sheet && exponent > (long)(count - point);
     }

@@ -61,8 +61,8 @@ static int add_cell(struct attempt *attempt, const uint8_t *begin, const uint8_t
         splitter->cells = longer;
         splitter->capacity = capacity;
     }
-    splitter->cells[attempt->count++] = (struct gs_sheet_cell){is_quoted ? GS_SHEET_STRING : GS_SHEET_TYPED,
-                                                               gs_slice_make(begin, (size_t)(end - begin))};
+    splitter->cells[attempt->count++] = (struct gs_sheet_cell){.kind = is_quoted ? GS_SHEET_STRING : GS_SHEET_TYPED,
+                                                               .text = gs_slice_make(begin, (size_t)(end - begin))};
     return 0;
 }
 
@@ -109,7 +109,7 @@ static enum outcome take_cell(struct attempt *attempt, const uint8_t **ret_begin
     while (at < attempt->end && *at == ' ') {
         at++;
     }
-    bool is_quoted = at < attempt->end && *at == '"';
+    bool is_quoted = at < attempt->end && *at == '"' && attempt->splitter->dialect == GS_SHEET_QUOTED;
     if (is_quoted) {
         attempt->at = at + 1;
         enum outcome outcome = quoted(attempt, ret_begin, ret_end);
@@ -171,6 +171,39 @@ static void unescape(struct gs_sheet_cell *cell) {
     cell->text.length = (size_t)(to - cell->text.bytes);
 }
 
+/* The character that a backslash before `letter` stands for, or 0. */
+static uint8_t escaped(uint8_t letter) {
+    static const char letters[] = "nrtbfv\\";
+    return gs_sheet_is_among(letter, letters) ? (uint8_t) "\n\r\t\b\f\v\\"[strchr(letters, letter) - letters] : 0;
+}
+
+/* Undoes a database's escapes in place, or in another dialect notes that there are some. True if the text changed. */
+static bool undo_escapes(struct gs_sheet_splitter *splitter, struct gs_sheet_cell *cell, uint64_t line) {
+    uint8_t *text = (uint8_t *)(uintptr_t)cell->text.bytes;
+    size_t length = 0;
+    if (memchr(text, '\\', cell->text.length) == NULL) {
+        return false;
+    }
+    for (size_t at = 0; at < cell->text.length; at++) {
+        uint8_t meant = text[at] == '\\' && at + 1 < cell->text.length ? escaped(text[at + 1]) : 0;
+        if (meant != 0 && splitter->dialect != GS_SHEET_DATABASE) {
+            splitter->escape_line = splitter->escape_line != 0 ? splitter->escape_line : line;
+            return false;
+        }
+        text[length++] = meant != 0 ? meant : text[at];
+        at += meant != 0;
+    }
+    bool changed = length != cell->text.length;
+    cell->text.length = length;
+    return changed;
+}
+
+/* ="0012" is how programs make Excel keep a text. */
+static bool is_text_formula(struct gs_slice text) {
+    return text.length >= 3 && memcmp(text.bytes, "=\"", 2) == 0 &&
+           memchr(text.bytes + 2, '"', text.length - 2) == text.bytes + text.length - 1;
+}
+
 static void finish(struct gs_sheet_splitter *splitter, const struct attempt *attempt, struct gs_sheet_row *row) {
     bool some = false;
     for (uint32_t i = 0; i < attempt->count; i++) {
@@ -178,12 +211,21 @@ static void finish(struct gs_sheet_splitter *splitter, const struct attempt *att
         if (attempt->is_escaped && cell->kind == GS_SHEET_STRING) {
             unescape(cell);
         }
+        bool is_quoted = cell->kind == GS_SHEET_STRING;
+        bool was_escaped = !is_quoted && undo_escapes(splitter, cell, row->line);
+        struct gs_slice whole = cell->text;
         /* An apostrophe in front keeps a text as it is (text.h of the spelled values says when it goes). */
         cell->text = cell->text.length > 0 && cell->text.bytes[0] == '\'' ? cell->text : gs_sheet_trim(cell->text);
-        bool is_nothing =
-            (cell->text.length == 2 && memcmp(cell->text.bytes, "\\N", 2) == 0) || /* as databases write it */
-            (splitter->nothing != NULL && gs_slice_is(cell->text, splitter->nothing));
+        bool is_null = !was_escaped && gs_slice_is(cell->text, "\\N"); /* as databases write it */
+        bool is_nothing = is_null || (splitter->nothing != NULL && gs_slice_is(cell->text, splitter->nothing));
+        splitter->has_null |= is_null;
         cell->kind = cell->text.length > 0 && !is_nothing ? GS_SHEET_TYPED : GS_SHEET_EMPTY;
+        if ((is_quoted || splitter->dialect == GS_SHEET_DATABASE) && !is_nothing && whole.length != cell->text.length) {
+            cell->padded = whole;
+        } else if (is_text_formula(cell->text)) {
+            cell->text = gs_slice_make(cell->text.bytes + 2, cell->text.length - 3);
+            cell->kind = cell->text.length > 0 ? GS_SHEET_STRING : GS_SHEET_EMPTY;
+        }
         some |= cell->kind != GS_SHEET_EMPTY;
     }
     row->cells = splitter->cells;
@@ -218,7 +260,8 @@ static int judge(const struct attempt *attempt, enum outcome outcome, struct gs_
                               attempt->why != NULL ? attempt->why : "is longer than 1 MiB");
     }
     if (outcome == SPOILED) {
-        return gs_problem_set(problem, GS_EINVAL, "", "%s", attempt->why);
+        return gs_problem_set(problem, GS_EINVAL, "", "%s%s", attempt->why,
+                              attempt->splitter->separator == '\t' ? " (--dialect plain takes quotes as text)" : "");
     }
     if (attempt->has_nul) {
         return gs_problem_set(problem, GS_EINVAL, "", "has a zero byte, which is no text");

@@ -8,6 +8,12 @@
 #include "node/sheet/row.h"
 #include "node/sheet/text.h"
 
+enum gs_sheet_dialect {
+    GS_SHEET_QUOTED,  /* RFC 4180 */
+    GS_SHEET_PLAIN,   /* a quote is an ordinary character, as in the TSV of Google Sheets */
+    GS_SHEET_DATABASE /* the same, with the backslash escapes of PostgreSQL's and MySQL's text formats */
+};
+
 struct gs_sheet_splitter {
     struct gs_sheet_text *text; /* borrowed */
     uint8_t separator;
@@ -15,6 +21,9 @@ struct gs_sheet_splitter {
     const char *nothing; /* a word that stands for an empty cell, or NULL; borrowed */
     struct gs_sheet_cell *cells;
     uint32_t capacity;
+    enum gs_sheet_dialect dialect;
+    bool has_null;        /* a cell was \N */
+    uint64_t escape_line; /* the first line with what would be an escape in GS_SHEET_DATABASE; 0: none */
 };
 
 /* The next row: 1; 0 at the end; GS_EIO, GS_ENOMEM. Lines without any text are rows of no cells. */

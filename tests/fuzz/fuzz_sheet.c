@@ -29,7 +29,7 @@ static void require_kept(struct gs_slice text) {
     struct gs_problem problem = {0};
     gs_buffer_text(&marked, gs_spelled_needs_apostrophe(text) ? "'" : "");
     gs_buffer_append(&marked, text.bytes, text.length);
-    struct gs_sheet_cell cell = {GS_SHEET_TYPED, gs_slice_make(marked.bytes, marked.length)};
+    struct gs_sheet_cell cell = {.kind = GS_SHEET_TYPED, .text = gs_slice_make(marked.bytes, marked.length)};
     gs_sheet_column_see(&column, &cell, 1);
     FUZZ_REQUIRE(gs_sheet_column_decide(&column, (struct gs_sheet_said){.order = -1}, &problem) == 0);
     FUZZ_REQUIRE(gs_sheet_column_write(&column, &cell, &out, &problem) == 0);
@@ -68,7 +68,7 @@ static void read_all(struct gs_sheet *sheet, const struct gs_sheet_column *colum
             for (int kind = 0; columns != NULL && cell->kind != GS_SHEET_EMPTY && kind <= GS_SHEET_VALUE; kind++) {
                 require_value(&columns[kind], cell);
             }
-            if (columns != NULL && cell->kind != GS_SHEET_JSON) {
+            if (columns != NULL && cell->kind != GS_SHEET_JSON && !gs_spelled_closes_quotation(cell->text)) {
                 require_kept(cell->text);
             }
         }

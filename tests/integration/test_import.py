@@ -13,6 +13,7 @@ import sys
 import unittest
 
 from cluster import Cluster, clean_environment, wait_for
+from http_client import token
 from run_seed import SEED
 
 PROGRAM = sys.argv.pop(1)
@@ -32,14 +33,15 @@ STATES = {"ada": {"name": "Ada Müßig", "gold": 12345, "rate": 1234.5, "open": 
                   "stats": {"wins": 1000000}}}
 
 
-def table(separator=",", end="\r\n", change=None, header=None, all_quoted=False, before=(), after=(), escape='"'):
+def table(separator=",", end="\r\n", change=None, header=None, all_quoted=False, before=(), after=(), escape='"',
+          around=("", "")):
     """The rows as text; `change(column, text)` spells each cell."""
     def cell(text):
         if all_quoted or any(c in text for c in (separator, '"', "\n", "\r")):
             return '"' + text.replace('"', escape + '"') + '"'
         return text
     rows = [[change(name, text) if change else text for name, text in zip(HEADER, row)] for row in ROWS]
-    lines = [separator.join(cell(text) for text in row) for row in [header or HEADER, *rows]]
+    lines = [separator.join(cell(text).join(around) for text in row) for row in [header or HEADER, *rows]]
     return end.join([*before, *lines, *after]) + end
 
 
@@ -128,9 +130,9 @@ SPELLINGS = {
     "Windows, typed": table(change=only("name", lambda text: text)).encode("cp1252"),
     "empty rows": table(";", "\n\n;;;;;;;\n"),
     "lines of blanks": table(after=["   ", " , ,,,,,,"]),
-    "blanks around cells": table(change=lambda _, text: f"  {text} "),
+    "blanks around cells": table(around=("  ", " ")),
     "blanks before quotes": table(all_quoted=True).replace(',"', ', "'),
-    "no-break blanks": table(change=lambda _, text: f"\u00a0{text}\u202f"),
+    "no-break blanks": table(change=lambda _, text: text if "," in text or '"' in text else f"\u00a0{text}\u202f"),
     "more separators than columns": table(after=[""]).replace("\r\n", ",,,\r\n"),
     "header in capitals": table(header=[name.upper() for name in HEADER]),
     "header with blanks": table(header=["ID ", "Name", "Gold", " rate", "Open", "Since", "Items ", "Stats.Wins"]),
@@ -156,6 +158,10 @@ SPELLINGS = {
     "years of two digits": table(change=only("since", lambda text: ".".join(reversed(text[2:].split("-"))))),
     "yes and no": table(change=only("open", lambda text: {"true": "yes", "false": "no"}[text])),
     "ja und nein": table(change=only("open", lambda text: {"true": "Ja", "false": "Nein"}[text])),
+    "t and f": table(change=only("open", lambda text: text[0])),
+    "an accountant's zero": table(change=only("stats.wins", lambda text: "$ -" if text == "0" else "$" + text)),
+    "PostgreSQL's arrays": table(change=only("items", lambda text: text and "{" + text.replace(" ", "") + "}")),
+    "JSON with Id": "\n".join(objects()).replace('"id"', '"Id"'),
     "1 and 0": table(change=only("open", lambda text: {"true": "1", "false": "0"}[text])),
     "sets as JSON": table(change=only("items", lambda text: text and json.dumps(text.split(", ")))),
     "sets with bars": table(change=only("items", lambda text: text.replace(", ", " | "))),
@@ -196,6 +202,16 @@ QUESTIONS = {
                         ["--text", "since"], {"ada": {"since": "46053"}, "bob": {"since": "46380.5"}}),
     "nothing, or a text": ("id,name\nada,NULL\nbob,Bob\n", ["NULL (line 2)", "--empty NULL"], ["--text", "name"],
                            {"ada": {"name": "NULL"}, "bob": {"name": "Bob"}}),
+    "versions": ("id,patch\na,1.9\nb,1.10\n", ["1.10 (line 3)", "--text"], ["--text", "patch"],
+                 {"a": {"patch": "1.9"}, "b": {"patch": "1.10"}}),
+    "a number or a list": ('id,drops\na,"101,205"\nb,"101,205,310"\n', ["101,205,310 (line 3)"], ["--numbers", "drops"],
+                           {"a": {"drops": 101205}, "b": {"drops": 101205310}}),
+    "escapes": ("id\ttext\na\t x\\ny\\\\n\nb\t\\N\nc\t\\\\N\n", ["line 2", "--dialect"], ["--dialect", "database"],
+                {"a": {"text": " x\ny\\n"}, "c": {"text": "\\N"}}),
+    "quotes that are text": ('id\tname\na\t"Lucky" Luke\nb\t"Big\n', ["--dialect plain"], ["--dialect", "plain"],
+                             {"a": {"name": '"Lucky" Luke'}, "b": {"name": '"Big'}}),
+    "keyed by id": ('{"sword":{"damage":5},"axe":{"damage":7}}', ["keyed by id"], None, None),
+    "wrapped": ('{"items":[{"id":"sword","damage":5}]}', ['wrapped in the array "items"'], None, None),
     "a page of HTML": ("<html><table><tr><td>id</table></html>", ["HTML"], None, None),
     "west or middle of Europe": ("id,name\nada,Hélène\n".encode("cp1252"), ["Hélène", "Hélčne", "--encoding"],
                                  ["--encoding", "WINDOWS-1252"], {"ada": {"name": "Hélène"}}),
@@ -238,6 +254,7 @@ ROWS_REFUSED = {
     "id,name,gold\nok,Ö,1\nada,\udcff,2\n": (3, "no text"),
     "id,open\nok,true\nada,maybe\n": (3, "neither true nor false"),
     "id,items\nok,a\nada,\"a,b;c\"\n": (3, "several separators"),
+    'id,items\nok,a\nada,"""Sword, long"", shield"\n': (3, "element in quotes"),
     "id,level\nok,1\nada,99\n": (3, "at most 80"),  # says the node
     '{"id":"ok","gold":1}\n{"id":"ada","gold":2\n{"id":"bob","gold":3}\n': (2, "cut off"),
     '{"id":"ok","gold":1}\n{"id":"ada","gold":1e999}\n': (2, "/gold"),
@@ -262,10 +279,10 @@ class Import(unittest.TestCase):
             self.assertEqual(answer.status, 200, answer)
         return name
 
-    def run_program(self, command, *arguments, given=None, status=0):
+    def run_program(self, command, *arguments, given=None, status=0, token_file=None):
         done = subprocess.run(
             [PROGRAM, command, *arguments, "--url", f"http://127.0.0.1:{self.node.http_port}", "--token-file",
-             self.cluster.token_file], env=clean_environment(), capture_output=True, timeout=300, check=False,
+             token_file or self.cluster.token_file], env=clean_environment(), capture_output=True, timeout=300,
             input=given if given is None or isinstance(given, bytes) else given.encode("utf-8", "surrogateescape"))
         out, err = done.stdout.decode(), done.stderr.decode()
         self.assertEqual(done.returncode, status, out + err)
@@ -336,6 +353,42 @@ class Import(unittest.TestCase):
         self.assertEqual(self.states(type)["ada"]["gold"], 7)
         self.load("id,name,gold\nada,Ada,5\n", type, "--again")
         self.assertEqual(self.states(type)["ada"]["gold"], 5)
+
+    def test_values_stay(self):
+        for cells, values in ((['"Sir "', '" x\n"', '" "', " y "], ["Sir ", " x\n", " ", "y"]),
+                              (["112233", "1234e5"], ["112233", "1234e5"]), (['="0012"', '"=""7"""'], ["0012", "7"]),
+                              (["'-' means none", "'=it's", "'Tis"], ["'-' means none", "=it's", "'Tis"]),
+                              (["2026-01-31 12:30:00+00", "2026-01-31 1:30\u202fPM"],
+                               ["2026-01-31T12:30:00+00:00", "2026-01-31T13:30:00"])):
+            type = self.new_type()
+            self.load("id,v\n" + "".join(f"r{at},{cell}\n" for at, cell in enumerate(cells)), type)
+            self.assertEqual([state["v"] for state in self.states(type).values()], values)
+
+    def test_what_may_be_meant_otherwise_is_shown(self):
+        out = self.load('id,rate,size\na,1.9,7\nb,1.10,"1,205,310"\n', self.new_type())[0]
+        self.assertRegex(out, r"1\.10 becomes 1\.1\n.*1,205,310 becomes 1205310")
+        type = self.new_type({"fields": {"/damage": {"type": "counter"}, "/moves": {"type": "set"}}})
+        self.assertIn("--column 'Damage=/damage'", self.load('{"id":"a","Damage":5}', type, "--dry-run")[1])
+        self.load('id,moves\na,"1,2,3"\nb,4\n', type, "--numbers", "moves")
+        self.assertEqual(self.states(type), {"a": {"moves": [1, 2, 3]}, "b": {"moves": [4]}})
+
+    def test_an_older_file_again(self):
+        """Its rows are not written again, which must not pass for a success once another import has changed them."""
+        for schema in (None, {"fields": {"/price": {"type": "counter"}}}):
+            type, first = self.new_type(schema), "id,price\nsword,100\nbow,7\n"
+            self.load(first, type)
+            self.load("id,price\nbow,7\naxe,1\n", type)
+            self.load(first, type)
+            self.load("id,price\nsword,50\nbow,7\n", type)
+            self.assertIn("changed 1 of these rows", self.load(first, type, status=1)[1])
+            self.load(first, type, "--again")
+            self.assertEqual(self.states(type)["sword"], {"price": 100})
+
+    def test_a_limited_token(self):
+        type, path = self.new_type(SCHEMA), os.path.join(self.cluster.directory, "limited")
+        self.cluster.write(path, token(aggregates=[type + "/eu-*"]))
+        self.run_program("import", "-", "--type", type, given="id,Open\neu-1,yes\n", token_file=path)
+        self.assertEqual(self.states(type), {"eu-1": {"open": True}})
 
     def test_again_after_refusals(self):
         """Rows that a run was refused are tried by the next one, and written once."""
@@ -489,6 +542,23 @@ class Import(unittest.TestCase):
                     copy = self.new_type()
                     self.load(text, copy)
                     self.assertEqual(self.states(copy), self.states(source), text)
+
+    def test_there_and_back_of_whole_columns(self):
+        """Values that are ambiguous only if no other cell of their column tells."""
+        states = {"a": {"factor": 1.125, "created": 46053, "steam": 76561198012345600, "line": "-' means none", "": 1},
+                  "b": {"factor": 2.375, "account": 76561198012345679, "quote": "'-' means none"},
+                  "id": {"name": "name"}, "name": {"name": "id"}, "Total": {"name": "x"}, "seen": {}}
+        source = self.new_type()
+        for id, state in states.items():
+            self.assertEqual(self.node.call("PUT", f"/state/{source}/{id}", state).status, 201)
+        for options in (["--format", "jsonl"], ["--format", "csv"], ["--excel", "comma"], ["--excel", "point"]):
+            text, copy = self.run_program("export-state", "--type", source, *options)[0], self.new_type()
+            self.load(text, copy)
+            self.assertEqual(self.states(copy), states, text)
+            self.assertEqual("'76561198012345679" in text, options[0] == "--excel")
+        type = self.new_type({"fields": {"/motto": {"type": "mvregister"}}})
+        self.load("id,motto\nada,[]\n", type)
+        self.assertEqual(self.states(type), {"ada": {"motto": []}})
 
     def test_json_in_a_field_of_a_map(self):
         type = self.new_type()

@@ -1,0 +1,30 @@
+/* Finds rows that an earlier run of this import wrote and that an import of another file has changed since.
+ *
+ * Such a row is not written again, because its Idempotency-Key is still known. Without this check, importing an older
+ * file to take a change back would succeed and change nothing. */
+#ifndef GS_NODE_CLI_IMPORT_REPLACED_H
+#define GS_NODE_CLI_IMPORT_REPLACED_H
+
+#include "node/core/tools/table.h"
+
+#include <globalstate/error.h>
+
+/* Zero is an empty one. */
+struct gs_import_replaced {
+    struct gs_arena arena;
+    struct gs_table own;   /* ids of the events that an earlier run wrote */
+    struct gs_table later; /* "ID PATH" of the fields that other imports wrote, with the newest operation */
+    int failed;
+    uint64_t count;                    /* of rows that were changed */
+    char first[GS_PROBLEM_DETAIL_MAX]; /* one of them, as "ID PATH" */
+};
+
+/* Remembers the events in a replayed answer to POST /events. `json` is borrowed. Not thread-safe. */
+void gs_import_replaced_note(struct gs_import_replaced *replaced, struct gs_slice json);
+/* Reads the type's import events, newest first, back to the oldest remembered one, and sets `count` and `first`.
+ * Returns an error, with the reason in `problem`, if the history cannot be read. */
+int gs_import_replaced_find(struct gs_import_replaced *replaced, const char *url, const char *token, const char *type,
+                            struct gs_problem *problem);
+void gs_import_replaced_close(struct gs_import_replaced *replaced);
+
+#endif
