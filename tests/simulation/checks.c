@@ -101,15 +101,6 @@ void sim_check_identity(struct sim_world *world, struct gs_slice record) {
     }
 }
 
-static bool on_disk(const struct sim_node *node, const struct gs_head *head) {
-    for (uint32_t i = node->disk.count; i-- > 0;) {
-        if (memcmp(&node->disk.records[i].head, head, sizeof *head) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 void sim_check_sent(struct sim_world *world, const struct sim_node *node, struct gs_slice bytes) {
     struct gs_message message = {0};
     struct gs_slice body;
@@ -126,13 +117,13 @@ void sim_check_sent(struct sim_world *world, const struct sim_node *node, struct
         sim_judged(world, SIM_CHECK_DURABLE);
         bool parsed = parse(message.records[i], &head);
         struct gs_head end = {.origin = head.origin, .seq = gs_batch_last_seq(&head), .hash = head.hash};
-        if (!parsed || !on_disk(node, &end)) {
+        if (!parsed || !sim_disk_has(&node->disk, &end)) {
             sim_fail(world, "durable: node %u sends a batch that is not on its disk", node->index);
         }
     }
     for (uint32_t i = 0; i < message.vector.count; i++) {
         sim_judged(world, SIM_CHECK_DURABLE);
-        if (!on_disk(node, &message.vector.heads[i])) {
+        if (!sim_disk_has(&node->disk, &message.vector.heads[i])) {
             sim_fail(world, "durable: node %u tells of a head that is not on its disk", node->index);
         }
     }
@@ -304,7 +295,7 @@ static bool is_at_member(struct sim_world *world, enum sim_check check, uint32_t
 void sim_check_removed(struct sim_world *world, const struct sim_node *node, const struct gs_head *head) {
     for (uint32_t i = 0; i < world->plan.nodes; i++) {
         if (i != node->index && (node->truncation_members >> i & 1) != 0 &&
-            !is_at_member(world, SIM_CHECK_REMOVED, i, head)) {
+            !is_at_member(world, SIM_CHECK_REMOVED, sim_region_of(world, i), head)) {
             sim_fail(world, "removed: node %u removes a batch that node %u has not", node->index, i);
         }
     }
@@ -430,7 +421,8 @@ static const char *why_waiting(const struct sim_world *world, const struct gs_co
     }
     struct gs_head missing = {.origin = origin->origin, .seq = gs_vector_seq(&core->applied, &origin->origin) + 1};
     struct gs_batch_head head;
-    if (gs_causal_peek(core, origin, &head) && gs_causal_unblocked(core, &head, &missing)) {
+    if (gs_causal_peek(core, origin, &head) && gs_causal_unblocked(core, &head, &missing) &&
+        !origin->waiting->is_cold) {
         return NULL;
     }
     return why_missing(world, &missing);

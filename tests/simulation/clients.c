@@ -432,15 +432,15 @@ void sim_client_crashed(struct sim_world *world, const struct sim_node *node) {
 }
 
 /* Returns why another node need not recognise the call, or NULL. */
-static const char *why_not_repeated(const struct sim_call *call, bool started) {
+static const char *why_not_repeated(const struct sim_world *world, const struct sim_call *call, bool started) {
     bool any_accepted = false;
     for (uint32_t i = 0; i < call->writes; i++) {
         const struct sim_item *item = &call->items[i];
         if (item->accepted && item->in_log == 0) {
             return "an item was lost";
         }
-        if (!item->accepted && item->in_log > 0) {
-            return "a refused item was accepted in an attempt that was lost";
+        if (item->repeats > 0 && world->plan.rules) {
+            return "it was decided twice, perhaps under different schemas";
         }
         any_accepted = any_accepted || item->accepted;
     }
@@ -456,7 +456,7 @@ static void repeat_elsewhere(struct sim_world *world, struct sim_call *call) {
     struct sim_node *node = &world->nodes[(call->node + 1) % others];
     struct gs_core_stats stats;
     gs_core_get_stats(node->core, &stats);
-    if (!sim_judges(world, SIM_CHECK_RETRY, why_not_repeated(call, stats.started))) {
+    if (!sim_judges(world, SIM_CHECK_RETRY, why_not_repeated(world, call, stats.started))) {
         gs_command_free(command);
         return;
     }

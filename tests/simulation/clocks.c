@@ -18,8 +18,6 @@ struct checking {
     const struct gs_delta *delta; /* whose claims are looked at */
 };
 
-typedef void (*visit_fn)(struct checking *checking, const gs_origin *origin, const struct gs_event *event);
-
 static int compare(const void *a, const void *b) {
     const struct stamped *left = a;
     const struct stamped *right = b;
@@ -27,29 +25,8 @@ static int compare(const void *a, const void *b) {
     return order != 0 ? order : (left->seq > right->seq) - (left->seq < right->seq);
 }
 
-static void walk_record(struct checking *checking, const struct sim_record *bytes, visit_fn visit) {
-    struct gs_arena arena = {0};
-    struct gs_event *events = NULL;
-    struct gs_record record;
-    struct gs_batch_head head;
-    if (gs_record_parse(gs_slice_make(bytes->bytes, bytes->length), &record) != 0 ||
-        gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) != 0 ||
-        gs_batch_decode(&head, &arena, &events) != 0) {
-        sim_fail(checking->world, "a record does not decode");
-    }
-    for (uint32_t i = 0; events != NULL && i < head.count; i++) {
-        visit(checking, &head.origin, &events[i]);
-    }
-    gs_arena_close(&arena);
-}
-
-static void walk(struct checking *checking, const struct sim_disk *disk, visit_fn visit) {
-    for (uint32_t i = 0; i < disk->count && !checking->world->failed; i++) {
-        walk_record(checking, &disk->records[i], visit);
-    }
-}
-
-static void collect(struct checking *checking, const gs_origin *origin, const struct gs_event *event) {
+static void collect(void *context, const gs_origin *origin, const struct gs_event *event) {
+    struct checking *checking = context;
     if (checking->count == checking->capacity) {
         checking->capacity = checking->capacity == 0 ? 256 : checking->capacity * 2;
         checking->items = realloc(checking->items, checking->capacity * sizeof *checking->items);
@@ -89,7 +66,8 @@ static int check_claim(void *context, const gs_origin *origin, gs_point at) {
     return 0;
 }
 
-static void check_event(struct checking *checking, const gs_origin *origin, const struct gs_event *event) {
+static void check_event(void *context, const gs_origin *origin, const struct gs_event *event) {
+    struct checking *checking = context;
     const struct stamped *before = find(checking, origin, event->seq - 1);
     if (before != NULL && sim_judges(checking->world, SIM_CHECK_CLOCK, NULL) && before->clock >= event->clock) {
         sim_fail(checking->world, "clock: event %llu is not later than the one before it",
@@ -103,11 +81,11 @@ static void check_event(struct checking *checking, const gs_origin *origin, cons
 
 void sim_check_clocks(struct sim_world *world, const struct sim_node *node) {
     struct checking checking = {.world = world};
-    walk(&checking, &node->disk, collect);
+    sim_disk_visit(world, &node->disk, collect, &checking);
     if (checking.count > 0) {
         qsort(checking.items, checking.count, sizeof *checking.items, compare);
     }
-    walk(&checking, &node->disk, check_event);
+    sim_disk_visit(world, &node->disk, check_event, &checking);
     free(checking.items);
 }
 

@@ -16,6 +16,10 @@ uint32_t sim_region_of(const struct sim_world *world, uint32_t node) {
     return sim_is_cloned(world, node) ? ORIGINAL : node;
 }
 
+static gs_origin life_of(const struct sim_node *node) {
+    return node->core != NULL ? gs_core_origin(node->core) : node->life;
+}
+
 static void start_copy(struct sim_world *world) {
     const struct sim_node *original = &world->nodes[ORIGINAL];
     world->copy = world->plan.nodes++;
@@ -28,6 +32,8 @@ static void start_copy(struct sim_world *world) {
                               .numbered = original->numbered};
     if (!world->plan.images) {
         sim_witness_move(copy);
+    } else {
+        world->image_life = life_of(original);
     }
     sim_tell(world, copy->index, "is a copy of node %d", ORIGINAL);
     sim_disk_copy(&copy->disk, &original->disk);
@@ -51,8 +57,7 @@ void sim_clone_heal(struct sim_world *world) {
     world->plan.nodes--;
     sim_forgive(world, copy);
     sim_node_close(copy);
-    const struct sim_node *original = &world->nodes[ORIGINAL];
-    world->stale_life = original->core != NULL ? gs_core_origin(original->core) : original->life;
+    world->stale_life = life_of(&world->nodes[ORIGINAL]);
 }
 
 void sim_clone_act(struct sim_world *world) {

@@ -90,6 +90,15 @@ void sim_disk_clear(struct sim_disk *disk) {
     *disk = (struct sim_disk){0};
 }
 
+bool sim_disk_has(const struct sim_disk *disk, const struct gs_head *head) {
+    for (uint32_t i = disk->count; i-- > 0;) {
+        if (memcmp(&disk->records[i].head, head, sizeof *head) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void sim_disk_raise_heads(const struct sim_disk *disk, struct gs_vector *heads) {
     for (uint32_t i = disk->count; i-- > 0;) {
         const struct gs_head *head = &disk->records[i].head;

@@ -52,7 +52,7 @@ static void find(struct sim_world *world, struct sim_node *node) {
     sim_node_disk_changed(node);
     sim_forgive(world, node);
     sim_items_disk_found(world, node);
-    world->stale_life = node->lost_life;
+    node->is_found = true;
 }
 
 /* The disk is lost, maybe for good; the key is kept. Where disks are found again, one region loses its own only: what
@@ -70,7 +70,6 @@ static void wipe(struct sim_world *world, struct sim_node *node) {
     sim_node_crash(world, node);
     if (kept) {
         sim_disk_copy(&node->lost, &node->disk);
-        node->lost_life = node->life;
         node->lost_has_numbered = node->has_numbered;
         node->lost_numbered = node->numbered;
         node->lost_machine = node->machine;

@@ -265,7 +265,9 @@ bool sim_homes_answered(struct sim_world *world, struct gs_command *command) {
     made->command = NULL;
     made->ended_ms = world->now_ms;
     const gs_origin life = gs_core_origin(world->nodes[made->node].core);
+    const struct gs_head *branch = gs_vector_find(gs_core_applied(world->nodes[made->node].core), &world->image_life);
     made->overruled = why_overruled(world, made->node, &life);
+    made->branch = branch != NULL ? *branch : (struct gs_head){0};
     if (command->error != 0) {
         snprintf(made->why, sizeof made->why, "%s", gs_error_name(command->error));
     } else if (made->kind == SIM_HOME_READ) {

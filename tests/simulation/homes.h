@@ -43,6 +43,7 @@ struct sim_home_call {
     gs_origin origin; /* WRITTEN: the event */
     uint64_t seq;
     gs_hash batch;                   /* … and its batch: a forked origin has two events of one number */
+    struct gs_head branch;           /* the node's head of the origin that an image forks, at the answer; seq 0: none */
     bool lost;                       /* with the last disk that held it */
     const char *overruled;           /* why the region that decided may have been overruled, or NULL */
     char why[GS_PROBLEM_DETAIL_MAX]; /* it was refused, … */

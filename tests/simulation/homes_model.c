@@ -46,6 +46,7 @@ struct line {
 struct reading {
     struct sim_world *world;
     const struct sim_homes *homes;
+    const struct sim_disk *disk; /* with the final log */
     uint32_t writer_count;
     struct writer writers[ORIGINS_MAX];
     struct line lines[SIM_THINGS];
@@ -266,6 +267,9 @@ static const char *why_not_seen(const struct reading *reading, const struct sim_
     if (!has_place(reading, made)) {
         return joined;
     }
+    if (made->branch.seq > 0 && !sim_disk_has(reading->disk, &made->branch)) {
+        return "the node was on a branch that was not kept";
+    }
     return made->overruled != NULL ? made->overruled : why_seen_is_lost(reading, made);
 }
 
@@ -298,6 +302,7 @@ void sim_homes_judge(struct sim_world *world, const struct sim_node *node) {
     struct reading *reading = calloc(1, sizeof *reading);
     reading->world = world;
     reading->homes = homes;
+    reading->disk = &node->disk;
     for (uint32_t i = 0; i < node->disk.count && !world->failed; i++) {
         read_record(reading, &node->disk.records[i]);
     }

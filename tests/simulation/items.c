@@ -71,7 +71,7 @@ static void exempt_missing(struct sim_world *world, const char *reason) {
     }
 }
 
-void sim_items_disk_lost(struct sim_world *world, const struct sim_node *node) {
+void sim_items_log_shrank(struct sim_world *world, const struct sim_node *node) {
     struct census at_node = {0};
     sim_disk_visit(world, &node->disk, count_event, &at_node);
     for (uint32_t i = 0; i < world->call_count; i++) {
@@ -79,6 +79,10 @@ void sim_items_disk_lost(struct sim_world *world, const struct sim_node *node) {
             allow_repeats(&world->calls[i], &at_node);
         }
     }
+}
+
+void sim_items_disk_lost(struct sim_world *world, const struct sim_node *node) {
+    sim_items_log_shrank(world, node);
     exempt_missing(world, "the last disk that held it was lost");
 }
 

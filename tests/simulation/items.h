@@ -12,7 +12,9 @@
 void sim_items_stored(struct sim_world *world, const struct sim_node *node, const struct gs_event *event);
 /* The call is repeated at this node from now on: its region was retired. */
 void sim_items_moved(struct sim_world *world, struct sim_call *call, const struct sim_node *node);
-/* The node's disk has lost records. */
+/* The node has put its log aside: it may not recognise a repeated call. No accepted item may be lost by that. */
+void sim_items_log_shrank(struct sim_world *world, const struct sim_node *node);
+/* The same after a fault, which may also have taken the last copy of an accepted item. */
 void sim_items_disk_lost(struct sim_world *world, const struct sim_node *node);
 /* Exempts from "kept" the accepted items that only the retired region holds. */
 void sim_items_retired(struct sim_world *world);

@@ -142,6 +142,10 @@ void sim_node_start(struct sim_world *world, struct sim_node *node) {
     sim_cold_begin(world, node);
     sim_check_shown(world, node);
     sim_node_step(world, node, &(struct gs_core_event){.type = GS_CORE_START});
+    if (node->is_found && node->core != NULL) {
+        node->is_found = false;
+        world->stale_life = gs_core_origin(node->core);
+    }
     sim_tell_start(world, node);
 }
 

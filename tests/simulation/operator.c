@@ -1,8 +1,10 @@
 /* The check "unaided": regions converge without an operator. Where the documentation tells an operator to reseed a node
- * (truncation.c) or to wipe one (apart.c), the simulator does so. Only a disk fault can make that necessary, so a node
- * may need it once for each disk fault of its world, and once more after another node was wiped. The floor of the check
- * limits the share of worlds that need it at all. */
+ * (truncation.c) or to wipe one (apart.c), the simulator does so. Only a disk fault can make that necessary. One fault
+ * can make it necessary again, because others remove whatever the lost disk had acknowledged, and the copy may lack
+ * some of that. The floors of "unaided" and "unwiped" limit the share of worlds that need an operator at all. */
 #include "tests/simulation/checks.h"
+
+enum { REPAIRS_PER_FAULT_MAX = 3 /* of one node */ };
 
 void sim_operator_replaced_disk(struct sim_world *world, struct sim_node *node, enum sim_repair repair) {
     static const char *const reasons[] = {[SIM_REPAIR_RESEED] = "an operator reseeded a node",
@@ -14,7 +16,7 @@ void sim_operator_replaced_disk(struct sim_world *world, struct sim_node *node, 
     sim_tell(world, node->index, "gets another disk: %s", reasons[repair]);
     sim_node_disk_changed(node);
     sim_forgive(world, node);
-    if (faults == 0 || ++node->replaced > faults + (world->wiped ? 1 : 0)) {
+    if (++node->replaced > REPAIRS_PER_FAULT_MAX * faults) {
         sim_fail(world, "unaided: node %u needs an operator more often than %u disk faults explain", node->index,
                  faults);
     }

@@ -27,10 +27,14 @@ struct counter {
 
 static int read_counter(void *context, const struct gs_rights *rights) {
     struct counter *counter = context;
+    int64_t created = counter->held;
     counter->held = 0;
     counter->above_bound = rights->value > rights->bound || (rights->is_unset && counter->above_bound);
     for (uint32_t i = 0; i < rights->count; i++) {
         counter->held += gs_origin_equal(&rights->holders[i].origin, &counter->self) ? rights->holders[i].rights : 0;
+    }
+    if (rights->is_unset && created < counter->held) {
+        counter->held = created; /* The node spends its share of the old counter before it creates the new one. */
     }
     return 0;
 }

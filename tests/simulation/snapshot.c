@@ -12,6 +12,7 @@
 #include "node/core/snapshot/staged.h"
 #include "node/core/tools/table.h"
 #include "tests/simulation/checks.h"
+#include "tests/simulation/items.h"
 #include "tests/simulation/losses.h"
 
 #include <stdlib.h>
@@ -166,5 +167,6 @@ void sim_set_aside(struct sim_world *world, struct sim_node *node) {
     memcpy(node->disk.notes, notes, sizeof notes);
     sim_node_disk_changed(node);
     sim_losses_record(world, node, SIM_LOSS_SET_ASIDE);
+    sim_items_log_shrank(world, node);
     world->aside++;
 }

@@ -104,7 +104,7 @@ struct sim_node {
     struct sim_disk lost;         /* a disk that may be found; empty: none */
     struct gs_vector held;        /* losses.h: the most that the disk has held since its last loss; owned */
     uint32_t replaced;            /* times that an operator replaced the disk */
-    gs_origin lost_life;          /* the incarnation on `lost` */
+    bool is_found;                /* it has not started since its lost disk came back */
     uint64_t behind_ms;           /* since when it has been behind others' logs; 0: it is not */
     bool wants_snapshot;          /* its core has one to install, whose giver has lost it meanwhile: sim_reseed */
     bool backup_due;              /* the next fault of this kind puts it back */
@@ -256,6 +256,7 @@ struct sim_world {
     struct sim_forker *forker;                                   /* owned; NULL: none */
     struct sim_decisions decisions;
     uint32_t copy;          /* clones.c: the node that is, or was, one; 0: none */
+    gs_origin image_life;   /* the incarnation that an image and its original both continue */
     bool original_gave_way; /* it has taken the copy for the earlier of the two, and has stopped */
     struct sim_call calls[SIM_CALLS_MAX];
     uint32_t call_count;
@@ -413,6 +414,8 @@ void sim_disk_copy(struct sim_disk *to, const struct sim_disk *from);
 /* The last records are gone. */
 void sim_disk_cut(struct sim_disk *disk, uint32_t records);
 void sim_disk_clear(struct sim_disk *disk);
+/* True if the disk has the batch that ends at this head. */
+bool sim_disk_has(const struct sim_disk *disk, const struct gs_head *head);
 /* Raises `heads` to the last record of each origin on the disk. */
 void sim_disk_raise_heads(const struct sim_disk *disk, struct gs_vector *heads);
 /* Calls `visit` for each event on the disk, in log order, including those of removed records. */
