@@ -86,14 +86,20 @@ void sim_once_lead_back(struct sim_world *world, const struct sim_node *node, st
     if (look.copy != NULL && *kept != NULL &&
         gs_aggregate_inverse(look.copy, *kept, &command->arena, &ops, &count, NULL) == 0 &&
         gs_aggregate_inverse_names(look.copy, *kept, &command->arena, &ops, &count) == 0) {
+        const char *exemption = NULL;
         for (uint32_t i = 0; i < count; i++) {
+            if (ops[i].path.depth == 0) { /* It would reset /n, whose sum is checked. */
+                exemption = "the rollback deletes the whole aggregate, which clients leave out";
+            }
             if ((ops[i].once != NULL && gs_slice_is(ops[i].path.names[0], "cnt")) ||
                 (ops[i].path.depth > 0 && gs_slice_compare(ops[i].path.names[0], reward) == 0)) {
                 ops[change->op_count++] = ops[i];
             }
         }
         change->ops = ops;
-        check_names(world, look.copy, *kept, change);
+        if (sim_judges(world, SIM_CHECK_NAMES, exemption)) {
+            check_names(world, look.copy, *kept, change);
+        }
     }
     if (*kept == NULL || sim_chance(&world->rng, 30)) {
         gs_aggregate_free(*kept);
