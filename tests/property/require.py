@@ -23,7 +23,7 @@ def draw_write(rng):
         {"op": "create", "type": rng.choice(sorted(model.TYPES))}, {"op": "set", "value": rng.choice(VALUES)},
         {"op": "increment", "by": 1}, {"op": "max", "by": rng.choice(NUMBERS)}, {"op": "enable"}, {"op": "unset"},
         {"op": "add", "value": rng.choice(("x", 0, 1))}, {"op": "remove", "value": "x"},
-       
+
         {"op": "observe", "value": "x"},
         {"op": "score", "member": rng.choice(NAMES), "to": rng.choice((-1, 1, 2 ** 53 + 1))},
         {"op": "insert", "index": 0, "value": rng.choice((*VALUES, {"x": 1}))}))}
