@@ -22,6 +22,13 @@ static inline uint64_t gs_mono_ms(void) {
     return gs_mono_us() / 1000;
 }
 
+/* Processor time that the calling thread has used. */
+static inline uint64_t gs_busy_us(void) {
+    struct timespec used;
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+    return (uint64_t)used.tv_sec * 1000000 + (uint64_t)used.tv_nsec / 1000;
+}
+
 /* Since 1970. */
 static inline uint64_t gs_wall_ms(void) {
     struct timespec now;

@@ -60,7 +60,7 @@ static int diff_name(struct diffing *diffing, const struct gs_field *field, stru
     }
     int error = gs_path_append(path, name, diffing->list.arena, &below);
     if (error == 0 && (error = gs_path_check(&below)) != 0) {
-        return fail(diffing, error, path, gs_error_message(error));
+        return fail(diffing, error, path, gs_path_error_message(error));
     }
     if (error != 0) {
         return error;

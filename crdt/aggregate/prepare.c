@@ -127,7 +127,7 @@ static int refuse_field(struct gs_preparing *preparing, const struct gs_op *op, 
         break;
     case GS_EDEPTH:
         refusal.member = "/value";
-        text = "is set to a value nested too deep";
+        text = "is set to a value nested deeper than 16 levels";
         break;
     case GS_ETYPE:
         refusal.member = "/value";
@@ -283,7 +283,7 @@ static int resolve_root(struct gs_preparing *preparing, const struct gs_op *op) 
 static int check_op(struct gs_preparing *preparing, const struct gs_op *op) {
     int error = gs_path_check(&op->path);
     if (error != 0) {
-        return gs_preparing_fail(preparing, error, "/path", &op->path, gs_error_message(error));
+        return gs_preparing_fail(preparing, error, "/path", &op->path, gs_path_error_message(error));
     }
     const struct gs_kind_info *info = gs_kind_find((int)op->kind);
     if (!info) {

@@ -91,7 +91,8 @@ static int set_members(struct gs_preparing *preparing, const struct gs_path *pat
     reader.nodes_left = UINT32_MAX;
     uint32_t count = gs_read_map(&reader, UINT32_MAX);
     if (count > 0 && path->depth == GS_PATH_DEPTH_MAX) {
-        return gs_preparing_fail(preparing, GS_EDEPTH, "/value", path, "would hold maps nested deeper than allowed");
+        return gs_preparing_fail(preparing, GS_EDEPTH, "/value", path,
+                                 "would hold maps nested deeper than the 16 names of a path");
     }
     int error = 0;
     bool is_part = preparing->left < SIZE_MAX; /* which brings nothing back */
@@ -116,7 +117,7 @@ static int set_members(struct gs_preparing *preparing, const struct gs_path *pat
         }
         error = gs_path_append(path, name, preparing->arena, &below);
         if (error == 0 && (error = gs_path_check(&below)) != 0) {
-            gs_preparing_fail(preparing, error, "/value", path, gs_error_message(error));
+            gs_preparing_fail(preparing, error, "/value", path, gs_path_error_message(error));
         }
         if (error == 0 && below.depth == 1 && gs_expiry_is_at(&below)) {
             error = gs_preparing_fail(preparing, GS_EPATH, "/value", &below, gs_expiry_reserved);
@@ -217,7 +218,8 @@ int gs_preparing_set(struct gs_preparing *preparing, const struct gs_path *path,
         return set_map(preparing, path, &place, value);
     }
     if (!fits_register(value)) {
-        return gs_preparing_fail(preparing, GS_EDEPTH, "/value", path, "is set to a value nested deeper than allowed");
+        return gs_preparing_fail(preparing, GS_EDEPTH, "/value", path,
+                                 "is set to a value nested deeper than 16 levels");
     }
     struct gs_op op = {.kind = GS_OP_SET, .path = *path, .value = value};
     const struct gs_schema_field *wanted = place.shown ? NULL : gs_schema_find(preparing->stamp->schema, path);

@@ -152,7 +152,7 @@ static int read_path(const struct gs_asked *asked, struct gs_path *ret_path) {
     if (error == 0 && gs_expiry_is_at(ret_path)) {
         return gs_asked_refuse(asked, GS_EPATH, "/path", gs_expiry_reserved);
     }
-    return error != 0 ? gs_asked_refuse(asked, error, "/path", gs_error_message(error)) : 0;
+    return error != 0 ? gs_asked_refuse(asked, error, "/path", gs_path_error_message(error)) : 0;
 }
 
 static int read_value(const struct gs_asked *asked, const struct gs_kind_info *info, struct gs_op *op) {

@@ -18,4 +18,7 @@ void gs_ops_write_head(int kind, const struct gs_path *path, struct gs_buffer *o
 /* Name by name, a path before those that it begins: <0, 0, >0. */
 int gs_path_compare(const struct gs_path *left, const struct gs_path *right);
 
+/* Says what an error of gs_path_parse or gs_path_check means, with the limit. */
+const char *gs_path_error_message(int error);
+
 #endif

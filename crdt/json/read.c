@@ -217,7 +217,7 @@ static int close_container(struct parser *parser) {
 
 static int open_container(struct parser *parser, bool is_map, bool *ret_open) {
     if (parser->depth >= parser->depth_max) {
-        return fail(parser, GS_EDEPTH, "the nesting is too deep");
+        return fail(parser, GS_EDEPTH, "the nesting is too deep: a value has at most 16 levels");
     }
     struct level level = {
         .head = parser->out->length,

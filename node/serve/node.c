@@ -835,6 +835,7 @@ int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node
     gs_gateway_set_old_requests(node->gateway, requests);
     node->requests = requests != NULL ? gs_request_keeper_new(config->loop, requests, on_remembered, node) : NULL;
     node->loader = gs_loader_new(config->loop, gs_node_on_loaded, node);
+    node->config.core.busy_us = gs_busy_us;
     node->config.core.fetch = gs_loader_fetch;
     node->config.core.fetch_context = node->loader;
     node->rebuilder = gs_rebuilder_new(config->loop, gs_gateway_history(node->gateway), on_rebuilt, node);

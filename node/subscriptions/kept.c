@@ -135,7 +135,6 @@ void gs_queue_forget(struct gs_queue *queue) {
     queue->settings = (struct gs_queue_settings){0};
     gs_reach_close(&queue->reach);
     gs_work_close(&queue->work);
-    gs_past_records_close(&queue->records);
     memset(&queue->ahead, 0, sizeof queue->ahead);
     queue->lag = (struct gs_queue_lag){0};
     queue->quiet.was = false;

@@ -155,11 +155,10 @@ static int write_parked_event(struct gs_queue_call *call, struct gs_queue *queue
     const struct gs_past_filter filter = {.covers = covers, .context = call->who};
     struct gs_under_way item = {.origin = parked->origin, .seq = parked->seq};
     struct gs_past_record *record = NULL;
-    struct gs_problem problem = {0};
     bool shown = false;
     int error = gs_queue_describe(queue, &item);
     gs_work_item_close(&item);
-    error = error == 0 ? gs_past_records_get(&queue->past, &queue->records, item.position, &record, &problem) : error;
+    error = error == 0 ? gs_queue_record(queue, item.position, &record) : error;
     error =
         error == 0 ? gs_past_event_write(&queue->past, record, item.event, NULL, &filter, call->out, &shown) : error;
     return error == GS_ENOTFOUND ? 0 : error;

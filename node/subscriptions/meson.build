@@ -9,6 +9,7 @@ subscriptions_lib = static_library(
     'reach.c',
     'registry.c',
     'settings.c',
+    'shelf.c',
     'statement.c',
     'take.c',
     'work.c',

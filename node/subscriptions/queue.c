@@ -10,7 +10,8 @@ enum { LOOK_MS = 50 /* for a look through records of which no event may be wante
 
 _Static_assert((int)GS_QUEUE_SECRET_SIZE == crypto_shorthash_KEYBYTES, "a secret is a key for hashes");
 
-struct gs_queue *gs_queue_new(struct gs_gateway *gateway, const char *region, struct gs_slice name) {
+struct gs_queue *gs_queue_new(struct gs_gateway *gateway, const char *region, struct gs_shelf *shelf,
+                              struct gs_slice name) {
     struct gs_queue *queue = calloc(1, sizeof *queue);
     if (queue == NULL) {
         return NULL;
@@ -19,6 +20,7 @@ struct gs_queue *gs_queue_new(struct gs_gateway *gateway, const char *region, st
     memcpy(queue->name, name.bytes, name.length < GS_ID_BYTES_MAX ? name.length : GS_ID_BYTES_MAX);
     queue->gateway = gateway;
     queue->region = region;
+    queue->shelf = shelf;
     randombytes_buf(queue->secret, sizeof queue->secret);
     return queue;
 }
@@ -46,6 +48,7 @@ static int look(struct gs_queue *queue,
     queue->past = (struct gs_past){
         .origins = queue->names->origins, .origin_count = queue->names->origin_count, .region = queue->region};
     queue->log = gs_cursor_log_of(queue->region, queue->names->origins, queue->names->origin_count);
+    queue->read_generation = gs_history_generation(pool);
     error = borrow(pool, &queue->past.reader);
     if (error != 0) {
         queue->past.reader = NULL;
@@ -66,6 +69,10 @@ void gs_queue_rest(struct gs_queue *queue) {
     if (queue->past.reader != NULL) {
         gs_history_return(gs_gateway_history(queue->gateway), queue->past.reader);
     }
+    if (queue->cache != NULL) {
+        gs_shelf_return(queue->shelf, queue->cache);
+        queue->cache = NULL;
+    }
     queue->past = (struct gs_past){0};
     queue->log.origins = NULL;
     queue->log.origin_count = 0;
@@ -73,9 +80,13 @@ void gs_queue_rest(struct gs_queue *queue) {
     queue->names = NULL;
 }
 
-static int get_record(struct gs_queue *queue, uint64_t position, struct gs_past_record **ret_record) {
+int gs_queue_record(struct gs_queue *queue, uint64_t position, struct gs_past_record **ret_record) {
     struct gs_problem problem = {0};
-    int error = gs_past_records_get(&queue->past, &queue->records, position, ret_record, &problem);
+    queue->cache = queue->cache != NULL ? queue->cache : gs_shelf_take(queue->shelf, queue->read_generation);
+    if (queue->cache == NULL) {
+        return GS_ENOMEM;
+    }
+    int error = gs_past_records_get(&queue->past, &queue->cache->records, position, ret_record, &problem);
     if (error == GS_ECORRUPT) {
         gs_history_pool_note_damage(gs_gateway_history(queue->gateway));
     }
@@ -104,7 +115,7 @@ int gs_queue_next(struct gs_queue *queue, struct gs_past_record **ret_record) {
     const uint64_t end_ms = gs_mono_ms() + LOOK_MS;
     while (reach->position <= queue->indexed && gs_mono_ms() <= end_ms) {
         struct gs_past_record *record = NULL;
-        int error = get_record(queue, reach->position, &record);
+        int error = gs_queue_record(queue, reach->position, &record);
         if (error == GS_ENOTFOUND) {
             error = skip_gone(queue);
             if (error != 0) {
@@ -184,7 +195,7 @@ int gs_queue_describe(struct gs_queue *queue, struct gs_under_way *item) {
     uint64_t position = 0;
     int error = reader->methods->origin_record(reader, &item->origin, item->seq, &bytes, &position);
     gs_buffer_close(&bytes);
-    error = error == 0 ? get_record(queue, position, &record) : error;
+    error = error == 0 ? gs_queue_record(queue, position, &record) : error;
     if (error == 0 && (!gs_origin_equal(&record->head.origin, &item->origin) || item->seq < record->head.first_seq ||
                        item->seq > gs_batch_last_seq(&record->head))) {
         error = GS_ENOTFOUND; /* the next one that is left */
@@ -217,7 +228,7 @@ int gs_queue_count(struct gs_queue *queue) {
     }
     const uint64_t end_ms = gs_mono_ms() + LOOK_MS;
     while (error == 0 && queue->ahead.position <= queue->indexed && gs_mono_ms() <= end_ms) {
-        error = get_record(queue, queue->ahead.position, &record);
+        error = gs_queue_record(queue, queue->ahead.position, &record);
         if (error == 0) {
             count_record(queue, record);
         } else if (error == GS_ENOTFOUND) { /* forgotten */

@@ -11,6 +11,7 @@
 #include "node/serve/gateway.h"
 #include "node/subscriptions/reach.h"
 #include "node/subscriptions/settings.h"
+#include "node/subscriptions/shelf.h"
 #include "node/subscriptions/statement.h"
 
 #include <pthread.h>
@@ -38,6 +39,7 @@ struct gs_queue {
     char name[GS_ID_BYTES_MAX + 1];
     struct gs_gateway *gateway;           /* borrowed */
     const char *region;                   /* borrowed */
+    struct gs_shelf *shelf;               /* borrowed */
     uint8_t secret[GS_QUEUE_SECRET_SIZE]; /* nobody can choose aggregates that hold each other up */
     bool loaded;
     uint64_t generation; /* of the store that positions are of */
@@ -59,21 +61,25 @@ struct gs_queue {
     } quiet;
 
     /* While somebody looks at the log (gs_queue_look). */
-    struct gs_past past; /* without a reader, nobody does */
-    struct gs_past_records records;
+    struct gs_past past;      /* without a reader, nobody does */
+    struct gs_shelved *cache; /* taken from `shelf`, or NULL */
     struct gs_command *names;
     struct gs_cursor_log log; /* its id stays known */
+    uint64_t read_generation; /* of the store, before the reader was borrowed */
     uint64_t indexed, last;
 };
 
 /* NULL when out of memory. */
-struct gs_queue *gs_queue_new(struct gs_gateway *gateway, const char *region, struct gs_slice name);
+struct gs_queue *gs_queue_new(struct gs_gateway *gateway, const char *region, struct gs_shelf *shelf,
+                              struct gs_slice name);
 void gs_queue_free(struct gs_queue *queue);
 
 /* Begins a look at the log, up to what was stored when it was asked for. Errors as gs_history_borrow. */
 int gs_queue_look(struct gs_queue *queue);
 /* The same without waiting: the newest events may not be seen yet (`last` is more than `indexed`). */
 int gs_queue_glance(struct gs_queue *queue);
+/* A record of the log, borrowed until the next call or gs_queue_rest. Errors as gs_past_record_load. */
+int gs_queue_record(struct gs_queue *queue, uint64_t position, struct gs_past_record **ret_record);
 void gs_queue_rest(struct gs_queue *queue);
 
 /* Makes memory of what is stored, unless it is. GS_ENOTFOUND: no region has such a subscription. Where this one has

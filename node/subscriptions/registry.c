@@ -23,7 +23,7 @@ static struct gs_queue *use(struct gs_queues *queues, struct gs_slice name) {
     while (queue != NULL && !gs_slice_is(name, queue->name)) {
         queue = queue->next;
     }
-    if (queue == NULL && (queue = gs_queue_new(queues->gateway, queues->region, name)) != NULL) {
+    if (queue == NULL && (queue = gs_queue_new(queues->gateway, queues->region, &queues->shelf, name)) != NULL) {
         queue->next = queues->list;
         queues->list = queue;
     }
@@ -179,7 +179,6 @@ static bool count_on(struct gs_queues *queues, struct gs_slice name) {
                 (queue->past.reader != NULL || gs_queue_look(queue) == 0) && gs_queue_count(queue) == 0 &&
                 queue->lag.more && !atomic_load(&queues->ended);
     if (queue != NULL) {
-        gs_past_records_close(&queue->records); /* or each subscription that nobody works on would keep some */
         gs_queues_leave(queues, queue);
     }
     return more;
@@ -197,6 +196,7 @@ static void keep(struct gs_queues *queues) {
         }
     }
     gs_buffer_close(&names);
+    gs_shelf_return(&queues->shelf, NULL);
 }
 
 static void *run_keeper(void *context) {
@@ -251,6 +251,7 @@ void gs_queues_free(struct gs_queues *queues) {
         queues->list = queue->next;
         gs_queue_free(queue);
     }
+    gs_shelf_return(&queues->shelf, NULL);
     pthread_cond_destroy(&queues->ending);
     pthread_mutex_destroy(&queues->lock);
     free(queues);

@@ -13,6 +13,7 @@ struct gs_queues {
     pthread_mutex_t lock; /* for the list, and who uses what; taken inside of no queue's lock */
     pthread_cond_t ending;
     struct gs_queue *list;
+    struct gs_shelf shelf;
     atomic_bool ended;
     atomic_uint waiting; /* requests that wait for events */
     pthread_t keeper;    /* keeps lags up to date for /metrics */

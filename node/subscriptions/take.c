@@ -60,9 +60,8 @@ static int write_event(struct gs_queue *queue, const struct gs_under_way *item, 
                        struct gs_buffer *out) {
     const struct gs_past_filter filter = {.covers = covers, .context = who};
     struct gs_past_record *record = NULL;
-    struct gs_problem problem = {0};
     bool shown = false;
-    int error = gs_past_records_get(&queue->past, &queue->records, item->position, &record, &problem);
+    int error = gs_queue_record(queue, item->position, &record);
     return error != 0 ? error : gs_past_event_write(&queue->past, record, item->event, NULL, &filter, out, &shown);
 }
 

@@ -105,6 +105,7 @@ process_tests = [
   ['import', files('test_import.py'), [], 240],
   ['boards', files('test_boards.py'), [], 180],
   ['large', files('test_large.py'), [], 240],
+  ['large_requests', files('test_large_requests.py'), [], 180],
   ['bootstrap', files('test_bootstrap.py'), [], 180],
   ['left_behind', files('test_left_behind.py'), [], 300],
 ]

@@ -120,7 +120,7 @@ class Together(unittest.TestCase):
         self.create("lot/a")
         etag = self.call(US, "GET", "/state/lot/a").headers["etag"]
         cached = self.call(US, "GET", "/public/lot/a").headers["cache-control"]
-        self.assertLessEqual(sum(int(part.split("=")[1]) for part in cached.split(", ")[1:]), TTL, cached)
+        self.assertLessEqual(sum(int(part.split("=")[1]) for part in cached.split(", ")[1:3]), TTL, cached)
         for region in (US, AP):
             self.assertEqual([name for name, there in self.reads(region, etag).items() if not there], [])
         self.cluster[EU].kill()

@@ -49,6 +49,7 @@ unit_tests = [
   ['once', files('test_once.c'), [crdt]],
   ['compact', files('test_compact.c'), [crdt]],
   ['core_compact', files('test_core_compact.c'), [core_fixture]],
+  ['core_yield', files('test_core_yield.c'), [core_fixture]],
   ['core_large', files('test_core_large.c'), [core_fixture]],
   ['core_keep', files('test_core_keep.c'), [core_fixture]],
   ['fingerprint', files('test_fingerprint.c'), [crdt]],

@@ -250,6 +250,7 @@ struct gs_command {
     uint64_t list_count;         /* … set by the core */
     bool list_types;             /* only says which types there are, without the nodes' own */
     struct gs_type_count *types; /* … set by the core, in the arena; GS_TYPES_MAX at most */
+    bool has_more_types;
     uint32_t type_count;
 
     /* ORIGINS; in the arena */

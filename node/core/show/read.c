@@ -291,7 +291,7 @@ int gs_list_count(const struct gs_core *core, struct gs_command *command) {
 static int add_types(struct gs_command *command, const struct gs_order *listed, bool is_volatile) {
     struct gs_order_place place;
     const struct gs_table_entry *entry = gs_order_after(listed, gs_slice_make("", 0), &place);
-    while (entry != NULL && command->type_count < GS_TYPES_MAX) {
+    while (entry != NULL && !command->has_more_types) {
         const uint8_t *slash = memchr(entry->key.bytes, '/', entry->key.length);
         size_t length = slash != NULL ? (size_t)(slash - entry->key.bytes) : entry->key.length;
         uint8_t *last = gs_arena_alloc(&command->arena, length + 1);
@@ -300,7 +300,9 @@ static int add_types(struct gs_command *command, const struct gs_order *listed, 
         }
         memcpy(last, entry->key.bytes, length);
         last[length] = '/' + 1;
-        if (length < 3 || memcmp(last, "gs.", 3) != 0) {
+        bool is_shown = length < 3 || memcmp(last, "gs.", 3) != 0;
+        command->has_more_types = is_shown && command->type_count == GS_TYPES_MAX;
+        if (is_shown && !command->has_more_types) {
             command->types[command->type_count++] = (struct gs_type_count){
                 .type = gs_slice_make(last, length),
                 .aggregates = 1 + gs_order_count(listed, entry->key, gs_slice_make(last, length + 1)),

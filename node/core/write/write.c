@@ -19,7 +19,7 @@
 
 #include <string.h>
 
-enum { WRITES_PER_COMMIT_MAX = GS_BATCH_EVENTS_MAX };
+enum { WRITES_PER_COMMIT_MAX = GS_BATCH_EVENTS_MAX, SLICE_US = 5000 /* of a batch that is not atomic */ };
 
 /* Accepts no more into the open group than this, so that every request meets a record with room to spare. */
 enum { GROUP_BYTES_FULL = GS_BATCH_BYTES_MAX / 2, GROUP_DETACHED_FULL = GROUP_DETACHED_MAX / 2 };
@@ -596,6 +596,15 @@ static bool is_full(const struct gs_core *core, uint32_t writes) {
            core->writer.detached.length > GROUP_DETACHED_FULL;
 }
 
+/* Takes the command, which goes on shortly with the write `next`. */
+static void defer(struct gs_core *core, struct gs_command *command, uint32_t next, struct gs_update *update) {
+    command->waiting.next = next;
+    if (command->waiting.before != NULL) {
+        note_before(core, command);
+    }
+    gs_cold_defer(core, command, update);
+}
+
 /* Deletes what the writes from `first` to `end` find expired. `*ret_waits`: the command is taken, and goes on at
  * `first`. 0 or a failure of the core. */
 static int delete_expired(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end,
@@ -607,12 +616,18 @@ static int delete_expired(struct gs_core *core, struct gs_command *command, uint
     if (!*ret_waits) {
         return error;
     }
-    command->waiting.next = first;
-    if (command->waiting.before != NULL) {
-        note_before(core, command);
-    }
-    gs_cold_defer(core, command, update);
+    defer(core, command, first, update);
     return 0;
+}
+
+/* Lets other commands pass. The batch keeps its place in the line for homes. 0 or GS_ENOMEM. */
+static int yield(struct gs_core *core, struct gs_command *command, uint32_t next, struct gs_update *update) {
+    int error = gs_homes_stand_in_line(core, command);
+    if (error == 0) {
+        defer(core, command, next, update);
+        gs_cold_retry_in(core, 1);
+    }
+    return error;
 }
 
 static bool is_rehearsed(const struct gs_command *command) {
@@ -621,7 +636,15 @@ static bool is_rehearsed(const struct gs_command *command) {
 
 /* One after another. `*ret_waits`: the command goes on when rights have come. */
 static int carry_out_all(struct gs_core *core, struct gs_command *command, bool *ret_waits, struct gs_update *update) {
-    for (uint32_t i = command->waiting.next; i < command->write_count; i++) {
+    const uint32_t first = command->waiting.next;
+    const bool may_yield = !command->atomic && command->write_count > first + 1 && core->config.busy_us != NULL;
+    const uint64_t end_us = may_yield ? core->config.busy_us() + SLICE_US : 0;
+    for (uint32_t i = first; i < command->write_count; i++) {
+        if (may_yield && i > first && core->config.busy_us() >= end_us) {
+            int failed = yield(core, command, i, update);
+            *ret_waits = failed == 0;
+            return failed;
+        }
         int delayed = command->atomic ? 0 : await_events(core, command, i, i + 1, ret_waits, update);
         if (delayed != 0 || *ret_waits) {
             return delayed;

@@ -124,6 +124,9 @@ static void write_types(const struct gs_principal *principal, const struct gs_co
         }
     }
     gs_json_end_array(out);
+    if (command->has_more_types) {
+        gs_json_bool(out, "truncated", true);
+    }
     gs_json_end_object(out);
 }
 

@@ -53,6 +53,7 @@ TypeList:
   additionalProperties: false
   required: [types]
   properties:
+    truncated: {type: boolean, description: "Present if there are more than 1,000 types."}
     types:
       type: array
       maxItems: 1000

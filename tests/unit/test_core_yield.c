@@ -1,0 +1,79 @@
+/* A batch that is not atomic lets other commands pass once it has used its time slice. */
+#include "tests/unit/core_fixture.h"
+
+#include "node/core/replica.h"
+
+enum { WRITES = 6 };
+
+static const char one[] = "[{'op':'increment','path':'/n','by':1}]";
+
+/* Each write takes 2 ms. */
+static uint64_t busy_us(void) {
+    static uint64_t used_us;
+    return used_us += 2000;
+}
+
+static struct gs_command *begin(struct core_fixture *fixture, bool atomic, int *answered) {
+    core_open(fixture, 0);
+    assert_int_equal(core_start(fixture), 0);
+    fixture->core->config.busy_us = busy_us;
+    struct gs_command *batch = core_write_new(WRITES, answered);
+    batch->atomic = atomic;
+    for (uint32_t i = 0; i < WRITES; i++) {
+        core_write_set(batch, i, "a", one);
+    }
+    core_ask(fixture, batch);
+    core_settle(fixture);
+    return batch;
+}
+
+static void test_another_write_passes(void **state) {
+    struct core_fixture fixture;
+    int answered = 0;
+    (void)state;
+    struct gs_command *batch = begin(&fixture, false, &answered);
+    assert_shows(&fixture, "a", "{\"n\":3}");
+    core_write(&fixture, "a", one);
+    assert_int_equal(answered, 0);
+    core_tick(&fixture, 1);
+    core_settle(&fixture);
+    assert_int_equal(answered, 1);
+    for (uint32_t i = 0; i < WRITES; i++) {
+        assert_int_equal(batch->results[i].changes[0].version, i < 3 ? i + 1 : i + 2);
+    }
+    gs_command_free(batch);
+    core_close(&fixture);
+}
+
+static void test_an_atomic_batch_does_not_yield(void **state) {
+    struct core_fixture fixture;
+    int answered = 0;
+    (void)state;
+    struct gs_command *batch = begin(&fixture, true, &answered);
+    assert_int_equal(answered, 1);
+    assert_shows(&fixture, "a", "{\"n\":6}");
+    gs_command_free(batch);
+    core_close(&fixture);
+}
+
+static void test_a_begun_batch_is_uncertain_without_the_store(void **state) {
+    struct core_fixture fixture;
+    int answered = 0;
+    (void)state;
+    struct gs_command *batch = begin(&fixture, false, &answered);
+    core_step(&fixture, (struct gs_core_event){.type = GS_CORE_STORE_AWAY});
+    core_tick(&fixture, 1);
+    assert_int_equal(answered, 1);
+    assert_int_equal(batch->error, GS_EUNCERTAIN);
+    gs_command_free(batch);
+    core_close(&fixture);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_another_write_passes),
+        cmocka_unit_test(test_an_atomic_batch_does_not_yield),
+        cmocka_unit_test(test_a_begun_batch_is_uncertain_without_the_store),
+    };
+    return cmocka_run_group_tests_name("core_yield", tests, NULL, NULL);
+}
