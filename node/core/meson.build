@@ -71,6 +71,7 @@ core_lib = static_library(
     'rules/checks.c',
     'rules/contradictions.c',
     'rules/gains.c',
+    'rules/gains_recall.c',
     'rules/judging.c',
     'rules/parted.c',
     'rules/renames.c',

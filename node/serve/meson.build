@@ -45,6 +45,7 @@ serve_lib = static_library(
     'url.c',
     'store_opener.c',
     'verdicts.c',
+    'gains_reader.c',
     'view_cache.c',
     'warm_list.c',
     'kept_reader.c',

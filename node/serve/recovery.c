@@ -2,6 +2,7 @@
 
 #include "node/clock.h"
 #include "node/core/snapshot/giving.h"
+#include "node/serve/gains_reader.h"
 #include "node/serve/kept_reader.h"
 #include "node/serve/notify.h"
 #include "node/serve/stage.h"
@@ -22,7 +23,8 @@ struct recovery {
 };
 
 /* The loop waits for a recovery, which may take longer than the service manager has patience with a node that hangs. */
-static void beat(struct recovery *recovery) {
+static void beat(void *context) {
+    struct recovery *recovery = context;
     if (++recovery->steps % BEAT_STEPS == 0 && gs_mono_ms() - recovery->beat_ms >= BEAT_MS) {
         recovery->beat_ms = gs_mono_ms();
         gs_notify("WATCHDOG=1");
@@ -169,6 +171,7 @@ int gs_recover_core(struct gs_store *store, const struct gs_core_config *config,
             error = error == 0 ? replay(&recovery, store) : error;
         }
     }
+    error = error == 0 ? gs_gains_read(store, recovery.core, beat, &recovery) : error;
     if (error != 0) {
         gs_core_free(recovery.core);
         return problem->code != 0 ? error : name_damage(&recovery, error, problem);

@@ -73,6 +73,7 @@ static void offer_progress(struct gs_judge *judge) {
         return;
     }
     exchange->position = judge->detection.position;
+    exchange->clock = judge->detection.sweep.clock;
     judge->detection.changed = false;
     judge->saved_ms = exchange->now_ms;
 }

@@ -226,6 +226,22 @@ class Verdicts(unittest.TestCase):
         self.assertEqual((self.verdicts(self.cluster[US], "later"), self.cluster[US].state("later/x")),
                          ([], {"f": ["a", "b"]}))
 
+    def test_gains_survive_a_restart(self):
+        """So many events on one aggregate make every region store its state: a start does not apply them again."""
+        self.define("limited", field("counter", maxGain={"by": 1000, "perSeconds": 3600}))
+        events = [{"eventType": "deed", "aggregateType": "limited", "aggregateId": "x", "ops": [gain(1)]}] * 330
+        for _ in range(3):
+            self.assertLess(self.cluster[EU].call("POST", "/events", {"events": events}).status, 300)
+            self.cluster.wait_converged()
+        for region, amount in ((EU, 6), (US, 4)):
+            self.cluster[region].stop()
+            self.cluster[region].start()
+            self.cluster.wait_converged()
+            left = 1000 - self.cluster[region].state("limited/x")["f"]
+            refused = self.cluster[region].call("PATCH", "/state/limited/x", {"ops": [gain(left + 1)]})
+            self.assertEqual((refused.status, refused.json.get("code")), (422, "rule_violated"))
+            self.write(region, {"limited/x": [gain(amount)]})
+
 
 if __name__ == "__main__":
     unittest.main()

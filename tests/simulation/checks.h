@@ -45,7 +45,7 @@ void sim_refusals_sample(struct sim_world *world, const struct sim_node *node);
 void sim_check_refusal(struct sim_world *world, const struct gs_command *command, uint32_t index);
 /* What each node holds for stable, against all others. */
 void sim_check_stable(struct sim_world *world);
-/* True for aggregates that the ordinary clients do not write: the nodes' own, and the things of homes.h. */
+/* True for aggregates that the ordinary clients do not write: the nodes' own, and those of homes.h and verdicts.h. */
 bool sim_is_internal(struct gs_slice type);
 /* closings.c: true if every life that has ended is closed at every node, at the seq that it has there. */
 bool sim_all_closed(struct sim_world *world);

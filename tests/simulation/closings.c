@@ -5,6 +5,7 @@
 #include "tests/simulation/checks.h"
 #include "tests/simulation/homes.h"
 #include "tests/simulation/items.h"
+#include "tests/simulation/verdicts.h"
 
 #include <globalstate/rights.h>
 
@@ -12,7 +13,8 @@
 #include <string.h>
 
 bool sim_is_internal(struct gs_slice type) {
-    return (type.length > 3 && memcmp(type.bytes, "gs.", 3) == 0) || gs_slice_is(type, SIM_THING);
+    return (type.length > 3 && memcmp(type.bytes, "gs.", 3) == 0) || gs_slice_is(type, SIM_THING) ||
+           gs_slice_is(type, SIM_BAG) || gs_slice_is(type, SIM_PILE);
 }
 
 /* True if some node goes by the origin now, or its key is nobody's here. */

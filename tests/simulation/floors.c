@@ -2,7 +2,7 @@
  * check in a long run: `simulate` prints that number in the column "worlds". */
 #include "tests/simulation/tally.h"
 
-/* The columns are the kinds of world: any, forks, found, snapshots, clocks, volatile, homes. */
+/* The columns are the kinds of world: any, forks, found, snapshots, clocks, volatile, homes, verdicts. */
 const struct sim_floor sim_floors[SIM_CHECKS] = {
     [SIM_CHECK_IDENTITY] = {"identity", .percent = {80, 80, 80, 80, 80, 80, 80}},
     [SIM_CHECK_CHAIN] = {"chain", .percent = {80, 80, 80, 80, 80, 80, 80}},
@@ -50,4 +50,8 @@ const struct sim_floor sim_floors[SIM_CHECKS] = {
     /* test_expiry.c has worlds and floors of its own. */
     [SIM_CHECK_EXPIRED_UNSEEN] = {"expired-unseen", .has_own_worlds = true},
     [SIM_CHECK_EXPIRED_GONE] = {"expired-gone", .has_own_worlds = true},
+    [SIM_CHECK_VERDICT] = {"verdict", .percent = {[KIND_VERDICTS] = 60}},
+    [SIM_CHECK_NO_VERDICT] = {"no-verdict", .percent = {[KIND_VERDICTS] = 60}},
+    [SIM_CHECK_UNDONE] = {"undone", .percent = {[KIND_VERDICTS] = 60}},
+    [SIM_CHECK_RESTORED] = {"restored", .percent = {[KIND_VERDICTS] = 60}},
 };

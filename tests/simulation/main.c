@@ -1,5 +1,5 @@
-/* usage: simulate [--first SEED] [--seeds N] [--forks | --found | --snapshots | --clocks | --volatile | --homes]
- * [--cold] [--no-floors] [--jobs N] [--verbose]
+/* usage: simulate [--first SEED] [--seeds N] [--forks | --found | --snapshots | --clocks | --volatile | --homes |
+ * --verdicts] [--cold] [--no-floors] [--jobs N] [--verbose]
  *
  * --forks: in every world a member signs two histories (forker.h).
  * --found: in every world disks are lost, and some of them found again.
@@ -7,6 +7,7 @@
  * --clocks: in every world one region's clock is wrong at times, by minutes or by a month.
  * --volatile: in every world there are aggregates that live in memory alone (volatiles.c).
  * --homes: in every world there is a type whose aggregates have one home each (homes.c).
+ * --verdicts: in every world regions break rules together, and each node runs the judge (verdicts.h).
  * --cold, with any of these: nodes have no memory for all of their state (cold.c).
  * --no-floors: a check that judged too few cases (tally.h) does not fail the run. Mutants are tried with it.
  *
@@ -30,7 +31,8 @@ static const char *const kind_options[] = {[KIND_ANY] = "",
                                            [KIND_SNAPSHOTS] = " --snapshots",
                                            [KIND_CLOCKS] = " --clocks",
                                            [KIND_VOLATILE] = " --volatile",
-                                           [KIND_HOMES] = " --homes"};
+                                           [KIND_HOMES] = " --homes",
+                                           [KIND_VERDICTS] = " --verdicts"};
 
 enum {
     JOBS_MAX = 64,
@@ -196,6 +198,17 @@ static void add_homes(struct sim_plan *plan) {
     }
 }
 
+/* The same world with rules that regions break together. A member that never acknowledges would delay verdicts for
+ * ever, and a found disk has its events written again under other names. */
+static void add_verdicts(struct sim_plan *plan) {
+    plan->verdicts = plan->partitions = true;
+    plan->nodes = plan->nodes > 5 ? 5 : plan->nodes;
+    plan->calls = plan->calls > 10 ? 10 : plan->calls;
+    plan->byzantine = plan->found_disks = plan->mixed = plan->rules = false;
+    plan->cold = plan->seed % 11 < 2;
+    plan->chaos_ms += plan->patient ? 0 : 4000;
+}
+
 static void print_again(const struct options *options, uint64_t seed) {
     printf("again: %s%s%s --first %llu --seeds 1\n", options->program, kind_options[options->kind],
            options->cold ? " --cold" : "", (unsigned long long)seed);
@@ -208,8 +221,9 @@ static bool run_seed(struct sim_world *world, uint64_t seed, const struct option
     totals->seed = seed;
     sim_plan_draw(seed, &plan);
     static void (*const adds[])(struct sim_plan *) = {
-        [KIND_FORKS] = add_fork,    [KIND_FOUND] = add_found,       [KIND_SNAPSHOTS] = add_snapshots,
-        [KIND_CLOCKS] = add_clocks, [KIND_VOLATILE] = add_volatile, [KIND_HOMES] = add_homes};
+        [KIND_FORKS] = add_fork,       [KIND_FOUND] = add_found,       [KIND_SNAPSHOTS] = add_snapshots,
+        [KIND_CLOCKS] = add_clocks,    [KIND_VOLATILE] = add_volatile, [KIND_HOMES] = add_homes,
+        [KIND_VERDICTS] = add_verdicts};
     if (kind != KIND_ANY) {
         adds[kind](&plan);
     }
@@ -408,6 +422,8 @@ static bool read_options(int argc, char **argv, struct options *options) {
             options->kind = KIND_VOLATILE;
         } else if (strcmp(argv[i], "--homes") == 0) {
             options->kind = KIND_HOMES;
+        } else if (strcmp(argv[i], "--verdicts") == 0) {
+            options->kind = KIND_VERDICTS;
         } else if (strcmp(argv[i], "--cold") == 0) {
             options->cold = true;
         } else if (strcmp(argv[i], "--no-floors") == 0) {
@@ -426,7 +442,7 @@ int main(int argc, char **argv) {
     if (!read_options(argc, argv, &options)) {
         fprintf(stderr,
                 "usage: %s [--first SEED] [--seeds N] [--forks | --found | --snapshots | --clocks | --volatile | "
-                "--homes] [--cold] [--no-floors] [--jobs 1..%d] "
+                "--homes | --verdicts] [--cold] [--no-floors] [--jobs 1..%d] "
                 "[--verbose]\n",
                 argv[0], JOBS_MAX);
         return 2;

@@ -5,9 +5,10 @@ simulation = static_library('simulation', files(
   'items.c', 'losses.c', 'members.c', 'network.c', 'operator.c', 'refusals.c', 'stored_in.c',
   'nodes.c', 'once.c', 'requests.c', 'rights.c', 'rules.c', 'snapshot.c', 'story.c', 'truncation.c', 'verify.c', 'versions.c', 'volatiles.c', 'witness.c', 'world.c', '../../node/store/log/base.c',
   '../../node/store/log/truncate.c',
+  'log_reader.c', 'verdicts.c', 'verdicts_model.c', '../../node/store/index/version_list.c',
   ),
   tally,
-  dependencies: [core, test_batches, math],
+  dependencies: [core, verdicts, test_batches, math],
   include_directories: root_include,
 )
 simulate = executable(
@@ -26,6 +27,7 @@ test('simulation-snapshots', simulate, args: ['--snapshots', '--first', '1', '--
 test('simulation-clocks', simulate, args: ['--clocks', '--first', '1', '--seeds', '300'], suite: 'simulation', timeout: 1200)
 test('simulation-volatile', simulate, args: ['--volatile', '--first', '1', '--seeds', '150'], suite: 'simulation', timeout: 1200)
 test('simulation-homes', simulate, args: ['--homes', '--first', '1', '--seeds', '150'], suite: 'simulation', timeout: 1200)
+test('simulation-verdicts', simulate, args: ['--verdicts', '--first', '1', '--seeds', '150'], suite: 'simulation', timeout: 1200)
 test('simulation-cold', simulate, args: ['--cold', '--first', '1', '--seeds', '300'], suite: 'simulation', timeout: 1200)
 test('simulation-cold-snapshots', simulate, args: ['--cold', '--snapshots', '--first', '1', '--seeds', '100'], suite: 'simulation', timeout: 1200)
 test('simulation-forks', simulate, args: ['--forks', '--first', '1', '--seeds', '250'], suite: 'simulation', timeout: 1200)

@@ -1,5 +1,6 @@
 #include "tests/simulation/checks.h"
 #include "tests/simulation/items.h"
+#include "tests/simulation/verdicts.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -30,6 +31,7 @@ static struct gs_core *make_core(struct sim_world *world, const struct sim_node 
         .verify_interval_ms = world->plan.seed % 4 == 0 ? 4000 : 0, /* in some runs: it costs steps */
         .now_ms = sim_node_wall_ms(world, node),
         .retention = world->plan.retention_ms > 0 ? &world->retention : NULL,
+        .judges = world->plan.verdicts,
         .sets_log_aside = world->plan.asides,
         .keep = {.spacing = 4, .behind_events = 24, .behind_ms = 400, .interval_ms = 20},
     };
@@ -137,6 +139,7 @@ void sim_node_start(struct sim_world *world, struct sim_node *node) {
             gs_core_free(whole);
         }
     }
+    sim_verdicts_recovered(world, node, core);
     node->core = core;
     know_seeds(world, node);
     sim_cold_begin(world, node);
@@ -222,6 +225,7 @@ void sim_node_crash(struct sim_world *world, struct sim_node *node) {
     sim_decision_crashed(world, node);
     sim_count_cleaned(world, node);
     gs_core_free(node->core);
+    sim_verdicts_crashed(world, node);
     node->core = NULL;
     node->epoch++;
     memset(node->cached, 0, sizeof node->cached);
@@ -343,7 +347,9 @@ static bool answer(struct sim_world *world, struct sim_node *node, enum gs_core_
         if (stored && i > 0 && sim_dies_at(world, node, SIM_ACK_BETWEEN)) {
             return false;
         }
-        sim_client_answered(world, node, update->answers[i]);
+        if (!sim_verdicts_answered(world, node, update->answers[i])) {
+            sim_client_answered(world, node, update->answers[i]);
+        }
     }
     return !stored || !sim_dies_at(world, node, SIM_ACK_AFTER);
 }

@@ -14,7 +14,17 @@
 #include <stdio.h>
 
 /* The kinds of world that `simulate` can be asked for. Each has its own floors. */
-enum sim_kind { KIND_ANY, KIND_FORKS, KIND_FOUND, KIND_SNAPSHOTS, KIND_CLOCKS, KIND_VOLATILE, KIND_HOMES, SIM_KINDS };
+enum sim_kind {
+    KIND_ANY,
+    KIND_FORKS,
+    KIND_FOUND,
+    KIND_SNAPSHOTS,
+    KIND_CLOCKS,
+    KIND_VOLATILE,
+    KIND_HOMES,
+    KIND_VERDICTS,
+    SIM_KINDS
+};
 
 /* Each has a row in floors.c. */
 enum sim_check {
@@ -63,6 +73,10 @@ enum sim_check {
     SIM_CHECK_HOME_SEEN,
     SIM_CHECK_EXPIRED_UNSEEN,
     SIM_CHECK_EXPIRED_GONE,
+    SIM_CHECK_VERDICT,
+    SIM_CHECK_NO_VERDICT,
+    SIM_CHECK_UNDONE,
+    SIM_CHECK_RESTORED,
     SIM_CHECKS
 };
 

@@ -4,6 +4,7 @@
 #include "tests/simulation/byzantine.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/forker.h"
+#include "tests/simulation/verdicts.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -212,6 +213,9 @@ static void dispatch(struct sim_world *world, struct sim_event *event) {
     case SIM_HOMES:
         sim_homes_act(world);
         break;
+    case SIM_VERDICTS:
+        sim_verdicts_act(world);
+        break;
     case SIM_CLONE:
         sim_clone_act(world);
         break;
@@ -256,6 +260,9 @@ static void schedule_beginning(struct sim_world *world) {
     }
     if (plan->homes) {
         sim_schedule(world, 10, (struct sim_event){.type = SIM_HOMES});
+    }
+    if (plan->verdicts) {
+        sim_schedule(world, 10, (struct sim_event){.type = SIM_VERDICTS});
     }
     if (plan->clones) {
         sim_schedule(world, plan->chaos_ms / 4 + sim_below(&world->rng, plan->chaos_ms / 2),
@@ -426,6 +433,9 @@ bool sim_world_run(struct sim_world *world, const struct sim_plan *plan) {
     if (plan->homes) {
         sim_homes_check(world);
     }
+    if (plan->verdicts) {
+        sim_verdicts_check(world);
+    }
     sim_check_members(world);
     sim_forker_check(world);
     if (!world->failed && plan->seed % QUIET_EVERY == 0) {
@@ -459,6 +469,7 @@ void sim_world_close(struct sim_world *world) {
     }
     sim_once_close(world);
     sim_homes_close(world);
+    sim_verdicts_close(world);
     free(world->events);
     free(world->identities);
     free(world->losses);

@@ -65,6 +65,7 @@ struct sim_plan {
     bool cold;           /* nodes have no memory for all of their state: cold.c */
     bool volatiles;      /* any node writes volatile aggregates: volatiles.c */
     bool homes;          /* any node writes aggregates that have one home each: homes.c */
+    bool verdicts;       /* all nodes write aggregates with tight rules, and run the judge: verdicts.h */
     bool clones, images; /* a copy of a region runs beside it; of its whole machine: clones.c */
     bool mixed;          /* some nodes are of an older version at first: forms.c */
     bool stored_in;      /* half of the calls ask for `Stored-In`: stored_in.c */
@@ -198,7 +199,8 @@ enum sim_event_type {
     SIM_FORKER,
     SIM_VOLATILE,
     SIM_HOMES,
-    SIM_CLONE
+    SIM_CLONE,
+    SIM_VERDICTS
 };
 
 struct sim_event {
@@ -223,6 +225,7 @@ struct sim_decisions {
 struct sim_loss;
 struct sim_byzantine;
 struct sim_homes;
+struct sim_verdicts;
 struct sim_forker;
 
 enum sim_kill_point {
@@ -296,6 +299,7 @@ struct sim_world {
     uint64_t found;                            /* disks that were lost and came back */
     uint64_t volatiles;                        /* writes of volatile aggregates */
     struct sim_homes *homes;                   /* owned; NULL: nobody has written any */
+    struct sim_verdicts *verdicts;             /* owned; NULL: not such a world */
     uint64_t home_writes, home_moves;          /* at the end */
     uint64_t home_looks;                       /* … reads and failed guards that were judged */
     uint64_t imported;                         /* batches that were to be written again after one */

@@ -23,6 +23,7 @@ struct gs_verdict_exchange {
     uint64_t instance;
     struct gs_buffer progress; /* input: the progress to save, or empty. Owned by the judge */
     uint64_t position;         /* input, with `progress`: the judge needs no record up to this one any more */
+    gs_hlc clock;              /* input, with `progress`: it has judged the events up to this clock */
 
     /* Results. */
     bool has_schemas;                        /* some type has a schema, or had one */

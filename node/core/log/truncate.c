@@ -14,6 +14,12 @@ enum {
     TROUBLE_MS = 60000, /* after one that failed */
 };
 
+/* One allocation, which gs_truncation_free frees through its first member. */
+struct request {
+    struct gs_truncation truncation;
+    struct gs_retention retention;
+};
+
 void gs_truncation_free(struct gs_truncation *truncation) {
     if (truncation != NULL) {
         gs_vector_close(&truncation->stable);
@@ -64,17 +70,19 @@ int gs_truncate_consider(struct gs_core *core, struct gs_update *update) {
         core->truncate_mono_ms = core->mono_ms + LOOK_MS;
         return 0;
     }
-    struct gs_truncation *truncation = calloc(1, sizeof *truncation);
-    if (truncation == NULL) {
+    struct request *request = calloc(1, sizeof *request);
+    if (request == NULL) {
         return GS_ENOMEM;
     }
+    struct gs_truncation *truncation = &request->truncation;
     int error = gs_stable_vector(core, &truncation->stable);
     if (error != 0) {
         gs_truncation_free(truncation);
         return error;
     }
     meet_peers(core, &truncation->stable);
-    truncation->retention = core->config.retention;
+    gs_judging_retention(core, &request->retention);
+    truncation->retention = &request->retention;
     truncation->low = gs_judging_truncation_limit(core);
     truncation->now_ms = core->now_ms;
     truncation->turn = core->truncate_turn++;

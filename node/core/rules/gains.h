@@ -1,9 +1,8 @@
 /* How much counters have gained lately, for rules that cap it.
  *
  * Kept in memory, for all events that are applied here, whoever wrote them: by the time at which they were written, in
- * slots of a sixteenth of the rule's span. So a gain counts for its span and up to a sixteenth more. A start reads what
- * the end of the log has; what lies in kept states only is forgotten. Of more than GS_GAINS_MAX counters those that
- * gained last are remembered. */
+ * slots of a sixteenth of the rule's span. So a gain counts for its span and up to a sixteenth more. A start rebuilds
+ * them from the log (gains_recall.h). Of more than GS_GAINS_MAX counters those that gained last are remembered. */
 #ifndef GS_NODE_CORE_GAINS_H
 #define GS_NODE_CORE_GAINS_H
 

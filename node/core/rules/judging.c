@@ -4,6 +4,7 @@
 #include "node/core/exchange/verdicts.h"
 #include "node/core/origins/stable.h"
 #include "node/core/replica.h"
+#include "node/core/rules/gains_recall.h"
 #include "node/core/show/show.h"
 
 #include <string.h>
@@ -117,6 +118,7 @@ static int exchange_progress(struct gs_core *core, struct gs_verdict_exchange *e
         return 0;
     }
     judging->position = exchange->position;
+    judging->judged_ms = gs_hlc_ms(exchange->clock);
     int error = gs_judging_restore(judging, gs_slice_make(exchange->progress.bytes, exchange->progress.length));
     return error != 0 ? error : gs_update_note(update, GS_NOTE_VERDICTS, &exchange->progress);
 }
@@ -158,6 +160,38 @@ uint64_t gs_judging_truncation_limit(struct gs_core *core) {
         judging->next_position = core->position;
     }
     return judging->limit;
+}
+
+/* If there is no room for another rule, the one for all other types is extended. */
+static void retain_at_least(struct gs_retention *retention, struct gs_slice type, uint64_t ms) {
+    struct gs_retention_rule *own = NULL;
+    struct gs_retention_rule *others = NULL;
+    if (gs_retention_ms(retention, type) >= ms) {
+        return;
+    }
+    for (uint32_t i = 0; i < retention->count; i++) {
+        own = gs_slice_is(type, retention->rules[i].type) ? &retention->rules[i] : own;
+        others = strcmp(retention->rules[i].type, GS_RETENTION_OTHERS) == 0 ? &retention->rules[i] : others;
+    }
+    if (own == NULL && retention->count < GS_RETENTION_RULES_MAX) {
+        retention->rules[retention->count] = (struct gs_retention_rule){.ms = ms};
+        memcpy(retention->rules[retention->count++].type, type.bytes, type.length);
+    } else if (own != NULL || others != NULL) {
+        (own != NULL ? own : others)->ms = ms;
+    }
+}
+
+void gs_judging_retention(const struct gs_core *core, struct gs_retention *ret_retention) {
+    uint64_t judged_ms = core->rules.judging.judged_ms;
+    uint64_t behind_ms = core->now_ms > judged_ms ? core->now_ms - judged_ms : 0;
+    *ret_retention = *core->config.retention;
+    for (const struct gs_table_entry *entry = gs_table_next(&core->rules.types, NULL);
+         core->config.judges && entry != NULL; entry = gs_table_next(&core->rules.types, entry)) {
+        const struct gs_rules *rules = gs_rules_find(core, entry->key);
+        if (rules != NULL && rules->counts_gains) {
+            retain_at_least(ret_retention, entry->key, behind_ms + gs_gains_span_ms(&rules->schema));
+        }
+    }
 }
 
 void gs_judging_close(struct gs_judging *judging) {
