@@ -7,7 +7,7 @@
 
 enum {
     EVENTS_MAX = 8192,       /* that one run passes */
-    BUILDS_MAX = 128,        /* states that one run builds from the log */
+    WORK_MAX = 8192,         /* of the evaluator, after which a run judges no further event */
     DAMAGED_ROUNDS_MAX = 60, /* time for the log to be healed; then the event is passed unjudged */
     PATIENCE_MS = 3600000,   /* for the verdict of another region that is running */
     PAGE = 64
@@ -156,7 +156,7 @@ static int sweep_on(struct run *run, gs_hlc final_clock) {
     for (uint32_t passed = 0;; passed++) {
         struct gs_logged_event next = {0};
         int error = gs_sweep_peek(&detection->sweep, run->past, final_clock, &next);
-        detection->is_behind = next.event != NULL && (passed >= EVENTS_MAX || run->evaluator.builds >= BUILDS_MAX);
+        detection->is_behind = next.event != NULL && (passed >= EVENTS_MAX || run->evaluator.work >= WORK_MAX);
         if (error != 0 || next.event == NULL || detection->is_behind || gs_breaches_are_full(&detection->breaches)) {
             return error;
         }

@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-enum { SUMMARY_RULES_MAX = 8 };
+enum { SUMMARY_RULES_MAX = 8, BUILD_WORK = 64, RULES_WORK = 4 };
 
 static void drop_rules(const struct gs_evaluator *evaluator, struct gs_cached_rules *cached) {
     if (cached->rules.script != NULL) {
@@ -111,7 +111,7 @@ static int find_state(struct gs_evaluator *evaluator, const struct gs_event_chan
             cached = evaluator->states[i].used < cached->used ? &evaluator->states[i] : cached;
         }
         drop_state(cached);
-        evaluator->builds++;
+        evaluator->work += BUILD_WORK;
         struct gs_arena *arena = &cached->survivors.arena;
         int error = gs_survivors_build(&cached->survivors, evaluator->past, &range, exclusion);
         error = error != 0 ? error : copy_name(arena, change->aggregate_type, &cached->of.aggregate_type);
@@ -208,7 +208,7 @@ bool gs_finding_read(struct gs_reader *reader, struct gs_finding *ret_finding) {
     return reader->error == 0;
 }
 
-static int apply_rules(const struct gs_evaluator *evaluator, const struct gs_event *event, uint32_t index,
+static int apply_rules(struct gs_evaluator *evaluator, const struct gs_event *event, uint32_t index,
                        const struct gs_rules *rules, const struct gs_aggregate *state, struct gs_breach *breach) {
     const struct gs_event_change *change = &event->changes[index];
     struct gs_arena arena = {0};
@@ -219,6 +219,7 @@ static int apply_rules(const struct gs_evaluator *evaluator, const struct gs_eve
                                   .earlier_position = evaluator->earlier_position};
     int error = gs_schema_judge(&rules->schema, state, &change->delta, gs_past_gains_sum, &gains, &violations);
     error = error != 0 ? error : gains.error;
+    evaluator->work += RULES_WORK + gains.events_read;
     if (error == 0 && rules->script != NULL) {
         error = run_check(evaluator, event, change, rules, state, &violations);
     }

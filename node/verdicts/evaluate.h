@@ -24,7 +24,7 @@ struct gs_evaluator {
     const struct gs_script_calls *calls; /* NULL: no check is run */
     struct gs_scripts *scripts;
     uint64_t earlier_position; /* the records up to this one precede every event that is judged, and every breach */
-    uint64_t builds;           /* states that were built from the log */
+    uint64_t work;             /* done so far, in units of about one record that is read */
 
     struct gs_cached_state {
         struct gs_event_change of; /* only its names, in the arena of `survivors` */

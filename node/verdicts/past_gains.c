@@ -58,6 +58,7 @@ static int add_entry(struct summing *summing, const struct gs_history_entry *ent
     const struct gs_past *past = summing->gains->past;
     struct gs_past_record *record = NULL;
     struct gs_problem problem;
+    summing->gains->events_read++;
     int error = gs_past_records_get(past, past->records, entry->position, &record, &problem);
     const struct gs_event *event =
         error == 0 && entry->event < record->head.count ? &record->events[entry->event] : NULL;

@@ -12,6 +12,7 @@ struct gs_past_gains {
     const struct gs_breaches *breaches;
     const struct gs_event_change *change; /* that is judged */
     uint64_t earlier_position;            /* the records up to this one precede it */
+    uint64_t events_read;                 /* counts up */
     int error;                            /* set if the log could not be read: then the sum has no meaning */
 };
 

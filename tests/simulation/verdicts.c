@@ -18,6 +18,7 @@ enum {
     ROUND_MS = 400,
     WRITE_PERCENT = 15, /* of the times, all nodes are asked to write at once */
     WRITES_MAX = 400,
+    IDLE_ROUNDS = 4,
     SETTLE_MS = 90000
 };
 
@@ -245,14 +246,13 @@ static bool are_idle(const struct sim_world *world) {
 /* A judge is idle as of its last round, so all must stay idle for some rounds. */
 void sim_verdicts_check(struct sim_world *world) {
     uint64_t end_ms = world->now_ms + SETTLE_MS;
-    for (uint32_t idle = 0; idle < 4 && !world->failed; idle = are_idle(world) ? idle + 1 : 0) {
+    uint32_t idle = 0;
+    while (idle < IDLE_ROUNDS && !world->failed && world->now_ms < end_ms) {
         sim_run_for(world, ROUND_MS);
-        if (world->now_ms > end_ms) {
-            sim_fail(world, "verdict: a judge is not idle %d ms after all nodes agreed", SETTLE_MS);
-        }
+        idle = are_idle(world) ? idle + 1 : 0;
     }
     if (!world->failed) {
-        sim_verdicts_compare(world);
+        sim_verdicts_compare(world, idle == IDLE_ROUNDS);
     }
 }
 

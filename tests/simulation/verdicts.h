@@ -28,7 +28,7 @@ void sim_verdicts_crashed(struct sim_world *world, const struct sim_node *node);
 void sim_verdicts_check(struct sim_world *world);
 void sim_verdicts_close(struct sim_world *world);
 
-/* verdicts_model.c: the comparison, over the log that all nodes share. */
-void sim_verdicts_compare(struct sim_world *world);
+/* verdicts_model.c: the comparison, over the log that all nodes share. `are_idle`: no judge waits for anything. */
+void sim_verdicts_compare(struct sim_world *world, bool are_idle);
 
 #endif

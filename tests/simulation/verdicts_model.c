@@ -275,6 +275,16 @@ static bool came_late(const struct model *model, const struct logged *late, cons
            memcmp(&keys[0], &keys[1], sizeof keys[0]) == 0;
 }
 
+/* True if `retirement` retired the writer of `deed` without knowing any of its events. */
+static bool was_unheard(const struct model *model, const struct logged *deed, const struct logged *retirement) {
+    const struct sim_world *world = model->world;
+    gs_public_key key;
+    return gs_slice_is(retirement->event->event_type, "gs.retire") &&
+           gs_vector_seq(&retirement->seen, &deed->origin) == 0 &&
+           gs_core_origin_key(world->nodes[0].core, &deed->origin, &key) &&
+           memcmp(&key, &world->nodes[world->plan.nodes - 1].keys.public_key, sizeof key) == 0;
+}
+
 static const char *find_exemption(const struct model *model) {
     const struct sim_world *world = model->world;
     if (world->reseeded > 0 || world->installed > 0) {
@@ -286,6 +296,9 @@ static const char *find_exemption(const struct model *model) {
             const struct logged *other = &model->events[j];
             if (came_late(model, deed, other)) {
                 return "a new incarnation wrote into the past";
+            }
+            if (was_unheard(model, deed, other)) {
+                return "a region was heard only after its retirement";
             }
             if (!is_deed(other) && conflicts_with_removal(other, deed)) {
                 return "a compensation met a concurrent removal";
@@ -312,7 +325,7 @@ static void tell_events(const struct model *model) {
     }
 }
 
-void sim_verdicts_compare(struct sim_world *world) {
+void sim_verdicts_compare(struct sim_world *world, bool are_idle) {
     struct model model = {.world = world};
     for (uint32_t i = 0; i < world->nodes[0].disk.count; i++) {
         add_batch(&model, &world->nodes[0].disk.records[i]);
@@ -325,6 +338,9 @@ void sim_verdicts_compare(struct sim_world *world) {
         count_verdicts(&model, model.events[i].event);
     }
     const char *exemption = find_exemption(&model);
+    if (!are_idle && exemption == NULL) {
+        sim_fail(world, "verdict: a judge still waits, long after all nodes agreed");
+    }
     for (uint32_t i = 0; i < model.count; i++) {
         if (is_deed(&model.events[i])) {
             judge_event(&model, i, exemption);

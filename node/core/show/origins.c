@@ -37,7 +37,7 @@ static bool has_origin(const struct gs_core *core, const gs_public_key *key) {
 bool gs_origins_are_known(const struct gs_core *core) {
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
-        if (!trusted->revoked && !has_origin(core, &trusted->key)) {
+        if (!trusted->revoked && !has_origin(core, &trusted->key) && !gs_closing_is_over(core, &trusted->key)) {
             return false;
         }
     }
@@ -47,7 +47,7 @@ bool gs_origins_are_known(const struct gs_core *core) {
 bool gs_origins_is_complete(const struct gs_core *core, const struct gs_origin_state *origin) {
     const struct gs_trust_entry *trusted = gs_trust_find_key(core->config.trust, &origin->key);
     return trusted == NULL || trusted->revoked || gs_closing_find(core, &origin->origin) != NULL ||
-           (!origin->is_latest && is_agreed(core, origin));
+           gs_closing_is_over(core, &origin->key) || (!origin->is_latest && is_agreed(core, origin));
 }
 
 static uint64_t final_ms(const struct gs_core *core) {

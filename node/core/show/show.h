@@ -24,7 +24,7 @@ void gs_status_write_log(const struct gs_core *core, struct gs_buffer *out);
 /* What is known of the region of a key, as GET /peers shows it. */
 void gs_status_write_peer(const struct gs_core *core, const struct gs_trust_entry *trusted, struct gs_buffer *out);
 int gs_origins_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
-/* True if every trusted key has an origin. A region that was never heard of may have events of any age. */
+/* True if every trusted key has an origin or is retired. A region never heard of may have events of any age. */
 bool gs_origins_are_known(const struct gs_core *core);
 /* True if no more events of the origin are expected: it is closed or untrusted, or it is an earlier incarnation of
  * which every region has the same events. */
