@@ -55,11 +55,12 @@ class Coverage:
     def unmet(self) -> set[Pair]:
         return pairs_of(FEATURES) - EXCLUDED - self.met.keys()
 
-    def choose(self, rng: random.Random, count: int) -> list[list[str]]:
-        """The features on which each of `count` scenarios concentrates, chosen greedily to cover the unmet pairs."""
+    def choose(self, rng: random.Random, count: int, steers: bool) -> list[list[str]]:
+        """The features on which each of `count` scenarios concentrates, chosen greedily to cover many pairs.
+        With `steers`, the pairs that have not met come first."""
         chosen, wanted = [], set()
         for _ in range(count):
-            wanted = wanted or self.unmet() or pairs_of(FEATURES) - EXCLUDED
+            wanted = wanted or steers and self.unmet() or pairs_of(FEATURES) - EXCLUDED
             focus = list(rng.choice(sorted(map(sorted, wanted))))
             while len(focus) < FOCUS_SIZE:
                 fitting = [name for name in FEATURES if name not in focus and not pairs_of([*focus, name]) & EXCLUDED]

@@ -92,9 +92,8 @@ class Listener:
         events = [self.session.identify(item, self.region, "listener") for item in change["events"]]
         named = [event for event in events if event]
         if change["merged"] > len(events):  # only the newest events are named
-            unnamed = named[0].saw if named else self.world.known[self.region]
-            named = [*self.world.history(key, unnamed), *named]
-            named += [event for event in self.world.history(key, self.world.events) if event.concurrent_with(named[-1])]
+            named = [event for event in self.world.history(key, self.world.known[self.region])
+                     if not named or named[-1] not in event.saw]
         for event in named:
             self.heard.setdefault((event, key), len(self.heard))
         if self.content == "state" and not self.fields and events[-1] and self.copy[key] is not None:

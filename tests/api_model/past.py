@@ -1,5 +1,5 @@
 """The steps about an aggregate's past: `history`, `past`, `rollback` and `rollback_twice`."""
-from concurrent.futures import ThreadPoolExecutor
+import itertools
 from typing import Any, Optional
 
 import known
@@ -41,12 +41,15 @@ def point_in_past(session: Session, step: Step, number: int) -> tuple[dict[str, 
     event, found = session.event_of(number, step["on"], step["in"]), history(session, step)
     item = next(item for item, each in found if each is event)
     member = "timestamp" if step.get("byTime") else "version"
-    prefix = [(other, each) for other, each in found if other[member] <= item[member]]
+    select = filter if step["do"] == "past" else itertools.takewhile  # a rollback stops at the first later event
+    prefix = list(select(lambda entry: entry[0][member] <= item[member], found))
     if any(each is None and other["version"] > item["version"] for other, each in prefix):
         raise Skip("a node's own event has the same time")
     events = [each for _, each in prefix if each]
+    if event not in events:
+        raise Skip("the region applied a later event first")
     return item, session.world.state_after(step["on"], sorted(events, key=lambda each: each.clock)
-                                           if step.get("byTime") else events)
+                                           if select is filter and step.get("byTime") else events)
 
 
 def compare_past(session: Session, what: str, key: str, seen: dict[str, Any], state: State) -> None:
@@ -143,12 +146,8 @@ def rollback_twice(session: Session, step: Step) -> None:
     body, editor = plan(session, step)
     if not session.world.is_linked or editor.refusals or text(editor.start.document) == text(editor.view.document):
         raise Skip("the regions are separated, or the rollback may be refused")
-    session.regions.synchronise()
-    with ThreadPoolExecutor(2) as pool:
-        answers = list(pool.map(lambda region: session.regions.call(
-            region, "POST", f"/state/{session.name(key)}/rollback", body, {"Wait": "10000"}, actor=actor_of(step)),
-            regions))
-    session.regions.merge_tokens([answer.headers["causal-token"] for answer in answers])
+    answers = session.regions.call_together("POST", f"/state/{session.name(key)}/rollback", actor_of(step),
+                                            dict.fromkeys(regions, body)).values()
     outcomes = sorted(code_of(answer) or "written" for answer in answers)
     if outcomes == ["written", "written"] or "insufficient_rights" in outcomes:
         item = session.fetch(key, step["in"])

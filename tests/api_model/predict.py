@@ -55,6 +55,7 @@ def predict(world: World, region: str, changes: dict[str, Ops], now: Period, key
         check_determined(before, after, editor)
         prediction.refusals |= editor.refusals
         prediction.violations[key] = rules.violations(schema, before.document, after.document)
+        prediction.violations[key] |= rules.unnamed_fields(schema, editor.made)
         if prediction.violations[key]:
             prediction.refusals.add("rule_violated")
         if schema.ttl:

@@ -26,6 +26,7 @@ class Recipes(Draws):
     def __init__(self, rng: random.Random, scenario: Scenario, focus: list[str], faults: list[Step]) -> None:
         super().__init__(rng, scenario, f"{VOLATILE_TYPE if 'volatile' in focus else DURABLE_TYPES[0]}/a")
         self.focus, self.faults = focus, [step["do"] for step in faults]
+        self.stopping = next(step["region"] for step in faults if step["do"] == "stop")
         self.last_fault = self.next_fault = ""
         self.breach: Optional[list[dict[str, Any]]] = None  # prepared for the next separation
 
@@ -41,7 +42,8 @@ class Recipes(Draws):
         work += [""] * RANDOM_STEPS
         self.rng.shuffle(work)
         # These depend on the state that a fault leaves or finds, so they come first or last.
-        work = [*["eviction"] * (self.last_fault == "evict"), "breach", *work, "room", *["expiry"] * ("expiry" in due)]
+        work = [*["eviction"] * (self.last_fault == "evict"), "breach", *work, "outage", "room"]
+        work += ["expiry"] * ("expiry" in due)
         for name in work:
             yield from getattr(self, "make_" + name.replace(" ", "_").replace("-", "_"))() if name else self.any_steps()
 
@@ -80,9 +82,9 @@ class Recipes(Draws):
         yield self.patch(op("set", "/name", value="x" * (10 + self.count)))
 
     def make_room(self) -> Steps:
-        """Before a separation, declares the rule that `make_breach` breaks."""
+        """Declares a rule, which a race breaks now, or `make_breach` after the next separation."""
         modes = [name for name in ("flag", "compensation") if name in self.focus]
-        if modes and self.next_fault == "separate":
+        if modes and self.world.is_linked and (self.next_fault == "separate" or self.rng.random() < 0.3):
             mode = self.rng.choice([name for name in modes if self.lacks(name)] or modes)
             declaration, clear, self.breach = self.rng.choice(BREACHES)
 
@@ -93,6 +95,9 @@ class Recipes(Draws):
             yield from self.existing()
             yield from self.schema(change)
             yield self.patch(clear)
+            if self.next_fault != "separate":
+                yield self.step("race", on=self.key, writes=dict(zip(REGIONS, self.breach)))
+                self.breach = None
 
     def make_breach(self) -> Steps:
         for group, each in zip(self.world.groups, self.breach or []):
@@ -167,6 +172,19 @@ class Recipes(Draws):
         yield self.touch()
         yield self.write()
         yield self.step("hear", who=who, **rng.choice([{}, {"holds": rng.randint(1, 4)}]))
+
+    def make_outage(self) -> Steps:
+        """An aggregate ends while the region of a listener is stopped."""
+        if "listener" not in self.focus:
+            return
+        other = f"{type_of(self.key)}/b"
+        if self.next_fault == "stop":
+            yield self.step("patch", on=other, ops=[op("set", "/name", value="bob")])
+            yield self.step("listen", self.stopping, who="local", content="state", types=[type_of(other)])
+        elif self.next_fault == "join" and self.scenario.regions.stopped:
+            yield self.step("delete", on=other)
+        elif self.last_fault == "join" and self.scenario.restarted:
+            yield self.step("hear", self.stopping, who="local")
 
     def make_worker(self) -> Steps:
         if self.session.queue is None or self.rng.random() < 0.2:

@@ -2,7 +2,9 @@
 import itertools
 import re
 import signal
+import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Callable, Optional, TypeVar
 
 import search_path  # noqa: F401
@@ -79,6 +81,19 @@ class Regions:
 
         self.wait(lambda: f"{method} {path} in {region} is still answered {answers[-1].body[:400]!r}", attempt)
         return answers[-1]
+
+    def call_together(self, method: str, path: str, actor: str, bodies: dict[str, Any]) -> dict[str, Answer]:
+        """Sends a request to each of the linked regions in `bodies` at the same time."""
+        def call(region: str) -> Answer:
+            barrier.wait()
+            return self.call(region, method, path, bodies[region], {"Wait": "10000"}, actor=actor)
+
+        self.synchronise()
+        barrier = threading.Barrier(len(bodies))
+        with ThreadPoolExecutor(len(bodies)) as pool:
+            answers = dict(zip(bodies, pool.map(call, bodies)))
+        self.merge_tokens([answer.headers.get("causal-token") for answer in answers.values()])
+        return answers
 
     def synchronise(self) -> None:
         """Returns when every running region has applied what its group had at the call."""

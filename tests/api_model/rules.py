@@ -2,7 +2,8 @@
 from typing import Any, Iterator, Optional
 
 from schemas import Schema
-from state import ABSENT, Path, lookup
+from state import ABSENT, EXPIRY, Entry, Path, lookup
+from model import UNSET
 from values import is_number
 
 Document = Optional[dict[str, Any]]
@@ -50,9 +51,12 @@ def violations(schema: Schema, before: Document, after: Document) -> set[tuple[s
     """Pairs of a rule and a stored path. Deleting the whole aggregate breaks no rule."""
     if after is None:
         return set()
-    found = {(rule, path) for pattern, field in schema.fields.items() for path in paths_of(pattern, before, after)
-             for rule in broken_by(field, lookup(before, path), lookup(after, path), before is None)}
-    if schema.document.get("closed"):
-        named = {path[0] for path in schema.fields}
-        found |= {("closed", (name,)) for name in after if name not in named and name not in (before or {})}
-    return found
+    return {(rule, path) for pattern, field in schema.fields.items() for path in paths_of(pattern, before, after)
+            for rule in broken_by(field, lookup(before, path), lookup(after, path), before is None)}
+
+
+def unnamed_fields(schema: Schema, records: list[Entry]) -> set[tuple[str, Path]]:
+    """In a closed type, a field that the schema does not name can only be unset."""
+    written = {record.path for record in records if record.kind not in (UNSET, EXPIRY) and not record.voids}
+    return {("closed", path) for path in written if schema.document.get("closed") and not schema.field(path)
+            and not any(named[:len(path)] == path for named in [(), *schema.fields])}

@@ -5,6 +5,7 @@ from typing import Callable, Optional
 
 import listeners
 import past
+import races
 import reads
 import schema_changes
 import verdicts
@@ -22,7 +23,7 @@ STEPS: dict[str, Callable[[Session, Step], object]] = {
     "read": reads.read, "read_all": reads.read_all, "list": reads.list_type, "query": reads.query,
     "entries": reads.entries, "history": past.history, "past": past.past, "rollback": past.rollback,
     "rollback_twice": past.rollback_twice, "schema": schema_changes.set_schema, "violations": verdicts.violations,
-    "listen": listeners.listen, "disconnect": listeners.disconnect, "hear": listeners.hear,
+    "race": races.race, "listen": listeners.listen, "disconnect": listeners.disconnect, "hear": listeners.hear,
     "subscribe": workers.subscribe, "take": workers.take, "drain": workers.drain, "abandon": workers.abandon,
 }
 MARGIN_SECONDS = 0.05  # no step begins this close to an expiry time
@@ -48,13 +49,13 @@ class Scenario:
     def is_running(self) -> bool:
         return self.difference is None and self.undetermined is None
 
-    def attempt(self, action: Callable[[], object]) -> None:
+    def attempt(self, action: Callable[[], object], horizon: float = MARGIN_SECONDS) -> None:
         """Runs `action` and records how it ended. If an expiry time passes meanwhile, either order is right."""
         if not self.is_running:
             return
         times = []
         try:
-            self.pass_time()
+            self.pass_time(horizon)
             times = [when for when, _, _ in self.world.expiries()]
             action()
         except Difference as difference:
@@ -69,7 +70,7 @@ class Scenario:
         if any(when.earliest <= time.time() for when in times) and not self.undetermined:
             self.difference, self.undetermined = None, "an expiry time passed during a step"
 
-    def pass_time(self, horizon: float = MARGIN_SECONDS) -> None:
+    def pass_time(self, horizon: float) -> None:
         """Waits for the expiry times within `horizon` seconds, and applies those that have passed to the model."""
         volatile = set()
         while due := [each for each in self.world.expiries() if each[0].earliest <= time.time() + horizon]:
@@ -118,8 +119,8 @@ class Scenario:
         for listener in self.session.listeners.values():
             if step["do"] == "stop" and listener.region == step["region"]:
                 listener.disconnect()
-        if step["do"] == "lapse" and self.is_running:
-            self.attempt(lambda: self.pass_time(NEAR_SECONDS))
+        if step["do"] == "lapse":
+            self.attempt(lambda: None, NEAR_SECONDS)
         elif step["do"] == "join":
             self.attempt(self.await_expiry_events)
 
@@ -130,10 +131,7 @@ class Scenario:
             if event.kind != "expiry" or self.world.schema(key).ttl:
                 continue
             when = self.world.state_of(key, event.saw).expiry
-            others = [other for other in self.world.history(key, self.world.events) if other not in event.saw]
-            if all(self.world.state_of(key, other.saw).expiry is when and (
-                    other.kind == "expiry" or self.world.state_of(key, other.saw | {other}).expiry is when)
-                    for other in others if other.concurrent_with(event)):
+            if not self.world.is_disputed(event, key):
                 continue
             if region == self.regions.stopped or event.drops_rights or self.world.schema(key).has_homes:
                 raise Undetermined("regions disagreed on an expiry time, and one of them could not delete by itself")

@@ -25,8 +25,8 @@ from session import Step
 from shrink import Shrinker
 from waits import WaitExpired
 
-SCENARIOS_PER_ROUND = 12
-ROUNDS_MAX = 40  # to meet all pairs; three or four are usual
+SCENARIOS_PER_ROUND, SCENARIOS_FOR_LAST_PAIRS = 12, 5
+ROUNDS_MAX = 40  # to meet all pairs; two are usual
 SHRINK_PATIENCE_SECONDS = 3
 
 
@@ -52,7 +52,7 @@ class Run:
         for path in paths:
             self.account(replay(self.regions, [scripts.load(path)]))
 
-    def play_random_round(self, number: int) -> None:
+    def play_random_round(self, number: int, count: int) -> None:
         rng = random.Random(f"{self.options.seed}/{number}")
         faults = draw_faults(rng)
 
@@ -61,12 +61,15 @@ class Run:
             return lambda scenario, index: made.setdefault(
                 scenario, Recipes(random.Random(seed), scenario, focus, faults)).phase(index)
 
-        sources = [source(focus, rng.random()) for focus in self.coverage.choose(rng, SCENARIOS_PER_ROUND)]
+        # After a difference, a pair may be unable to meet, and steering would draw nothing else.
+        focuses = self.coverage.choose(rng, count, steers=not self.failures)
+        sources = [source(focus, rng.random()) for focus in focuses]
         scenarios = play_round(self.regions, faults, sources)
         self.account(scenarios)
         for scenario in scenarios:
             for features in scenario.session.features.values():
                 self.coverage.add(features)
+        print(f"round {number}: {len(self.coverage.unmet())} pairs have not met", flush=True)
 
     def play_random(self) -> None:
         end, number = time.monotonic() + self.options.seconds, 0
@@ -75,7 +78,8 @@ class Run:
             if time.monotonic() >= end and not wants_pairs:
                 break
             number += 1
-            self.play_random_round(number)
+            is_last_pairs = time.monotonic() >= end and len(self.coverage.unmet()) < 20
+            self.play_random_round(number, SCENARIOS_FOR_LAST_PAIRS if is_last_pairs else SCENARIOS_PER_ROUND)
 
     def report_failure(self, scenarios: list[Scenario], folder: pathlib.Path) -> Difference:
         shortest = min(scenarios, key=lambda scenario: (scenario.difference.waited, len(scenario.script)))
@@ -106,7 +110,7 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("program", help="the globalstate program")
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--seconds", type=float, default=0, help="play random rounds for at least this long")
-    parser.add_argument("--script", type=pathlib.Path, action="append", help="replay only this script")
+    parser.add_argument("--script", type=scripts.find, action="append", help="replay only this file or regression")
     parser.add_argument("--no-regressions", action="store_true", help="play only random rounds")
     parser.add_argument("--keep-going", action="store_true", help="continue after a difference, and report each kind")
     parser.add_argument("--shrink-seconds", type=float, help="for each difference (default: 60; 0 with --script)")

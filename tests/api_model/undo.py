@@ -93,10 +93,12 @@ def restore_presence(editor: Editor, target: State, path: Path, kind: int) -> No
 
 
 def restore_counter(editor: Editor, target: State, path: Path) -> None:
-    now = {record.dot: record for record in editor.view.at(path, COUNTER)}
-    wanted = {record.dot: record for record in target.at(path, COUNTER)}
+    now = {record.dot: record for record in editor.view.at(path, COUNTER) if not record.unspecified}
+    wanted = {record.dot: record for record in target.at(path, COUNTER) if not record.unspecified}
     if now.keys() - wanted.keys():
         editor.record(UNSET, path, None, now.keys() - wanted.keys())
+        # If another region cancels the remaining increments at the same time, the counter may stay at 0.
+        editor.record(COUNTER, path, 0).unspecified = True
     for dot in sorted(wanted.keys() - now.keys()):
         editor.record(COUNTER, path, wanted[dot].value)
     editor.commit()

@@ -8,7 +8,7 @@ from schemas import Schema
 from session import Session, Step
 from state import Path
 from world import DURABLE_TYPES, KEYS, REGIONS, Event, World
-from model import BOUNDED, UNSET
+from model import BOUNDED, COUNTER, UNSET
 from values import pointer
 
 
@@ -67,6 +67,10 @@ def compensate(world: World, verdicts: list[Verdict]) -> None:
             raise Undetermined(f"compensation: {reason}") from None
         if editor.refusals or editor.view.depends_on_unspecified():
             raise Undetermined("compensation of rights that were spent, or of an unspecified state")
+        counters = [path for event in cancelled for path in {
+            record.path for record in event.changes.get(key, []) if record.kind == COUNTER}]
+        if any(counters.count(path) > 1 and not editor.view.types(path) for path in counters):
+            raise Undetermined("a counter whose increments two regions compensate may stay at 0")
         changes[key] = editor.made
     if changes:
         world.add(world.draft("compensation", REGIONS[0], changes))

@@ -83,9 +83,12 @@ class World:
             raise Skip("regions give up their rights in events of their own")
         return self.state_of(key, among)
 
-    def editor(self, before: State, schema: Schema, region: str) -> Editor:
+    def tick(self) -> int:
         self.clock += 1
-        return Editor(before, schema, self.origins[region], self.clock)
+        return self.clock
+
+    def editor(self, before: State, schema: Schema, region: str) -> Editor:
+        return Editor(before, schema, self.origins[region], self.tick())
 
     def draft(self, kind: str, region: str, changes: dict[str, list[Entry]]) -> Event:
         return Event(kind, region, self.clock, self.known[region], changes)
@@ -124,6 +127,21 @@ class World:
         """Whether the aggregate expired while a region that holds some of its rights could not give them up."""
         return any(event.drops_rights and key in event.changes and event in self.known[region]
                    for event in self.since_separation())
+
+    def is_disputed(self, expiry: Event, key: str) -> bool:
+        """Whether another group of regions wrote with another expiry time than the one at which `expiry` happened."""
+        when, separated = self.state_of(key, expiry.saw).expiry, self.history(key, self.since_separation())
+        has_own_writes = any(event in expiry.saw for event in separated)
+        for other in (event for event in separated if event.concurrent_with(expiry)):
+            ends = [event for event in separated if event.kind in ("delete", "expiry")
+                    and (event is other or event in other.saw)]
+            if any(end.kind == "expiry" and self.state_of(key, end.saw).expiry is when for end in ends):
+                continue  # that group has seen the same expiry
+            if ends and not has_own_writes:
+                continue  # that group has deleted all that `expiry` deletes
+            if any(self.state_of(key, among).expiry is not when for among in (other.saw, other.saw | {other})):
+                return True
+        return False
 
     def since_separation(self) -> list[Event]:
         return [] if self.is_linked else self.events[self.events_when_linked:]
