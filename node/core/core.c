@@ -208,6 +208,10 @@ static int step_loaded(struct gs_core *core, const struct gs_core_event *event, 
 
 /* A node that only receives says so now and then, so that others know what it has applied. */
 static int write_ack(struct gs_core *core) {
+    if (core->is_stale) {
+        core->ack_mono_ms = core->mono_ms + core->config.ack_interval_ms;
+        return 0;
+    }
     bool due = core->ack_due && core->mono_ms >= core->ack_mono_ms;
     if (!due || core->retired || gs_clocks_are_off(core) || core->waiting_for_peers || core->writer.count > 0) {
         return 0;
@@ -286,7 +290,7 @@ static int step_tick(struct gs_core *core, struct gs_update *update) {
     if (error == 0) {
         error = gs_homes_tick(core);
     }
-    gs_left_behind_consider(core);
+    error = error != 0 ? error : gs_left_behind_consider(core);
     return error != 0 ? error : write_ack(core);
 }
 

@@ -17,6 +17,7 @@
 #include "node/core/receive/causal.h"
 #include "node/core/receive/held.h"
 #include "node/core/replica.h"
+#include "node/core/snapshot/left_behind.h"
 #include "node/core/state/cells.h"
 #include "node/core/tools/rng.h"
 
@@ -211,6 +212,9 @@ int gs_core_note(struct gs_core *core, const char *name, struct gs_slice bytes) 
         memcpy(core->noted_self.bytes, bytes.bytes, GS_INCARNATION_SIZE);
         memcpy(core->noted_machine.bytes, bytes.bytes + GS_INCARNATION_SIZE, bytes.length - GS_INCARNATION_SIZE);
         core->has_noted_self = true;
+    }
+    if (strcmp(name, GS_NOTE_STALE) == 0) {
+        core->is_stale = core->rejoin.active = true;
     }
     if (strcmp(name, GS_NOTE_MEMBERS) == 0) {
         return gs_members_note(core, bytes);

@@ -27,6 +27,7 @@
 #include "node/core/receive/held.h"
 #include "node/core/rules/rules.h"
 #include "node/core/snapshot/bootstrap.h"
+#include "node/core/snapshot/left_behind.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/compact.h"
 #include "node/core/state/document.h"
@@ -76,6 +77,9 @@ struct gs_core {
     struct gs_cut cut;      /* that the store is to make; seq and origin are set when must_cut is */
     bool must_cut;
     uint64_t left_behind_mono_ms; /* since when others have been out of reach (left_behind.c); 0: they are not */
+    uint64_t gone_mono_ms;        /* since when a member reports that events missing here are gone; 0: none does */
+    bool is_stale;                /* that is confirmed: the region takes no writes (left_behind.h) */
+    struct gs_rejoin rejoin;
     bool must_set_aside;
     struct gs_import import;
     struct gs_update later;            /* notes that leave with this step's update */

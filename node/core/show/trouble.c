@@ -8,6 +8,7 @@
 #include "node/core/peers/forms.h"
 #include "node/core/peers/members.h"
 #include "node/core/replica.h"
+#include "node/core/snapshot/left_behind.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -69,6 +70,27 @@ static void add_clock(struct list *list) {
         DETAIL(trouble, "this machine's clock is %lld s %s that of most other regions: no writes are taken",
                (long long)(ms < 0 ? -ms : ms) / 1000, ms < 0 ? "ahead of" : "behind");
         REMEDY(trouble, "set it right (chronyc makestep); nothing else is to be done");
+    }
+}
+
+static void add_left_behind(struct list *list) {
+    struct gs_trouble *trouble = list->core->is_stale ? add(list, "left_behind", "") : NULL;
+    if (trouble == NULL) {
+        return;
+    }
+    const struct gs_peer_state *awaited = gs_left_behind_awaited(list->core);
+    trouble->unready = true;
+    DETAIL(trouble,
+           "this region lacks events that no log has any more: its data is incomplete, and it takes no writes");
+    if (list->core->rejoin.active && list->core->gone_mono_ms == 0) {
+        REMEDY(trouble, "wait: it is ready once it has a snapshot and has caught up with another region");
+    } else if (awaited == NULL) {
+        REMEDY(trouble, "wait: after 15 s it replaces its data with a snapshot of another region");
+    } else {
+        REMEDY(trouble,
+               "it takes a snapshot once %s has all of its events; if that does not happen: docs/operations.md, "
+               "\"A region was away for too long\"",
+               awaited->region);
     }
 }
 
@@ -147,8 +169,9 @@ static void add_peer(struct list *list, const struct gs_trust_entry *peer) {
 
 uint32_t gs_core_troubles(const struct gs_core *core, struct gs_trouble *ret_troubles, uint32_t max) {
     struct list list = {.core = core, .troubles = ret_troubles, .max = max};
+    add_left_behind(&list);
     if (core->self == NULL || !core->stats.started) {
-        return 0;
+        return list.count;
     }
     add_retired(&list);
     add_clock(&list);

@@ -5,15 +5,22 @@
  * So, where the others have all of ours, the shell puts the log aside, whole, and the region begins anew: empty, and
  * with a new incarnation, as after the loss of its disk, and an empty region is given a snapshot (bootstrap.h). Nothing
  * is lost by it that anybody has acknowledged. Where one of them lacks some of ours, writes might go that are nowhere
- * else: that is an operator's to decide. */
+ * else: that is an operator's to decide.
+ *
+ * The others never have all of a log that keeps growing, so the region stops writing first. */
 #include "node/core/snapshot/left_behind.h"
+#include "node/core/closing/closing.h"
+#include "node/core/exchange/update.h"
 #include "node/core/jobs/jobs.h"
 #include "node/core/log/group.h"
 #include "node/core/replica.h"
 
 #include <string.h>
 
-enum { LEFT_BEHIND_MS = 15000 /* others may be linked meanwhile that can still help */ };
+enum {
+    LEFT_BEHIND_MS = 15000, /* others may be linked meanwhile that can still help */
+    CONFIRM_MS = 1000 /* one answer may refer to an outdated vector of ours; one that comes so much later counts */
+};
 
 /* Under the same number it may have something else: a fork that nobody has found yet. */
 static bool has_all_of_ours(const struct gs_core *core, const struct gs_peer_state *peer) {
@@ -54,7 +61,81 @@ static bool is_at_rest(const struct gs_core *core) {
            core->stats.forks == 0 && core->stats.held == 0;
 }
 
-void gs_left_behind_consider(struct gs_core *core) {
+/* True if the peer is a member whose log has lost events that we lack, while our log can still give it all that it
+ * lacks. The second condition is the negation of the first as the peer sees it, so two regions never stop each other.
+ */
+static bool supersedes_us(const struct gs_core *core, const struct gs_peer_state *peer) {
+    return peer->heard && peer->has_lost && gs_vector_lacking(&core->stored, &peer->told) > 0 &&
+           gs_vector_covers(&peer->told, &core->base) && !gs_closing_is_ended(core, &peer->key);
+}
+
+/* A peer that may still have the events in its log keeps the region from becoming stale. It does not end that state:
+ * the region is stale until the events have arrived, or no linked member reports them as gone. */
+static bool is_superseded(struct gs_core *core) {
+    bool superseded = false;
+    bool confirmed = false;
+    bool may_catch_up = false;
+    uint64_t since_ms = core->gone_mono_ms != 0 ? core->gone_mono_ms : core->mono_ms;
+    for (uint32_t i = 0; i < core->peer_count; i++) {
+        const struct gs_peer_state *peer = &core->peers[i];
+        if (supersedes_us(core, peer)) {
+            superseded = true;
+            confirmed = confirmed || (!peer->pulling && peer->pull_mono_ms >= since_ms + CONFIRM_MS);
+        } else if (peer->heard && !peer->has_lost && gs_vector_lacking(&core->stored, &peer->told) > 0) {
+            may_catch_up = true;
+        }
+    }
+    core->gone_mono_ms = superseded ? since_ms : 0;
+    return superseded && (core->is_stale || (confirmed && !may_catch_up));
+}
+
+/* A write before the region has caught up would prevent the snapshot, or repeat a request whose key was in the old log.
+ * After LEFT_BEHIND_MS without progress the region stops waiting: its peers are unreachable, or cannot help. */
+static bool is_rejoining(struct gs_core *core) {
+    struct gs_rejoin *rejoin = &core->rejoin;
+    if (rejoin->progress_mono_ms == 0 || rejoin->position != core->position || core->bootstrap.active) {
+        rejoin->position = core->position;
+        rejoin->progress_mono_ms = core->mono_ms;
+    }
+    bool caught_up = false;
+    for (uint32_t i = 0; i < core->peer_count; i++) {
+        const struct gs_peer_state *peer = &core->peers[i];
+        caught_up = caught_up || (peer->told.count > 0 && gs_vector_covers(&core->stored, &peer->told));
+    }
+    return !caught_up && core->mono_ms - rejoin->progress_mono_ms < LEFT_BEHIND_MS;
+}
+
+static int update_staleness(struct gs_core *core, bool possible) {
+    core->rejoin.active = core->rejoin.active && is_rejoining(core);
+    core->gone_mono_ms = possible ? core->gone_mono_ms : 0;
+    bool stale = (possible && is_superseded(core)) || core->rejoin.active;
+    if (stale == core->is_stale) {
+        return 0;
+    }
+    struct gs_buffer note = {0};
+    if (stale) {
+        gs_buffer_byte(&note, 1);
+    }
+    core->is_stale = stale;
+    return gs_update_note(&core->later, GS_NOTE_STALE, &note);
+}
+
+const struct gs_peer_state *gs_left_behind_awaited(const struct gs_core *core) {
+    for (uint32_t i = 0; i < core->peer_count; i++) {
+        if (core->peers[i].heard && !has_all_of_ours(core, &core->peers[i])) {
+            return &core->peers[i];
+        }
+    }
+    return NULL;
+}
+
+int gs_left_behind_refuse(struct gs_command *command) {
+    return gs_problem_set(&command->problem, GS_EBUSY, NULL,
+                          "this region lacks events that no log has any more, and takes no writes until it has "
+                          "installed a snapshot: use another region, or repeat later");
+}
+
+int gs_left_behind_consider(struct gs_core *core) {
     bool possible = core->config.sets_log_aside && core->stored.count > 0 && !core->recovering && !core->store_away &&
                     !core->waiting_for_peers && !core->bootstrap.active && !core->retired && !core->must_cut;
     if (!possible || !is_left_behind(core)) {
@@ -64,4 +145,5 @@ void gs_left_behind_consider(struct gs_core *core) {
     } else if (core->mono_ms - core->left_behind_mono_ms >= LEFT_BEHIND_MS && is_at_rest(core)) {
         core->must_set_aside = true;
     }
+    return update_staleness(core, possible);
 }

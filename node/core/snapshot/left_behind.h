@@ -1,10 +1,34 @@
-/* A region that others' logs no longer reach. */
+/* A region that others' logs no longer reach.
+ *
+ * Such a region is *stale* (core->is_stale) if a snapshot can repair it: it is not ready, and neither clients nor the
+ * node itself write, so that the other regions come to have all of its log. It stays stale after its log was
+ * put aside, because only an empty region is given a snapshot; a note carries that over the reload. A peer that is
+ * unreachable never makes a region stale, and of two regions that each lack what the other's log has lost, neither is
+ * stale. */
 #ifndef GS_NODE_CORE_SNAPSHOT_LEFT_BEHIND_H
 #define GS_NODE_CORE_SNAPSHOT_LEFT_BEHIND_H
 
-struct gs_core;
+#include <stdbool.h>
+#include <stdint.h>
 
-/* whether this region can never be whole again but by a snapshot; then must_set_aside. */
-void gs_left_behind_consider(struct gs_core *core);
+#define GS_NOTE_STALE "stale"
+
+struct gs_command;
+struct gs_core;
+struct gs_peer_state;
+
+/* A core that starts with the note stays stale until it has caught up with a peer. */
+struct gs_rejoin {
+    bool active;
+    uint64_t position;         /* of the log, when it last grew */
+    uint64_t progress_mono_ms; /* when that was; 0: not observed yet */
+};
+
+/* Decides whether this region is stale, and whether its log is to be put aside now (must_set_aside). 0 or GS_ENOMEM. */
+int gs_left_behind_consider(struct gs_core *core);
+/* A linked region that lacks some of this region's log, and so delays the snapshot; or NULL. Borrowed. */
+const struct gs_peer_state *gs_left_behind_awaited(const struct gs_core *core);
+/* Gives a stale region's reason for refusing the command, and returns its code, GS_EBUSY. */
+int gs_left_behind_refuse(struct gs_command *command);
 
 #endif

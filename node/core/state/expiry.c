@@ -54,7 +54,8 @@ bool gs_expiry_awaits_peers(const struct gs_core *core) {
 
 bool gs_expiry_may_delete(const struct gs_core *core) {
     return core->self != NULL && !core->waiting_for_peers && !core->store_away && !core->closings.self_ended &&
-           !core->retired && !core->must_reload && !core->halted && !core->bootstrap.active && !gs_clocks_are_off(core);
+           !core->retired && !core->must_reload && !core->halted && !core->bootstrap.active && !core->is_stale &&
+           !gs_clocks_are_off(core);
 }
 
 /* How long we leave it to others: the region that set the moment does not wait, the rest take turns by their keys. */

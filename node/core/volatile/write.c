@@ -3,6 +3,7 @@
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/forms.h"
 #include "node/core/replica.h"
+#include "node/core/snapshot/left_behind.h"
 #include "node/core/volatile/repeatable.h"
 #include "node/core/volatile/volatile.h"
 #include "node/core/write/counted.h"
@@ -335,6 +336,9 @@ static int check_command(const struct gs_core *core, struct gs_command *command)
     if (command->stored_in > 0) {
         return gs_problem_set(&command->problem, GS_EVOLATILE, "Stored-In",
                               "the aggregate is volatile: no region stores it");
+    }
+    if (core->is_stale && !core->retired) {
+        return gs_left_behind_refuse(command);
     }
     return core->retired ? GS_ERETIRED : gs_clocks_are_off(core) ? GS_ECLOCK : 0;
 }

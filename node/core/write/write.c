@@ -7,6 +7,7 @@
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/forms.h"
 #include "node/core/replica.h"
+#include "node/core/snapshot/left_behind.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/document.h"
 #include "node/core/state/idempotency.h"
@@ -415,6 +416,9 @@ static int rehearse(struct gs_core *core, struct gs_command *command, uint32_t *
 }
 
 int gs_write_own(struct gs_core *core, const struct gs_write *write) {
+    if (core->is_stale) {
+        return GS_EBUSY;
+    }
     if (gs_clocks_are_off(core)) {
         return GS_EBUSY;
     }
@@ -715,6 +719,9 @@ static int go_on(struct gs_core *core, struct gs_command *command, struct gs_upd
     }
     if (core->retired) {
         return refuse(command, GS_ERETIRED, update);
+    }
+    if (core->is_stale) {
+        return refuse(command, gs_left_behind_refuse(command), update);
     }
     if (gs_clocks_are_off(core) && !core->waiting_for_peers) {
         return refuse(command, GS_ECLOCK, update);

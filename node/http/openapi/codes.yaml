@@ -49,7 +49,7 @@ head_too_large: [431, "Send fewer or smaller header fields: 63 of them, 16 KiB."
 unknown_method: [501, "Use GET, HEAD, POST, PUT, PATCH or DELETE, in capitals."]
 overloaded: [503, "Wait for the seconds of Retry-After, then repeat; with growing pauses if it happens again."]
 index_not_ready: [503, "Repeat after the seconds of Retry-After: the index is being built, and `GET /schema/{type}` says how far that is."]
-starting: [503, "Wait: the node hears from its peers before it takes writes."]
+starting: [503, "Wait, or use another region: the node hears from its peers, or installs a snapshot, before it takes writes."]
 clock_wrong: [503, "Use another region until the operator has set this region's clock right. Reads go on."]
 store_unavailable: [503, "Repeat later: the region's store is away. Reads go on."]
 store_outcome_unknown: [503, "Repeat later with the same Idempotency-Key: the write may still be carried out, and counts once."]
