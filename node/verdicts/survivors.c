@@ -39,14 +39,15 @@ struct gs_op gs_change_removal(const struct gs_change *change) {
     return (struct gs_op){.kind = GS_OP_UNSET, .path = change->path};
 }
 
-/* True if later changes of the same origin carry its amount, or are placed beside it. */
-static bool is_built_upon(enum gs_op_kind kind) {
-    switch (kind) {
-    case GS_OP_INCREMENT:
+/* True if later changes of the same origin carry its amount, or are placed beside it. An amount under a `once` name is
+ * not: it must still count if an event that stays has the same name, as every creation has for `initial`. */
+static bool is_built_upon(const struct gs_change *change) {
+    switch (change->kind) {
     case GS_OP_INCREMENT_ONCE:
+        return change->member.length == 0; /* it takes other increments back */
+    case GS_OP_INCREMENT:
     case GS_OP_INCREMENT_BC:
     case GS_OP_GRANT:
-    case GS_OP_GRANT_ONCE:
     case GS_OP_DRAW:
     case GS_OP_TRANSFER:
     case GS_OP_TAKEOVER:
@@ -114,7 +115,7 @@ static int exclude(struct gs_survivors *survivors, const struct gs_delta *delta)
     part.count = 0;
     for (uint32_t i = 0; error == 0 && i < delta->count; i++) {
         error = remember_place(survivors, &delta->changes[i]);
-        if (is_built_upon(delta->changes[i].kind)) {
+        if (is_built_upon(&delta->changes[i])) {
             changes[part.count++] = delta->changes[i];
         }
     }
