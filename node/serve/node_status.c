@@ -15,7 +15,9 @@ static void note_verify(struct gs_node *node, uint64_t runs, uint64_t now_ms) {
 
 void gs_node_on_status(uv_timer_t *timer) {
     struct gs_node *node = timer->data;
-    struct gs_node_status status = {.store_ok = !node->reloading && !node->store_away, .loop_mono_ms = gs_mono_ms()};
+    bool probe_ok = node->store == NULL || gs_store_thread_check(node->store);
+    struct gs_node_status status = {.store_ok = probe_ok && !node->reloading && !node->store_away,
+                                    .loop_mono_ms = gs_mono_ms()};
     struct gs_transport_stats links = {0};
     if (node->core != NULL) {
         gs_core_get_stats(node->core, &status.core);

@@ -77,6 +77,7 @@ store_lib = static_library(
     'postgres/link.c',
     'postgres/migrate.c',
     'postgres/open.c',
+    'postgres/probe.c',
     'postgres/project.c',
     'postgres/read.c',
     'postgres/reindex.c',
@@ -118,7 +119,7 @@ store = declare_dependency(
 libuv = dependency('libuv')
 store_uv_lib = static_library(
   'gs_store_uv',
-  files('thread/project_thread.c', 'thread/store_thread.c'),
+  files('thread/project_thread.c', 'thread/stall.c', 'thread/store_thread.c', 'thread/thread_sample.c'),
   include_directories: root_include,
   dependencies: [store, libuv],
 )

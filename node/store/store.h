@@ -151,7 +151,7 @@ struct gs_store_methods {
     int (*heal)(struct gs_store *store, const uint64_t *positions, const struct gs_slice *records, uint32_t count);
 
     /* NULL: there is nothing to watch. Looks whether what was stored is still where the next start will look for it;
-     * called once in a while when nothing else is to be done. An error is final: the next append returns it, too. */
+     * called while idle. GS_ESTORE: a commit would fail now. Any other error is final: the next append returns it. */
     int (*watch)(struct gs_store *store);
 
     void (*close)(struct gs_store *store); /* frees `store` */

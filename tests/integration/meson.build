@@ -47,6 +47,7 @@ process_tests = [
   ['privacy', files('test_privacy.py'), [], 120],
   ['books', files('test_books.py'), [], 180],
   ['disk', files('test_disk.py'), [fail_fsync], 120],
+  ['hanging_store', files('test_hanging_store.py'), [fail_fsync], 180],
   ['partition', files('test_partition.py'), [], 300],
   ['members', files('test_members.py'), [], 240],
   ['causal', files('test_causal.py'), [], 180],

@@ -98,6 +98,7 @@ unit_tests = [
   ['core_waits', files('test_core_waits.c'), [core_fixture]],
   ['retention', files('test_retention.c'), [core]],
   ['breaker', files('test_breaker.c'), [store]],
+  ['stall', files('test_stall.c'), [store_uv]],
   ['wake', files('test_wake.c'), [gossip_uv]],
   ['redis_url', files('test_redis_url.c'), [cache]],
   ['core_left_behind', files('test_core_left_behind.c'), [core_fixture]],

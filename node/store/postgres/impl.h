@@ -47,6 +47,7 @@ struct gs_postgres {
     uint64_t next_position;
     struct gs_pg_projector projector; /* of the thread that calls `project` */
     bool failed;                      /* somebody else writes: nothing is written any more */
+    bool probe_refused;               /* the probe met a final error, and does not reconnect again */
 };
 
 struct gs_postgres *gs_postgres_of(struct gs_store *store);
@@ -67,6 +68,9 @@ bool gs_pg_lease_is_own(struct gs_postgres *postgres);
 
 /* postgres/migrate.c: GS_EINVAL (a schema of another program), GS_EVERSION (newer), GS_ESTORE, GS_EIO. */
 int gs_pg_migrate(struct gs_pg_link *link);
+
+/* postgres/probe.c: gs_store_methods.watch. 0 or GS_ESTORE. */
+int gs_postgres_probe(struct gs_store *store);
 
 /* postgres/statement.c */
 enum { GS_PG_WRITER = 1, GS_PG_PROJECTOR = 2, GS_PG_READER = 4 };

@@ -134,6 +134,7 @@ static const struct gs_store_methods postgres_methods = {
     .truncate = gs_postgres_truncate,
     .inspect = gs_postgres_inspect,
     .heal = gs_postgres_heal,
+    .watch = gs_postgres_probe,
     .close = postgres_close,
 };
 

@@ -9,6 +9,7 @@
 #include "node/store/failpoint.h"
 #include "node/store/log/rewrite.h"
 #include "node/store/thread/project_thread.h"
+#include "node/store/thread/stall.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -23,7 +24,7 @@ enum {
     INDEX_REST = 4,              /* … is followed by so many times its length without one, while appends come */
     APART_RECORDS_MAX = 65536,   /* records that a projection apart may be behind; then each append … */
     APART_YIELD_MS = 20,         /* … gives way so long */
-    WATCH_MS = 1000              /* how often somebody looks after the store while nothing is to be done */
+    WATCH_MS = 500               /* how often somebody looks after the store while nothing is to be done */
 };
 
 enum job_type { JOB_APPEND, JOB_READ, JOB_KEEP, JOB_REWRITE, JOB_TRUNCATE, JOB_CALL };
@@ -58,7 +59,7 @@ struct gs_store_thread {
     uv_async_t async;
     struct gs_store *store; /* the thread's; NULL if it should end without closing it */
 
-    uv_mutex_t mutex; /* guards the next ten */
+    uv_mutex_t mutex; /* guards the members up to `probe_failed` */
     uv_cond_t wake;
     struct job_list waiting;
     struct job_list done;
@@ -68,6 +69,9 @@ struct gs_store_thread {
     bool away;
     char reason[GS_PROBLEM_DETAIL_MAX]; /* why it is */
     struct gs_breaker breaker;          /* of appends */
+    struct gs_stall stall;
+    long id;           /* gs_thread_id of the store's thread */
+    bool probe_failed; /* gs_store_methods.watch found the store unavailable, and no commit has succeeded since */
 
     struct gs_durations commits; /* anybody's */
 
@@ -117,6 +121,22 @@ static void job_free(struct job *job) {
 
 static uint64_t now_ms(void) {
     return uv_hrtime() / 1000000;
+}
+
+static void begin_operation(struct gs_store_thread *thread, enum gs_stall_kind kind, size_t bytes) {
+    uv_mutex_lock(&thread->mutex);
+    gs_stall_begin(&thread->stall, kind, bytes);
+    uv_mutex_unlock(&thread->mutex);
+}
+
+/* The loop learns that a stall is over before it gets the operation's completion, or else with its next check. */
+static void end_operation(struct gs_store_thread *thread, int error) {
+    uv_mutex_lock(&thread->mutex);
+    if (thread->stall.kind == GS_STALL_PROBE || (thread->stall.kind == GS_STALL_COMMIT && error == 0)) {
+        thread->probe_failed = error == GS_ESTORE;
+    }
+    gs_stall_end(&thread->stall, error != GS_ESTORE);
+    uv_mutex_unlock(&thread->mutex);
 }
 
 /* An attempt to append found the store away. Whether the breaker is open. */
@@ -174,7 +194,9 @@ static void give_way(struct gs_store_thread *thread) {
 static int append_once(struct gs_store_thread *thread, const struct job *job) {
     struct gs_store *store = thread->store;
     uint64_t begun_ns = uv_hrtime();
+    begin_operation(thread, GS_STALL_COMMIT, job->records.length);
     int error = store->methods->append(store, gs_slice_make(job->records.bytes, job->records.length), job->count);
+    end_operation(thread, error);
     if (error == 0) {
         gs_durations_add(&thread->commits, (uv_hrtime() - begun_ns) / 1000);
     }
@@ -220,6 +242,7 @@ static void let_pass(void *context) {
     for (; count > 0; count--) {
         work_on_first(thread);
     }
+    gs_stall_begin(&thread->stall, GS_STALL_BACKGROUND, 0);
     uv_mutex_unlock(&thread->mutex);
 }
 
@@ -271,7 +294,9 @@ static void index_slice(struct gs_store_thread *thread) {
     thread->hurry = false;
     uv_mutex_unlock(&thread->mutex);
     GS_FAILPOINT("project.before");
+    begin_operation(thread, GS_STALL_BACKGROUND, 0);
     int error = store->methods->project(store, late ? INDEX_SLICE_LATE : INDEX_SLICE, &more);
+    end_operation(thread, error);
     GS_FAILPOINT("project.after");
     uint64_t took_ns = uv_hrtime() - begun_ns;
     thread->rest_ns = took_ns > INDEX_LONG_MS * UINT64_C(1000000) ? begun_ns + (INDEX_REST + 1) * took_ns : 0;
@@ -289,7 +314,8 @@ static void watch(struct gs_store_thread *thread) {
         uv_cond_wait(&thread->wake, &thread->mutex);
     } else if (uv_cond_timedwait(&thread->wake, &thread->mutex, WATCH_MS * UINT64_C(1000000)) != 0) {
         uv_mutex_unlock(&thread->mutex);
-        (void)store->methods->watch(store);
+        begin_operation(thread, GS_STALL_PROBE, 0);
+        end_operation(thread, store->methods->watch(store));
         uv_mutex_lock(&thread->mutex);
     }
 }
@@ -329,12 +355,16 @@ static void start_projector(struct gs_store_thread *thread) {
 static void work_on_first(struct gs_store_thread *thread) {
     struct job *job = pop(&thread->waiting);
     bool stopping = thread->stopping;
+    /* Appends time each attempt themselves. An erasure or a call may scan the whole database in one statement. */
+    bool is_limited = job->type == JOB_READ || job->type == JOB_KEEP || job->type == JOB_TRUNCATE;
+    gs_stall_begin(&thread->stall, is_limited ? GS_STALL_BACKGROUND : GS_STALL_UNLIMITED, 0);
     uv_mutex_unlock(&thread->mutex);
     perform(thread, job, stopping);
     if ((job->type == JOB_APPEND || job->type == JOB_CALL) && job->error == 0) {
         note_append(thread);
     }
     uv_mutex_lock(&thread->mutex);
+    gs_stall_end(&thread->stall, job->error != GS_ESTORE);
     push(&thread->done, job);
     /* Sent under the mutex: after `ended` is seen, nothing of this thread touches the handle. */
     uv_async_send(&thread->async);
@@ -343,6 +373,7 @@ static void work_on_first(struct gs_store_thread *thread) {
 static void run(void *argument) {
     struct gs_store_thread *thread = argument;
     uv_mutex_lock(&thread->mutex);
+    thread->id = gs_thread_id();
     start_projector(thread);
     for (;;) {
         if (thread->waiting.first != NULL) {
@@ -399,16 +430,14 @@ static void on_async_closed(uv_handle_t *handle) {
     closed(context);
 }
 
-static void on_async(uv_async_t *async) {
-    struct gs_store_thread *thread = async->data;
-    uv_mutex_lock(&thread->mutex);
-    struct job_list done = thread->done;
-    bool ended = thread->ended;
-    bool away = thread->away;
+/* Tells the loop if the store has become unavailable, or available again. Called with the mutex held; releases it. */
+static void report_availability(struct gs_store_thread *thread) {
+    bool away = thread->away || thread->stall.stalled;
     bool open = thread->breaker.state != GS_BREAKER_CLOSED;
-    char reason[sizeof thread->reason];
-    memcpy(reason, thread->reason, sizeof reason);
-    thread->done = (struct job_list){0};
+    char reason[sizeof thread->reason] = "the database or its disk does not answer";
+    if (thread->away) {
+        memcpy(reason, thread->reason, sizeof reason);
+    }
     uv_mutex_unlock(&thread->mutex);
     bool news = away != thread->told_away || open != thread->told_open;
     if (news && !thread->stopped && thread->callbacks.away != NULL) {
@@ -416,6 +445,15 @@ static void on_async(uv_async_t *async) {
         thread->told_open = open;
         thread->callbacks.away(thread->callbacks.context, away, open, reason);
     }
+}
+
+static void on_async(uv_async_t *async) {
+    struct gs_store_thread *thread = async->data;
+    uv_mutex_lock(&thread->mutex);
+    struct job_list done = thread->done;
+    bool ended = thread->ended;
+    thread->done = (struct job_list){0};
+    report_availability(thread);
     for (struct job *job = pop(&done); job != NULL; job = pop(&done)) {
         thread->outstanding--;
         if (!thread->stopped) {
@@ -541,6 +579,20 @@ int gs_store_thread_call(struct gs_store_thread *thread, int (*call)(struct gs_s
         submit(thread, job);
     }
     return error;
+}
+
+bool gs_store_thread_check(struct gs_store_thread *thread) {
+    uv_mutex_lock(&thread->mutex);
+    if (thread->stall.kind != GS_STALL_UNLIMITED) {
+        const long id = thread->id;
+        uv_mutex_unlock(&thread->mutex); /* a thread that waits for the mutex would count as blocked */
+        struct gs_thread_sample sample = gs_thread_sample_read(id);
+        uv_mutex_lock(&thread->mutex);
+        gs_stall_sample(&thread->stall, &sample, now_ms());
+    }
+    bool probe_failed = thread->probe_failed;
+    report_availability(thread);
+    return !probe_failed;
 }
 
 bool gs_store_thread_met_damage(struct gs_store_thread *thread) {

@@ -63,6 +63,10 @@ void gs_store_thread_truncate(struct gs_store_thread *thread, struct gs_truncati
 int gs_store_thread_call(struct gs_store_thread *thread, int (*call)(struct gs_store *store, void *context),
                          void (*called)(void *context, int error), void *context);
 
+/* Call it several times a second: it reports an operation that hangs (stall.h), and its end, through `away`. Returns
+ * false if the probe of an idle store has found it unavailable; the next append is tried all the same. */
+bool gs_store_thread_check(struct gs_store_thread *thread);
+
 /* True once after a read or the index has met a damaged record. Not after stop. */
 bool gs_store_thread_met_damage(struct gs_store_thread *thread);
 

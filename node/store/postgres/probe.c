@@ -1,0 +1,39 @@
+/* Asks the server of an idle node whether it could commit. The probe writes nothing unless it has to reconnect. */
+#include "node/store/postgres/impl.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* A role without pg_read_all_stats sees the standbys, but not their state. */
+static const char lacks_standby[] =
+    "SELECT CASE WHEN current_setting('synchronous_standby_names') = '' OR current_setting('synchronous_commit') = "
+    "'local' THEN false ELSE NOT EXISTS (SELECT FROM pg_stat_replication WHERE sync_state IS NULL OR sync_state IN "
+    "('sync', 'quorum')) END";
+
+/* A server that refuses the query has answered, and counts as available. */
+static int ask(struct gs_pg_link *link) {
+    PGresult *result = NULL;
+    const int wait_ms = link->wait_ms;
+    link->wait_ms = GS_PG_CONNECT_MS; /* a node that stops waits for the probe */
+    int error = gs_pg_link_query(link, lacks_standby, &result);
+    link->wait_ms = wait_ms;
+    if (error == 0 && PQntuples(result) == 1 && strcmp(PQgetvalue(result, 0, 0), "t") == 0) {
+        (void)snprintf(link->trouble, sizeof link->trouble, "no synchronous standby is connected");
+        error = GS_ESTORE;
+    }
+    PQclear(result);
+    return error == GS_ESTORE ? error : 0;
+}
+
+int gs_postgres_probe(struct gs_store *store) {
+    struct gs_postgres *postgres = gs_postgres_of(store);
+    int error = postgres->link.conn != NULL ? ask(&postgres->link) : 0;
+    if (postgres->link.conn != NULL) {
+        postgres->probe_refused = false;
+    } else if (!postgres->failed && !postgres->probe_refused) {
+        /* After a takeover or a loss of records, the next append finds the same error and reports it. */
+        error = gs_pg_connect(postgres, NULL);
+        postgres->probe_refused = error != 0 && error != GS_ESTORE;
+    }
+    return error == GS_ESTORE ? gs_pg_trouble(postgres, error) : 0;
+}
