@@ -34,13 +34,44 @@ static bool read_flag(struct gs_slice value) {
     return gs_value_kind(value) == GS_KIND_BOOL && gs_read_bool(&reader);
 }
 
+/* The name of a region without that of a life: "eu-west" of "eu-west~1a2b". */
+static void cut_name(const char *name, char *ret_region, size_t size) {
+    snprintf(ret_region, size, "%.*s", (int)strcspn(name, "~"), name);
+}
+
+/* The id of the origin that a node without ids (before 0.2) calls by the plain name of a region: that region's newest
+ * incarnation known to the node. It is one that `other` reports, unless the node lists that one as an earlier one. If
+ * several remain, the node lacks some of them whichever is chosen, and an earlier one is the more likely. */
+static void infer_id(const struct gs_region_view *region, const struct gs_region_view *other, const char *name,
+                     char *ret_id, size_t size) {
+    struct gs_slice origins = gs_region_member(other, "origins");
+    struct gs_reader reader;
+    gs_reader_init(&reader, origins.bytes, origins.length);
+    uint32_t count = gs_value_kind(origins) == GS_KIND_MAP ? gs_read_map(&reader, ENTRIES_MAX) : 0;
+    for (; count > 0 && reader.error == 0; count--) {
+        char shown[72], of[72], id[GS_ORIGIN_ID_SIZE], earlier[80];
+        read_text(gs_skip_value(&reader), shown, sizeof shown);
+        read_text(gs_skip_value(&reader), id, sizeof id);
+        cut_name(shown, of, sizeof of);
+        snprintf(earlier, sizeof earlier, "%s~%.*s", of, ABBREVIATED, id);
+        if (strcmp(of, name) == 0 && gs_map_get(gs_region_member(region, "vector"), earlier).length == 0 &&
+            (ret_id[0] == '\0' || strcmp(shown, name) != 0)) {
+            snprintf(ret_id, size, "%s", id);
+        }
+    }
+}
+
 /* What a node's vectors mean by a name. An origin that it has never met goes by the beginning of its id. */
-static void read_id(const struct gs_region_view *region, const char *name, char *ret_id, size_t size) {
+static void read_id(const struct gs_convergence *convergence, const struct gs_region_view *region, const char *name,
+                    char *ret_id, size_t size) {
     struct gs_slice origins = gs_region_member(region, "origins");
     const char *mark = strrchr(name, '~');
     read_text(gs_map_get(origins, name), ret_id, size);
+    for (uint32_t i = 0; origins.length == 0 && mark == NULL && i < convergence->count; i++) {
+        infer_id(region, &convergence->regions[i], name, ret_id, size);
+    }
     if (ret_id[0] == '\0') {
-        bool abbreviated = origins.length > 0 && mark != NULL && strlen(mark + 1) == ABBREVIATED;
+        bool abbreviated = mark != NULL && strlen(mark + 1) == ABBREVIATED;
         snprintf(ret_id, size, "%s", abbreviated ? mark + 1 : name);
     }
 }
@@ -51,9 +82,11 @@ static bool is_same(const char *a, const char *b) {
     return abbreviated ? strncmp(a, b, length) == 0 : strcmp(a, b) == 0;
 }
 
-typedef int (*entry_fn)(void *context, const char *id, const char *name, uint64_t seq);
+typedef int (*entry_fn)(void *context, const struct gs_region_view *source, const char *id, const char *name,
+                        uint64_t seq);
 
-static int visit(const struct gs_region_view *region, struct gs_slice vector, entry_fn each, void *context) {
+static int visit(const struct gs_convergence *convergence, const struct gs_region_view *region, struct gs_slice vector,
+                 entry_fn each, void *context) {
     struct gs_reader reader;
     int error = 0;
     gs_reader_init(&reader, vector.bytes, vector.length);
@@ -64,14 +97,15 @@ static int visit(const struct gs_region_view *region, struct gs_slice vector, en
         uint64_t seq = gs_read_uint(&reader);
         if (reader.error == 0) {
             snprintf(name, sizeof name, "%.*s", (int)key.length, (const char *)key.bytes);
-            read_id(region, name, id, sizeof id);
-            error = each(context, id, name, seq);
+            read_id(convergence, region, name, id, sizeof id);
+            error = each(context, region, id, name, seq);
         }
     }
     return error;
 }
 
-static int raise_cut(void *context, const char *id, const char *name, uint64_t seq) {
+static int raise_cut(void *context, const struct gs_region_view *source, const char *id, const char *name,
+                     uint64_t seq) {
     struct gs_convergence *convergence = context;
     for (uint32_t i = 0; i < convergence->cut_count; i++) {
         struct gs_cut_entry *entry = &convergence->cut[i];
@@ -80,6 +114,7 @@ static int raise_cut(void *context, const char *id, const char *name, uint64_t s
             if (strlen(id) > strlen(entry->id)) {
                 snprintf(entry->id, sizeof entry->id, "%s", id);
                 snprintf(entry->name, sizeof entry->name, "%s", name);
+                entry->source = source;
             }
             return 0;
         }
@@ -95,6 +130,7 @@ static int raise_cut(void *context, const char *id, const char *name, uint64_t s
     }
     struct gs_cut_entry *entry = &convergence->cut[convergence->cut_count++];
     entry->seq = seq;
+    entry->source = source;
     snprintf(entry->id, sizeof entry->id, "%s", id);
     snprintf(entry->name, sizeof entry->name, "%s", name);
     return 0;
@@ -161,14 +197,14 @@ int gs_convergence_begin(struct gs_convergence *convergence, struct gs_region_vi
     const struct gs_region_view *speaker = find_speaker(convergence);
     for (uint32_t i = 0; error == 0 && i < count; i++) {
         if (regions[i].error == 0 && !is_retired(&regions[i])) {
-            error = visit(&regions[i], gs_region_member(&regions[i], "vector"), raise_cut, convergence);
+            error = visit(convergence, &regions[i], gs_region_member(&regions[i], "vector"), raise_cut, convergence);
         }
     }
     struct peers peers = speaker != NULL ? list_peers(speaker) : (struct peers){0};
     struct gs_slice peer;
     while (error == 0 && next_peer(&peers, &peer)) {
         if (!read_flag(gs_map_get(peer, "retired"))) {
-            error = visit(speaker, gs_map_get(peer, "vector"), raise_cut, convergence);
+            error = visit(convergence, speaker, gs_map_get(peer, "vector"), raise_cut, convergence);
         }
     }
     return error;
@@ -185,8 +221,10 @@ struct search {
     uint64_t seq;
 };
 
-static int look_for(void *context, const char *id, const char *name, uint64_t seq) {
+static int look_for(void *context, const struct gs_region_view *source, const char *id, const char *name,
+                    uint64_t seq) {
     struct search *search = context;
+    (void)source;
     (void)name;
     search->seq = is_same(search->id, id) && seq > search->seq ? seq : search->seq;
     return 0;
@@ -198,17 +236,13 @@ static bool is_closed(const struct gs_region_view *region, const char *id) {
     gs_reader_init(&reader, closed.bytes, closed.length);
     uint32_t count = gs_value_kind(closed) == GS_KIND_ARRAY ? gs_read_array(&reader, ENTRIES_MAX) : 0;
     for (; count > 0 && reader.error == 0; count--) {
-        struct gs_slice origin = gs_read_str(&reader, GS_ORIGIN_ID_SIZE);
-        if (reader.error == 0 && origin.length == strlen(id) && memcmp(origin.bytes, id, origin.length) == 0) {
+        char origin[GS_ORIGIN_ID_SIZE];
+        read_text(gs_skip_value(&reader), origin, sizeof origin);
+        if (reader.error == 0 && is_same(origin, id)) {
             return true;
         }
     }
     return false;
-}
-
-/* The name of a region without that of a life: "eu-west" of "eu-west~1a2b". */
-static void cut_name(const char *name, char *ret_region, size_t size) {
-    snprintf(ret_region, size, "%.*s", (int)strcspn(name, "~"), name);
 }
 
 /* A new one for `region`, or the one that it has already for events of the same region. */
@@ -237,7 +271,7 @@ static void compare(struct gs_convergence *convergence, const struct gs_region_v
     for (uint32_t i = 0; i < convergence->cut_count; i++) {
         const struct gs_cut_entry *entry = &convergence->cut[i];
         struct search search = {.id = entry->id};
-        (void)visit(region, vector, look_for, &search);
+        (void)visit(convergence, region, vector, look_for, &search);
         if (search.seq >= entry->seq || is_closed(region, entry->id)) {
             continue;
         }
@@ -295,6 +329,12 @@ static bool look(struct gs_convergence *convergence) {
     char name[72];
     convergence->converged = true;
     convergence->lack_count = convergence->parties = 0;
+    for (uint32_t i = 0; i < convergence->cut_count; i++) {
+        struct gs_cut_entry *entry = &convergence->cut[i];
+        if (strcmp(entry->id, entry->name) == 0) { /* no region knew its id at first */
+            read_id(convergence, entry->source, entry->name, entry->id, sizeof entry->id);
+        }
+    }
     for (uint32_t i = 0; i < convergence->count; i++) {
         const struct gs_region_view *region = &convergence->regions[i];
         uint32_t before = convergence->lack_count;

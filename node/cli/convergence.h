@@ -10,8 +10,8 @@
  * The statement is about the regions that are asked; or, of one region, about the cluster as that one hears of it: what
  * its peers say that they have. What a region lacks that does not answer is known from one that does, in the same way.
  * Retired regions are no part of it. Origins are told apart by
- * their ids, since a region's name passes on to its next life at different moments; nodes that do not say them (before
- * 0.2) are taken by their names. */
+ * their ids, since a region's name passes on to its next life at different moments; the names in the vectors of a node
+ * that reports no ids (before 0.2) are translated with the ids that the other nodes report. */
 #ifndef GS_NODE_CLI_CONVERGENCE_H
 #define GS_NODE_CLI_CONVERGENCE_H
 
@@ -34,6 +34,7 @@ struct gs_lack {
 struct gs_cut_entry {
     char id[GS_ORIGIN_ID_SIZE];
     char name[72];
+    const struct gs_region_view *source; /* the region that uses `name` */
     uint64_t seq;
 };
 

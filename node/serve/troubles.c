@@ -264,7 +264,7 @@ void gs_troubles_look(struct gs_node *node, struct gs_node_status *status) {
             }
         }
         said[i] = now_ms - trouble->since_ms >= trouble->patience_ms;
-        if ((said[i] || trouble->unready) && !trouble->harmless) {
+        if ((said[i] || trouble->unready) && (!trouble->harmless || trouble->region[0] != '\0')) {
             status->troubles[status->trouble_count++] = *trouble;
         }
     }

@@ -94,6 +94,30 @@ static void test_notices(void **state) {
     gs_buffer_close(&ping);
 }
 
+static bool ignores_schemas(const struct core_fixture *fixture, uint32_t author) {
+    struct gs_buffer out = {0};
+    gs_forms_write_peer(fixture->core, gs_trust_find_key(&fixture->trust, &fixture->authors[author].keys.public_key),
+                        &out);
+    gs_json_null(&out, "end");
+    out.bytes[out.length - 1] = '\0';
+    bool ignores = strstr((const char *)out.bytes, "\"enforcesSchemas\":false") != NULL;
+    gs_buffer_close(&out);
+    return ignores;
+}
+
+static void test_only_version_0_1_ignores_schemas(void **state) {
+    struct core_fixture *fixture = *state;
+    struct gs_buffer ping = {0};
+    gs_message_write_ping(false, 1234, &ping);
+    core_declare(fixture, 0, GS_FORM_SEASONS);
+    core_step(fixture, (struct gs_core_event){.type = GS_CORE_MESSAGE,
+                                              .peer = {.peer = 2, .message = gs_slice_make(ping.bytes, ping.length)}});
+    assert_false(ignores_schemas(fixture, 0)); /* version 0.2 */
+    assert_true(ignores_schemas(fixture, 1));
+    assert_false(ignores_schemas(fixture, 2)); /* a new region that has not declared yet */
+    gs_buffer_close(&ping);
+}
+
 static void test_what_counts_once_waits(void **state) {
     struct core_fixture *fixture = *state;
     core_declare(fixture, 0, 2);
@@ -312,6 +336,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_a_form_waits_for_every_member, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_a_member_that_went_back_counts_as_old, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_notices, open_fixture, close_fixture),
+        cmocka_unit_test_setup_teardown(test_only_version_0_1_ignores_schemas, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_what_counts_once_waits, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_grants_wait, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_seasons_wait, open_fixture, close_fixture),

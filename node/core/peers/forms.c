@@ -238,5 +238,9 @@ void gs_forms_write_peer(const struct gs_core *core, const struct gs_trust_entry
     bool known = declared.version[0] != '\0' && !went_back(core, &trusted->key);
     gs_json_text(out, "version", known ? declared.version : NULL);
     gs_json_text(out, "notice", gs_forms_notice(core, trusted));
+    if (gs_stable_counts(core, trusted) &&
+        (went_back(core, &trusted->key) || (!declared.present && has_written(core, &trusted->key)))) {
+        gs_json_bool(out, "enforcesSchemas", false);
+    }
     gs_json_text(out, "location", declared.location[0] != '\0' ? declared.location : NULL);
 }

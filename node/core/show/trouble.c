@@ -14,7 +14,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { PEER_MS = 10000, BEHIND_MS = 15000 };
+enum { PEER_MS = 10000, VERSIONS_MS = 3000, BEHIND_MS = 15000 };
 
 struct list {
     const struct gs_core *core;
@@ -98,7 +98,7 @@ static void add_version(struct list *list, const struct gs_trust_entry *peer) {
     const char *notice = gs_forms_notice(list->core, peer);
     struct gs_trouble *trouble = notice != NULL ? add(list, "versions", peer->region) : NULL;
     if (trouble != NULL) {
-        trouble->patience_ms = PEER_MS;
+        trouble->patience_ms = VERSIONS_MS;
         trouble->harmless = !gs_forms_are_too_new(list->core, peer);
         DETAIL(trouble, "%s: %s", peer->region, notice);
         REMEDY(trouble, "docs/upgrading.md says in which order regions are upgraded");

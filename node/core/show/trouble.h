@@ -19,7 +19,7 @@ struct gs_trouble {
     char region[GS_REGION_NAME_MAX + 1]; /* that it is about; "" for this one */
     uint32_t number;                     /* tells those of one code apart that are about no region */
     bool unready;                        /* the node should get no requests while it lasts */
-    bool harmless;                       /* it is logged, and changes nobody's health */
+    bool harmless;                       /* it changes nobody's health; listed only if about another region */
     uint64_t patience_ms; /* it is shown and logged only once it has lasted so long; not ready is not ready at once */
     uint64_t since_ms;    /* wall clock; set by the shell */
     char detail[GS_TROUBLE_DETAIL_MAX];

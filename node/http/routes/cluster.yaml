@@ -114,6 +114,7 @@ Peer:
     addresses: {type: array, maxItems: 4, description: "Where it says that it can be dialed (its GS_ADVERTISE_ADDR).", items: {type: string}}
     version: {type: string, nullable: true, description: "Of its program, as it has declared itself; null: before 0.2, or not heard yet."}
     notice: {type: string, nullable: true, description: "What stands between its version and this region's, in a sentence."}
+    enforcesSchemas: {type: boolean, description: "Present, and `false`, for a region that is known to run a version before 0.2."}
     location: *location
     roundTripMs: {type: number, nullable: true, minimum: 0}
     lag:

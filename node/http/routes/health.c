@@ -37,6 +37,16 @@ static bool lacks_redis(const struct gs_node_status *node) {
     return node->has_redis && (!node->redis.connected || node->redis.breaker.state != GS_BREAKER_CLOSED);
 }
 
+/* A rolling upgrade is listed as a problem, but whoever waits for "ok" before the next region must get it. */
+static bool has_harmful_problem(const struct gs_node_status *node) {
+    for (uint32_t i = 0; i < node->trouble_count; i++) {
+        if (!node->troubles[i].harmless) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void look(struct gs_http_request *request, struct health *ret_health) {
     struct health health = {0};
     gs_gateway_status(request->context->gateway, &health.node);
@@ -45,7 +55,7 @@ static void look(struct gs_http_request *request, struct health *ret_health) {
     health.live = health.loop_age_ms < GS_LOOP_STUCK_MS;
     health.ready = gs_health_is_ready(node, health.loop_age_ms);
     health.few_peers = node->peers_alive < node->peers_configured && node->peers_alive < node->peer_count;
-    health.degraded = !health.ready || lacks_redis(node) || health.few_peers || node->trouble_count > 0 ||
+    health.degraded = !health.ready || lacks_redis(node) || health.few_peers || has_harmful_problem(node) ||
                       node->loads.is_silent || health.loop_age_ms >= GS_LOOP_SLOW_MS;
     *ret_health = health;
 }

@@ -32,6 +32,7 @@ http_route_sources = files(
   'rules_check.c',
   'schema.c',
   'schema_names.c',
+  'schema_warnings.c',
   'stability.c',
   'stream_ticket.c',
   'state_base.c',

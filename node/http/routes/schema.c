@@ -4,6 +4,7 @@
 #include "node/http/query.h"
 #include "node/http/routes/decision.h"
 #include "node/http/routes/schema_names.h"
+#include "node/http/routes/schema_warnings.h"
 #include "node/http/routes/writing.h"
 #include "node/http/server/context.h"
 #include "node/http/server/text.h"
@@ -244,7 +245,8 @@ static int scan(struct gs_http_request *request, struct against *against, struct
     return error;
 }
 
-static void write_answer(const struct against *against, bool dry, struct gs_buffer *out) {
+static void write_answer(const struct against *against, bool dry, const struct gs_buffer *warnings,
+                         struct gs_buffer *out) {
     gs_json_object(out, NULL);
     gs_json_slice(out, "aggregateType", against->type);
     gs_json_value(out, "schema", against->document);
@@ -257,6 +259,11 @@ static void write_answer(const struct against *against, bool dry, struct gs_buff
         gs_json_raw(out, NULL, gs_slice_make(against->shown.bytes, against->shown.length));
     }
     gs_json_end_array(out);
+    if (warnings->length > 0) {
+        gs_json_array(out, "warnings");
+        gs_json_raw(out, NULL, gs_slice_make(warnings->bytes, warnings->length));
+        gs_json_end_array(out);
+    }
     gs_json_end_object(out);
     out->failed = out->failed != 0 ? out->failed : against->shown.failed;
 }
@@ -307,6 +314,7 @@ int gs_handle_put_schema(struct gs_http_request *request, struct gs_http_respons
                          struct gs_http_fault *fault) {
     struct against against = {.force = gs_query_is(request, "force", "true"), .end_mono_ms = gs_mono_ms() + LOOK_MS};
     struct gs_rules rules;
+    struct gs_buffer warnings = {0};
     bool dry = gs_query_is(request, "dryRun", "true");
     int error = read_type(request, &against.type, fault);
     if (error == 0) {
@@ -315,13 +323,15 @@ int gs_handle_put_schema(struct gs_http_request *request, struct gs_http_respons
     if (error == 0) {
         error = gs_rules_read(against.document, &request->arena, &rules, &fault->problem);
     }
+    error = error != 0 ? error : gs_schema_warnings_write(request, &warnings, fault);
     if (error == 0) {
         error = dry ? scan(request, &against, fault) : replace(request, &against, against.document, fault);
     }
     if (error == 0) {
         response->status = 200;
-        write_answer(&against, dry, &response->body);
+        write_answer(&against, dry, &warnings, &response->body);
     }
+    gs_buffer_close(&warnings);
     gs_buffer_close(&against.shown);
     return error;
 }

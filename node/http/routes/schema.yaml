@@ -185,6 +185,17 @@ SchemaSet:
     checked: {allOf: [{$ref: "#/components/schemas/Count"}], description: Aggregates that were held against it.}
     complete: {type: boolean, description: "`false`: there are more, and time was up."}
     contradicting: {allOf: [{$ref: "#/components/schemas/Count"}], description: Those that it would refuse.}
+    warnings:
+      type: array
+      description: Present if regions run a version that does not enforce schemas. They accept writes that break this one.
+      items:
+        type: object
+        additionalProperties: false
+        required: [code, region, detail]
+        properties:
+          code: {type: string, enum: [region_too_old]}
+          region: {$ref: "#/components/schemas/Region"}
+          detail: {type: string}
     contradictions:
       type: array
       maxItems: 100
