@@ -132,6 +132,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot reach its store"
           runbook: "operations.md#globalstatestoreaway"
+      - alert: GlobalStateStoreWentBack
+        expr: increase(gs_store_went_back_total[1h]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "the database of {{ $labels.instance }} has lost acknowledged writes"
+          runbook: "operations.md#globalstatestorewentback"
       - alert: GlobalStateStoreSlow
         expr: >-
           histogram_quantile(0.99, sum by (job, instance, le) (rate(gs_store_commit_seconds_bucket[5m]))) > 0.1

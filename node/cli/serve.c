@@ -175,16 +175,17 @@ static void on_failed(void *context, const char *reason) {
     begin_stop(service);
 }
 
-/* Right while a key is being replaced; else one of the two is a leftover, whoever has it. */
+/* A rotated key stays in the file, because the log was signed with it. Of two unrelated keys, one is a leftover. */
 static void warn_of_two_keys(const struct gs_trust *trust) {
     for (uint32_t i = 0; i < trust->count; i++) {
         for (uint32_t j = 0; j < i; j++) {
             const struct gs_trust_entry *a = &trust->entries[i];
             const struct gs_trust_entry *b = &trust->entries[j];
-            if (!a->revoked && !b->revoked && strcmp(a->region, b->region) == 0) {
+            if (!a->revoked && !b->revoked && strcmp(a->region, b->region) == 0 &&
+                !gs_trust_follows(trust, &a->key, &b->key) && !gs_trust_follows(trust, &b->key, &a->key)) {
                 gs_log(GS_LOG_WARNING, "two_keys",
-                       "the trust file has two keys for %s: right while one is being replaced (globalstate trust "
-                       "rotate), else revoke the one that is not in use",
+                       "the trust file has two keys for %s, and neither rotates the other: revoke the one that is "
+                       "not in use",
                        a->region);
             }
         }

@@ -61,6 +61,7 @@ struct gs_node_status {
     uint32_t peer_count;
     uint64_t verified_ago_ms; /* since a comparison with a peer last came to an end; UINT64_MAX: none yet */
     bool store_ok;
+    uint64_t store_went_back;                         /* how often the store had lost acknowledged records */
     struct gs_breaker store_breaker, history_breaker; /* of writes; of reads of the past */
     struct gs_duration_counts commits;                /* what the store took for each */
     char store_name[16];

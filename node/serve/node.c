@@ -307,6 +307,7 @@ static void on_appended(void *context, uint64_t tag, int error) {
     } else if (error == GS_EBUSY) {
         gs_node_fail(node, "another node has taken over this node's store, so this one stops");
     } else if (error == GS_EWENTBACK) {
+        node->store_went_back++;
         gs_log(
             GS_LOG_ERROR, "store_went_back",
             "THE STORE WENT BACK: it has lost writes that were acknowledged (a failover to a standby that lagged, or "

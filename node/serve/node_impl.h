@@ -60,6 +60,7 @@ struct gs_node {
         uint32_t links; /* whom was asked in vain; fewer, once one has ended */
     } damaged;
     char store_name[16];
+    uint64_t store_went_back;          /* how often a commit failed with GS_EWENTBACK */
     struct gs_wake wake;               /* by threads that have commands */
     uv_timer_t timer;                  /* the core's next deadline */
     uv_timer_t status;                 /* refreshes what /health shows */

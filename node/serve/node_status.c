@@ -52,6 +52,7 @@ void gs_node_on_status(uv_timer_t *timer) {
     status.links_established = links.established;
     status.frames_refused = links.closed_bad_frame;
     status.resident_bytes = gs_resident_bytes();
+    status.store_went_back = node->store_went_back;
     status.log_healed = node->log_healed;
     status.log_damaged = node->log_damaged;
     status.log_unreadable = node->damaged.unreadable;

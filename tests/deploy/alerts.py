@@ -63,6 +63,8 @@ CASES = {
                         "eu knows two histories of one region, and takes nothing more of either"),
     "GlobalStateStoreAway": ([gauge("gs_store_up", 1, 1), gauge("gs_breaker_state", 0, 2, ',path="history"')],
                              "eu cannot reach its store"),
+    "GlobalStateStoreWentBack": ([counter("gs_store_went_back_total", 1, phase=100)],
+                                 "the database of eu has lost acknowledged writes", 100),
     "GlobalStateStoreSlow": ([counter("gs_store_commit_seconds_bucket", 0, ',le="0.1"'),
                               counter("gs_store_commit_seconds_bucket", 60, ',le="0.5"'),
                               counter("gs_store_commit_seconds_bucket", 60, ',le="+Inf"')],

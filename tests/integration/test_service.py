@@ -123,6 +123,19 @@ class Service(unittest.TestCase):
         self.node.start()
         self.assertEqual(len(lines("two_keys", "two keys for us-east")), 2)
 
+    def test_a_rotated_key_is_no_mistake(self):
+        old = self.node.key_file
+        for name in ("second.key", "third.key"):
+            new = os.path.join(self.cluster.directory, name)
+            self.cluster.run("keygen", "--region", self.node.region, "--out", new)
+            done = self.cluster.run("trust", "rotate", "--file", self.cluster.trust_file, "--key-file", old,
+                                    "--new-key-file", new)
+            self.assertEqual(done.returncode, 0, done)
+            old = new
+        self.node.start()
+        self.node.stop()
+        self.assertNotIn("two_keys", self.node.log())
+
     def test_secrets_and_trust_are_read_again(self):
         secret = os.path.join(self.cluster.directory, "secret")
         self.cluster.write(secret, SECRET + "\n")

@@ -54,7 +54,7 @@ clock_wrong: [503, "Use another region until the operator has set this region's 
 store_unavailable: [503, "Repeat later: the region's store is away. Reads go on."]
 store_outcome_unknown: [503, "Repeat later with the same Idempotency-Key: the write may still be carried out, and counts once."]
 out_of_memory: [503, "Repeat later."]
-shutting_down: [503, "Use another node of the region, or repeat later."]
+shutting_down: [503, "Repeat later with the same Idempotency-Key, or use another region."]
 not_yet_stored: [504, "The write stands, and goes on its way. Repeat it with the same Idempotency-Key to wait on; `storedIn` says how many regions have it on disk."]
 http_version_not_supported: [505, "Speak HTTP/1.1."]
 # What only a defect of the node would let a client see.

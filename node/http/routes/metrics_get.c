@@ -142,6 +142,8 @@ static void write_lags(const struct gs_node_status *node, struct gs_buffer *out)
 static void write_node(const struct gs_node_status *node, struct gs_buffer *out) {
     const struct number numbers[] = {
         {"gs_store_up", "gauge", "1 when the store answers.", node->store_ok ? 1 : 0},
+        {"gs_store_went_back_total", "counter", "Times that the store had lost writes which it had acknowledged.",
+         node->store_went_back},
         {"gs_store_records_behind", "gauge", "Records stored that history readers and SQL do not see yet.",
          node->store_behind},
         {"gs_peers_alive", "gauge", "Peers linked.", node->peers_alive},
