@@ -227,6 +227,9 @@ class Acknowledged(unittest.TestCase):
                            for kind in (("fight",), ("a",), ("fight", "a"))[number % 3]]
                 self.assertEqual(node.call("POST", "/events", {"eventType": "x", "changes": changes}).status, 201)
             wait_for("old events are gone", lambda: node.call("GET", "/events/fight/b").json["gone"] == 8, 70)
+            node.stop()
+            node.extra["GS_RETENTION"] = None  # the next events must stay, however slow the machine is
+            node.start()
             for _ in range(3):
                 self.assertEqual(node.call("POST", "/events", {**event(), "aggregateType": "fight"}).status, 201)
             pages = ["/events/a/b", "/events/fight/b", "/state/fight/b?atVersion=9", "/state/a/b?atVersion=2"]
