@@ -110,6 +110,19 @@ groups:
         annotations:
           summary: "{{ $value }} events of {{ $labels.subscription }} at {{ $labels.instance }} failed too often"
           runbook: "operations.md#globalstateparked"
+      - alert: GlobalStateEventsAtRisk
+        expr: gs_subscription_retention_used_percent > 50
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.subscription }} at {{ $labels.instance }} has events at {{ $value }}% of retention"
+          runbook: "operations.md#globalstateeventsatrisk"
+      - alert: GlobalStateEventsLost
+        expr: gs_subscription_gone > min_over_time(gs_subscription_gone[1h])
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has removed events that {{ $labels.subscription }} had not finished"
+          runbook: "operations.md#globalstateeventslost"
       - alert: GlobalStateQuarantine
         expr: gs_quarantine_batches > 0
         for: 1m

@@ -21,6 +21,7 @@
 #include "node/store/audit/audit.h"
 #include "node/store/store.h"
 #include "node/stream/server.h"
+#include "node/subscriptions/queues.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -409,6 +410,9 @@ static int start_http(struct service *service, struct gs_problem *problem) {
         start_finding(service);
         http.finding = service->finding;
         error = gs_http_server_start(&http, &service->http, problem);
+    }
+    if (error == 0) {
+        gs_queues_set_retention(gs_http_server_context(service->http)->queues, &config->retention);
     }
     gs_token_keys_close(&keys);
     return error;

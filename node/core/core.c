@@ -26,6 +26,7 @@
 #include "node/core/peers/credit.h"
 #include "node/core/peers/forms.h"
 #include "node/core/peers/members.h"
+#include "node/core/peers/removal_time.h"
 #include "node/core/peers/sync.h"
 #include "node/core/receive/causal.h"
 #include "node/core/receive/held.h"
@@ -311,6 +312,15 @@ static int restore(struct gs_core *core, const struct gs_core_event *event) {
     return gs_checkpoint_read(core, event->restore.low, event->restore.position, event->restore.bytes);
 }
 
+static int step_start(struct gs_core *core) {
+    gs_expiry_start(core);
+    int error = gs_core_start(core);
+    if (error == 0) {
+        gs_removal_time_start(core);
+    }
+    return error;
+}
+
 static int dispatch(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
     switch (event->type) {
     case GS_CORE_RESTORE:
@@ -326,8 +336,7 @@ static int dispatch(struct gs_core *core, const struct gs_core_event *event, str
     case GS_CORE_NOTE:
         return gs_core_note(core, event->note.name, event->note.bytes);
     case GS_CORE_START:
-        gs_expiry_start(core);
-        return gs_core_start(core);
+        return step_start(core);
     case GS_CORE_COMMAND:
         return step_command(core, event->command, update);
     case GS_CORE_PEER_UP:
@@ -546,7 +555,7 @@ void gs_core_get_stats(const struct gs_core *core, struct gs_core_stats *ret_sta
     *ret_stats = core->stats;
     ret_stats->peers = core->peer_count;
     ret_stats->clock_wrong = gs_clocks_are_off(core);
-    ret_stats->clock_ahead_ms = -core->clocks.error_ms;
+    ret_stats->clock_ahead_ms = gs_clocks_ahead_ms(core);
     for (uint32_t i = 0; i < core->peer_count; i++) {
         ret_stats->behind_base += core->peers[i].has_lost ? 1 : 0;
     }

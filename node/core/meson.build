@@ -83,6 +83,7 @@ core_lib = static_library(
     'origins/stable.c',
     'origins/witness.c',
     'peers/clocks.c',
+    'peers/removal_time.c',
     'peers/credit.c',
     'peers/detector.c',
     'peers/forms.c',

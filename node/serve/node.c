@@ -1,5 +1,6 @@
 #include "node/serve/node.h"
 #include "node/core/check.h"
+#include "node/core/peers/removal_time.h"
 
 #include "node/clock.h"
 #include "node/serve/advertise.h"
@@ -13,6 +14,7 @@
 #include "node/serve/store_opener.h"
 #include "node/store/failpoint.h"
 #include "node/store/notes.h"
+#include "node/store/removal_clock.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -128,7 +130,8 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
     if (stored) {
         announce(node);
     }
-    gs_bans_follow(gs_gateway_bans(node->gateway), node->core, update, event == GS_CORE_START, gs_wall_ms());
+    gs_bans_follow(gs_gateway_bans(node->gateway), node->core, update, event == GS_CORE_START,
+                   gs_removal_time_ms(node->core));
     bool changed = publish(node, update, stored);
     if (stored) {
         gs_causal_gate_open(gs_gateway_causal_gate(node->gateway));
@@ -218,6 +221,8 @@ void gs_node_step(struct gs_node *node, struct gs_core_event *event) {
     event->now_ms = gs_wall_ms();
     event->mono_ms = gs_mono_ms();
     (void)gs_core_step(node->core, event, &update);
+    const struct gs_removal_limit limit = gs_removal_time_limit(node->core);
+    gs_removal_clock_set(limit.latest_ms, limit.step_ms);
     gs_node_tell_insight(node, event);
     int append_error = carry_out(node, event->type, &update);
     uint64_t commit = update.commit.number;
@@ -832,6 +837,7 @@ int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node
     node->healer = gs_node_new_healer(node);
     node->stager = gs_stager_new(path, &config->core.cluster, gs_node_on_installed, node);
     snprintf(path, sizeof path, "%s.requests", config->notes_directory);
+    gs_removal_clock_set(0, 0); /* nothing is removed before the core has started */
     struct gs_old_requests *requests = gs_old_requests_open(path, config->core.idempotency_ms);
     gs_gateway_set_old_requests(node->gateway, requests);
     node->requests = requests != NULL ? gs_request_keeper_new(config->loop, requests, on_remembered, node) : NULL;

@@ -2,6 +2,7 @@
 
 #include "node/core/state/idempotency.h"
 #include "node/serve/request_run.h"
+#include "node/store/removal_clock.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -188,7 +189,7 @@ int gs_old_requests_add(struct gs_old_requests *requests, struct gs_slice entrie
         error = GS_ENOMEM;
     }
     if (error == 0) {
-        forget(requests, newest_ms);
+        forget(requests, gs_removal_clock_cap(newest_ms));
     }
     pthread_mutex_unlock(&requests->adding);
     return error;

@@ -11,6 +11,7 @@ struct gs_old_requests;
 
 /* Knows what an earlier process has left in the folder, which need not exist. A run is removed when another one comes
  * that has a request which is `keep_ms` younger than all of it: by the times of the requests, not by this machine's.
+ * A time after the removal time (node/store/removal_clock.h) counts as that.
  * `path` is copied. NULL when out of memory. */
 struct gs_old_requests *gs_old_requests_open(const char *path, uint64_t keep_ms);
 /* Nobody may use it any more; the files stay. NULL is allowed. */

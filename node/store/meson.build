@@ -37,6 +37,7 @@ store_lib = static_library(
   'gs_store',
   files(
     'breaker.c',
+    'removal_clock.c',
     'lock_file.c',
     'notes.c',
     'open.c',

@@ -4,6 +4,7 @@
 #include "node/http/server/cors.h"
 #include "node/http/server/text.h"
 #include "node/serve/bans.h"
+#include "node/store/removal_clock.h"
 
 #include <globalstate/codec.h>
 #include <globalstate/json_document.h>
@@ -126,7 +127,7 @@ int gs_session_admit(struct gs_session *session, struct gs_principal *ret_princi
     struct gs_bans *bans = gs_gateway_bans(session->http->gateway);
     session->bans_seen = gs_bans_generation(bans);
     session->banned_until_ms = session->http->auth_off ? 0 : gs_bans_until(bans, ret_principal->subject);
-    if (session->banned_until_ms > gs_wall_ms()) {
+    if (session->banned_until_ms > gs_removal_clock_ms()) {
         gs_principal_close(ret_principal);
         return gs_fault_set(fault, GS_HTTP_EBANNED);
     }
@@ -171,7 +172,7 @@ bool gs_session_check(struct gs_session *session, uint64_t wall_ms) {
         session->banned_until_ms = gs_bans_until(bans, principal->subject);
         session->bans_seen = generation;
     }
-    if (session->banned_until_ms > wall_ms) {
+    if (session->banned_until_ms != 0 && session->banned_until_ms > gs_removal_clock_cap(wall_ms)) {
         gs_session_end(session, GS_CLOSE_TOKEN, "banned");
     } else if ((int64_t)(wall_ms / 1000) >= principal->expires_s) {
         gs_session_end(session, GS_CLOSE_TOKEN, "token_expired");

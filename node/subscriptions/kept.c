@@ -137,6 +137,7 @@ void gs_queue_forget(struct gs_queue *queue) {
     gs_work_close(&queue->work);
     memset(&queue->ahead, 0, sizeof queue->ahead);
     queue->lag = (struct gs_queue_lag){0};
+    queue->floor = queue->parked_since_ms = 0;
     queue->quiet.was = false;
 }
 

@@ -197,14 +197,14 @@ int gs_queues_show_parked(struct gs_queue_call *call) {
     return error;
 }
 
-/* One event is under way again, as if it had never been tried. */
-static int retry(struct gs_queue *queue, const struct gs_event_name *name) {
+/* One event is under way again, as if it had never been tried; or it counts in `*gone`. */
+static int retry(struct gs_queue *queue, const struct gs_event_name *name, uint32_t *gone) {
     struct gs_under_way item = {.origin = name->origin, .seq = name->seq};
     int error = gs_queue_describe(queue, &item);
     if (error == 0 && (error = gs_work_add(&queue->work, &item)) != 0) {
         gs_work_item_close(&item);
     }
-    queue->reach.gone += error == GS_ENOTFOUND ? 1 : 0;
+    *gone += error == GS_ENOTFOUND ? 1 : 0;
     return error == GS_ENOTFOUND ? 0 : error;
 }
 
@@ -213,6 +213,7 @@ static int retry_all(struct gs_queue_call *call, struct gs_queue *queue, const s
                      uint32_t count, bool all) {
     struct gs_work *work = &queue->work;
     uint32_t tried = 0;
+    uint32_t gone = 0;
     int error = look(queue);
     while (error == 0 && (all ? work->parked_count > 0 : tried < count) && work->count < GS_UNDER_WAY_MAX) {
         const struct gs_event_name name =
@@ -222,14 +223,18 @@ static int retry_all(struct gs_queue_call *call, struct gs_queue *queue, const s
             snprintf(field, sizeof field, "/events/%u", (unsigned)tried);
             return gs_problem_set(call->problem, GS_EINVAL, field, "is not parked");
         }
-        error = retry(queue, &name);
+        error = retry(queue, &name, &gone);
         tried++;
     }
+    queue->reach.gone += gone;
     if (error == 0 && tried > 0) {
         error = gs_queue_store(queue, GS_QUEUE_PLACE, call->who->subject, call->problem);
     }
     gs_json_object(call->out, NULL);
-    gs_json_uint(call->out, "retried", tried);
+    gs_json_uint(call->out, "retried", tried - gone);
+    if (gone > 0) {
+        gs_json_uint(call->out, "gone", gone);
+    }
     gs_json_uint(call->out, "parked", work->parked_count);
     gs_json_end_object(call->out);
     return error;

@@ -5,6 +5,8 @@ subscriptions_lib = static_library(
     'kept.c',
     'manage.c',
     'metrics.c',
+    'backlog.c',
+    'losses.c',
     'queue.c',
     'reach.c',
     'registry.c',

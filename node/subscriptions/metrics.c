@@ -24,6 +24,13 @@ static uint64_t seconds_of(const struct gs_queue_shown *shown) {
     return shown->lag.since_ms == 0 || shown->lag.since_ms > now_ms ? 0 : (now_ms - shown->lag.since_ms) / 1000;
 }
 
+static uint64_t retention_percent_of(const struct gs_queue_shown *shown) {
+    uint64_t now_ms = gs_wall_ms();
+    uint64_t since_ms = shown->lag.since_ms != 0 && shown->lag.since_ms < now_ms ? shown->lag.since_ms : now_ms;
+    since_ms = shown->parked_since_ms != 0 && shown->parked_since_ms < since_ms ? shown->parked_since_ms : since_ms;
+    return (now_ms - since_ms) * 100 / shown->retention_ms;
+}
+
 static uint64_t leased_of(const struct gs_queue_shown *shown) {
     return shown->leased;
 }
@@ -49,6 +56,9 @@ void gs_queues_write_metrics(struct gs_queues *queues, struct gs_buffer *out) {
         write_gauge(queues, "gs_subscription_parked", "Events that failed too often.", parked_of, out);
         write_gauge(queues, "gs_subscription_gone", "Events that the region no longer kept when their turn came.",
                     gone_of, out);
+        write_gauge(queues, "gs_subscription_retention_used_percent",
+                    "The age of the oldest unfinished or parked event, as a share of its retention.",
+                    retention_percent_of, out);
     }
     pthread_mutex_unlock(&queues->lock);
 }

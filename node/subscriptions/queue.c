@@ -1,6 +1,7 @@
 #include "node/subscriptions/queue.h"
 
 #include "node/clock.h"
+#include "node/subscriptions/losses.h"
 
 #include <sodium.h>
 #include <stdlib.h>
@@ -102,15 +103,18 @@ static bool is_wanted(const struct gs_queue *queue, const struct gs_reach *reach
 
 static int skip_gone(struct gs_queue *queue) {
     uint64_t gone = queue->reach.gone;
+    uint64_t from = queue->reach.position;
     int error =
         gs_reach_skip_gone(&queue->reach, queue->settings.types, queue->settings.type_count, queue->past.reader);
-    if (queue->reach.gone != gone) { /* they may have been counted */
+    if (from > queue->ahead.missed_position && queue->reach.position <= queue->ahead.position) {
+        queue->reach.gone = gone; /* all were counted, which says exactly how many were for this subscription */
+    } else if (queue->reach.gone != gone) { /* the estimate includes those that were counted */
         memset(&queue->ahead, 0, sizeof queue->ahead);
     }
     return error;
 }
 
-int gs_queue_next(struct gs_queue *queue, struct gs_past_record **ret_record) {
+static int read_on(struct gs_queue *queue, struct gs_past_record **ret_record) {
     struct gs_reach *reach = &queue->reach;
     const uint64_t end_ms = gs_mono_ms() + LOOK_MS;
     while (reach->position <= queue->indexed && gs_mono_ms() <= end_ms) {
@@ -137,6 +141,12 @@ int gs_queue_next(struct gs_queue *queue, struct gs_past_record **ret_record) {
         reach->event = 0;
     }
     return reach->position <= queue->indexed ? GS_EBUSY : GS_ENOTFOUND;
+}
+
+int gs_queue_next(struct gs_queue *queue, struct gs_past_record **ret_record) {
+    int error = read_on(queue, ret_record);
+    queue->reach.gone += gs_backlog_count_pass(&queue->ahead, queue->reach.position);
+    return error;
 }
 
 static uint64_t hash_aggregate(const struct gs_queue *queue, const struct gs_event_change *change) {
@@ -180,10 +190,7 @@ int gs_queue_meet(struct gs_queue *queue, const struct gs_past_record *record) {
         free(item.keys);
         return error;
     }
-    if (reach->position < queue->ahead.position ||
-        (reach->position == queue->ahead.position && reach->event < queue->ahead.event)) {
-        queue->ahead.events--;
-    }
+    gs_backlog_count_meet(&queue->ahead, reach->position);
     reach->event++;
     return 0;
 }
@@ -205,17 +212,21 @@ int gs_queue_describe(struct gs_queue *queue, struct gs_under_way *item) {
 
 /* Counts the events ahead in one record. */
 static void count_record(struct gs_queue *queue, const struct gs_past_record *record) {
+    uint64_t events = 0;
     for (uint64_t i = queue->ahead.event; i < record->head.count; i++) {
-        queue->ahead.events += is_wanted(queue, &queue->reach, record, i) ? 1 : 0;
+        events += is_wanted(queue, &queue->reach, record, i) ? 1 : 0;
     }
-    queue->ahead.position++;
-    queue->ahead.event = 0;
+    gs_backlog_count_add(&queue->ahead, events);
 }
 
 int gs_queue_count(struct gs_queue *queue) {
     const struct gs_reach *reach = &queue->reach;
     struct gs_past_record *record = NULL;
-    int error = queue->work.count == 0 ? gs_queue_next(queue, &record) : 0;
+    int error = gs_losses_collect(queue);
+    if (error != 0) {
+        return error;
+    }
+    error = gs_queue_next(queue, &record);
     uint64_t since_ms = queue->work.count > 0 ? queue->work.items[0].written_ms
                         : error == 0          ? gs_hlc_ms(record->events[reach->event].clock)
                                               : 0;
@@ -224,7 +235,6 @@ int gs_queue_count(struct gs_queue *queue) {
         (queue->ahead.position == reach->position && queue->ahead.event < reach->event)) {
         queue->ahead.position = reach->position;
         queue->ahead.event = reach->event;
-        queue->ahead.events = 0;
     }
     const uint64_t end_ms = gs_mono_ms() + LOOK_MS;
     while (error == 0 && queue->ahead.position <= queue->indexed && gs_mono_ms() <= end_ms) {
@@ -232,8 +242,8 @@ int gs_queue_count(struct gs_queue *queue) {
         if (error == 0) {
             count_record(queue, record);
         } else if (error == GS_ENOTFOUND) { /* forgotten */
-            queue->ahead.position++;
-            queue->ahead.event = 0;
+            queue->ahead.missed_position = queue->ahead.position;
+            gs_backlog_count_add(&queue->ahead, 0);
             error = 0;
         }
     }

@@ -9,6 +9,7 @@
 #include "node/history/past.h"
 #include "node/history/pool.h"
 #include "node/serve/gateway.h"
+#include "node/subscriptions/backlog.h"
 #include "node/subscriptions/reach.h"
 #include "node/subscriptions/settings.h"
 #include "node/subscriptions/shelf.h"
@@ -33,6 +34,7 @@ struct gs_queue {
         struct gs_queue_lag lag;
         uint32_t leased, parked;
         uint64_t gone;
+        uint64_t parked_since_ms, retention_ms;
     } shown; /* for /metrics */
 
     pthread_mutex_t lock; /* for all that follows */
@@ -48,15 +50,15 @@ struct gs_queue {
     struct gs_queue_settings settings; /* in the arena */
     struct gs_reach reach;
     struct gs_work work;
-    uint64_t stored_position; /* of `reach` */
-    struct {                  /* events that were counted and not met yet: from `reach` up to this place */
-        uint64_t position, event, events;
-    } ahead;
-    struct gs_queue_lag lag; /* as last seen */
-    struct {                 /* when a worker last found nothing */
-        uint64_t news;       /* that had been told (node/serve/news.h) */
-        uint64_t due_ms;     /* when something under way is due */
-        uint64_t until_ms;   /* who only waits does not look again before */
+    uint64_t stored_position;      /* of `reach` */
+    struct gs_backlog_count ahead; /* from `reach` on */
+    uint64_t floor;                /* retention has removed none of its events behind this position, as last seen */
+    uint64_t parked_since_ms;      /* when the oldest parked event was written, as last seen; 0: there is none */
+    struct gs_queue_lag lag;       /* as last seen */
+    struct {                       /* when a worker last found nothing */
+        uint64_t news;             /* that had been told (node/serve/news.h) */
+        uint64_t due_ms;           /* when something under way is due */
+        uint64_t until_ms;         /* who only waits does not look again before */
         bool was;
     } quiet;
 
@@ -100,7 +102,7 @@ int gs_queue_meet(struct gs_queue *queue, const struct gs_past_record *record);
 /* Where an event that is known by name is, and what it changed. GS_ENOTFOUND: the log no longer has it. */
 int gs_queue_describe(struct gs_queue *queue, struct gs_under_way *item);
 
-/* Counts on. Its lag is what is not done, parked events apart. */
+/* Counts on. Its lag is what is not done, parked events apart. What the log no longer has counts in `gone`. */
 int gs_queue_count(struct gs_queue *queue);
 
 #endif

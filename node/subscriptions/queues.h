@@ -19,6 +19,7 @@
 #define GS_NODE_SUBSCRIPTIONS_QUEUES_H
 
 #include "node/auth/auth.h"
+#include "node/core/exchange/retention.h"
 #include "node/serve/gateway.h"
 
 enum {
@@ -33,6 +34,8 @@ struct gs_queues;
 
 /* Borrows both. NULL when out of memory. */
 struct gs_queues *gs_queues_new(struct gs_gateway *gateway, const char *region);
+/* How long the region has its events; borrowed. `queues` may be NULL. */
+void gs_queues_set_retention(struct gs_queues *queues, const struct gs_retention *retention);
 /* Ends who waits. NULL is allowed, here and below. */
 void gs_queues_end(struct gs_queues *queues);
 /* Nobody may be inside any more. */

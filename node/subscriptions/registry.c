@@ -2,6 +2,7 @@
 
 #include "node/clock.h"
 #include "node/serve/priority.h"
+#include "node/subscriptions/losses.h"
 
 #include <globalstate/json.h>
 
@@ -49,7 +50,10 @@ void gs_queues_leave(struct gs_queues *queues, struct gs_queue *queue) {
                                          .lag = queue->lag,
                                          .leased = gs_work_leased(&queue->work),
                                          .parked = queue->work.parked_count,
-                                         .gone = queue->reach.gone};
+                                         .gone = queue->reach.gone,
+                                         .parked_since_ms = queue->work.parked_count > 0 ? queue->parked_since_ms : 0,
+                                         .retention_ms =
+                                             gs_losses_retention_ms(&queue->settings, atomic_load(&queues->retention))};
     gs_queue_rest(queue);
     pthread_mutex_unlock(&queue->lock);
     pthread_mutex_lock(&queues->lock);
@@ -177,7 +181,7 @@ static bool count_on(struct gs_queues *queues, struct gs_slice name) {
     struct gs_queue *queue = NULL;
     bool more = gs_queues_enter(queues, name, &queue) == 0 &&
                 (queue->past.reader != NULL || gs_queue_look(queue) == 0) && gs_queue_count(queue) == 0 &&
-                queue->lag.more && !atomic_load(&queues->ended);
+                gs_losses_store(queue) == 0 && queue->lag.more && !atomic_load(&queues->ended);
     if (queue != NULL) {
         gs_queues_leave(queues, queue);
     }
@@ -199,13 +203,23 @@ static void keep(struct gs_queues *queues) {
     gs_shelf_return(&queues->shelf, NULL);
 }
 
+/* Events are counted before retention can remove them. */
+static uint64_t pause_ms(struct gs_queues *queues) {
+    static const struct gs_queue_settings all_types;
+    uint64_t ms = gs_losses_retention_ms(&all_types, atomic_load(&queues->retention)) / 4;
+    return ms < KEEP_EVERY_MS ? ms : KEEP_EVERY_MS;
+}
+
 static void *run_keeper(void *context) {
     struct gs_queues *queues = context;
     gs_priority_background();
     pthread_mutex_lock(&queues->lock);
     while (!atomic_load(&queues->ended)) {
-        struct timespec next = gs_mono_after(KEEP_EVERY_MS);
-        pthread_cond_timedwait(&queues->ending, &queues->lock, &next);
+        struct timespec next = gs_mono_after(pause_ms(queues));
+        if (!queues->is_due) {
+            pthread_cond_timedwait(&queues->ending, &queues->lock, &next);
+        }
+        queues->is_due = false;
         pthread_mutex_unlock(&queues->lock);
         if (!atomic_load(&queues->ended)) {
             keep(queues);
@@ -227,6 +241,16 @@ struct gs_queues *gs_queues_new(struct gs_gateway *gateway, const char *region) 
     gs_mono_cond_init(&queues->ending);
     queues->has_keeper = pthread_create(&queues->keeper, NULL, run_keeper, queues) == 0;
     return queues;
+}
+
+void gs_queues_set_retention(struct gs_queues *queues, const struct gs_retention *retention) {
+    if (queues != NULL && gs_retention_is_bounded(retention)) {
+        pthread_mutex_lock(&queues->lock);
+        atomic_store(&queues->retention, retention);
+        queues->is_due = true;
+        pthread_cond_broadcast(&queues->ending);
+        pthread_mutex_unlock(&queues->lock);
+    }
 }
 
 void gs_queues_end(struct gs_queues *queues) {

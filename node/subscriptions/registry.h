@@ -18,6 +18,8 @@ struct gs_queues {
     atomic_uint waiting; /* requests that wait for events */
     pthread_t keeper;    /* keeps lags up to date for /metrics */
     bool has_keeper;
+    bool is_due;                                  /* the keeper is not to pause */
+    const struct gs_retention *_Atomic retention; /* borrowed; NULL: all events stay */
 };
 
 /* The subscription of this name, locked and loaded, whether there is one or not: then GS_ENOTFOUND. To be left in any

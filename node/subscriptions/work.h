@@ -56,6 +56,7 @@ struct gs_parked {
     uint64_t seq;
     uint32_t attempts;
     uint64_t parked_ms;
+    uint64_t position, written_ms; /* as of an event under way; 0 until they are looked up, and not stored */
 };
 
 /* Zero-initialise; gs_work_close frees. */

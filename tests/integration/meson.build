@@ -64,6 +64,7 @@ process_tests = [
   ['live_chaos', files('test_live_chaos.py'), [], 240],
   ['subscriptions', files('test_subscriptions.py'), [], 240],
   ['subscriptions_chaos', files('test_subscriptions_chaos.py'), [], 240],
+  ['subscriptions_retention', files('test_subscriptions_retention.py'), [], 240],
   ['volatile', files('test_volatile.py'), [], 180],
   ['expiry', files('test_expiry.py'), [], 180],
   ['token_keys', files('test_token_keys.py'), [], 120],
@@ -117,6 +118,7 @@ if get_option('b_sanitize') == 'none'
   process_tests += [
     ['allocations', files('test_allocations.py'), [count_allocations], 120],
     ['clocks', files('test_clocks.py'), [], 240],
+    ['clocks_removal', files('test_clocks_removal.py'), [], 240],
     ['expiry_together', files('test_expiry_together.py'), [], 240],
     ['live_long_sleep', files('test_live_long_sleep.py'), [], 120],
     ['live_overslept', files('test_live_overslept.py'), [], 240],

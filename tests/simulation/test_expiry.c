@@ -280,16 +280,18 @@ static void test_a_wrong_clock_hides_nothing_once_it_is_known(void **state) {
     assert_settles_to(world, "{'n':1}");
 }
 
-/* Nobody contradicts the clock, but the region deletes nothing in its first seconds. */
+/* A small jump is accepted without confirmation, but the region deletes nothing in its first seconds. */
 static void test_a_clock_that_is_set_back_shows_it_again(void **state) {
     struct sim_world *world = *state;
-    accept_write(world, A, "[{'op':'set','path':'/n','value':1},{'op':'expire','inSeconds':300}]");
+    accept_write(world, A, "[{'op':'set','path':'/n','value':1},{'op':'expire','inSeconds':50}]");
     sim_run(world, 2000);
     sim_sessions_isolate(world, B, true);
     sim_sessions_restart(world, B);
     world->nodes[B].clock_offset_ms += 600000;
+    assert_int_equal(sim_sessions_count(world, B), 1);
+    world->nodes[B].clock_offset_ms -= 600000 - 52000;
     assert_int_equal(sim_sessions_count(world, B), 0);
-    world->nodes[B].clock_offset_ms -= 600000;
+    world->nodes[B].clock_offset_ms -= 52000;
     (void)sim_sessions_count(world, B);
     sim_run(world, 50); /* a state that is not in memory is loaded first */
     assert_int_equal(sim_sessions_count(world, B), 1);

@@ -3,6 +3,7 @@
 #include "node/core/exchange/retention.h"
 #include "node/core/exchange/truncation.h"
 #include "node/core/origins/stable.h"
+#include "node/core/peers/removal_time.h"
 #include "node/core/replica.h"
 
 #include <stdlib.h>
@@ -84,7 +85,7 @@ int gs_truncate_consider(struct gs_core *core, struct gs_update *update) {
     gs_judging_retention(core, &request->retention);
     truncation->retention = &request->retention;
     truncation->low = gs_judging_truncation_limit(core);
-    truncation->now_ms = core->now_ms;
+    truncation->now_ms = gs_removal_time_ms(core);
     truncation->turn = core->truncate_turn++;
     core->truncating = true;
     core->truncate_mono_ms = core->mono_ms; /* until it is done: when it began */

@@ -3,6 +3,7 @@
 #include "node/core/closing/closing.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/peer.h"
+#include "node/core/peers/removal_time.h"
 #include "node/core/receive/causal.h"
 #include "node/core/receive/held.h"
 #include "node/core/recover.h"
@@ -12,7 +13,6 @@
 #include <string.h>
 
 enum {
-    STEP_MS = 1000,         /* our wall clock and the monotonic one part by more: it was set */
     AHEAD_JITTER_MS = 10000 /* an origin that was let pass this far ahead stays about as far ahead */
 };
 
@@ -91,6 +91,14 @@ uint64_t gs_clocks_now(const struct gs_core *core) {
     return gs_clocks_are_off(core) ? core->now_ms + (uint64_t)core->clocks.error_ms : core->now_ms;
 }
 
+int64_t gs_clocks_ahead_ms(const struct gs_core *core) {
+    const struct gs_clocks *clocks = &core->clocks;
+    if (gs_clocks_are_off(core) || clocks->disagreeing <= clocks->agreeing) {
+        return -clocks->error_ms;
+    }
+    return -clocks->earliest_ms > clocks->latest_ms ? -clocks->earliest_ms : -clocks->latest_ms;
+}
+
 /* Linked regions whose clocks are known, and those of them that agree with us. */
 static uint32_t count_heard(const struct gs_core *core, uint32_t *ret_near) {
     uint32_t heard = 0;
@@ -105,10 +113,10 @@ static uint32_t count_heard(const struct gs_core *core, uint32_t *ret_near) {
     return heard;
 }
 
-void gs_clocks_look(struct gs_core *core) {
+static void compare_clocks(struct gs_core *core) {
     struct gs_clocks *clocks = &core->clocks;
     int64_t moved = step_of(core) - clocks->step_ms;
-    bool was_set = moved > STEP_MS || moved < -STEP_MS;
+    bool was_set = moved > GS_CLOCK_STEP_MS || moved < -GS_CLOCK_STEP_MS;
     if (!clocks->news && !was_set) {
         return;
     }
@@ -120,7 +128,11 @@ void gs_clocks_look(struct gs_core *core) {
     clocks->news = false;
     uint32_t near = 0;
     int64_t median = find_median(offsets, count);
-    (void)count_heard(core, &near);
+    uint32_t heard = count_heard(core, &near);
+    clocks->disagreeing = heard - near;
+    clocks->agreeing = near;
+    clocks->earliest_ms = offsets[0]; /* they are sorted now */
+    clocks->latest_ms = offsets[count - 1];
     if (gs_clocks_are_off(core) && !was_set && near == 0 && !is_far(core, median)) {
         return; /* too few are left to tell: a clock that was wrong is wrong until it is set, or somebody agrees */
     }
@@ -129,10 +141,14 @@ void gs_clocks_look(struct gs_core *core) {
     clocks->right_step_ms = near > 0 && !gs_clocks_are_off(core) ? clocks->step_ms : clocks->right_step_ms;
 }
 
-/* Others agreed with it in an earlier run of this boot, and nobody has set it since. */
-static bool is_steady(const struct gs_core *core) {
+void gs_clocks_look(struct gs_core *core) {
+    compare_clocks(core);
+    gs_removal_time_update(core);
+}
+
+bool gs_clocks_are_steady(const struct gs_core *core) {
     int64_t moved = step_of(core) - core->clocks.right_step_ms;
-    return core->clocks.right_step_ms != 0 && moved < STEP_MS && moved > -STEP_MS;
+    return core->clocks.right_step_ms != 0 && moved < GS_CLOCK_STEP_MS && moved > -GS_CLOCK_STEP_MS;
 }
 
 bool gs_clocks_are_known(const struct gs_core *core) {
@@ -148,7 +164,7 @@ bool gs_clocks_are_known(const struct gs_core *core) {
         bool ours = memcmp(&entry->key, &core->config.keys.public_key, sizeof entry->key) == 0;
         others += ours || entry->revoked || gs_closing_is_ended(core, &entry->key) ? 0 : 1;
     }
-    return near > 0 || heard >= 2 || is_steady(core) || answered >= others ||
+    return near > 0 || heard >= 2 || gs_clocks_are_steady(core) || answered >= others ||
            core->mono_ms >= core->clocks.wait_until_mono_ms;
 }
 
@@ -179,8 +195,7 @@ static int compare_late_first(const void *a, const void *b) {
     return (left < right) - (left > right);
 }
 
-/* A time that most regions have reached, by what they signed; 0 if most have signed nothing. */
-static uint64_t find_reached(const struct gs_core *core) {
+uint64_t gs_clocks_reached(const struct gs_core *core) {
     gs_hlc latest[GS_CORE_PEERS_MAX + 1] = {0};
     uint32_t count = 0;
     uint32_t regions = 0;
@@ -199,17 +214,17 @@ static uint64_t find_reached(const struct gs_core *core) {
 
 bool gs_clocks_have_passed(const struct gs_core *core, uint64_t ms) {
     uint32_t near = 0;
-    if (ms >= core->now_ms && ms >= gs_clocks_now(core)) {
+    if (ms >= gs_removal_time_ms(core)) {
         return false;
     }
     (void)count_heard(core, &near);
-    return ms < (near > 0 || gs_clocks_are_off(core) ? gs_clocks_now(core) : find_reached(core));
+    return ms < (near > 0 || gs_clocks_are_off(core) ? gs_clocks_now(core) : gs_clocks_reached(core));
 }
 
 void gs_clocks_settle(struct gs_core *core) {
     uint32_t near = 0;
     uint64_t now_ms = gs_clocks_now(core);
-    uint64_t reached_ms = count_heard(core, &near) == 0 ? find_reached(core) : 0;
+    uint64_t reached_ms = count_heard(core, &near) == 0 ? gs_clocks_reached(core) : 0;
     core->clock = core->self != NULL ? core->self->clock_last : 0; /* what we write next is later, whatever it is */
     now_ms = reached_ms > now_ms ? reached_ms : now_ms;
     now_ms = gs_hlc_ms(core->clock) > now_ms ? gs_hlc_ms(core->clock) : now_ms;

@@ -25,7 +25,8 @@ struct gs_update;
 
 enum {
     GS_CLOCK_WAIT_MS = 1000,
-    GS_CLOCK_SAMPLES = 4 /* the newest pings of a link: the one that was fastest counts */
+    GS_CLOCK_STEP_MS = 1000, /* our wall clock and the monotonic one part by more: it was set */
+    GS_CLOCK_SAMPLES = 4     /* the newest pings of a link: the one that was fastest counts */
 };
 
 /* Of one link. */
@@ -35,6 +36,17 @@ struct gs_clock_heard {
     bool untold;                  /* the newest ping told no time: an older version runs there */
 };
 
+/* The state of removal_time.h. A step is the wall clock less the monotonic one. */
+struct gs_removal_time {
+    uint64_t ms;
+    int64_t accepted_step_ms;
+    int64_t last_step_ms;
+    uint64_t accept_mono_ms; /* from then on the wall clock needs no confirmation */
+    bool started;
+    bool is_single;    /* the cluster had no other region at the start */
+    bool is_confirmed; /* another region, or an earlier run, has agreed with `accepted_step_ms` */
+};
+
 struct gs_clocks {
     int64_t error_ms;      /* how far the time that counts is ahead of our clock */
     int64_t step_ms;       /* our wall clock less our monotonic one, when that was found */
@@ -42,6 +54,9 @@ struct gs_clocks {
     bool news;             /* a peer's clock was heard, or its link is gone */
     bool asking;           /* a start without a log of its own waits for nothing but clocks */
     uint64_t wait_until_mono_ms;
+    uint32_t agreeing, disagreeing; /* linked regions whose clocks are within max_skew of ours, and the others */
+    int64_t earliest_ms, latest_ms; /* how far the earliest and the latest of all clocks are ahead of ours */
+    struct gs_removal_time removal;
 };
 
 /* What a ping carries, and its way back: the round trip in ms, 0 if the echo is none of ours. */
@@ -55,8 +70,15 @@ void gs_clocks_look(struct gs_core *core);
 /* The time that counts, in milliseconds since 1970. */
 uint64_t gs_clocks_now(const struct gs_core *core);
 bool gs_clocks_are_off(const struct gs_core *core);
-/* True if a time is past for certain: somebody agrees with our clock, or most regions have signed something later. */
+/* How far our clock is ahead of the time that counts; in a tie, of the clock that differs most from it. */
+int64_t gs_clocks_ahead_ms(const struct gs_core *core);
+/* A time that most regions have reached, by what they signed; 0 if most have signed nothing. */
+uint64_t gs_clocks_reached(const struct gs_core *core);
+/* True if a time is before the removal time (removal_time.h), and past for certain: somebody agrees with our clock, or
+ * most regions have signed something later. */
 bool gs_clocks_have_passed(const struct gs_core *core, uint64_t ms);
+/* True if others have agreed with our clock in this boot, and nobody has set it since. */
+bool gs_clocks_are_steady(const struct gs_core *core);
 /* False while a start should wait for the clocks of others. */
 bool gs_clocks_are_known(const struct gs_core *core);
 /* A batch of the origin was applied: the hybrid clock moves on from its stamp, unless that is ahead of its time. */

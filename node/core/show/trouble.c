@@ -7,6 +7,7 @@
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/forms.h"
 #include "node/core/peers/members.h"
+#include "node/core/peers/removal_time.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/left_behind.h"
 
@@ -94,6 +95,32 @@ static void add_left_behind(struct list *list) {
     }
 }
 
+static void add_clock_doubt(struct list *list) {
+    const struct gs_core *core = list->core;
+    bool paused = gs_removal_time_is_paused(core);
+    uint64_t jump_ms = gs_removal_time_jump_ms(core);
+    bool doubts = !gs_clocks_are_off(core) && (paused || jump_ms > 0);
+    struct gs_trouble *trouble = doubts ? add(list, paused ? "clock_disputed" : "clock_unconfirmed", "") : NULL;
+    if (trouble == NULL) {
+        return;
+    }
+    if (paused) {
+        int64_t ms = gs_clocks_ahead_ms(core);
+        DETAIL(trouble, "this machine's clock is %lld s %s that of a linked region: nothing expires or is removed here",
+               (long long)(ms < 0 ? -ms : ms) / 1000, ms < 0 ? "behind" : "ahead of");
+        REMEDY(trouble, "compare each region's clock with a time server, and correct the wrong one (chronyc makestep)");
+        return;
+    }
+    /* At a start, the links get time to come up. */
+    trouble->patience_ms = core->clocks.removal.is_confirmed || core->clocks.removal.is_single ? 0 : PEER_MS;
+    DETAIL(trouble,
+           "this machine's clock is %llu s ahead of the last accepted time, and no other region confirms it: expiry "
+           "and retention follow the monotonic clock for another %llu s",
+           (unsigned long long)jump_ms / 1000,
+           (unsigned long long)(core->clocks.removal.accept_mono_ms - core->mono_ms) / 1000);
+    REMEDY(trouble, "if the clock is wrong, correct it before then (chronyc makestep); otherwise no action is needed");
+}
+
 static void add_version(struct list *list, const struct gs_trust_entry *peer) {
     const char *notice = gs_forms_notice(list->core, peer);
     struct gs_trouble *trouble = notice != NULL ? add(list, "versions", peer->region) : NULL;
@@ -115,7 +142,12 @@ static void add_held(struct list *list) {
         }
         DETAIL(trouble, "writes of %s are held back here, and all that follows them: %s", region,
                gs_error_message(held->reason));
-        if (held->reason == GS_ESKEW) {
+        if (held->reason == GS_ESKEW && !gs_clocks_are_steady(list->core)) {
+            REMEDY(trouble,
+                   "the clock of %s is ahead, or this region's is behind: compare both with a time server; "
+                   "GET /quarantine says when the writes are due",
+                   region);
+        } else if (held->reason == GS_ESKEW) {
             REMEDY(trouble, "set the clock of %s right; GET /quarantine says when they are due", region);
         } else {
             REMEDY(trouble, "GET /quarantine shows them and what can be done");
@@ -175,6 +207,7 @@ uint32_t gs_core_troubles(const struct gs_core *core, struct gs_trouble *ret_tro
     }
     add_retired(&list);
     add_clock(&list);
+    add_clock_doubt(&list);
     add_held(&list);
     add_forks(&list);
     for (uint32_t i = 0; i < core->config.trust->count; i++) {

@@ -3,6 +3,7 @@
 #include "node/core/exchange/update.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
+#include "node/core/peers/removal_time.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/expiry_races.h"
@@ -134,7 +135,7 @@ static int ask_for_due(struct gs_core *core) {
     const struct gs_expiry_heap *overdue = &core->expiries.overdue;
     int error = 0;
     for (uint32_t i = 0; error == 0 && core->stats.cold > 0 && i < overdue->count && i < 2 * PER_TICK; i++) {
-        error = overdue->items[i].ms <= core->now_ms ? gs_cold_ask(core, overdue->items[i].cell) : 0;
+        error = overdue->items[i].ms <= gs_removal_time_ms(core) ? gs_cold_ask(core, overdue->items[i].cell) : 0;
     }
     return error;
 }
@@ -150,31 +151,32 @@ static int take_turn(struct gs_core *core, struct gs_cell *cell) {
     if (cell->aggregate == NULL || home != 0) { /* it is on its way; one that cannot be read holds nobody up */
         bool unreadable =
             cell->unreadable || (home != 0 && gs_home_record(core, gs_cell_type(cell), gs_cell_id(cell))->unreadable);
-        return gs_expiry_put(core, cell, core->now_ms + (unreadable ? REFUSED_MS : LOADING_MS));
+        return gs_expiry_put(core, cell, gs_removal_time_ms(core) + (unreadable ? REFUSED_MS : LOADING_MS));
     }
     if (!gs_expiry_find(cell, &expiry) || !gs_expiry_has_passed(core, expiry.at_ms)) {
         return gs_expiry_review(core, cell);
     }
     if (!gs_home_is_here(core, gs_cell_type(cell), gs_cell_id(cell))) { /* its home does, wherever that goes */
-        return gs_expiry_put(core, cell, core->now_ms + ELSEWHERE_MS);
+        return gs_expiry_put(core, cell, gs_removal_time_ms(core) + ELSEWHERE_MS);
     }
     bool alone = gs_home_step_of(core, gs_cell_type(cell)) == GS_HOME_OWNED; /* nobody else will */
     uint64_t turn_ms = expiry.at_ms + (alone ? 0 : patience(core, &expiry.set.origin));
-    if (turn_ms > core->now_ms) {
+    if (turn_ms > gs_removal_time_ms(core)) {
         return gs_expiry_put(core, cell, turn_ms);
     }
     int error = gs_expiry_delete(core, cell, NULL);
     if (error != 0 && error != GS_EINVAL) {
         return error;
     }
-    return cell->expiry != 0 ? gs_expiry_put(core, cell, core->now_ms + REFUSED_MS) : 0;
+    return cell->expiry != 0 ? gs_expiry_put(core, cell, gs_removal_time_ms(core) + REFUSED_MS) : 0;
 }
 
 int gs_expiry_tick(struct gs_core *core) {
     struct gs_expiries *expiries = &core->expiries;
     const struct gs_expiry_heap *overdue = &expiries->overdue;
     expiries->started_mono_ms = core->waiting_for_peers ? core->mono_ms : expiries->started_mono_ms;
-    if (overdue->count == 0 || overdue->items[0].ms > core->now_ms || core->mono_ms < expiries->not_before_mono_ms) {
+    if (overdue->count == 0 || overdue->items[0].ms > gs_removal_time_ms(core) ||
+        core->mono_ms < expiries->not_before_mono_ms) {
         return 0;
     }
     if (!gs_expiry_may_delete(core)) {
@@ -182,7 +184,8 @@ int gs_expiry_tick(struct gs_core *core) {
         return 0;
     }
     int error = ask_for_due(core);
-    for (int i = 0; error == 0 && i < PER_TICK && overdue->count > 0 && overdue->items[0].ms <= core->now_ms; i++) {
+    for (int i = 0;
+         error == 0 && i < PER_TICK && overdue->count > 0 && overdue->items[0].ms <= gs_removal_time_ms(core); i++) {
         error = take_turn(core, overdue->items[0].cell);
     }
     if (error == GS_EBUSY) {
@@ -198,13 +201,17 @@ static uint64_t first_due(const struct gs_core *core, const struct gs_expiry_hea
         return UINT64_MAX;
     }
     uint64_t due = heap->items[0].ms;
-    uint64_t next = core->mono_ms + (due > core->now_ms ? due - core->now_ms : 0);
+    uint64_t now_ms = gs_removal_time_ms(core);
+    uint64_t next = core->mono_ms + (due > now_ms ? due - now_ms : 0);
+    if (due > now_ms && gs_removal_time_is_paused(core)) {
+        next = core->mono_ms + BUSY_MS;
+    }
     return next > not_before_mono_ms ? next : not_before_mono_ms;
 }
 
 uint64_t gs_expiry_deadline(const struct gs_core *core) {
     const struct gs_expiries *expiries = &core->expiries;
-    uint64_t hiding = first_due(core, &expiries->upcoming, gs_clocks_are_off(core) ? core->mono_ms + BUSY_MS : 0);
+    uint64_t hiding = first_due(core, &expiries->upcoming, 0);
     uint64_t deleting = first_due(core, &expiries->overdue, expiries->not_before_mono_ms);
     return hiding < deleting ? hiding : deleting;
 }

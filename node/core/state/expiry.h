@@ -63,8 +63,7 @@ struct gs_expiries {
 };
 
 /* expiry_schedule.c */
-/* The one place that decides whether a time has passed for expiry. False while this node's clock is known to be wrong.
- */
+/* The one place that decides whether a time has passed for expiry. It goes by peers/removal_time.h, as the heaps do. */
 bool gs_expiry_has_passed(const struct gs_core *core, uint64_t at_ms);
 /* The expiry of a cell that is in memory; false if it has none. A time without an aggregate is due at once. */
 bool gs_expiry_find(const struct gs_cell *cell, struct gs_expiry *ret_expiry);

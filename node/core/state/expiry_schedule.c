@@ -1,7 +1,7 @@
 /* When aggregates expire, and which of them are hidden. A cell that has an expiry time is in one of two heaps, so that
  * deletions that lag behind do not delay the hiding of other aggregates. */
 #include "node/core/exchange/update.h"
-#include "node/core/peers/clocks.h"
+#include "node/core/peers/removal_time.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/expiry.h"
@@ -12,7 +12,7 @@
 #include <string.h>
 
 bool gs_expiry_has_passed(const struct gs_core *core, uint64_t at_ms) {
-    return at_ms <= core->now_ms && !core->recovering && !gs_clocks_are_off(core);
+    return at_ms <= gs_removal_time_ms(core) && !core->recovering;
 }
 
 static struct gs_expiry_heap *heap_of(struct gs_core *core, const struct gs_cell *cell) {
@@ -98,8 +98,8 @@ static int schedule(struct gs_core *core, struct gs_cell *cell, uint64_t at_ms) 
     if (cell->expired && at_ms > core->expiries.hidden_until_ms) {
         core->expiries.hidden_until_ms = at_ms;
     }
-    return gs_expiry_put(core, cell,
-                         cell->expired && cell->expiry_came_late ? core->now_ms + GS_EXPIRY_TURN_MS : at_ms);
+    return gs_expiry_put(
+        core, cell, cell->expired && cell->expiry_came_late ? gs_removal_time_ms(core) + GS_EXPIRY_TURN_MS : at_ms);
 }
 
 int gs_expiry_follow(struct gs_core *core, struct gs_cell *cell) {

@@ -3,6 +3,7 @@
 #include "node/clock.h"
 #include "node/http/server/text.h"
 #include "node/serve/bans.h"
+#include "node/store/removal_clock.h"
 
 #include <globalstate/hlc.h>
 
@@ -158,7 +159,7 @@ int gs_http_session_check_ban(struct gs_http_request *request, struct gs_http_fa
     struct gs_http_session *session = mg_get_user_connection_data(request->connection);
     uint64_t until_ms = request->context->auth_off || session == NULL ? 0 : banned_until(request, session);
     char time[25];
-    if (until_ms == 0 || until_ms <= gs_wall_ms()) {
+    if (until_ms == 0 || until_ms <= gs_removal_clock_ms()) {
         return 0;
     }
     if (until_ms == GS_BAN_FOR_EVER) {

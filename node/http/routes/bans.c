@@ -10,6 +10,7 @@
 #include "node/clock.h"
 #include "node/history/past.h"
 #include "node/serve/bans.h"
+#include "node/store/removal_clock.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
@@ -135,7 +136,7 @@ static int find(struct gs_http_request *request, struct gs_arena *arena, struct 
     if (error != 0) {
         return error;
     }
-    error = gs_bans_find(gs_gateway_bans(request->context->gateway), subject, gs_wall_ms(), arena, ret_ban);
+    error = gs_bans_find(gs_gateway_bans(request->context->gateway), subject, gs_removal_clock_ms(), arena, ret_ban);
     if (error == GS_ENOTFOUND) {
         return gs_problem_set(&fault->problem, error, NULL, "the subject is not banned");
     }
@@ -176,8 +177,9 @@ int gs_handle_list_bans(struct gs_http_request *request, struct gs_http_response
     char id[GS_BAN_ID_SIZE];
     uint32_t count = 0;
     bool more = false;
-    int error = gs_bans_list(gs_gateway_bans(request->context->gateway), gs_query_text(request, "cursor"),
-                             (uint32_t)gs_query_uint(request, "limit"), gs_wall_ms(), &arena, &bans, &count, &more);
+    int error =
+        gs_bans_list(gs_gateway_bans(request->context->gateway), gs_query_text(request, "cursor"),
+                     (uint32_t)gs_query_uint(request, "limit"), gs_removal_clock_ms(), &arena, &bans, &count, &more);
     if (error == 0) {
         response->status = 200;
         gs_json_object(out, NULL);

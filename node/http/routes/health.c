@@ -104,9 +104,14 @@ static void write_gossip(const struct health *health, struct gs_buffer *out) {
     gs_json_end_object(out);
 }
 
-static void write_clock(const struct gs_core_stats *core, struct gs_buffer *out) {
+static void write_clock(const struct gs_node_status *node, struct gs_buffer *out) {
+    const struct gs_core_stats *core = &node->core;
+    bool suspect = core->held > 0;
+    for (uint32_t i = 0; i < node->trouble_count; i++) {
+        suspect = suspect || strncmp(node->troubles[i].code, "clock_", strlen("clock_")) == 0;
+    }
     gs_json_object(out, "clock");
-    gs_json_text(out, "status", core->clock_wrong ? "wrong" : core->held > 0 ? "suspect" : "ok");
+    gs_json_text(out, "status", core->clock_wrong ? "wrong" : suspect ? "suspect" : "ok");
     gs_json_int(out, "aheadMs", core->clock_ahead_ms);
     gs_json_uint(out, "batchesHeld", core->batches_held);
     gs_json_end_object(out);
@@ -146,7 +151,7 @@ static void write_checks(const struct health *health, unsigned stream_port, stru
     write_core(health, out);
     write_cache(node, out);
     write_gossip(health, out);
-    write_clock(&node->core, out);
+    write_clock(node, out);
     write_stream(stream_port, out);
     gs_json_end_object(out);
 }

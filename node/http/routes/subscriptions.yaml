@@ -214,4 +214,5 @@ RetriedEvents:
   required: [retried, parked]
   properties:
     retried: {$ref: "#/components/schemas/Count"}
+    gone: {allOf: [{$ref: "#/components/schemas/Count"}], description: "Events that were not retried because retention has removed them; absent: none."}
     parked: {allOf: [{$ref: "#/components/schemas/Count"}], description: "What is still parked: there may have been no room for all."}

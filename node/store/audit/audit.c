@@ -7,6 +7,7 @@
 
 #include "node/clock.h"
 #include "node/store/engines.h"
+#include "node/store/removal_clock.h"
 
 #include <globalstate/codec.h>
 #include <globalstate/hlc.h>
@@ -219,7 +220,7 @@ static void *run(void *argument) {
         pthread_mutex_unlock(&audit->lock);
         pthread_mutex_lock(&audit->writing);
         away = write_all(audit) != 0;
-        uint64_t now = gs_wall_ms();
+        uint64_t now = gs_removal_clock_ms();
         if (!away && audit->engine->methods->tend != NULL) {
             audit->engine->methods->tend(audit->engine);
         }
