@@ -76,6 +76,7 @@ crdt_lib = static_library(
     'types/counter.c',
     'types/counter_back.c',
     'types/elements.c',
+    'types/excerpt.c',
     'types/extremum.c',
     'types/flag.c',
     'types/hyperloglog.c',

@@ -1,11 +1,13 @@
 /* The scratch on which ops see each other: a copy of what they may look at, and no more. Of maps on their way, and of
  * leaderboards and sets of which they name members, it has what is named, and one dot of presence that stands for all
  * the rest. No change names that dot: an op that looks at a collection as a whole gets all of it. A large one that is
- * emptied before anything else is done to it is lent instead, until its unset is made. */
+ * emptied before anything else is done to it is lent instead, until its unset is made. Of a counter
+ * that is only incremented it has an excerpt (excerpt.h). */
 #include "crdt/aggregate/preparing.h"
 #include "crdt/delta/path.h"
 #include "crdt/dots/root.h"
 #include "crdt/types/elements.h"
+#include "crdt/types/excerpt.h"
 
 #include <stdlib.h>
 
@@ -121,10 +123,41 @@ static int copy_members(struct gs_field *copy, const struct gs_field *field, str
                            : gs_dot_set_add(presence, looking.memory, &the_rest);
 }
 
+/* True if the field is a counter, and the ops need no other `once` names than their own. A bounded counter without
+ * presence may have to be created again, which looks at the names of its earlier initial values. */
+static bool only_count(struct looking looking, const struct gs_field *field) {
+    bool only = looking.is_sparing &&
+                (field->type == GS_TYPE_COUNTER || (field->type == GS_TYPE_BOUNDED_COUNTER && field->presence));
+    for (uint32_t i = 0; i < looking.count && only; i++) {
+        enum gs_op_kind kind = looking.ops[i]->kind;
+        only = kind == GS_OP_INCREMENT || kind == GS_OP_INCREMENT_ONCE || kind == GS_OP_INCREMENT_BC ||
+               kind == GS_OP_GRANT_ONCE || kind == GS_OP_DRAW || kind == GS_OP_TRANSFER || kind == GS_OP_REQUIRE;
+    }
+    return only;
+}
+
+static int copy_counter(struct gs_field *copy, const struct gs_field *field, struct looking looking) {
+    struct gs_excerpt excerpt = gs_excerpt_open(field->type, &field->store, looking.memory);
+    for (uint32_t i = 0; i < looking.count; i++) {
+        gs_excerpt_add_name(&excerpt, looking.ops[i]->member);
+        gs_excerpt_add_lines(&excerpt, looking.ops[i]->once);
+    }
+    int error = gs_excerpt_copy(&excerpt, &copy->store);
+    if (error != 0 || !field->presence) {
+        return error;
+    }
+    const struct gs_joining joining = copying(looking.memory);
+    struct gs_dot_set *presence = gs_field_obtain_presence(copy, looking.memory);
+    return presence ? gs_dot_set_join(presence, field->presence, &joining) : GS_ENOMEM;
+}
+
 static int copy_field(struct gs_dot_map *into, const struct gs_field *field, struct looking looking) {
     struct gs_field *copy = gs_dot_map_obtain(into, looking.memory, gs_field_name(field), field->type);
     if (!copy) {
         return GS_ENOMEM;
+    }
+    if (only_count(looking, field)) {
+        return copy_counter(copy, field, looking);
     }
     if (!look_within(looking, field->type)) {
         const struct gs_joining joining = copying(looking.memory);

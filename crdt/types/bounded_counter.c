@@ -13,6 +13,7 @@
  * Store: struct gs_bounded_counter, allocated with the first change. */
 #include "crdt/types/bounded_counter.h"
 #include "crdt/encoding/number.h"
+#include "crdt/types/excerpt.h"
 #include "crdt/types/release.h"
 #include "crdt/types/type.h"
 
@@ -270,8 +271,6 @@ static int resolve_once(const struct gs_bounded_counter *counter, const struct g
 
 int gs_bounded_counter_draw(const union gs_store *store, const gs_origin *origin, struct gs_memory *memory,
                             struct gs_change *ret_change, union gs_store *ret_store) {
-    static const struct gs_context nothing;
-    const struct gs_joining joining = {.memory = memory, .mine = &nothing, .theirs = &nothing};
     const struct gs_pool *pool = store && store->bounded ? store->bounded->pool : NULL;
     int64_t drawn = gs_pool_drawn(pool, origin);
     gs_wide left = gs_pool_left(pool);
@@ -284,7 +283,8 @@ int gs_bounded_counter_draw(const union gs_store *store, const gs_origin *origin
     ret_change->by = by;
     ret_change->before = drawn;
     const struct gs_applying applying = {.memory = memory, .dot = {.origin = *origin}, .change = ret_change};
-    return join(ret_store, store, &joining) == 0 && apply(ret_store, &applying) == 0 ? 1 : GS_ENOMEM;
+    struct gs_excerpt excerpt = gs_excerpt_open(GS_TYPE_BOUNDED_COUNTER, store, memory);
+    return gs_excerpt_copy(&excerpt, ret_store) == 0 && apply(ret_store, &applying) == 0 ? 1 : GS_ENOMEM;
 }
 
 static int resolve(const union gs_store *store, const struct gs_op *op, const gs_origin *writer, struct gs_arena *arena,

@@ -90,41 +90,106 @@ static struct gs_step meet(bool series, const struct gs_step *a, const struct gs
     return step;
 }
 
-static int join_steps(struct gs_line *line, struct gs_memory *memory, const struct gs_line *other) {
-    struct gs_line made = {.id = line->id, .series = line->series};
+static int join_steps(struct gs_line *line, struct gs_memory *memory, const struct gs_line *mine,
+                      const struct gs_line *other) {
     int error = 0;
     uint32_t i = 0;
     uint32_t j = 0;
-    while (error == 0 && (i < line->count || j < other->count)) {
-        const struct gs_step *mine = i < line->count ? &line->steps[i] : NULL;
+    while (error == 0 && (i < mine->count || j < other->count)) {
+        const struct gs_step *own = i < mine->count ? &mine->steps[i] : NULL;
         const struct gs_step *theirs = j < other->count ? &other->steps[j] : NULL;
-        const struct gs_step step = meet(line->series, mine, theirs);
-        i += mine && gs_point_compare(mine->to, step.to) == 0;
+        const struct gs_step step = meet(line->series, own, theirs);
+        i += own && gs_point_compare(own->to, step.to) == 0;
         j += theirs && gs_point_compare(theirs->to, step.to) == 0;
-        error = gs_line_push(&made, memory, &step);
-    }
-    gs_line_close(error == 0 ? line : &made, memory);
-    if (error == 0) {
-        *line = made;
+        error = gs_line_push(line, memory, &step);
     }
     return error;
 }
 
-int gs_once_join_line(struct gs_once *once, struct gs_memory *memory, const struct gs_line *line) {
-    uint32_t index = find_index(once, line->series, &line->id);
-    if (index == once->count || compare_lines(&once->lines[index], line->series, &line->id) != 0) {
-        struct gs_line made = {.id = line->id, .series = line->series};
-        if (join_steps(&made, memory, line) != 0 ||
-            gs_array_grow(memory, &once->lines, once->count, &once->capacity, 1, sizeof(*line)) != 0) {
-            gs_line_close(&made, memory);
-            return GS_ENOMEM;
+/* What the places of a series from behind `before` to the end of the step add. */
+static gs_wide step_sum(const struct gs_step *step, gs_point before) {
+    return (gs_wide)(step->to.seq - before.seq) * step->amount;
+}
+
+/* Adds the steps of a series, which begin behind `before`, to the totals (`sign` 1) or subtracts them (-1). */
+static void sum_steps(struct gs_once *totals, const struct gs_line *line, gs_point before, int sign) {
+    for (uint32_t i = 0; line->series && i < line->count; i++) {
+        const struct gs_step *step = &line->steps[i];
+        if (gs_step_is_on(step)) {
+            totals->added += sign * step_sum(step, before);
+            totals->places_on += (uint64_t)sign * (step->to.seq - before.seq);
         }
-        memmove(&once->lines[index + 1], &once->lines[index], (once->count - index) * sizeof(*line));
-        once->lines[index] = made;
-        once->count++;
+        before = step->to;
+    }
+}
+
+static uint32_t step_index(const struct gs_line *line, gs_point at) {
+    const struct gs_step *step = gs_line_step(line, at);
+    return step ? (uint32_t)(step - line->steps) : line->count;
+}
+
+/* The steps of a line that a join with `other` can change. In a series, these are the steps at the places that `other`
+ * uses, and a neighbour on each side with which they may merge. */
+static struct gs_line affected_steps(const struct gs_line *line, const struct gs_line *other) {
+    struct gs_line part = *line;
+    if (line->series && line->count > 0 && other->count > 0) {
+        const struct gs_step *head = &other->steps[0];
+        uint32_t first = head->turn == 0 && head->amount == 0 ? step_index(line, head->to) : 0;
+        uint32_t end = step_index(line, other->steps[other->count - 1].to) + 2;
+        first -= first > 0;
+        part.steps += first;
+        part.count = (end < line->count ? end : line->count) - first;
+    }
+    return part;
+}
+
+/* Joins `other` into a line of `once`. 0 or GS_ENOMEM (then unchanged). */
+static int join_into(struct gs_once *once, struct gs_line *line, struct gs_memory *memory,
+                     const struct gs_line *other) {
+    struct gs_line part = affected_steps(line, other);
+    struct gs_line made = {.id = line->id, .series = line->series};
+    uint32_t first = part.count > 0 ? (uint32_t)(part.steps - line->steps) : 0;
+    uint32_t behind = line->count - first - part.count;
+    bool is_whole = part.count == line->count;
+    int error = join_steps(&made, memory, &part, other);
+    while (error == 0 && !is_whole && line->capacity < first + made.count + behind) {
+        error = gs_array_grow(memory, &line->steps, line->capacity, &line->capacity, 1, sizeof(*line->steps));
+        part.steps = &line->steps[first];
+    }
+    if (error != 0) {
+        gs_line_close(&made, memory);
+        return error;
+    }
+    gs_point before = first > 0 ? line->steps[first - 1].to : (gs_point){0};
+    sum_steps(once, &part, before, -1);
+    sum_steps(once, &made, before, 1);
+    if (is_whole) {
+        gs_line_close(line, memory);
+        *line = made;
         return 0;
     }
-    return join_steps(&once->lines[index], memory, line);
+    memmove(part.steps + made.count, part.steps + part.count, behind * sizeof(*part.steps));
+    memcpy(part.steps, made.steps, made.count * sizeof(*part.steps));
+    line->count = first + made.count + behind;
+    gs_line_close(&made, memory);
+    return 0;
+}
+
+int gs_once_join_line(struct gs_once *once, struct gs_memory *memory, const struct gs_line *line) {
+    uint32_t index = find_index(once, line->series, &line->id);
+    once->is_summed = once->is_summed || once->count == 0;
+    if (index < once->count && compare_lines(&once->lines[index], line->series, &line->id) == 0) {
+        return join_into(once, &once->lines[index], memory, line);
+    }
+    struct gs_line made = {.id = line->id, .series = line->series};
+    if (gs_array_grow(memory, &once->lines, once->count, &once->capacity, 1, sizeof(*line)) != 0 ||
+        join_into(once, &made, memory, line) != 0) {
+        return GS_ENOMEM;
+    }
+    memmove(&once->lines[index + 1], &once->lines[index], (once->count - index) * sizeof(*line));
+    once->lines[index] = made;
+    once->count++;
+    return 0;
 }
 
 int gs_once_join(struct gs_once *once, struct gs_memory *memory, const struct gs_once *other) {
@@ -149,24 +214,16 @@ const struct gs_once *gs_once_copy(const struct gs_once *once, struct gs_arena *
     return complete ? copy : NULL;
 }
 
-/* What the places of a series from behind `before` to the end of the step add. */
-static gs_wide step_sum(const struct gs_step *step, gs_point before) {
-    return (gs_wide)(step->to.seq - before.seq) * step->amount;
-}
-
 gs_wide gs_once_added(const struct gs_once *once, bool *ret_on) {
-    gs_wide sum = 0;
-    *ret_on = false;
-    for (uint32_t i = 0; once && i < once->count && once->lines[i].series; i++) {
-        gs_point before = {0};
-        for (uint32_t j = 0; j < once->lines[i].count; j++) {
-            const struct gs_step *step = &once->lines[i].steps[j];
-            sum += gs_step_is_on(step) ? step_sum(step, before) : 0;
-            *ret_on = *ret_on || gs_step_is_on(step);
-            before = step->to;
-        }
+    struct gs_once totals = {0};
+    if (once && once->is_summed) {
+        totals = *once;
     }
-    return sum;
+    for (uint32_t i = 0; once && !once->is_summed && i < once->count; i++) {
+        sum_steps(&totals, &once->lines[i], (gs_point){0}, 1);
+    }
+    *ret_on = totals.places_on > 0;
+    return totals.added;
 }
 
 gs_wide gs_line_taken(const struct gs_line *line, const struct gs_mark *reset, const struct gs_mark *last) {

@@ -51,6 +51,11 @@ struct gs_once {
     struct gs_line *lines; /* owned, unless it is in an arena */
     uint32_t count;
     uint32_t capacity;
+    /* Joins maintain the result of gs_once_added, if they began with no lines. Code that edits a series in another way
+     * clears `is_summed`. */
+    bool is_summed;
+    uint64_t places_on;
+    gs_wide added;
 };
 
 void gs_once_close(struct gs_once *once, struct gs_memory *memory);
@@ -66,7 +71,7 @@ const struct gs_line *gs_once_find(const struct gs_once *once, bool series, cons
 /* The step that `at` is in, or NULL; `line` may be NULL. */
 const struct gs_step *gs_line_step(const struct gs_line *line, gs_point at);
 
-/* What all series add, and whether any place in them is on. */
+/* What all series add, and whether any place in them is on. O(1) if `once->is_summed`. */
 gs_wide gs_once_added(const struct gs_once *once, bool *ret_on);
 /* What the line of an origin takes back of the increments from `reset` to `last`; `line` may be NULL. */
 gs_wide gs_line_taken(const struct gs_line *line, const struct gs_mark *reset, const struct gs_mark *last);

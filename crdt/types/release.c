@@ -139,6 +139,7 @@ static int add_run(struct gs_once *once, const gs_origin *id, struct run run, ui
         return gs_once_join_line(once, libc, &line);
     }
     struct gs_line *line = &once->lines[found - once->lines];
+    once->is_summed = false;
     int error = line->steps[line->count - 1].to.seq < steps[0].to.seq ? gs_line_push(line, libc, &steps[0]) : 0;
     return error != 0 ? error : gs_line_push(line, libc, &steps[1]);
 }

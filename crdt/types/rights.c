@@ -1,6 +1,8 @@
 /* Who holds the rights of bounded counters, and whether a delta takes more than its origin holds. */
 #include "crdt/aggregate/impl.h"
+#include "crdt/delta/path.h"
 #include "crdt/types/bounded_counter.h"
+#include "crdt/types/excerpt.h"
 #include "crdt/types/type.h"
 
 #include <globalstate/rights.h>
@@ -137,7 +139,7 @@ int64_t gs_aggregate_rights_given(const struct gs_aggregate *aggregate, const st
 /* The counter as the changes so far have left it, in `scratch`: copied when it is first asked for. NULL when out of
  * memory. */
 static struct gs_field *obtain_copy(struct gs_dot_map *scratch, struct gs_memory *memory, const struct gs_dot_map *root,
-                                    const struct gs_path *path) {
+                                    const struct gs_path *path, const struct gs_delta *const *deltas, uint32_t count) {
     struct gs_dot_map *map = scratch;
     for (uint32_t i = 0; i + 1 < path->depth; i++) {
         struct gs_field *below = gs_dot_map_obtain(map, memory, path->names[i], GS_TYPE_MAP);
@@ -155,18 +157,22 @@ static struct gs_field *obtain_copy(struct gs_dot_map *scratch, struct gs_memory
     const struct gs_bounded_counter *counter = find_counter(root, path);
     if (copy && counter) {
         union gs_store theirs = {.bounded = (struct gs_bounded_counter *)counter};
-        struct gs_joining joining = {.memory = memory};
-        return gs_type_bounded_counter.join(&copy->store, &theirs, &joining) == 0 ? copy : NULL;
+        struct gs_excerpt excerpt = gs_excerpt_open(GS_TYPE_BOUNDED_COUNTER, &theirs, memory);
+        for (uint32_t i = 0; excerpt.all && i < count; i++) {
+            for (uint32_t j = 0; j < deltas[i]->count; j++) {
+                const struct gs_change *change = &deltas[i]->changes[j];
+                if (change->kind == GS_OP_GRANT_ONCE && gs_path_compare(&change->path, path) == 0) {
+                    gs_excerpt_add_lines(&excerpt, change->once);
+                }
+            }
+        }
+        return gs_excerpt_copy(&excerpt, &copy->store) == 0 ? copy : NULL;
     }
     return copy;
 }
 
-static int check_change(struct gs_dot_map *scratch, struct gs_memory *memory, const struct gs_dot_map *root,
-                        const struct gs_delta *delta, const struct gs_change *change) {
-    struct gs_field *copy = obtain_copy(scratch, memory, root, &change->path);
-    if (!copy) {
-        return GS_ENOMEM;
-    }
+static int check_change(struct gs_field *copy, struct gs_memory *memory, const struct gs_delta *delta,
+                        const struct gs_change *change) {
     /* What its origin saw of the bound has been seen here as well: only what makes a field may be below. */
     const struct gs_bounded_counter *before = copy->store.bounded;
     bool makes = change->kind == GS_OP_GRANT || change->kind == GS_OP_GRANT_ONCE;
@@ -193,7 +199,8 @@ int gs_aggregate_check_rights(const struct gs_aggregate *aggregate, const struct
         for (uint32_t j = 0; j < deltas[i]->count && error == 0; j++) {
             const struct gs_change *change = &deltas[i]->changes[j];
             if (gs_type_of_kind((int)change->kind) == GS_TYPE_BOUNDED_COUNTER) {
-                error = check_change(&scratch, &memory, &aggregate->root, deltas[i], change);
+                struct gs_field *copy = obtain_copy(&scratch, &memory, &aggregate->root, &change->path, deltas, count);
+                error = copy ? check_change(copy, &memory, deltas[i], change) : GS_ENOMEM;
             }
         }
     }
