@@ -15,6 +15,7 @@ crdt_lib = static_library(
     'aggregate/inverse.c',
     'aggregate/inverse_names.c',
     'aggregate/locate.c',
+    'aggregate/outline.c',
     'aggregate/pick.c',
     'aggregate/prepare.c',
     'aggregate/prepare_copy.c',

@@ -1,8 +1,9 @@
 #include <globalstate/fields.h>
 
 #include "crdt/aggregate/impl.h"
+#include "crdt/aggregate/outline.h"
 #include "crdt/dots/root.h"
-#include "crdt/types/type.h"
+#include "crdt/types/elements.h"
 
 struct gs_preview {
     const struct gs_aggregate *aggregate;
@@ -12,10 +13,15 @@ struct gs_preview {
     struct gs_slice *names;   /* of those that are there, or would be */
     uint32_t count, capacity;
     bool is_whole; /* all names were looked at */
+    bool has_outline;
+    struct gs_outline outline;
 };
 
-static int write_field(const struct gs_dot_map *root, const struct gs_path *path, struct gs_buffer *out) {
-    const struct gs_field *field = gs_expiry_is_at(path) ? NULL : gs_dot_map_shown_at(root, path);
+static const struct gs_field *find_field(const struct gs_dot_map *root, const struct gs_path *path) {
+    return gs_expiry_is_at(path) ? NULL : gs_dot_map_shown_at(root, path);
+}
+
+static int write_field(const struct gs_field *field, struct gs_buffer *out) {
     if (field && out) {
         gs_type_find(field->type)->write_value(&field->store, out);
     }
@@ -23,7 +29,23 @@ static int write_field(const struct gs_dot_map *root, const struct gs_path *path
 }
 
 int gs_aggregate_field(const struct gs_aggregate *aggregate, const struct gs_path *path, struct gs_buffer *out) {
-    return write_field(&aggregate->root, path, out);
+    return write_field(find_field(&aggregate->root, path), out);
+}
+
+uint32_t gs_aggregate_count_entries(const struct gs_aggregate *aggregate, const struct gs_path *path) {
+    return gs_field_count_entries(find_field(&aggregate->root, path));
+}
+
+struct gs_slice gs_aggregate_set_element(const struct gs_aggregate *aggregate, const struct gs_path *path,
+                                         uint32_t index) {
+    const struct gs_ordered *elements = &find_field(&aggregate->root, path)->store.elements;
+    struct gs_ordered_cursor cursor = gs_ordered_cursor_at(elements, index);
+    return gs_element_value(gs_ordered_next(&cursor));
+}
+
+bool gs_aggregate_set_begins_with(const struct gs_aggregate *aggregate, const struct gs_path *path, uint32_t limit,
+                                  struct gs_slice value) {
+    return gs_elements_begin_with(&find_field(&aggregate->root, path)->store.elements, limit, value);
 }
 
 static void write_names(const struct gs_dot_map *root, const struct gs_path *path, struct gs_buffer *out) {
@@ -86,12 +108,18 @@ struct gs_preview *gs_preview_new(const struct gs_aggregate *aggregate, const st
         preview->aggregate = aggregate;
         preview->delta = delta;
         preview->memory = memory;
+        preview->outline = (struct gs_outline){.aggregate = aggregate, .delta = delta, .memory = &preview->memory};
+        preview->has_outline = true;
+        for (uint32_t i = 0; i < delta->count && preview->has_outline; i++) {
+            preview->has_outline = delta->changes[i].path.depth > 0 || delta->changes[i].kind != GS_OP_UNSET;
+        }
     }
     return preview;
 }
 
 void gs_preview_free(struct gs_preview *preview) {
     if (preview) {
+        gs_outline_close(&preview->outline);
         struct gs_memory memory = preview->memory;
         gs_dot_map_close(&preview->fields, &memory);
         gs_memory_free(&memory, preview->names, preview->capacity * sizeof(*preview->names));
@@ -136,9 +164,38 @@ static int bring(struct gs_preview *preview, struct gs_slice name) {
     return error;
 }
 
+/* Copies the field of the root only if the outline cannot answer. */
+static int find_coming(struct gs_preview *preview, const struct gs_path *path, bool reads, bool counts,
+                       struct gs_outlined *ret_found) {
+    if (path->depth == 0) {
+        return GS_EINVAL;
+    }
+    if (preview->has_outline && !gs_expiry_is_at(path)) {
+        int error = gs_outline_find(&preview->outline, path, counts, ret_found);
+        preview->has_outline = error == 0;
+        if (error != 0 || !reads || ret_found->is_complete) {
+            return error;
+        }
+    }
+    int error = bring(preview, path->names[0]);
+    const struct gs_field *field = error == 0 ? find_field(&preview->fields, path) : NULL;
+    *ret_found = (struct gs_outlined){.field = field, .entries = counts ? gs_field_count_entries(field) : 0};
+    return error;
+}
+
 int gs_preview_field(struct gs_preview *preview, const struct gs_path *path, struct gs_buffer *out) {
-    int error = path->depth > 0 ? bring(preview, path->names[0]) : GS_EINVAL;
-    return error != 0 ? error : write_field(&preview->fields, path, out);
+    struct gs_outlined found = {0};
+    int error = find_coming(preview, path, out != NULL, false, &found);
+    return error != 0 ? error : write_field(found.field, out);
+}
+
+int gs_preview_count_entries(struct gs_preview *preview, const struct gs_path *path, uint32_t *ret_count) {
+    struct gs_outlined found = {0};
+    int error = find_coming(preview, path, false, true, &found);
+    if (error == 0) {
+        *ret_count = found.entries;
+    }
+    return error;
 }
 
 /* Begins again, with all names at once: one by one they would be looked for among each other. */

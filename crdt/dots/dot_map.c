@@ -28,6 +28,7 @@ void gs_dot_map_close(struct gs_dot_map *map, struct gs_memory *memory) {
     }
     gs_ordered_close(&map->fields, memory);
     gs_dot_set_close(&map->presence, memory);
+    map->shown_count = 0;
 }
 
 struct gs_field *gs_dot_map_find(const struct gs_dot_map *map, struct gs_slice name, int type) {
@@ -179,6 +180,13 @@ struct gs_field *gs_dot_map_next_shown(const struct gs_dot_map *map, const struc
                                  : (struct field_key){.type = -1});
 }
 
+uint32_t gs_dot_map_count_shown(struct gs_dot_map *map) {
+    if (map->shown_count == 0) {
+        map->shown_count = gs_type_map.entries->count(&(union gs_store){.map = map});
+    }
+    return map->shown_count;
+}
+
 bool gs_dot_map_is_empty(const struct gs_dot_map *map) {
     return map->presence.count == 0 && map->season == 0 && gs_ordered_is_empty(&map->fields);
 }
@@ -194,6 +202,7 @@ bool gs_dot_map_is_alive(const struct gs_dot_map *map) {
 }
 
 int gs_dot_map_join(struct gs_dot_map *map, const struct gs_dot_map *other, const struct gs_joining *joining) {
+    map->shown_count = 0;
     if (gs_dot_set_join(&map->presence, &other->presence, joining) != 0) {
         return GS_ENOMEM;
     }
@@ -228,6 +237,7 @@ int gs_dot_map_join(struct gs_dot_map *map, const struct gs_dot_map *other, cons
 }
 
 void gs_dot_map_retain(struct gs_dot_map *map, struct gs_memory *memory, const struct gs_context *seen) {
+    map->shown_count = 0;
     gs_dot_set_retain(&map->presence, memory, seen);
     struct gs_field *next = gs_dot_map_next(map, NULL);
     while (next) {

@@ -20,6 +20,7 @@ struct gs_dot_map {
     struct gs_ordered fields;   /* of struct gs_field, owned, by (name, type) */
     struct gs_ranking *ranking; /* owned by the type: of a large leaderboard's members; else NULL */
     uint32_t season;            /* of a leaderboard: all of its fields are of it */
+    uint32_t shown_count;       /* cached by gs_dot_map_count_shown; 0: unknown */
 };
 
 /* What a field holds; which member, its type says. Zero is the empty store, except for a map and a leaderboard. */
@@ -91,6 +92,9 @@ int gs_dot_map_copy_named(struct gs_dot_map *map, struct gs_memory *memory, cons
 struct gs_field *gs_dot_map_next_type(const struct gs_dot_map *map, const struct gs_field *field);
 /* The next name's shown field (the first name's if NULL), or NULL. */
 struct gs_field *gs_dot_map_next_shown(const struct gs_dot_map *map, const struct gs_field *field);
+/* The number of names that are shown. The first call counts them. Applying changes maintains the result and a join
+ * discards it, so the map must not be edited in another way afterwards. */
+uint32_t gs_dot_map_count_shown(struct gs_dot_map *map);
 
 bool gs_dot_map_is_empty(const struct gs_dot_map *map);
 bool gs_dot_map_is_alive(const struct gs_dot_map *map);

@@ -10,9 +10,15 @@ static bool has_marks(const struct gs_cleared *cleared) {
     return found;
 }
 
+/* 1 if the map has a cached count, and the name is part of it. */
+static uint32_t count_name(const struct gs_dot_map *map, struct gs_slice name) {
+    return map->shown_count > 0 && gs_dot_map_shown(map, name);
+}
+
 /* Clears one field. Cancelled marks must stay even if the increments have not arrived: they make the field. */
 static int clear_field(struct gs_dot_map *map, struct gs_slice name, const struct gs_cleared *cleared,
                        struct gs_memory *memory) {
+    uint32_t counted = count_name(map, name);
     struct gs_field *field = has_marks(cleared) ? gs_dot_map_obtain(map, memory, name, (int)cleared->type)
                                                 : gs_dot_map_find(map, name, (int)cleared->type);
     if (!field) {
@@ -20,6 +26,7 @@ static int clear_field(struct gs_dot_map *map, struct gs_slice name, const struc
     }
     int error = gs_field_clear(field, cleared, memory);
     gs_dot_map_prune(map, memory, field);
+    map->shown_count += count_name(map, name) - counted;
     return error;
 }
 
@@ -78,6 +85,7 @@ static int apply_below(struct gs_dot_map *map, const struct gs_applying *applyin
     int type = !at_end                        ? GS_TYPE_MAP
                : change->kind == GS_OP_CREATE ? (int)change->type
                                               : gs_type_of_kind((int)change->kind);
+    uint32_t counted = count_name(map, name);
     struct gs_field *field =
         create ? gs_dot_map_obtain(map, applying->memory, name, type) : gs_dot_map_find(map, name, type);
     if (!field) {
@@ -86,6 +94,7 @@ static int apply_below(struct gs_dot_map *map, const struct gs_applying *applyin
     int error = type == GS_TYPE_MAP ? apply_below(field->store.map, applying, level + 1, create)
                                     : gs_field_apply(field, applying);
     gs_dot_map_prune(map, applying->memory, field);
+    map->shown_count += count_name(map, name) - counted;
     return error;
 }
 

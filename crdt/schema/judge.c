@@ -36,7 +36,8 @@ struct judging {
 /* A field as it was, and as it will be: type 0 and no value if there is none. */
 struct sides {
     int type_before, type_after;
-    struct gs_slice before, after;
+    struct gs_slice before, after;    /* empty for a collection of which no rule needs the content */
+    uint32_t size_before, size_after; /* if the rule has `maxSize` */
 };
 
 static int violate(struct gs_violations *violations, const char *rule, const struct gs_path *path, const char *format,
@@ -165,8 +166,8 @@ static int judge_extent(const struct item *item, const struct sides *sides, stru
         }
     }
     if (error == 0 && rule->max_size > 0) {
-        uint32_t size = count_elements(sides->after);
-        if (size > rule->max_size && size > count_elements(sides->before)) {
+        uint32_t size = sides->size_after;
+        if (size > rule->max_size && size > sides->size_before) {
             error = violate(violations, "maxSize", &item->path, "has %u elements; at most %u", (unsigned)size,
                             (unsigned)rule->max_size);
         }
@@ -298,26 +299,45 @@ static int use_declared_name(const struct gs_schema_field *rule, struct gs_arena
     return 0;
 }
 
+/* Reads the field from the preview, or from the aggregate if that is NULL. Of a collection only the size is read,
+ * unless the rule compares its content. Returns the type, or GS_ENOMEM. */
+static int read_side(const struct judging *judging, struct gs_preview *preview, const struct item *item,
+                     struct gs_buffer *value, uint32_t *ret_size) {
+    const struct gs_schema_field *rule = item->rule;
+    const struct gs_path *path = &item->path;
+    int type = preview ? gs_preview_field(preview, path, NULL) : gs_aggregate_field(judging->aggregate, path, NULL);
+    if (type <= 0) {
+        return type;
+    }
+    if (!gs_type_find(type)->entries || rule->value != GS_SCHEMA_ANY || rule->immutable ||
+        rule->transitions.length > 0) {
+        type = preview ? gs_preview_field(preview, path, value) : gs_aggregate_field(judging->aggregate, path, value);
+        if (type < 0 || value->failed) {
+            return GS_ENOMEM;
+        }
+        *ret_size = count_elements(gs_slice_make(value->bytes, value->length));
+    } else if (rule->max_size > 0 && preview) {
+        return gs_preview_count_entries(preview, path, ret_size) == 0 ? type : GS_ENOMEM;
+    } else if (rule->max_size > 0) {
+        *ret_size = gs_aggregate_count_entries(judging->aggregate, path);
+    }
+    return type;
+}
+
 static int judge_item(struct judging *judging, const struct item *item) {
     struct gs_buffer before = {0};
     struct gs_buffer after = {0};
     struct sides sides = {0};
-    bool values = looks_at_value(item->rule);
-    int error = 0;
     if (judging->preview) {
-        sides.type_before = gs_aggregate_field(judging->aggregate, &item->path, values ? &before : NULL);
-        if (!values && sides.type_before != 0) {
+        if (!looks_at_value(item->rule) && gs_aggregate_field(judging->aggregate, &item->path, NULL) != 0) {
             return 0;
         }
-        sides.type_after = gs_preview_field(judging->preview, &item->path, &after);
-    } else {
-        sides.type_after = gs_aggregate_field(judging->aggregate, &item->path, &after);
+        sides.type_before = read_side(judging, NULL, item, &before, &sides.size_before);
     }
+    sides.type_after = read_side(judging, judging->preview, item, &after, &sides.size_after);
     sides.before = gs_slice_make(before.bytes, before.length);
     sides.after = gs_slice_make(after.bytes, after.length);
-    if (sides.type_after < 0 || before.failed || after.failed) {
-        error = GS_ENOMEM;
-    }
+    int error = sides.type_before < 0 || sides.type_after < 0 ? GS_ENOMEM : 0;
     uint32_t first = judging->violations->count;
     error = error != 0 ? error : judge_sides(judging, item, &sides);
     for (uint32_t i = first; item->rule->rename && i < judging->violations->count && error == 0; i++) {

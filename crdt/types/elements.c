@@ -45,6 +45,16 @@ struct gs_element *gs_elements_find_same(const struct gs_ordered *elements, stru
     return element ? element : find_respelled(elements, value);
 }
 
+bool gs_elements_begin_with(const struct gs_ordered *elements, uint32_t limit, struct gs_slice value) {
+    const struct gs_element *both[] = {gs_elements_find(elements, value), find_respelled(elements, value)};
+    bool found = false;
+    for (int i = 0; i < 2 && !found; i++) {
+        struct gs_slice key = both[i] ? gs_element_value(both[i]) : value;
+        found = both[i] && gs_ordered_before(elements, compare_element, &key) < limit;
+    }
+    return found;
+}
+
 /* The element, created without dots if need be; NULL when out of memory. */
 static struct gs_element *obtain(struct gs_ordered *elements, struct gs_memory *memory, struct gs_slice value) {
     struct gs_element *element = gs_elements_find(elements, value);

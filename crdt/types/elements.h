@@ -25,6 +25,8 @@ struct gs_ordered_cursor gs_elements_seek(const struct gs_ordered *elements, str
 /* The element that a client means by `value`: it, or, if it is a whole number that stands there in its other spelling,
  * that; or NULL. */
 struct gs_element *gs_elements_find_same(const struct gs_ordered *elements, struct gs_slice value);
+/* True if one of the first `limit` elements is the value, in either spelling. */
+bool gs_elements_begin_with(const struct gs_ordered *elements, uint32_t limit, struct gs_slice value);
 /* Copies what `from` has of the value, in both spellings. 0 or GS_ENOMEM: then the copy may only be closed. */
 int gs_elements_copy_same(struct gs_ordered *elements, struct gs_memory *memory, const struct gs_ordered *from,
                           struct gs_slice value);

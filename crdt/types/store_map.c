@@ -35,6 +35,7 @@ void gs_store_map_retain(union gs_store *store, struct gs_memory *memory, const 
 void gs_store_map_compact(union gs_store *store, const struct gs_compacting *compacting) {
     struct gs_dot_map *map = store->map;
     struct gs_field *next = gs_dot_map_next(map, NULL);
+    map->shown_count = 0;
     while (next) {
         struct gs_field *field = next;
         next = gs_dot_map_next(map, field);

@@ -9,6 +9,18 @@
  * Costs the field's size; without `out`, the path's. */
 int gs_aggregate_field(const struct gs_aggregate *aggregate, const struct gs_path *path, struct gs_buffer *out);
 
+/* The number of entries of the map, set, list or leaderboard at `path`; 0 for anything else. A map is counted once and
+ * remembers the result, so this must not run beside another call with the same aggregate. */
+uint32_t gs_aggregate_count_entries(const struct gs_aggregate *aggregate, const struct gs_path *path);
+
+/* These need an add-wins set at `path`. The element at `index`, which is less than their number, in the order in which
+ * the set is shown; borrowed until the next change. */
+struct gs_slice gs_aggregate_set_element(const struct gs_aggregate *aggregate, const struct gs_path *path,
+                                         uint32_t index);
+/* True if one of its first `limit` elements is the value; 1 and 1.0 are the same. */
+bool gs_aggregate_set_begins_with(const struct gs_aggregate *aggregate, const struct gs_path *path, uint32_t limit,
+                                  struct gs_slice value);
+
 /* Calls `visit` for each field below `path`, a map before what is in it; stops at the first non-zero result and returns
  * it. The path is valid during the call. */
 typedef int (*gs_field_fn)(void *context, const struct gs_path *path, int type);
@@ -25,8 +37,8 @@ void gs_aggregate_names(const struct gs_aggregate *aggregate, const struct gs_pa
 const struct gs_aggregate *gs_aggregate_pick(const struct gs_aggregate *aggregate, const struct gs_path *paths,
                                              uint32_t count, struct gs_arena *arena);
 
-/* The aggregate as the delta will leave it. Only what is asked for is copied: the fields of the root that a path begins
- * with. */
+/* The aggregate as the delta will leave it. Types, single values and numbers of entries cost what the delta changes.
+ * The value or the names of a changed collection cost a copy of the field of the root that the path begins with. */
 struct gs_preview;
 
 /* Borrows both. NULL when out of memory. */
@@ -34,6 +46,8 @@ struct gs_preview *gs_preview_new(const struct gs_aggregate *aggregate, const st
 void gs_preview_free(struct gs_preview *preview);
 /* As gs_aggregate_field; GS_ENOMEM. */
 int gs_preview_field(struct gs_preview *preview, const struct gs_path *path, struct gs_buffer *out);
+/* As gs_aggregate_count_entries. 0 or GS_ENOMEM. */
+int gs_preview_count_entries(struct gs_preview *preview, const struct gs_path *path, uint32_t *ret_count);
 /* As gs_aggregate_names; GS_ENOMEM. The empty path copies the whole aggregate, once. */
 int gs_preview_names(struct gs_preview *preview, const struct gs_path *path, struct gs_buffer *out);
 
