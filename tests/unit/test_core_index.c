@@ -1,7 +1,9 @@
 /* A core's indexes: what is found is what is there, however it came about; and questions that cannot be answered. */
+#include "node/core/index/follow.h"
 #include "node/core/index/key.h"
 #include "node/core/replica.h"
 #include "node/core/rules/rules.h"
+#include "node/core/state/cells.h"
 #include "tests/unit/core_fixture.h"
 
 #include <globalstate/json.h>
@@ -107,6 +109,56 @@ static void test_follows_what_happens(void **state) {
     core_write(&fixture, "b", "[{\"op\":\"unset\",\"path\":\"/n\"}]");
     assert_finds(&fixture, "/n:gte:2", "", "c ");
     assert_finds(&fixture, "", "/n", "c b ");
+    core_close(&fixture);
+}
+
+/* Adds or removes `count` elements from `first` on, in steps of two. */
+static void edit_tags(struct core_fixture *fixture, const char *op, int first, int count) {
+    struct gs_buffer ops = {0};
+    for (int i = 0; i < count; i++) {
+        gs_buffer_printf(&ops, "%c{\"op\":\"%s\",\"path\":\"/tags\",\"value\":%d}", i == 0 ? '[' : ',', op,
+                         first + 2 * i);
+    }
+    gs_buffer_append(&ops, "]", 2);
+    core_write(fixture, "a", (const char *)ops.bytes);
+    gs_buffer_close(&ops);
+}
+
+/* Elements enter and leave the first 10,000, and the index reads no more than what has changed. */
+static void test_large_set(void **state) {
+    (void)state;
+    static const struct {
+        const char *op;
+        int first, count;
+    } edits[] = {{"add", 1, 1},        {"add", 3, 5},  {"remove", 0, 9},     {"add", 19997, 4},
+                 {"remove", 19990, 8}, {"add", 8, 20}, {"remove", 100, 600}, {"add", 30001, 2}};
+    struct core_fixture fixture;
+    begin(&fixture);
+    for (int i = 0; i < 21; i++) {
+        edit_tags(&fixture, "add", 1000 * i, 500);
+    }
+    set_schema(&fixture, "{\"fields\":{\"/n\":{\"type\":\"register\",\"index\":true},"
+                         "\"/tags\":{\"type\":\"set\",\"index\":true}}}");
+    assert_finds(&fixture, "/tags:has:19998", "", "a ");
+    assert_finds(&fixture, "/tags:has:20000", "", "");
+    for (size_t i = 0; i < sizeof edits / sizeof *edits; i++) {
+        edit_tags(&fixture, edits[i].op, edits[i].first, edits[i].count);
+        set(&fixture, "a", 100 + (int)i, 0);
+        assert_true(gs_indexes_are_current(fixture.core));
+    }
+    assert_finds(&fixture, "/tags:has:30001", "", "a ");
+    assert_finds(&fixture, "/n:eq:107", "", "a ");
+
+    struct gs_arena arena = {0};
+    struct gs_event_change change;
+    (void)author_event(&fixture, 0, "a", "[{'op':'add','path':'/tags','value':1},{'op':'set','path':'/n','value':1}]",
+                       &change, &arena);
+    const struct gs_cell *cell = gs_cell_find(fixture.core, text_of("t"), text_of("a"));
+    fixture.core->indexes.value_count = 0;
+    assert_int_equal(gs_indexes_follow_delta(fixture.core, text_of("t"), text_of("a"), cell->aggregate, &change.delta),
+                     0);
+    assert_int_equal(fixture.core->indexes.value_count, 0);
+    gs_arena_close(&arena);
     core_close(&fixture);
 }
 
@@ -251,6 +303,7 @@ static void test_no_room(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_follows_what_happens),
+        cmocka_unit_test(test_large_set),
         cmocka_unit_test(test_schemas_and_starts),
         cmocka_unit_test(test_remote_writes),
         cmocka_unit_test(test_answers_what_is_stored),

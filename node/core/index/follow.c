@@ -1,5 +1,8 @@
 /* What aggregates are found under, and how the indexes keep up with them. */
+#include "node/core/index/follow.h"
+
 #include "node/core/exchange/update.h"
+#include "node/core/index/edit.h"
 #include "node/core/index/key.h"
 #include "node/core/index/version.h"
 #include "node/core/replica.h"
@@ -56,17 +59,24 @@ static int sort_values(const void *a, const void *b) {
     return x->place != y->place ? (x->place < y->place ? -1 : 1) : gs_slice_compare(x->key, y->key);
 }
 
-/* Appends what the document shows under the schema's name of an indexed field. */
-static void read_field(const struct gs_index_version *version, uint32_t field, const struct gs_aggregate *aggregate,
-                       struct gs_buffer *out) {
+/* Where the aggregate has an indexed field, which may have been renamed. `names` is room for the result. */
+static struct gs_path stored_path(const struct gs_index_version *version, uint32_t field,
+                                  const struct gs_aggregate *aggregate, struct gs_slice names[GS_PATH_DEPTH_MAX]) {
     const struct gs_rename *rename = &version->renames[field];
     struct gs_path path = version->paths[field];
-    struct gs_slice names[GS_PATH_DEPTH_MAX];
     if (rename->count > 0) {
         memcpy(names, path.names, path.depth * sizeof *names);
         names[0] = gs_rename_resolve(rename, aggregate, rename->names[0]);
         path.names = names;
     }
+    return path;
+}
+
+/* Appends what the document shows under the schema's name of an indexed field. */
+static void read_field(const struct gs_index_version *version, uint32_t field, const struct gs_aggregate *aggregate,
+                       struct gs_buffer *out) {
+    struct gs_slice names[GS_PATH_DEPTH_MAX];
+    const struct gs_path path = stored_path(version, field, aggregate, names);
     (void)gs_aggregate_field(aggregate, &path, out);
 }
 
@@ -101,8 +111,119 @@ int gs_index_version_put(struct gs_indexes *indexes, struct gs_index_version *ve
     return error != 0 ? error : gs_index_put(&version->index, id, indexes->values, indexes->value_count, ret_changed);
 }
 
-int gs_indexes_follow(struct gs_core *core, struct gs_slice type, struct gs_slice id,
-                      const struct gs_aggregate *aggregate, bool is_volatile) {
+/* An aggregate that is in a version, and the delta that has just been applied to it. */
+struct following {
+    struct gs_indexes *indexes;
+    struct gs_index_version *version;
+    struct gs_indexed *indexed;
+    const struct gs_aggregate *aggregate;
+    const struct gs_delta *delta;
+    bool *changed;
+};
+
+enum { NEEDS_ALL = 1 }; /* a result beside 0 and errors: the whole aggregate must be put */
+
+/* True if one of the paths begins with the other. */
+static bool overlap(const struct gs_path *a, const struct gs_path *b) {
+    bool same = true;
+    for (uint32_t i = 0; i < a->depth && i < b->depth && same; i++) {
+        same = gs_slice_compare(a->names[i], b->names[i]) == 0;
+    }
+    return same;
+}
+
+static bool edits_set(const struct gs_change *change, const struct gs_path *path) {
+    return (change->kind == GS_OP_ADD || change->kind == GS_OP_REMOVE) && change->path.depth == path->depth &&
+           overlap(&change->path, path);
+}
+
+/* The key of a value, valid until the next one is written. 0 or GS_ENOMEM. */
+static int write_key(struct gs_indexes *indexes, uint64_t place, struct gs_slice value,
+                     struct gs_index_value *ret_value) {
+    indexes->keys.length = 0;
+    gs_index_key_write(value, (place & GS_INDEX_ELEMENTS) != 0, &indexes->keys);
+    *ret_value = (struct gs_index_value){place, gs_slice_make(indexes->keys.bytes, indexes->keys.length)};
+    return indexes->keys.failed;
+}
+
+static int follow_element(const struct following *following, uint32_t field, const struct gs_path *path,
+                          struct gs_slice element) {
+    struct gs_index_value value;
+    bool is_member = gs_aggregate_set_begins_with(following->aggregate, path, GS_INDEX_ELEMENTS_MAX, element);
+    int error = write_key(following->indexes, field | GS_INDEX_ELEMENTS, element, &value);
+    return error != 0 ? error
+                      : gs_index_set_element(&following->version->index, following->indexed, &value, is_member,
+                                             following->changed);
+}
+
+/* Only the first elements are indexed, and each of the `edits` moves the others by one position at most. */
+static int follow_set(const struct following *following, uint32_t field, const struct gs_path *path, uint32_t size,
+                      uint32_t edits) {
+    int error = 0;
+    for (uint32_t i = 0; i < following->delta->count && error == 0; i++) {
+        const struct gs_change *change = &following->delta->changes[i];
+        error = edits_set(change, path) ? follow_element(following, field, path, change->value) : 0;
+    }
+    for (uint32_t i = edits < GS_INDEX_ELEMENTS_MAX ? GS_INDEX_ELEMENTS_MAX - edits : 0;
+         i < size && i < GS_INDEX_ELEMENTS_MAX + edits && error == 0; i++) {
+        error = follow_element(following, field, path, gs_aggregate_set_element(following->aggregate, path, i));
+    }
+    return error;
+}
+
+static int follow_value(const struct following *following, uint32_t field, const struct gs_path *path) {
+    struct gs_indexes *indexes = following->indexes;
+    struct gs_index_value value;
+    if (gs_indexed_may_have_elements(following->indexed, field)) {
+        return NEEDS_ALL;
+    }
+    indexes->value.length = 0;
+    (void)gs_aggregate_field(following->aggregate, path, &indexes->value);
+    struct gs_slice shown = gs_slice_make(indexes->value.bytes, indexes->value.length);
+    if (indexes->value.failed != 0 || gs_value_kind(shown) == GS_KIND_ARRAY) {
+        return indexes->value.failed != 0 ? indexes->value.failed : NEEDS_ALL;
+    }
+    int error = write_key(indexes, field, is_single(shown) ? shown : (struct gs_slice){0}, &value);
+    return error != 0 ? error
+                      : gs_index_set_value(&following->version->index, following->indexed, &value, following->changed);
+}
+
+static int follow_field(const struct following *following, uint32_t field) {
+    const struct gs_rename *rename = &following->version->renames[field];
+    struct gs_slice names[GS_PATH_DEPTH_MAX];
+    const struct gs_path path = stored_path(following->version, field, following->aggregate, names);
+    uint32_t related = 0;
+    uint32_t edits = 0;
+    for (uint32_t i = 0; i < following->delta->count; i++) {
+        const struct gs_change *change = &following->delta->changes[i];
+        /* Any change under a name of a renamed field can decide which of the names holds the field. */
+        related += overlap(&change->path, &path) || (rename->count > 0 && gs_rename_has(rename, change->path.names[0]));
+        edits += edits_set(change, &path);
+    }
+    if (related == 0) {
+        return 0;
+    }
+    bool is_set = edits == related && gs_aggregate_field(following->aggregate, &path, NULL) == GS_TYPE_SET;
+    uint32_t size = is_set ? gs_aggregate_count_entries(following->aggregate, &path) : 0;
+    /* A set with more elements than edits was there before them, too. */
+    return size > edits ? follow_set(following, field, &path, size, edits) : follow_value(following, field, &path);
+}
+
+static int follow_version(const struct following *following, struct gs_slice id) {
+    int result = following->indexed != NULL ? 0 : NEEDS_ALL;
+    for (uint32_t i = 0; i < following->version->fields.count && result == 0; i++) {
+        result = follow_field(following, i);
+    }
+    if (result == NEEDS_ALL) {
+        bool changed = false;
+        result = gs_index_version_put(following->indexes, following->version, id, following->aggregate, &changed);
+        *following->changed = *following->changed || changed;
+    }
+    return result;
+}
+
+static int follow(struct gs_core *core, struct gs_slice type, struct gs_slice id, const struct gs_aggregate *aggregate,
+                  const struct gs_delta *delta, bool is_volatile) {
     struct gs_type_index *all = gs_type_index_find(core, type);
     int error = 0;
     for (int i = 0; all != NULL && i < 2 && error == 0; i++) {
@@ -112,13 +233,29 @@ int gs_indexes_follow(struct gs_core *core, struct gs_slice type, struct gs_slic
             continue;
         }
         if (aggregate != NULL) {
-            error = gs_index_version_put(&core->indexes, version, id, aggregate, &changed);
+            const struct following following = {.indexes = &core->indexes,
+                                                .version = version,
+                                                .indexed = delta != NULL ? gs_index_get(&version->index, id) : NULL,
+                                                .aggregate = aggregate,
+                                                .delta = delta,
+                                                .changed = &changed};
+            error = follow_version(&following, id);
         } else {
             changed = gs_index_remove(&version->index, id);
         }
         core->indexes.touched = changed && !is_volatile ? all : core->indexes.touched;
     }
     return error;
+}
+
+int gs_indexes_follow(struct gs_core *core, struct gs_slice type, struct gs_slice id,
+                      const struct gs_aggregate *aggregate, bool is_volatile) {
+    return follow(core, type, id, aggregate, NULL, is_volatile);
+}
+
+int gs_indexes_follow_delta(struct gs_core *core, struct gs_slice type, struct gs_slice id,
+                            const struct gs_aggregate *aggregate, const struct gs_delta *delta) {
+    return follow(core, type, id, aggregate, delta, false);
 }
 
 void gs_indexes_touch(struct gs_core *core, uint64_t group) {

@@ -1,5 +1,6 @@
 #include "node/core/index/index.h"
 
+#include "node/core/index/edit.h"
 #include "node/core/index/find.h"
 
 #include <globalstate/error.h>
@@ -8,6 +9,33 @@
 #include <string.h>
 
 enum { OVERHEAD = 24 /* of an allocation, and of its place in a list */ };
+
+/* `entry.hash` of an aggregate has a bit for each field of which it may have elements, and this one while its items of
+ * elements are in no order. Its other items are always sorted, and come first. */
+static const uint64_t unsorted = UINT64_C(1) << GS_INDEX_FIELDS_MAX;
+
+static uint64_t element_bit(uint64_t place) {
+    return (place & GS_INDEX_ELEMENTS) != 0 ? UINT64_C(1) << (place & ~GS_INDEX_ELEMENTS) : 0;
+}
+
+/* Behind its key, the item of an element has the address of the entry before it, so that it can be unlinked alone. */
+static size_t item_size(uint64_t place, size_t key_length) {
+    return sizeof(struct gs_index_item) + key_length + (element_bit(place) != 0 ? sizeof(void *) : 0);
+}
+
+static void link_behind(struct gs_table_entry *before, struct gs_table_entry *entry) {
+    const void *address = before;
+    before->next = entry;
+    if (entry != NULL && element_bit(entry->hash) != 0) {
+        memcpy(((struct gs_index_item *)entry)->bytes + entry->key.length, (const void *)&address, sizeof address);
+    }
+}
+
+static struct gs_table_entry *entry_before(const struct gs_index_item *element) {
+    void *address = NULL;
+    memcpy((void *)&address, element->bytes + element->entry.key.length, sizeof address);
+    return address;
+}
 
 static struct gs_index_item *next_item(const struct gs_table_entry *entry) {
     return (struct gs_index_item *)entry->next;
@@ -43,29 +71,30 @@ static int add_item(struct gs_index *index, struct gs_indexed *indexed, struct g
                     const struct gs_index_value *value) {
     struct gs_slice id = indexed->entry.key;
     size_t length = value->key.length + id.length;
-    struct gs_index_item *item = malloc(sizeof *item + length);
+    struct gs_index_item *item = malloc(item_size(value->place, length));
     if (item == NULL) {
         return GS_ENOMEM;
     }
     memcpy(item->bytes, value->key.bytes, value->key.length);
     memcpy(item->bytes + value->key.length, id.bytes, id.length);
     item->of = indexed;
-    item->entry =
-        (struct gs_table_entry){.next = before->next, .hash = value->place, .key = gs_slice_make(item->bytes, length)};
+    item->entry = (struct gs_table_entry){.hash = value->place, .key = gs_slice_make(item->bytes, length)};
     if (gs_order_insert(list_of(index, value->place), &item->entry) != 0) {
         free(item);
         return GS_ENOMEM;
     }
-    before->next = &item->entry;
-    index->bytes += sizeof *item + length + OVERHEAD;
+    link_behind(&item->entry, before->next);
+    link_behind(before, &item->entry);
+    indexed->entry.hash |= element_bit(value->place);
+    index->bytes += item_size(value->place, length) + OVERHEAD;
     return 0;
 }
 
 static void drop_item(struct gs_index *index, struct gs_table_entry *before) {
     struct gs_index_item *item = next_item(before);
     gs_order_remove(list_of(index, item->entry.hash), item->entry.key);
-    before->next = item->entry.next;
-    index->bytes -= sizeof *item + item->entry.key.length + OVERHEAD;
+    link_behind(before, item->entry.next);
+    index->bytes -= item_size(item->entry.hash, item->entry.key.length) + OVERHEAD;
     free(item);
 }
 
@@ -108,9 +137,39 @@ static int change(struct gs_index *index, struct gs_indexed *indexed, const stru
     return error;
 }
 
+static int compare_items(const void *a, const void *b) {
+    const struct gs_index_item *other = *(const struct gs_index_item *const *)b;
+    return compare(*(const struct gs_index_item *const *)a,
+                   &(struct gs_index_value){.place = other->entry.hash, .key = gs_index_item_value(other)});
+}
+
+static int sort_items(struct gs_indexed *indexed) {
+    size_t count = 0;
+    for (const struct gs_table_entry *it = indexed->entry.next; it != NULL; it = it->next) {
+        count++;
+    }
+    struct gs_index_item **items = (struct gs_index_item **)calloc(count + 1, sizeof(struct gs_index_item *));
+    if (items == NULL) {
+        return GS_ENOMEM;
+    }
+    for (size_t i = 0; i < count; i++) {
+        items[i] = next_item(i > 0 ? &items[i - 1]->entry : &indexed->entry);
+    }
+    qsort((void *)items, count, sizeof(struct gs_index_item *), compare_items);
+    for (size_t i = 0; i <= count; i++) {
+        link_behind(i > 0 ? &items[i - 1]->entry : &indexed->entry, i < count ? &items[i]->entry : NULL);
+    }
+    free((void *)items);
+    indexed->entry.hash &= ~unsorted;
+    return 0;
+}
+
 int gs_index_put(struct gs_index *index, struct gs_slice id, const struct gs_index_value *values, uint32_t count,
                  bool *ret_changed) {
     struct gs_indexed *indexed = gs_index_get(index, id);
+    if (indexed != NULL && (indexed->entry.hash & unsorted) != 0 && sort_items(indexed) != 0) {
+        return GS_ENOMEM;
+    }
     *ret_changed = indexed == NULL || !has_exactly(indexed, values, count);
     if (!*ret_changed) {
         return 0;
@@ -122,8 +181,67 @@ int gs_index_put(struct gs_index *index, struct gs_slice id, const struct gs_ind
     }
     int error = indexed != NULL ? change(index, indexed, values, count) : GS_ENOMEM;
     if (error == 0) {
+        indexed->entry.hash = 0;
+        for (uint32_t i = 0; i < count; i++) {
+            indexed->entry.hash |= element_bit(values[i].place);
+        }
         gs_findings_notice(index, indexed);
     }
+    return error;
+}
+
+bool gs_indexed_may_have_elements(const struct gs_indexed *indexed, uint32_t field) {
+    return (indexed->entry.hash & element_bit(field | GS_INDEX_ELEMENTS)) != 0;
+}
+
+/* The last entry of the aggregate that comes before all items of the place. */
+static struct gs_table_entry *find_before(struct gs_indexed *indexed, uint64_t place) {
+    struct gs_table_entry *at = &indexed->entry;
+    while (at->next != NULL && at->next->hash < place) {
+        at = at->next;
+    }
+    return at;
+}
+
+int gs_index_set_value(struct gs_index *index, struct gs_indexed *indexed, const struct gs_index_value *value,
+                       bool *changed) {
+    struct gs_table_entry *before = find_before(indexed, value->place);
+    bool has_one = before->next != NULL && before->next->hash == value->place;
+    if (has_one && compare(next_item(before), value) == 0) {
+        return 0;
+    }
+    *changed = true;
+    gs_findings_forget(index, indexed);
+    int error = add_item(index, indexed, before, value);
+    if (error == 0 && has_one) {
+        drop_item(index, before->next);
+    }
+    gs_findings_notice(index, indexed);
+    return error;
+}
+
+int gs_index_set_element(struct gs_index *index, struct gs_indexed *indexed, const struct gs_index_value *element,
+                         bool is_member, bool *changed) {
+    uint8_t bytes[GS_INDEX_KEY_MAX];
+    struct gs_order_place place;
+    memcpy(bytes, element->key.bytes, element->key.length);
+    memcpy(bytes + element->key.length, indexed->id, indexed->entry.key.length);
+    struct gs_slice key = gs_slice_make(bytes, element->key.length + indexed->entry.key.length);
+    const struct gs_table_entry *entry = gs_order_until(list_of(index, element->place), key, &place);
+    bool was_member = entry != NULL && gs_slice_compare(entry->key, key) == 0;
+    if (was_member == is_member) {
+        return 0;
+    }
+    int error = 0;
+    *changed = true;
+    gs_findings_forget(index, indexed);
+    if (was_member) {
+        drop_item(index, entry_before((const struct gs_index_item *)entry));
+    } else {
+        error = add_item(index, indexed, find_before(indexed, GS_INDEX_ELEMENTS), element);
+        indexed->entry.hash |= unsorted;
+    }
+    gs_findings_notice(index, indexed);
     return error;
 }
 

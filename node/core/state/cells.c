@@ -4,6 +4,7 @@
 #include "node/core/digest/digest.h"
 #include "node/core/exchange/update.h"
 #include "node/core/exchange/view.h"
+#include "node/core/index/follow.h"
 #include "node/core/log/group.h"
 #include "node/core/log/keeping.h"
 #include "node/core/origins/registry.h"
@@ -185,19 +186,11 @@ void gs_cell_discard(struct gs_core *core, struct gs_cell *cell) {
     gs_cell_free(cell);
 }
 
-int gs_cell_changed(struct gs_core *core, struct gs_cell *cell) {
-    gs_digest_changed(core, cell);
-    gs_compact_changed(core, cell);
-    gs_cold_follow(core, cell);
-    if (gs_rules_follow(core, cell) != 0 || gs_homes_follow(core, cell) != 0 || gs_expiry_follow(core, cell) != 0) {
-        return GS_ENOMEM;
-    }
-    return gs_cell_relist(core, cell);
-}
-
-int gs_cell_relist(struct gs_core *core, struct gs_cell *cell) {
+/* `delta` is all that has changed in the state; NULL: anything may have. */
+static int relist(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta) {
     bool exists = !cell->expired && gs_aggregate_exists(cell->aggregate);
-    if (gs_indexes_follow(core, gs_cell_type(cell), gs_cell_id(cell), exists ? cell->aggregate : NULL, false) != 0) {
+    const struct gs_aggregate *shown = exists ? cell->aggregate : NULL;
+    if (gs_indexes_follow_delta(core, gs_cell_type(cell), gs_cell_id(cell), shown, delta) != 0) {
         return GS_ENOMEM;
     }
     if (exists == cell->listed) {
@@ -211,6 +204,24 @@ int gs_cell_relist(struct gs_core *core, struct gs_cell *cell) {
     }
     cell->listed = exists;
     return 0;
+}
+
+static int follow(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta) {
+    gs_digest_changed(core, cell);
+    gs_compact_changed(core, cell);
+    gs_cold_follow(core, cell);
+    if (gs_rules_follow(core, cell) != 0 || gs_homes_follow(core, cell) != 0 || gs_expiry_follow(core, cell) != 0) {
+        return GS_ENOMEM;
+    }
+    return relist(core, cell, delta);
+}
+
+int gs_cell_changed(struct gs_core *core, struct gs_cell *cell) {
+    return follow(core, cell, NULL);
+}
+
+int gs_cell_relist(struct gs_core *core, struct gs_cell *cell) {
+    return relist(core, cell, NULL);
 }
 
 int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta) {
@@ -238,7 +249,7 @@ int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_de
     cell->updated = gs_hlc_observe(cell->updated, delta->clock);
     gs_cell_drop_view(core, cell);
     bool was_listed = cell->listed;
-    error = gs_cell_changed(core, cell);
+    error = follow(core, cell, delta);
     if (error != 0 || core->recovering) {
         return error;
     }
