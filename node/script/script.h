@@ -33,6 +33,7 @@ enum gs_script_kind {
     GS_SCRIPT_ABSENT, /* nil */
     GS_SCRIPT_VALUE,  /* `value` is all of it: a scalar, a list, an object that was written as one value */
     GS_SCRIPT_MAP,    /* its members are asked for one by one */
+    GS_SCRIPT_LIST,   /* from `peek` only: a list whose value has not been read */
 };
 
 struct gs_script_found {
@@ -48,6 +49,10 @@ struct gs_script_source {
     int (*find)(void *context, const struct gs_path *path, struct gs_script_found *ret_found);
     /* The names of a map's members: a canonical array of str, in the order in which scripts are to see them. */
     int (*names)(void *context, const struct gs_path *path, struct gs_slice *ret_names);
+    /* Optional, both or neither. `peek` is `find` that may leave a list unread. `count` yields the number of elements
+     * of such a list, or of members of a map, at a depth of at least 1. */
+    int (*peek)(void *context, const struct gs_path *path, struct gs_script_found *ret_found);
+    int (*count)(void *context, const struct gs_path *path, uint32_t *ret_count);
 };
 
 /* The event that is judged, as canonical values; an empty slice is nil in the script. */

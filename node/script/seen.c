@@ -16,8 +16,10 @@ enum {
 
 struct seen {
     const struct gs_script_source *source; /* a map whose members are asked for; NULL: `body` has all */
+    const struct gs_script_source *unread; /* of a list at `path` that has no `body` yet; else NULL */
     bool is_list;
     bool is_counted;      /* of a source: `count` and `body` are those of the names */
+    bool is_measured;     /* `count` is known, even without a `body` */
     uint32_t count;       /* elements, members or names */
     struct gs_slice body; /* the values behind the head of an array or map */
     uint32_t near;        /* a list is mostly read in order: the element that was read last, and where it is */
@@ -104,19 +106,19 @@ static void push_value(lua_State *lua, struct gs_slice value) {
     }
 }
 
-static void push_map(lua_State *lua, const struct gs_script_source *source, const struct gs_path *path) {
+static struct seen *push_at(lua_State *lua, const struct gs_path *path) {
     struct seen *seen = push_seen(lua, path->depth * sizeof *path->names);
     struct gs_slice *names = (struct gs_slice *)(seen + 1);
     if (path->depth > 0) {
         memcpy(names, path->names, path->depth * sizeof *names);
     }
-    seen->source = source;
     seen->path = (struct gs_path){.depth = path->depth, .names = names};
+    return seen;
 }
 
-/* What a source has under `name` in the map at `path`. */
+/* What a source has under `name` in the map at `path`. If it `peeks`, a list may stay unread. */
 static struct gs_script_found find(lua_State *lua, const struct gs_script_source *source, const struct gs_path *path,
-                                   struct gs_slice name, struct gs_slice *ret_names) {
+                                   struct gs_slice name, bool peeks, struct gs_slice *ret_names) {
     struct gs_script_found found = {.kind = GS_SCRIPT_ABSENT};
     if (path->depth < GS_PATH_DEPTH_MAX) {
         if (path->depth > 0 && ret_names != path->names) {
@@ -124,7 +126,8 @@ static struct gs_script_found find(lua_State *lua, const struct gs_script_source
         }
         ret_names[path->depth] = name;
         gs_room_spend(lua, LOOK_STEPS);
-        check_callback(lua, source->find(source->context, &(struct gs_path){path->depth + 1, ret_names}, &found));
+        const struct gs_path member = {path->depth + 1, ret_names};
+        check_callback(lua, (peeks ? source->peek : source->find)(source->context, &member, &found));
         gs_room_spend(lua, found.value.length / BYTES_A_STEP);
     }
     return found;
@@ -133,21 +136,37 @@ static struct gs_script_found find(lua_State *lua, const struct gs_script_source
 /* `name` must outlive the run, or be a text of the script: nothing that a run makes is freed before its end. */
 static void push_member(lua_State *lua, const struct seen *seen, struct gs_slice name) {
     struct gs_slice names[GS_PATH_DEPTH_MAX];
-    struct gs_script_found found = find(lua, seen->source, &seen->path, name, names);
+    struct gs_script_found found = find(lua, seen->source, &seen->path, name, seen->source->peek != NULL, names);
     if (found.kind == GS_SCRIPT_VALUE) {
         push_value(lua, found.value);
     } else if (found.kind == GS_SCRIPT_MAP) {
-        push_map(lua, seen->source, &(struct gs_path){seen->path.depth + 1, names});
+        push_at(lua, &(struct gs_path){seen->path.depth + 1, names})->source = seen->source;
+    } else if (found.kind == GS_SCRIPT_LIST) {
+        struct seen *list = push_at(lua, &(struct gs_path){seen->path.depth + 1, names});
+        list->unread = seen->source;
+        list->is_list = true;
     } else {
         lua_pushnil(lua);
     }
 }
 
-/* Asks a source for the names of a map, once. */
+/* Asks a source for the value of a list, once. */
+static void read_list(lua_State *lua, struct seen *seen) {
+    if (seen->unread != NULL) {
+        struct gs_script_found found = {.kind = GS_SCRIPT_ABSENT};
+        check_callback(lua, seen->unread->find(seen->unread->context, &seen->path, &found));
+        gs_room_spend(lua, found.value.length / BYTES_A_STEP);
+        set_body(seen, found.value);
+        seen->unread = NULL;
+    }
+}
+
+/* Asks a source for the names of a map or the value of a list, once. */
 static void count(lua_State *lua, struct seen *seen) {
+    read_list(lua, seen);
     if (seen->source != NULL && !seen->is_counted) {
         struct gs_slice names = {0};
-        gs_room_spend(lua, LOOK_STEPS);
+        gs_room_spend(lua, seen->is_measured ? 0 : LOOK_STEPS);
         check_callback(lua, seen->source->names(seen->source->context, &seen->path, &names));
         gs_room_spend(lua, names.length / BYTES_A_STEP);
         set_body(seen, names);
@@ -234,6 +253,9 @@ static int seen_index(lua_State *lua) {
     }
     int is_integer = 0;
     lua_Integer index = lua_type(lua, 2) == LUA_TNUMBER ? lua_tointegerx(lua, 2, &is_integer) : 0;
+    if (is_integer != 0) {
+        read_list(lua, seen);
+    }
     if (seen->is_list && is_integer != 0 && index >= 1 && index <= (lua_Integer)seen->count) {
         push_element(lua, seen, (uint32_t)(index - 1));
     } else {
@@ -244,7 +266,14 @@ static int seen_index(lua_State *lua) {
 
 static int seen_length(lua_State *lua) {
     struct seen *seen = lua_touserdata(lua, 1);
-    count(lua, seen);
+    const struct gs_script_source *source = seen->is_counted ? NULL : seen->is_list ? seen->unread : seen->source;
+    if (source == NULL || source->count == NULL || seen->path.depth == 0) {
+        count(lua, seen);
+    } else if (!seen->is_measured) {
+        gs_room_spend(lua, seen->is_list ? 0 : LOOK_STEPS);
+        check_callback(lua, source->count(source->context, &seen->path, &seen->count));
+        seen->is_measured = true;
+    }
     lua_pushinteger(lua, (lua_Integer)seen->count);
     return 1;
 }
@@ -264,8 +293,8 @@ static bool same_maps(lua_State *lua, struct seen *a, struct seen *b) {
     for (uint32_t i = 0; i < a->count; i++) {
         struct gs_slice name = gs_read_str(&reader, SIZE_MAX);
         struct gs_slice names[2][GS_PATH_DEPTH_MAX];
-        struct gs_script_found left = find(lua, a->source, &a->path, name, names[0]);
-        struct gs_script_found right = find(lua, b->source, &b->path, name, names[1]);
+        struct gs_script_found left = find(lua, a->source, &a->path, name, false, names[0]);
+        struct gs_script_found right = find(lua, b->source, &b->path, name, false, names[1]);
         if (left.kind != right.kind) {
             return false;
         }
@@ -294,6 +323,8 @@ static int seen_equal(lua_State *lua) {
     if (a->source != NULL && b->source != NULL) {
         same = same_maps(lua, a, b);
     } else if (a->source == NULL && b->source == NULL) {
+        read_list(lua, a);
+        read_list(lua, b);
         gs_room_spend(lua, a->body.length / BYTES_A_STEP);
         same = a->is_list == b->is_list && a->count == b->count && gs_slice_compare(a->body, b->body) == 0;
     }
@@ -318,7 +349,7 @@ void gs_seen_push(lua_State *lua, const struct gs_script_source *source) {
     if (source == NULL) {
         lua_pushnil(lua);
     } else {
-        push_map(lua, source, &(struct gs_path){0});
+        push_at(lua, &(struct gs_path){0})->source = source;
     }
 }
 

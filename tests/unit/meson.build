@@ -150,6 +150,7 @@ unit_tests = [
   ['auth', files('test_auth.c'), [auth]],
   ['script', files('test_script.c'), [script_state]],
   ['script_pattern', files('test_script_pattern.c'), [script]],
+  ['check_sizes', files('test_check_sizes.c'), [core, script]],
   ['script_programs', files('test_script_programs.c'), [script_state]],
 ]
 foreach t : unit_tests

@@ -71,21 +71,48 @@ static int find(void *context, const struct gs_path *path, struct gs_script_foun
                                                                   : GS_SCRIPT_VALUE};
     int error = type < 0 ? type : 0;
     if (error == 0 && found.kind == GS_SCRIPT_VALUE) {
-        (void)field(looking, path, &value);
+        type = field(looking, path, &value);
         error = keep(&value, looking->arena, &found.value);
     }
     *ret_found = found;
-    return error;
+    return type < 0 ? type : error;
+}
+
+static int peek(void *context, const struct gs_path *path, struct gs_script_found *ret_found) {
+    int type = field(context, path, NULL);
+    if (type == GS_TYPE_LIST || type == GS_TYPE_SET || type == GS_TYPE_SET_RW || type == GS_TYPE_LEADERBOARD) {
+        *ret_found = (struct gs_script_found){.kind = GS_SCRIPT_LIST};
+        return 0;
+    }
+    return type < 0 ? type : find(context, path, ret_found);
+}
+
+static int count_entries(void *context, const struct gs_path *path, uint32_t *ret_count) {
+    const struct looking *looking = context;
+    struct gs_path stored = *path;
+    if (gs_schema_resolve_path(looking->schema, looking->aggregate, looking->arena, &stored) != 0) {
+        return GS_ENOMEM;
+    }
+    if (looking->preview != NULL) {
+        return gs_preview_count_entries(looking->preview, &stored, ret_count);
+    }
+    *ret_count = gs_aggregate_count_entries(looking->aggregate, &stored);
+    return 0;
 }
 
 static int list_names(void *context, const struct gs_path *path, struct gs_slice *ret_names) {
     const struct looking *looking = context;
     struct gs_buffer names = {0};
-    int error = 0;
+    struct gs_path stored = *path;
+    int error =
+        path->depth > 0 ? gs_schema_resolve_path(looking->schema, looking->aggregate, looking->arena, &stored) : 0;
+    if (error != 0) {
+        return error;
+    }
     if (looking->preview != NULL) {
-        error = gs_preview_names(looking->preview, path, &names);
+        error = gs_preview_names(looking->preview, &stored, &names);
     } else {
-        gs_aggregate_names(looking->aggregate, path, &names);
+        gs_aggregate_names(looking->aggregate, &stored, &names);
     }
     int kept = keep(&names, looking->arena, ret_names);
     return error != 0 ? error : kept;
@@ -155,7 +182,8 @@ static int run(const struct gs_script_calls *calls, const struct gs_script *scri
                             .preview = gs_preview_new(judged->aggregate, judged->delta),
                             .schema = judged->schema,
                             .arena = arena};
-    struct gs_script_source sources[2] = {{&before, find, list_names}, {&after, find, list_names}};
+    struct gs_script_source sources[2] = {{&before, find, list_names, peek, count_entries},
+                                          {&after, find, list_names, peek, count_entries}};
     struct telling telling = {.delta = judged->delta, .arena = arena};
     struct gs_script_verdict verdict = {0};
     bool left = true;
