@@ -18,6 +18,7 @@ crdt_lib = static_library(
     'aggregate/outline.c',
     'aggregate/pick.c',
     'aggregate/prepare.c',
+    'aggregate/prepare_contains.c',
     'aggregate/prepare_copy.c',
     'aggregate/prepare_create.c',
     'aggregate/prepare_require.c',

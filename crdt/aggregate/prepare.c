@@ -529,6 +529,8 @@ int gs_aggregate_prepare(const struct gs_aggregate *aggregate, const struct gs_o
     struct gs_preparing preparing = {.view = seen,
                                      .now = stamp->base ? &aggregate->root : NULL,
                                      .memory = &memory,
+                                     .ops = ops,
+                                     .op_count = count,
                                      .stamp = stamp,
                                      .arena = arena,
                                      .next_index = stamp->first_index,

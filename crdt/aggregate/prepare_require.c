@@ -77,6 +77,8 @@ struct subject {
     struct gs_buffer buffer;        /* that `at.value` may borrow from */
     const struct gs_dot_map *root;  /* if it is the aggregate itself; else NULL */
     const struct gs_schema *schema; /* may be NULL */
+    struct gs_preparing *preparing;
+    const struct gs_op *op;
 };
 
 static bool is_there(const struct subject *subject) {
@@ -148,6 +150,9 @@ static bool contains(struct subject *subject, struct gs_slice wanted) {
     const struct gs_type_ops *ops = collection_type(subject);
     if (subject->root) {
         return root_contains(subject, wanted);
+    }
+    if (ops == &gs_type_list) {
+        return gs_preparing_list_contains(subject->preparing, subject->op, subject->at.field->store.list, wanted);
     }
     return ops && ops->has ? ops->has(&subject->at.field->store, wanted) : is_in(read_value(subject), wanted);
 }
@@ -247,7 +252,7 @@ static int refuse(struct gs_preparing *preparing, const struct gs_op *op, struct
 
 int gs_preparing_require(struct gs_preparing *preparing, const struct gs_op *op) {
     const struct gs_field root = {.type = GS_TYPE_MAP, .store.map = (struct gs_dot_map *)(uintptr_t)preparing->view};
-    struct subject subject = {.schema = preparing->stamp->schema};
+    struct subject subject = {.schema = preparing->stamp->schema, .preparing = preparing, .op = op};
     if (op->path.depth > 0) {
         subject.at = gs_locate(preparing->view, &op->path, &subject.buffer);
     } else if (gs_root_is_alive(preparing->view)) {

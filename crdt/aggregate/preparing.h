@@ -25,6 +25,9 @@ struct gs_preparing {
     const struct gs_dot_map *rest; /* what the scratch has only the fields of that ops name; else NULL */
     const struct gs_dot_map *now;  /* the state as it is, if the view is an earlier one (stamp->base); else NULL */
     struct gs_loans loans;
+    const struct gs_op *ops; /* of the event, indexed by `number`; may be NULL */
+    uint32_t op_count;
+    gs_dot *list_hints; /* for each op, in the arena (prepare_contains.c); NULL until a list is searched */
     const struct gs_stamp *stamp;
     struct gs_arena *arena;
     struct gs_change *changes;
@@ -68,6 +71,10 @@ int gs_preparing_resolve_field(struct gs_preparing *preparing, const struct gs_o
 int gs_preparing_require(struct gs_preparing *preparing, const struct gs_op *op);
 /* True for a `require` that looks at one entry of the collection at its path, at most: that value, or empty. */
 bool gs_require_is_about_entry(const struct gs_op *op, struct gs_slice *ret_entry);
+/* True if the list has the value. `op` is the `require` that asks for it. One pass over the list serves all later
+ * conditions of the event on the same path. */
+bool gs_preparing_list_contains(struct gs_preparing *preparing, const struct gs_op *op, const struct gs_list *list,
+                                struct gs_slice wanted);
 /* Resolves an `expire`. GS_EGUARD if there is nothing that could. */
 int gs_preparing_expire(struct gs_preparing *preparing, const struct gs_op *op);
 /* Resolves ops one after the other. */
