@@ -69,11 +69,44 @@ static void test_a_begun_batch_is_uncertain_without_the_store(void **state) {
     core_close(&fixture);
 }
 
+static struct gs_command *ask_atomic(struct core_fixture *fixture, uint32_t writes, int *answered) {
+    struct gs_command *command = core_write_new(writes, answered);
+    command->atomic = true;
+    for (uint32_t i = 0; i < writes; i++) {
+        core_write_set(command, i, "b", one);
+    }
+    core_ask(fixture, command);
+    return command;
+}
+
+/* The rest of the batch is in the open group, or waits in the backlog because that group is full. */
+static void test_a_begun_batch_is_uncertain_when_a_later_commit_fails(void **state) {
+    (void)state;
+    for (int is_full = 0; is_full < 2; is_full++) {
+        struct core_fixture fixture;
+        int answered[3] = {0};
+        struct gs_command *batch = begin(&fixture, false, &answered[0]);
+        struct gs_command *in_flight = ask_atomic(&fixture, 1, &answered[1]);
+        struct gs_command *filler = ask_atomic(&fixture, is_full ? GS_BATCH_EVENTS_MAX - 1 : 1, &answered[2]);
+        core_tick(&fixture, 1);
+        assert_int_equal(fixture.core->backlog_count, is_full);
+        core_store(&fixture, GS_EIO);
+        assert_int_equal(answered[0] + answered[1] + answered[2], 3);
+        assert_int_equal(batch->error, GS_EUNCERTAIN);
+        assert_int_equal(filler->error, GS_ESTORE);
+        gs_command_free(batch);
+        gs_command_free(in_flight);
+        gs_command_free(filler);
+        core_close(&fixture);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_another_write_passes),
         cmocka_unit_test(test_an_atomic_batch_does_not_yield),
         cmocka_unit_test(test_a_begun_batch_is_uncertain_without_the_store),
+        cmocka_unit_test(test_a_begun_batch_is_uncertain_when_a_later_commit_fails),
     };
     return cmocka_run_group_tests_name("core_yield", tests, NULL, NULL);
 }

@@ -288,10 +288,15 @@ int gs_group_stored(struct gs_core *core, uint64_t commit, int error, struct gs_
     return failed != 0 ? failed : gs_backlog_drain(core, update);
 }
 
+/* The first writes of a batch that has waited or yielded may be in an earlier commit. */
+static void fail_command(struct gs_command *command, int error, struct gs_update *update) {
+    command->error = command->kind == GS_COMMAND_WRITE && command->waiting.next > 0 ? GS_EUNCERTAIN : error;
+    (void)gs_update_answer(update, command);
+}
+
 static void fail_commands(struct gs_group *group, int error, struct gs_update *update) {
     for (uint32_t i = 0; i < group->command_count; i++) {
-        group->commands[i]->error = error;
-        (void)gs_update_answer(update, group->commands[i]);
+        fail_command(group->commands[i], error, update);
     }
     group->command_count = 0;
 }
@@ -304,9 +309,7 @@ void gs_group_fail_all(struct gs_core *core, int error, struct gs_update *update
     gs_cold_fail_all(core, error, update);
     gs_indexes_fail_all(core, error, update);
     while (core->backlog_count > 0) {
-        struct gs_command *command = gs_backlog_pop(core);
-        command->error = error;
-        (void)gs_update_answer(update, command);
+        fail_command(gs_backlog_pop(core), error, update);
     }
 }
 
