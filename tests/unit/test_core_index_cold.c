@@ -131,11 +131,14 @@ static void set_value(struct run *run, const char *id) {
     write_ops(run, id, ops, false);
 }
 
-static void set_schema(struct run *run) {
+static void set_fields(struct run *run, const char *fields) {
     char ops[200];
-    (void)snprintf(ops, sizeof ops, "[{'op':'set','path':'/schema','value':[{'fields':%s}]}]",
-                   schemas[below(run, sizeof schemas / sizeof schemas[0])]);
+    (void)snprintf(ops, sizeof ops, "[{'op':'set','path':'/schema','value':[{'fields':%s}]}]", fields);
     write_ops(run, "t", ops, true);
+}
+
+static void set_schema(struct run *run) {
+    set_fields(run, schemas[below(run, sizeof schemas / sizeof schemas[0])]);
 }
 
 static bool is_superseded(const struct core_fixture *fixture, uint32_t keep, const struct gs_keep_state *state) {
@@ -244,20 +247,25 @@ static void compare(struct run *run, uint32_t seed) {
     gs_buffer_close(&found);
 }
 
+static struct run *open_run(uint32_t seed) {
+    struct run *run = calloc(1, sizeof *run);
+    const uint8_t bytes[32] = {(uint8_t)seed, (uint8_t)(seed >> 8)};
+    assert_non_null(run);
+    gs_rng_init(&run->rng, bytes);
+    core_open(&run->fixture, 0);
+    run->fixture.config.fetch = fetch;
+    run->fixture.config.fetch_context = &run->fixture;
+    run->fixture.config.keep = (struct gs_keep_policy){.behind_ms = 100, .interval_ms = 1000};
+    restart(run);
+    return run;
+}
+
 static void test_index_and_scan_agree(void **state) {
     (void)state;
     uint64_t failed_loads = 0;
     uint64_t evictions = 0;
     for (uint32_t seed = 1; seed <= SEEDS; seed++) {
-        struct run *run = calloc(1, sizeof *run);
-        const uint8_t bytes[32] = {(uint8_t)seed, (uint8_t)(seed >> 8)};
-        assert_non_null(run);
-        gs_rng_init(&run->rng, bytes);
-        core_open(&run->fixture, 0);
-        run->fixture.config.fetch = fetch;
-        run->fixture.config.fetch_context = &run->fixture;
-        run->fixture.config.keep = (struct gs_keep_policy){.behind_ms = 100, .interval_ms = 1000};
-        restart(run);
+        struct run *run = open_run(seed);
         for (int i = 0; i < IDS; i++) {
             set_value(run, ids[i]);
         }
@@ -276,7 +284,31 @@ static void test_index_and_scan_agree(void **state) {
     assert_true(failed_loads > SEEDS / 2 && evictions > SEEDS);
 }
 
+/* The index of "/m" lacks "b", which has its value under the new name. */
+static void test_the_index_from_before_a_rename_does_not_answer(void **state) {
+    (void)state;
+    struct run *run = open_run(1);
+    struct gs_buffer found = {0};
+    write_ops(run, "a", "[{'op':'set','path':'/m','value':2}]", false);
+    write_ops(run, "b", "[{'op':'set','path':'/n','value':3}]", false);
+    set_fields(run, "{'/m':{'type':'register','index':true}}");
+    for (int i = 0; i < 5; i++) {
+        tick(run, 1000);
+    }
+    assert_int_equal(core_stats(&run->fixture).cold, 2);
+    set_fields(run, "{'/n':{'type':'register','index':true,'was':'/m'}}");
+    assert_int_equal(list(run, true, &found), GS_EINDEXING);
+    compare(run, 1);
+    assert_int_equal(list(run, true, &found), 0);
+    gs_buffer_byte(&found, '\0');
+    assert_string_equal((const char *)found.bytes, "a b ");
+    gs_buffer_close(&found);
+    core_close(&run->fixture);
+    free(run);
+}
+
 int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_index_and_scan_agree)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_index_and_scan_agree),
+                                       cmocka_unit_test(test_the_index_from_before_a_rename_does_not_answer)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

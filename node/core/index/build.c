@@ -59,14 +59,6 @@ static int add_field(struct gs_index_version *version, const struct gs_schema_fi
     return error;
 }
 
-static bool has_same_names(const struct gs_rename *copy, const struct gs_rename *rename) {
-    bool same = copy->count == (rename != NULL ? rename->count : 0);
-    for (uint32_t i = 0; same && i < copy->count; i++) {
-        same = gs_slice_compare(copy->names[i], rename->names[i]) == 0;
-    }
-    return same;
-}
-
 /* What the rules want; NULL: no memory. */
 static struct gs_index_version *make_version(const struct gs_rules *rules) {
     struct gs_index_version *version = calloc(1, sizeof *version);
@@ -83,6 +75,7 @@ static struct gs_index_version *make_version(const struct gs_rules *rules) {
     }
     if (version != NULL) {
         version->fields.paths = version->paths;
+        version->fields.renames = version->renames;
         version->is_volatile = rules->volatile_ttl_ms > 0;
     }
     return version;
@@ -94,8 +87,7 @@ static bool is_as(const struct gs_index_version *version, const struct gs_rules 
     for (uint32_t i = 0; same && i < rules->schema.count; i++) {
         const struct gs_schema_field *field = &rules->schema.fields[i];
         if (field->index) {
-            same = count < version->fields.count && gs_index_is_path(&version->paths[count], &field->path);
-            same = same && has_same_names(&version->renames[count], field->rename);
+            same = count < version->fields.count && gs_index_is_field(&version->fields, count, field);
             count++;
         }
     }

@@ -190,17 +190,17 @@ static void write_name(const struct gs_schema_field *field, struct gs_buffer *ou
     gs_buffer_close(&text);
 }
 
-static bool has_field(const struct gs_index_version *version, const struct gs_path *path) {
+static bool has_field(const struct gs_index_version *version, const struct gs_schema_field *field) {
     bool has = false;
     for (uint32_t i = 0; version != NULL && i < version->fields.count; i++) {
-        has = has || gs_index_is_path(&version->fields.paths[i], path);
+        has = has || gs_index_is_field(&version->fields, i, field);
     }
     return has;
 }
 
-static void write_progress(const struct gs_type_index *all, const struct gs_path *path, uint64_t count,
+static void write_progress(const struct gs_type_index *all, const struct gs_schema_field *field, uint64_t count,
                            struct gs_buffer *out) {
-    bool ready = has_field(all->ready, path);
+    bool ready = has_field(all->ready, field);
     uint64_t done = all->next != NULL ? all->next->index.ids.count : 0;
     gs_json_object(out, NULL);
     gs_json_bool(out, "ready", ready);
@@ -221,7 +221,7 @@ int gs_indexes_command(struct gs_core *core, struct gs_command *command, struct 
         const struct gs_schema_field *field = &rules->schema.fields[i];
         if (field->index) {
             write_name(field, out);
-            write_progress(all, &field->path, command->list_count, out);
+            write_progress(all, field, command->list_count, out);
         }
     }
     gs_json_end_object(out);

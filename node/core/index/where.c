@@ -41,6 +41,16 @@ bool gs_index_is_path(const struct gs_path *a, const struct gs_path *b) {
     return same;
 }
 
+bool gs_index_is_field(const struct gs_index_fields *fields, uint32_t number, const struct gs_schema_field *field) {
+    const struct gs_rename *rename = &fields->renames[number];
+    bool same = gs_index_is_path(&fields->paths[number], &field->path) &&
+                rename->count == (field->rename != NULL ? field->rename->count : 0);
+    for (uint32_t i = 0; same && field->rename != NULL && i < rename->count; i++) {
+        same = gs_slice_compare(rename->names[i], field->rename->names[i]) == 0;
+    }
+    return same;
+}
+
 /* The number of the field that `pointer` names, and what the schema says of it. */
 static int find_field(const struct reading *reading, const char *parameter, struct gs_slice pointer,
                       const struct gs_schema_field **ret_field, uint32_t *ret_number) {
@@ -58,7 +68,7 @@ static int find_field(const struct reading *reading, const char *parameter, stru
                            "has no index: let the schema of the type say \"index\":true of it");
     }
     for (uint32_t i = 0; asked->fields != NULL && i < asked->fields->count; i++) {
-        if (gs_index_is_path(&asked->fields->paths[i], &field->path)) {
+        if (gs_index_is_field(asked->fields, i, field)) {
             *ret_field = field;
             *ret_number = i;
             return 0;

@@ -13,9 +13,13 @@
 /* The fields of an index, by number. */
 struct gs_index_fields {
     uint32_t count;
-    const struct gs_path *paths; /* as they are stored */
+    const struct gs_path *paths;     /* as they are stored */
+    const struct gs_rename *renames; /* of the paths' first names; count 0: there is none */
 };
 
+/* True if the field with this number is the schema's, under the same names. With other names, the index may lack
+ * aggregates that hold the field under one of them. */
+bool gs_index_is_field(const struct gs_index_fields *fields, uint32_t number, const struct gs_schema_field *field);
 bool gs_index_is_path(const struct gs_path *a, const struct gs_path *b);
 
 struct gs_asked {
