@@ -338,6 +338,31 @@ static bool has_counted(const struct gs_op *op, const struct gs_place *place) {
     return !op->once && is_granted(op, place, &uses);
 }
 
+static bool is_used_below(const struct gs_dot_map *root, struct gs_slice first, const struct gs_op *op) {
+    const struct gs_dot_map *parent = root;
+    struct gs_slice last = first;
+    for (uint32_t i = 1; i < op->path.depth; i++) {
+        parent = enter(parent, last);
+        last = op->path.names[i];
+    }
+    const struct gs_once_name name = gs_once_name_read(op->member);
+    const struct gs_names plain = gs_names_find(parent, last, false);
+    const struct gs_names bounded = gs_names_find(parent, last, true);
+    uint32_t uses = 0;
+    return gs_name_is_used(&plain, &name, &uses) || gs_name_is_used(&bounded, &name, &uses);
+}
+
+/* An aggregate may have held a renamed field under another of its names, where the `once` names outlive it. */
+static bool is_used_under_alias(const struct gs_preparing *preparing, const struct gs_op *op) {
+    const struct gs_rename *rename = gs_schema_rename(preparing->stamp->schema, op->path.names[0]);
+    bool used = false;
+    for (uint32_t i = 0; rename && i < rename->count && !used; i++) {
+        used = gs_slice_compare(rename->names[i], op->path.names[0]) != 0 &&
+               is_used_below(preparing->root, rename->names[i], op);
+    }
+    return used;
+}
+
 /* A name that a rollback has released is granted in its next generation. */
 static int resolve_grant(struct gs_preparing *preparing, const struct gs_op *op, const struct gs_place *place,
                          const struct gs_field *field) {
@@ -396,6 +421,9 @@ static int resolve(struct gs_preparing *preparing, const struct gs_op *op) {
     }
     if (gs_op_is_marker(op)) { /* it makes nothing visible, so any type may be at its path */
         return gs_preparing_emit(preparing, &(struct gs_change){.kind = op->kind, .path = op->path, .once = op->once});
+    }
+    if (op->kind == GS_OP_INCREMENT_ONCE && !op->once && is_used_under_alias(preparing, op)) {
+        return 0;
     }
     struct gs_place place;
     int error = gs_preparing_find(preparing, &op->path, &place);
@@ -528,6 +556,7 @@ int gs_aggregate_prepare(const struct gs_aggregate *aggregate, const struct gs_o
     const struct gs_dot_map *seen = stamp->base ? &stamp->base->root : &aggregate->root;
     struct gs_preparing preparing = {.view = seen,
                                      .now = stamp->base ? &aggregate->root : NULL,
+                                     .root = &aggregate->root,
                                      .memory = &memory,
                                      .ops = ops,
                                      .op_count = count,

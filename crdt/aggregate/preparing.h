@@ -24,6 +24,7 @@ struct gs_preparing {
     struct gs_memory *memory;      /* of the scratch */
     const struct gs_dot_map *rest; /* what the scratch has only the fields of that ops name; else NULL */
     const struct gs_dot_map *now;  /* the state as it is, if the view is an earlier one (stamp->base); else NULL */
+    const struct gs_dot_map *root; /* the whole state as it is, without the changes; NULL: only unsets are wanted */
     struct gs_loans loans;
     const struct gs_op *ops; /* of the event, indexed by `number`; may be NULL */
     uint32_t op_count;

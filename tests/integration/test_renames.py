@@ -123,6 +123,19 @@ class Renames(unittest.TestCase):
         self.assert_everywhere({"gold": 22, "coins": 22}, "new")
         self.assertEqual(self.find("/coins:gte:1"), ["both", "new", "old"])
 
+    def test_once_names_of_data_under_the_new_name(self):
+        """When the field has gone, it comes back under the stored name. Its `once` names stay used all the same."""
+        claims = [op("increment", "/coins", by=5, once="x"), op("increment", "/inv/iron", by=5, once="x")]
+        self.patch(op("create", "/inv/iron", type="bounded_counter", initial=0), *claims)
+        self.schema({**counter("coins", "gold"), "/inv": {"type": "map", "was": "/bag"},
+                     "/inv/*": {"type": "bounded_counter", "min": 0}})
+        self.assertEqual(self.cluster[EU].call("DELETE", f"/state/{self.type}/ada").status, 204)
+        self.cluster.wait_converged()
+        for region in (EU, US):
+            self.patch(op("set", "/name", value="Ada"), *claims, {**claims[0], "path": "/gold"}, region=region)
+            self.patch(op("increment", "/coins", by=1, once="y"), region=region)
+            self.assert_everywhere({"name": "Ada", "gold": 1, "coins": 1})
+
     def test_separated_regions(self):
         """The later schema wins, and inherits the name. A write that did not know the name makes a second field."""
         self.patch(op("increment", "/gold", by=1), id="bob")
