@@ -400,6 +400,15 @@ class Regions(unittest.TestCase):
             answer = self.a.call("PATCH", "/state/" + name, {"ops": [*earlier, drop()]})
             self.assertEqual((answer.status, answer.json["state"]), (200, {"name": "Ada"}), answer)
 
+    def test_force_drops_what_the_same_event_has_given(self):
+        set_gold = {"op": "set", "path": "/gold", "value": 4}
+        for kind, earlier in itertools.product(("plain", "fleeting"), ([], [add(5, "x")], [set_gold])):
+            for together in (True, False)[:1 + len(earlier)]:
+                name = fresh(kind)
+                self.write(self.a, name, NAME, *([] if together else [create(10)]))
+                self.write(self.a, name, *([create(10)] if together else []), *earlier, drop())
+                wait_for(f"{name} has no gold after {earlier}", lambda: self.a.state(name) == {"name": "Ada"})
+
     def test_force_drops_all_shares_and_the_pool_and_can_be_rolled_back(self):
         for path, goal in itertools.product(("/bag/iron", "/bag"), ("events", "toVersion")):
             with self.subTest(path=path, goal=goal):

@@ -90,6 +90,17 @@ int gs_spend_delete_ops(const struct gs_core *core, const struct gs_write_change
     return error;
 }
 
+int gs_spend_dropped_ops(const struct gs_core *core, const struct gs_write_change *change,
+                         const struct gs_aggregate *aggregate, struct gs_arena *arena, const struct gs_op **ret_ops,
+                         uint32_t *ret_count) {
+    struct spending spending = {
+        .core = core, .type = change->aggregate_type, .id = change->aggregate_id, .arena = arena, .only_unset = true};
+    int error = gs_aggregate_visit_rights(aggregate, look_at_counter, &spending);
+    *ret_ops = spending.ops;
+    *ret_count = spending.count;
+    return error;
+}
+
 /* True if one of the paths leads to what the other one names, or below it. */
 static bool are_related(const struct gs_path *a, const struct gs_path *b) {
     for (uint32_t i = 0; i < a->depth && i < b->depth; i++) {

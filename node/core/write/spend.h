@@ -28,6 +28,11 @@ int gs_spend_unset_ops(const struct gs_core *core, const struct gs_write_change 
                        const struct gs_aggregate *aggregate, struct gs_arena *arena, const struct gs_op **ops,
                        uint32_t *count, const uint32_t **ret_numbers);
 
+/* Ops that spend what this region still holds of counters that are dropped already, in `arena`. 0 or GS_ENOMEM. */
+int gs_spend_dropped_ops(const struct gs_core *core, const struct gs_write_change *change,
+                         const struct gs_aggregate *aggregate, struct gs_arena *arena, const struct gs_op **ret_ops,
+                         uint32_t *ret_count);
+
 /* True if one of the ops names the path, or a path above or below it. */
 bool gs_spend_is_touched(const struct gs_op *ops, uint32_t count, const struct gs_path *path);
 
