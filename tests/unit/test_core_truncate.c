@@ -80,7 +80,7 @@ static void test_only_what_is_kept(void **state) {
     truncation = truncation != NULL ? truncation : wait_for(fixture);
     assert_non_null(truncation);
     assert_int_equal(truncation->low, low);
-    assert_ptr_equal(truncation->retention, &short_retention);
+    assert_int_equal(gs_retention_ms(truncation->retention, gs_slice_make("t", 1)), short_retention.rules[0].ms);
     assert_true(gs_vector_equal(&truncation->stable, gs_core_stored(fixture->core)));
     assert_int_equal(truncation->now_ms, fixture->now_ms);
 }
