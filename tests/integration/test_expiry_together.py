@@ -238,6 +238,13 @@ class Together(unittest.TestCase):
         try:
             self.pass_the_expiry()
             self.patch(US, "wallet/gone", op("require", "/gold", min=1), status=422, Wait="0")
+            # The first event leaves it hidden, so the second must be judged against nothing in the rehearsal too.
+            half, absent, rich = ({"eventType": "played", **event(name, one)} for name, one in (
+                ("wallet/half", BID), ("wallet/gone", op("require", "", exists=False)),
+                ("wallet/gone", op("require", "/gold", min=1))))
+            self.call(US, "POST", "/events", {"atomic": True, "events": [half, absent, rich]}, 422, Wait="0")
+            self.call(US, "GET", "/state/wallet/half", status=404)
+            self.call(US, "POST", "/events", {"atomic": True, "events": [absent, absent]}, 201, Wait="0")
             self.call(US, "GET", "/state/wallet/gone", status=404)
             self.call(US, "DELETE", "/state/wallet/gone", status=404, Wait="0")
             self.call(US, "PUT", "/state/wallet/cut", {"new": 1}, 201, If_None_Match="*", Wait="0")

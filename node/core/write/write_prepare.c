@@ -12,6 +12,8 @@
 #include "node/core/write/transfer.h"
 #include "node/core/write/write_expired.h"
 
+#include <globalstate/expiry.h>
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -33,9 +35,11 @@ static struct gs_write_target target_of(struct gs_core *core, const struct gs_wr
     return target;
 }
 
-/* True if the target has expired and still exists. A state in a rehearsal that has gone on from there is not hidden. */
+/* True if the target has expired and still exists. A state in a rehearsal that has gone on from there stays hidden as
+ * the cell will: while nothing but rights is left of it. */
 static bool is_hidden(const struct gs_cell *cell, const struct gs_write_target *target) {
-    return cell != NULL && cell->expired && cell->version == target->version && gs_aggregate_exists(target->aggregate);
+    return cell != NULL && cell->expired && gs_aggregate_exists(target->aggregate) &&
+           (cell->version == target->version || gs_aggregate_has_only_rights(target->aggregate));
 }
 
 /* The change's place in the request: its prefix is where its ops stand. */
