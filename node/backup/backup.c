@@ -3,6 +3,7 @@
 #include "node/backup/manifest.h"
 #include "node/backup/moment.h"
 #include "node/backup/timeline.h"
+#include "node/core/closing/confirm.h"
 #include "node/history/verify.h"
 #include "node/store/dump.h"
 #include "node/store/notes.h"
@@ -55,7 +56,8 @@ static void remove_folder(const char *path) {
 }
 
 static int put_note(void *context, const char *name, struct gs_slice bytes) {
-    return strcmp(name, self_note) == 0 ? 0 : gs_notes_put(context, name, bytes);
+    bool of_original = strcmp(name, self_note) == 0 || strcmp(name, GS_NOTE_UNCONFIRMED) == 0;
+    return of_original ? 0 : gs_notes_put(context, name, bytes);
 }
 
 static int copy_notes(const char *from, const char *to, struct gs_problem *problem) {

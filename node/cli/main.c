@@ -18,6 +18,8 @@ static const struct {
     {"token", gs_cli_token, "mint a JWT for clients"},
     {"status", gs_cli_status, "show regions: vectors, lag, whether they agree"},
     {"retire", gs_cli_retire, "retire a region for good: the others close what it wrote, and go on without it"},
+    {"confirm-disk", gs_cli_confirm_disk,
+     "after a reboot while a region is down: confirm that this disk is no older copy"},
     {"home", gs_cli_home, "show which region decides about an aggregate; make another one do so"},
     {"sync", gs_cli_sync, "compare regions, down to the field that differs; exchange, repair"},
     {"replay", gs_cli_replay,

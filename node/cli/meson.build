@@ -39,6 +39,7 @@ globalstate_exe = executable(
     'regions.c',
     'replay.c',
     'replay_store.c',
+    'confirm_disk.c',
     'retire.c',
     'serve.c',
     'status.c',

@@ -1,6 +1,7 @@
 #include "node/core/core.h"
 #include "node/core/check.h"
 #include "node/core/closing/closing.h"
+#include "node/core/closing/confirm.h"
 #include "node/core/closing/retire.h"
 #include "node/core/compare/compare.h"
 #include "node/core/digest/digest.h"
@@ -161,6 +162,8 @@ static int step_command(struct gs_core *core, struct gs_command *command, struct
         return gs_status_command(core, command, update);
     case GS_COMMAND_RETIRE:
         return gs_retire_command(core, command, update);
+    case GS_COMMAND_CONFIRM_DISK:
+        return gs_confirm_command(core, command, update);
     case GS_COMMAND_QUARANTINE:
         return gs_quarantine_command(core, command, update);
     case GS_COMMAND_LIST:

@@ -9,6 +9,7 @@ core_lib = static_library(
     'closing/closing_drive.c',
     'closing/closing_keep.c',
     'closing/closing_proof.c',
+    'closing/confirm.c',
     'closing/retire.c',
     'closing/takeover.c',
     'cold/leave.c',

@@ -1,6 +1,7 @@
 /* From the log to a running core; incarnations. */
 #include "node/core/recover.h"
 #include "node/core/closing/closing.h"
+#include "node/core/closing/confirm.h"
 #include "node/core/digest/digest.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_decision.h"
@@ -212,6 +213,9 @@ int gs_core_note(struct gs_core *core, const char *name, struct gs_slice bytes) 
         memcpy(core->noted_self.bytes, bytes.bytes, GS_INCARNATION_SIZE);
         memcpy(core->noted_machine.bytes, bytes.bytes + GS_INCARNATION_SIZE, bytes.length - GS_INCARNATION_SIZE);
         core->has_noted_self = true;
+    }
+    if (strcmp(name, GS_NOTE_UNCONFIRMED) == 0) {
+        gs_confirm_recover(core, bytes);
     }
     if (strcmp(name, GS_NOTE_STALE) == 0) {
         core->is_stale = core->rejoin.active = true;

@@ -7,6 +7,7 @@
 
 #include "gossip/message.h"
 #include "node/core/closing/closing.h"
+#include "node/core/closing/confirm.h"
 #include "node/core/cold/cold.h"
 #include "node/core/compare/compare.h"
 #include "node/core/core.h"
@@ -98,6 +99,7 @@ struct gs_core {
     struct gs_vector aged;  /* as of the one before it: what was pushed by then has arrived, or is lost */
 
     struct gs_closings closings;
+    struct gs_unconfirmed unconfirmed;
     struct gs_keepers keepers;
     struct gs_homes homes;
     struct gs_spend_note *spend_notes; /* spend.c: aggregates that were deleted and may have rights of ours; owned */

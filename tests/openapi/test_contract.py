@@ -22,12 +22,14 @@ NO_FAULTS = {"postStreamTicket", "getCluster", "getClusterDigest", "getPeers", "
              "listSyncs", "postSync", "getSync", "deleteSync", "retirePeer", "exportSubject",
              "eraseSubject", "listTypes", "listBans", "getBan", "banSubject", "unbanSubject", "listSubscriptions",
              "getSubscription", "putSubscription", "deleteSubscription", "takeEvents", "finishEvents",
-             "listParkedEvents", "retryParkedEvents"}
+             "listParkedEvents", "retryParkedEvents", "confirmDisk"}
 
 # Another region that holds rights (test_bounded_counter.py), a disk that is away (test_waits.py), 100,000 bans
 # (tests/unit/test_bans.c), a long past (test_rules_check.py), or many aggregates (tests/unit/test_core_index.c).
+# Or a reboot while a region is down (test_confirm_disk.py).
 NEEDS_ANOTHER = {("rollBackState", 409, "insufficient_rights"), ("deleteState", 409, "insufficient_rights"),
                  ("rollBackState", 504, "not_yet_stored"), ("banSubject", 422, "too_large"),
+                 ("confirmDisk", 200, None), ("confirmDisk", 409, "region_too_old"),
                  ("putSchema", 409, "region_too_old"), ("checkRules", 202, None),
                  ("listStates", 503, "index_not_ready"), ("findHistory", 503, "index_not_ready"),
                  ("getHistory", 503, "index_not_ready")}
@@ -97,7 +99,10 @@ class Everything(unittest.TestCase):
                     if operation.id == "finishEvents":
                         body = {**body, "lease": self.lease()}
                     answer = self.call(operation.method.upper(), self.path(operation), body)
-                    self.assertLess(answer.status, 300, answer)
+                    if operation.id == "confirmDisk":  # it succeeds only after a reboot: test_confirm_disk.py
+                        self.assertEqual(answer.status, 404, answer)
+                    else:
+                        self.assertLess(answer.status, 300, answer)
 
     def test_1_rates(self):
         """Each operation that takes a token is refused when its subject asks too often."""
@@ -532,6 +537,9 @@ class Everything(unittest.TestCase):
         for wrong in ({"rightsTo": "ap-south"}, {"rightsTo": "mars"}, {"rightsTo": 1}, {"reason": ""}, {"more": 1},
                       {"reason": "x" * 1025}):
             self.assertEqual(self.call("POST", "/peers/us-east/retire", wrong).status, 400, wrong)
+
+    def test_6_nothing_to_confirm(self):
+        self.assertEqual(self.call("POST", "/cluster/confirm-disk").json["code"], "not_found")
 
     def test_6_forks(self):
         path = "/forks/" + self.located

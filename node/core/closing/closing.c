@@ -1,4 +1,5 @@
 #include "node/core/closing/closing.h"
+#include "node/core/closing/confirm.h"
 #include "node/core/exchange/update.h"
 #include "node/core/origins/registry.h"
 #include "node/core/receive/causal.h"
@@ -43,6 +44,7 @@ struct decision {
     enum { DECIDES_NOTHING, DECIDES_PROPOSAL, DECIDES_CLOSING, DECIDES_RETIREMENT } kind;
     gs_origin of;
     uint64_t final;
+    bool is_confirmed; /* a closing on an operator's word */
     gs_public_key key, heir;
 };
 
@@ -57,6 +59,7 @@ static struct decision read_origin(const struct gs_event_change *change) {
         gs_reader_init(&reader, closed->value.bytes, closed->value.length);
         int64_t final = gs_value_kind(closed->value) == GS_KIND_INT ? gs_read_int(&reader) : -1;
         decision.kind = DECIDES_CLOSING;
+        decision.is_confirmed = find_set(&change->delta, GS_CONFIRMED_FIELD) != NULL;
         decision.final = final > 0 ? (uint64_t) final : 0;
     } else if (find_set(&change->delta, "closing") != NULL) {
         decision.kind = DECIDES_PROPOSAL;
@@ -314,6 +317,16 @@ static bool is_proved(const struct gs_core *core, const struct gs_past *past, co
            gs_proof_is_complete(core, past, proposal);
 }
 
+/* A confirmed closing needs no votes, but only the origin's own key may write one. It is no proof: a node that has more
+ * of the origin holds the closing, and never cuts its log for it (gs_closing_overtaken). */
+static bool is_confirmed(const struct gs_core *core, const struct gs_past *past, const struct decision *decision) {
+    const struct gs_origin_state *of = gs_registry_find(core, &decision->of);
+    const struct gs_proposal *proposal = find_proposal(core, &decision->of, &past->origin->origin);
+    return decision->is_confirmed && of != NULL && memcmp(&of->key, &past->origin->key, sizeof of->key) == 0 &&
+           proposal != NULL && decision->final == gs_past_seq(core, past, &decision->of) &&
+           gs_proof_is_uncontested(core, past, proposal);
+}
+
 static bool is_borne_out(const struct gs_core *core, const struct gs_past *past, const struct decision *decision) {
     const struct gs_origin_state *of = gs_registry_find(core, &decision->of);
     if (decision->kind == DECIDES_PROPOSAL) {
@@ -323,7 +336,8 @@ static bool is_borne_out(const struct gs_core *core, const struct gs_past *past,
     if (decision->kind != DECIDES_CLOSING) {
         return true;
     }
-    return is_proved(core, past, decision) && gs_vector_seq(&core->applied, &decision->of) <= decision->final;
+    return (is_proved(core, past, decision) || is_confirmed(core, past, decision)) &&
+           gs_vector_seq(&core->applied, &decision->of) <= decision->final;
 }
 
 int gs_closing_check(const struct gs_core *core, const struct gs_origin_state *origin, const struct gs_batch_head *head,

@@ -14,7 +14,8 @@
  * the origin by then is what the member brings into the closing. When every live member has voted, the proposer's next
  * batch depends on all that anybody has, so nothing further can come to be depended on: its closing names what it has
  * applied of the origin as the final seq. Any node checks that: a closing is a function of what its batch depends on.
- * (The argument, and the corner cases: gossip/CLOSING.md.)
+ * (The argument, and the corner cases: gossip/CLOSING.md.) An operator's confirmation can replace the votes
+ * (confirm.h).
  *
  * Beyond the final seq nothing of the origin is taken, by anybody: not the batches, nor what depends on them. They are
  * held, with GS_EENDED, for people. Its writer inherits: rights of bounded counters pass to it (takeover.c).
@@ -136,6 +137,9 @@ uint64_t gs_past_seq(const struct gs_core *core, const struct gs_past *past, con
 /* True if `by` may propose to close `of`. */
 bool gs_proof_may_propose(const struct gs_core *core, const struct gs_past *past, const struct gs_origin_state *by,
                           const struct gs_origin_state *of);
+/* True if the origin of `proposal` is not closed yet, and no other proposal has precedence. */
+bool gs_proof_is_uncontested(const struct gs_core *core, const struct gs_past *past,
+                             const struct gs_proposal *proposal);
 /* True if `proposal` may end in a closing. */
 bool gs_proof_is_complete(const struct gs_core *core, const struct gs_past *past, const struct gs_proposal *proposal);
 /* True if all who are asked have voted on somebody else's proposal, and none of them has the origin beyond `*ret_seq`,
@@ -156,6 +160,10 @@ int gs_takeover_tick(struct gs_core *core);
 /* closing_drive.c: proposes and closes what is this node's to close. Called as time passes. 0, or a failure of the
  * core. */
 int gs_closing_tick(struct gs_core *core);
+/* True if `of` has our key, and a peer has lately reported another process with that key. */
+bool gs_closing_may_be_a_rival(const struct gs_core *core, const struct gs_origin_state *of);
+/* The region of another live member that is not linked, so that a closing may wait long for its vote; or NULL. */
+const char *gs_closing_find_unlinked(const struct gs_core *core);
 /* Our own origin is to be closed: a new one begins, or this node stops taking writes. 0 or GS_ENOMEM. */
 int gs_closing_end_self(struct gs_core *core);
 

@@ -3,6 +3,7 @@
  * A proposal waits until the origin has not moved for a while, so that what is on its way still counts; nothing depends
  * on that wait but how much a closing leaves behind. A closing waits until it is proved by what is applied here. */
 #include "node/core/closing/closing.h"
+#include "node/core/closing/confirm.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/members.h"
@@ -18,9 +19,9 @@ enum {
     ORPHAN_MS = 2000 /* nobody has it, for so long: what was on its way has arrived */
 };
 
-/* Sets /NAME of gs.origin/ORIGIN, as an event of ours. */
+/* Sets /NAME of gs.origin/ORIGIN, as an event of ours; if `is_confirmed`, also /confirmed. */
 static int write_decision(struct gs_core *core, const gs_origin *of, const char *event_type, const char *name,
-                          uint64_t value) {
+                          uint64_t value, bool is_confirmed) {
     char id[2 * GS_ORIGIN_SIZE + 1];
     struct gs_buffer number = {0};
     gs_write_uint(&number, value);
@@ -28,15 +29,17 @@ static int write_decision(struct gs_core *core, const gs_origin *of, const char 
         return GS_ENOMEM;
     }
     sodium_bin2hex(id, sizeof id, of->bytes, GS_ORIGIN_SIZE);
-    struct gs_slice path = gs_slice_make(name, strlen(name));
-    struct gs_op op = {.kind = GS_OP_SET, .path = {.depth = 1, .names = &path}};
-    op.value = gs_slice_make(number.bytes, number.length);
+    const struct gs_slice paths[] = {gs_slice_make(name, strlen(name)),
+                                     gs_slice_make(GS_CONFIRMED_FIELD, strlen(GS_CONFIRMED_FIELD))};
+    const struct gs_slice seq = gs_slice_make(number.bytes, number.length);
+    const struct gs_op ops[] = {{.kind = GS_OP_SET, .path = {.depth = 1, .names = &paths[0]}, .value = seq},
+                                {.kind = GS_OP_SET, .path = {.depth = 1, .names = &paths[1]}, .value = seq}};
     struct gs_write_change change = {
         .aggregate_type = gs_slice_make(GS_ORIGIN_TYPE, strlen(GS_ORIGIN_TYPE)),
         .aggregate_id = gs_slice_make(id, sizeof id - 1),
         .kind = GS_WRITE_OPS,
-        .ops = &op,
-        .op_count = 1,
+        .ops = ops,
+        .op_count = is_confirmed ? 2 : 1,
     };
     struct gs_write write = {
         .event_type = gs_slice_make(event_type, strlen(event_type)),
@@ -75,7 +78,7 @@ static bool nobody_has(const struct gs_core *core, const gs_origin *origin, uint
 }
 
 /* Two runs with one key take each other's links: that nothing comes of the other does not mean that it has ended. */
-static bool may_be_a_rival(const struct gs_core *core, const struct gs_origin_state *of) {
+bool gs_closing_may_be_a_rival(const struct gs_core *core, const struct gs_origin_state *of) {
     uint64_t told = core->closings.rival_mono_ms;
     return told != 0 && core->mono_ms - told < core->config.close_after_ms &&
            memcmp(&of->key, &core->self->key, sizeof of->key) == 0;
@@ -84,8 +87,8 @@ static bool may_be_a_rival(const struct gs_core *core, const struct gs_origin_st
 /* What waits may go on waiting for batches that were on a disk which is lost: then nobody tells of them. */
 static bool may_still_move(const struct gs_core *core, const struct gs_origin_state *of) {
     uint64_t seq = gs_vector_seq(&core->applied, &of->origin);
-    return of->forked || core->mono_ms - of->moved_mono_ms < core->config.close_after_ms || may_be_a_rival(core, of) ||
-           (of->waiting != NULL && !nobody_has(core, &of->origin, seq));
+    return of->forked || core->mono_ms - of->moved_mono_ms < core->config.close_after_ms ||
+           gs_closing_may_be_a_rival(core, of) || (of->waiting != NULL && !nobody_has(core, &of->origin, seq));
 }
 
 /* A life that began with a key after ours had taken its place: somebody has a copy of that key. Nothing of it is worth
@@ -102,6 +105,27 @@ static bool is_stolen(const struct gs_core *core, const struct gs_origin_state *
     return false;
 }
 
+const char *gs_closing_find_unlinked(const struct gs_core *core) {
+    for (uint32_t i = 0; i < core->config.trust->count; i++) {
+        const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
+        if (memcmp(&trusted->key, &core->config.keys.public_key, sizeof trusted->key) != 0 &&
+            gs_stable_counts(core, trusted) && !gs_detector_hears(core, gs_members_link(core, &trusted->key))) {
+            return trusted->region;
+        }
+    }
+    return NULL;
+}
+
+/* A region that has the proposal takes no more of the origin, and has told what it had of it until then. */
+static bool all_linked_have(const struct gs_core *core, const struct gs_proposal *proposal) {
+    for (uint32_t i = 0; i < core->peer_count; i++) {
+        if (gs_vector_seq(&core->peers[i].told, &proposal->by) < proposal->seq) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Each step goes into a batch of its own, so that the next one's depends on it. */
 static int drive(struct gs_core *core, const struct gs_origin_state *of) {
     const struct gs_past here = {.origin = core->self};
@@ -111,14 +135,16 @@ static int drive(struct gs_core *core, const struct gs_origin_state *of) {
         return 0;
     }
     const struct gs_proposal *own = find_own(core, &of->origin);
+    bool confirmed = gs_confirm_covers(core, of);
     if (own == NULL) {
         bool mine = gs_proof_may_propose(core, &here, core->self, of);
-        return mine && (!may_still_move(core, of) || is_stolen(core, of))
-                   ? write_decision(core, &of->origin, "gs.origin.closing", "closing", final)
+        return mine && (confirmed || !may_still_move(core, of) || is_stolen(core, of))
+                   ? write_decision(core, &of->origin, "gs.origin.closing", "closing", final, false)
                    : 0;
     }
-    bool ready = own->seq <= stored && gs_proof_is_complete(core, &here, own);
-    return ready ? write_decision(core, &of->origin, "gs.origin.closed", "closed", final) : 0;
+    confirmed = confirmed && all_linked_have(core, own) && gs_proof_is_uncontested(core, &here, own);
+    bool ready = own->seq <= stored && (confirmed || gs_proof_is_complete(core, &here, own));
+    return ready ? write_decision(core, &of->origin, "gs.origin.closed", "closed", final, confirmed) : 0;
 }
 
 /* A life of our key that is over and yet later than ours: our clock was behind when ours began, and the log was not

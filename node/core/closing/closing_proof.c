@@ -204,7 +204,8 @@ bool gs_proof_may_propose(const struct gs_core *core, const struct gs_past *past
            find_retired(core, past, &of->key, &by->key) != NULL;
 }
 
-bool gs_proof_is_complete(const struct gs_core *core, const struct gs_past *past, const struct gs_proposal *proposal) {
+bool gs_proof_is_uncontested(const struct gs_core *core, const struct gs_past *past,
+                             const struct gs_proposal *proposal) {
     if (is_closed(core, past, &proposal->of)) {
         return false;
     }
@@ -216,5 +217,10 @@ bool gs_proof_is_complete(const struct gs_core *core, const struct gs_past *past
             return false;
         }
     }
-    return all_voted(core, past, proposal) && others_settled(core, past, proposal);
+    return true;
+}
+
+bool gs_proof_is_complete(const struct gs_core *core, const struct gs_past *past, const struct gs_proposal *proposal) {
+    return gs_proof_is_uncontested(core, past, proposal) && all_voted(core, past, proposal) &&
+           others_settled(core, past, proposal);
 }

@@ -27,6 +27,7 @@ enum gs_command_kind {
     GS_COMMAND_ORIGINS,        /* who has written, under which names; what of the past is final */
     GS_COMMAND_CONFLICTS,      /* the conflict ledger, newest first */
     GS_COMMAND_RETIRE,         /* a region is retired for good */
+    GS_COMMAND_CONFIRM_DISK,   /* an operator confirms that this disk is complete; the answer is JSON */
     GS_COMMAND_REWRITE,        /* not for the core: records that take the place of stored ones */
     GS_COMMAND_FORKS,          /* forked origins and what was decided about them, as JSON; or one of them */
     GS_COMMAND_CONTRADICTIONS, /* aggregates that a schema would refuse if they were made now */

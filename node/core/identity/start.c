@@ -11,6 +11,7 @@
  * start; after the start only batches with our own signature count. */
 #include "node/core/identity/start.h"
 #include "node/core/closing/closing.h"
+#include "node/core/closing/confirm.h"
 #include "node/core/exchange/update.h"
 #include "node/core/identity/instances.h"
 #include "node/core/peers/clocks.h"
@@ -188,6 +189,9 @@ int gs_start_consider(struct gs_core *core, struct gs_update *update) {
     bool anew = (core->begin_anew || !all) && !core->clocks.asking;
     core->waiting_for_peers = core->clocks.asking = false;
     core->stats.started = true;
-    int error = anew ? gs_core_reincarnate(core) : gs_clocks_tick(core);
+    int error = anew && !core->begin_anew ? gs_confirm_remember(core) : 0;
+    if (error == 0) {
+        error = anew ? gs_core_reincarnate(core) : gs_clocks_tick(core);
+    }
     return error != 0 ? error : gs_backlog_drain(core, update);
 }

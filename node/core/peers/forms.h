@@ -18,18 +18,19 @@
 #include "gossip/trust.h"
 
 enum gs_form {
-    GS_FORM_BASE = 0,         /* all that version 0.1 reads */
-    GS_FORM_ASKS = 1,         /* messages 18 and 19: what regions ask of each other for a client that waits */
-    GS_FORM_ONCE = 2,         /* increments that count once: GS_OP_INCREMENT_ONCE */
-    GS_FORM_VOLATILE = 3,     /* message 20, and types that schemas declare volatile */
-    GS_FORM_GRANTS = 4,       /* GS_FORM_ONCE of bounded counters, and who draws it: GS_OP_GRANT_ONCE, GS_OP_DRAW */
-    GS_FORM_VOTES = 5,        /* closings that count votes which came after an earlier closing: closing_proof.c */
-    GS_FORM_HOMES = 6,        /* messages 21 to 23, and types whose schemas give each aggregate one home */
-    GS_FORM_FINGERPRINTS = 7, /* digests by the fingerprints of large aggregates: node/core/digest/whole.h */
-    GS_FORM_SEASONS = 8,      /* of leaderboards: GS_OP_RESET, and all that is written behind one */
-    GS_FORM_RENAMES = 9,      /* schemas that inherit the names of renamed fields: node/core/rules/renames.h */
-    GS_FORM_RELEASES = 10,    /* rollbacks that let `once` names count again: crdt/types/release.h */
-    GS_FORM_NEWEST = GS_FORM_RELEASES
+    GS_FORM_BASE = 0,           /* all that version 0.1 reads */
+    GS_FORM_ASKS = 1,           /* messages 18 and 19: what regions ask of each other for a client that waits */
+    GS_FORM_ONCE = 2,           /* increments that count once: GS_OP_INCREMENT_ONCE */
+    GS_FORM_VOLATILE = 3,       /* message 20, and types that schemas declare volatile */
+    GS_FORM_GRANTS = 4,         /* GS_FORM_ONCE of bounded counters, and who draws it: GS_OP_GRANT_ONCE, GS_OP_DRAW */
+    GS_FORM_VOTES = 5,          /* closings that count votes which came after an earlier closing: closing_proof.c */
+    GS_FORM_HOMES = 6,          /* messages 21 to 23, and types whose schemas give each aggregate one home */
+    GS_FORM_FINGERPRINTS = 7,   /* digests by the fingerprints of large aggregates: node/core/digest/whole.h */
+    GS_FORM_SEASONS = 8,        /* of leaderboards: GS_OP_RESET, and all that is written behind one */
+    GS_FORM_RENAMES = 9,        /* schemas that inherit the names of renamed fields: node/core/rules/renames.h */
+    GS_FORM_RELEASES = 10,      /* rollbacks that let `once` names count again: crdt/types/release.h */
+    GS_FORM_CONFIRMATIONS = 11, /* closings that an operator confirms: node/core/closing/confirm.h */
+    GS_FORM_NEWEST = GS_FORM_CONFIRMATIONS
 };
 
 struct gs_core;

@@ -1,6 +1,7 @@
 #include "node/core/peers/keepers.h"
 
 #include "node/core/closing/closing.h"
+#include "node/core/closing/confirm.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/forms.h"
@@ -91,8 +92,12 @@ static bool is_member(const struct view *view, const struct gs_origin_state *ori
 static bool name_set(const struct gs_core *core, struct view *view) {
     uint8_t hash[SET_SIZE];
     struct gs_buffer all = {0};
+    struct view named = {.count = view->count};
+    for (uint32_t i = 0; i < view->count; i++) {
+        named.members[i] = gs_confirm_first_of(core, view->members[i]);
+    }
     for (uint32_t i = 0; i < core->origin_count; i++) {
-        if (is_member(view, core->origins[i])) {
+        if (is_member(&named, core->origins[i])) {
             gs_buffer_append(&all, core->origins[i]->origin.bytes, GS_ORIGIN_SIZE);
         }
     }
@@ -283,8 +288,10 @@ int gs_keepers_tick(struct gs_core *core) {
     if (!keepers->wanted || !gs_forms_may_write(core, GS_FORM_GRANTS) || !read_view(core, &view, &keeper)) {
         return 0;
     }
-    int error = declare_unless_current(core, &view);
-    bool all = error == 0 && all_closed(core, &view, &keeper) && all_declared(core, &view, &keeper);
+    bool closed = all_closed(core, &view, &keeper);
+    /* A new declaration is of no use before the closing, and would end the agreement that a confirmed one keeps. */
+    int error = closed || gs_closing_find_unlinked(core) == NULL ? declare_unless_current(core, &view) : 0;
+    bool all = error == 0 && closed && all_declared(core, &view, &keeper);
     uint64_t agreed = all ? find_declared(core, &core->config.keys.public_key).number : 0;
     if (agreed > 0 && agreed != keepers->agreed) {
         core->spend_again = core->spend_again || keepers->left; /* it may be ours to draw now */

@@ -24,6 +24,10 @@
  * name each other, and are joined later. What both drew of one grant is more than there is; the batch that comes second
  * is held (receive/rights.c).
  *
+ * An incarnation that has closed an earlier one on an operator's confirmation (closing/confirm.h) goes by that one's
+ * origin in the name of a set. It has applied all that the earlier one drew and declared, so the two are one member in
+ * the argument above, and the declaration of a member that is away remains valid.
+ *
  * Nothing is declared before something is granted. Until a member that is away has declared the new set, nobody draws:
  * what is drawn already can be spent all the while. */
 #ifndef GS_NODE_CORE_KEEPERS_H

@@ -1,6 +1,7 @@
 #include "node/core/show/trouble.h"
 
 #include "node/core/closing/closing.h"
+#include "node/core/closing/confirm.h"
 #include "node/core/core.h"
 #include "node/core/jobs/jobs.h"
 #include "node/core/origins/registry.h"
@@ -15,7 +16,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { PEER_MS = 10000, VERSIONS_MS = 3000, BEHIND_MS = 15000 };
+enum { PEER_MS = 10000, VERSIONS_MS = 3000, BEHIND_MS = 15000, UNCONFIRMED_MS = 3000 };
 
 struct list {
     const struct gs_core *core;
@@ -121,6 +122,22 @@ static void add_clock_doubt(struct list *list) {
     REMEDY(trouble, "if the clock is wrong, correct it before then (chronyc makestep); otherwise no action is needed");
 }
 
+static void add_unconfirmed(struct list *list) {
+    const char *awaited = gs_confirm_awaited(list->core);
+    struct gs_trouble *trouble = awaited != NULL ? add(list, "disk_unconfirmed", "") : NULL;
+    if (trouble != NULL) {
+        trouble->patience_ms = UNCONFIRMED_MS;
+        DETAIL(trouble,
+               "this region started without an answer from %s, and cannot tell its disk from an older copy: "
+               "its rights of bounded counters, its homes and new homes are frozen",
+               awaited);
+        REMEDY(trouble,
+               "start %s; or, if this is the disk that the region last ran on and no copy, snapshot or "
+               "lagging replica: globalstate confirm-disk",
+               awaited);
+    }
+}
+
 static void add_version(struct list *list, const struct gs_trust_entry *peer) {
     const char *notice = gs_forms_notice(list->core, peer);
     struct gs_trouble *trouble = notice != NULL ? add(list, "versions", peer->region) : NULL;
@@ -208,6 +225,7 @@ uint32_t gs_core_troubles(const struct gs_core *core, struct gs_trouble *ret_tro
     add_retired(&list);
     add_clock(&list);
     add_clock_doubt(&list);
+    add_unconfirmed(&list);
     add_held(&list);
     add_forks(&list);
     for (uint32_t i = 0; i < core->config.trust->count; i++) {

@@ -8,6 +8,22 @@
       "200":
         description: As this node sees it.
         content: {application/json: {schema: {$ref: "#/components/schemas/Cluster"}}}
+/cluster/confirm-disk:
+  post:
+    operationId: confirmDisk
+    tags: [cluster]
+    x-scope: admin
+    summary: Confirm that this region's disk holds all that the region wrote
+    description: |
+      For a region whose `/health` names `disk_unconfirmed`: it started after a reboot while another region was
+      unreachable. It takes over the rights and homes of its earlier incarnation without waiting for that region. Confirm
+      only the disk that the region last ran on: with an older copy, rights can be spent twice. Repeat the request until
+      `done` is true.
+    responses:
+      "200":
+        description: The confirmation is accepted.
+        content: {application/json: {schema: {$ref: "#/components/schemas/DiskConfirmed"}}}
+    x-problems: [not_found, region_too_old, region_retired, starting]
 /peers:
   get:
     operationId: getPeers
@@ -127,6 +143,12 @@ Peer:
         bytes: {$ref: "#/components/schemas/Count"}
         seconds: {type: number, minimum: 0}
     vector: {$ref: "#/components/schemas/VectorClock"}
+DiskConfirmed:
+  type: object
+  additionalProperties: false
+  required: [done]
+  properties:
+    done: {type: boolean, description: The rights and homes have been taken over.}
 Retire:
   type: object
   additionalProperties: false

@@ -25,6 +25,7 @@ http_route_sources = files(
   'openapi.c',
   'public.c',
   'quarantine.c',
+  'confirm_disk.c',
   'retire.c',
   'rollback.c',
   'rollback_show.c',

@@ -1,0 +1,191 @@
+#include "node/core/closing/confirm.h"
+
+#include "node/core/closing/closing.h"
+#include "node/core/exchange/update.h"
+#include "node/core/log/away.h"
+#include "node/core/origins/registry.h"
+#include "node/core/peers/forms.h"
+#include "node/core/peers/members.h"
+#include "node/core/replica.h"
+#include "node/core/state/cells.h"
+
+#include <globalstate/json.h>
+#include <globalstate/json_document.h>
+
+#include <sodium.h>
+#include <string.h>
+
+int gs_confirm_remember(struct gs_core *core) {
+    struct gs_unconfirmed *unconfirmed = &core->unconfirmed;
+    struct gs_buffer note = {0};
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < unconfirmed->count; i++) {
+        const gs_origin *origin = &unconfirmed->origins[i].origin;
+        if (gs_closing_find(core, origin) == NULL && !gs_origin_equal(origin, &core->self->origin)) {
+            unconfirmed->origins[count++] = unconfirmed->origins[i];
+        }
+    }
+    if (count < GS_UNCONFIRMED_MAX) {
+        unconfirmed->origins[count++] = (struct gs_unconfirmed_origin){
+            .origin = core->self->origin, .seq = gs_vector_seq(&core->applied, &core->self->origin)};
+    }
+    unconfirmed->count = count;
+    gs_write_array(&note, 2 * count);
+    for (uint32_t i = 0; i < count; i++) {
+        gs_write_bin(&note, unconfirmed->origins[i].origin.bytes, GS_ORIGIN_SIZE);
+        gs_write_uint(&note, unconfirmed->origins[i].seq);
+    }
+    return gs_update_note(&core->later, GS_NOTE_UNCONFIRMED, &note);
+}
+
+void gs_confirm_recover(struct gs_core *core, struct gs_slice note) {
+    struct gs_unconfirmed read = {0};
+    struct gs_reader reader;
+    gs_reader_init(&reader, note.bytes, note.length);
+    read.count = gs_read_array(&reader, 2 * GS_UNCONFIRMED_MAX) / 2;
+    for (uint32_t i = 0; i < read.count && reader.error == 0; i++) {
+        gs_read_bin_exact(&reader, read.origins[i].origin.bytes, GS_ORIGIN_SIZE);
+        read.origins[i].seq = gs_read_uint(&reader);
+    }
+    if (reader.error == 0) {
+        core->unconfirmed = read;
+    }
+}
+
+static bool is_contradicted(const struct gs_core *core, const struct gs_head *ours) {
+    for (uint32_t i = 0; i < core->peer_count; i++) {
+        const struct gs_head *told = gs_vector_find(&core->peers[i].told, &ours->origin);
+        if (told != NULL && (told->seq > ours->seq ||
+                             (told->seq == ours->seq && memcmp(&told->hash, &ours->hash, sizeof ours->hash) != 0))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_listed(const struct gs_core *core, const gs_origin *origin) {
+    bool listed = false;
+    for (uint32_t i = 0; i < core->unconfirmed.count; i++) {
+        listed = listed || gs_origin_equal(&core->unconfirmed.origins[i].origin, origin);
+    }
+    return listed;
+}
+
+/* True if another proposal to close the origin may have precedence, and only votes can close its writer. */
+static bool is_left_to_another(const struct gs_core *core, const gs_origin *origin) {
+    for (uint32_t i = 0; i < core->closings.proposal_count; i++) {
+        const struct gs_proposal *proposal = &core->closings.proposals[i];
+        if (gs_origin_equal(&proposal->of, origin) && !gs_origin_equal(&proposal->by, &core->self->origin) &&
+            gs_closing_find(core, &proposal->by) == NULL && !is_listed(core, &proposal->by)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True if the incarnation is still to be closed by this one, and nothing says that this disk lacks some of it. */
+static bool is_confirmable(const struct gs_core *core, const struct gs_unconfirmed_origin *entry) {
+    const struct gs_origin_state *origin = gs_registry_find(core, &entry->origin);
+    const struct gs_head *ours = gs_vector_find(&core->applied, &entry->origin);
+    return origin != NULL && ours != NULL && ours->seq == entry->seq && origin->closed == 0 && !origin->forked &&
+           origin->waiting == NULL && core->config.close_after_ms > 0 &&
+           memcmp(&origin->key, &core->self->key, sizeof origin->key) == 0 &&
+           memcmp(origin->incarnation.bytes, core->self->incarnation.bytes, GS_INCARNATION_SIZE) < 0 &&
+           !gs_closing_may_be_a_rival(core, origin) && !is_contradicted(core, ours) &&
+           !is_left_to_another(core, &entry->origin);
+}
+
+const char *gs_confirm_awaited(const struct gs_core *core) {
+    for (uint32_t i = 0; i < core->unconfirmed.count && !core->retired; i++) {
+        if (is_confirmable(core, &core->unconfirmed.origins[i])) {
+            return gs_closing_find_unlinked(core);
+        }
+    }
+    return NULL;
+}
+
+bool gs_confirm_covers(const struct gs_core *core, const struct gs_origin_state *origin) {
+    for (uint32_t i = 0; i < core->unconfirmed.count; i++) {
+        const struct gs_unconfirmed_origin *entry = &core->unconfirmed.origins[i];
+        if (entry->is_confirmed && gs_origin_equal(&entry->origin, &origin->origin)) {
+            return is_confirmable(core, entry) && gs_forms_may_write(core, GS_FORM_CONFIRMATIONS);
+        }
+    }
+    return false;
+}
+
+int gs_confirm_disk(struct gs_core *core, bool *ret_done, struct gs_problem *problem) {
+    if (core->retired) {
+        return gs_problem_set(problem, GS_ERETIRED, NULL, "%s", gs_error_message(GS_ERETIRED));
+    }
+    if (core->self == NULL || core->waiting_for_peers || core->is_stale) {
+        return gs_problem_set(problem, GS_EBUSY, NULL, "the node does not take writes yet");
+    }
+    bool open = false;
+    bool closed = false;
+    for (uint32_t i = 0; i < core->unconfirmed.count; i++) {
+        struct gs_unconfirmed_origin *entry = &core->unconfirmed.origins[i];
+        if (!is_confirmable(core, entry)) {
+            closed = closed || (entry->is_confirmed && gs_closing_find(core, &entry->origin) != NULL);
+        } else if (gs_forms_may_write(core, GS_FORM_CONFIRMATIONS)) {
+            entry->is_confirmed = open = true;
+        } else {
+            const char *region = gs_forms_who_lacks(core, GS_FORM_CONFIRMATIONS);
+            return gs_problem_set(problem, GS_EOLDREGION, NULL,
+                                  "region %s has not declared a version that can read a confirmation",
+                                  region != NULL ? region : core->self->region);
+        }
+    }
+    if (!open && !closed) {
+        return gs_problem_set(problem, GS_ENOTFOUND, NULL,
+                              "there is nothing to confirm: no earlier incarnation waits to be closed, or this disk "
+                              "is known to be restored, moved or behind");
+    }
+    *ret_done = !open && !core->closings.look_for_rights && !core->closings.is_looking;
+    return 0;
+}
+
+int gs_confirm_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    bool done = false;
+    if (core->store_away) {
+        return gs_away_answer(command, update);
+    }
+    command->error = gs_confirm_disk(core, &done, &command->problem);
+    if (command->error == 0) {
+        gs_json_object(&command->json, NULL);
+        gs_json_bool(&command->json, "done", done);
+        gs_json_end_object(&command->json);
+        command->error = command->json.failed;
+    }
+    return gs_update_answer(update, command);
+}
+
+static bool was_confirmed(const struct gs_core *core, const gs_origin *origin) {
+    char id[2 * GS_ORIGIN_SIZE + 1];
+    struct gs_buffer value = {0};
+    sodium_bin2hex(id, sizeof id, origin->bytes, GS_ORIGIN_SIZE);
+    const struct gs_cell *cell =
+        gs_cell_find(core, gs_slice_make(GS_ORIGIN_TYPE, strlen(GS_ORIGIN_TYPE)), gs_slice_make(id, sizeof id - 1));
+    bool confirmed = cell != NULL && gs_aggregate_write_value(cell->aggregate, &value) == 0 &&
+                     gs_map_get(gs_slice_make(value.bytes, value.length), GS_CONFIRMED_FIELD).length > 0;
+    gs_buffer_close(&value);
+    return confirmed;
+}
+
+const struct gs_origin_state *gs_confirm_first_of(const struct gs_core *core, const struct gs_origin_state *origin) {
+    const struct gs_origin_state *first = origin;
+    /* Newest first: an incarnation closes others before it is closed itself. */
+    for (uint32_t i = core->closings.closed_count; i > 0; i--) {
+        const struct gs_closed *closed = &core->closings.closed[i - 1];
+        if (!gs_origin_equal(&closed->by, &origin->origin) && !gs_origin_equal(&closed->by, &first->origin)) {
+            continue;
+        }
+        const struct gs_origin_state *of = gs_registry_find(core, &closed->of);
+        if (of != NULL && memcmp(&of->key, &origin->key, sizeof of->key) == 0 &&
+            memcmp(of->incarnation.bytes, first->incarnation.bytes, GS_INCARNATION_SIZE) < 0 &&
+            was_confirmed(core, &closed->of)) {
+            first = of;
+        }
+    }
+    return first;
+}

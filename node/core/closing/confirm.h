@@ -1,0 +1,61 @@
+/* An operator confirms that this disk holds all that its region ever wrote, so that the earlier incarnation is closed
+ * without the votes of members that are unreachable.
+ *
+ * A start after a reboot that cannot ask every member begins a new incarnation (identity/start.c). The rights and homes
+ * of the earlier one are frozen until it is closed, which takes a vote of every member.
+ *
+ * No mark of an orderly stop can avoid that. Take an image of the stopped machine, mark included. Start the original,
+ * let it spend rights while it is linked to region C only, and destroy it. Start the image while C is down. Its disk,
+ * and the answers of all other regions, are exactly what they would be after a plain reboot, and it would spend the
+ * rights again. Only C, or a person, knows the difference.
+ *
+ * Why the confirmation is safe if it is true: a batch is stored before it is sent, so nobody has more of the origin
+ * than this disk, and all that the votes would establish is known (gossip/CLOSING.md). The node accepts it only where
+ * it has no evidence to the contrary:
+ *   - the incarnation ended for no other reason than a missing answer, which excludes a disk that `restore` made, one
+ *     that is known to be from another machine, and one that any answer showed to be behind;
+ *   - no event of it has arrived since, no linked region reports one, and no other process with the key is reported. */
+#ifndef GS_NODE_CORE_CLOSING_CONFIRM_H
+#define GS_NODE_CORE_CLOSING_CONFIRM_H
+
+#include "gossip/batch.h"
+
+#include <globalstate/error.h>
+
+#define GS_NOTE_UNCONFIRMED "unconfirmed"
+#define GS_CONFIRMED_FIELD "confirmed" /* of gs.origin/ORIGIN, set together with /closed */
+
+struct gs_command;
+struct gs_core;
+struct gs_origin_state;
+struct gs_update;
+
+enum { GS_UNCONFIRMED_MAX = 32 /* reboots during one outage; later incarnations wait for the votes */ };
+
+/* Incarnations of this key that ended because a member did not answer at a start. A note has them across restarts. */
+struct gs_unconfirmed {
+    struct gs_unconfirmed_origin {
+        gs_origin origin;
+        uint64_t seq;      /* its last event on this disk at that start */
+        bool is_confirmed; /* by an operator, since this process started */
+    } origins[GS_UNCONFIRMED_MAX];
+    uint32_t count;
+};
+
+/* Records that the present incarnation is about to end for a missing answer. 0 or GS_ENOMEM. */
+int gs_confirm_remember(struct gs_core *core);
+/* Reads the note at a start. One that is malformed is ignored. */
+void gs_confirm_recover(struct gs_core *core, struct gs_slice note);
+/* The name of an unlinked member whose vote a confirmation would replace; NULL if there is nothing to confirm. */
+const char *gs_confirm_awaited(const struct gs_core *core);
+/* The operator's confirmation; it may be repeated. `*ret_done`: the rights and homes have passed to this incarnation.
+ * 0, or with a `problem`: GS_ENOTFOUND, GS_EOLDREGION, GS_ERETIRED, GS_EBUSY. */
+int gs_confirm_disk(struct gs_core *core, bool *ret_done, struct gs_problem *problem);
+/* The same for GS_COMMAND_CONFIRM_DISK, which is answered at once. */
+int gs_confirm_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
+/* True if this node may close the origin on its operator's confirmation. */
+bool gs_confirm_covers(const struct gs_core *core, const struct gs_origin_state *origin);
+/* The earliest incarnation that `origin` continues through confirmed closings, or `origin` itself. Borrowed. */
+const struct gs_origin_state *gs_confirm_first_of(const struct gs_core *core, const struct gs_origin_state *origin);
+
+#endif
