@@ -334,7 +334,7 @@ static void check_column(enum gs_sheet_kind kind, const char *cells, const char 
     for (int turn = 0; turn < 2 && problem.code == 0; turn++) {
         uint64_t line = 1;
         for (const char *at = cells; *at != '\0'; at += strcspn(at, "|") + 1) {
-            struct gs_sheet_cell cell = {GS_SHEET_TYPED, gs_slice_make(at, strcspn(at, "|"))};
+            struct gs_sheet_cell cell = {.kind = GS_SHEET_TYPED, .text = gs_slice_make(at, strcspn(at, "|"))};
             struct gs_problem refusal = {0};
             if (gs_sheet_column_is_nothing(&column, &cell)) {
                 continue;
@@ -400,7 +400,7 @@ static void test_columns(void **state) {
 
 static void check_id(struct gs_sheet_ids *ids, const char *text, const char *why) {
     struct gs_problem problem = {0};
-    struct gs_sheet_cell cell = {GS_SHEET_TYPED, gs_slice_make(text, strlen(text))};
+    struct gs_sheet_cell cell = {.kind = GS_SHEET_TYPED, .text = gs_slice_make(text, strlen(text))};
     int error = gs_sheet_ids_check(ids, &cell, &problem);
     assert_int_equal(error, why != NULL ? GS_EINVAL : 0);
     assert_non_null(strstr(problem.detail, why != NULL ? why : ""));
@@ -422,7 +422,7 @@ static void test_ids(void **state) {
         "0012", "0345", "17", "ada", "ada", "bob", "123456789012345000", "12345678901234500"};
     struct gs_sheet_ids ids = {0};
     for (size_t i = 0; i < sizeof seen / sizeof seen[0]; i++) {
-        struct gs_sheet_cell cell = {GS_SHEET_TYPED, gs_slice_make(seen[i], strlen(seen[i]))};
+        struct gs_sheet_cell cell = {.kind = GS_SHEET_TYPED, .text = gs_slice_make(seen[i], strlen(seen[i]))};
         assert_int_equal(gs_sheet_ids_see(&ids, &cell), 0);
     }
     gs_sheet_ids_decide(&ids);
