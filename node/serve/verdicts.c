@@ -32,6 +32,9 @@ static struct gs_command *step(struct gs_verdicts *verdicts) {
     if (lent) {
         gs_history_return(pool, reader);
     }
+    if (lent && gs_judge_found_damage(verdicts->judge)) {
+        gs_history_pool_note_damage(pool);
+    }
     return next;
 }
 

@@ -189,6 +189,16 @@ static int describe(const struct gs_breach *breach, const struct gs_finding *fin
     return copy != NULL ? 0 : GS_ENOMEM;
 }
 
+/* The first `verdicts` of the changes are verdicts. Leaves out those for which the event has no room, if one remains.
+ */
+static void fit_verdicts(struct gs_write *write, struct gs_write_change *changes, uint32_t verdicts) {
+    uint32_t excess = write->change_count > GS_EVENT_AGGREGATES_MAX ? write->change_count - GS_EVENT_AGGREGATES_MAX : 0;
+    if (excess < verdicts) {
+        memmove(changes + verdicts - excess, changes + verdicts, (write->change_count - verdicts) * sizeof *changes);
+        write->change_count -= excess;
+    }
+}
+
 int gs_compensation_command(const struct gs_compensation *compensation, struct gs_command **ret_command,
                             struct gs_problem *problem) {
     const struct gs_event *event = compensation->event;
@@ -203,6 +213,7 @@ int gs_compensation_command(const struct gs_compensation *compensation, struct g
     struct gs_reader reader;
     gs_reader_init(&reader, breach->findings.bytes, breach->findings.length);
     (void)gs_finding_read(&reader, &first);
+    uint32_t verdicts = write->change_count;
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < event->change_count; i++) {
         struct gs_write_change *back = &changes[write->change_count];
@@ -218,6 +229,7 @@ int gs_compensation_command(const struct gs_compensation *compensation, struct g
         gs_command_free(command);
         return error;
     }
+    fit_verdicts(write, changes, verdicts);
     command->wait_ms = RIGHTS_MS;
     command->waits_max = WAITS_MAX;
     *ret_command = command;

@@ -10,6 +10,7 @@ enum {
     WORK_MAX = 8192,         /* of the evaluator, after which a run judges no further event */
     DAMAGED_ROUNDS_MAX = 60, /* time for the log to be healed; then the event is passed unjudged */
     PATIENCE_MS = 3600000,   /* for the verdict of another region that is running */
+    LOOK_BACK_MS = 3600000,  /* before the sweep began; older breaches are only flagged */
     PAGE = 64
 };
 
@@ -17,6 +18,7 @@ struct run {
     struct gs_detection *detection;
     const struct gs_past *past;
     uint64_t now_ms;
+    bool met_damage;
     struct gs_evaluator evaluator;
 };
 
@@ -30,6 +32,11 @@ static int judge(struct run *run, const struct gs_logged_event *logged, bool is_
         return 0;
     }
     int error = gs_evaluate(&run->evaluator, logged, is_next, &breach);
+    /* A sweep without saved progress, as after an upgrade, meets breaches that people have since corrected or built on.
+     * Their compensation would also undo the later events that depend on them. */
+    if (gs_hlc_ms(breach.clock) + LOOK_BACK_MS < gs_hlc_ms(run->detection->sweep.began)) {
+        breach.compensates = false;
+    }
     if (error == 0 && breach.findings.length > 0) {
         error = gs_breaches_add(breaches, &breach, logged->event);
     }
@@ -100,14 +107,19 @@ static void close_breach(struct run *run, const struct gs_event *event) {
     }
 }
 
+/* True if `error` is damage that has had its time to be healed. */
+static bool is_lasting_damage(struct run *run, int error) {
+    run->met_damage = run->met_damage || error == GS_ECORRUPT;
+    return error == GS_ECORRUPT && run->detection->damaged_rounds >= DAMAGED_ROUNDS_MAX;
+}
+
 static int pass(struct run *run, const struct gs_logged_event *next) {
     struct gs_detection *detection = run->detection;
     bool is_late = next->event->change_count > 0 && next->event->clock < detection->sweep.clock;
     int error = is_late ? judge_late(run, next) : judge(run, next, true);
-    if (error != 0 && (error != GS_ECORRUPT || ++detection->damaged_rounds < DAMAGED_ROUNDS_MAX)) {
+    if (error != 0 && !is_lasting_damage(run, error)) {
         return error;
     }
-    detection->damaged_rounds = 0;
     detection->changed = true;
     gs_evaluator_pass(&run->evaluator, next->event);
     close_breach(run, next->event);
@@ -156,6 +168,11 @@ static int sweep_on(struct run *run, gs_hlc final_clock) {
     for (uint32_t passed = 0;; passed++) {
         struct gs_logged_event next = {0};
         int error = gs_sweep_peek(&detection->sweep, run->past, final_clock, &next);
+        if (is_lasting_damage(run, error)) {
+            gs_sweep_pass_damaged(&detection->sweep, run->past);
+            detection->changed = true;
+            error = gs_sweep_peek(&detection->sweep, run->past, final_clock, &next);
+        }
         detection->is_behind = next.event != NULL && (passed >= EVENTS_MAX || run->evaluator.work >= WORK_MAX);
         if (error != 0 || next.event == NULL || detection->is_behind || gs_breaches_are_full(&detection->breaches)) {
             return error;
@@ -193,8 +210,10 @@ int gs_detection_run(struct gs_detection *detection, const struct gs_past *past,
     run->evaluator.calls = detection->calls;
     run->evaluator.scripts = detection->scripts;
     run->evaluator.earlier_position = detection->position;
+    detection->sweep.began = detection->sweep.began != 0 ? detection->sweep.began : facts->final_clock;
     int error = skip_to_base(&detection->sweep, past);
     error = error != 0 ? error : sweep_on(run, facts->final_clock);
+    detection->damaged_rounds = run->met_damage ? detection->damaged_rounds + 1 : 0;
     gs_evaluator_clear(&run->evaluator);
     error = error != 0 ? error : give_up(run, facts->final_clock);
     if (error == 0) {

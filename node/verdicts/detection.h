@@ -18,7 +18,7 @@ struct gs_detection {
     uint64_t position;       /* the records up to this one are passed, and hold no breach that is still needed */
     bool changed;            /* since the caller last cleared this */
     bool is_behind;          /* the last run ended at its limit of work */
-    uint32_t damaged_rounds; /* runs in a row that could not judge the next event, because the log is damaged */
+    uint32_t damaged_rounds; /* consecutive runs that met damage in the log */
 };
 
 /* One bounded run, after gs_sweep_begin. What it did before an error stays done. Errors of the reader, GS_ENOMEM. */

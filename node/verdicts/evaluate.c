@@ -175,12 +175,22 @@ static void drop_spent_bounds(const struct gs_rules *rules, struct gs_violations
     violations->count = count < GS_FINDING_VIOLATIONS ? count : GS_FINDING_VIOLATIONS;
 }
 
-static int write_finding(uint32_t change, const struct gs_violations *violations, struct gs_buffer *out) {
+/* Lists fewer violations if they take more than `bytes_max`, but at least one. */
+static void write_violations(struct gs_violations listed, size_t bytes_max, struct gs_buffer *json) {
+    do {
+        json->length = 0;
+        gs_json_array(json, NULL);
+        gs_rules_write(&listed, json);
+        gs_json_end_array(json);
+        listed.count /= 2;
+    } while (json->length > bytes_max && listed.count > 0);
+}
+
+static int write_finding(const struct gs_event *event, uint32_t change, const struct gs_violations *violations,
+                         struct gs_buffer *out) {
     struct gs_buffer json = {0};
     struct gs_buffer summary = {0};
-    gs_json_array(&json, NULL);
-    gs_rules_write(violations, &json);
-    gs_json_end_array(&json);
+    write_violations(*violations, GS_EVENT_BYTES_MAX / 2 / event->change_count, &json); /* all are one event */
     for (uint32_t i = 0; i < violations->count && i < SUMMARY_RULES_MAX; i++) {
         gs_buffer_text(&summary, i > 0 ? ", " : "");
         gs_buffer_text(&summary, violations->items[i].rule);
@@ -226,7 +236,7 @@ static int apply_rules(struct gs_evaluator *evaluator, const struct gs_event *ev
     drop_spent_bounds(rules, &violations);
     if (error == 0 && violations.count > 0) {
         breach->compensates = breach->compensates || rules->compensates;
-        error = write_finding(index, &violations, &breach->findings);
+        error = write_finding(event, index, &violations, &breach->findings);
     }
     gs_arena_close(&arena);
     return error;

@@ -298,6 +298,10 @@ bool gs_judge_is_behind(const struct gs_judge *judge) {
     return judge->detection.is_behind || judge->has_written;
 }
 
+bool gs_judge_found_damage(const struct gs_judge *judge) {
+    return judge->detection.damaged_rounds == 1;
+}
+
 bool gs_judge_is_idle(const struct gs_judge *judge) {
     return judge->is_idle;
 }

@@ -41,6 +41,8 @@ struct gs_command *gs_judge_step(struct gs_judge *judge, struct gs_history_reade
 bool gs_judge_is_repeating(const struct gs_judge *judge);
 /* True if work is left that needs no waiting: the next round should begin at once. */
 bool gs_judge_is_behind(const struct gs_judge *judge);
+/* True if the last round met damage in the log, and the one before it did not. */
+bool gs_judge_found_damage(const struct gs_judge *judge);
 /* True if, as of the last round, every event is judged and every breach has its verdict. */
 bool gs_judge_is_idle(const struct gs_judge *judge);
 

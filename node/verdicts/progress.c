@@ -25,9 +25,10 @@ static void write_breach(const struct gs_breach *breach, struct gs_buffer *out) 
 }
 
 void gs_progress_write(const struct gs_sweep *sweep, const struct gs_breaches *breaches, struct gs_buffer *out) {
-    gs_write_array(out, 4);
+    gs_write_array(out, 5);
     gs_write_uint(out, PROGRESS_VERSION);
     gs_write_uint(out, sweep->clock);
+    gs_write_uint(out, sweep->began);
     gs_write_array(out, sweep->count);
     for (uint32_t i = 0; i < sweep->count; i++) {
         write_cursor(&sweep->cursors[i], out);
@@ -91,9 +92,10 @@ int gs_progress_read(struct gs_slice bytes, const struct gs_past *past, struct g
     struct gs_reader reader;
     gs_reader_init(&reader, bytes.bytes, bytes.length);
     reader.nodes_left = UINT32_MAX;
-    gs_read_array_exact(&reader, 4);
+    gs_read_array_exact(&reader, 5);
     int error = gs_read_uint(&reader) == PROGRESS_VERSION ? 0 : GS_EFORMAT;
     sweep->clock = gs_read_uint(&reader);
+    sweep->began = gs_read_uint(&reader);
     for (uint32_t left = gs_read_array(&reader, GS_VECTOR_MAX); left > 0 && error == 0; left--) {
         error = read_cursor(&reader, sweep);
     }

@@ -133,6 +133,16 @@ int gs_sweep_peek(struct gs_sweep *sweep, const struct gs_past *past, gs_hlc fin
     return 0;
 }
 
+void gs_sweep_pass_damaged(struct gs_sweep *sweep, const struct gs_past *past) {
+    for (uint32_t i = 0; i < sweep->count; i++) {
+        struct gs_sweep_cursor *cursor = &sweep->cursors[i];
+        struct gs_logged_event next;
+        while (cursor->seq < cursor->facts->seq && load_next(cursor, past, &next) == GS_ECORRUPT) {
+            cursor->seq++;
+        }
+    }
+}
+
 /* FNV-1a. A collision costs one exact comparison. */
 static uint32_t slot_of(const struct gs_event_change *change) {
     const struct gs_slice names[] = {change->aggregate_type, change->aggregate_id};

@@ -25,6 +25,7 @@ struct gs_sweep {
     struct gs_sweep_cursor *cursors; /* sorted by origin; owned */
     uint32_t count, capacity;
     gs_hlc clock; /* the greatest of the events with changes that are passed */
+    gs_hlc began; /* the clock that was final when the sweep began; 0: none was yet */
 };
 
 /* An event with its record; borrowed from a cursor or from the caller. */
@@ -43,6 +44,8 @@ void gs_sweep_skip(struct gs_sweep_cursor *cursor, uint64_t seq);
 /* The next event, valid until it is passed; `ret_next->event` is NULL if none is final. Errors of the reader. */
 int gs_sweep_peek(struct gs_sweep *sweep, const struct gs_past *past, gs_hlc final_clock,
                   struct gs_logged_event *ret_next);
+/* Moves each cursor past its next events as far as their records are damaged. */
+void gs_sweep_pass_damaged(struct gs_sweep *sweep, const struct gs_past *past);
 void gs_sweep_pass(struct gs_sweep *sweep, const struct gs_logged_event *next);
 /* The last position up to which all records are passed, at most `limit`. After gs_sweep_peek. */
 uint64_t gs_sweep_position(const struct gs_sweep *sweep, uint64_t limit);

@@ -121,6 +121,7 @@ if get_option('b_sanitize') == 'none'
     ['clocks', files('test_clocks.py'), [], 240],
     ['clocks_removal', files('test_clocks_removal.py'), [], 240],
     ['expiry_together', files('test_expiry_together.py'), [], 240],
+    ['verdicts_old', files('test_verdicts_old.py'), [], 240],
     ['live_long_sleep', files('test_live_long_sleep.py'), [], 120],
     ['live_overslept', files('test_live_overslept.py'), [], 240],
     ['alerts_of_troubles', files('test_alerts.py'), [], 400],

@@ -220,6 +220,53 @@ class Verdicts(unittest.TestCase):
                 self.assertEqual([node.state(name) for name in ("trade_offer/sword", "trade_bag/ada", "trade_bag/bob")],
                                  [{"f": "ada"}, {"f": ["sword"]}, {"f": ["rope"]}])
 
+    def test_batches(self):
+        self.define("batch", field("set", maxSize=1))
+        self.cluster.wait_converged()
+        self.cluster.network.cut_all()
+        self.write(EU, {f"batch/{name}": [add("a")] for name in ("US0", "US1", "AP0", "AP1")})
+        time.sleep(0.002)
+        for region, prefix, atomic in ((US, "US", True), (AP, "AP", False)):
+            events = [{"eventType": "deed", "aggregateType": "batch", "aggregateId": f"{prefix}{number}",
+                       "ops": [add("b")]} for number in range(3)]
+            self.assertEqual(self.cluster[region].call("POST", "/events", {"events": events, "atomic": atomic}).status,
+                             201)
+        self.cluster.network.heal()
+        self.settle("end_of_batches")
+        for node in self.cluster:
+            wait_for("the verdicts", lambda node=node: len(self.verdicts(node, "batch")) >= 4, 60)
+            self.assertEqual([done for _, _, done in self.verdicts(node, "batch")], ["compensated"] * 4)
+            self.assertEqual([node.state(f"batch/{prefix}{number}")["f"] for prefix in ("US", "AP")
+                              for number in range(3)], [["a"], ["a"], ["b"]] * 2)
+
+    def test_verdicts_fit_into_one_event(self):
+        """The violations of one event on many aggregates take more than an event may have."""
+        paths = [f"/{number:0200}" for number in range(100)]
+        names = [f"wide/{number}" for number in range(50)]
+        self.define("wide", {"fields": {path: {"type": "register", "required": True} for path in paths}}, "flag")
+        for name in names:
+            self.write(EU, {name: [put(1, path) for path in paths]})
+        self.cluster.wait_converged()
+        self.cluster.network.cut_all()
+        for name in names:
+            self.assertEqual(self.cluster[EU].call("DELETE", "/state/" + name).status, 204)
+        event = self.write(US, {name: [gain(1, "/n")] for name in names})
+        self.cluster.network.heal()
+        self.assertEqual(wait_for("the verdicts", lambda: self.verdicts(self.cluster[US], "wide"), 60),
+                         [("wide", event, "flagged")] * len(names))
+
+    def test_a_breach_on_many_aggregates_is_compensated(self):
+        """One event has no room for a verdict and a compensation for each of them."""
+        self.define("many", field("counter", max=10))
+        self.cluster.wait_converged()
+        self.cluster.network.cut_all()
+        for region in (EU, US):
+            event = self.write(region, {f"many/{number}": [gain(6)] for number in range(200)})
+        self.cluster.network.heal()
+        self.assertEqual(wait_for("the verdicts", lambda: self.verdicts(self.cluster[US], "many"), 60),
+                         [("many", event, "compensated")] * 56)
+        self.assertEqual([state for _, _, state in self.cluster[US].states("many").values()], [{"f": 6}] * 200)
+
     def test_the_schema_of_its_time(self):
         """A rule that came later does not turn earlier events into breaches."""
         self.define("later", field("set", maxSize=2))

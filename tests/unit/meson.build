@@ -134,6 +134,7 @@ unit_tests = [
   ['cursor', files('test_cursor.c'), [serve]],
   ['recent', files('test_recent.c'), [stream]],
   ['subscription_work', files('test_subscription_work.c'), [subscriptions]],
+  ['judge', files('test_judge.c'), [serve]],
   ['subscription_backlog', files('test_subscription_backlog.c'), [subscriptions]],
   ['bans', files('test_bans.c'), [serve, core_fixture]],
   ['admission', files('test_admission.c'), [serve]],
