@@ -36,7 +36,7 @@ from typing import Any, Dict, List, Optional, Set, Tuple
 
 from runner.outcome import only_waits_expired, result_of
 from runner.record import Test
-from runner.shares import KINDS, PLANS, THINNED, WAITING, seed_of_tree
+from runner.shares import ALONE, KINDS, PLANS, THINNED, WAITING, seed_of_tree
 from runner.summary import TAIL_LINES, counted, print_summary
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
@@ -78,6 +78,7 @@ class Run:
         self.began = time.monotonic()
         self.lock = threading.RLock()
         self.done: List[Test] = []
+        self.last: List[Test] = []  # to be run alone
         self.known: Set[str] = set()  # every test of the configured builds, as "suite name"
         self.open: Dict[Tuple[str, str], int] = collections.Counter()
         self.running: Set[int] = set()
@@ -209,7 +210,8 @@ class Run:
         with self.lock:
             for test in tests:
                 self.open[test.kind, test.suite] += 1
-        for test in tests:
+        self.last += [test for test in tests if test.name in ALONE]
+        for test in (test for test in tests if test.name not in ALONE):
             pool = self.waiting if test.suite in WAITING else self.computing
             pool.submit(self.guarded, test)
 
@@ -277,6 +279,8 @@ class Run:
             self.build(kind)
         self.waiting.shutdown()
         self.computing.shutdown()
+        for test in self.last:
+            self.guarded(test)
         self.repeat()
         timer.cancel()
         shutil.rmtree(self.scratch, ignore_errors=True)

@@ -42,6 +42,8 @@ PLANS: Dict[str, Dict[str, Dict[str, float]]] = {
 }
 THINNED = {"integration"}
 WAITING = {"integration", "deploy"}  # suites whose tests leave most of a core to others
+# Tests that run after all others. On busy cores more of the node's periodic work falls into each counted request.
+ALONE = {"allocations"}
 SEEDS_APART = 1_000_000
 ANALYZED_PART = 0.1  # of the C files that the last commits have left alone
 SEED_WITHOUT_GIT = 1

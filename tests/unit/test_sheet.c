@@ -387,7 +387,7 @@ static void test_columns(void **state) {
         GS_SHEET_LIST, "a, b|c|[1]|a;b,c|7|",
         "[\"a\",\"b\"]|[\"c\"]|[1]|(\"a;b,c\" has several separators: write the "
         "list as JSON, [\"a\",\"b\"])|[(\"7\" has something in it that may be no text: write the list as JSON, "
-        "[\"7\"] or [7])|");
+        "[\"7\"] or [7], or say --numbers COLUMN)|");
     check_column(GS_SHEET_ANY, "5|NULL|7|", "5|7|");
     check_column(GS_SHEET_ANY, "612 345 678|912 345 678|", "\"612 345 678\"|\"912 345 678\"|");
     check_column(GS_SHEET_ANY, "5|7|n/a|", "5|7|(\"n/a\" is no number (--empty 'n/a' takes it for an empty cell))|");
