@@ -1,16 +1,20 @@
 """The steps of WebSocket listeners (docs/live.md): `listen`, `disconnect`, and `hear`, which resumes and catches up."""
+import json
 import select
+import time
 from typing import Any, Optional
 
 import known
 from outcomes import Difference, Skip, expect, text
 from session import Session, Step, expect_status
 from world import KEYS, Event, type_of
+from http_client import token
 from values import pointer
-from websocket import WebSocket
+from websocket import PING, PONG, TEXT, WebSocket
 
 MARKER_TYPE = "marker"  # a listener has caught up when it hears of a marker that was written after everything else
 FRUITLESS_CONNECTIONS_MAX = 3
+TOKEN_SECONDS = 86400  # longer than any round
 
 
 class Listener:
@@ -34,7 +38,8 @@ class Listener:
         self.session.get(region, "/state/none/none")  # the region has applied all that the model says it has
         self.has_moved |= region != self.region
         self.region, self.on_connection, self.versions = region, set(), {}
-        self.socket = WebSocket(self.session.regions.cluster[region].stream_port, timeout=60)
+        bearer = token(exp=int(time.time()) + TOKEN_SECONDS)
+        self.socket = WebSocket(self.session.regions.cluster[region].stream_port, bearer, timeout=60)
         options = {"content": self.content, "fields": self.fields, "since": self.cursor}
         self.socket.subscribe("s", *(self.session.name(kind) + "/*" for kind in (*self.types, MARKER_TYPE)),
                               **{name: value for name, value in options.items() if value})
@@ -48,7 +53,13 @@ class Listener:
         """Handles one message, if one comes soon."""
         if not self.socket.rest and not select.select([self.socket.socket], [], [], 0.05)[0]:
             return False
-        (kind, message), = self.socket.receive().items()
+        opcode, payload = self.socket.read_frame()
+        if opcode == PING:
+            self.socket.send_frame(PONG, payload)
+            return False
+        if opcode != TEXT:
+            raise Difference("listener: the node closed the connection", repr(payload))
+        (kind, message), = json.loads(payload).items()
         if kind == "change":
             self.take_change(message)
         elif kind == "snapshot":

@@ -15,7 +15,6 @@ from outcomes import Difference, Skip, Undetermined
 from regions import Regions
 from session import Session, Step, seconds
 from waits import WaitExpired
-from websocket import Closed
 from world import KEYS, REGIONS, TYPES
 
 STEPS: dict[str, Callable[[Session, Step], object]] = {
@@ -62,7 +61,7 @@ class Scenario:
             self.difference = difference
         except WaitExpired as error:
             self.difference = Difference("a wait ran out", str(error), waited=True)
-        except (EOFError, Closed, ConnectionError) as error:
+        except (EOFError, ConnectionError) as error:
             self.difference = Difference("a node closed a connection", repr(error))
         except Undetermined as reason:
             self.undetermined = str(reason)

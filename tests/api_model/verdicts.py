@@ -91,8 +91,8 @@ def merge(session: Session, separated: list[Event]) -> None:
     if verdicts:
         await_verdicts(session)
     for key, events in by_key.items():
-        if world.schema(key).ttl or any(key in verdict.event.changes for verdict in verdicts) or any(
-                event.kind == "expiry" for event in events):
+        if world.schema(key).ttl or any(key in verdict.event.changes for verdict in verdicts) or (
+                session.has_expired(key, REGIONS[0])):
             session.settle("after the regions met", key, REGIONS)
         elif events:
             for region in REGIONS:

@@ -124,9 +124,9 @@ class World:
         self.add(event)
 
     def may_show_dropped_rights(self, key: str, region: str) -> bool:
-        """Whether the aggregate expired while a region that holds some of its rights could not give them up."""
-        return any(event.drops_rights and key in event.changes and event in self.known[region]
-                   for event in self.since_separation())
+        """Whether the aggregate has expired, and a separated region may not have given up its rights yet."""
+        last = self.history(key, self.known[region])[-1:]
+        return not self.is_linked and any(event.kind == "expiry" and event.drops_rights for event in last)
 
     def is_disputed(self, expiry: Event, key: str) -> bool:
         """Whether another group of regions wrote with another expiry time than the one at which `expiry` happened."""
