@@ -1,4 +1,5 @@
 """For each feature, a few steps that make it take effect on a scenario's main aggregate, mixed with random steps."""
+import math
 import random
 from typing import Any, Optional
 
@@ -9,6 +10,7 @@ from vocabulary import RULES, WORDS, op
 from world import DURABLE_TYPES, REGIONS, VOLATILE_TYPE, type_of
 
 RANDOM_STEPS = 3  # between two faults
+USUAL_LATENCY_SECONDS = 0.01
 REPEAT_CHANCE = 0.12  # that the recipe of a feature runs although the feature has taken effect
 # A declaration, an operation that makes room, and operations of which any two together break the rule.
 BREACHES = [
@@ -33,7 +35,7 @@ class Recipes(Draws):
     def phase(self, index: int) -> Steps:
         self.last_fault, self.next_fault = ["", *self.faults][index], [*self.faults, ""][index]
         if index == 0:
-            ttl = 1 if "volatile" in self.focus and "expiry" in self.focus else 3600
+            ttl = math.ceil(self.soon(1)) if "volatile" in self.focus and "expiry" in self.focus else 3600
             yield from self.schema(lambda document: document.update(lifetime={"kind": "volatile", "ttlSeconds": ttl}),
                                    VOLATILE_TYPE)
         due = [name for name in self.focus if self.lacks(name) and self.rng.random() < 0.6
@@ -49,6 +51,10 @@ class Recipes(Draws):
 
     def lacks(self, feature: str) -> bool:
         return feature not in self.session.features[self.key]
+
+    def soon(self, seconds: float) -> float:
+        """A short time, which is longer on a slow machine, so that a few steps still fit before it ends."""
+        return min(seconds * max(1.0, self.scenario.regions.latency / USUAL_LATENCY_SECONDS), 20)
 
     def existing(self, region: Optional[str] = None) -> Steps:
         region = region or self.region()
@@ -135,7 +141,11 @@ class Recipes(Draws):
         if not self.world.is_linked and (has_dependencies or self.scenario.regions.stopped):
             return  # the result would depend on when a node can write the deletion
         yield from self.existing()
-        yield self.patch({"op": "expire", "inMs": 1500 if self.next_fault in ("separate", "stop") else 250})
+        outlasts_fault = self.next_fault in ("separate", "stop")
+        if type_of(self.key) != VOLATILE_TYPE:
+            yield self.patch({"op": "expire", "inMs": round(1000 * self.soon(1.5 if outlasts_fault else 0.25))})
+        if not outlasts_fault and self.lacks("expiry"):
+            yield {"do": "sleep"}
 
     def make_season(self) -> Steps:
         region = self.region()

@@ -37,6 +37,7 @@ class Regions:
         self.tokens: dict[str, Optional[str]] = dict.fromkeys(REGIONS)  # the newest causal token of each one's group
         self.origins = {region: bytes.fromhex(self.cluster[region].status()["origin"]) for region in REGIONS}
         self.serials = itertools.count(1)  # for the type names of scenarios
+        self.latency = 0.0  # of recent requests on average, in seconds
         self.used_at = dict.fromkeys(REGIONS, 0.0)
 
     def __enter__(self) -> "Regions":
@@ -63,8 +64,10 @@ class Regions:
         client = self.clients[region]
         if time.monotonic() - self.used_at[region] > IDLE_SECONDS:
             client.close()  # the node may be closing an idle connection
+        start = time.monotonic()
         answer = client.call(method, path, body, fields, token(actor))
         self.used_at[region] = time.monotonic()
+        self.latency += (self.used_at[region] - start - self.latency) / 100
         if "causal-token" in answer.headers and code_of(answer) not in TRANSIENT:
             group = next(group for group in self.groups if region in group)
             self.tokens.update(dict.fromkeys(group, answer.headers["causal-token"]))

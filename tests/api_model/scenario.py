@@ -13,7 +13,7 @@ import workers
 import writes
 from outcomes import Difference, Skip, Undetermined
 from regions import Regions
-from session import Session, Step, seconds
+from session import EXPIRED_DURING_STEP, Session, Step, seconds
 from waits import WaitExpired
 from world import KEYS, REGIONS, TYPES
 
@@ -24,9 +24,10 @@ STEPS: dict[str, Callable[[Session, Step], object]] = {
     "rollback_twice": past.rollback_twice, "schema": schema_changes.set_schema, "violations": verdicts.violations,
     "race": races.race, "listen": listeners.listen, "disconnect": listeners.disconnect, "hear": listeners.hear,
     "subscribe": workers.subscribe, "take": workers.take, "drain": workers.drain, "abandon": workers.abandon,
+    "sleep": lambda session, step: None,  # a `lapse` of this scenario alone; `play` waits
 }
 MARGIN_SECONDS = 0.05  # no step begins this close to an expiry time
-NEAR_SECONDS = 60  # `lapse` waits for the expiry times that are nearer than this
+NEAR_SECONDS = 60  # `lapse` and `sleep` wait for the expiry times that are nearer than this
 
 
 def keys_in(step: Step) -> list[str]:
@@ -65,9 +66,8 @@ class Scenario:
             self.difference = Difference("a node closed a connection", repr(error))
         except Undetermined as reason:
             self.undetermined = str(reason)
-        times += [when for when, _, _ in self.world.expiries()]
-        if any(when.earliest <= time.time() for when in times) and not self.undetermined:
-            self.difference, self.undetermined = None, "an expiry time passed during a step"
+        if (self.world.is_overdue() or any(when.earliest <= time.time() for when in times)) and not self.undetermined:
+            self.difference, self.undetermined = None, EXPIRED_DURING_STEP
 
     def pass_time(self, horizon: float) -> None:
         """Waits for the expiry times within `horizon` seconds, and applies those that have passed to the model."""
@@ -91,7 +91,7 @@ class Scenario:
                 self.script.pop()
                 self.skipped[str(reason)] += 1
 
-        self.attempt(action)
+        self.attempt(action, NEAR_SECONDS if step["do"] == "sleep" else MARGIN_SECONDS)
 
     def perform(self, step: Step) -> None:
         region = step.get("in")
@@ -146,8 +146,8 @@ class Scenario:
             self.maybe_evicted = {place for place in self.existing(self.regions.running())
                                   if not self.world.schema(place[1]).ttl}
         elif step["do"] == "join":
-            if self.is_running and any(when.earliest <= time.time() for when, _, _ in self.world.expiries()):
-                self.undetermined = "an expiry time passed during a step"
+            if self.is_running and self.world.is_overdue():
+                self.undetermined = EXPIRED_DURING_STEP
             separated = self.world.since_separation()
             self.world.regroup(self.regions.groups)
             self.restarted |= self.existing([stopped] if stopped else [])

@@ -2,9 +2,9 @@
 import collections
 import datetime
 from dataclasses import dataclass
-from typing import Any, Iterable, Optional
+from typing import Any, Callable, Iterable, Optional
 
-from outcomes import Difference, Skip, expect, text
+from outcomes import Difference, Skip, Undetermined, expect, text
 from regions import Answer, Regions, code_of
 from state import State
 from waits import WaitExpired
@@ -12,6 +12,7 @@ from world import KEYS, Event, World, type_of
 
 Step = dict[str, Any]
 VOLATILE_LAG_SECONDS = 60  # another region counts the time to live from when the state reaches it
+EXPIRED_DURING_STEP = "an expiry time passed during a step"
 STATUS = {"invalid_argument": 400, "number_out_of_range": 400, "not_found": 404, "version_conflict": 409,
           "insufficient_rights": 409, "rights_left": 409, "already_rolled_back": 409, "idempotency_key_reused": 409,
           "rename_conflict": 409, "precondition_failed": 412, "type_mismatch": 422, "guard_failed": 422,
@@ -149,10 +150,15 @@ class Session:
 
         self.eventually(lambda: last[0], agrees)
 
-    def eventually(self, difference: Any, condition: Any) -> None:
+    def eventually(self, difference: Callable[[], Difference], condition: Callable[[], Any]) -> None:
         """Waits for `condition()`. When the wait runs out, `difference()` describes the failure."""
+        def holds() -> Any:
+            if self.world.is_overdue():
+                raise Undetermined(EXPIRED_DURING_STEP)  # what the step waits for may have ended
+            return condition()
+
         try:
-            self.regions.wait("", condition)
+            self.regions.wait("", holds)
         except WaitExpired:
             found = difference()
             raise Difference(found.kind, found.detail, waited=True) from None

@@ -1,4 +1,5 @@
 """The events of one scenario, and which region has which of them. States are computed from these sets."""
+import time
 from dataclasses import dataclass
 from typing import Iterable, Iterator
 
@@ -110,6 +111,10 @@ class World:
             for key in KEYS:
                 if when := self.state(key, group[0]).expiry:
                     yield when, key, group[0]
+
+    def is_overdue(self) -> bool:
+        """Whether an expiry time may have passed that the model has not applied yet."""
+        return any(when.earliest <= time.time() for when, _, _ in self.expiries())
 
     def expire(self, key: str, region: str) -> None:
         before = self.state(key, region)
