@@ -13,7 +13,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { PAGE = 128 };
+enum {
+    PAGE = 128,
+    REWRITE_DISTANCE_MAX = 1024 /* changes that are searched after each unset; more than the ops of a client's event */
+};
 
 struct picking {
     const struct gs_rollback_goal *goal;
@@ -129,9 +132,53 @@ static bool spends_picked(const struct gs_aggregate *state, const struct gs_chan
            gs_aggregate_visit_rights_below(state, &change->path, is_below_bound, NULL) != 0;
 }
 
+static int repeat(struct gs_planning *planning, struct picking *picking, const struct gs_change *change, gs_hlc clock) {
+    const struct gs_op again = {.kind = change->kind,
+                                .path = change->path,
+                                .value = change->value,
+                                .member = change->member,
+                                .type = change->type,
+                                .again = change};
+    return carry_out(planning, picking, &again, clock);
+}
+
+static bool is_at_or_below(const struct gs_path *path, const struct gs_path *above) {
+    bool is_below = path->depth >= above->depth;
+    for (uint32_t i = 0; is_below && i < above->depth; i++) {
+        is_below = gs_slice_compare(path->names[i], above->names[i]) == 0;
+    }
+    return is_below;
+}
+
+/* True of an unset whose event then writes the field again. It is repeated before the event is applied, or it would
+ * remove those writes. Not so if the event first spends rights there, which the unset would drain a second time. */
+static bool precedes_rewrite(const struct gs_delta *delta, uint32_t index) {
+    const struct gs_change *unset = &delta->changes[index];
+    if (unset->kind != GS_OP_UNSET || index + 1 == delta->count) {
+        return false;
+    }
+    const struct gs_change *previous = index > 0 ? unset - 1 : NULL;
+    if (previous != NULL && previous->kind == GS_OP_INCREMENT_BC && is_at_or_below(&previous->path, &unset->path)) {
+        return false;
+    }
+    uint32_t end = delta->count - index > REWRITE_DISTANCE_MAX ? index + REWRITE_DISTANCE_MAX : delta->count;
+    for (uint32_t i = index + 1; i < end; i++) {
+        if (delta->changes[i].kind != GS_OP_UNSET && is_at_or_below(&delta->changes[i].path, &unset->path)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* An event that stays. */
 static int keep(struct gs_planning *planning, struct picking *picking, const struct gs_delta *delta, bool *ret_builds) {
-    int error = gs_aggregate_apply(picking->replay.state, delta);
+    int error = 0;
+    for (uint32_t i = 0; i < delta->count && error == 0; i++) {
+        if (delta->changes[i].kind == GS_OP_UNSET && builds_on(picking->goal, delta, i) && precedes_rewrite(delta, i)) {
+            error = repeat(planning, picking, &delta->changes[i], delta->clock);
+        }
+    }
+    error = error != 0 ? error : gs_aggregate_apply(picking->replay.state, delta);
     *ret_builds = false;
     for (uint32_t i = 0; i < delta->count && error == 0; i++) {
         const struct gs_change *change = &delta->changes[i];
@@ -140,15 +187,10 @@ static int keep(struct gs_planning *planning, struct picking *picking, const str
             continue;
         }
         *ret_builds = true;
-        const struct gs_op again = {.kind = change->kind,
-                                    .path = change->path,
-                                    .value = change->value,
-                                    .member = change->member,
-                                    .type = change->type,
-                                    .again = change};
         /* Elements of lists have places of their own, which hold; and what counts once has counted. */
-        if (change->kind != GS_OP_INSERT && change->kind != GS_OP_DELETE && change->kind != GS_OP_INCREMENT_ONCE) {
-            error = carry_out(planning, picking, &again, delta->clock);
+        if (change->kind != GS_OP_INSERT && change->kind != GS_OP_DELETE && change->kind != GS_OP_INCREMENT_ONCE &&
+            !precedes_rewrite(delta, i)) {
+            error = repeat(planning, picking, change, delta->clock);
         }
     }
     return error;

@@ -127,6 +127,14 @@ class Rollback(unittest.TestCase):
         self.everywhere({**after, "gold": 103})
         self.assertEqual(self.roll_back(a, {"events": [bad]}, status=409)["code"], "already_rolled_back")
 
+    def test_a_later_event_that_replaces_the_field_stays(self):
+        eu = self.nodes[0]
+        first = self.write(eu, {"op": "max", "path": "/best", "by": 5}, {"op": "set", "path": "/gold", "value": 1},
+                           increment(1, "/wins"))
+        self.write(eu, {"op": "set", "path": "/best", "value": 3}, {"op": "unset", "path": "/gold"}, increment(7))
+        self.roll_back(eu, {"events": [first]})
+        self.everywhere({"best": 3, "gold": 7})
+
     def test_a_bounded_counter_without_an_event(self):
         a = self.nodes[0]
         self.write(a, {"op": "create", "path": "/gold", "type": "bounded_counter", "initial": 10})
