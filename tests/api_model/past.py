@@ -153,7 +153,7 @@ def rollback_twice(session: Session, step: Step) -> None:
         item = session.fetch(key, step["in"])
         if text(item and item["state"]) != text(session.world.schema(key).shown(editor.view.document)):
             if not any(record.kind in (BOUNDED, LIST) for record in editor.made):
-                raise Difference("simultaneous rollbacks: state", text(item))
+                raise Difference("simultaneous rollbacks: state", f"{text(item)}, not {text(editor.view.document)}")
             known.tolerate("simultaneous rollbacks both count", text(item))
         raise Undetermined("two rollbacks did not wait for each other")
     expect("simultaneous rollbacks: answers", outcomes, ["already_rolled_back", "written"])
