@@ -279,7 +279,9 @@ static int recognise(struct rollback *rollback, int refusal, struct gs_http_resp
     int error = make_write(rollback, &ignored);
     if (error == 0 && rollback->command->writes[0].idempotency.present) {
         gs_gateway_call(rollback->request->context->gateway, rollback->command);
-        if (rollback->command->error == 0 && rollback->command->results[0].replayed) {
+        /* A key is also remembered for a rollback that had nothing to do, and so has no event. */
+        if (rollback->command->error == 0 && rollback->command->results[0].replayed &&
+            !rollback->command->results[0].unchanged) {
             *fault = ignored;
             gs_http_name_homes(rollback->request, rollback->command);
             return answer_event(rollback, response, fault);
