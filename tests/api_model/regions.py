@@ -109,19 +109,25 @@ class Regions:
 
     # Faults
 
-    def separate(self, groups: Groups, silently: bool) -> None:
+    def split(self, groups: Groups) -> None:
+        """Each group continues with a token of its own. The shared one may cover a node's event that it lacks."""
         self.synchronise()
         self.groups = groups
+        for group in groups:
+            self.call(group[0], "GET", "/state/none/none")
+
+    def separate(self, groups: Groups, silently: bool) -> None:
+        self.split(groups)
         for ours, theirs in itertools.combinations(groups, 2):
             for a, b in itertools.product(ours, theirs):
                 (self.network.pause if silently else self.network.cut)(a, b)
 
     def stop(self, region: str, killed: bool) -> None:
-        self.synchronise()
+        self.split(((region,), tuple(other for other in REGIONS if other != region)))
         self.clients[region].close()
         status = self.cluster[region].stop(signal.SIGKILL if killed else signal.SIGTERM)
         assert killed or status == 0, f"{region} ended with {status}: {self.cluster[region].log()[-2000:]}"
-        self.stopped, self.groups = region, ((region,), tuple(other for other in REGIONS if other != region))
+        self.stopped = region
 
     def join(self) -> None:
         """Ends a separation, or starts the stopped region."""
