@@ -54,7 +54,9 @@ def predict(world: World, region: str, changes: dict[str, Ops], now: Period, key
             check_base(world, key, region, base, editor, after)
         check_determined(before, after, editor)
         prediction.refusals |= editor.refusals
-        prediction.violations[key] = rules.violations(schema, before.document, after.document)
+        # A DELETE breaks no rule, also if its Base-Version leaves what was written since.
+        judged = None if ops == DELETE else after.document
+        prediction.violations[key] = rules.violations(schema, before.document, judged)
         prediction.violations[key] |= rules.unnamed_fields(schema, editor.made)
         if prediction.violations[key]:
             prediction.refusals.add("rule_violated")
