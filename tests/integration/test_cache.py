@@ -49,7 +49,7 @@ def fill(node):
         events = [{"aggregateType": "player", "aggregateId": f"p{i}", "eventType": "born", "ops": [
             {"op": "set", "path": "/bio", "value": BIO + str(i)}, {"op": "increment", "path": "/gold", "by": i},
             {"op": "add", "path": "/bag", "value": f"thing {i % 7}"}]} for i in range(at, at + 500)]
-        answer = client.call("POST", "/events", {"events": events})
+        answer = client.call("POST", "/events", {"events": events, "atomic": True})  # one record, so positions agree
         assert answer.status == 201, answer
     client.close()
 

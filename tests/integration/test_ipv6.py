@@ -172,7 +172,7 @@ class Served(unittest.TestCase):
     def test_time_for_the_first_head(self):
         with serve("request-timeout=300", "idle-timeout=60000") as server, server.connect() as connection:
             connection.send(b"GET /health HTTP/1.1\r\n")
-            self.assertEqual(connection.read().status, 400)
+            self.assertEqual(connection.read().status, 408)
             self.assertTrue(connection.closed())
         with serve("request-timeout=300", "idle-timeout=60000") as server, server.connect() as connection:
             self.assertTrue(connection.closed())
