@@ -66,6 +66,7 @@ int gs_region_token(const char *command, const char *file, struct gs_buffer *ret
     }
     int error = gs_file_read_line(file, ret_token, &problem);
     if (error != 0) {
+        gs_buffer_close(ret_token);
         gs_cli_fail(command, "%s", problem.detail);
     }
     return error;

@@ -1,6 +1,7 @@
 /* The gate for new kinds of changes: what members declare, and what follows from it. */
 #include "tests/unit/core_fixture.h"
 
+#include "crdt/types/once.h"
 #include "node/core/peers/forms.h"
 
 #include <globalstate/json_document.h>
@@ -266,7 +267,7 @@ static void test_grants_wait(void **state) {
 /* Until then a rollback takes back by plain increments, as versions before did. */
 static void test_a_rollback_goes_on_in_the_older_form(void **state) {
     struct core_fixture *fixture = *state;
-    static const char lines; /* what they are does not matter */
+    static const struct gs_once lines; /* what they are does not matter */
     int answered = 0;
     core_write(fixture, "a", "[{'op':'increment','path':'/n','by':7}]");
     struct gs_command *command = core_write_new(1, &answered);
@@ -274,7 +275,7 @@ static void test_a_rollback_goes_on_in_the_older_form(void **state) {
         (struct gs_write_change *)core_write_set(command, 0, "a", "[{'op':'increment','path':'/n','by':-3}]")->changes;
     struct gs_op op = change->ops[0];
     op.kind = GS_OP_INCREMENT_ONCE;
-    op.once = (const struct gs_once *)&lines;
+    op.once = &lines;
     change->ops = &op;
     change->kind = GS_WRITE_BACK;
     core_ask(fixture, command);
