@@ -307,6 +307,15 @@ static int look_everywhere(struct gs_core *core) {
     return error;
 }
 
+/* Frees the notes before `kept`. */
+static void drop_notes(struct gs_core *core, const struct gs_spend_note *kept) {
+    while (core->spend_notes != kept) {
+        struct gs_spend_note *note = core->spend_notes;
+        core->spend_notes = note->next;
+        free(note);
+    }
+}
+
 int gs_spend_tick(struct gs_core *core) {
     if (core->self == NULL || core->waiting_for_peers || core->store_away || core->closings.self_ended ||
         core->retired || core->must_reload || core->halted) {
@@ -320,17 +329,12 @@ int gs_spend_tick(struct gs_core *core) {
         reads += cell != NULL && cell->aggregate == NULL ? 1 : 0;
         error = cell != NULL ? spend_if_left(core, cell) : 0;
         if (error == 0) {
-            core->spend_notes = note->next;
-            free(note);
+            drop_notes(core, note->next); /* also one that the spending event itself has caused */
         }
     }
     return error == GS_EBUSY ? 0 : error; /* the next time */
 }
 
 void gs_spend_close(struct gs_core *core) {
-    while (core->spend_notes != NULL) {
-        struct gs_spend_note *note = core->spend_notes;
-        core->spend_notes = note->next;
-        free(note);
-    }
+    drop_notes(core, NULL);
 }
