@@ -202,6 +202,8 @@ class Editor(Writer):
         self.commit()
 
     def increment_once(self, path: Path, by: int, name: str) -> None:
+        if not self.view.exists and self.declared(path) == BOUNDED and (path, name) in self.view.used_names(GRANT):
+            return  # a repeated increment changes nothing, so it creates no aggregate
         kind = GRANT if self.typed(path, COUNTER, BOUNDED) == BOUNDED else COUNTER
         if (path, name) in self.view.used_names(kind):
             return

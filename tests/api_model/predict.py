@@ -7,7 +7,7 @@ from editor import Editor
 from outcomes import Skip
 from state import EXPIRY, GRANT, Path, Period, State
 from world import Event, World
-from model import BOUNDED, MAP, TYPE_NAMES, type_of
+from model import BOUNDED, COUNTER, MAP, TYPE_NAMES, type_of
 
 Ops = list[dict[str, Any]]
 DELETE: Ops = [{"op": "unset", "path": ""}]
@@ -54,8 +54,8 @@ def predict(world: World, region: str, changes: dict[str, Ops], now: Period, key
             check_base(world, key, region, base, editor, after)
         check_determined(before, after, editor)
         prediction.refusals |= editor.refusals
-        # A DELETE breaks no rule, also if its Base-Version leaves what was written since.
-        judged = None if ops == DELETE else after.document
+        # A DELETE breaks no rule, also if its Base-Version leaves what was written since. Unsetting the last field may.
+        judged = None if ops == DELETE or not (before.exists or after.exists) else after.document or {}
         prediction.violations[key] = rules.violations(schema, before.document, judged)
         prediction.violations[key] |= rules.unnamed_fields(schema, editor.made)
         if prediction.violations[key]:
@@ -100,7 +100,8 @@ def check_base(world: World, key: str, region: str, base: frozenset[Event], edit
         return
     if world.schema(key).ttl or any(event.kind != "write" for event in since):
         raise Skip("a Base-Version of a volatile aggregate, or from before a deletion or a rollback")
-    if any(record.kind in (BOUNDED, GRANT) for record in editor.made) or editor.refusals:
+    if editor.refusals or any(record.kind in (BOUNDED, GRANT) or record.kind == COUNTER
+                              and record.path in now.bounded_paths() for record in editor.made):
         raise Skip("a Base-Version and a change of a bounded counter, or a refusal")
     for record in editor.made:
         kinds = [(record.path[:depth], MAP) for depth in range(1, len(record.path))] + [(record.path, type_of(record))]

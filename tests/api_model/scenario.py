@@ -132,6 +132,8 @@ class Scenario:
             when = self.world.state_of(key, event.saw).expiry
             if not self.world.is_disputed(event, key):
                 continue
+            if self.world.brought_forward(event, key):  # see tests/simulation/test_expiry.c
+                raise Undetermined("an expiry time was brought forward while a separated region wrote")
             if region == self.regions.stopped or event.drops_rights or self.world.schema(key).has_homes:
                 raise Undetermined("regions disagreed on an expiry time, and one of them could not delete by itself")
             self.regions.wait(f"{region} deletes the expired {key}", lambda: any(

@@ -148,5 +148,12 @@ class World:
                 return True
         return False
 
+    def brought_forward(self, expiry: Event, key: str) -> bool:
+        """Whether another group of regions still waits for a later expiry time that the one of `expiry` replaced."""
+        deleted = self.state_of(key, expiry.saw)
+        states = [self.state(key, group[0]) for group in self.groups if expiry.region not in group]
+        return any(state.expiry not in (None, deleted.expiry) and all(
+            record in deleted.records for record in state.expiry_records) for state in states)
+
     def since_separation(self) -> list[Event]:
         return [] if self.is_linked else self.events[self.events_when_linked:]

@@ -171,6 +171,19 @@ static void test_a_write_that_did_not_know_the_time_stays(void **state) {
     assert_settles_to(world, "{'score':7}");
 }
 
+/* The deletion also removes the time that the writer knew, so a write that stayed would never expire. */
+static void test_a_write_ends_with_a_time_that_was_brought_forward(void **state) {
+    struct sim_world *world = *state;
+    create(world);
+    accept_write(world, A, "[{'op':'expire','inSeconds':3600}]");
+    sim_run(world, 100);
+    sim_sessions_isolate(world, B, true);
+    accept_write(world, B, "[{'op':'set','path':'/score','value':7}]");
+    accept_write(world, A, "[{'op':'expire','inSeconds':1}]");
+    sim_run(world, 10000);
+    assert_settles_to(world, "");
+}
+
 static void test_a_concurrent_postponement_stays(void **state) {
     struct sim_world *world = *state;
     uint64_t at_ms = create(world);
@@ -428,6 +441,7 @@ int main(int argc, char **argv) {
         WARM_AND_COLD(test_the_writer_deletes_its_own_late_writes),
         WARM_AND_COLD(test_a_late_write_is_never_seen),
         WARM_AND_COLD(test_a_write_that_did_not_know_the_time_stays),
+        WARM_AND_COLD(test_a_write_ends_with_a_time_that_was_brought_forward),
         WARM_AND_COLD(test_a_concurrent_postponement_stays),
         WARM_AND_COLD(test_an_expired_postponement_spares_the_new_session),
         WARM_AND_COLD(test_a_restarted_region_hears_of_a_postponement_before_it_deletes),

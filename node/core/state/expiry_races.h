@@ -12,7 +12,8 @@
  *   keeps its own fields, and the write ends even if its region is lost or runs an older version. A tombstone is
  *   dropped when every member has applied the deletion, at a restart, or beyond GS_TOMBSTONES_MAX.
  *
- * A postponement, and a write whose region received the expiry time only after it had passed, are not removed. Types
+ * A postponement, and a write whose region received the expiry time only after it had passed, are not removed. A time
+ * that replaces one that the region knew counts as known, because the write would otherwise stay without either. Types
  * with homes have no concurrent writes, but other regions may hold rights. */
 #ifndef GS_NODE_CORE_STATE_EXPIRY_RACES_H
 #define GS_NODE_CORE_STATE_EXPIRY_RACES_H
