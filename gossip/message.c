@@ -71,6 +71,9 @@ static int read_spared(struct gs_reader *reader, struct gs_message *message) {
 }
 
 static int read_record_list(struct gs_reader *reader, uint32_t count, struct gs_message *message) {
+    if (!gs_reader_may_hold(reader, count, RECORD_BYTES_MIN)) {
+        return gs_reader_fail(reader, GS_EFORMAT);
+    }
     message->records = calloc(count, sizeof *message->records);
     if (message->records == NULL) {
         return GS_ENOMEM;
@@ -90,7 +93,7 @@ static int read_batches(struct gs_reader *reader, struct gs_message *message) {
     message->answer = (enum gs_batches_answer)gs_read_u32(reader, GS_BATCHES_GONE);
     uint32_t count = gs_read_array(reader, GS_MESSAGE_RECORDS_MAX);
     bool alone = message->answer == GS_BATCHES_PUSH && count == 1; /* has a shorter form */
-    if (alone || !gs_reader_may_hold(reader, count, RECORD_BYTES_MIN)) {
+    if (alone) {
         return gs_reader_fail(reader, GS_EFORMAT);
     }
     if (message->answer == GS_BATCHES_GONE && count > 0) {
