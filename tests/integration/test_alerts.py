@@ -111,9 +111,11 @@ class Alerts(unittest.TestCase):
     def damage(self, node):
         """A bit of a record of its log, which somebody then wants to read."""
         with sqlite3.connect(os.path.join(node.directory, "data", "globalstate.db")) as database:
-            record = bytearray(database.execute("SELECT record FROM delta_log WHERE position = 5").fetchone()[0])
+            position, stored = database.execute("SELECT position, record FROM delta_log WHERE instr(record, ?) > 0 "
+                                                "ORDER BY position LIMIT 1 OFFSET 2", (b"\xa3ada",)).fetchone()
+            record = bytearray(stored)
             record[len(record) // 2] ^= 4
-            database.execute("UPDATE delta_log SET record = ? WHERE position = 5", (bytes(record),))
+            database.execute("UPDATE delta_log SET record = ? WHERE position = ?", (bytes(record), position))
         database.close()
         self.assertEqual(node.call("GET", "/events/player/ada").json["code"], "corrupt")
 
