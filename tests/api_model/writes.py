@@ -154,7 +154,9 @@ class Write:
             self.judge_batch(answer)
         else:
             self.judge_whole(answer, predictions)
-        if answer.status < 400 and self.step.get("keyed") and b'"status":503' not in answer.body:
+        is_refused = answer.status >= 400 or answer.status == 207 and all(
+            "error" in result for result in answer.json["events"])
+        if self.step.get("keyed") and not is_refused and b'"status":503' not in answer.body:
             self.session.sent[self.step["n"]] = Sent(request, self.region, answer, self.keys)
         self.follow_up(answer)
 
