@@ -33,8 +33,9 @@ static int choose_new(struct gs_queue *queue, struct gs_choice *choice) {
            (choice->count == 0 || gs_mono_ms() <= end_ms)) {
         struct gs_past_record *record = NULL;
         error = gs_queue_next(queue, &record);
+        const uint32_t event = (uint32_t)queue->reach.event;
         error = error == 0 ? gs_queue_meet(queue, record) : error;
-        error = error == 0 ? gs_choice_offer(choice, &queue->work, queue->work.count - 1) : error;
+        error = error == 0 ? gs_choice_offer_added(choice, &queue->work, record->position, event) : error;
     }
     return error == GS_ENOTFOUND ? 0 : error;
 }

@@ -182,6 +182,18 @@ int gs_choice_offer(struct gs_choice *choice, const struct gs_work *work, uint32
     return error;
 }
 
+int gs_choice_offer_added(struct gs_choice *choice, const struct gs_work *work, uint64_t position, uint32_t event) {
+    const struct gs_under_way added = {.position = position, .event = event};
+    uint32_t index = work->count - 1;
+    while (index > 0 && is_after(&work->items[index], &added)) {
+        index--;
+    }
+    for (uint32_t i = 0; index + 1 < work->count && i < choice->count; i++) {
+        choice->chosen[i] += choice->chosen[i] >= index ? 1 : 0;
+    }
+    return gs_choice_offer(choice, work, index);
+}
+
 void gs_choice_close(struct gs_choice *choice) {
     free(choice->held);
     choice->held = NULL;

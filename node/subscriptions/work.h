@@ -105,6 +105,9 @@ struct gs_choice {
 };
 /* GS_ENOMEM. */
 int gs_choice_offer(struct gs_choice *choice, const struct gs_work *work, uint32_t index);
+/* The same for the event that gs_work_add has just inserted. It need not be the last one: events that were under way in
+ * another region can come later in this region's log. */
+int gs_choice_offer_added(struct gs_choice *choice, const struct gs_work *work, uint64_t position, uint32_t event);
 void gs_choice_close(struct gs_choice *choice);
 
 /* Gives what was chosen to one worker. `id` becomes the lease's. GS_ENOMEM: nothing has changed. */
