@@ -32,6 +32,9 @@ test('simulation-cold', simulate, args: ['--cold', '--first', '1', '--seeds', '3
 test('simulation-cold-snapshots', simulate, args: ['--cold', '--snapshots', '--first', '1', '--seeds', '100'], suite: 'simulation', timeout: 1200)
 test('simulation-forks', simulate, args: ['--forks', '--first', '1', '--seeds', '250'], suite: 'simulation', timeout: 1200)
 
+# A peer applies a verdict of a lost disk from its causal queue, after it has acknowledged the new incarnation.
+test('simulation-queued-verdict', simulate, args: ['--verdicts', '--first', '462298000033', '--seeds', '1'], suite: 'simulation', timeout: 60)
+
 # Logs that have grown apart for good (apart.c): rare, so one such world is always among them.
 test('simulation-apart', simulate, args: ['--snapshots', '--first', '179543000122', '--seeds', '1'], suite: 'simulation', timeout: 60)
 

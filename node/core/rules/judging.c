@@ -27,8 +27,14 @@ static bool has_all_of_ours(const struct gs_core *core, const struct gs_peer_sta
 }
 
 /* True if no other region has an event of an earlier incarnation of ours that is missing here. A region shows that by
- * its vector, or by a batch that depends on this incarnation: everything that it had by then is applied here. */
+ * its vector, or by a batch that depends on this incarnation: everything that it had applied by then is applied here.
+ * It may apply more later, from its causal queue, so the vector of a linked peer always counts. */
 static bool has_earlier_incarnations(const struct gs_core *core) {
+    for (uint32_t i = 0; i < core->peer_count; i++) {
+        if (core->peers[i].heard && !has_all_of_ours(core, &core->peers[i])) {
+            return false;
+        }
+    }
     for (uint32_t i = 0; i < core->origin_count; i++) {
         const struct gs_origin_state *origin = core->origins[i];
         bool shown = same_key(&origin->key, &core->self->key) || !origin->is_latest ||
