@@ -1,5 +1,5 @@
 """Turns the operations of one event on one aggregate into records: the Writer of tests/model/model.py, with schemas,
-documents, `once` names, seasons, guards and expiry added (crdt/SEMANTICS.md, docs/api.md, docs/rules.md)."""
+documents, `once` names, seasons, guards and expiry added (crdt/SEMANTICS.md, docs/api-reference.md, docs/rules.md)."""
 import collections
 from typing import Any, Iterable, Optional
 

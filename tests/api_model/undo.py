@@ -1,4 +1,4 @@
-"""What a rollback or a compensation does (docs/api.md, "Undo"): records that lead from one state to another."""
+"""What a rollback or a compensation does (docs/api.md, "Roll back"): records that lead from one state to another."""
 from typing import Iterable
 
 from editor import Editor

@@ -11,6 +11,6 @@ test('operations', find_program('python3'), args: [files('operations.py'), meson
 
 # Tables that the program makes.
 reference = [files('reference.py'), globalstate_exe, openapi_document[0], files(
-  '../../docs/api.md', '../../docs/commands.md', '../../docs/configuration.md', '../../docs/errors.md')]
+  '../../docs/api-reference.md', '../../docs/commands.md', '../../docs/configuration.md', '../../docs/errors.md')]
 test('reference', find_program('python3'), args: reference + ['--check'], suite: 'tidy')
 run_target('reference', command: [find_program('python3'), reference])

@@ -66,7 +66,7 @@ def routes(_: str, document: Any) -> str:
              cell(operation["summary"]))
             for path, operations in document["paths"].items() for method, operation in operations.items()
             if method in METHODS]
-    return table(("request", "scope", "does"), *rows)
+    return table(("request", "scope", "description"), *rows)
 
 
 def codes(_: str, document: Any) -> str:

@@ -100,7 +100,8 @@ def find(program: str, made: Stream) -> Found:
 
 
 def print_kinds(months: List[Found]) -> None:
-    print("| the exploit | in all | refused | visible | of these found | others found |\n|---|---|---|---|---|---|")
+    print("| kind | total | rejected | visible | visible and found | not visible but found |")
+    print("|---|---|---|---|---|---|")
     for kind in KINDS:
         row: Counter[str] = Counter()
         for month in months:
@@ -110,7 +111,7 @@ def print_kinds(months: List[Found]) -> None:
                     row.update(all=1, refused=number in month.refused, visible=visible, found=visible and seen,
                                others=seen and not visible)
         if row["visible"] or row["others"]:
-            print("|", kind.text, "|", " | ".join(str(row[name]) for name in COLUMNS), "|")
+            print(f"| `{kind.name}` |", " | ".join(str(row[name]) for name in COLUMNS), "|")
 
 
 def main() -> None:

@@ -37,7 +37,7 @@ def stream(seed: int = 1, count: int = EXPLOITS, honest: int = HONEST, days: int
 
 def kinds_table() -> str:
     rows = [f"| `{kind.name}` | {kind.seen_in} | {kind.text} |" for kind in exploits.KINDS]
-    return "\n".join(["| kind | seen in | what it looks like |", "|---|---|---|", *rows])
+    return "\n".join(["| kind | seen in | description |", "|---|---|---|", *rows])
 
 
 def main() -> None:

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes inputs to begin with: valid bytes of every kind, from the test vectors and by hand.
+"""Writes inputs to begin with: valid bytes of every kind, from the test vectors and from this script.
 
 usage: seeds.py DATA TARGET DIR     DATA: tests/data; TARGET: the NAME of a fuzz_NAME.c"""
 import hashlib

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The model against hand-written expectations: the tables of crdt/SEMANTICS.md, row by row, and format.py's bytes."""
+"""The model against explicit expected values: the tables of crdt/SEMANTICS.md, row by row, and format.py's bytes."""
 
 import os
 import sys
