@@ -232,7 +232,8 @@ class RulesCheck(unittest.TestCase):
             for _ in range(2):
                 time.sleep(0.002)
                 self.assertEqual(node.call("POST", "/events", {"events": events}).status, 201)
-            body["since"] = node.call("GET", "/state/hero/ada").json["updatedAt"]
+            # The events of one request can have several milliseconds, so the span begins at the first of them.
+            body["since"] = node.call("GET", "/state/hero/ada?atVersion=601").json["updatedAt"]
             contract = Contract(node.call("GET", "/openapi.json", bearer="").json)
             self.assertEqual(node.call("POST", "/rules/check", body).status, 200)
             for cancelled in (True, False):
