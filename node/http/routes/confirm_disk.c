@@ -6,16 +6,5 @@
 
 int gs_handle_confirm_disk(struct gs_http_request *request, struct gs_http_response *response,
                            struct gs_http_fault *fault) {
-    struct gs_command *command = gs_command_new(GS_COMMAND_CONFIRM_DISK);
-    if (command == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
-    gs_gateway_call(request->context->gateway, command);
-    int error = gs_http_command_fault(command, fault);
-    if (error == 0) {
-        response->status = 200;
-        gs_buffer_append(&response->body, command->json.bytes, command->json.length);
-    }
-    gs_command_free(command);
-    return error;
+    return gs_http_hand_on(request, gs_command_new(GS_COMMAND_CONFIRM_DISK), response, fault);
 }
