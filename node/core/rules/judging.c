@@ -26,9 +26,9 @@ static bool has_all_of_ours(const struct gs_core *core, const struct gs_peer_sta
     return peer->heard;
 }
 
-/* True if no other region has an event of an earlier incarnation of ours that is missing here. A region shows that by
- * its vector, or by a batch that depends on this incarnation: everything that it had applied by then is applied here.
- * It may apply more later, from its causal queue, so the vector of a linked peer always counts. */
+/* True if no other region has applied an event of an earlier incarnation of ours that is missing here. A region shows
+ * that by its vector, or by a batch that depends on this incarnation. This is evidence and no proof: the region may
+ * apply more later, from its causal queue. */
 static bool has_earlier_incarnations(const struct gs_core *core) {
     for (uint32_t i = 0; i < core->peer_count; i++) {
         if (core->peers[i].heard && !has_all_of_ours(core, &core->peers[i])) {
@@ -64,7 +64,9 @@ static void limit_by(const struct gs_core *core, const struct gs_origin_state *w
 
 static void describe(const struct gs_core *core, const struct gs_command *command, struct gs_verdict_origin *origins) {
     bool known = gs_origins_are_known(core) && !core->waiting_for_peers;
-    bool caught_up = has_earlier_incarnations(core);
+    /* An earlier incarnation may have written a verdict that has not arrived yet. Only its closing excludes that
+     * (gossip/CLOSING.md), and makes it inherited. The weaker evidence is used where closing is switched off. */
+    bool caught_up = core->config.close_after_ms == 0 && has_earlier_incarnations(core);
     /* A compensation may need the rights of bounded counters that are being taken over. */
     bool may_write = known && !core->retired && !core->closings.look_for_rights && !core->closings.is_looking;
     for (uint32_t i = 0; i < core->origin_count; i++) {
