@@ -1,4 +1,4 @@
-"""A node says why it cannot use Redis, follows a failover, and reaches a Redis with TLS as docs/memory.md shows.
+"""A node says why it cannot use Redis, follows a failover, and reaches a Redis with TLS as docs/capacity.md shows.
 
 usage: test_redis_health.py GLOBALSTATE"""
 import os, pathlib, re, subprocess, sys, unittest
@@ -8,7 +8,7 @@ from ports import free_port
 from redis import Redis
 
 PROGRAM = sys.argv.pop(1)
-PAGE = pathlib.Path(__file__).parents[2] / "docs/memory.md"
+PAGE = pathlib.Path(__file__).parents[2] / "docs/capacity.md"
 
 
 class RedisHealth(unittest.TestCase):

@@ -1,0 +1,101 @@
+#!/usr/bin/env python3
+"""Measures the disk space that one write takes in one region, and the memory of an idle HTTP connection.
+
+usage: capacity_figures.py GLOBALSTATE [--events N] [--connections N]
+
+Each event increments a counter and sets a register of one of 1,000 players. Disk space is the growth of the data
+directory (SQLite), or of the data directory and the database (PostgreSQL, without its write-ahead log), between two
+orderly stops. It includes the log, its indexes, checkpoints, the audit log and the reporting tables. Nothing is
+asserted.
+"""
+import argparse
+import os
+import sys
+import uuid
+from concurrent.futures import ThreadPoolExecutor
+
+HERE = os.path.dirname(os.path.abspath(__file__))
+for folder in ("integration", "support"):
+    sys.path.insert(0, os.path.join(HERE, "..", folder))
+from cluster import REGIONS, Cluster  # noqa: E402
+from postgres import Postgres  # noqa: E402
+
+WRITERS = 8
+PLAYERS = 1000
+
+
+def event(number):
+    return {"aggregateType": "player", "aggregateId": f"p{number % PLAYERS}", "eventType": "fought",
+            "ops": [{"op": "increment", "path": "/xp", "by": 5}, {"op": "set", "path": "/hp", "value": number % 97}]}
+
+
+def write(node, count, batch, keyed):
+    def writer(index):
+        client = node.client()
+        for first in range(index * batch, count, WRITERS * batch):
+            body = event(first) if batch == 1 else {"events": [event(first + i) for i in range(batch)]}
+            answer = client.call("POST", "/events", body, {"Idempotency-Key": str(uuid.uuid4())} if keyed else None)
+            if answer.status != 201:
+                raise RuntimeError(answer)
+        client.close()
+
+    with ThreadPoolExecutor(WRITERS) as pool:
+        list(pool.map(writer, range(WRITERS)))
+
+
+def disk_bytes(node, server, database):
+    total = sum(os.path.getsize(os.path.join(parent, name))
+                for parent, _, names in os.walk(os.path.join(node.directory, "data")) for name in names)
+    return total + (int(server.query(f"SELECT pg_database_size('{database}')")[0][0]) if server else 0)
+
+
+def measure_disk(program, server, count, batch, keyed):
+    database = f"db{batch}{int(keyed)}"
+    with Cluster(program, regions=REGIONS[:1], start=False) as cluster:
+        node = cluster[REGIONS[0]]
+        if server:
+            node.extra["DATABASE_URL"] = server.create(database)
+        sizes = []
+        for events in (2 * PLAYERS, count):
+            node.start()
+            write(node, events, batch, keyed)
+            node.call("GET", "/events/player/p0?limit=1")  # waits until the history is indexed
+            node.stop()
+            sizes.append(disk_bytes(node, server, database))
+    print(f"{'PostgreSQL' if server else 'SQLite':10s} {batch:3d} events per request, "
+          f"{'with' if keyed else 'no':4s} Idempotency-Key: {(sizes[1] - sizes[0]) / count:5.0f} bytes per event")
+
+
+def resident_bytes(node):
+    with open(f"/proc/{node.process.pid}/statm", encoding="ascii") as file:
+        return int(file.read().split()[1]) * os.sysconf("SC_PAGE_SIZE")
+
+
+def measure_connections(program, count):
+    sizes = []
+    for connections in (1, count + 1):
+        with Cluster(program, regions=REGIONS[:1], GS_HTTP_THREADS=str(connections + 100)) as cluster:
+            node = cluster[REGIONS[0]]
+            clients = [node.client() for _ in range(connections)]
+            for client in clients:
+                client.call("POST", "/events", event(0))
+            sizes.append(resident_bytes(node))
+            for client in clients:
+                client.close()
+    print(f"an idle HTTP connection with its thread: {(sizes[1] - sizes[0]) / count / 1024:.0f} KiB")
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("program")
+    parser.add_argument("--events", type=int, default=40000)
+    parser.add_argument("--connections", type=int, default=900)
+    arguments = parser.parse_args()
+    with Postgres() as postgres:
+        for server in (None, postgres):
+            for batch, keyed in ((1, False), (1, True), (100, False)):
+                measure_disk(arguments.program, server, arguments.events * (1 if batch == 1 else 5), batch, keyed)
+    measure_connections(arguments.program, arguments.connections)
+
+
+main()
