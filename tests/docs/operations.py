@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""docs/operations.md explains whatever an operator can meet: each problem in /health, each warning in the log, each
-alert, and no alert that there is not; and alerts and the dashboard ask for metrics that there are.
+"""Checks that docs/alerts.md lists every health condition, every warning in the log, and exactly the shipped alerts,
+each under its severity and with the link of its `runbook` annotation. Also checks that the alerts and the Grafana
+dashboard query only metrics that exist.
 
 usage: operations.py SOURCE"""
 import json
@@ -14,7 +15,14 @@ TROUBLE = re.compile(r'add\(\S+, "(\w+)"|\? add\(list, "(\w+)"|\{"(seed_\w+|untr
 LINE = re.compile(r'gs_log\(GS_LOG_(?:ERROR|WARNING), ([^;]*?),\s*(?:"[^"]*[ %]|problem|reason)')
 WORD = re.compile(r'"(\w+)"')
 METRIC = re.compile(r"\bgs_\w+")
-ALERT = re.compile(r"^#### (\w+)$", re.MULTILINE)
+ALERT_TABLE = re.compile(r"^\| (\w+) alert \|.*\n(?:\|.*\n)+", re.MULTILINE)
+ALERT_ROW = re.compile(r"^\| \[?`(\w+)`(?:\]\((\S+)\))? \| \S", re.MULTILINE)
+
+
+def documented_alerts(page: str) -> dict[str, tuple[str, str]]:
+    """The severity and the link of each alert. The tidy check verifies that the links lead to headings."""
+    return {name: (table[1].lower(), link or "alerts.md#alerts")
+            for table in ALERT_TABLE.finditer(page) for name, link in ALERT_ROW.findall(table[0])}
 
 
 def check_queries(root: pathlib.Path, metrics: set[str], codes: set[str], page: str) -> list[str]:
@@ -30,15 +38,15 @@ def check_queries(root: pathlib.Path, metrics: set[str], codes: set[str], page: 
              for name, query in queries.items() for metric in METRIC.findall(query) if metric not in known]
     wrong += [f"{name} asks for a problem {code}, which no node names" for name, query in queries.items()
               for found in re.findall(r'code!?=~?"([a-z_|]+)"', query) for code in set(found.split("|")) - codes]
-    wrong += [f"{name}: an alert without a paragraph in docs/operations.md, or a paragraph without an alert"
-              for name in sorted(set(rules) ^ set(ALERT.findall(page)))]
-    return wrong + [f"{name}: its runbook is not its paragraph" for name, rule in rules.items()
-                    if rule["annotations"]["runbook"] != "operations.md#" + name.lower()]
+    shipped = {name: (rule["labels"]["severity"], rule["annotations"]["runbook"]) for name, rule in rules.items()}
+    documented = documented_alerts(page)
+    return wrong + [f"{name}: alerts.yml has {shipped.get(name)}, but docs/alerts.md has {documented.get(name)}"
+                    for name in sorted(shipped | documented) if shipped.get(name) != documented.get(name)]
 
 
 def main() -> int:
     root = pathlib.Path(sys.argv[1])
-    page = (root / "docs/operations.md").read_text(encoding="utf-8")
+    page = (root / "docs/alerts.md").read_text(encoding="utf-8")
     first_cells = "\n".join(line.split("|")[1] for line in page.splitlines() if line.startswith("|"))
     explained = set(re.findall(r"`(\w+)`", first_cells))
     sources = {path: path.read_text(encoding="utf-8") for path in (root / "node").rglob("*.c")}
@@ -48,7 +56,7 @@ def main() -> int:
     metrics = set(METRIC.findall("".join(text for path, text in sources.items() if "metrics" in path.name)))
     if len(codes) < 15 or len(events) < 15:
         sys.exit(f"operations.py: the sources are not as it knows them: {codes} {events}")
-    wrong = [f"docs/operations.md does not explain {name}"
+    wrong = [f"docs/alerts.md does not explain {name}"
              for name in sorted((codes | events) - explained)] + check_queries(root, metrics, codes, page)
     print("\n".join(wrong))
     return 1 if wrong else 0

@@ -2,7 +2,7 @@
  * log begins behind them. When that other one loses its disk, too, before everybody had its newest records, no log has
  * these any more. Who lacks them would have to begin with such states as well, and may not while it has something that
  * these lack. Where that is so on both sides, no exchange ever brings them together: the product waits for an operator
- * (docs/operations.md, "A region was away for too long"), who keeps one side and starts the others anew, empty;
+ * (docs/runbook.md, "A region needs a snapshot"), who keeps one side and starts the others anew, empty;
  * what only they had is lost, as it is with a disk. */
 #include "tests/simulation/checks.h"
 
