@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # usage: deploy/down.sh
-# Stops the nodes, their TLS proxies, and the Redis and PostgreSQL servers that deploy/up.sh of this folder started.
-# Keys, secrets and data stay in var/cluster/.
+# Stops the nodes, TLS proxies, Redis servers and PostgreSQL server that deploy/up.sh started from this checkout.
+# Keys, secrets and data remain in var/cluster/.
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd -P)
 # shellcheck source=deploy/nodes.sh

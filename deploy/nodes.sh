@@ -86,7 +86,7 @@ node_stop() {
             sleep 0.1
         done
         if node_owns "$1" "$pid"; then
-            echo "$1 (process $pid) did not stop within $stop_seconds s: killed" >&2
+            echo "$1 (process $pid) did not stop within $stop_seconds s and is being killed" >&2
             kill -KILL "$pid" 2>/dev/null || true
             while node_owns "$1" "$pid"; do sleep 0.1; done
         fi

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # usage: deploy/one.sh
-# Installs packages, builds, and runs one node until Ctrl-C: http://127.0.0.1:8087, without tokens, this machine only.
-# Its data stays in var/one/. For three regions, or to see how they replicate: deploy/up.sh.
-#   UP_FIRST_PORT   environment: another HTTP port than 8087; the one for peers is 2 above
+# Installs missing packages, builds the program, and runs one node at http://127.0.0.1:8087 until Ctrl-C. The node needs
+# no tokens and accepts only local connections. Its data is in var/one/. For three regions, use deploy/up.sh.
+#   UP_FIRST_PORT   Environment variable: the HTTP port (default 8087). The node also uses the next two ports.
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd -P)
 # shellcheck source=deploy/packages.sh
@@ -32,7 +32,7 @@ if [[ ! -f $home/key ]]; then
     "$binary" keygen --region local --out "$home/key.new" >"$home/trust"
     mv "$home/key.new" "$home/key"
 fi
-echo "one node: http://127.0.0.1:$port (data: $home). In a browser that address is its dashboard. Ctrl-C stops it."
+echo "one node: http://127.0.0.1:$port (data: $home). Open this address for the dashboard. Ctrl-C stops the node."
 cd "$home"
 exec env -i PATH="$PATH" GS_REGION=local GS_AUTH=off SERVER_ADDR="127.0.0.1:$port" \
     STREAM_ADDR="127.0.0.1:$((port + 1))" GOSSIP_ADDR="127.0.0.1:$((port + 2))" \

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # usage: deploy/package.sh [--binary FILE] [--version VERSION] [FOLDER]
-# Makes a Debian package of the program in FOLDER (default: var/package): the program, a systemd unit, its settings in
-# /etc/globalstate, a man page and completion for bash. Prints the package's path.
-#   --binary FILE       package this program instead of building one
-#   --version VERSION   instead of the program's own
+# Builds a Debian package in FOLDER (default: var/package) and prints its path. The package contains the program, a
+# systemd unit, a settings file in /etc/globalstate, a man page and bash completion.
+#   --binary FILE       Package this executable instead of building one.
+#   --version VERSION   Set the package version (default: the program's version).
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd -P)
 # shellcheck source=deploy/packages.sh
@@ -43,9 +43,9 @@ build() {
     local build="$root/var/package-build" log="$root/var/package-build.log"
     mkdir -p "$root/var"
     if [[ ! -f $build/build.ninja ]]; then
-        meson setup --buildtype=release -Dtests=false "$build" "$root" >"$log" 2>&1 || die "no build: $log"
+        meson setup --buildtype=release -Dtests=false "$build" "$root" >"$log" 2>&1 || die "setup failed; see $log"
     fi
-    meson compile -C "$build" globalstate >"$log" 2>&1 || die "the build failed: $log"
+    meson compile -C "$build" globalstate >"$log" 2>&1 || die "the build failed; see $log"
     binary="$build/node/cli/globalstate"
 }
 
@@ -58,7 +58,7 @@ dependencies() {
     done)
     mapfile -t packages < <(dpkg-query -S "${libraries[@]}" 2>/dev/null | cut -d: -f1 | sort -u)
     packages+=(libwebsockets-evlib-uv) # loaded by name
-    ((${#libraries[@]} > 0 && ${#packages[@]} > 1)) || die "the packages of the program's libraries are not known"
+    ((${#libraries[@]} > 0 && ${#packages[@]} > 1)) || die "cannot find the packages of the linked libraries"
     # The upstream version is what counts: a later build of it will do.
     dpkg-query -W -f '${Package} (>= ${Version})\n' "${packages[@]}" | sed 's/-[^-]*)$/)/; s/+[^)]*)$/)/' | sort -u |
         paste -sd, | sed 's/,/, /g'
@@ -73,10 +73,10 @@ fill() { # TREE
     install -D -m 640 "$data/globalstate.env" "$tree/etc/globalstate/globalstate.env"
     install -d "$tree/usr/share/man/man1" "$tree/usr/share/doc/globalstate"
     "$root/deploy/package/man.sh" "$binary" "$version" | gzip -9n >"$tree/usr/share/man/man1/globalstate.1.gz"
-    cp "$root"/docs/{operations,configuration,upgrading}.md "$root"/deploy/prometheus/*.yml \
+    cp "$root"/docs/{operations,runbook,alerts,configuration,upgrading}.md "$root"/deploy/prometheus/*.yml \
         "$root/deploy/grafana/globalstate.json" "$tree/usr/share/doc/globalstate/"
     printf 'globalstate (%s) stable; urgency=medium\n\n  * %s\n\n -- %s  %s\n' "$version" \
-        "upgrading.md in this folder describes how to upgrade to this version." \
+        "upgrading.md in this directory describes how to upgrade to this version." \
         "$maintainer" "$(date -R -r "$binary")" | gzip -9n >"$tree/usr/share/doc/globalstate/changelog.gz"
 }
 
@@ -97,21 +97,21 @@ Depends: $(dependencies), adduser, init-system-helpers, procps
 Recommends: postgresql-client, haproxy
 Section: database
 Priority: optional
-Description: game state, the same in every region
- A node takes the reads and writes of its region's game servers and exchanges
- signed changes with the nodes of the others. Every region works on while it is
- cut off, and all of them end up with the same state.
+Description: multi-region replicated store for game state
+ Each region runs one node, which serves the local game servers and replicates
+ signed changes to the other regions. A region keeps accepting most writes
+ during a network partition, and all regions converge to the same state.
 CONTROL
 }
 
 main() {
     read_arguments "$@"
-    command -v dpkg-deb >/dev/null || die "dpkg-deb is missing: this makes Debian packages, on Debian"
+    command -v dpkg-deb >/dev/null || die "dpkg-deb is missing; run this script on Debian"
     if [[ -z $binary ]]; then
         packages_ensure run || exit 1
         build
     fi
-    [[ -x $binary ]] || die "$binary is no program"
+    [[ -x $binary ]] || die "$binary is not an executable file"
     version=${version:-$("$binary" --version | awk '{ print $2 }')}
     work=$(mktemp -d)
     trap 'rm -rf "$work"' EXIT

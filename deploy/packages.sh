@@ -21,21 +21,21 @@ packages_missing() {
 packages_ensure() {
     local -a missing as_root=()
     if ! command -v dpkg-query >/dev/null || ! command -v apt-get >/dev/null; then
-        echo "${0##*/}: not a Debian system: install what $packages_file lists yourself" >&2
+        echo "${0##*/}: this is not a Debian system; install the packages in $packages_file manually" >&2
         return 1
     fi
     mapfile -t missing < <(packages_missing "$1")
     ((${#missing[@]} > 0)) || return 0
     if ((EUID != 0)); then
         if ! command -v sudo >/dev/null; then
-            echo "${0##*/}: missing packages; as root: apt-get install ${missing[*]}" >&2
+            echo "${0##*/}: packages are missing; run as root: apt-get install ${missing[*]}" >&2
             return 1
         fi
         as_root=(sudo)
     fi
     echo "installing ${missing[*]}"
     packages_install "${as_root[@]}" || {
-        echo "${0##*/}: packages could not be installed (see above); by hand: apt-get install ${missing[*]}" >&2
+        echo "${0##*/}: package installation failed (see above); try: apt-get install ${missing[*]}" >&2
         return 1
     }
 }

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Says whether TCP ports of 127.0.0.1 are free.
+"""Checks whether TCP ports on 127.0.0.1 are free.
 
 usage: port.py PORT…
 
-Prints one line for the first port that is taken, with the process that holds it where that can be seen. Exit 1 then.
+If a port is in use, prints that port and, if it is visible, the process that uses it, and exits with 1.
 """
 import glob
 import os

@@ -14,7 +14,7 @@ postgres_seconds=60
 postgres_bin() {
     local folder
     folder=$(find /usr/lib/postgresql -mindepth 2 -maxdepth 2 -name bin 2>/dev/null | sort -V | tail -n 1)
-    [[ -x $folder/initdb ]] || { echo "no PostgreSQL server under /usr/lib/postgresql" >&2; return 1; }
+    [[ -x $folder/initdb ]] || { echo "no PostgreSQL server found in /usr/lib/postgresql" >&2; return 1; }
     echo "$folder"
 }
 

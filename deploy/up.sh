@@ -1,17 +1,17 @@
 #!/usr/bin/env bash
 # usage: deploy/up.sh [--no-demo] [--postgres] [--redis] [--tls]
-# Installs packages, builds, starts the regions eu-west, us-east and ap-south on this machine, replays the bundled
-# battle trace through all three and shows that they converged. Run again, it starts what is down and keeps keys,
-# secrets and data.
-#   --no-demo       leave the replay out
-#   --tls           HAProxy before each region, TLS 1.3 on its HTTP port + 3, with deploy/haproxy.cfg; run again, it
-#                   reads configuration and certificate (var/cluster/tls/proxy.pem) again
-#   --postgres      each region keeps its log in a database of its own, on a private PostgreSQL server under
-#                   var/cluster/postgres/, instead of the embedded SQLite; the choice is made by the first run
-#   --redis         each region has a Redis of its own for states that its node has no memory for; later runs keep it
-#   UP_FIRST_PORT   environment: HTTP port of the first region, 8087; the others follow at +10 and +20, streams
-#                   at +1, gossip at +2
-# Data, logs, process ids: var/cluster/REGION/. Stop: deploy/down.sh.
+# Installs missing packages, builds the program, and starts the regions eu-west, us-east and ap-south on this machine.
+# It then replays the bundled battle trace through all three and verifies that they converge. A later run starts only
+# the processes that are not running, and preserves keys, secrets and data.
+#   --no-demo       Skip the replay.
+#   --tls           Start HAProxy in front of each region, with TLS 1.3 on the HTTP port + 3. A later run reloads
+#                   deploy/haproxy.cfg and the certificate (var/cluster/tls/proxy.pem).
+#   --postgres      Use a private PostgreSQL server in var/cluster/postgres/ instead of SQLite, with one database per
+#                   region. The first run selects the store permanently.
+#   --redis         Start one Redis per region to cache state that is evicted from memory. Later runs keep using it.
+#   UP_FIRST_PORT   Environment variable: the first region's HTTP port (default 8087). The other regions use +10 and
+#                   +20. Each region serves WebSocket on its HTTP port + 1 and gossip on its HTTP port + 2.
+# Data, logs and process ids are in var/cluster/REGION/. To stop the cluster, run deploy/down.sh.
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd -P)
 # shellcheck source=deploy/packages.sh
@@ -56,7 +56,7 @@ read_arguments() {
             sed -n '2,/^set/s/^# \{0,1\}//p' "$0"
             exit 0
             ;;
-        *) die "unknown argument: $argument (--help lists them)" 2 ;;
+        *) die "unknown argument: $argument (see --help)" 2 ;;
         esac
     done
 }
@@ -78,7 +78,7 @@ clean_up() {
         done
         if ((${#running[@]} == 0)) && [[ $started_postgres == yes ]]; then postgres_stop; fi
         ((${#running[@]} == 0)) || echo "still running: ${running[*]} (deploy/down.sh stops them)"
-        [[ $said == yes ]] || echo "up.sh: stopped before its end (status $status)" >&2
+        [[ $said == yes ]] || echo "up.sh: aborted with status $status" >&2
     fi
     exit "$status"
 }
@@ -88,7 +88,7 @@ take_lock() {
     mkdir -p "$cluster"
     chmod 700 "$cluster"
     exec 9>"$cluster/.lock"
-    flock -n 9 || die "another up.sh is running in this folder"
+    flock -n 9 || die "another up.sh is running in this directory"
 }
 
 find_down() {
@@ -119,7 +119,7 @@ build() {
         meson setup "${wipe[@]}" --buildtype=debugoptimized "$folder" "$root" >>"$log" 2>&1 9>&- || build_failed "$log"
     fi
     meson compile -C "$folder" globalstate >>"$log" 2>&1 9>&- || build_failed "$log"
-    [[ -x $binary ]] || die "the build made no $binary"
+    [[ -x $binary ]] || die "the build did not produce $binary"
 }
 
 build_source() { # FOLDER: the source folder that it was configured for
@@ -129,7 +129,7 @@ print(json.load(open(sys.argv[1]))["directories"]["source"])' "$1/meson-info/mes
 
 build_failed() { # LOG
     tail -n "$log_lines" "$1" >&2
-    die "the build failed: $1"
+    die "the build failed; see $1"
 }
 
 # write_file PATH: stdin becomes the file, whole or not at all, readable by its owner only.
@@ -145,7 +145,7 @@ choose_store() {
         chosen=sqlite
     fi
     if [[ -n $chosen && -n $store && $chosen != "$store" ]]; then
-        die "the data under var/cluster is in $chosen; to begin anew: deploy/down.sh && rm -r var/cluster"
+        die "the data under var/cluster is in $chosen; to delete it and start over: deploy/down.sh && rm -r var/cluster"
     fi
     store=${chosen:-${store:-sqlite}}
     echo "$store" | write_file "$cluster/store"
@@ -157,7 +157,7 @@ start_store() {
     if ! postgres_pid >/dev/null; then started_postgres=yes; fi
     if ! postgres_start; then
         tail -n "$log_lines" "$postgres_home/log" >&2 2>/dev/null || true
-        die "PostgreSQL does not start: $postgres_home/log"
+        die "PostgreSQL failed to start; see $postgres_home/log"
     fi
     echo "PostgreSQL: $(postgres_data) (process $(postgres_pid))"
 }
@@ -168,9 +168,9 @@ start_redis() {
     [[ $redis == yes || -f $cluster/redis ]] || return 0
     packages_ensure redis || { said=yes; exit 1; }
     for region in "${regions[@]}"; do
-        redis_start "$region" || die "the Redis of $region does not start: $cluster/$region/redis/log"
+        redis_start "$region" || die "Redis for $region failed to start; see $cluster/$region/redis/log"
         if node=$(node_pid "$region") && ! tr '\0' '\n' <"/proc/$node/environ" | grep -q '^REDIS_URL='; then
-            echo "$region: has its Redis from its next start on (deploy/down.sh, then up.sh again)"
+            echo "$region: will use Redis after a restart (run deploy/down.sh, then up.sh)"
         else
             echo "$region: Redis (process $(redis_pid "$region"))"
         fi
@@ -183,11 +183,11 @@ make_secrets() {
         mkdir -p "$cluster/$region"
         if [[ -f $cluster/$region/key ]]; then
             grep -qs "^$region " "$cluster/trust" ||
-                die "$cluster/trust has no line for $region: restore it, or move $cluster/$region away to begin anew"
+                die "$cluster/trust has no key for $region: restore it, or remove $cluster/$region to start over"
             continue
         fi
         rm -f "$cluster/$region/key.new"
-        line=$("$binary" keygen --region "$region" --out "$cluster/$region/key.new") || die "no key for $region"
+        line=$("$binary" keygen --region "$region" --out "$cluster/$region/key.new") || die "key generation failed for $region"
         { grep -sv "^$region " "$cluster/trust" || true; echo "$line"; } | write_file "$cluster/trust"
         mv "$cluster/$region/key.new" "$cluster/$region/key"
     done
@@ -200,7 +200,7 @@ make_secrets() {
         $cluster/jwt-secret -nt $cluster/token ]]; then
         "$binary" token --secret-file "$cluster/jwt-secret" --subject operator --days "$token_days" --scopes \
             "admin state:read state:write events:read events:write sync:read sync:write audit:read" |
-            write_file "$cluster/token" || die "no token"
+            write_file "$cluster/token" || die "token creation failed"
     fi
 }
 
@@ -216,7 +216,7 @@ start_nodes() {
 wait_for() { # REGION
     local region=$1 deadline=$((SECONDS + start_seconds))
     until node_answers "$region"; do
-        node_pid "$region" >/dev/null || node_failed "$region" "stopped while starting"
+        node_pid "$region" >/dev/null || node_failed "$region" "exited during startup"
         ((SECONDS < deadline)) || node_failed "$region" "is not ready after $start_seconds s"
         sleep 0.2
     done
@@ -225,7 +225,7 @@ wait_for() { # REGION
 
 node_failed() { # REGION WHAT
     tail -n "$log_lines" "$cluster/$1/node.log" >&2
-    die "$1 $2: $cluster/$1/node.log"
+    die "$1 $2; see $cluster/$1/node.log"
 }
 
 urls() {
@@ -240,16 +240,16 @@ replay() {
     state=$(cat "$marker" 2>/dev/null || true)
     case $state in
     done)
-        echo "the battle trace is in already (it would count twice): not replayed again"
+        echo "skipping the battle trace: it has already been replayed"
         return
         ;;
     "started "*)
         if [[ -z $(find "$marker" -mmin -1380) ]]; then
-            echo "an earlier replay was cut short too long ago to be gone on with. To begin anew:"
+            echo "an interrupted replay is too old to resume. To delete the cluster and start over:"
             printf '    %q && rm -r %q\n' "$root/deploy/down.sh" "$cluster"
             return
         fi
-        echo "an earlier replay was cut short: going on with it"
+        echo "resuming an interrupted replay"
         run_id=${state#started }
         ;;
     *)
@@ -259,7 +259,7 @@ replay() {
     esac
     mapfile -t each < <(urls)
     "$binary" replay "$trace" "${each[@]}" --token-file "$cluster/token" --batch 100 --run-id "$run_id" ||
-        die "the replay did not end converged; run up.sh again to go on, or begin anew without var/cluster"
+        die "the replay did not converge; run up.sh again to resume, or delete var/cluster to start over"
     echo "done" >"$marker"
 }
 
@@ -269,7 +269,7 @@ show_convergence() {
     mapfile -t each < <(urls)
     echo
     "$binary" status "${each[@]}" --token-file "$cluster/token" --wait "$converge_seconds" ||
-        die "the regions run, and did not converge within $converge_seconds s: see above who lacks what"
+        die "the regions are running but did not converge within $converge_seconds s; see the lag above"
 }
 
 # The nodes believe what their proxies say of clients' addresses: nodes.sh names them.
@@ -277,13 +277,13 @@ start_proxies() {
     local region deadline=$((SECONDS + start_seconds))
     [[ $tls == yes ]] || return 0
     packages_ensure tls || { said=yes; exit 1; }
-    proxy_make_certificate || die "no certificate: $cluster/tls/openssl.log"
+    proxy_make_certificate || die "certificate creation failed; see $cluster/tls/openssl.log"
     for region in "${regions[@]}"; do
         proxy_start "$region" || die "$(tail -n 1 "$cluster/$region/proxy.log")"
     done
     for region in "${regions[@]}"; do
         until proxy_answers "$region"; do
-            ((SECONDS < deadline)) || die "the proxy of $region does not answer: $cluster/$region/proxy.log"
+            ((SECONDS < deadline)) || die "the proxy of $region does not respond; see $cluster/$region/proxy.log"
             sleep 0.1
         done
         echo "$region: $(proxy_url "$region") (HAProxy, process $(proxy_pid "$region"))"

@@ -1,20 +1,20 @@
-# Varnish 7 in front of one region's node: serves public state to any number of players. docs/edge.md has the steps.
+# Varnish 7 configuration that caches the public state of one region's node. See docs/edge.md for the setup.
 #
 #   varnishd -f /etc/varnish/globalstate.vcl -a :6081 -a purge=127.0.0.1:6083 -s malloc,256m
 #
-# The node: GS_PURGE_URL=http://127.0.0.1:6083/purge
+# On the node, set GS_PURGE_URL=http://127.0.0.1:6083/purge
 vcl 4.1;
 
 backend node {
     .host = "127.0.0.1";
     .port = "8087";
     .connect_timeout = 1s;
-    # The node repeats each purge after 5 s, for fetches that were under way: do not raise this.
+    # Do not raise this timeout: the node repeats each purge after 5 s to cover fetches that were in flight.
     .first_byte_timeout = 5s;
 }
 
-# Only the node may purge. It uses the listener named "purge", because on the public one a proxy on this machine has the
-# same address as the node.
+# Only the node may purge. Purges use the separate listener "purge", because on the public listener a local proxy has
+# the same address as the node.
 acl purgers {
     "127.0.0.1";
     "::1";
@@ -28,19 +28,19 @@ sub vcl_recv {
         if (req.method != "POST" || req.http.Surrogate-Key !~ "^[A-Za-z0-9_.:/ -]+$") {
             return (synth(400));
         }
-        # Keys with blanks between them become one pattern: forget what carries one of them.
+        # Turn the space-separated keys into one pattern, and invalidate every object that has one of them.
         ban("obj.http.Surrogate-Key ~ (^|\s)(" +
             regsuball(regsuball(req.http.Surrogate-Key, "\.", "[.]"), " +", "|") + ")(\s|$)");
         return (synth(204));
     }
-    # Nothing else of the node's API is for everybody.
+    # Expose only the public part of the node's API.
     if (req.url !~ "^/public/") {
         return (synth(404));
     }
     if (req.method != "GET" && req.method != "HEAD") {
         return (synth(405));
     }
-    # The answer is the same for all: what a player's browser adds must not make it another one.
+    # All clients get the same response, so remove the headers that would prevent caching.
     unset req.http.Authorization;
     unset req.http.Cookie;
     unset req.http.X-Request-Id;
@@ -48,14 +48,14 @@ sub vcl_recv {
 }
 
 sub vcl_backend_response {
-    # How long an answer may be given out is the node's to say. What is not there may be asked for by all at once: once a
-    # second is enough.
+    # The node's Cache-Control header sets the lifetime of a response. Cache a 404 for one second, so that many requests
+    # for a missing aggregate do not all reach the node.
     if (beresp.status == 404) {
         set beresp.ttl = 1s;
         set beresp.grace = 0s;
         return (deliver);
     }
-    # A node that is away: the answer that is there is given out for as long as it may be.
+    # While the node is unavailable, keep serving the cached response until its grace period ends.
     if (beresp.status >= 500 && bereq.is_bgfetch) {
         return (abandon);
     }
@@ -65,7 +65,7 @@ sub vcl_deliver {
     set resp.http.Access-Control-Allow-Origin = "*";
     unset resp.http.Surrogate-Key;
     unset resp.http.Cache-Tag;
-    # The time for which a stale answer may be served is this cache's, not a browser's.
+    # Only this cache may serve stale responses, so hide stale-while-revalidate from browsers.
     if (resp.http.Cache-Control) {
         set resp.http.Cache-Control = regsub(resp.http.Cache-Control, ", stale-while-revalidate=[0-9]+", "");
     }

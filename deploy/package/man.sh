@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # usage: man.sh BINARY VERSION
-# Writes the man page: what follows here, and what the program says of its commands and settings.
+# Prints the man page, which combines the text below with the program's --help output.
 set -euo pipefail
 binary=$1
 version=$2
@@ -15,21 +15,21 @@ verbatim() {
 cat <<PAGE
 .TH GLOBALSTATE 1 "" "globalstate $version" "Global State"
 .SH NAME
-globalstate \- game state, the same in every region
+globalstate \- multi-region replicated store for game state
 .SH SYNOPSIS
 .B globalstate
 .I COMMAND
 .RB [ \-\-help ]
 \&...
 .SH DESCRIPTION
-One program: \fBserve\fR runs the node of a region, the other commands talk to running nodes over HTTP or read the
-files of a stopped one. A command ends with 0 when it is done, 1 when it failed, 2 when the command line is wrong.
+The \fBserve\fR command runs the node of one region. The other commands call running nodes over HTTP or work on local
+files. The exit status is 0 on success, 1 on failure, and 2 for an invalid command line.
 .SH COMMANDS
 PAGE
 "$binary" --help | sed -n '/^  /p' | verbatim
 cat <<'PAGE'
-.SH THE FIRST START
-Each region makes a key, and all regions get the same trust file with a line for each:
+.SH FIRST START
+Create a key in each region. Every region needs the same trust file, which lists the public keys of all regions.
 .PP
 .nf
 globalstate keygen \-\-region eu\-west \-\-out /etc/globalstate/key >>/etc/globalstate/trust
@@ -39,9 +39,9 @@ editor /etc/globalstate/globalstate.env     # GS_REGION, GS_SEEDS
 systemctl start globalstate
 .fi
 .PP
-\fBsystemctl reload globalstate\fR reads trust file, secrets and keys of tokens again.
+\fBsystemctl reload globalstate\fR reloads the trust file and the token keys.
 .SH SETTINGS
-Environment variables, or flags of \fBserve\fR:
+Each setting is an environment variable or a flag of \fBserve\fR.
 .PP
 PAGE
 "$binary" serve --help | tail -n +2 | verbatim
@@ -49,11 +49,17 @@ cat <<'PAGE'
 .SH FILES
 .TP
 .I /etc/globalstate/globalstate.env
-settings of the service
+The node's settings.
 .TP
 .I /var/lib/globalstate
-the log, unless it is in PostgreSQL
+The data directory. It contains the event log unless the node uses PostgreSQL.
 .TP
 .I /usr/share/doc/globalstate/operations.md
-what to do when something is wrong
+Monitoring, backups and other routine tasks.
+.TP
+.I /usr/share/doc/globalstate/alerts.md
+The reference of alerts, health conditions and log events.
+.TP
+.I /usr/share/doc/globalstate/runbook.md
+Procedures for failures.
 PAGE

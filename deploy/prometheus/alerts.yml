@@ -1,45 +1,45 @@
-# Rules for Prometheus, which scrapes /metrics of every region's node as the job `globalstate` (prometheus.yml beside
-# this file). What each means and what to type is in operations.md, under its name.
+# Prometheus alert rules. They expect every node to be scraped as the job `globalstate`, as in prometheus.yml.
+# alerts.md explains each alert. The `runbook` annotation links to the procedure, or to alerts.md if there is none.
 #
-# severity: critical: players notice, or data is at stake; warning: it will be, if nobody looks.
+# A `critical` alert means that players are affected or data is at risk. A `warning` needs attention soon.
 groups:
   - name: globalstate
     rules:
-      # The node itself.
+      # Node health.
       - alert: GlobalStateDown
         expr: up{job="globalstate"} == 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "the node at {{ $labels.instance }} does not answer"
-          runbook: "operations.md#globalstatedown"
+          summary: "Prometheus cannot scrape the node of {{ $labels.instance }}"
+          runbook: "runbook.md#a-node-is-down"
       - alert: GlobalStateNotReady
         expr: gs_ready == 0
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} runs, and should get no requests"
-          runbook: "operations.md#globalstatenotready"
+          summary: "{{ $labels.instance }} is running but not ready for requests"
+          runbook: "alerts.md#alerts"
       - alert: GlobalStateRestarts
         expr: changes(process_start_time_seconds{job="globalstate"}[15m]) > 2
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} was started {{ $value }} times in 15 minutes"
-          runbook: "operations.md#globalstaterestarts"
+          summary: "{{ $labels.instance }} restarted {{ $value }} times in 15 minutes"
+          runbook: "runbook.md#a-node-is-down"
       - alert: GlobalStateClock
         expr: gs_clock_wrong == 1 or on (job, instance) abs(gs_clock_ahead_seconds) > 10
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "the clock of {{ $labels.instance }} is not that of the other regions"
-          runbook: "operations.md#globalstateclock"
+          summary: "The clock of {{ $labels.instance }} differs from the other regions' clocks"
+          runbook: "runbook.md#a-clock-is-wrong"
       - alert: GlobalStateOverload
         expr: rate(gs_core_calls_refused_total[5m]) > 1
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} refuses requests because others wait too long"
-          runbook: "operations.md#globalstateoverload"
+          summary: "{{ $labels.instance }} is overloaded and rejects requests"
+          runbook: "runbook.md#requests-are-slow-or-fail"
       - alert: GlobalStateErrors
         expr: >-
           sum by (job, instance) (rate(gs_http_requests_total{status="5xx",route!~"/health.*"}[5m]))
@@ -47,8 +47,8 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} answers {{ $value | humanizePercentage }} of its requests with a 5xx"
-          runbook: "operations.md#globalstateerrors"
+          summary: "{{ $value | humanizePercentage }} of the requests to {{ $labels.instance }} fail with a 5xx status"
+          runbook: "runbook.md#requests-are-slow-or-fail"
       - alert: GlobalStateProblem
         expr: >-
           gs_problem{code!~"peer_lost|behind|refused|untrusted|held|clock_wrong|fork|damaged|store_away|disk_low",
@@ -56,101 +56,104 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} names a problem: {{ $labels.code }} {{ $labels.peer }}"
-          runbook: "operations.md#globalstateproblem"
+          summary: "{{ $labels.instance }} reports a health condition: {{ $labels.code }} {{ $labels.peer }}"
+          runbook: "alerts.md#alerts"
 
-      # What players do.
+      # Player behavior.
       - alert: GlobalStateAnomaly
         expr: increase(gs_anomalies_total[10m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "somebody at {{ $labels.instance }} gains or changes far more than is usual"
-          runbook: "operations.md#globalstateanomaly"
+          summary: "{{ $labels.instance }} detected unusually large gains or frequent changes"
+          runbook: "alerts.md#alerts"
 
-      # Between regions.
+      # Replication and subscriptions.
       - alert: GlobalStateUnreachable
         expr: gs_problem{code="peer_lost"} == 1
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} does not hear of {{ $labels.peer }}"
-          runbook: "operations.md#globalstateunreachable"
+          summary: "{{ $labels.instance }} cannot reach {{ $labels.peer }}"
+          runbook: "runbook.md#a-region-is-unreachable"
       - alert: GlobalStateUntrusted
         expr: gs_problem{code=~"refused|untrusted"} == 1
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} and {{ or $labels.peer `another region` }} do not trust each other"
-          runbook: "operations.md#globalstateuntrusted"
+          summary: "Untrusted key: {{ $labels.instance }} cannot connect to {{ or $labels.peer `a peer` }}"
+          runbook: "runbook.md#a-region-is-unreachable"
       - alert: GlobalStateBehind
         expr: gs_problem{code="behind"} == 1
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} lacks events that {{ $labels.peer }} has"
-          runbook: "operations.md#globalstatebehind"
+          summary: "{{ $labels.instance }} is missing events that {{ $labels.peer }} has"
+          runbook: "runbook.md#replication-lags"
       - alert: GlobalStateLag
         expr: gs_peer_lag_seconds > 30
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.peer }} lacks writes of {{ $labels.instance }} for {{ $value }} s"
-          runbook: "operations.md#globalstatelag"
+          summary: "Replication from {{ $labels.instance }} to {{ $labels.peer }} lags by {{ $value }} s"
+          runbook: "runbook.md#replication-lags"
       - alert: GlobalStateWorkers
         expr: gs_subscription_lag_seconds > 300
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "the workers of {{ $labels.subscription }} at {{ $labels.instance }} are {{ $value }} s behind"
-          runbook: "operations.md#globalstateworkers"
+          summary: "Subscription {{ $labels.subscription }} in {{ $labels.instance }} lags by {{ $value }} s"
+          runbook: "runbook.md#a-subscription-falls-behind"
       - alert: GlobalStateParked
         expr: gs_subscription_parked > 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} events of {{ $labels.subscription }} at {{ $labels.instance }} failed too often"
-          runbook: "operations.md#globalstateparked"
+          summary: >-
+            Subscription {{ $labels.subscription }} in {{ $labels.instance }} has {{ $value }} dead-lettered events
+          runbook: "runbook.md#a-subscription-falls-behind"
       - alert: GlobalStateEventsAtRisk
         expr: gs_subscription_retention_used_percent > 50
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.subscription }} at {{ $labels.instance }} has events at {{ $value }}% of retention"
-          runbook: "operations.md#globalstateeventsatrisk"
+          summary: >-
+            An unprocessed event of {{ $labels.subscription }} in {{ $labels.instance }} has reached {{ $value }}% of
+            its retention period
+          runbook: "runbook.md#a-subscription-falls-behind"
       - alert: GlobalStateEventsLost
         expr: gs_subscription_gone > min_over_time(gs_subscription_gone[1h])
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} has removed events that {{ $labels.subscription }} had not finished"
-          runbook: "operations.md#globalstateeventslost"
+          summary: "Retention in {{ $labels.instance }} removed unprocessed events of {{ $labels.subscription }}"
+          runbook: "runbook.md#a-subscription-falls-behind"
       - alert: GlobalStateQuarantine
         expr: gs_quarantine_batches > 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} holds back {{ $value }} batches of another region"
-          runbook: "operations.md#globalstatequarantine"
+          summary: "{{ $labels.instance }} has quarantined {{ $value }} batches from other regions"
+          runbook: "runbook.md#replication-lags"
       - alert: GlobalStateFork
         expr: gs_forked_origins > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} knows two histories of one region, and takes nothing more of either"
-          runbook: "operations.md#globalstatefork"
+          summary: "{{ $labels.instance }} detected a split brain: one region signed two histories"
+          runbook: "runbook.md#a-region-has-two-histories"
 
-      # What it stores, and where.
+      # Storage.
       - alert: GlobalStateStoreAway
         expr: gs_store_up == 0 or on (job, instance) gs_breaker_state{path=~"history|load"} > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} cannot reach its store"
-          runbook: "operations.md#globalstatestoreaway"
+          summary: "The store of {{ $labels.instance }} is unavailable"
+          runbook: "runbook.md#the-store-is-unavailable"
       - alert: GlobalStateStoreWentBack
         expr: increase(gs_store_went_back_total[1h]) > 0
         labels: {severity: critical}
         annotations:
-          summary: "the database of {{ $labels.instance }} has lost acknowledged writes"
-          runbook: "operations.md#globalstatestorewentback"
+          summary: "The database of {{ $labels.instance }} has lost acknowledged writes"
+          runbook: "runbook.md#the-database-lost-writes"
       - alert: GlobalStateStoreSlow
         expr: >-
           histogram_quantile(0.99, sum by (job, instance, le) (rate(gs_store_commit_seconds_bucket[5m]))) > 0.1
@@ -158,43 +161,43 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "writes of {{ $labels.instance }} wait {{ $value | humanizeDuration }} for its store"
-          runbook: "operations.md#globalstatestoreslow"
+          summary: "Writes in {{ $labels.instance }} wait {{ $value | humanizeDuration }} for the store"
+          runbook: "runbook.md#requests-are-slow-or-fail"
       - alert: GlobalStateRedis
         expr: gs_breaker_state{dependency="redis"} > 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} does without Redis, which is away or too slow"
-          runbook: "operations.md#globalstateredis"
+          summary: "{{ $labels.instance }} is bypassing Redis, which is unavailable or too slow"
+          runbook: "alerts.md#alerts"
       - alert: GlobalStateDiskFull
         expr: gs_disk_free_bytes / gs_disk_size_bytes < 0.1 and gs_disk_free_bytes < 2e10
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of its disk left"
-          runbook: "operations.md#globalstatediskfull"
+          summary: "Only {{ $value | humanizePercentage }} of the disk of {{ $labels.instance }} is free"
+          runbook: "runbook.md#the-disk-is-filling-up"
       - alert: GlobalStateDiskFills
         expr: >-
           predict_linear(gs_disk_free_bytes[6h], 2 * 86400) < 0 and gs_disk_free_bytes / gs_disk_size_bytes < 0.5
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "the disk of {{ $labels.instance }} is full within two days if it goes on like this"
-          runbook: "operations.md#globalstatediskfills"
+          summary: "At the current rate, the disk of {{ $labels.instance }} will be full within two days"
+          runbook: "runbook.md#the-disk-is-filling-up"
       - alert: GlobalStateDamaged
         expr: gs_problem{code="damaged"} == 1
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "records on the disk of {{ $labels.instance }} are damaged"
-          runbook: "operations.md#globalstatedamaged"
+          summary: "The store of {{ $labels.instance }} contains corrupted data"
+          runbook: "runbook.md#the-disk-has-damaged-records"
       - alert: GlobalStateRepaired
         expr: increase(gs_verify_repaired_total[1h]) > 0 or increase(gs_log_healed_total[1h]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} had damaged memory or a damaged disk, and has put it right"
-          runbook: "operations.md#globalstaterepaired"
+          summary: "{{ $labels.instance }} repaired corrupted data in memory or on disk"
+          runbook: "alerts.md#alerts"
       - alert: GlobalStateDiffers
         expr: >-
           sum by (job) (increase(gs_verify_differing_total[1h])) > 0
@@ -202,11 +205,11 @@ groups:
         for: 10m
         labels: {severity: critical}
         annotations:
-          summary: "regions hold different states, and none has repaired itself"
-          runbook: "operations.md#globalstatediffers"
+          summary: "Replicas differ, and no region has repaired its state"
+          runbook: "runbook.md#replicas-differ"
       - alert: GlobalStateUnverified
         expr: gs_verify_age_seconds > 3600
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has compared its state with nobody for an hour"
-          runbook: "operations.md#globalstateunverified"
+          summary: "{{ $labels.instance }} has not compared its state with any peer for an hour"
+          runbook: "alerts.md#alerts"

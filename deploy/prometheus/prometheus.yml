@@ -1,5 +1,5 @@
-# An example for Prometheus, with the regions of deploy/up.sh: the nodes as the job `globalstate`, which the rules of
-# alerts.yml and the dashboard in deploy/grafana ask for. /metrics needs no token.
+# Example Prometheus configuration for the regions of deploy/up.sh. Keep the job name `globalstate`, because alerts.yml
+# and the Grafana dashboard depend on it. /metrics needs no token.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s
@@ -9,10 +9,10 @@ rule_files: [alerts.yml]
 #     - static_configs: [{targets: ["127.0.0.1:9093"]}]
 scrape_configs:
   - job_name: globalstate
-    # scheme: https                            # through a proxy for TLS
+    # scheme: https                            # if you scrape through a TLS proxy
     static_configs:
       - targets: ["127.0.0.1:8087"]
-        labels: {instance: eu-west}            # a region's name says more than its address
+        labels: {instance: eu-west}            # alerts and graphs display this region name
       - targets: ["127.0.0.1:8097"]
         labels: {instance: us-east}
       - targets: ["127.0.0.1:8107"]
