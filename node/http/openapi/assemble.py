@@ -61,7 +61,8 @@ class Assembler:
     def refusal(self, status, codes, causal, rated):
         """A reference to the response that carries one of these codes."""
         wanted = {
-            "description": "Refused: " + ", ".join(f"`{code}`" for code in codes) + ".",
+            "description": "Error response with one of these problem codes: "
+                           + ", ".join(f"`{code}`" for code in codes) + ".",
             "headers": {"X-Request-Id": ref("headers", "RequestId"),
                         **({"Causal-Token": ref("headers", "CausalToken")} if causal else {}),
                         **(RATE if rated else {}),
@@ -112,14 +113,14 @@ class Assembler:
         operation["security"] = [{"bearer": []}] if scope else []
         if scope:
             operation["x-scope"] = scope
-            needs = f"Needs a token with the scope `{scope}`."
+            needs = f"Requires a token with the `{scope}` scope."
             operation["description"] = (operation.get("description", "").rstrip() + "\n\n" + needs).strip()
 
     def head_of(self, get):
         """HEAD is GET without the body."""
         head = copy.deepcopy(get)
         head["operationId"] += "Head"
-        head["summary"] += " (head only)"
+        head["summary"] += " (headers only)"
         for status, response in head["responses"].items():
             if "$ref" in response:
                 response = copy.deepcopy(self.components["responses"][response["$ref"].rsplit("/", 1)[1]])
@@ -137,9 +138,10 @@ class Assembler:
         listing = "".join(f"| `{code}` | {', '.join(map(str, statuses))} | {advice} |\n"
                           for code, (statuses, advice) in self.codes.items())
         document = copy.deepcopy(self.document)
-        document["info"]["description"] += "\n| code | status | what to do |\n|---|---|---|\n" + listing
+        document["info"]["description"] += "\n| Code | Status | Recommended action |\n|---|---|---|\n" + listing
         self.components["schemas"]["ProblemCode"] = {
-            "type": "string", "description": "Stable; the introduction lists what to do about each.",
+            "type": "string",
+            "description": "A stable identifier of the error. The introduction lists the recommended action for each.",
             "enum": list(self.codes)}
         document["paths"] = {path: self.paths[path] for path in sorted(self.paths)}
         for kind, members in self.components.items():

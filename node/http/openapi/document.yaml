@@ -4,27 +4,50 @@ info:
   version: "1.0"
   license: {name: Part of Global State, url: "https://spdx.org/licenses/"}
   description: |
-    The state of one region's node: players, guilds, the world, kept as CRDTs and shared with all other regions.
-    Game servers talk to the node of their own region only. A write is answered as soon as the region's disk has it.
+    Global State replicates game state, such as players, guilds and worlds, between regions. Each region runs one node,
+    which holds a full replica. A game server sends its requests to the node of its own region. By default, the node
+    responds to a write as soon as the write is durable in that region, and replicates it asynchronously. Fields are
+    conflict-free replicated data types (CRDTs), so concurrent writes in different regions merge to the same result.
 
-    **Errors** are problem documents (RFC 9457, `application/problem+json`) with a stable `code`; nothing of a refused
-    request is applied. Any path or method that is not listed here is answered 404 `unknown_route` or 405
-    `method_not_allowed`; members and query parameters that are not listed are refused by name.
+    **Terms.**
 
-    **Retries**: send an `Idempotency-Key` with a write, and repeat the same request with the same key until it is
-    answered. It is applied once.
+    - An *aggregate* is an entity or document, addressed by a type and an ID, such as `player/ada`.
+    - An *event* is one accepted write. It contains *operations* (`ops`), each of which usually changes one field.
+    - A *subject* is the client identity in a token (the `sub` claim). An event records it as its `actor`.
+    - A *bounded counter* never falls below its lower bound. A region's *rights* are its escrow share of the counter:
+      the amount that the region can subtract without contacting another region.
+    - A *grant* is a one-time increment of a counter, identified by a name (`once`).
+    - A *home* is the owner region of an aggregate. Only types whose schema has `"writes":"home"` have homes.
+    - A *volatile* aggregate is ephemeral: it exists only in memory and has no history.
+    - The *conflict ledger* is a region's record of concurrent writes to the same field.
+    - A *peer* is the node of another region. The *trust file* lists the public keys of all regions.
+    - An *incarnation* is one continuous run of a region's log. A region starts a new incarnation when, for example, its
+      disk is lost or restored from a backup. An *origin* is the ID under which one incarnation writes events.
+    - A *log batch* is a sequence of events that one origin stored and signed together.
 
-    **Several regions**: every answer carries a `Causal-Token`, which stands for all that its node had then. Send it
-    with a request to another region, and that region answers only when it has all of that, too.
+    **Errors.** An error response is a problem document (RFC 9457, `application/problem+json`) with a stable `code`. A
+    write that returns an error is not applied, with three exceptions: after `not_yet_stored` the write is committed,
+    and after `store_outcome_unknown` or `shutting_down` it may be committed. An unknown path returns 404
+    `unknown_route`, and an unsupported method returns 405 `method_not_allowed`. An unknown body member or query
+    parameter is rejected, and the error response names it.
+
+    **Retries.** Send an `Idempotency-Key` header with each write. If no response arrives, repeat the same request with
+    the same key. The write is applied only once.
+
+    **Read-your-writes across regions.** Every response to an authenticated request has a `Causal-Token` header, which
+    identifies the events that the node had applied at that time. If you send this token with a request to another
+    region, that region processes the request only after it has applied the same events.
+
+    **Problem codes.** The following table lists every problem code.
 servers:
-  - {url: /, description: This node}
+  - {url: /, description: "The node that serves this document"}
 tags:
-  - {name: state, description: Aggregates as they are now}
-  - {name: events, description: Changes as they happen}
-  - {name: rules, description: "What a game says of its own state"}
-  - {name: analytics, description: "What changes, how fast, and what is odd"}
-  - {name: cluster, description: "Other regions, and how far behind they are"}
-  - {name: operations, description: "Health, metrics, and this document"}
+  - {name: state, description: "Read, write and query aggregates"}
+  - {name: events, description: "Write events, read their history and consume them as they occur"}
+  - {name: rules, description: "Define schemas, backtest them and list violations"}
+  - {name: analytics, description: "Read change statistics, forecasts and anomalies"}
+  - {name: cluster, description: "Monitor and manage replication between regions"}
+  - {name: operations, description: "Monitor the node, read the audit log and manage subjects"}
 components:
   securitySchemes:
     bearer:
@@ -32,7 +55,11 @@ components:
       scheme: bearer
       bearerFormat: JWT
       description: |
-        A JSON Web Token, HS256 or EdDSA, with `sub`, `exp` and `scope` (names with spaces between: `state:read
-        state:write events:read events:write sync:read sync:write audit:read admin`; `admin` is all of them), and
-        optionally `aggregates`, patterns like `player/*` that limit which aggregates it may touch. `globalstate token`
-        makes them.
+        A JSON Web Token signed with HS256 or EdDSA. Use `globalstate token` to create one.
+
+        The token must have the claims `sub`, `exp` and `scope`. `scope` is a space-separated list of scopes:
+        `state:read`, `state:write`, `events:read`, `events:write`, `sync:read`, `sync:write`, `audit:read` and `admin`.
+        The `admin` scope includes all the others.
+
+        The optional `aggregates` claim lists patterns such as `player/*`. A token with this claim *covers*, and can
+        access, only the aggregates that match a pattern.

@@ -3,49 +3,68 @@
     operationId: getStateAnalytics
     tags: [analytics]
     x-scope: events:read
-    summary: What changes, how fast, and what is odd
+    summary: Get state change statistics
     description: |
-      Figures of the last minute, hour or day, by the clocks of events. Counts are exact but for `error`. What the nodes
-      write for themselves (types that begin with `gs.`) is not counted, nor are volatile types, which have no events.
+      Returns change counts and rates, the most active aggregates and actors, a forecast and anomalies for the last
+      minute, hour or day. Events are assigned to the window by their timestamps. `error` gives the accuracy of the
+      results. Internal types, whose names begin with `gs.`, are not counted. Neither are volatile types, because they
+      have no events.
 
-      A token that is limited to some aggregates learns of the types of which it may see every one.
+      For a token that is limited to some aggregates, the response includes only the types that the token covers
+      completely.
     parameters:
-      - {name: type, in: query, description: "Changes to aggregates of this type; without it, of all types.", schema: {$ref: "#/components/schemas/Name"}}
-      - &window {name: window, in: query, description: "How far back; `1m` if it is not said.", schema: {type: string, enum: [1m, 1h, 24h]}}
-      - &scope {name: scope, in: query, description: "What this region wrote (`region`, if it is not said), or all regions, each event once.", schema: {type: string, enum: [region, cluster]}}
+      - name: type
+        in: query
+        description: The aggregate type to report on. If omitted, all types are included.
+        schema: {$ref: "#/components/schemas/Name"}
+      - &window
+        name: window
+        in: query
+        description: The length of the time window, which ends now. Defaults to `1m`.
+        schema: {type: string, enum: [1m, 1h, 24h]}
+      - &scope
+        name: scope
+        in: query
+        description: >-
+          `region` (the default) counts the events that this region wrote. `cluster` counts the events of all regions,
+          each event once.
+        schema: {type: string, enum: [region, cluster]}
     responses:
       "200":
-        description: The figures.
+        description: The statistics for the window.
         content: {application/json: {schema: {$ref: "#/components/schemas/StateAnalytics"}}}
 /analytics/events:
   get:
     operationId: getEventAnalytics
     tags: [analytics]
     x-scope: events:read
-    summary: How many events, of what type, from where, and how fast
-    description: |
-      As `/analytics/state`, but over all events, so a token that is limited to some aggregates is refused. Delays,
-      conflicts and caches are this region's own in either scope.
+    summary: Get event statistics
+    description: >-
+      Returns event counts by type and region, latencies, conflicts and cache hit rates. Events are counted as in `GET
+      /analytics/state`. The statistics cover all events, so a token that is limited to some aggregates is rejected.
+      Latencies, conflicts and cache hit rates always describe this region, regardless of `scope`.
     parameters:
       - *window
       - *scope
     responses:
       "200":
-        description: The figures.
+        description: The statistics for the window.
         content: {application/json: {schema: {$ref: "#/components/schemas/EventAnalytics"}}}
 
 # The documents that it gives.
 AnalyticsError:
   type: number
   minimum: 0
-  description: The largest relative error of what is counted or measured here. 0 is exact.
-AnalyticsRate: {type: number, minimum: 0, description: A second.}
+  description: The largest relative error of the counts and measurements in this response. 0 means that they are exact.
+AnalyticsRate: {type: number, minimum: 0, description: "A rate per second."}
 AnalyticsSince:
   allOf: [{$ref: "#/components/schemas/Time"}]
-  description: "Only where less than the window is covered: from then on everything is."
+  description: The time from which the data is complete. Present only if the data covers less than the whole window.
 AnalyticsFrom:
   allOf: [{$ref: "#/components/schemas/Time"}]
-  description: "The counts are of events stamped from then on: the window's length ago, or up to a twelfth of it more."
+  description: >-
+    The start of the counted period. Events with this timestamp or a later one are counted. The period is as long as the
+    window, or up to one twelfth longer.
 StateAnalytics:
   type: object
   additionalProperties: false
@@ -55,13 +74,20 @@ StateAnalytics:
     scope: {type: string}
     from: {$ref: "#/components/schemas/AnalyticsFrom"}
     since: {$ref: "#/components/schemas/AnalyticsSince"}
-    type: {type: string, nullable: true, description: "Null: all."}
-    aggregates: {type: integer, format: int64, nullable: true, description: "How many there are now; null to a limited token that names no type."}
-    changed: {allOf: [{$ref: "#/components/schemas/Count"}], description: "Changes; an event that changes two aggregates counts twice."}
+    type: {type: string, nullable: true, description: "The requested aggregate type, or null for all types."}
+    aggregates:
+      type: integer
+      format: int64
+      nullable: true
+      description: >-
+        The current number of aggregates. Null if the token is limited to some aggregates and the request has no `type`.
+    changed: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of changes. An event that changes two aggregates counts as two changes."}
     changesPerSecond: {$ref: "#/components/schemas/AnalyticsRate"}
     bytes:
       type: object
-      description: What a change takes in the log, without the event's `data`. Null where nothing changed.
+      description: >-
+        The size of a change in the log, in bytes, excluding the event's `data`. The percentiles are null if there were
+        no changes.
       additionalProperties: false
       required: [p50, p90, p99, max]
       properties:
@@ -71,7 +97,9 @@ StateAnalytics:
         max: {$ref: "#/components/schemas/Count"}
     hottest:
       type: array
-      description: "Aggregates by their changes: at most ten, and only those whose count is at least twice its margin of error. Beyond 256 aggregates, `changes` and `bytes` are estimates."
+      description: >-
+        The aggregates with the most changes, at most ten. An aggregate is listed only if its count is at least twice
+        the margin of error. If more than 256 aggregates changed, `changes` and `bytes` are estimates.
       items:
         type: object
         additionalProperties: false
@@ -83,7 +111,7 @@ StateAnalytics:
           bytes: {$ref: "#/components/schemas/Count"}
     busiest:
       type: array
-      description: Who made the changes, likewise.
+      description: The actors that made the most changes. The list has the same limits and accuracy as `hottest`.
       items:
         type: object
         additionalProperties: false
@@ -94,7 +122,7 @@ StateAnalytics:
           bytes: {$ref: "#/components/schemas/Count"}
     distinct:
       type: object
-      description: How many different ones.
+      description: The number of distinct aggregates that changed and of distinct actors that changed them.
       additionalProperties: false
       required: [aggregates, actors]
       properties:
@@ -107,10 +135,12 @@ StateAnalytics:
       properties:
         changesPerSecond: &steps
           type: array
-          description: "The next twelve steps, of 5 seconds, 5 minutes or an hour; none while there is too little to tell them from."
+          description: >-
+            The forecast for the next twelve steps. A step is 5 seconds, 5 minutes or 1 hour long, depending on the
+            window. Empty if there is not enough history for a forecast.
           items: {$ref: "#/components/schemas/ForecastStep"}
-        error: &missed {type: number, nullable: true, description: "How far such forecasts were off, one step ahead, relative to the mean."}
-    anomalies: &anomalies {type: array, description: "The furthest from usual first.", items: {$ref: "#/components/schemas/Anomaly"}}
+        error: &missed {type: number, nullable: true, description: "The error of past one-step-ahead forecasts, relative to the mean."}
+    anomalies: &anomalies {type: array, description: "The detected anomalies, with the largest deviation first.", items: {$ref: "#/components/schemas/Anomaly"}}
     error: {$ref: "#/components/schemas/AnalyticsError"}
 ForecastStep:
   type: object
@@ -119,29 +149,32 @@ ForecastStep:
   properties:
     at: {$ref: "#/components/schemas/Time"}
     expected: {$ref: "#/components/schemas/AnalyticsRate"}
-    low: {allOf: [{$ref: "#/components/schemas/AnalyticsRate"}], description: Nine of ten steps were above this.}
-    high: {allOf: [{$ref: "#/components/schemas/AnalyticsRate"}], description: … and below this.}
+    low: {allOf: [{$ref: "#/components/schemas/AnalyticsRate"}], description: "The lower limit of the 90% prediction interval."}
+    high: {allOf: [{$ref: "#/components/schemas/AnalyticsRate"}], description: "The upper limit of the 90% prediction interval."}
 Anomaly:
   type: object
-  description: Somebody gains or changes far more than is usual. Not a proof of anything.
+  description: Reports that an actor gained or changed far more than is usual. An anomaly is not proof of cheating.
   additionalProperties: false
   required: [aggregateType, aggregateId, actor, eventType, measure, seen, expected, since, score]
   properties:
     aggregateType: {$ref: "#/components/schemas/Name"}
     aggregateId: {$ref: "#/components/schemas/Name"}
     actor: {type: string}
-    path: {type: string, description: "The field; absent with `speed`."}
-    eventType: {type: string, description: Of the event that it was noticed at.}
+    path: {type: string, description: "The JSON Pointer of the field. Absent if `measure` is `speed`."}
+    eventType: {type: string, description: "The type of the event in which the anomaly was detected."}
     measure:
       type: string
       enum: [size, sum, speed]
       description: |
-        `size`: what one event did to the field. `sum`: what this subject gained or lost there in a day. `speed`: in how
-        many events it changed aggregates of this type in ten seconds.
+        The quantity that was measured:
+
+        - `size`: the change that a single event made to the field.
+        - `sum`: the total that the actor gained or lost in the field in one day.
+        - `speed`: the number of events in which the actor changed aggregates of this type within ten seconds.
     seen: {type: number}
-    expected: {type: number, description: The most that is usual.}
+    expected: {type: number, description: "The largest value that is considered normal."}
     since: {$ref: "#/components/schemas/Time"}
-    score: {type: number, description: "`seen` is so many times `expected`."}
+    score: {type: number, description: "The ratio of `seen` to `expected`."}
 EventAnalytics:
   type: object
   additionalProperties: false
@@ -178,7 +211,7 @@ EventAnalytics:
       properties:
         accepted:
           type: object
-          description: From taking an event of this region to having it on disk.
+          description: The time from accepting an event in this region until the event is on disk.
           additionalProperties: false
           required: [p50, p99]
           properties:
@@ -186,7 +219,9 @@ EventAnalytics:
             p99: *ms
         visible:
           type: array
-          description: "From taking an event in another region to having it on disk here, by both regions' clocks."
+          description: >-
+            The replication latency from each other region: the time from accepting an event there until the event is on
+            disk here. The measurement uses the clocks of both regions.
           items:
             type: object
             additionalProperties: false
@@ -197,7 +232,7 @@ EventAnalytics:
               p99: *ms
     conflicts:
       type: object
-      description: "That the ledger of this region has (`GET /conflicts`)."
+      description: The conflicts recorded in this region's conflict ledger (`GET /conflicts`).
       additionalProperties: false
       required: [count, byRule]
       properties:
@@ -213,7 +248,9 @@ EventAnalytics:
               count: {$ref: "#/components/schemas/Count"}
     cache:
       type: object
-      description: "The share of reads that were answered from this process's memory, and, of the others, from Redis. Null: there were none."
+      description: >-
+        The cache hit rates. `l1HitRate` is the fraction of reads served from the node's memory. `l2HitRate` is the
+        fraction of the remaining reads served from Redis. A rate is null if there were no such reads.
       additionalProperties: false
       required: [l1HitRate, l2HitRate]
       properties:

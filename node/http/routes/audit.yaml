@@ -3,24 +3,39 @@
     operationId: listAudit
     tags: [operations]
     x-scope: audit:read
-    summary: Who did what, newest first
-    description: |
-      Each write and each administrative call that was answered with success, and sums of reads and refusals: one entry
-      a subject, action, outcome and minute. The events themselves are in history, with their actors.
+    summary: List audit log entries
+    description: >-
+      Returns the audit log of this region, newest entry first. Each successful write and each successful administrative
+      request has its own entry, except writes to volatile types. Reads and rejected requests are combined into summary
+      entries, one for each subject, action, outcome and minute. The audit log does not contain the events themselves;
+      the event history has them, with their actors.
     parameters:
-      - {name: subject, in: query, description: Of this subject., schema: {type: string}}
-      - {name: target, in: query, description: "Of paths that begin so: `/state/player/ada`. Sums have no path.", schema: {type: string}}
+      - {name: subject, in: query, description: "Returns only entries of this subject.", schema: {type: string}}
+      - name: target
+        in: query
+        description: >-
+          Returns only entries whose request path starts with this prefix, such as `/state/player/ada`. Summary entries
+          have no path.
+        schema: {type: string}
       - {name: kind, in: query, schema: {type: string, enum: [write, admin, read, refusal]}}
-      - {name: since, in: query, description: "From this time on: RFC 3339.", x-form: time, schema: {type: string}}
-      - {name: until, in: query, description: "Up to this time: RFC 3339.", x-form: time, schema: {type: string}}
-      - {name: actor, in: query, description: "`subject`, as history and conflicts name it.", schema: {type: string}}
-      - {name: from, in: query, description: "`since`, as history and conflicts name it.", x-form: time, schema: {type: string}}
-      - {name: to, in: query, description: "`until`, as history and conflicts name it.", x-form: time, schema: {type: string}}
+      - {name: since, in: query, description: "Returns only entries from this time on (RFC 3339).", x-form: time, schema: {type: string}}
+      - {name: until, in: query, description: "Returns only entries up to this time (RFC 3339).", x-form: time, schema: {type: string}}
+      - {name: actor, in: query, description: "An alias of `subject`, under the name that the history and conflict endpoints use.", schema: {type: string}}
+      - name: from
+        in: query
+        description: An alias of `since`, under the name that the history and conflict endpoints use.
+        x-form: time
+        schema: {type: string}
+      - name: to
+        in: query
+        description: An alias of `until`, under the name that the history and conflict endpoints use.
+        x-form: time
+        schema: {type: string}
       - {$ref: "#/components/parameters/Limit"}
-      - {name: cursor, in: query, description: "`next` of the page before.", schema: {type: string, pattern: "^[1-9][0-9]{0,17}$"}}
+      - {name: cursor, in: query, description: "The `next` value of the previous page.", schema: {type: string, pattern: "^[1-9][0-9]{0,17}$"}}
     responses:
       "200":
-        description: A page.
+        description: A page of audit log entries.
         content: {application/json: {schema: {$ref: "#/components/schemas/AuditPage"}}}
 
 # The documents that it takes and gives.
@@ -30,21 +45,26 @@ AuditPage:
   required: [entries, next]
   properties:
     entries: {type: array, items: {$ref: "#/components/schemas/AuditEntry"}}
-    next: {type: string, nullable: true, description: "`cursor` of the next page; null on the last one."}
+    next: {type: string, nullable: true, description: "The `cursor` value for the next page, or null on the last page."}
 AuditEntry:
   type: object
   additionalProperties: false
   required: [number, time, lastTime, kind, subject, address, action, status, count]
   properties:
     number: {$ref: "#/components/schemas/Count"}
-    time: {allOf: [{$ref: "#/components/schemas/Time"}], description: "Of a sum, when it began."}
-    lastTime: {allOf: [{$ref: "#/components/schemas/Time"}], description: "Of a sum, when it last grew."}
+    time: {allOf: [{$ref: "#/components/schemas/Time"}], description: "The time of the request. For a summary entry, the time of the first request."}
+    lastTime: {allOf: [{$ref: "#/components/schemas/Time"}], description: "For a summary entry, the time of the most recent request."}
     kind: {type: string, enum: [write, admin, read, refusal]}
-    subject: {type: string, description: Of the token; empty where there was no good one.}
-    address: {type: string, description: "The client's; of a sum, the last one's."}
-    action: {type: string, description: "Method and route; with `rule_violated` the rules, too; of a home that is moved the region, of a retirement the reason.", example: "PUT /state/{}/{}"}
-    target: {type: string, description: The path.}
+    subject: {type: string, description: "The subject of the token. Empty if the request had no valid token."}
+    address: {type: string, description: "The client's IP address. For a summary entry, the address of the most recent request."}
+    action:
+      type: string
+      description: >-
+        The HTTP method and route. The text also includes the violated rules for `rule_violated`, the new region for an
+        ownership transfer, and the reason for a retirement.
+      example: "PUT /state/{}/{}"
+    target: {type: string, description: "The request path."}
     status: {type: integer}
-    code: {type: string, description: Why it was refused.}
+    code: {type: string, description: "The problem code, if the request was rejected."}
     requestId: {type: string}
-    count: {allOf: [{$ref: "#/components/schemas/Count"}], description: Requests that the entry stands for.}
+    count: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of requests that this entry represents."}

@@ -3,14 +3,15 @@
     operationId: listBans
     tags: [operations]
     x-scope: admin
-    summary: The subjects that are banned now, in the order of their names
-    description: Those that this region has heard of. What has been lifted, or is over by its time, is not among them.
+    summary: List active bans
+    description: >-
+      Returns the active bans that this region has received, ordered by subject. Lifted and expired bans are not listed.
     parameters:
       - {$ref: "#/components/parameters/Limit"}
-      - {name: cursor, in: query, description: "`next` of the page before.", schema: {$ref: "#/components/schemas/Name"}}
+      - {name: cursor, in: query, description: "The `next` value of the previous page.", schema: {$ref: "#/components/schemas/Name"}}
     responses:
       "200":
-        description: A page.
+        description: A page of bans.
         content: {application/json: {schema: {$ref: "#/components/schemas/BanList"}}}
 /subjects/{subject}/ban:
   parameters: [{$ref: "#/components/parameters/Subject"}]
@@ -18,22 +19,24 @@
     operationId: getBan
     tags: [operations]
     x-scope: admin
-    summary: Whether a subject is banned, since when and why
+    summary: Get a subject's ban
     responses:
       "200":
-        description: It is.
+        description: The subject is banned. The body has the time and the reason of the ban.
         content: {application/json: {schema: {$ref: "#/components/schemas/Ban"}}}
     x-problems: [not_found]
   post:
     operationId: banSubject
     tags: [operations]
     x-scope: admin
-    summary: Refuse a subject's requests in every region
+    summary: Ban a subject
     description: |
-      Whatever token of that subject comes, the request is refused with 403 `banned`, in each region from when it has heard
-      of the ban. What the subject has written stays. A second ban takes the place of the first. Nobody can ban the subject
-      of the token that asks. Of a ban and a lifting in two regions that had not heard of each other, the later one
-      holds everywhere; the other is in the conflict ledger. A region takes 100,000 bans that are in force at a time.
+      As soon as a region receives the ban, it rejects every request that is authenticated as this subject with 403
+      `banned`. The subject's earlier writes remain. A new ban replaces an existing ban of the same subject. A caller
+      cannot ban its own subject. A region accepts at most 100,000 active bans.
+
+      If one region bans a subject while another region concurrently lifts the ban, the later action takes effect in all
+      regions. The other action is recorded in the conflict ledger.
     requestBody:
       required: true
       content:
@@ -42,14 +45,14 @@
           example: {reason: "speed hack, case 4711", until: "2099-01-31T12:00:00Z"}
     responses:
       "200":
-        description: It is banned here, and the other regions are told.
+        description: The ban is active in this region and is being replicated to the other regions.
         content: {application/json: {schema: {$ref: "#/components/schemas/Ban"}}}
     x-problems: [too_large, region_retired]
   delete:
     operationId: unbanSubject
     tags: [operations]
     x-scope: admin
-    summary: Lift a ban in every region
+    summary: Lift a ban
     requestBody:
       required: false
       content:
@@ -58,18 +61,23 @@
           example: {reason: "it was his brother"}
     responses:
       "204":
-        description: It is lifted here, and the other regions are told.
+        description: The ban is lifted in this region, and the change is being replicated to the other regions.
     x-problems: [not_found, region_retired]
 
 # The documents that it takes and gives.
-BanReason: {type: string, minLength: 1, maxLength: 1024, description: "For people, kept in the history; at most 1024 bytes."}
+BanReason: {type: string, minLength: 1, maxLength: 1024, description: "A human-readable reason of at most 1,024 bytes. It is recorded in the history."}
 BanRequest:
   type: object
   additionalProperties: false
   required: [reason]
   properties:
     reason: {$ref: "#/components/schemas/BanReason"}
-    until: {type: string, nullable: true, description: "A time in the future (RFC 3339), from which on the ban is over everywhere; absent or null: until it is lifted."}
+    until:
+      type: string
+      nullable: true
+      description: >-
+        The time (RFC 3339) at which the ban expires in all regions. It must be in the future. If absent or null, the
+        ban lasts until it is lifted.
 UnbanRequest:
   type: object
   additionalProperties: false
@@ -82,14 +90,18 @@ Ban:
   properties:
     subject: {type: string}
     reason: {type: string}
-    until: {type: string, nullable: true, description: "A time; null: until it is lifted."}
-    bannedBy: {type: string, description: The subject of who decided.}
+    until: {type: string, nullable: true, description: "The time at which the ban expires, or null if the ban lasts until it is lifted."}
+    bannedBy: {type: string, description: "The subject that issued the ban."}
     bannedAt: {$ref: "#/components/schemas/Time"}
-    aggregateId: {allOf: [{$ref: "#/components/schemas/Name"}], description: "`GET /events/gs.ban/{aggregateId}` shows all that was ever decided about the subject."}
+    aggregateId:
+      allOf: [{$ref: "#/components/schemas/Name"}]
+      description: >-
+        The ID of the internal aggregate that stores the ban. `GET /events/gs.ban/{aggregateId}` returns the subject's
+        complete ban history.
 BanList:
   type: object
   additionalProperties: false
   required: [items, next]
   properties:
     items: {type: array, items: {$ref: "#/components/schemas/Ban"}}
-    next: {type: string, nullable: true, description: "`cursor` of the next page; null on the last one."}
+    next: {type: string, nullable: true, description: "The `cursor` value for the next page, or null on the last page."}

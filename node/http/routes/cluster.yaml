@@ -3,25 +3,27 @@
     operationId: getCluster
     tags: [cluster]
     x-scope: sync:read
-    summary: This node and its peers
+    summary: Get this node's replication status
     responses:
       "200":
-        description: As this node sees it.
+        description: The status of this node and its view of its peers.
         content: {application/json: {schema: {$ref: "#/components/schemas/Cluster"}}}
 /cluster/confirm-disk:
   post:
     operationId: confirmDisk
     tags: [cluster]
     x-scope: admin
-    summary: Confirm that this region's disk holds all that the region wrote
+    summary: Confirm the disk is current
     description: |
-      For a region whose `/health` names `disk_unconfirmed`: it started after a reboot while another region was
-      unreachable. It takes over the rights and homes of its earlier incarnation without waiting for that region. Confirm
-      only the disk that the region last ran on: with an older copy, rights can be spent twice. Repeat the request until
-      `done` is true.
+      Use this request when `GET /health` reports `disk_unconfirmed`, which means that the node started after a reboot
+      while another region was unreachable. The request confirms that the disk holds everything that this region wrote.
+      The node then takes over the rights and homes of its previous incarnation without waiting for the unreachable
+      region. Repeat the request until `done` is true.
+
+      Confirm only the disk on which the region last ran. If the disk is an older copy, rights can be spent twice.
     responses:
       "200":
-        description: The confirmation is accepted.
+        description: The confirmation was accepted.
         content: {application/json: {schema: {$ref: "#/components/schemas/DiskConfirmed"}}}
     x-problems: [not_found, region_too_old, region_retired, starting]
 /peers:
@@ -29,10 +31,10 @@
     operationId: getPeers
     tags: [cluster]
     x-scope: sync:read
-    summary: The other regions
+    summary: List the peer regions
     responses:
       "200":
-        description: As this node sees them.
+        description: This node's view of its peers.
         content: {application/json: {schema: {$ref: "#/components/schemas/Peers"}}}
 /peers/{region}/retire:
   parameters: [{$ref: "#/components/parameters/PeerRegion"}]
@@ -40,11 +42,12 @@
     operationId: retirePeer
     tags: [cluster]
     x-scope: admin
-    summary: Retire a region for good
-    description: |
-      The decision is an event in the log: every region counts without the retired one once it has that, and closes what
-      the retired region has written at one point, the same everywhere. What it writes afterwards is not taken. Its rights
-      of bounded counters pass to `rightsTo`, or to the region that is asked. There is no way back but a new key.
+    summary: Retire a region permanently
+    description: >-
+      The retirement is replicated as an event in the log. Each region that applies the event stops counting the retired
+      region as a cluster member. All regions end the retired region's history at the same event and accept none of its
+      later writes. Its rights of bounded counters pass to `rightsTo`, or by default to the region that receives this
+      request. A retirement cannot be undone: the region can rejoin only with a new key.
     requestBody:
       required: false
       content:
@@ -53,7 +56,7 @@
           example: {rightsTo: us-east, reason: "the data centre is closed"}
     responses:
       "200":
-        description: It is decided.
+        description: The region is retired.
         content: {application/json: {schema: {$ref: "#/components/schemas/Retired"}}}
     x-problems: [not_found, region_retired, starting, store_outcome_unknown]
 
@@ -64,40 +67,68 @@ Cluster:
   required: [region, origin, started, retired, location, vector, origins, closed, stable, counters, log, peers]
   properties:
     region: {$ref: "#/components/schemas/Region"}
-    origin: {type: string, pattern: "^[0-9a-f]{32}$", description: Names this life of the node's log.}
-    started: {type: boolean, description: Writes are taken.}
-    retired: {type: boolean, description: "This region has been retired for good: it takes no writes."}
-    location: &location {type: string, nullable: true, description: "Its `GS_LOCATION`: latitude and longitude in degrees, and the place.", example: "53.3,-6.3 Dublin"}
+    origin: {type: string, pattern: "^[0-9a-f]{32}$", description: "The ID of this node's current incarnation."}
+    started: {type: boolean, description: "True if the node has finished starting and accepts writes."}
+    retired: {type: boolean, description: "True if this region is permanently retired and therefore rejects writes."}
+    location: &location
+      type: string
+      nullable: true
+      description: "The region's `GS_LOCATION` setting: latitude and longitude in degrees, followed by a place name."
+      example: "53.3,-6.3 Dublin"
     vector: {$ref: "#/components/schemas/VectorClock"}
     origins:
       type: object
-      description: "What the names in this answer's vectors stand for. A name may pass to a region's next life here before it does elsewhere; an origin stays."
+      description: >-
+        Maps each region name in this response's vector clocks to its origin. When a region starts a new incarnation,
+        nodes reassign its name to the new origin at different times. An origin always identifies the same incarnation.
       additionalProperties: {type: string, pattern: "^[0-9a-f]{32}$"}
-    closed: {type: array, description: "Lives that are over and that every region has whole: no vector lists them.", items: {type: string, pattern: "^[0-9a-f]{32}$"}}
-    stable: {allOf: [{$ref: "#/components/schemas/VectorClock"}], description: "What every live region has applied, by the log: nobody can still meet it for the first time."}
+    closed:
+      type: array
+      description: >-
+        The origins of incarnations that have ended and whose events every region has received. Vector clocks no longer
+        list them.
+      items: {type: string, pattern: "^[0-9a-f]{32}$"}
+    stable:
+      allOf: [{$ref: "#/components/schemas/VectorClock"}]
+      description: >-
+        The events that every active region has applied, according to the log. No region can still receive one of these
+        events for the first time.
     counters:
       type: object
-      description: Since the process started.
+      description: Counters that accumulate from the start of the process.
       additionalProperties: {$ref: "#/components/schemas/Count"}
     log:
       type: object
-      description: "Why old events and deleted aggregates are still remembered: what a region has not acknowledged stays."
+      description: >-
+        Explains why old events and deleted aggregates are still retained. Data is not removed until every region has
+        acknowledged it.
       additionalProperties: false
       required: [gone, acknowledged]
       properties:
-        gone: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The log is whole after this record; before it, records may be gone (`GS_RETENTION`)."}
+        gone:
+          allOf: [{$ref: "#/components/schemas/Count"}]
+          description: >-
+            The log position after which the log is complete. Retention (`GS_RETENTION`) may have removed earlier
+            records.
         acknowledged:
           type: array
-          description: "Each other region that counts, by the applied log alone."
+          description: >-
+            The acknowledgments of each other cluster member, derived only from the log that this region has applied.
           items:
             type: object
             additionalProperties: false
             required: [region, heard, lacks, vector]
             properties:
               region: {$ref: "#/components/schemas/Region"}
-              heard: {type: boolean, description: "False: nothing that it wrote has come here yet; until then no record is removed."}
-              lacks: {allOf: [{$ref: "#/components/schemas/Count"}], description: "Events that this region has stored and that one has not acknowledged."}
-              vector: {allOf: [{$ref: "#/components/schemas/VectorClock"}], description: What it has acknowledged.}
+              heard:
+                type: boolean
+                description: >-
+                  False if this region has not received any event from that region yet. No log record is removed until
+                  it has.
+              lacks:
+                allOf: [{$ref: "#/components/schemas/Count"}]
+                description: The number of events that this region has stored and that region has not acknowledged.
+              vector: {allOf: [{$ref: "#/components/schemas/VectorClock"}], description: "The events that the region has acknowledged."}
     peers: {type: array, items: {$ref: "#/components/schemas/Peer"}}
 Peers:
   type: object
@@ -111,31 +142,59 @@ Peer:
   required: [region, address, state, retired, reach, via, silentMs, addresses, version, notice, location, roundTripMs, lag, vector]
   properties:
     region: {$ref: "#/components/schemas/Region"}
-    address: {type: string, description: "Where its link comes from or goes to; without a link, where it says that it can be dialed, or empty."}
+    address:
+      type: string
+      description: >-
+        The remote address of the connection to the peer. If there is no connection, this is the peer's advertised
+        address, or empty if none is known.
     state:
       type: string
       enum: [alive, suspect, dead, left]
-      description: >-
-        alive: it was heard lately, here or through another region. suspect: it is silent, and no region that was asked brings an answer of it.
-        dead: a suspicion has lasted for 2 to 8 s (longer while this node doubts itself), or it was never met; it is alive again as soon as it speaks.
-        left: it was stopped in good order, or retired.
-    retired: {type: boolean, description: "For good, by an operator's decision."}
+      description: |
+        The state of the peer, according to this node's failure detector:
+
+        - `alive`: a message from the peer arrived recently, directly or through another region.
+        - `suspect`: the peer does not respond, either directly or to probes through other regions.
+        - `dead`: the peer has been suspect for 2 to 8 seconds, or has never been reached. The timeout is longer while
+          this node has signs that the fault is local. The peer becomes `alive` again as soon as a message from it
+          arrives.
+        - `left`: the peer shut down cleanly or was retired.
+    retired: {type: boolean, description: "True if an operator has permanently retired the region."}
     reach:
       type: string
       enum: [direct, oneWay, indirect, none]
+      description: |
+        How this node reaches the peer:
+
+        - `direct`: messages from the peer arrive over the direct connection.
+        - `oneWay`: messages arrive over the direct connection, but the peer does not respond to this node's heartbeats.
+        - `indirect`: the peer is alive, but only other regions can reach it.
+        - `none`: the peer is unreachable or has left.
+    via: {type: string, nullable: true, description: "The region that relayed the peer's last response, if `reach` is `indirect`."}
+    silentMs: {type: integer, nullable: true, minimum: 0, description: "The time in milliseconds since this node last had evidence that the peer was alive."}
+    addresses:
+      type: array
+      maxItems: 4
+      description: The addresses that the peer advertises for connections (its `GS_ADVERTISE_ADDR` setting).
+      items: {type: string}
+    version:
+      type: string
+      nullable: true
       description: >-
-        direct: heard on its link. oneWay: heard on its link, but it answers none of our heartbeats. indirect: alive, but only other regions reach it.
-    via: {type: string, nullable: true, description: "With indirect, the region that brought its last answer."}
-    silentMs: {type: integer, nullable: true, minimum: 0, description: Since its last sign of life.}
-    addresses: {type: array, maxItems: 4, description: "Where it says that it can be dialed (its GS_ADVERTISE_ADDR).", items: {type: string}}
-    version: {type: string, nullable: true, description: "Of its program, as it has declared itself; null: before 0.2, or not heard yet."}
-    notice: {type: string, nullable: true, description: "What stands between its version and this region's, in a sentence."}
-    enforcesSchemas: {type: boolean, description: "Present, and `false`, for a region that is known to run a version before 0.2."}
+        The software version that the peer reports. Null if the peer runs a version before 0.2 or has not reported its
+        version yet.
+    notice:
+      type: string
+      nullable: true
+      description: >-
+        A sentence that describes an incompatibility between the peer's version and this node's version, or null if
+        there is none.
+    enforcesSchemas: {type: boolean, description: "Present, with the value `false`, only if the peer is known to run a version before 0.2."}
     location: *location
     roundTripMs: {type: number, nullable: true, minimum: 0}
     lag:
       type: object
-      description: What the peer has not acknowledged yet.
+      description: "The replication lag: the events that the peer has not acknowledged yet."
       additionalProperties: false
       required: [events, bytes, seconds]
       properties:
@@ -148,13 +207,17 @@ DiskConfirmed:
   additionalProperties: false
   required: [done]
   properties:
-    done: {type: boolean, description: The rights and homes have been taken over.}
+    done: {type: boolean, description: "True once the node has taken over the rights and homes."}
 Retire:
   type: object
   additionalProperties: false
   properties:
-    rightsTo: {allOf: [{$ref: "#/components/schemas/Region"}], description: "Who gets its rights of bounded counters; the region that is asked, if this is not given."}
-    reason: {type: string, minLength: 1, maxLength: 1024, description: Kept in the history.}
+    rightsTo:
+      allOf: [{$ref: "#/components/schemas/Region"}]
+      description: >-
+        The region that inherits the retired region's rights of bounded counters. Defaults to the region that receives
+        the request.
+    reason: {type: string, minLength: 1, maxLength: 1024, description: "The reason for the retirement. It is recorded in the history."}
 Retired:
   type: object
   additionalProperties: false

@@ -3,21 +3,48 @@
     operationId: listConflicts
     tags: [state]
     x-scope: state:read
-    summary: The conflict ledger of this region, newest first
-    description: |
-      Each entry is a meeting of concurrent writes that this region has seen, of the aggregates that the token covers.
-      The ledger keeps the newest 10,000 (16 MiB at most).
+    summary: List conflicts
+    description: >-
+      Returns the conflict ledger of this region, newest entry first. Each entry records concurrent writes that this
+      region detected. Only aggregates that the token covers are included. The ledger retains the newest 10,000 entries,
+      up to a total of 16 MiB.
     parameters:
-      - {name: type, in: query, description: Only of aggregates of this type., schema: {type: string, pattern: "^[A-Za-z0-9_.:-]{1,128}$"}}
-      - &actor {name: actor, in: query, description: "Only where one of the values is this subject's. Needs the scope `events:read`, too.", schema: {type: string}}
-      - &eventType {name: eventType, in: query, description: "Only where an event of this type wrote one of the values. Needs the scope `events:read`, too.", schema: {type: string, pattern: "^[A-Za-z0-9_.:-]{1,128}$"}}
-      - &from {name: from, in: query, description: "What met from this time on: RFC 3339.", x-form: time, schema: {type: string}}
-      - &to {name: to, in: query, description: "What met up to this time: RFC 3339.", x-form: time, schema: {type: string}}
+      - {name: type, in: query, description: "The aggregate type to filter by.", schema: {type: string, pattern: "^[A-Za-z0-9_.:-]{1,128}$"}}
+      - &actor
+        name: actor
+        in: query
+        description: >-
+          Returns only conflicts in which this subject wrote one of the values. This filter also requires the
+          `events:read` scope.
+        schema: {type: string}
+      - &eventType
+        name: eventType
+        in: query
+        description: >-
+          The event type to filter by. Returns only conflicts in which an event of this type wrote one of the values.
+          This filter also requires the `events:read` scope.
+        schema: {type: string, pattern: "^[A-Za-z0-9_.:-]{1,128}$"}
+      - &from
+        name: from
+        in: query
+        description: Returns only conflicts whose latest write was made at or after this time (RFC 3339).
+        x-form: time
+        schema: {type: string}
+      - &to
+        name: to
+        in: query
+        description: Returns only conflicts whose latest write was made at or before this time (RFC 3339).
+        x-form: time
+        schema: {type: string}
       - &limit {$ref: "#/components/parameters/Limit"}
-      - &cursor {name: cursor, in: query, description: "`next` of the page before; good as long as the node runs.", schema: {type: string, pattern: "^[1-9][0-9]{0,17}$"}}
+      - &cursor
+        name: cursor
+        in: query
+        description: The `next` value of the previous page. It is valid until the node restarts.
+        schema: {type: string, pattern: "^[1-9][0-9]{0,17}$"}
     responses: &ledger
       "200":
-        description: A page.
+        description: A page of conflicts, newest first.
         content: {application/json: {schema: {$ref: "#/components/schemas/Ledger"}}}
 /state/{type}/{id}/conflicts:
   parameters: [{$ref: "#/components/parameters/AggregateType"}, {$ref: "#/components/parameters/AggregateId"}]
@@ -25,7 +52,7 @@
     operationId: getStateConflicts
     tags: [state]
     x-scope: state:read
-    summary: The conflicts of one aggregate, newest first
+    summary: List an aggregate's conflicts
     parameters: [*actor, *eventType, *from, *to, *limit, *cursor]
     responses: *ledger
     x-problems: [volatile_type]
@@ -37,30 +64,42 @@ Ledger:
   required: [conflicts, next, recorded]
   properties:
     conflicts: {type: array, items: {$ref: "#/components/schemas/LedgerEntry"}}
-    next: {type: string, nullable: true, description: "`cursor` of the next page; null on the last one."}
-    recorded: {allOf: [{$ref: "#/components/schemas/Count"}], description: "Entries ever, of all aggregates; restarts do not change it."}
+    next: {type: string, nullable: true, description: "The `cursor` value for the next page, or null on the last page."}
+    recorded:
+      allOf: [{$ref: "#/components/schemas/Count"}]
+      description: >-
+        The total number of conflicts that this region has ever recorded, for all aggregates. A restart does not reset
+        it.
 LedgerEntry:
   type: object
-  description: Concurrent writes to one field, or one request that was carried out twice, met in this region.
+  description: >-
+    A conflict that this region detected: either concurrent writes to one field, or one request that was executed in two
+    regions.
   additionalProperties: false
   required: [aggregateType, aggregateId, path, type, rule, winner, losers, detectedAt, window, number, recordedBy]
   properties:
     aggregateType: {$ref: "#/components/schemas/Name"}
     aggregateId: {$ref: "#/components/schemas/Name"}
-    path: {type: string, description: JSON Pointer of the field.}
-    type: {type: string, description: "Type of the field; `event` where one request was carried out in two regions.", example: register}
+    path: {type: string, description: "The JSON Pointer of the field."}
+    type: {type: string, description: "The type of the field, or `event` if one request was executed in two regions.", example: register}
     rule:
       type: string
-      description: >-
-        What decided which value is shown. `crossed_requests`: requests with one Idempotency-Key crossed in two regions, both
-        count, the values are the ids of their events, the earlier one first; `crossed_keys`: so did two with different bodies.
+      description: |
+        The conflict resolution rule that chose the winning value. Two values report a duplicate request instead:
+
+        - `crossed_requests`: two regions concurrently executed the same request with the same `Idempotency-Key`.
+        - `crossed_keys`: two regions concurrently executed different requests with the same `Idempotency-Key`.
+
+        In both cases, both events take effect. The values of the entry are the two event IDs, the earlier one first.
       example: last_writer_wins
     winner: {$ref: "#/components/schemas/LedgerValue"}
     losers: {type: array, minItems: 1, items: {$ref: "#/components/schemas/LedgerValue"}}
     detectedAt: {$ref: "#/components/schemas/Time"}
     window:
       type: object
-      description: From the first of the writes to the last; meanwhile neither writer knew of the other.
+      description: >-
+        The interval from the first to the last of the conflicting writes. During this interval, neither region had
+        received the other's write.
       additionalProperties: false
       required: [ms, from, to]
       properties:
@@ -74,14 +113,21 @@ LedgerValue:
   additionalProperties: false
   required: [value, region, seq, vectorClock]
   properties:
-    value: {description: "Any JSON value; null for a whole field of another type, and for one of more than 4 KiB."}
-    type: {type: string, description: "The other type, where the two differ."}
-    valueBytes: {allOf: [{$ref: "#/components/schemas/Count"}], description: Size of a value that is too large to be kept here.}
+    value:
+      description: >-
+        The value that was written. Null if the value is larger than 4 KiB, or if this side of the conflict is a whole
+        field of a different type.
+    type: {type: string, description: "The field type on this side of the conflict. Present only if the types differ."}
+    valueBytes:
+      allOf: [{$ref: "#/components/schemas/Count"}]
+      description: The size of the value in bytes. Present only if the value is too large for the ledger.
     region: {$ref: "#/components/schemas/Region"}
     seq: {$ref: "#/components/schemas/Count"}
     timestamp: {$ref: "#/components/schemas/Time"}
     vectorClock:
       type: object
       nullable: true
-      description: What the writer had of the aggregate, this write included; null if that is too long ago.
+      description: >-
+        The vector clock of the aggregate in the writing region, including this write. Null if the write is too old for
+        the clock to be available.
       additionalProperties: {$ref: "#/components/schemas/Count"}

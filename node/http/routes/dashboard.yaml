@@ -3,33 +3,34 @@
     operationId: getDashboard
     tags: [operations]
     x-shared: true
-    summary: The dashboard
-    description: |
-      A page for people: regions and links, figures, aggregates with their history, conflicts, syncs. It asks this node
-      alone, with the token that stands behind `#token=` in its address; `docs/dashboard.md` shows it.
+    summary: Get the dashboard page
+    description: >-
+      Returns the web dashboard, which displays regions and their connections, metrics, aggregates with their history,
+      conflicts and sync jobs. The page sends requests only to this node and authenticates with the token that follows
+      `#token=` in its URL. See `docs/dashboard.md`.
     parameters: [{$ref: "#/components/parameters/IfNoneMatchRead"}]
     responses:
       "200":
-        description: The page.
+        description: The HTML page of the dashboard.
         headers: &headers
           ETag: {$ref: "#/components/headers/PublicETag"}
           Vary: {$ref: "#/components/headers/VaryEncoding"}
           Content-Encoding: {$ref: "#/components/headers/ContentEncoding"}
         content: {text/html: {schema: {type: string}}}
       "304": &same
-        description: The client has it already.
+        description: The client's cached copy is current.
         headers: {ETag: {$ref: "#/components/headers/PublicETag"}, Vary: {$ref: "#/components/headers/VaryEncoding"}}
 /dashboard/{file}:
-  parameters: [{name: file, in: path, required: true, description: "A file's name.", schema: {type: string}, example: style.css}]
+  parameters: [{name: file, in: path, required: true, description: "The file name.", schema: {type: string}, example: style.css}]
   get:
     operationId: getDashboardFile
     tags: [operations]
     x-shared: true
-    summary: A file of the dashboard
+    summary: Get a dashboard file
     parameters: [{$ref: "#/components/parameters/IfNoneMatchRead"}]
     responses:
       "200":
-        description: The file.
+        description: The contents of the file.
         headers: *headers
         content:
           text/javascript: {schema: {type: string}}

@@ -3,29 +3,42 @@
     operationId: getFeed
     tags: [events]
     x-scope: events:read
-    summary: Everything that this region applied
+    summary: Read the event feed
     description: |
-      All events, of all regions, in the order in which this one applied them. Each answer has a cursor; asked again
-      with it, the feed goes on there, and skips and repeats nothing. In another region, it goes on with what the cursor
-      does not stand for, once that region has what it does; events that were shown last may come again.
+      Returns the events of all regions in the order in which this region applied them. Each response has a cursor in
+      `next`. Pass it as `since` to continue without gaps or duplicates.
 
-      With `Accept: text/event-stream` the answer goes on: server-sent events, each an event of the feed with its cursor
-      as `id`; `Last-Event-ID` resumes. When the token ends, an `end` event with the code `unauthorized` or `banned` is
-      the last one.
+      A cursor is also valid in another region. That region first catches up with the events that the cursor covers and
+      then returns the events that it does not cover. In this case, the most recently returned events may be repeated.
+
+      With `Accept: text/event-stream`, the response is a stream of server-sent events. Each message contains one event
+      and has the event's cursor as its `id`. Send `Last-Event-ID` to resume. If the token expires or is revoked, or its
+      subject is banned, the stream closes with an `end` event that has the code `unauthorized` or `banned`.
     parameters:
       - name: since
         in: query
-        description: "`next` of an earlier answer; `now` for the end of the feed. Without it, the feed begins at the first event, or, where old ones are no longer kept, at the first from which on it is whole."
+        description: >-
+          The `next` value of an earlier response, or `now` for the end of the feed. If omitted, the feed starts at the
+          first event. If retention has removed old events, it starts at the first event from which the feed is
+          complete.
         schema: {type: string, pattern: "^(now|[1-9][0-9]{0,17}[.][0-9]{1,18}([.][0-9a-f]{8}[.][A-Za-z0-9_-]+)?)?$"}
-      - {name: type, in: query, description: Only what changed aggregates of this type., schema: {type: string, pattern: "^[A-Za-z0-9_.:-]{1,128}$"}}
-      - {name: id, in: query, description: "With `type`: only what changed this aggregate.", schema: {type: string, pattern: "^[A-Za-z0-9_.:-]{1,128}$"}}
-      - {name: wait, in: query, description: "Milliseconds that an answer without events is held back for the next one.", schema: {type: integer, minimum: 0, maximum: 60000, default: 0}}
-      - {name: actor, in: query, description: Only what this subject wrote., schema: {type: string}}
-      - {name: Prefer, in: header, description: "`cursors`: the answer also has the cursor after each event.", schema: {type: string}}
+      - {name: type, in: query, description: "The aggregate type to filter by.", schema: {type: string, pattern: "^[A-Za-z0-9_.:-]{1,128}$"}}
+      - name: id
+        in: query
+        description: The aggregate ID to filter by. Use it together with `type`.
+        schema: {type: string, pattern: "^[A-Za-z0-9_.:-]{1,128}$"}
+      - name: wait
+        in: query
+        description: >-
+          Enables long polling. If no events are available, the node waits up to this many milliseconds for one before
+          it responds.
+        schema: {type: integer, minimum: 0, maximum: 60000, default: 0}
+      - {name: actor, in: query, description: "Returns only events that this subject wrote.", schema: {type: string}}
+      - {name: Prefer, in: header, description: "With the value `cursors`, the response also includes the cursor after each event.", schema: {type: string}}
       - {$ref: "#/components/parameters/Limit"}
     responses:
       "200":
-        description: The next events, and where to go on.
+        description: The next events and the cursor from which to continue.
         content:
           application/json: {schema: {$ref: "#/components/schemas/Feed"}}
           text/event-stream: {schema: {type: string}}
@@ -43,39 +56,42 @@
           schema: {$ref: "#/components/schemas/NewEvents"}
           examples:
             one:
-              summary: One event
+              summary: One event on one aggregate
               value: {aggregateType: player, aggregateId: ada, eventType: battle.won, ops: [{op: increment, path: /wins, by: 1}]}
             several:
-              summary: A trade, both players at once
+              summary: A trade that changes two players atomically
               value:
                 eventType: trade.settled
                 changes:
                   - {aggregateType: player, aggregateId: ada, ops: [{op: increment, path: /gold, by: -30}]}
                   - {aggregateType: player, aggregateId: bob, ops: [{op: increment, path: /gold, by: 30}]}
             batch:
-              summary: A batch
+              summary: A batch of independent events
               value:
                 events:
                   - {aggregateType: player, aggregateId: ada, eventType: battle.won, ops: [{op: increment, path: /wins, by: 1}]}
                   - {aggregateType: player, aggregateId: bob, eventType: battle.lost, expectedVersion: 1000000}
     responses:
       "200":
-        description: All of it was applied before; the same events again.
+        description: >-
+          The request is a retry, and all of its events had already been applied. The body has the original events.
         headers: {Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/WrittenEvents"}}}
       "201":
-        description: Written.
+        description: The events were written.
         headers: {Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Newly-Written: {$ref: "#/components/headers/NewlyWritten"}, Home: {$ref: "#/components/headers/Home"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/WrittenEvents"}}}
       "207":
-        description: Some events of the batch were refused; each has its problem in its place.
+        description: >-
+          Some events of the batch were rejected. In the response, a problem document takes the place of each rejected
+          event.
         headers: {Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Newly-Written: {$ref: "#/components/headers/NewlyWritten"}, Home: {$ref: "#/components/headers/Home"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/EventBatch"}}}
     x-problems: [version_conflict, idempotency_key_reused, too_large, invalid_path, type_mismatch, counter_overflow, insufficient_rights, home_unreachable, rights_left, not_yet_stored, unknown_op, guard_failed, rule_violated, rule_failed, volatile_type, region_retired, region_too_old, starting, store_outcome_unknown]
 
 # The documents that it takes and gives.
 NewEvents:
-  description: One event on one aggregate, one on several, or a batch of those.
+  description: An event on one aggregate, an event on several aggregates, or a batch of such events.
   oneOf:
     - {$ref: "#/components/schemas/NewEvent"}
     - {$ref: "#/components/schemas/NewEventOverSeveral"}
@@ -94,7 +110,8 @@ NewEvent:
     expectedVersion: {$ref: "#/components/schemas/Count"}
 NewEventOverSeveral:
   type: object
-  description: All changes become visible together, in every region.
+  description: >-
+    An event that changes several aggregates atomically. In every region, all of its changes become visible together.
   additionalProperties: false
   required: [eventType, changes]
   properties:
@@ -113,7 +130,9 @@ NewChange:
     expectedVersion: {$ref: "#/components/schemas/Count"}
 NewEventBatch:
   type: object
-  description: Applied in order, each event on its own; with `atomic`, all or none.
+  description: >-
+    A batch of events, which are applied in order. By default, each event succeeds or fails independently. With
+    `atomic`, either all events are applied or none is.
   additionalProperties: false
   required: [events]
   properties:
@@ -137,7 +156,7 @@ Event:
   additionalProperties: false
   required: [eventId, aggregateType, aggregateId, eventType, version, vectorClock, region, seq, timestamp, actor, ops, data]
   properties:
-    eventId: {type: string, description: Opaque; unique in the cluster.}
+    eventId: {type: string, description: "An opaque ID that is unique in the cluster."}
     aggregateType: {$ref: "#/components/schemas/Name"}
     aggregateId: {$ref: "#/components/schemas/Name"}
     eventType: {$ref: "#/components/schemas/Name"}
@@ -146,11 +165,13 @@ Event:
     region: {$ref: "#/components/schemas/Region"}
     seq: {$ref: "#/components/schemas/Count"}
     timestamp: {$ref: "#/components/schemas/Time"}
-    actor: {type: string, description: Subject of the token that wrote it.}
-    ops: {allOf: [{$ref: "#/components/schemas/Ops"}], description: "As sent, without the `once` increments that did not count."}
+    actor: {type: string, description: "The subject of the token that wrote the event."}
+    ops:
+      allOf: [{$ref: "#/components/schemas/Ops"}]
+      description: The operations of the request, except for `once` increments whose name had already been used.
     data: {$ref: "#/components/schemas/Free"}
     metadata: {$ref: "#/components/schemas/Free"}
-    unchanged: {type: boolean, description: There was nothing to do.}
+    unchanged: {type: boolean, description: "Present and true if there was nothing to change, so that no event was written."}
 EventOverSeveral:
   type: object
   additionalProperties: false
@@ -183,7 +204,7 @@ EventBatch:
   properties:
     events:
       type: array
-      description: In the order sent.
+      description: The result of each event, in the order of the request.
       items: {$ref: "#/components/schemas/BatchResult"}
 BatchResult:
   oneOf:

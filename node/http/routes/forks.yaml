@@ -3,18 +3,22 @@
     operationId: listForks
     tags: [cluster]
     x-scope: sync:read
-    summary: Origins that have signed two histories
+    summary: List forks
     description: |
-      A region that was cloned, or put back and started where it could ask nobody, may have signed two different events
-      under one number. Every region then stops taking that origin, and what builds on a branch that a region has not
-      applied waits there, until an operator decides. The region itself goes on as a new origin.
+      A *fork* exists when one origin has signed two different events with the same sequence number, so that its history
+      has two *branches*. This can happen if a region is cloned, or is restored from a backup and started while it
+      cannot reach its peers. Every region then stops accepting events from that origin. Events that depend on a branch
+      that a region has not applied wait in that region until an operator resolves the fork. The forked region continues
+      under a new origin.
 
-      `branches` are named by the hash of their first batch after the point where the histories part, once two regions
-      that hold different ones have found it (`located`); before, they are the two batches that prove the fork.
-      `imports` are events that this region writes again after a decision.
+      A fork is `located` once two regions with different branches have found the point where the histories diverge.
+      From then on, each entry of `branches` is identified by the hash of its first log batch after that point. Until
+      then, `branches` lists the two log batches that prove the fork.
+
+      `imports` reports the events that this region writes again after a fork is resolved.
     responses:
       "200":
-        description: All of them, decided or not.
+        description: All forks, both resolved and unresolved.
         content: {application/json: {schema: {$ref: "#/components/schemas/Forks"}}}
 /forks/{forkOrigin}:
   parameters: [{$ref: "#/components/parameters/ForkOrigin"}]
@@ -22,10 +26,10 @@
     operationId: getFork
     tags: [cluster]
     x-scope: sync:read
-    summary: One of them
+    summary: Get a fork
     responses:
       "200":
-        description: The fork.
+        description: The requested fork.
         content: {application/json: {schema: {$ref: "#/components/schemas/Fork"}}}
     x-problems: [not_found]
 /forks/{forkOrigin}/decide:
@@ -34,22 +38,27 @@
     operationId: decideFork
     tags: [cluster]
     x-scope: admin
-    summary: Keep one branch, and say what becomes of the others
+    summary: Resolve a fork
     description: |
-      The decision is an event in the log, and holds in every region. The branch that is kept goes on under the origin.
-      Regions that have applied another one take it out of their logs, with every batch that depends on it, and write
-      their own events among those again, as new events of a new origin, with the same actor, data, operations and
-      Idempotency-Key: nothing that they acknowledged is lost, and nothing counts twice.
+      The decision is replicated as an event in the log and applies in every region. The chosen branch continues under
+      the forked origin. A region that has applied another branch removes that branch from its log, together with every
+      log batch that depends on it. The region then writes its own removed events again under a new origin, with the
+      same actor, data, operations and `Idempotency-Key`. As a result, no write that the region acknowledged is lost or
+      applied twice.
 
-      `others: import`: the events of the branch that is not kept are written again, too, by the region `importer`, which
-      must have applied it. Both branches are then kept, under two origins. `others: drop`: they are gone from the state
-      (they stay on the disks that had them, as notes).
+      `others` determines what happens to the events of the branch that is not chosen:
 
-      Bounded counters: both branches may have spent the same rights. What is written again spends the rights of the region
-      that writes it; what these do not suffice for is not written but shown under `imports.refused`, and tried again
-      every ten seconds: give that region rights with `transfer`. No counter passes its bound.
+      - `import`: the region `importer`, which must have applied that branch, writes its events again. The events of
+        both branches are then preserved, under two origins.
+      - `drop`: the events are removed from the state. Regions that had stored them retain a copy on disk, outside the
+        log.
 
-      If two operators keep different branches at once, neither is kept: both are treated as `others`.
+      Both branches may have spent the same rights of a bounded counter. An event that is written again therefore spends
+      rights of the region that writes it, so no counter falls below its bound. If that region has too few rights, the
+      event is listed in `imports.refused` and retried every ten seconds. Use the `transfer` operation to give the
+      region more rights.
+
+      If two operators concurrently choose different branches, neither branch is chosen, and `others` applies to both.
     requestBody:
       required: true
       content:
@@ -58,7 +67,7 @@
           example: {others: drop, reason: "a test machine had a copy of the disk"}
     responses:
       "200":
-        description: It is decided, and stored here.
+        description: The decision is stored in this region.
         content: {application/json: {schema: {$ref: "#/components/schemas/ForkDecided"}}}
     x-problems: [not_found, not_located, already_decided]
 
@@ -74,8 +83,12 @@ Forks:
       additionalProperties: false
       required: [written, waiting, refused]
       properties:
-        written: {allOf: [{$ref: "#/components/schemas/Count"}], description: Since the node started.}
-        waiting: {allOf: [{$ref: "#/components/schemas/Count"}], description: "Includes refused events that are tried again, but not those that only an operator can repeat."}
+        written: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of events that this region has written again since the node started."}
+        waiting:
+          allOf: [{$ref: "#/components/schemas/Count"}]
+          description: >-
+            The number of events that remain to be written again. It includes rejected events that are retried
+            automatically, but not those that only an operator can repeat.
         refused:
           type: array
           maxItems: 1000
@@ -86,13 +99,15 @@ Forks:
             properties:
               region: {$ref: "#/components/schemas/Region"}
               seq: {$ref: "#/components/schemas/Count"}
-              detail: {type: string, description: Why it cannot be written again now.}
+              detail: {type: string, description: "The reason why the event cannot be written again at present."}
               timestamp: {$ref: "#/components/schemas/Time"}
               eventType: {type: string}
               actor: {type: string}
               changes:
                 type: array
-                description: What it did. This and the three before it are for tokens with `events:read` of all aggregates.
+                description: >-
+                  The changes that the event made. `changes`, `timestamp`, `eventType` and `actor` are returned only if
+                  the token has the `events:read` scope for all aggregates.
                 items:
                   type: object
                   additionalProperties: false
@@ -112,12 +127,19 @@ Fork:
       type: string
       enum: [undecided, following, decided, unfit, forked_again]
       description: |
-        `following` a decision is being carried out here; `decided` it is; `unfit` this region's history parts from the
-        kept one elsewhere: start it anew with an empty store; `forked_again` the kept branch has forked further on:
-        revoke the key.
-    appliedSeq: {allOf: [{$ref: "#/components/schemas/Count"}], description: How far it is applied here.}
-    located: {type: boolean, description: Whether it is known where the histories part.}
-    pointSeq: {allOf: [{$ref: "#/components/schemas/Count"}], description: The last event that they have in common.}
+        The state of the fork in this region:
+
+        - `undecided`: no operator has chosen a branch yet.
+        - `following`: this region is applying the decision.
+        - `decided`: this region has applied the decision.
+        - `unfit`: this region's history diverges from the chosen branch at a different point. Restart the region with
+          an empty database.
+        - `forked_again`: the chosen branch has forked again at a later event. Revoke the key of the forked region.
+    appliedSeq:
+      allOf: [{$ref: "#/components/schemas/Count"}]
+      description: The sequence number of the last event of this origin that this region has applied.
+    located: {type: boolean, description: "True if the point where the histories diverge has been found."}
+    pointSeq: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The sequence number of the last event that the branches have in common."}
     branches:
       type: array
       items:
@@ -126,15 +148,21 @@ Fork:
         required: [hash, firstSeq, lastSeq, here, eventsHere]
         properties:
           hash: {type: string, pattern: "^[0-9a-f]{64}$"}
-          firstSeq: {allOf: [{$ref: "#/components/schemas/Count"}], description: Of the batch with this hash.}
-          lastSeq: {allOf: [{$ref: "#/components/schemas/Count"}], description: Of the batch with this hash.}
-          here: {type: boolean, description: Whether this region has applied it.}
-          eventsHere: {allOf: [{$ref: "#/components/schemas/Count"}], description: "How many of its events this region has applied."}
-          alone: {type: boolean, description: "It is not located, and no region has another branch: this one can be kept, with `others: drop`."}
-          heldBy: {allOf: [{$ref: "#/components/schemas/Region"}], description: A region that is known to have applied it.}
+          firstSeq: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The first sequence number in the log batch that `hash` identifies."}
+          lastSeq: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The last sequence number in the log batch that `hash` identifies."}
+          here: {type: boolean, description: "True if this region has applied the branch."}
+          eventsHere: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of events of the branch that this region has applied."}
+          alone:
+            type: boolean
+            description: >-
+              Present and true if the fork is not located and no region has a different branch. This branch can then be
+              chosen with `others: drop`.
+          heldBy: {allOf: [{$ref: "#/components/schemas/Region"}], description: "A region that is known to have applied the branch."}
     waiting:
       type: array
-      description: Regions whose batches wait here for a branch that is not applied here.
+      description: >-
+        The regions whose log batches are waiting in this region because they depend on a branch that this region has
+        not applied.
       items:
         type: object
         additionalProperties: false
@@ -143,7 +171,7 @@ Fork:
           region: {$ref: "#/components/schemas/Region"}
           batches: {$ref: "#/components/schemas/Count"}
           bytes: {$ref: "#/components/schemas/Count"}
-    agreed: {type: boolean, description: "False: operators have decided differently, and no branch is kept."}
+    agreed: {type: boolean, description: "False if operators made conflicting decisions, in which case no branch is chosen."}
     decisions:
       type: array
       maxItems: 4
@@ -156,16 +184,20 @@ Fork:
           keep: {type: string, pattern: "^[0-9a-f]{64}$"}
           others: {type: string, enum: [import, drop]}
           importer: {$ref: "#/components/schemas/Region"}
-          region: {allOf: [{$ref: "#/components/schemas/Region"}], description: Where it was decided.}
+          region: {allOf: [{$ref: "#/components/schemas/Region"}], description: "The region in which the decision was made."}
           decidedAt: {$ref: "#/components/schemas/Time"}
 ForkChoice:
   type: object
   additionalProperties: false
   required: [others, reason]
   properties:
-    keep: {type: string, pattern: "^[0-9a-f]{64}$", description: "`hash` of a branch; without it, the one with the lower hash."}
+    keep: {type: string, pattern: "^[0-9a-f]{64}$", description: "The `hash` of the branch to choose. Defaults to the branch with the lower hash."}
     others: {type: string, enum: [import, drop]}
-    importer: {allOf: [{$ref: "#/components/schemas/Region"}], description: "Without it, a region that is known to have applied the other branch."}
+    importer:
+      allOf: [{$ref: "#/components/schemas/Region"}]
+      description: >-
+        The region that writes the events of the other branch again. Defaults to a region that is known to have applied
+        that branch.
     reason: {type: string, minLength: 1, maxLength: 1024}
 ForkDecided:
   type: object

@@ -2,35 +2,35 @@
   get:
     operationId: getHealth
     tags: [operations]
-    summary: The node and what it depends on
+    summary: Get the node's health
     responses:
       "200":
-        description: It serves, perhaps degraded.
+        description: The node is running. Its status is `ok` or `degraded`.
         content: {application/json: {schema: {$ref: "#/components/schemas/Health"}}}
       "503":
-        description: It is down.
+        description: The node is down because its event loop is not responding.
         content: {application/json: {schema: {$ref: "#/components/schemas/Health"}}}
 /health/live:
   get:
     operationId: getHealthLive
     tags: [operations]
-    summary: Is this process worth keeping?
+    summary: Probe liveness
     responses:
       "200": &level
-        description: "Yes."
+        description: The probe succeeded.
         content: {application/json: {schema: {$ref: "#/components/schemas/Level"}}}
       "503":
-        description: "No."
+        description: The node's event loop is not responding. Restart the process.
         content: {application/json: {schema: {$ref: "#/components/schemas/Level"}}}
 /health/ready:
   get:
     operationId: getHealthReady
     tags: [operations]
-    summary: Should it get requests?
+    summary: Probe readiness
     responses:
       "200": *level
       "503":
-        description: Not now.
+        description: The node is not ready. Do not route requests to it.
         content: {application/json: {schema: {$ref: "#/components/schemas/Level"}}}
 
 # The documents that it takes and gives.
@@ -41,8 +41,11 @@ Level:
   properties:
     status: {type: string, enum: [ok, starting, clock_wrong, down]}
     region: {$ref: "#/components/schemas/Region"}
-    version: {type: string, description: Of the program.}
-    problems: {type: array, description: "Of /health/ready: why it should get no requests.", items: {$ref: "#/components/schemas/HealthProblem"}}
+    version: {type: string, description: "The software version of the node."}
+    problems:
+      type: array
+      description: The health conditions that make the node not ready. Returned only by `GET /health/ready`.
+      items: {$ref: "#/components/schemas/HealthProblem"}
 Health:
   type: object
   additionalProperties: false
@@ -50,25 +53,28 @@ Health:
   properties:
     status: {type: string, enum: [ok, degraded, down]}
     region: {$ref: "#/components/schemas/Region"}
-    version: {type: string, description: Of the program.}
+    version: {type: string, description: "The software version of the node."}
     checks:
       type: object
-      description: One a dependency.
+      description: The status of each component and dependency of the node, by name.
       additionalProperties: {$ref: "#/components/schemas/Check"}
-    problems: {type: array, description: "What is wrong now. Each is also a line in the log when it begins, and one when it is over.", items: {$ref: "#/components/schemas/HealthProblem"}}
+    problems:
+      type: array
+      description: The active health conditions. The node also logs a message when a condition begins and when it ends.
+      items: {$ref: "#/components/schemas/HealthProblem"}
 HealthProblem:
   type: object
   additionalProperties: false
   required: [code, region, since, detail, remedy]
   properties:
-    code: {type: string, description: "One word that stays the same: held, peer_lost, refused, retired …"}
-    region: {type: string, nullable: true, description: "That it is about; null for this one."}
+    code: {type: string, description: "A stable identifier of the health condition, such as `held`, `peer_lost`, `refused` or `retired`."}
+    region: {type: string, nullable: true, description: "The region that the condition concerns, or null for this region."}
     since: {$ref: "#/components/schemas/Time"}
     detail: {type: string}
-    remedy: {type: string, description: What to do.}
+    remedy: {type: string, description: "The recommended action."}
 Check:
   type: object
-  description: A level and figures.
+  description: The status of one component or dependency, with additional measurements that are specific to it.
   additionalProperties: true
   required: [status]
   properties:

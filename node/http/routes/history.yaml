@@ -3,22 +3,30 @@
     operationId: findHistory
     tags: [events]
     x-scope: events:read
-    summary: Events of all aggregates, by who wrote them, what they are, and when
-    description: |
-      In the order in which this region applied them, newest first. An answer costs what it shows, however long the history
-      is: a page that had to look at very many events ends early, and may be empty without being the last.
+    summary: Search all events
+    description: >-
+      Finds events by actor, event type, aggregate type and time. Events are sorted by the order in which this region
+      applied them, newest first by default. The cost of a request depends on the size of the response, not on the
+      length of the history. If the node has to scan very many events, it ends the page early. A page can therefore be
+      empty without being the last one: continue until `next` is null.
     parameters:
-      - &actor {name: actor, in: query, description: Only what this subject wrote., schema: {type: string}}
-      - &eventType {name: eventType, in: query, description: Only events of this type., schema: {type: string, pattern: "^[A-Za-z0-9_.:-]{1,128}$"}}
-      - {name: type, in: query, description: Only what changed aggregates of this type., schema: {type: string, pattern: "^[A-Za-z0-9_.:-]{1,128}$"}}
-      - {name: from, in: query, description: "From this time on: RFC 3339.", x-form: time, schema: {type: string}}
-      - {name: to, in: query, description: "Up to this time: RFC 3339.", x-form: time, schema: {type: string}}
-      - {name: order, in: query, description: Newest or oldest first., schema: {type: string, enum: [asc, desc], default: desc}}
+      - &actor {name: actor, in: query, description: "Returns only events that this subject wrote.", schema: {type: string}}
+      - &eventType {name: eventType, in: query, description: "The event type to filter by.", schema: {type: string, pattern: "^[A-Za-z0-9_.:-]{1,128}$"}}
+      - {name: type, in: query, description: "The aggregate type to filter by.", schema: {type: string, pattern: "^[A-Za-z0-9_.:-]{1,128}$"}}
+      - {name: from, in: query, description: "Returns only events from this time on (RFC 3339).", x-form: time, schema: {type: string}}
+      - {name: to, in: query, description: "Returns only events up to this time (RFC 3339).", x-form: time, schema: {type: string}}
+      - name: order
+        in: query
+        description: "The sort order: `desc` for newest first, or `asc` for oldest first."
+        schema: {type: string, enum: [asc, desc], default: desc}
       - {$ref: "#/components/parameters/Limit"}
-      - {name: cursor, in: query, description: "`next` of the page before, with the same filters.", schema: {type: string, pattern: "^[1-9][0-9]{0,17}([.][0-9]{1,18})?$"}}
+      - name: cursor
+        in: query
+        description: The `next` value of the previous page. Use the same filters as for that page.
+        schema: {type: string, pattern: "^[1-9][0-9]{0,17}([.][0-9]{1,18})?$"}
     responses:
       "200":
-        description: A page.
+        description: A page of events.
         content: {application/json: {schema: {$ref: "#/components/schemas/FoundEvents"}}}
     x-problems: [index_not_ready]
 /events/{type}/{id}:
@@ -27,19 +35,28 @@
     operationId: getHistory
     tags: [events]
     x-scope: events:read
-    summary: The history of an aggregate
-    description: Its events in the order in which this region applied them, each with the version and the vector clock that it made.
+    summary: List an aggregate's events
+    description: >-
+      Returns the events of the aggregate in the order in which this region applied them. Each event includes the
+      version and the vector clock that the aggregate had after the event.
     parameters:
-      - {name: from, in: query, description: "First event: a version, or a time (RFC 3339).", x-form: version-or-time, schema: {type: string}}
-      - {name: to, in: query, description: "Last event, itself included: a version, or a time (RFC 3339).", x-form: version-or-time, schema: {type: string}}
+      - {name: from, in: query, description: "The start of the range, as a version or a time (RFC 3339).", x-form: version-or-time, schema: {type: string}}
+      - name: to
+        in: query
+        description: The inclusive end of the range, as a version or a time (RFC 3339).
+        x-form: version-or-time
+        schema: {type: string}
       - *actor
       - *eventType
-      - {name: order, in: query, description: Oldest or newest first., schema: {type: string, enum: [asc, desc], default: asc}}
+      - name: order
+        in: query
+        description: "The sort order: `asc` for oldest first, or `desc` for newest first."
+        schema: {type: string, enum: [asc, desc], default: asc}
       - {$ref: "#/components/parameters/Limit"}
-      - {name: cursor, in: query, description: "`next` of the page before.", schema: {type: string, pattern: "^v[0-9]{1,18}$"}}
+      - {name: cursor, in: query, description: "The `next` value of the previous page.", schema: {type: string, pattern: "^v[0-9]{1,18}$"}}
     responses:
       "200":
-        description: A page.
+        description: A page of events.
         content: {application/json: {schema: {$ref: "#/components/schemas/History"}}}
     x-problems: [not_found, gone, volatile_type, index_not_ready]
 
@@ -50,15 +67,17 @@ FoundEvents:
   required: [events, next]
   properties:
     events: {type: array, items: {$ref: "#/components/schemas/FeedEvent"}}
-    next: {type: string, nullable: true, description: "`cursor` of the next page; null on the last one."}
+    next: {type: string, nullable: true, description: "The `cursor` value for the next page, or null on the last page."}
 History:
   type: object
   additionalProperties: false
   required: [events, next, gone]
   properties:
     events: {type: array, items: {$ref: "#/components/schemas/PastEvent"}}
-    gone: {allOf: [{$ref: "#/components/schemas/Count"}], description: "So many of its first events are no longer kept (`GS_RETENTION`)."}
-    next: {type: string, nullable: true, description: "`cursor` of the next page; null on the last one."}
+    gone:
+      allOf: [{$ref: "#/components/schemas/Count"}]
+      description: The number of the aggregate's oldest events that retention (`GS_RETENTION`) has removed.
+    next: {type: string, nullable: true, description: "The `cursor` value for the next page, or null on the last page."}
 Feed:
   type: object
   additionalProperties: false
@@ -67,16 +86,18 @@ Feed:
     events:
       type: array
       items: {$ref: "#/components/schemas/FeedEvent"}
-    cursors: {type: array, items: {type: string}, description: "With `Prefer: cursors`: the cursor after each of the events."}
-    next: {type: string, description: "`since` of the next request, now or any time later."}
-    more: {type: boolean, description: There is more already.}
+    cursors: {type: array, items: {type: string}, description: "The cursor after each event. Present only if the request has `Prefer: cursors`."}
+    next: {type: string, description: "The `since` value for the next request, which can be sent immediately or at any later time."}
+    more: {type: boolean, description: "True if more events are already available."}
 FeedEvent:
   oneOf:
     - {$ref: "#/components/schemas/PastEvent"}
     - {$ref: "#/components/schemas/PastEventOverSeveral"}
 Signature:
   type: string
-  description: Of the batch that holds the event, by its origin, checked now.
+  description: >-
+    The result of verifying the origin's signature on the log batch that contains the event. The signature is verified
+    when the event is read.
   enum: [valid, invalid, unknown_key]
 PastEvent:
   type: object
@@ -96,10 +117,10 @@ PastEvent:
     ops: {$ref: "#/components/schemas/Ops"}
     data: {$ref: "#/components/schemas/Free"}
     metadata: {$ref: "#/components/schemas/Free"}
-    dataErased: {type: boolean, description: What the client had sent beside the operations was erased.}
+    dataErased: {type: boolean, description: "True if the event's `data` and `metadata` have been erased."}
     alsoChanged:
       type: array
-      description: Other aggregates that the same event changed, as far as the token may see them.
+      description: The other aggregates that this event changed. Only aggregates that the token covers are listed.
       items:
         type: object
         additionalProperties: false
@@ -108,7 +129,7 @@ PastEvent:
           aggregateType: {$ref: "#/components/schemas/Name"}
           aggregateId: {$ref: "#/components/schemas/Name"}
     signature: {$ref: "#/components/schemas/Signature"}
-    position: {allOf: [{$ref: "#/components/schemas/Count"}], description: Of its batch in this region's log.}
+    position: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The position of the event's log batch in this region's log."}
 PastEventOverSeveral:
   type: object
   additionalProperties: false
@@ -128,25 +149,28 @@ PastEventOverSeveral:
     position: {$ref: "#/components/schemas/Count"}
 PastState:
   type: object
-  description: A state as it was. One of `at` and `atVersion` says when.
+  description: A past state of an aggregate. Either `at` or `atVersion` identifies the point in time.
   additionalProperties: false
   required: [aggregateType, aggregateId, version, vectorClock, state, conflicts, updatedAt, region, exists, final, currentVersion]
   properties:
     aggregateType: {$ref: "#/components/schemas/Name"}
     aggregateId: {$ref: "#/components/schemas/Name"}
-    version: {allOf: [{$ref: "#/components/schemas/Count"}], description: Events that are in it.}
+    version: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of events that this state includes."}
     vectorClock: {$ref: "#/components/schemas/VectorClock"}
     state: {$ref: "#/components/schemas/Free"}
     conflicts: {type: array, items: {$ref: "#/components/schemas/Conflict"}}
     rights: {$ref: "#/components/schemas/Rights"}
     sizes: {$ref: "#/components/schemas/Sizes"}
     updatedAt: {$ref: "#/components/schemas/Time"}
-    expiresAt: {allOf: [{$ref: "#/components/schemas/Time"}], description: "When it was to disappear, if it was."}
+    expiresAt: {allOf: [{$ref: "#/components/schemas/Time"}], description: "The expiry time that the aggregate had at that point, if any."}
     region: {$ref: "#/components/schemas/Region"}
     at: {$ref: "#/components/schemas/Time"}
     atVersion: {$ref: "#/components/schemas/Count"}
-    as: {allOf: [{$ref: "#/components/schemas/Region"}], description: The region that had it so.}
-    types: {type: object, additionalProperties: {type: string}, description: "With `outline`: the type of each field, by JSON Pointer."}
-    exists: {type: boolean, description: "False: it was deleted then."}
-    final: {type: boolean, description: "False: earlier events may still arrive, and change what this time shows."}
+    as: {allOf: [{$ref: "#/components/schemas/Region"}], description: "The region whose view of the aggregate this state represents."}
+    types:
+      type: object
+      additionalProperties: {type: string}
+      description: Maps the JSON Pointer of each field to its type. Present only if the request has `outline`.
+    exists: {type: boolean, description: "False if the aggregate was in a deleted state at that point."}
+    final: {type: boolean, description: "False if events with earlier timestamps may still arrive and change the state for this point in time."}
     currentVersion: {$ref: "#/components/schemas/Count"}

@@ -4,22 +4,23 @@
     operationId: getStateHome
     tags: [state]
     x-scope: state:read
-    summary: The region that decides about an aggregate
-    description: Of a type whose schema says `"writes":"home"`.
+    summary: Get an aggregate's owner region
+    description: Returns the home (owner region) of the aggregate. The schema of the type must have `"writes":"home"`.
     responses:
       "200":
-        description: Its home, as this region knows it.
+        description: The home of the aggregate, according to this region's replica.
         content: {application/json: {schema: {$ref: "#/components/schemas/Home"}}}
     x-problems: [not_found]
   post:
     operationId: moveStateHome
     tags: [state]
     x-scope: admin
-    summary: Make another region the home of an aggregate
-    description: |
-      The region that is asked takes the home over, and gives it to the other one. Homes follow their use by themselves:
-      the next write in a third region brings it there. `If-Match` and `If-None-Match` are compared with the aggregate's
-      newest state just before the move.
+    summary: Transfer ownership of an aggregate
+    description: >-
+      Makes the given region the home (owner region) of the aggregate. The region that receives the request first
+      acquires ownership and then transfers it to the given region. Ownership also follows writes automatically, so the
+      next write in a different region transfers it again. `If-Match` and `If-None-Match` are evaluated against the
+      latest state of the aggregate immediately before the transfer.
     parameters: [{$ref: "#/components/parameters/IfMatch"}, {$ref: "#/components/parameters/IfNoneMatch"}, {$ref: "#/components/parameters/Wait"}]
     requestBody:
       required: true
@@ -33,7 +34,7 @@
           example: {region: eu-west}
     responses:
       "200":
-        description: It is decided.
+        description: Ownership was transferred.
         content: {application/json: {schema: {$ref: "#/components/schemas/Home"}}}
     x-problems: [not_found, precondition_failed, home_unreachable, region_retired, starting, store_outcome_unknown]
 
@@ -44,7 +45,23 @@ Home:
   properties:
     aggregateType: {$ref: "#/components/schemas/Name"}
     aggregateId: {$ref: "#/components/schemas/Name"}
-    region: {type: string, nullable: true, description: "The region that decides about it, or that would if it were written to now; null: it is not agreed yet."}
-    since: {type: string, format: date-time, nullable: true, description: "When it became that; null: nobody has written to it since the type has homes."}
-    agreed: {type: boolean, description: "All regions keep to the homes of the type."}
-    missing: {type: array, items: {$ref: "#/components/schemas/Region"}, description: "Regions that have not agreed yet: until they have, writes go on in all regions."}
+    region:
+      type: string
+      nullable: true
+      description: >-
+        The region that owns the aggregate, or that would own it if it were written now. Null if the regions have not
+        agreed on homes for the type yet.
+    since:
+      type: string
+      format: date-time
+      nullable: true
+      description: >-
+        The time at which the region became the owner. Null if the aggregate has not been written since homes were
+        enabled for the type.
+    agreed: {type: boolean, description: "True if all regions have confirmed that the type uses homes."}
+    missing:
+      type: array
+      items: {$ref: "#/components/schemas/Region"}
+      description: >-
+        The regions that have not confirmed yet. Until all have confirmed, every region continues to accept writes
+        independently.

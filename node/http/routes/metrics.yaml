@@ -2,10 +2,10 @@
   get:
     operationId: getMetrics
     tags: [operations]
-    summary: Figures for Prometheus
+    summary: Get Prometheus metrics
     responses:
       "200":
         description: >-
-          The text format of Prometheus, version 0.0.4. Each figure comes with its type and a sentence. Names and labels
-          stay as they are.
+          The metrics in the Prometheus text format, version 0.0.4. Each metric has a type and a help text. Metric names
+          and labels are stable across releases.
         content: {text/plain: {schema: {type: string}, example: "gs_commits_total 812\n"}}

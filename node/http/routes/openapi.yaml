@@ -2,13 +2,13 @@
   get:
     operationId: getOpenApi
     tags: [operations]
-    summary: This document
+    summary: Get this OpenAPI document
     parameters: [{$ref: "#/components/parameters/IfNoneMatchRead"}]
     responses:
       "200":
-        description: OpenAPI 3.0.
+        description: The OpenAPI 3.0 document.
         headers: {ETag: {$ref: "#/components/headers/ETag"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/Free"}}}
       "304":
-        description: The client has it already.
+        description: The client's cached copy is current.
         headers: {ETag: {$ref: "#/components/headers/ETag"}}

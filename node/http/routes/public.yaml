@@ -4,26 +4,30 @@
     operationId: getPublic
     tags: [state]
     x-shared: true
-    summary: An aggregate of a public type, for caches in front
-    description: |
-      For types whose schema says `public`. The answer is the same for everybody, and a cache may give it to anybody, for
-      `s-maxage` and `stale-while-revalidate` together: no longer than the schema's `maxAgeSeconds`.
+    summary: Get a public aggregate
+    description: >-
+      Returns an aggregate without authentication, if the schema of its type has `public`. The response is the same for
+      all clients, so a CDN or another shared cache can serve it. The cache lifetime, which is the sum of `s-maxage` and
+      `stale-while-revalidate`, does not exceed the schema's `maxAgeSeconds`.
     parameters:
       - {$ref: "#/components/parameters/IfNoneMatchRead"}
       - {$ref: "#/components/parameters/Fields"}
     responses:
       "200":
-        description: Its state, without clocks and conflicts.
+        description: The state of the aggregate, without vector clock and conflicts.
         headers: &cached
           ETag: {$ref: "#/components/headers/PublicETag"}
           Cache-Control: {$ref: "#/components/headers/CacheControl"}
           Surrogate-Key: {$ref: "#/components/headers/SurrogateKey"}
-          Cache-Tag: {description: "The same keys, separated by a comma.", required: true, schema: {type: string}}
-          CDN-Cache-Control: {description: "The lifetimes of `Cache-Control`, for CDNs.", required: true, schema: {type: string}}
-          Access-Control-Allow-Origin: {description: Any page may read the answer., required: true, schema: {type: string, enum: ["*"]}}
+          Cache-Tag: {description: "The keys of `Surrogate-Key`, separated by a comma.", required: true, schema: {type: string}}
+          CDN-Cache-Control: {description: "The cache lifetimes of `Cache-Control`, repeated for CDNs.", required: true, schema: {type: string}}
+          Access-Control-Allow-Origin:
+            description: Allows web pages of any origin to read the response.
+            required: true
+            schema: {type: string, enum: ["*"]}
         content: {application/json: {schema: {$ref: "#/components/schemas/PublicState"}}}
       "304":
-        description: The cache has it already.
+        description: The cached copy is current.
         headers: *cached
     x-problems: [not_found, overloaded, store_unavailable, out_of_memory, shutting_down]
 /public/{type}/{id}/entries:
@@ -32,7 +36,7 @@
     operationId: getPublicEntries
     tags: [state]
     x-shared: true
-    summary: A page of a collection in an aggregate of a public type, for caches in front
+    summary: List a public collection's entries
     parameters:
       - {$ref: "#/components/parameters/EntriesPath"}
       - {$ref: "#/components/parameters/EntriesFrom"}
@@ -46,11 +50,11 @@
       - {$ref: "#/components/parameters/IfNoneMatchRead"}
     responses:
       "200":
-        description: Entries in order.
+        description: A page of entries, in the order of the collection. Shared caches can serve this response.
         headers: *cached
         content: {application/json: {schema: {$ref: "#/components/schemas/Entries"}}}
       "304":
-        description: The cache has it already.
+        description: The cached copy is current.
         headers: *cached
     x-problems: [not_found, type_mismatch, overloaded, store_unavailable, out_of_memory, shutting_down]
 

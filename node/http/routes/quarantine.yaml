@@ -3,13 +3,14 @@
     operationId: listQuarantine
     tags: [cluster]
     x-scope: sync:read
-    summary: Batches that are held, and forks
-    description: |
-      What another region has signed and this node must not apply, yet or at all. What depends on it waits; other
-      regions' writes go on.
+    summary: List quarantined items
+    description: >-
+      The quarantine contains log batches that another region has signed but that this node must not apply, either
+      temporarily or permanently. Events that depend on a quarantined batch wait. Other writes of other regions continue
+      to be applied.
     responses:
       "200":
-        description: All of them.
+        description: All quarantined items.
         content: {application/json: {schema: {$ref: "#/components/schemas/Quarantine"}}}
 /quarantine/{heldId}:
   parameters: [{$ref: "#/components/parameters/HeldId"}]
@@ -17,10 +18,10 @@
     operationId: getQuarantined
     tags: [cluster]
     x-scope: sync:read
-    summary: One of them, with its bytes
+    summary: Get a quarantined item
     responses:
       "200":
-        description: The item.
+        description: The item, including its signed bytes in `record`.
         content: {application/json: {schema: {$ref: "#/components/schemas/Held"}}}
     x-problems: [not_found]
 /quarantine/{heldId}/release:
@@ -29,10 +30,11 @@
     operationId: releaseQuarantined
     tags: [cluster]
     x-scope: admin
-    summary: Apply it all the same
-    description: |
-      The release is an event in the log: every region applies the batch once it has that. Batches with the reasons
-      `clock` and `rights` can be released.
+    summary: Release a quarantined log batch
+    description: >-
+      Applies a quarantined log batch despite the reason for its quarantine. The release is replicated as an event in
+      the log, and each region applies the batch when it receives that event. Only batches with the reason `clock` or
+      `rights` can be released.
     requestBody:
       required: true
       content:
@@ -41,7 +43,7 @@
           example: {reason: "its clock was set right, the writes are genuine"}
     responses:
       "200":
-        description: It is released.
+        description: The log batch was released.
         content: {application/json: {schema: {$ref: "#/components/schemas/Released"}}}
     x-problems: [not_found, not_releasable, region_retired]
 
@@ -62,23 +64,31 @@ Held:
       type: string
       enum: [clock, claims, form, rights, fork, closed, closing]
       description: |
-        `clock` stamped too far ahead, applied when due; `claims` claims what its author had not seen; `form` breaks the
-        format; `rights` spends what it does not have; `fork` its author has signed two histories;
-        `closed` it lies, or depends on what lies, behind the end at which its origin was closed; `closing` it decides about
-        the end of an origin, and what it depends on does not bear that out (yet: it is tried again).
+        The reason for the quarantine:
+
+        - `clock`: the timestamp of the batch is too far in the future. The batch is applied when it becomes due.
+        - `claims`: the batch refers to changes that its origin had not received.
+        - `form`: the batch violates the format.
+        - `rights`: the batch spends rights that its origin does not hold.
+        - `fork`: the origin has signed two different histories.
+        - `closed`: the batch, or a batch that it depends on, comes after the point at which its origin was closed.
+        - `closing`: the batch declares where an origin ends, but its dependencies do not support that declaration yet.
+          The node validates the batch again later.
     detail: {type: string}
     releasable: {type: boolean}
     region: {$ref: "#/components/schemas/Region"}
     origin: {type: string, pattern: "^[0-9a-f]{32}$"}
     firstSeq: {$ref: "#/components/schemas/Count"}
     lastSeq: {$ref: "#/components/schemas/Count"}
-    appliedSeq: {allOf: [{$ref: "#/components/schemas/Count"}], description: "Of a fork: how far it was applied here."}
+    appliedSeq:
+      allOf: [{$ref: "#/components/schemas/Count"}]
+      description: For a fork, the sequence number of the last event of the origin that this region has applied.
     bytes: {$ref: "#/components/schemas/Count"}
     heldAt: {$ref: "#/components/schemas/Time"}
     dueAt: {$ref: "#/components/schemas/Time"}
     branches:
       type: array
-      description: The two batches that contradict each other.
+      description: For a fork, the two log batches that contradict each other.
       items:
         type: object
         additionalProperties: false
@@ -87,7 +97,7 @@ Held:
           firstSeq: {$ref: "#/components/schemas/Count"}
           lastSeq: {$ref: "#/components/schemas/Count"}
           hash: {type: string, pattern: "^[0-9a-f]{64}$"}
-    record: {type: string, description: "Base64 of the signed bytes (of a fork: of the proof), when one item is asked for."}
+    record: {type: string, description: "The signed bytes of the log batch, or the proof of a fork, in Base64. Returned only when a single item is requested."}
 Release:
   type: object
   additionalProperties: false

@@ -4,16 +4,22 @@
     operationId: rollBackState
     tags: [state]
     x-scope: state:write
-    summary: Back to how it was
+    summary: Roll back an aggregate
     description: |
-      A new event, of type `gs.rollback`, leads from the state as it is to the state as it was, or to what it would be
-      without some events, and names the events that it cancels. Nothing is taken out of history, and a rollback can be
-      rolled back. Other aggregates that a cancelled event changed stay as they are. Two regions that cancel
-      the same events at once cancel them once. While they cannot reach each other that does not hold for what is taken
-      from a bounded_counter, and for what is put back into a list. A `once` name that was unused in the target state
-      counts again.
+      Writes a new event of type `gs.rollback` that restores an earlier state of the aggregate or cancels selected
+      events. The new event lists the events that it cancels. Nothing is removed from the history, and a rollback can
+      itself be rolled back. Other aggregates that a canceled event changed are not affected. A grant name (`once`) that
+      was unused in the target state can be used again.
+
+      If two regions cancel the same events concurrently, the events are canceled only once. For subtractions from a
+      bounded counter and for elements restored to a list, this guarantee requires the regions to coordinate. Those
+      changes can be applied twice if the regions cannot reach each other, if one region takes more than 1 second to
+      confirm, or if its rollback takes more than 5 seconds.
     parameters:
-      - {name: dryRun, in: query, description: "`true` shows what would happen, and does nothing.", schema: {type: string, enum: ["true", "false"]}}
+      - name: dryRun
+        in: query
+        description: If `true`, the response describes the effect of the rollback, and nothing is written.
+        schema: {type: string, enum: ["true", "false"]}
       - {$ref: "#/components/parameters/IdempotencyKey"}
       - {$ref: "#/components/parameters/Wait"}
       - {$ref: "#/components/parameters/StoredIn"}
@@ -25,11 +31,13 @@
           example: {toVersion: 1, reason: duplicated items}
     responses:
       "200":
-        description: What would happen (`dryRun`), or the event that an earlier request with this key became.
+        description: >-
+          With `dryRun`, the rollback plan. Otherwise, the event that an earlier request with the same `Idempotency-Key`
+          wrote.
         headers: {Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/RollbackShown"}}}
       "201":
-        description: The event.
+        description: The rollback event that was written.
         content: {application/json: {schema: {$ref: "#/components/schemas/PastEvent"}}}
     x-problems: [not_found, gone, already_rolled_back, idempotency_key_reused, too_large, insufficient_rights, home_unreachable, not_yet_stored, region_retired, volatile_type]
 
@@ -37,36 +45,40 @@
 Rollback:
   type: object
   additionalProperties: false
-  description: One of `toVersion`, `to` and `events`.
+  description: The target of the rollback. Specify exactly one of `toVersion`, `to` and `events`.
   properties:
-    toVersion: {allOf: [{$ref: "#/components/schemas/Count"}], description: The version to go back to; 0 is before the first event.}
-    to: {type: string, description: "A time (RFC 3339): back to before the first event that is stamped later."}
+    toVersion: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The version to restore. Version 0 is the state before the first event."}
+    to: {type: string, description: "A time (RFC 3339). The rollback restores the state before the first event that has a later timestamp."}
     events:
       type: array
       minItems: 1
       maxItems: 1000
       uniqueItems: true
       items: {type: string}
-      description: Ids of events (`eventId`), among the last 1,000 of the aggregate. These are cancelled; what came later stays.
+      description: >-
+        The IDs (`eventId`) of the events to cancel. They must be among the last 1,000 events of the aggregate. Later
+        events remain in effect.
     reason: {type: string, minLength: 1, maxLength: 1000}
 RollbackShown:
-  description: With `dryRun` the plan, else the event.
+  description: The rollback plan for a dry run, or otherwise the rollback event.
   oneOf: [{$ref: "#/components/schemas/RollbackPlan"}, {$ref: "#/components/schemas/PastEvent"}]
 RollbackPlan:
   type: object
-  description: "`ops` is what the event would do."
+  description: The result of a dry run. `ops` lists the operations that the rollback event would contain.
   additionalProperties: false
   required: [dryRun, currentVersion, ops, cancels, before, after]
   properties:
     dryRun: {type: boolean}
-    toVersion: {allOf: [{$ref: "#/components/schemas/Count"}], description: "Not with `events`."}
+    toVersion: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The version that would be restored. Absent if the request has `events`."}
     currentVersion: {$ref: "#/components/schemas/Count"}
     ops: {$ref: "#/components/schemas/Ops"}
     cancels: {type: array, items: {$ref: "#/components/schemas/CancelledEvent"}}
     dependents:
       type: array
       items: {$ref: "#/components/schemas/CancelledEvent"}
-      description: With `events`, the later ones that overwrote or took away what these had written. They stay.
+      description: >-
+        If the request has `events`, the later events that overwrote or removed values written by those events. These
+        later events remain in effect.
     before: {$ref: "#/components/schemas/Free"}
     after: {$ref: "#/components/schemas/Free"}
 CancelledEvent:
@@ -82,7 +94,9 @@ CancelledEvent:
     actor: {type: string}
     alsoChanged:
       type: array
-      description: Other aggregates that share this event, as far as the token may see them. They stay as they are.
+      description: >-
+        The other aggregates that this event changed. Only aggregates that the token covers are listed. The rollback
+        does not change them.
       items:
         type: object
         additionalProperties: false

@@ -3,10 +3,10 @@
     operationId: listSchemas
     tags: [rules]
     x-scope: state:read
-    summary: All schemas
+    summary: List all schemas
     responses:
       "200":
-        description: In the order of their types.
+        description: All schemas, ordered by aggregate type.
         content: {application/json: {schema: {$ref: "#/components/schemas/Schemas"}}}
 /schema/{type}:
   parameters: [{$ref: "#/components/parameters/AggregateType"}]
@@ -14,10 +14,10 @@
     operationId: getSchema
     tags: [rules]
     x-scope: state:read
-    summary: The schema of a type
+    summary: Get a type's schema
     responses:
       "200":
-        description: As it was sent, and how far its indexes and homes are.
+        description: The schema as it was submitted, with the status of its indexes and homes.
         headers: {ETag: {$ref: "#/components/headers/ETag"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/Schema"}}}
     x-problems: [not_found]
@@ -25,16 +25,28 @@
     operationId: putSchema
     tags: [rules]
     x-scope: admin
-    summary: Say what a type's fields are, and may be
+    summary: Create or replace a schema
     description: |
-      From then on this region, and each other one that has heard of it, makes fields of the types that the schema says,
-      and refuses writes that break it (422 `rule_violated`). What is there stays as it is; the answer lists what the schema
-      would refuse of it. A schema under which a renamed field would lose its value is refused (409 `rename_conflict`).
+      A schema defines the fields of an aggregate type and the rules for their values. It takes effect in this region
+      immediately, and in each other region when it arrives there. New fields are then created with the types that the
+      schema specifies, and writes that violate the schema are rejected with 422 `rule_violated`.
+
+      Existing aggregates are not modified. The response lists those that violate the new schema. A schema under which a
+      renamed field would lose its value is rejected with 409 `rename_conflict`.
     parameters:
       - {$ref: "#/components/parameters/IfMatch"}
       - {$ref: "#/components/parameters/IfNoneMatch"}
-      - {name: dryRun, in: query, description: "`true` only lists what the schema would refuse.", schema: {type: string, enum: ["true", "false"]}}
-      - {name: force, in: query, description: "`true` goes ahead where the answer would be 409 `rename_conflict`. Values stay under their stored names.", schema: {type: string, enum: ["true", "false"]}}
+      - name: dryRun
+        in: query
+        description: >-
+          If `true`, the response lists the existing aggregates that violate the schema, and the schema is not stored.
+        schema: {type: string, enum: ["true", "false"]}
+      - name: force
+        in: query
+        description: >-
+          If `true`, the schema is accepted even if it would cause 409 `rename_conflict`. Values remain under their
+          stored field names.
+        schema: {type: string, enum: ["true", "false"]}
     requestBody:
       required: true
       content:
@@ -48,19 +60,21 @@
             closed: true
     responses:
       "200":
-        description: It is in force, or, with `dryRun`, would be.
+        description: The schema is in effect. With `dryRun`, the schema is acceptable but was not stored.
         content: {application/json: {schema: {$ref: "#/components/schemas/SchemaSet"}}}
     x-problems: [too_large, type_mismatch, invalid_path, precondition_failed, volatile_type, rename_conflict, region_too_old, region_retired, starting, store_outcome_unknown]
   delete:
     operationId: deleteSchema
     tags: [rules]
     x-scope: admin
-    summary: Let the type be without a schema
+    summary: Delete a schema
     parameters:
       - {$ref: "#/components/parameters/IfMatch"}
     responses:
       "204":
-        description: It has none. Fields keep the types that they have, and renamed fields have only their stored names.
+        description: >-
+          The schema was deleted. Existing fields retain their types, and renamed fields are accessible only under their
+          stored names.
     x-problems: [not_found, precondition_failed, volatile_type, region_retired, starting, store_outcome_unknown]
 
 # The documents that it takes and gives.
@@ -70,95 +84,127 @@ Schema:
   properties:
     fields:
       type: object
-      description: By path, 256 at most; `*` stands for any name. The exact name goes before it.
+      description: >-
+        The field definitions by path, at most 256. In a path, `*` matches any name. An exact name takes precedence over
+        `*`.
       additionalProperties: {$ref: "#/components/schemas/SchemaField"}
-    closed: {type: boolean, description: "`true`: fields that are not named are refused."}
+    closed: {type: boolean, description: "If `true`, writes to fields that the schema does not define are rejected."}
     lifetime:
       type: object
       additionalProperties: false
       required: [kind]
-      description: "`volatile`: its aggregates live in memory alone, and disappear `ttlSeconds` after their last write. Neither can become the other while there are any."
+      description: >-
+        Whether aggregates of this type are durable or volatile. Volatile aggregates exist only in memory and expire
+        `ttlSeconds` after their last write. The kind can be changed only while the type has no aggregates.
       properties:
         kind: {type: string, enum: [durable, volatile]}
-        ttlSeconds: {type: integer, minimum: 1, maximum: 86400, description: "Of volatile types, which need it."}
+        ttlSeconds: {type: integer, minimum: 1, maximum: 86400, description: "The time to live in seconds. Required for volatile types."}
     writes:
       type: string
       enum: [anywhere, home]
-      description: |
-        `home`: each aggregate has one region that decides about it at any moment. A write that comes to another region
-        waits until that region is its home. It takes effect when all regions have agreed: `homes` names those that have
-        not.
+      description: >-
+        With `home`, each aggregate has one owner region (its home) at any moment. A write in another region waits until
+        ownership has been transferred to that region. The setting takes effect when all regions have confirmed it.
+        `homes` lists the regions that have not confirmed it yet.
     check:
       type: string
       maxLength: 16384
-      description: |
-        A function in Lua that judges each write: `function check(before, after, event) … end`. It returns nothing, a
-        text, or a list of texts, which become violations of the rule `check`. One that fails refuses the write, too
-        (422 `rule_failed`).
+      description: >-
+        A Lua function that validates each write: `function check(before, after, event) … end`. To accept the write, the
+        function returns nothing. To reject the write, it returns a string or a list of strings, each of which becomes a
+        violation of the rule `check`. If the function raises an error, the write is rejected with 422 `rule_failed`.
     onRemoteBreach:
       type: string
       enum: [flag, compensate]
-      description: |
-        What becomes of an event that was right where it was written, and breaks the schema together with what other
-        regions wrote. `flag`, if absent: it stays. `compensate`: it is taken back. `GET /violations` has both.
+      description: >-
+        The action to take for an event that was valid in its own region but violates the schema in combination with
+        concurrent writes in other regions. With `flag` (the default), the event remains in effect. With `compensate`,
+        the event is rolled back automatically. In both cases, `GET /violations` lists the event.
     public:
       type: object
       additionalProperties: false
       required: [maxAgeSeconds]
-      description: Anybody may read its aggregates at `/public/{type}/{id}`, without a token.
+      description: Makes the aggregates of this type readable without a token at `/public/{type}/{id}`.
       properties:
-        maxAgeSeconds: {type: integer, minimum: 1, maximum: 86400, description: "How old an answer of a cache in front may be."}
+        maxAgeSeconds: {type: integer, minimum: 1, maximum: 86400, description: "The maximum age, in seconds, of a response that a shared cache serves."}
     storedAs:
       type: object
-      description: Of a schema that has inherited names from earlier ones, the stored name for each name of a renamed field. A PUT may have it, and it counts for nothing.
+      description: >-
+        Maps each name of a renamed field to the name under which its value is stored. Present if the schema has
+        inherited names from earlier schemas. Ignored in requests.
       additionalProperties: {type: string}
     indexes:
       type: object
-      description: How far the index of each field is in this region. A PUT may have it, and it counts for nothing.
+      description: The build status of each field's index in this region. Ignored in requests.
       additionalProperties: {$ref: "#/components/schemas/IndexProgress"}
     homes:
       type: object
       additionalProperties: false
       required: [agreed, missing]
-      description: Of a type that says `"writes":"home"`. A PUT may have it, and it counts for nothing.
+      description: >-
+        The confirmation status of `"writes":"home"`. Present only for types with that setting. Ignored in requests.
       properties:
-        agreed: {type: boolean, description: "Each aggregate has its home. Until then writes go on in all regions."}
-        missing: {type: array, items: {$ref: "#/components/schemas/Region"}, description: Regions that have not agreed yet.}
+        agreed:
+          type: boolean
+          description: >-
+            True if all regions have confirmed the setting, so that each aggregate has a home. Until then, every region
+            continues to accept writes independently.
+        missing: {type: array, items: {$ref: "#/components/schemas/Region"}, description: "The regions that have not confirmed the setting yet."}
 IndexProgress:
   type: object
   additionalProperties: false
   required: [ready, percent]
   properties:
-    ready: {type: boolean, description: "`false`: it is being built, and questions to it are refused (503 `index_not_ready`) unless an earlier one answers them."}
+    ready:
+      type: boolean
+      description: >-
+        False while the index is being built. Queries that need the index are then rejected with 503 `index_not_ready`,
+        unless an earlier index can serve them.
     percent: {type: integer, minimum: 0, maximum: 100}
-    problem: {type: string, description: "Why there is none: no room for it. It is tried again when a schema changes, and after a start."}
+    problem:
+      type: string
+      description: >-
+        Present if the index could not be built because it exceeds the memory budget (`GS_INDEX_BYTES`). The node tries
+        again after a schema change and after a restart.
 SchemaField:
   type: object
   additionalProperties: false
   required: [type]
   properties:
     type: {type: string, enum: [map, list, set, set_rw, bounded_counter, counter, leaderboard, max, min, flag_ew, flag_dw, hyperloglog, mvregister, register]}
-    value: {type: string, enum: [string, integer, number, boolean], description: What a register or a maximum holds.}
-    required: {type: boolean, description: Whoever creates the aggregate must give it; nobody takes it away.}
-    immutable: {type: boolean, description: "Once there, it stays as it is."}
-    maxLength: {type: integer, minimum: 1, description: "Of a text, in characters."}
-    maxSize: {type: integer, minimum: 1, description: Elements.}
+    value: {type: string, enum: [string, integer, number, boolean], description: "The required value type of a `register`, `mvregister`, `max` or `min` field."}
+    required: {type: boolean, description: "If `true`, the write that creates the aggregate must set this field, and the field cannot be removed."}
+    immutable: {type: boolean, description: "If `true`, the field cannot be changed after it has been set."}
+    maxLength: {type: integer, minimum: 1, description: "The maximum length of a string, in characters."}
+    maxSize: {type: integer, minimum: 1, description: "The maximum number of elements in a collection."}
     min: {type: number}
     max: {type: number}
-    initial: {type: integer, format: int64, description: "Of a bounded_counter: what it begins with, counted once however many regions make it."}
-    was: {type: string, description: "The previous name of this field of the root. Clients may use each name that the field has had, and there is no copy."}
+    initial:
+      type: integer
+      format: int64
+      description: >-
+        The initial value of a bounded counter. It is applied once, even if several regions create the aggregate
+        concurrently.
+    was: {type: string, description: "The previous name of this top-level field. The value is not copied, and clients can use any name that the field has had."}
     index:
       type: boolean
-      description: "`true`: aggregates are found by it: `GET /state/{type}?where=/price:lte:100&order=-/price`. Of fields with a name of their own that hold one value, or elements that are values; 16 at most."
+      description: >-
+        If `true`, aggregates can be filtered and sorted by this field, as in `GET
+        /state/{type}?where=/price:lte:100&order=-/price`. The path of the field must not contain `*`, and the field
+        must hold a single value or a collection of values. A type can have at most 16 indexes.
     maxGain:
       type: object
-      description: A counter may gain so much in so many seconds, in all regions together, as far as this one has heard.
+      description: >-
+        Limits the increase of a counter to `by` within `perSeconds` seconds. The limit applies to the total of all
+        regions, based on the writes that the validating region has received.
       additionalProperties: false
       required: [by, perSeconds]
       properties: {by: {type: integer, minimum: 0}, perSeconds: {type: integer, minimum: 1, maximum: 86400}}
     transitions:
       type: object
-      description: "What may follow each text. The empty text stands for a field that is not there."
+      description: >-
+        Maps each string value of the field to the values that may follow it. The empty string represents a missing
+        field.
       additionalProperties: {type: array, items: {type: string}}
 Schemas:
   type: object
@@ -182,12 +228,14 @@ SchemaSet:
     aggregateType: {$ref: "#/components/schemas/Name"}
     schema: {$ref: "#/components/schemas/Schema"}
     dryRun: {type: boolean}
-    checked: {allOf: [{$ref: "#/components/schemas/Count"}], description: Aggregates that were held against it.}
-    complete: {type: boolean, description: "`false`: there are more, and time was up."}
-    contradicting: {allOf: [{$ref: "#/components/schemas/Count"}], description: Those that it would refuse.}
+    checked: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of existing aggregates that were validated against the schema."}
+    complete: {type: boolean, description: "False if the time limit was reached before all aggregates were validated."}
+    contradicting: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of validated aggregates that violate the schema."}
     warnings:
       type: array
-      description: Present if regions run a version that does not enforce schemas. They accept writes that break this one.
+      description: >-
+        Present if some regions run a version that does not enforce schemas. Those regions accept writes that violate
+        this schema.
       items:
         type: object
         additionalProperties: false
@@ -199,7 +247,7 @@ SchemaSet:
     contradictions:
       type: array
       maxItems: 100
-      description: The first of them.
+      description: The first 100 aggregates that violate the schema.
       items:
         type: object
         additionalProperties: false

@@ -4,13 +4,15 @@
     operationId: getStateStability
     tags: [state]
     x-scope: state:read
-    summary: Why an aggregate, a deleted one too, is still remembered
-    description: |
-      Bookkeeping of what was cancelled or deleted goes once every origin that may still write has shown, by what it has
-      written since, that it has applied all of it. This names those that have not.
+    summary: Get an aggregate's cleanup status
+    description: >-
+      Explains why a node still retains tombstones (metadata about removed values) for an aggregate, which may itself be
+      deleted. Tombstones are cleaned up once every origin that can still write has acknowledged all changes to the
+      aggregate. An origin acknowledges changes through the log batches that it writes after applying them. The response
+      lists the origins whose acknowledgment is missing.
     responses:
       "200":
-        description: As this region's log shows it.
+        description: The cleanup status, according to this region's log.
         content: {application/json: {schema: {$ref: "#/components/schemas/Stability"}}}
     x-problems: [not_found, volatile_type]
 
@@ -22,7 +24,7 @@ Stability:
   properties:
     aggregateType: {$ref: "#/components/schemas/Name"}
     aggregateId: {$ref: "#/components/schemas/Name"}
-    vectorClock: {allOf: [{$ref: "#/components/schemas/VectorClock"}], description: "What was written to it, its deletion too."}
+    vectorClock: {allOf: [{$ref: "#/components/schemas/VectorClock"}], description: "The vector clock of all writes to the aggregate, including its deletion."}
     heldBackBy:
       type: array
       items:
@@ -30,10 +32,24 @@ Stability:
         additionalProperties: false
         required: [region, linked, needed, shown]
         properties:
-          region: {allOf: [{$ref: "#/components/schemas/Region"}], description: "An ended life of a region that is not closed yet is `region~XXXX`."}
-          linked: {type: boolean, description: "Whether it is linked to this region now; retire one that will not come back (`POST /peers/{region}/retire`)."}
-          needed: {allOf: [{$ref: "#/components/schemas/VectorClock"}], description: What it would have to have applied.}
-          shown: {allOf: [{$ref: "#/components/schemas/VectorClock"}], description: What it has shown to have applied of that.}
-    stable: {type: boolean, description: Nobody holds it back.}
-    cleaned: {type: boolean, description: "It has been cleaned since its last change; that follows `stable`, once what changed before it is cleaned, too."}
-    undecidedForks: {allOf: [{$ref: "#/components/schemas/Count"}], description: "While there are any nothing is cleaned (`GET /forks`)."}
+          region:
+            allOf: [{$ref: "#/components/schemas/Region"}]
+            description: >-
+              The region whose acknowledgment is missing. An incarnation that has ended but is not closed yet appears as
+              `region~XXXX`.
+          linked:
+            type: boolean
+            description: >-
+              True if that region is currently connected to this region. If it will never return, retire it with `POST
+              /peers/{region}/retire`.
+          needed: {allOf: [{$ref: "#/components/schemas/VectorClock"}], description: "The events that the region must acknowledge."}
+          shown: {allOf: [{$ref: "#/components/schemas/VectorClock"}], description: "The part of `needed` that the region has acknowledged."}
+    stable: {type: boolean, description: "True if no acknowledgment is missing."}
+    cleaned:
+      type: boolean
+      description: >-
+        True if the aggregate has been cleaned up since its last change. Cleanup happens after the aggregate becomes
+        `stable` and all aggregates that changed before it have been cleaned up.
+    undecidedForks:
+      allOf: [{$ref: "#/components/schemas/Count"}]
+      description: The number of unresolved forks (`GET /forks`). No cleanup happens while a fork is unresolved.

@@ -4,10 +4,11 @@
     operationId: getEntries
     tags: [state]
     x-scope: state:read
-    summary: A page of a leaderboard, set, map or list
-    description: |
-      Of `from` (with `limit`), `top`, `around` (with `n`) and `members` one may be there. It costs what is answered: a
-      leaderboard of a million members is no different from one of ten.
+    summary: List a collection's entries
+    description: >-
+      Returns a page of a leaderboard, set, map or list. Specify at most one of `from` (with `limit`), `top`, `around`
+      (with `n`) and `members`. The cost of a request depends on the size of the response, not on the size of the
+      collection.
     parameters:
       - {$ref: "#/components/parameters/EntriesPath"}
       - {$ref: "#/components/parameters/EntriesFrom"}
@@ -22,10 +23,10 @@
       - {$ref: "#/components/parameters/IfNoneMatchRead"}
     responses:
       "200":
-        description: Entries in order. A field that is not there has none.
+        description: A page of entries, in the order of the collection. The page is empty if the field does not exist.
         headers: {Cache-Status: {$ref: "#/components/headers/CacheStatus"}, ETag: {$ref: "#/components/headers/ETag"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/Entries"}}}
       "304":
-        description: Nothing of the aggregate has changed.
+        description: The aggregate has not changed.
         headers: {Cache-Status: {$ref: "#/components/headers/CacheStatus"}, ETag: {$ref: "#/components/headers/ETag"}}
     x-problems: [not_found, precondition_failed, type_mismatch]

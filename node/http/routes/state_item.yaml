@@ -4,42 +4,56 @@
     operationId: getState
     tags: [state]
     x-scope: state:read
-    summary: An aggregate as it is now, or as it was
+    summary: Get an aggregate
     description: |
-      With `Accept: text/event-stream` the answer goes on: the state as it is, then after each change, as server-sent
-      events. Their `id` is a cursor of `GET /events`.
+      Returns the current state of the aggregate, or a past state if the request has `at` or `atVersion`.
+
+      With `Accept: text/event-stream`, the response is a stream of server-sent events. The first event has the current
+      state, and each later event has the state after a change. The `id` of each event is a cursor for `GET /events`.
     parameters:
       - {$ref: "#/components/parameters/IfMatchRead"}
       - {$ref: "#/components/parameters/IfNoneMatchRead"}
-      - {name: at, in: query, description: "As it was at this time: RFC 3339, or milliseconds since 1970.", x-form: time, schema: {type: string}, example: "2026-01-31T12:00:00Z"}
-      - {name: atVersion, in: query, description: "As it was at this version.", schema: {$ref: "#/components/schemas/Count"}}
+      - name: at
+        in: query
+        description: Returns the state at this time, given in RFC 3339 format or as milliseconds since the Unix epoch.
+        x-form: time
+        schema: {type: string}
+        example: "2026-01-31T12:00:00Z"
+      - {name: atVersion, in: query, description: "Returns the state at this version.", schema: {$ref: "#/components/schemas/Count"}}
       - name: as
         in: query
-        description: "With `at`: as this region had it, at the cut that its newest batch up to that time names."
+        description: >-
+          A region name. Returns the state as it was in that region, and requires `at`. The state includes the events
+          that the named region had applied when it wrote its last log batch up to that time.
         schema: {$ref: "#/components/schemas/Region"}
-      - {name: newest, in: query, description: "`true` asks the aggregate's home, and answers with what it has written by now. Only types with `\"writes\":\"home\"` have one.", schema: {type: string, enum: ["true", "false"]}}
+      - name: newest
+        in: query
+        description: >-
+          If `true`, the node first contacts the aggregate's home (owner region), so the response includes every write
+          that the home has made so far. Only types with `"writes":"home"` have homes.
+        schema: {type: string, enum: ["true", "false"]}
       - {$ref: "#/components/parameters/Fields"}
       - {$ref: "#/components/parameters/Outline"}
     responses:
       "200":
-        description: The aggregate. A state of the past has no ETag.
+        description: The state of the aggregate. A past state has no ETag.
         headers: {Cache-Status: {$ref: "#/components/headers/CacheStatus"}, ETag: {$ref: "#/components/headers/PresentETag"}}
         content:
           application/json: {schema: {$ref: "#/components/schemas/StateShown"}}
           text/event-stream: {schema: {type: string}}
       "304":
-        description: The client has it already.
+        description: The client's cached copy is current.
         headers: {Cache-Status: {$ref: "#/components/headers/CacheStatus"}, ETag: {$ref: "#/components/headers/ETag"}}
     x-problems: [not_found, gone, precondition_failed, volatile_type, home_unreachable]
   put:
     operationId: putState
     tags: [state]
     x-scope: state:write
-    summary: Make the aggregate this
-    description: |
-      The body is the whole state. Only what differs from the current one becomes operations, so that what others
-      change elsewhere at the same time survives. Counters become increments by the difference, sets gain and lose the
-      elements that differ.
+    summary: Create or replace an aggregate
+    description: >-
+      The body is the complete new state. The node compares it with the current state and writes only the differences,
+      so concurrent changes to other fields in other regions are preserved. A counter is incremented by the difference
+      between the two values. In a set, only the elements that differ are added or removed.
     parameters:
       - {$ref: "#/components/parameters/IfMatch"}
       - {$ref: "#/components/parameters/IfNoneMatch"}
@@ -57,22 +71,25 @@
           example: {name: Ada, level: 7, friends: [bob]}
     responses:
       "200":
-        description: Changed, or it was this already.
+        description: The aggregate was updated, or it already had this state.
         headers: {ETag: {$ref: "#/components/headers/ETag"}, Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/State"}}}
       "201":
-        description: There was no such aggregate before.
+        description: The aggregate was created.
         headers: {ETag: {$ref: "#/components/headers/ETag"}, Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/State"}}}
       "204":
-        description: "Done. With an ETag: `Prefer: return=minimal` was sent, and the state is left out. Without: there is no aggregate. What the document changed since its `Base-Version` leaves nothing of it."
+        description: >-
+          The write succeeded, and the response has no body. If the response has an ETag, the state was omitted because
+          of `Prefer: return=minimal`. If it has no ETag, the aggregate does not exist after the write, because merging
+          the changes since `Base-Version` left no fields.
         headers: {ETag: {$ref: "#/components/headers/PresentETag"}, Preference-Applied: {$ref: "#/components/headers/PreferenceApplied"}, Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
     x-problems: [version_conflict, gone, idempotency_key_reused, precondition_failed, too_large, counter_overflow, insufficient_rights, home_unreachable, rights_left, rule_violated, rule_failed, volatile_type, not_yet_stored, region_retired, starting, store_outcome_unknown]
   patch:
     operationId: patchState
     tags: [state]
     x-scope: state:write
-    summary: Change fields
+    summary: Apply operations to an aggregate
     parameters:
       - {$ref: "#/components/parameters/IfMatch"}
       - {$ref: "#/components/parameters/IfNoneMatch"}
@@ -89,21 +106,25 @@
           example: {ops: [{op: increment, path: /gold, by: 100}, {op: add, path: /titles, value: champion}], eventType: loot.found}
     responses:
       "200":
-        description: The state after it.
+        description: The state of the aggregate after the write.
         headers: {ETag: {$ref: "#/components/headers/ETag"}, Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/State"}}}
       "204":
-        description: "Done. With an ETag: `Prefer: return=minimal` was sent, and the state is left out. Without: there is no aggregate. Nothing was there, and the ops have made nothing."
+        description: >-
+          The write succeeded, and the response has no body. If the response has an ETag, the state was omitted because
+          of `Prefer: return=minimal`. If it has no ETag, the aggregate did not exist and the operations did not create
+          it.
         headers: {ETag: {$ref: "#/components/headers/PresentETag"}, Preference-Applied: {$ref: "#/components/headers/PreferenceApplied"}, Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
     x-problems: [version_conflict, idempotency_key_reused, precondition_failed, too_large, invalid_path, type_mismatch, counter_overflow, insufficient_rights, home_unreachable, rights_left, not_yet_stored, unknown_op, guard_failed, rule_violated, rule_failed, volatile_type, region_retired, region_too_old, starting, store_outcome_unknown]
   delete:
     operationId: deleteState
     tags: [state]
     x-scope: state:write
-    summary: Take the aggregate away
-    description: |
-      What the node has seen of it goes, or, with `Base-Version`, what the client had read; a concurrent change survives.
-      Of a bounded counter with rights left, each region spends what it holds when it hears of the deletion.
+    summary: Delete an aggregate
+    description: >-
+      Deletes the state that this node has applied or, with `Base-Version`, the state that the client read. Concurrent
+      changes are preserved. If a bounded counter still has rights, each region gives up its own rights when it receives
+      the deletion.
     parameters:
       - {$ref: "#/components/parameters/BaseVersion"}
       - {$ref: "#/components/parameters/IfMatch"}
@@ -113,6 +134,6 @@
       - {$ref: "#/components/parameters/StoredIn"}
     responses:
       "204":
-        description: It is gone.
+        description: The aggregate was deleted.
         headers: {Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
     x-problems: [home_unreachable, not_found, version_conflict, gone, idempotency_key_reused, precondition_failed, not_yet_stored, region_retired, starting, store_outcome_unknown, volatile_type]

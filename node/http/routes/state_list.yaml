@@ -3,12 +3,13 @@
     operationId: listTypes
     tags: [state]
     x-scope: state:read
-    summary: Which types there are
-    description: |
-      With the number of their aggregates: at most 1,000 types, those of which the token covers every aggregate.
+    summary: List aggregate types
+    description: >-
+      Returns at most 1,000 aggregate types, each with its number of aggregates. A type is listed only if the token
+      covers all of its aggregates.
     responses:
       "200":
-        description: All of them, durable ones first.
+        description: The aggregate types. Durable types are listed before volatile types.
         content: {application/json: {schema: {$ref: "#/components/schemas/TypeList"}}}
 /state/{type}:
   parameters: [{$ref: "#/components/parameters/AggregateType"}]
@@ -16,33 +17,46 @@
     operationId: listStates
     tags: [state]
     x-scope: state:read
-    summary: All aggregates of a type, or those that you look for
-    description: |
-      In the order of their ids, unless `order` says otherwise. `where` and `order` need fields whose schema says
-      `"index":true`; all else is refused (422 `not_indexed`).
+    summary: List or query aggregates
+    description: >-
+      Aggregates are ordered by ID unless the request has `order`. `where` and `order` can use only fields that have
+      `"index":true` in the schema. Other fields are rejected with 422 `not_indexed`.
     parameters:
       - name: where
         in: query
-        description: |
-          A field, an operator and what to compare with: `/price:lte:100`. There may be several: all must hold. `eq`, `lt`,
-          `lte`, `gt` and `gte` compare a value with one of its kind, `has` finds an element of a set, list or array. A
-          text in quotes is a text, also if it looks like a number.
+        description: >-
+          A filter that consists of a field, an operator and a value, such as `/price:lte:100`. If the parameter is
+          repeated, all filters must match. The operators `eq`, `lt`, `lte`, `gt` and `gte` compare values of the same
+          JSON type. The operator `has` matches an element of a set, list or array. A value in double quotes is always a
+          string, even if it looks like a number.
         schema: {type: array, items: {type: string}}
         example: ["/price:lte:100"]
       - name: order
         in: query
-        description: "A field, from its least value up; with `-` before it from the greatest down. Who has none comes last, equal ones are in the order of their ids."
+        description: >-
+          The field to sort by, in ascending order. Prefix the field with `-` for descending order. Aggregates without a
+          value in the field come last, and aggregates with equal values are ordered by ID.
         schema: {type: string}
         example: -/price
-      - {name: prefix, in: query, description: "Only ids that begin so. A token that covers just these is enough.", schema: {$ref: "#/components/schemas/Name"}, example: eu-}
-      - {name: count, in: query, description: "`true`: only how many there are.", schema: {type: string, enum: ["true", "false"]}}
+      - name: prefix
+        in: query
+        description: The ID prefix to filter by. The token needs to cover only the aggregates with this prefix.
+        schema: {$ref: "#/components/schemas/Name"}
+        example: eu-
+      - name: count
+        in: query
+        description: If `true`, the response has only the number of matching aggregates.
+        schema: {type: string, enum: ["true", "false"]}
       - {$ref: "#/components/parameters/Limit"}
-      - {name: cursor, in: query, description: "`next` of the page before, in the same order.", schema: {type: string, pattern: "^[A-Za-z0-9_.:-]+$"}}
+      - name: cursor
+        in: query
+        description: The `next` value of the previous page. Use the same `order` as for that page.
+        schema: {type: string, pattern: "^[A-Za-z0-9_.:-]+$"}
       - {$ref: "#/components/parameters/Fields"}
       - {$ref: "#/components/parameters/Outline"}
     responses:
       "200":
-        description: "A page. With `count=true` it is `{\"count\":12}` instead."
+        description: A page of aggregates. With `count=true`, the body is an object such as `{"count":12}` instead.
         content:
           application/json:
             schema: {$ref: "#/components/schemas/StateList"}
@@ -53,7 +67,7 @@ TypeList:
   additionalProperties: false
   required: [types]
   properties:
-    truncated: {type: boolean, description: "Present if there are more than 1,000 types."}
+    truncated: {type: boolean, description: "Present and true if there are more than 1,000 types."}
     types:
       type: array
       maxItems: 1000
@@ -64,4 +78,4 @@ TypeList:
         properties:
           aggregateType: {$ref: "#/components/schemas/Name"}
           aggregates: {$ref: "#/components/schemas/Count"}
-          volatile: {type: boolean, description: Kept in memory alone.}
+          volatile: {type: boolean, description: "True if aggregates of this type exist only in memory."}

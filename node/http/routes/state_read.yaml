@@ -3,7 +3,7 @@
     operationId: readStates
     tags: [state]
     x-scope: state:read
-    summary: Several aggregates at one point in time
+    summary: Read several aggregates consistently
     parameters:
       - {$ref: "#/components/parameters/Fields"}
       - {$ref: "#/components/parameters/Outline"}
@@ -15,6 +15,6 @@
           example: {aggregates: [{type: player, id: ada}, {type: player, id: bob}]}
     responses:
       "200":
-        description: As they were together.
+        description: The states of the requested aggregates, all read at the same point in time.
         content: {application/json: {schema: {$ref: "#/components/schemas/StateCut"}}}
     x-problems: [too_large]

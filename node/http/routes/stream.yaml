@@ -3,17 +3,19 @@
     operationId: postStreamTicket
     tags: [events]
     x-scope: state:read
-    summary: A ticket for a page that opens a WebSocket
+    summary: Create a WebSocket ticket
     description: |
-      Browsers cannot send a token with a WebSocket. Connect to `/stream?ticket=TICKET` at the node's `STREAM_ADDR`
-      instead: once, within 30 seconds, with the rights of the token that asked for it. `docs/live.md` has the messages.
+      Browsers cannot send an `Authorization` header with a WebSocket handshake. A browser therefore requests a ticket
+      and connects to `/stream?ticket=TICKET` at the node's `STREAM_ADDR`. A ticket is valid for one connection within
+      30 seconds and has the permissions of the token that requested it.
 
-      A subscription (`{"subscribe":{…}}`) has `id` and `aggregates`, and may have `content`, `since` or `page`,
-      `fields` (only changes that touch these paths) and `show` (1 to 100 JSON Pointers: states have only these fields,
-      as with the parameter `fields` of a read).
+      On the connection, the message `{"subscribe":{…}}` starts a live query. It requires `id` and `aggregates`. Its
+      optional members are `content`, either `since` or `page`, `fields` and `show`. `fields` selects only the changes
+      that affect the given paths. `show` lists 1 to 100 JSON Pointers and limits each state to these fields, like the
+      `fields` parameter of a read. See `docs/live.md` for all messages.
     responses:
       "201":
-        description: Made.
+        description: The ticket was created.
         content: {application/json: {schema: {$ref: "#/components/schemas/StreamTicket"}}}
 
 # The documents that it takes and gives.

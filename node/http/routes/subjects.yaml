@@ -4,16 +4,21 @@
     operationId: exportSubject
     tags: [operations]
     x-scope: admin
-    summary: Everything that this region has written down about one subject
-    description: |
-      First the events that it wrote, in the order in which this region applied them, then its entries in the audit log,
-      newest first. A page is bounded in entries, bytes and events looked through: it may be empty and not the last.
+    summary: Export a subject's data
+    description: >-
+      Returns everything that this region has recorded about the subject. The events that the subject wrote come first,
+      in the order in which this region applied them. The subject's audit log entries follow, newest first. Each page is
+      limited in entries, bytes and scanned events, so a page can be empty without being the last one. Continue until
+      `next` is null.
     parameters:
       - {$ref: "#/components/parameters/Limit"}
-      - {name: cursor, in: query, description: "`next` of the page before.", schema: {type: string, pattern: "^(e[1-9][0-9]{0,17}[.][0-9]{1,18}|a[0-9]{1,18})$"}}
+      - name: cursor
+        in: query
+        description: The `next` value of the previous page.
+        schema: {type: string, pattern: "^(e[1-9][0-9]{0,17}[.][0-9]{1,18}|a[0-9]{1,18})$"}
     responses:
       "200":
-        description: A page.
+        description: A page of events and audit log entries.
         content: {application/json: {schema: {$ref: "#/components/schemas/SubjectExport"}}}
 /subjects/{subject}/erase:
   parameters: [{$ref: "#/components/parameters/Subject"}]
@@ -21,12 +26,16 @@
     operationId: eraseSubject
     tags: [operations]
     x-scope: admin
-    summary: Take the data of a subject's events out of this region's log
+    summary: Erase a subject's event data
     description: |
-      What clients sent as `data` and `metadata` is erased; operations stay, since they are the state, and signatures and
-      hash chains still verify: history says `dataErased`. A request looks through a piece of the log: it is asked again,
-      with `next` as `cursor`, until that is null. Every region erases its own copy; a region that gets an event only later
-      gets it as it is where it comes from, so the call is made in all regions. Idempotent.
+      Erases the `data` and `metadata` of the events that the subject wrote. The operations of these events are not
+      erased, because the state is derived from them. Signatures and hash chains remain valid, and the history marks the
+      events with `dataErased`. The request is idempotent.
+
+      Each request processes one segment of the log. Repeat the request with `next` as `cursor` until `next` is null.
+
+      Erasure affects only this region's log, so run it in every region. A region that receives an event later gets the
+      sender's copy, which still has the data unless the sender has erased it.
     requestBody:
       required: false
       content:
@@ -35,7 +44,7 @@
           example: {}
     responses:
       "200":
-        description: The piece is done.
+        description: One segment of the log was processed.
         content: {application/json: {schema: {$ref: "#/components/schemas/SubjectErased"}}}
 
 # The documents that it takes and gives.
@@ -49,21 +58,21 @@ SubjectExport:
       type: array
       items: {$ref: "#/components/schemas/FeedEvent"}
     audit: {type: array, items: {$ref: "#/components/schemas/AuditEntry"}}
-    next: {type: string, nullable: true, description: "`cursor` of the next page; null on the last one."}
+    next: {type: string, nullable: true, description: "The `cursor` value for the next page, or null on the last page."}
 SubjectErase:
   type: object
   additionalProperties: false
   properties:
-    cursor: {type: string, description: "`next` of the piece before; absent: from the beginning of the log."}
+    cursor: {type: string, description: "The `next` value of the previous response. If absent, erasure starts at the beginning of the log."}
 SubjectErased:
   type: object
   additionalProperties: false
   required: [subject, events, erased, records, lookedThrough, of, next]
   properties:
     subject: {type: string}
-    events: {allOf: [{$ref: "#/components/schemas/Count"}], description: Of the subject in this piece of the log.}
-    erased: {allOf: [{$ref: "#/components/schemas/Count"}], description: "Of these, whose data was there and is gone."}
-    records: {allOf: [{$ref: "#/components/schemas/Count"}], description: Records of the log that were rewritten.}
-    lookedThrough: {allOf: [{$ref: "#/components/schemas/Count"}], description: Records of the log so far.}
-    of: {allOf: [{$ref: "#/components/schemas/Count"}], description: Records in the log.}
-    next: {type: string, nullable: true, description: "`cursor` of the next piece; null at the end."}
+    events: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of the subject's events in this segment of the log."}
+    erased: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of those events whose data this request erased."}
+    records: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of log records that this request rewrote."}
+    lookedThrough: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of log records scanned so far."}
+    of: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The total number of log records."}
+    next: {type: string, nullable: true, description: "The `cursor` value for the next request, or null when the end of the log is reached."}

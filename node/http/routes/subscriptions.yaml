@@ -3,11 +3,13 @@
     operationId: listSubscriptions
     tags: [events]
     x-scope: events:read
-    summary: The named subscriptions of this region
-    description: Those that are about nothing else than what the token may read.
+    summary: List subscriptions
+    description: >-
+      Returns the subscriptions of this region. A subscription is listed only if the token can read all aggregates that
+      the subscription covers.
     responses:
       "200":
-        description: All of them, by name.
+        description: The subscriptions, ordered by name.
         content: {application/json: {schema: {$ref: "#/components/schemas/SubscriptionList"}}}
 /subscriptions/{subscription}:
   parameters: [{$ref: "#/components/parameters/Subscription"}]
@@ -15,23 +17,26 @@
     operationId: getSubscription
     tags: [events]
     x-scope: events:read
-    summary: What a subscription is for, and how far behind its workers are
+    summary: Get a subscription
     responses:
       "200":
-        description: As it is now.
+        description: The settings and the current lag of the subscription.
         content: {application/json: {schema: {$ref: "#/components/schemas/Subscription"}}}
     x-problems: [not_found]
   put:
     operationId: putSubscription
     tags: [events]
     x-scope: events:read
-    summary: Make a named subscription, or change it
+    summary: Create or update a subscription
     description: |
-      A service that works through the region's events like a queue: each event that concerns it goes to one of its
-      workers, at least once. Send the same document at every start of the service: it changes nothing. `from` says where
-      a new subscription begins, and moves one that is there only if it is another than before. In a region that does not
-      have it yet, while another has, it goes on where that one stands. A token that is limited to some aggregates makes a
-      subscription that is, too. `docs/subscriptions.md` has the whole story.
+      A subscription is a durable work queue (a consumer group) over the events of this region. Each matching event is
+      delivered to one of the subscription's workers, at least once. The request is idempotent, so a service can send it
+      every time it starts.
+
+      `from` sets the start position of a new subscription. An existing subscription is repositioned only if `from`
+      differs from its previous value. If the subscription exists in another region but not yet in this one, it
+      continues from its position in the other region. A subscription that is created with a token limited to some
+      aggregates is limited to the same aggregates. See `docs/subscriptions.md`.
     requestBody:
       required: true
       content:
@@ -40,20 +45,22 @@
           example: {types: [player], eventTypes: [battle.won], from: now, retries: 5, ackSeconds: 30}
     responses:
       "200":
-        description: It was there, and is as you say.
+        description: The subscription already existed and now has the given settings.
         content: {application/json: {schema: {$ref: "#/components/schemas/Subscription"}}}
       "201":
-        description: It is made.
+        description: The subscription was created.
         content: {application/json: {schema: {$ref: "#/components/schemas/Subscription"}}}
     x-problems: [too_large, region_retired]
   delete:
     operationId: deleteSubscription
     tags: [events]
     x-scope: events:read
-    summary: Remove a subscription from this region
+    summary: Delete a subscription
     responses:
       "204":
-        description: It is gone, with its place and its parked events. Those of other regions stay.
+        description: >-
+          The subscription was deleted in this region, including its position and its parked (dead-lettered) events.
+          Other regions are not affected.
     x-problems: [not_found, region_retired]
 /subscriptions/{subscription}/take:
   parameters: [{$ref: "#/components/parameters/Subscription"}]
@@ -61,10 +68,11 @@
     operationId: takeEvents
     tags: [events]
     x-scope: events:read
-    summary: Events for one worker
-    description: |
-      They are this worker's for `ackSeconds`; then others get what it is not done with. Events of one aggregate come in
-      order. With `waitMs` the answer comes as soon as there is an event.
+    summary: Poll a subscription for events
+    description: >-
+      Leases the returned events to the calling worker for `ackSeconds`. Events that are not acknowledged within that
+      time are delivered again, possibly to another worker. The events of one aggregate are delivered in order. With
+      `waitMs`, the request waits for events and returns as soon as one is available.
     requestBody:
       required: false
       content:
@@ -73,7 +81,7 @@
           example: {limit: 100, waitMs: 100}
     responses:
       "200":
-        description: Events, or none.
+        description: The leased events. The list is empty if no events are available.
         content: {application/json: {schema: {$ref: "#/components/schemas/TakenEvents"}}}
     x-problems: [not_found, region_retired]
 /subscriptions/{subscription}/done:
@@ -82,10 +90,11 @@
     operationId: finishEvents
     tags: [events]
     x-scope: events:read
-    summary: A worker is done with its events
-    description: |
-      Those in `failed` come again after a pause that doubles each time, and are parked once `retries` are used up. The
-      others never come again. May be repeated.
+    summary: Acknowledge leased events
+    description: >-
+      Acknowledges all events of the lease except those listed in `failed`. Acknowledged events are not delivered again
+      in this region. Failed events are delivered again with exponential backoff and are parked (dead-lettered) when
+      their `retries` are exhausted. The request is idempotent.
     requestBody:
       required: true
       content:
@@ -94,7 +103,7 @@
           example: {lease: "5fd2b1c09a7e3d445fd2b1c0", failed: []}
     responses:
       "204":
-        description: It is stored.
+        description: The acknowledgment was stored.
     x-problems: [not_found, gone, region_retired]
 /subscriptions/{subscription}/parked:
   parameters: [{$ref: "#/components/parameters/Subscription"}]
@@ -102,10 +111,10 @@
     operationId: listParkedEvents
     tags: [events]
     x-scope: events:read
-    summary: Events that failed too often
+    summary: List parked (dead-lettered) events
     responses:
       "200":
-        description: All of them, those first that were parked first.
+        description: The events that exhausted their retries, in the order in which they were parked.
         content: {application/json: {schema: {$ref: "#/components/schemas/ParkedEvents"}}}
     x-problems: [not_found]
 /subscriptions/{subscription}/parked/retry:
@@ -114,7 +123,7 @@
     operationId: retryParkedEvents
     tags: [events]
     x-scope: events:read
-    summary: Give parked events to workers again
+    summary: Retry parked (dead-lettered) events
     requestBody:
       required: false
       content:
@@ -123,7 +132,7 @@
           example: {events: []}
     responses:
       "200":
-        description: They are given out next, as if they had never been tried.
+        description: The events will be delivered next, and their attempt counts are reset.
         content: {application/json: {schema: {$ref: "#/components/schemas/RetriedEvents"}}}
     x-problems: [not_found, region_retired]
 
@@ -132,11 +141,38 @@ SubscriptionSettings:
   type: object
   additionalProperties: false
   properties:
-    types: {type: array, minItems: 1, maxItems: 64, items: {$ref: "#/components/schemas/Name"}, description: "Events that change aggregates of these types; absent: of all but the nodes' own."}
-    eventTypes: {type: array, minItems: 1, maxItems: 64, items: {$ref: "#/components/schemas/Name"}, description: "Only events of these types; absent: all."}
-    from: {type: string, default: now, description: "`now`, `start` (the first event that the region keeps), or a cursor of the feed or of a stream."}
-    retries: {type: integer, minimum: 0, maximum: 100, default: 5, description: After the first attempt.}
-    ackSeconds: {type: integer, minimum: 1, maximum: 86400, default: 30, description: For so long a worker has its events.}
+    types:
+      type: array
+      minItems: 1
+      maxItems: 64
+      items: {$ref: "#/components/schemas/Name"}
+      description: >-
+        Delivers only events that change aggregates of these types. Defaults to all types except the internal `gs.`
+        types.
+    eventTypes:
+      type: array
+      minItems: 1
+      maxItems: 64
+      items: {$ref: "#/components/schemas/Name"}
+      description: Delivers only events of these event types. Defaults to all event types.
+    from:
+      type: string
+      default: now
+      description: >-
+        The start position: `now`, `start` (the oldest event that the region retains), or a cursor from the event feed
+        or a live stream.
+    retries:
+      type: integer
+      minimum: 0
+      maximum: 100
+      default: 5
+      description: The number of times that a failed event is delivered again after the first attempt.
+    ackSeconds:
+      type: integer
+      minimum: 1
+      maximum: 86400
+      default: 30
+      description: "The lease duration: the number of seconds that a worker has to acknowledge its events."
 Subscription:
   type: object
   additionalProperties: false
@@ -150,16 +186,23 @@ Subscription:
     ackSeconds: {type: integer}
     lag:
       type: object
-      description: Events that no worker is done with yet, parked ones apart, and how old the oldest is.
+      description: >-
+        The number of unacknowledged events, excluding parked events, and the age of the oldest one in seconds.
       additionalProperties: false
       required: [events, seconds]
       properties:
         events: {$ref: "#/components/schemas/Count"}
         seconds: {$ref: "#/components/schemas/Count"}
-        more: {type: boolean, description: "There are more: they are still being counted."}
-    leased: {allOf: [{$ref: "#/components/schemas/Count"}], description: Events that workers have now.}
-    parked: {allOf: [{$ref: "#/components/schemas/Count"}], description: Events that failed too often.}
-    gone: {allOf: [{$ref: "#/components/schemas/Count"}], description: "Events that the region no longer kept when their turn came, whether they concerned the subscription or not."}
+        more: {type: boolean, description: "True if the node is still counting, so that the actual number of events is higher."}
+    leased: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of events that are currently leased to workers."}
+    parked:
+      allOf: [{$ref: "#/components/schemas/Count"}]
+      description: The number of events that are parked (dead-lettered) because they exhausted their retries.
+    gone:
+      allOf: [{$ref: "#/components/schemas/Count"}]
+      description: >-
+        The number of unacknowledged or parked events that the region no longer retains. If events were removed before
+        the node had counted them, the number can include events that did not match the subscription.
 SubscriptionList:
   type: object
   additionalProperties: false
@@ -171,28 +214,38 @@ TakeRequest:
   additionalProperties: false
   properties:
     limit: {type: integer, minimum: 1, maximum: 1000, default: 100}
-    waitMs: {type: integer, minimum: 0, default: 0, description: "Milliseconds to wait for the first event; more than 60000 are cut to that."}
+    waitMs:
+      type: integer
+      minimum: 0
+      default: 0
+      description: >-
+        The maximum time, in milliseconds, to wait for the first event. Values above 60,000 are treated as 60,000.
 TakenEvents:
   type: object
   additionalProperties: false
   required: [events, lease]
   properties:
     events: {type: array, items: {$ref: "#/components/schemas/FeedEvent"}}
-    lease: {type: string, nullable: true, description: "For `done`; null if there are no events."}
-    until: {allOf: [{$ref: "#/components/schemas/Time"}], description: Then others may get them.}
+    lease: {type: string, nullable: true, description: "The lease ID to send with the acknowledgment (`done`). Null if there are no events."}
+    until: {allOf: [{$ref: "#/components/schemas/Time"}], description: "The time at which the lease expires and the events can be delivered to other workers."}
 DoneRequest:
   type: object
   additionalProperties: false
   required: [lease]
   properties:
     lease: {type: string}
-    failed: {type: array, items: {type: string}, description: "`eventId` of each event that did not work out."}
+    failed: {type: array, items: {type: string}, description: "The `eventId` of each event that the worker failed to process."}
 ParkedEvents:
   type: object
   additionalProperties: false
   required: [events, parked]
   properties:
-    events: {type: array, items: {$ref: "#/components/schemas/FeedEvent"}, description: "As the feed has them, up to 4 MiB; without those that the region no longer keeps."}
+    events:
+      type: array
+      items: {$ref: "#/components/schemas/FeedEvent"}
+      description: >-
+        The parked events in the format of the event feed, up to a total of 4 MiB. Events that the region no longer
+        retains are omitted.
     parked:
       type: array
       items:
@@ -207,12 +260,19 @@ RetryRequest:
   type: object
   additionalProperties: false
   properties:
-    events: {type: array, items: {type: string}, description: "`eventId` of those to try again; absent: all."}
+    events: {type: array, items: {type: string}, description: "The `eventId` of each event to retry. Defaults to all parked events."}
 RetriedEvents:
   type: object
   additionalProperties: false
   required: [retried, parked]
   properties:
     retried: {$ref: "#/components/schemas/Count"}
-    gone: {allOf: [{$ref: "#/components/schemas/Count"}], description: "Events that were not retried because retention has removed them; absent: none."}
-    parked: {allOf: [{$ref: "#/components/schemas/Count"}], description: "What is still parked: there may have been no room for all."}
+    gone:
+      allOf: [{$ref: "#/components/schemas/Count"}]
+      description: >-
+        The number of events that were not retried because retention has removed them. Absent if there are none.
+    parked:
+      allOf: [{$ref: "#/components/schemas/Count"}]
+      description: >-
+        The number of events that are still parked. Requested events remain parked if the subscription has no capacity
+        for them.

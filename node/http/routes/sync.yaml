@@ -3,69 +3,82 @@
     operationId: getClusterDigest
     tags: [cluster]
     x-scope: sync:read
-    summary: One hash over the whole state
-    description: |
-      The root of this node's digest tree, at the version vector that is on its disk. Regions with equal vectors have equal
-      roots. `statement` is signed by the region's key: who has the trust file can check it later.
+    summary: Get the state digest
+    description: >-
+      Returns the root hash of this node's digest tree (a Merkle tree over all aggregates) for the vector clock that is
+      stored on disk. Regions with equal vector clocks have equal root hashes. `statement` is signed with the region's
+      key and can be verified later with the trust file.
     responses:
       "200":
-        description: The root, and the vector that it belongs to.
+        description: The root hash and the vector clock for which it was computed.
         content: {application/json: {schema: {$ref: "#/components/schemas/Digest"}}}
 /sync:
   get:
     operationId: listSyncs
     tags: [cluster]
     x-scope: sync:read
-    summary: Syncs that run, and the last ones that ran
+    summary: List sync jobs
     responses:
       "200":
-        description: Newest first, at most 64.
+        description: The running and most recent sync jobs, newest first. At most 64 jobs are listed.
         content: {application/json: {schema: {$ref: "#/components/schemas/SyncList"}}}
   post:
     operationId: postSync
     tags: [cluster]
     x-scope: sync:write
-    summary: Start a sync
+    summary: Start a sync job
     description: |
-      `delta` exchanges events with each region now, then compares digests. `verify` compares the digest trees of both
-      sides at what both have, and names each aggregate and field that differs, and the side whose state is not what its
-      history makes; it changes nothing. `full` does the same, then has each side rebuild what is at fault from its own
-      signed log, and compares again; no region ever takes a state from another. A sync that is asked for while one of
-      the same mode and scope runs is that one. With `dryRun` nothing is done; `plan` says what it would take.
+      A sync job runs anti-entropy between this region and other regions. `mode` selects what the job does:
+
+      - `delta` exchanges missing events with each region immediately and then compares digests.
+      - `verify` compares the digest trees of both regions for the events that both have. It reports each aggregate and
+        field that differs, and which region's state does not match its own history. It changes nothing.
+      - `full` runs `verify`, makes each region rebuild its incorrect aggregates from its own signed log, and compares
+        again. A repair never copies state from another region.
+
+      If a job with the same mode and scope is already running, the request returns that job. With `dryRun`, the job
+      changes nothing and estimates the required work in `plan`.
     requestBody:
       required: true
       content:
         application/json:
           schema: {$ref: "#/components/schemas/NewSync"}
           examples:
-            delta: {summary: Exchange events with everybody now, value: {mode: delta}}
-            verify: {summary: "Do the players agree?", value: {mode: verify, aggregateTypes: [player]}}
-            plan: {summary: "What would it take?", value: {mode: full, dryRun: true}}
+            delta: {summary: "Exchange events with all regions", value: {mode: delta}}
+            verify: {summary: "Verify that player aggregates have converged", value: {mode: verify, aggregateTypes: [player]}}
+            plan: {summary: "Estimate the cost of a full sync", value: {mode: full, dryRun: true}}
     responses:
       "202":
-        description: It runs.
+        description: The sync job was accepted and runs in the background.
         headers:
-          Location: {description: "Where it is shown.", required: true, schema: {type: string, pattern: "^/sync/[0-9a-f]{16}$"}}
+          Location: {description: "The path at which to poll the sync job.", required: true, schema: {type: string, pattern: "^/sync/[0-9a-f]{16}$"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/Sync"}}}
 /sync/{syncId}:
   parameters:
-    - {name: syncId, in: path, required: true, description: "As POST /sync gave it out.", schema: {type: string}, example: 00000000000000aa}
+    - name: syncId
+      in: path
+      required: true
+      description: The ID of the sync job, as returned by `POST /sync`.
+      schema: {type: string}
+      example: 00000000000000aa
   get:
     operationId: getSync
     tags: [cluster]
     x-scope: sync:read
-    summary: How far a sync is, and what it found
+    summary: Get a sync job
     parameters:
       - name: watch
         in: query
-        description: |
-          Follow it: the answer is a stream of server-sent events, a `progress` event with the sync whenever it has
-          changed, and a `done` event with its last state. When the token expires or is revoked meanwhile, an `end`
-          event with the code `unauthorized` is the last one; when its subject is banned, one with `banned`.
+        description: >-
+          With any value other than `false`, the response is a stream of server-sent events. The node sends a `progress`
+          event with the job whenever the job changes, and a `done` event with its final status. If the token expires or
+          is revoked, the stream closes with an `end` event that has the code `unauthorized`. If the token's subject is
+          banned, the code is `banned`.
         schema: {type: string}
     responses:
       "200":
-        description: As it is now; with `watch`, from now to its end.
+        description: >-
+          The progress of the sync job and its results so far. With `watch`, a stream of updates until the job ends.
         content:
           application/json: {schema: {$ref: "#/components/schemas/Sync"}}
           text/event-stream: {schema: {type: string}}
@@ -74,17 +87,17 @@
     operationId: deleteSync
     tags: [cluster]
     x-scope: sync:write
-    summary: Cancel a sync
-    description: One that is over stays as it is.
+    summary: Cancel a sync job
+    description: The request has no effect on a job that has already ended.
     responses:
       "200":
-        description: As it is now.
+        description: The current status of the sync job.
         content: {application/json: {schema: {$ref: "#/components/schemas/Sync"}}}
     x-problems: [not_found]
 
 # The documents that it takes and gives.
 Root:
-  {type: string, pattern: "^[0-9a-f]{64}$", description: "Root of a digest tree, hexadecimal."}
+  {type: string, pattern: "^[0-9a-f]{64}$", description: "The root hash of a digest tree, in hexadecimal."}
 Digest:
   type: object
   additionalProperties: false
@@ -97,12 +110,13 @@ Digest:
     statement: {$ref: "#/components/schemas/DigestStatement"}
 DigestStatement:
   type: object
-  description: "A region's word that it had this state, once exactly `heads` were applied."
+  description: >-
+    A region's signed statement that its state had this root hash after it had applied exactly the events up to `heads`.
   additionalProperties: false
   required: [cluster, key, root, aggregates, heads, signature]
   properties:
-    cluster: {type: string, pattern: "^[0-9a-f]{32}$", description: Id of the cluster.}
-    key: {type: string, pattern: "^[A-Za-z0-9+/]{43}=$", description: "Public key of the signer, as in the trust file."}
+    cluster: {type: string, pattern: "^[0-9a-f]{32}$", description: "The ID of the cluster."}
+    key: {type: string, pattern: "^[A-Za-z0-9+/]{43}=$", description: "The public key of the signing region, as listed in the trust file."}
     root: {$ref: "#/components/schemas/Root"}
     aggregates: {$ref: "#/components/schemas/Count"}
     heads:
@@ -114,18 +128,30 @@ DigestStatement:
         properties:
           origin: {type: string, pattern: "^[0-9a-f]{32}$"}
           seq: {$ref: "#/components/schemas/Count"}
-          hash: {type: string, pattern: "^[0-9a-f]{64}$", description: Of the batch that ends there.}
-    signature: {type: string, pattern: "^[0-9a-f]{128}$", description: "Ed25519, see gossip/FORMAT.md."}
+          hash: {type: string, pattern: "^[0-9a-f]{64}$", description: "The hash of the log batch that ends at `seq`."}
+    signature: {type: string, pattern: "^[0-9a-f]{128}$", description: "The Ed25519 signature. `gossip/FORMAT.md` specifies the signed bytes."}
 NewSync:
   type: object
   additionalProperties: false
   required: [mode]
   properties:
     mode: {type: string, enum: [delta, verify, full]}
-    regions: {type: array, minItems: 1, maxItems: 256, description: "Other regions; all of them if it is missing.", items: {type: string}}
-    aggregateTypes: {type: array, minItems: 1, maxItems: 32, description: "With verify and full: only these count.", items: {$ref: "#/components/schemas/Name"}}
+    regions: {type: array, minItems: 1, maxItems: 256, description: "The regions to sync with. Defaults to all other regions.", items: {type: string}}
+    aggregateTypes:
+      type: array
+      minItems: 1
+      maxItems: 32
+      description: Limits a `verify` or `full` job to these aggregate types.
+      items: {$ref: "#/components/schemas/Name"}
     dryRun: {type: boolean, default: false}
-    rateBytesPerSecond: {type: integer, format: int64, minimum: 0, default: 0, description: "What events that are fetched may take, before compression; up to 4 MB come before the cap is felt. 0 for no cap."}
+    rateBytesPerSecond:
+      type: integer
+      format: int64
+      minimum: 0
+      default: 0
+      description: >-
+        The bandwidth limit for fetching events, in bytes per second before compression. A burst of up to 4 MB is
+        allowed before the limit takes effect. 0 means no limit.
 SyncStatus:
   {type: string, enum: [queued, running, completed, failed, cancelled]}
 SyncList:
@@ -140,29 +166,48 @@ Sync:
   required: [syncId, mode, status, startedAt, finishedAt, dryRun, scheduled, resumed, rateBytesPerSecond, regions, aggregateTypes, progress, converged, log, error, peers]
   properties:
     syncId: {type: string, pattern: "^[0-9a-f]{16}$"}
-    mode: {type: string, enum: [delta, verify, full, bootstrap, history], description: "An empty node begins a bootstrap by itself: it takes a snapshot, then the log from there. Then a history: every batch behind the snapshot is fetched once, and checked to lead to it; nothing of it is kept."}
+    mode:
+      type: string
+      enum: [delta, verify, full, bootstrap, history]
+      description: |
+        The mode of the job. `delta`, `verify` and `full` are described under `POST /sync`. A node starts the other two
+        modes automatically:
+
+        - `bootstrap`: an empty node loads a snapshot from a peer and then the log after the snapshot.
+        - `history`: after a bootstrap, the node fetches every log batch before the snapshot once and verifies that the
+          batches lead to the snapshot. It does not store them.
     status: {$ref: "#/components/schemas/SyncStatus"}
     startedAt: {$ref: "#/components/schemas/Time"}
-    finishedAt: {type: string, nullable: true, description: "Null while it runs."}
+    finishedAt: {type: string, nullable: true, description: "The time at which the job ended, or null while it is running."}
     dryRun: {type: boolean}
-    scheduled: {type: boolean, description: Nobody asked for it (GS_VERIFY_INTERVAL).}
-    resumed: {allOf: [{$ref: "#/components/schemas/Count"}], description: How often a restart interrupted it.}
+    scheduled: {type: boolean, description: "True if the node started the job on its schedule (`GS_VERIFY_INTERVAL`)."}
+    resumed: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of times that the job was resumed after a restart of the node."}
     rateBytesPerSecond: {$ref: "#/components/schemas/Count"}
     regions: {type: array, items: {$ref: "#/components/schemas/Region"}}
-    aggregateTypes: {type: array, description: "Empty for all.", items: {$ref: "#/components/schemas/Name"}}
+    aggregateTypes:
+      type: array
+      description: The aggregate types that the job covers. Empty if it covers all types.
+      items: {$ref: "#/components/schemas/Name"}
     progress:
       type: object
       additionalProperties: false
       required: [percent, etaSeconds]
       properties:
-        percent: {type: integer, minimum: 0, maximum: 100, description: Never goes back.}
+        percent: {type: integer, minimum: 0, maximum: 100, description: "The progress of the job. The value never decreases."}
         etaSeconds: {type: number, nullable: true, minimum: 0}
-    converged: {type: boolean, description: "Each region of the sync has what this one had when it began, and the other way round, and the states are equal."}
+    converged:
+      type: boolean
+      description: >-
+        True if this region and each region of the job have exchanged all events that they had when the job started, and
+        their states are equal.
     log:
       type: object
       nullable: true
       additionalProperties: false
-      description: "Of a full sync, once all of this region's log was read: records that were damaged and are whole again, and those that still are damaged, for which the sync fails. Null before, in other modes, and where a log cannot be read through."
+      description: >-
+        The result of the log scan of a `full` job. `healed` is the number of damaged records that were repaired.
+        `damaged` is the number of records that are still damaged, which makes the job fail. Null until this region's
+        whole log has been read, in other modes, and if the log cannot be scanned.
       required: [healed, damaged]
       properties:
         healed: {$ref: "#/components/schemas/Count"}
@@ -179,39 +224,60 @@ SyncPeer:
     stage: {type: string, enum: [linking, asking for a snapshot, fetching states, fetching what a start needs, waiting for a second region's word, installing, exchanging events, comparing roots, descending, examining, repairing here, repairing there, checking again, waiting for events, verifying the log behind the snapshot, done]}
     percent: {type: integer, minimum: 0, maximum: 100}
     etaSeconds: {type: number, nullable: true, minimum: 0}
-    rangesCompared: {allOf: [{$ref: "#/components/schemas/Count"}], description: Nodes of the digest tree.}
+    rangesCompared: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of digest tree nodes that were compared."}
     aggregatesDiffering: {$ref: "#/components/schemas/Count"}
     aggregatesRepaired: {$ref: "#/components/schemas/Count"}
     localDigest: {type: string, nullable: true, pattern: "^[0-9a-f]{64}$"}
     remoteDigest: {type: string, nullable: true, pattern: "^[0-9a-f]{64}$"}
-    vector: {allOf: [{$ref: "#/components/schemas/VectorClock"}], description: The cut at which the digests were taken.}
-    statement: {type: object, nullable: true, allOf: [{$ref: "#/components/schemas/DigestStatement"}], description: "The region's signed word for remoteDigest."}
-    differences: {type: array, description: "Of 100 aggregates at most.", items: {$ref: "#/components/schemas/SyncDifference"}}
+    vector: {allOf: [{$ref: "#/components/schemas/VectorClock"}], description: "The vector clock for which both digests were computed."}
+    statement:
+      type: object
+      nullable: true
+      allOf: [{$ref: "#/components/schemas/DigestStatement"}]
+      description: The peer's signed statement for `remoteDigest`.
+    differences: {type: array, description: "The aggregates that differ, at most 100.", items: {$ref: "#/components/schemas/SyncDifference"}}
     eventsSent: {$ref: "#/components/schemas/Count"}
     eventsReceived: {$ref: "#/components/schemas/Count"}
-    bytesSent: {allOf: [{$ref: "#/components/schemas/Count"}], description: "Everything that went over the link meanwhile, before encryption."}
+    bytesSent:
+      allOf: [{$ref: "#/components/schemas/Count"}]
+      description: All bytes sent over the connection to the peer during the job, measured before encryption.
     bytesReceived: {$ref: "#/components/schemas/Count"}
     bytesPerSecond: {$ref: "#/components/schemas/Count"}
     lacking:
       type: object
-      description: "Events that the other side had when the comparison began, and that this side (here) or that one (there) still lacks."
+      description: >-
+        The number of events that are still missing, of those that the other side had when the comparison started.
+        `here` counts the events missing in this region, and `there` counts those missing in the peer.
       additionalProperties: false
       required: [here, there]
       properties:
         here: {$ref: "#/components/schemas/Count"}
         there: {$ref: "#/components/schemas/Count"}
-    converged: {type: boolean, description: "The states are equal at the cut, and neither side lacks what the other had when this began."}
+    converged:
+      type: boolean
+      description: >-
+        True if the states are equal at `vector` and each side has all events that the other side had when the job
+        started.
     error: {type: string, nullable: true}
     plan:
       type: object
-      description: "With dryRun."
+      description: The estimated work. Present only for a dry run.
       additionalProperties: false
       required: [method, eventsToReceive, eventsToSend, bytes]
       properties:
-        method: {type: string, enum: [none, log, tree, snapshot], description: "Events one by one; digests first; or states, for a region that has nothing."}
+        method:
+          type: string
+          enum: [none, log, tree, snapshot]
+          description: >-
+            The method that the job would use. `none` means that there is nothing to transfer, `log` transfers the
+            missing events, `tree` compares digests first, and `snapshot` transfers the state to an empty region.
         eventsToReceive: {$ref: "#/components/schemas/Count"}
         eventsToSend: {$ref: "#/components/schemas/Count"}
-        bytes: {allOf: [{$ref: "#/components/schemas/Count"}], description: "About; with tree, as long as nothing differs."}
+        bytes:
+          allOf: [{$ref: "#/components/schemas/Count"}]
+          description: >-
+            The estimated number of bytes to transfer. For the method `tree`, the estimate assumes that no aggregates
+            differ.
 SyncDifference:
   type: object
   additionalProperties: false
@@ -219,7 +285,12 @@ SyncDifference:
   properties:
     aggregateType: {$ref: "#/components/schemas/Name"}
     aggregateId: {$ref: "#/components/schemas/Name"}
-    fault: {type: string, enum: [local, remote, both, log], description: "Whose state is not what its history makes; log: the log here could not be read."}
+    fault:
+      type: string
+      enum: [local, remote, both, log]
+      description: >-
+        The side whose state does not match its own history: `local`, `remote` or `both`. `log` means that this region's
+        log could not be read.
     repaired: {type: boolean}
     fields:
       type: array
@@ -228,6 +299,6 @@ SyncDifference:
         additionalProperties: false
         required: [path, local, remote]
         properties:
-          path: {type: string, description: "JSON Pointer; empty where the values agree and their histories do not."}
-          local: {description: "Any JSON value; null if it is missing or long."}
-          remote: {description: "Likewise, at the other region."}
+          path: {type: string, description: "The JSON Pointer of the field that differs. Empty if the values are equal but their histories differ."}
+          local: {description: "The value in this region. Null if the value is missing or too long to include."}
+          remote: {description: "The value in the peer region. Null if the value is missing or too long to include."}

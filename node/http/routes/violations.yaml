@@ -3,22 +3,28 @@
     operationId: listViolations
     tags: [rules]
     x-scope: audit:read
-    summary: Events that break a rule together with others
+    summary: List cross-region violations
     description: |
-      Each was right where it was written. Of two that are right alone and wrong together the later one is named, by
-      clock, then region; in every region the same. The oldest first. An event is judged once no earlier one can come any
-      more, so a region that is away holds verdicts up, and nothing else.
+      Returns events that were valid in their own region but violate a rule in combination with concurrent events,
+      oldest first. If two events are valid separately and invalid together, the later one is reported. Events are
+      ordered by timestamp and then by region, so every region reports the same event.
+
+      An event is evaluated only when no earlier event can still arrive. An unavailable region therefore delays the
+      detection of violations, but this delay does not block reads or writes.
     parameters:
-      - {name: type, in: query, description: Of aggregates of this type., schema: {$ref: "#/components/schemas/Name"}}
-      - {name: id, in: query, description: "Of this aggregate, with `type`.", schema: {$ref: "#/components/schemas/Name"}}
-      - {name: region, in: query, description: That this region wrote., schema: {$ref: "#/components/schemas/Region"}}
-      - {name: actor, in: query, description: Of this subject., schema: {type: string}}
-      - {name: since, in: query, description: "From this time on: RFC 3339.", x-form: time, schema: {type: string}}
+      - {name: type, in: query, description: "The aggregate type to filter by.", schema: {$ref: "#/components/schemas/Name"}}
+      - {name: id, in: query, description: "The aggregate ID to filter by. Use it together with `type`.", schema: {$ref: "#/components/schemas/Name"}}
+      - name: region
+        in: query
+        description: The region to filter by. Returns only events that were written in that region.
+        schema: {$ref: "#/components/schemas/Region"}
+      - {name: actor, in: query, description: "Returns only events that this subject wrote.", schema: {type: string}}
+      - {name: since, in: query, description: "Returns only events from this time on (RFC 3339).", x-form: time, schema: {type: string}}
       - {$ref: "#/components/parameters/Limit"}
-      - {name: cursor, in: query, description: "`next` of the page before.", schema: {$ref: "#/components/schemas/Name"}}
+      - {name: cursor, in: query, description: "The `next` value of the previous page.", schema: {$ref: "#/components/schemas/Name"}}
     responses:
       "200":
-        description: A page.
+        description: A page of violations.
         content: {application/json: {schema: {$ref: "#/components/schemas/ViolationPage"}}}
 
 # The documents that it gives.
@@ -28,7 +34,7 @@ ViolationPage:
   required: [items, next]
   properties:
     items: {type: array, items: {$ref: "#/components/schemas/EventViolation"}}
-    next: {type: string, nullable: true, description: "`cursor` of the next page; null on the last one."}
+    next: {type: string, nullable: true, description: "The `cursor` value for the next page, or null on the last page."}
 EventViolation:
   type: object
   additionalProperties: false
@@ -44,8 +50,13 @@ EventViolation:
     done:
       type: string
       enum: [flagged, compensated]
-      description: |
-        `flagged`: the event stays. `compensated`: it is taken back, in every aggregate that it changed, by one event of
-        type `gs.rollback`, as the type's schema asks for (`onRemoteBreach`).
-    reason: {type: string, description: "Why an event that should have been taken back was not: `flagged`."}
+      description: >-
+        The action that was taken, according to the schema's `onRemoteBreach` setting. `flagged` means that the event
+        remains in effect. `compensated` means that one `gs.rollback` event has rolled it back in every aggregate that
+        it changed.
+    reason:
+      type: string
+      description: >-
+        The reason why the event could not be compensated. Present only if the schema requests compensation and `done`
+        is `flagged`.
     violations: {type: array, items: {$ref: "#/components/schemas/Violation"}}

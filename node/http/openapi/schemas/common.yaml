@@ -1,10 +1,12 @@
 Name:
   type: string
-  description: No aggregate can be created with the type or id `.` or `..`.
+  description: >-
+    An identifier, such as an aggregate type, an aggregate ID or an event type. An aggregate cannot be created with `.`
+    or `..` as its type or ID.
   pattern: "^[A-Za-z0-9_.:-]{1,128}$"
 Region:
   type: string
-  description: A region, or `region~XXXX` for an earlier life of its node's log.
+  description: A region name. The form `region~XXXX` identifies an earlier incarnation of that region.
   pattern: "^[A-Za-z0-9_.~-]{1,80}$"
 Time:
   type: string
@@ -16,31 +18,45 @@ Count:
   minimum: 0
 VectorClock:
   type: object
-  description: Region → number of its last event in here. Equal clocks, equal state.
+  description: >-
+    Maps each region to the sequence number of its last included event. Equal vector clocks imply equal state.
   additionalProperties: {$ref: "#/components/schemas/Count"}
   example: {eu-west: 812, us-east: 40}
 Free:
-  description: Any JSON object; integers are exact over 64 bits.
+  description: Any JSON object. 64-bit integers are preserved exactly.
   type: object
   additionalProperties: true
 Problem:
   type: object
-  description: Why a request was refused (RFC 9457).
+  description: A problem document (RFC 9457) that describes why a request failed.
   additionalProperties: false
   required: [type, title, status, code, detail, requestId]
   properties:
-    type: {type: string, format: uri, description: "`urn:globalstate:problem:` and the code."}
-    title: {type: string, description: The same for every problem of the code.}
+    type: {type: string, format: uri, description: "The prefix `urn:globalstate:problem:` followed by the problem code."}
+    title: {type: string, description: "A short summary of the error. All problems with the same code have the same title."}
     status: {type: integer, minimum: 400, maximum: 599}
     code: {$ref: "#/components/schemas/ProblemCode"}
-    detail: {type: string, description: "What is wrong here, for a person."}
-    field: {type: string, description: "The culprit: a JSON Pointer into the body, or the name of a header, parameter or path segment."}
+    detail: {type: string, description: "A human-readable explanation of this occurrence of the error."}
+    field:
+      type: string
+      description: >-
+        The part of the request that caused the error: a JSON Pointer into the body, or the name of a header, query
+        parameter or path segment.
     requestId: {type: string}
-    currentVersion: {allOf: [{$ref: "#/components/schemas/Count"}], description: "With 409 and 412: the version that the aggregate is at."}
-    currentETag: {type: string, description: "… and its ETag, if it exists: the header ETag has it, too."}
+    currentVersion:
+      allOf: [{$ref: "#/components/schemas/Count"}]
+      description: >-
+        The current version of the aggregate. Returned with a version conflict (409) or a failed precondition (412).
+    currentETag:
+      type: string
+      description: >-
+        The current ETag of the aggregate, if the aggregate exists. Returned together with `currentVersion`, and also in
+        the `ETag` header.
     oldest:
       type: object
-      description: "With 410: from where on the past is kept. An aggregate has a version, the feed a cursor; states of times before `time` cannot be shown."
+      description: >-
+        The oldest point of history that is still retained. Returned with status 410. It has a `version` for an
+        aggregate and a `cursor` for the event feed. States earlier than `time` cannot be read.
       additionalProperties: false
       required: [time]
       properties:
@@ -49,20 +65,32 @@ Problem:
         time: {$ref: "#/components/schemas/Time"}
     behind:
       type: object
-      description: "With 409 `not_caught_up`: events that the node lacks of what the token stands for."
+      description: >-
+        The number of events that the causal token covers and this node has not applied yet. Returned with 409
+        `not_caught_up`.
       additionalProperties: false
       required: [events, regions]
       properties:
         events: {$ref: "#/components/schemas/Count"}
-        regions: {type: object, description: "Of four regions at most.", additionalProperties: {$ref: "#/components/schemas/Count"}}
+        regions:
+          type: object
+          description: The number of missing events for each region. At most four regions are listed.
+          additionalProperties: {$ref: "#/components/schemas/Count"}
     rights:
       type: object
-      description: "With 409 `insufficient_rights`: rights that other regions hold, as this one knows. Of eight regions at most."
+      description: >-
+        The rights that other regions hold, according to this region's replica. At most eight regions are listed.
+        Returned with 409 `insufficient_rights`.
       additionalProperties: {$ref: "#/components/schemas/Count"}
-    storedIn: {allOf: [{$ref: "#/components/schemas/Count"}], description: "With 504 `not_yet_stored`: regions that have the write on disk, this one included."}
+    storedIn:
+      allOf: [{$ref: "#/components/schemas/Count"}]
+      description: >-
+        The number of regions that have the write on disk, including this region. Returned with 504 `not_yet_stored`.
     violations:
       type: array
-      description: "With 422: one, or, with `rule_violated`, all."
+      description: >-
+        The violations that caused a 422 response. For `rule_violated`, the array lists all violations. For other codes,
+        it has one entry.
       items: {$ref: "#/components/schemas/Violation"}
   example:
     type: urn:globalstate:problem:version_conflict
@@ -79,5 +107,5 @@ Violation:
   required: [rule, path, detail]
   properties:
     rule: {type: string}
-    path: {type: string, description: JSON Pointer.}
+    path: {type: string, description: "The JSON Pointer of the field that violates the rule."}
     detail: {type: string}

@@ -1,5 +1,7 @@
 Op:
-  description: One change of one field, or a word on the whole aggregate. Several apply in order, all or none.
+  description: >-
+    An operation on one field or on the whole aggregate. The operations of an event are applied in order and atomically:
+    either all of them take effect or none does.
   oneOf:
     - {$ref: "#/components/schemas/OpSet"}
     - {$ref: "#/components/schemas/OpUnset"}
@@ -43,20 +45,24 @@ Op:
       draw: "#/components/schemas/OpDraw"
 Pointer:
   type: string
-  description: "JSON Pointer (RFC 6901) of a field; empty for the whole document, which `set` replaces as a PUT does."
+  description: >-
+    The JSON Pointer (RFC 6901) of a field. The empty string refers to the whole state; a `set` on it replaces the state
+    in the same way as a PUT.
   example: /gold
 OpSet:
   type: object
-  description: Writes a value; an object is taken as a map, whose other keys go.
+  description: Writes a value. An object is written as a map, and existing keys that are not in the object are removed.
   additionalProperties: false
   required: [op, path, value]
   properties:
     op: {type: string, enum: [set]}
     path: {$ref: "#/components/schemas/Pointer"}
-    value: {description: Any JSON value.}
+    value: {description: "Any JSON value."}
 OpUnset:
   type: object
-  description: Takes away what the writer had seen there.
+  description: >-
+    Removes a field. Only the changes that the writing region has already applied are removed, so a concurrent write in
+    another region is preserved.
   additionalProperties: false
   required: [op, path]
   properties:
@@ -65,11 +71,14 @@ OpUnset:
     force:
       type: boolean
       description: >-
-        `true` also drops bounded counters above their bound, as DELETE does: each region gives up its share when it hears
-        of it. Otherwise such an unset is refused (`rights_left`).
+        If `true`, the operation also removes bounded counters that are above their bound, as a DELETE does. Each region
+        gives up its rights when it receives the event. Without `force`, such an operation is rejected with
+        `rights_left`.
 OpIncrement:
   type: object
-  description: Adds to a counter; negative too. From a bounded_counter only what the region holds rights for is taken.
+  description: >-
+    Adds `by` to a counter. `by` can be negative. A region can subtract from a bounded counter only the amount for which
+    it holds rights.
   additionalProperties: false
   required: [op, path, by]
   properties:
@@ -80,23 +89,27 @@ OpIncrement:
       type: string
       minLength: 1
       maxLength: 256
-      description: |
-        A name under which the increment counts once for this counter, wherever and however often it is sent. A counter
-        that is taken away takes its names with it: they do not count again. Names that end in a number are the cheapest.
-        Of a bounded_counter only for more than 0.
+      description: >-
+        Makes the increment a grant (a one-time increment) with this name. The counter applies each name once, no matter
+        how often or in which regions it is sent. A name remains used after the counter is removed. Names that end in a
+        number need the least storage. On a bounded counter, `once` requires `by` to be greater than 0.
       example: daily-2026-01-31
 OpElement:
   type: object
-  description: Adds an element to a set, or removes it from there; `remove` also takes a member off a leaderboard.
+  description: >-
+    Adds an element to a set (`add`) or removes an element from a set (`remove`). `remove` also removes a member from a
+    leaderboard.
   additionalProperties: false
   required: [op, path, value]
   properties:
     op: {type: string, enum: [add, remove]}
     path: {$ref: "#/components/schemas/Pointer"}
-    value: {description: A scalar.}
+    value: {description: "The element, which must be a scalar value."}
 OpMax:
   type: object
-  description: Keeps the greatest number that was ever given, or with `min` the least.
+  description: >-
+    Updates a field that stores the largest (`max`) or smallest (`min`) number ever written to it. `by` is the new
+    number.
   additionalProperties: false
   required: [op, path, by]
   properties:
@@ -105,18 +118,20 @@ OpMax:
     by: {type: number}
 OpScore:
   type: object
-  description: Sets the score of a leaderboard's member (`to`), or adds to it (`by`); one of the two.
+  description: Sets the score of a leaderboard member (`to`) or adds to it (`by`). Specify exactly one of `to` and `by`.
   additionalProperties: false
   required: [op, path, member]
   properties:
     op: {type: string, enum: [score]}
     path: {$ref: "#/components/schemas/Pointer"}
-    member: {type: string, description: At most 256 bytes.}
+    member: {type: string, description: "The name of the member, at most 256 bytes long."}
     to: {type: integer, format: int64}
     by: {type: integer, format: int64}
 OpReset:
   type: object
-  description: Begins a season of a leaderboard, without members. Scores that other regions write before they hear of it belong to the season before. Nothing happens if it is in this season; an earlier one is refused.
+  description: >-
+    Starts a new, empty season of a leaderboard. Scores that other regions write before they receive the reset belong to
+    the previous season. A reset to the current season has no effect, and a reset to an earlier season is rejected.
   additionalProperties: false
   required: [op, path, season]
   properties:
@@ -125,39 +140,42 @@ OpReset:
     season: {type: integer, format: int64, minimum: 1, maximum: 4294967295}
 OpObserve:
   type: object
-  description: Counts a value in a hyperloglog, which shows about how many distinct ones it was given.
+  description: Adds a value to a `hyperloglog` field, which estimates the number of distinct values added to it.
   additionalProperties: false
   required: [op, path, value]
   properties:
     op: {type: string, enum: [observe]}
     path: {$ref: "#/components/schemas/Pointer"}
-    value: {description: A scalar.}
+    value: {description: "The value to count, which must be a scalar."}
 OpCreate:
   type: object
-  description: Makes a field of a type, empty, where none is; nothing if one of that type is there. A bounded_counter with its bound and first value.
+  description: >-
+    Creates an empty field of the given type. The operation has no effect if a field of that type already exists at the
+    path. For a bounded counter, it also sets the bound and the initial value.
   additionalProperties: false
   required: [op, path, type]
   properties:
     op: {type: string, enum: [create]}
     path: {$ref: "#/components/schemas/Pointer"}
     type: {type: string, example: bounded_counter}
-    bound: {type: integer, format: int64, description: "Of a bounded_counter: the value never passes below it; 0 if absent."}
-    initial: {type: integer, format: int64, description: "Of a bounded_counter: the value to begin with; the bound if absent."}
+    bound: {type: integer, format: int64, description: "The lower bound of a bounded counter. The value never falls below it. Defaults to 0."}
+    initial: {type: integer, format: int64, description: "The initial value of a bounded counter. Defaults to the bound."}
 OpTransfer:
   type: object
-  description: Gives rights of a bounded counter that this region holds to another region.
+  description: Transfers rights of a bounded counter from this region to another region.
   additionalProperties: false
   required: [op, path, to, by]
   properties:
     op: {type: string, enum: [transfer]}
     path: {$ref: "#/components/schemas/Pointer"}
-    to: {type: string, description: "A region's name, or an origin in hexadecimal.", example: us-east}
+    to: {type: string, description: "The recipient: a region name, or an origin in hexadecimal.", example: us-east}
     by: {type: integer, format: int64, minimum: 1}
 OpRequire:
   type: object
-  description: |
-    A condition that the whole event stands on: if one of its members does not hold, nothing of the event is done
-    (`guard_failed`). It sees what the ops before it make. A field that is not there is 0 for `min` and `max`.
+  description: >-
+    A precondition for the whole event. If any of the given conditions is false, the event is rejected with
+    `guard_failed` and changes nothing. The conditions are evaluated after the preceding operations of the event. For
+    `min` and `max`, a missing field counts as 0.
   additionalProperties: false
   required: [op, path]
   properties:
@@ -165,34 +183,39 @@ OpRequire:
     path: {$ref: "#/components/schemas/Pointer"}
     min: {type: number}
     max: {type: number}
-    equals: {description: Any JSON value.}
+    equals: {description: "The JSON value that the field must equal."}
     exists: {type: boolean}
-    contains: {description: "An element of a set or a list, a member of a leaderboard, a key of an object."}
+    contains: {description: "A value that the field must contain: an element of a set or list, a member of a leaderboard, or a key of an object."}
 OpExpire:
   type: object
-  description: |
-    Says when the aggregate among whose ops it stands is deleted, everywhere: in so many seconds, or at a time; `null`
-    takes the moment away. One of the two is given; history shows `at`. The aggregate must be there (`guard_failed`).
-    From that time on it is absent for every read and write, also before its deletion (`gs.expired`) is written.
+  description: >-
+    Schedules the deletion of the aggregate in all regions. Specify exactly one of `inSeconds` and `at`; `"at":null`
+    cancels the expiry. The history always records the expiry as `at`. If the aggregate does not exist, the event is
+    rejected with `guard_failed`. From the expiry time on, all reads and writes treat the aggregate as absent, even
+    before its deletion event (`gs.expired`) is written.
   additionalProperties: false
   required: [op]
   properties:
     op: {type: string, enum: [expire]}
     inSeconds: {type: integer, format: int64, minimum: 1, maximum: 3153600000}
-    at: {type: string, nullable: true, description: "A time (RFC 3339).", example: "2026-01-31T12:00:00Z"}
+    at: {type: string, nullable: true, description: "The expiry time (RFC 3339), or null to cancel the expiry.", example: "2026-01-31T12:00:00Z"}
 OpTakeover:
   type: object
-  description: Takes the rights of a bounded counter from an origin that will never write again. Nodes do so by themselves; history shows it.
+  description: >-
+    Takes over the rights of a bounded counter from an origin that will never write again. Nodes write this operation
+    automatically, and it appears in the history.
   additionalProperties: false
   required: [op, path, from, by]
   properties:
     op: {type: string, enum: [takeover]}
     path: {$ref: "#/components/schemas/Pointer"}
-    from: {type: string, description: "The origin, in hexadecimal."}
+    from: {type: string, description: "The origin that held the rights, in hexadecimal."}
     by: {type: integer, format: int64, minimum: 1}
 OpDraw:
   type: object
-  description: Makes rights of the region out of what a bounded counter was given with `once`. Nodes do so by themselves; history shows it.
+  description: >-
+    Converts part of a bounded counter's pool into rights of this region. The pool holds the amounts granted with
+    `once`. Nodes write this operation automatically, and it appears in the history.
   additionalProperties: false
   required: [op, path, by]
   properties:
@@ -201,7 +224,7 @@ OpDraw:
     by: {type: integer, format: int64, minimum: 1}
 OpFlag:
   type: object
-  description: Raises a flag, or lowers it.
+  description: Sets a flag to true (`enable`) or false (`disable`).
   additionalProperties: false
   required: [op, path]
   properties:
@@ -210,25 +233,32 @@ OpFlag:
 OpInsert:
   type: object
   description: >-
-    Puts one value (`value`) or several (`values`) into a list, the first of them at `index`; on an absent name it makes the list.
-    History shows `values` and no index.
+    Inserts one value (`value`) or several values (`values`) into a list, starting at `index`. If the field does not
+    exist, the operation creates the list. In the history, the operation has `values` and no `index`.
   additionalProperties: false
   required: [op, path]
   properties:
     op: {type: string, enum: [insert]}
     path: {$ref: "#/components/schemas/Pointer"}
-    index: {type: integer, format: int64, minimum: 0, description: At most the length of the list. Must be given.}
-    value: {description: Any JSON value.}
-    values: {type: array, minItems: 1, items: {description: Any JSON value.}}
+    index:
+      type: integer
+      format: int64
+      minimum: 0
+      description: >-
+        The zero-based position of the first inserted value, at most the length of the list. Required in requests.
+    value: {description: "Any JSON value."}
+    values: {type: array, minItems: 1, items: {description: "Any JSON value."}}
 OpDelete:
   type: object
-  description: Takes `count` elements (1 if it is absent) out of a list, from `index` on. History shows `count` and no index.
+  description: >-
+    Deletes `count` elements from a list, starting at `index`. `count` defaults to 1. In the history, the operation has
+    `count` and no `index`.
   additionalProperties: false
   required: [op, path]
   properties:
     op: {type: string, enum: [delete]}
     path: {$ref: "#/components/schemas/Pointer"}
-    index: {type: integer, format: int64, minimum: 0, description: Must be given.}
+    index: {type: integer, format: int64, minimum: 0, description: "The zero-based position of the first element to delete. Required in requests."}
     count: {type: integer, format: int64, minimum: 1}
 Ops:
   type: array
@@ -241,7 +271,11 @@ Patch:
   required: [ops]
   properties:
     ops: {$ref: "#/components/schemas/Ops"}
-    eventType: {allOf: [{$ref: "#/components/schemas/Name"}], description: "`state.patch` if absent."}
+    eventType: {allOf: [{$ref: "#/components/schemas/Name"}], description: "The type of the resulting event. Defaults to `state.patch`."}
     data: {$ref: "#/components/schemas/Free"}
     metadata: {$ref: "#/components/schemas/Free"}
-    expectedVersion: {allOf: [{$ref: "#/components/schemas/Count"}], description: "Refused (409) unless the aggregate is at this version; 0: never written."}
+    expectedVersion:
+      allOf: [{$ref: "#/components/schemas/Count"}]
+      description: >-
+        The write is rejected with status 409 unless the aggregate is at this version. Version 0 means that the
+        aggregate has never been written.

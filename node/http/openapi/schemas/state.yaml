@@ -1,15 +1,15 @@
 StateShown:
-  description: The present state, or with `at` and `atVersion` a past one.
+  description: The current state of an aggregate, or a past state if the request has `at` or `atVersion`.
   oneOf: [{$ref: "#/components/schemas/State"}, {$ref: "#/components/schemas/PastState"}]
 Entries:
   type: object
   additionalProperties: false
   required: [total, entries]
   properties:
-    total: {allOf: [{$ref: "#/components/schemas/Count"}], description: "Of the whole collection."}
-    season: {allOf: [{$ref: "#/components/schemas/Count"}], description: "Of a leaderboard that has been reset."}
+    total: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of entries in the whole collection."}
+    season: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The current season. Present only for a leaderboard that has been reset."}
     entries: {type: array, maxItems: 1000, items: {$ref: "#/components/schemas/Entry"}}
-    next: {allOf: [{$ref: "#/components/schemas/Count"}], description: "`from` of the next page; absent where there is no more."}
+    next: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The `from` value for the next page. Absent on the last page."}
   example:
     total: 50000
     entries: [{rank: 1, member: ada, score: 1200}, {rank: 2, member: bob, score: 900}]
@@ -17,17 +17,21 @@ Entries:
 Entry:
   type: object
   additionalProperties: false
-  description: "Of a leaderboard `rank`, `member` and `score`; of a set `value`; of a map `key` and `value`; of a list, and of an array in a register, `index` and `value`."
+  description: >-
+    One entry of a collection. A leaderboard entry has `rank`, `member` and `score`. A set entry has `value`. A map
+    entry has `key` and `value`. An entry of a list, or of an array stored in a register, has `index` and `value`.
   properties:
-    rank: {allOf: [{$ref: "#/components/schemas/Count"}], description: "From 1 on. Equal scores have ranks of their own, in the order of the members."}
+    rank:
+      allOf: [{$ref: "#/components/schemas/Count"}]
+      description: The rank, starting at 1. Members with equal scores get distinct ranks and are ordered by name.
     member: {type: string}
     score: {type: integer, format: int64}
     key: {type: string}
-    index: {allOf: [{$ref: "#/components/schemas/Count"}], description: "From 0 on, as `insert` and `delete` count."}
-    value: {description: Any JSON value.}
+    index: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The zero-based position, as used by the `insert` and `delete` operations."}
+    value: {description: "Any JSON value."}
 Sizes:
   type: object
-  description: "With `outline`: how many entries there are where some were left out, by JSON Pointer."
+  description: Maps the JSON Pointer of each object or array that `outline` truncated to its total number of entries.
   additionalProperties: {$ref: "#/components/schemas/Count"}
 State:
   type: object
@@ -36,23 +40,28 @@ State:
   properties:
     aggregateType: {$ref: "#/components/schemas/Name"}
     aggregateId: {$ref: "#/components/schemas/Name"}
-    version: {allOf: [{$ref: "#/components/schemas/Count"}], description: Events of this aggregate that this region has applied.}
+    version: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of events of this aggregate that this region has applied."}
     vectorClock: {$ref: "#/components/schemas/VectorClock"}
     state: {$ref: "#/components/schemas/Free"}
     conflicts:
       type: array
-      description: Fields where values that were written concurrently stand side by side until one is overwritten.
+      description: >-
+        The fields that currently hold concurrently written values. A conflict is listed until the field is overwritten.
       items: {$ref: "#/components/schemas/Conflict"}
     rights: {$ref: "#/components/schemas/Rights"}
     sizes: {$ref: "#/components/schemas/Sizes"}
     updatedAt: {$ref: "#/components/schemas/Time"}
-    expiresAt: {allOf: [{$ref: "#/components/schemas/Time"}], description: "When it disappears: as the op `expire` has said, or for a volatile aggregate unless it is written before. Absent if it stays."}
+    expiresAt:
+      allOf: [{$ref: "#/components/schemas/Time"}]
+      description: >-
+        The time at which the aggregate expires, as set by the `expire` operation. A volatile aggregate expires at this
+        time unless it is written again first. Absent if the aggregate does not expire.
     region: {$ref: "#/components/schemas/Region"}
     home:
       type: object
       additionalProperties: false
       required: [region]
-      description: "The region that decides about it, if the type's schema says `\"writes\":\"home\"`."
+      description: The owner region of the aggregate. Present only if the schema of the type has `"writes":"home"`.
       properties: {region: {$ref: "#/components/schemas/Region"}}
   example:
     aggregateType: player
@@ -65,7 +74,10 @@ State:
     region: eu-west
 Rights:
   type: object
-  description: "Present if there are bounded counters: JSON Pointer of each → its bound, and how many rights to take from it each region holds. The value is the bound, all rights, and the pool."
+  description: >-
+    Maps the JSON Pointer of each bounded counter to its bound and to the rights (escrow share) that each region holds.
+    The value of a counter is the sum of its bound, the rights of all regions and its pool. Present only if the
+    aggregate has bounded counters.
   additionalProperties:
     type: object
     additionalProperties: false
@@ -73,19 +85,23 @@ Rights:
     properties:
       bound: {type: integer, format: int64}
       regions: {type: object, additionalProperties: {type: integer, format: int64}}
-      pool: {type: integer, format: int64, description: "Given with `once`, and held by no region yet; absent if there is none."}
+      pool:
+        type: integer
+        format: int64
+        description: >-
+          The amount that was granted with `once` and that no region holds as rights yet. Absent if the pool is empty.
   example: {/gold: {bound: 0, regions: {eu-west: 50, us-east: 20}}}
 Conflict:
   type: object
-  description: Concurrent writes to one field.
+  description: A conflict between concurrent writes to one field.
   additionalProperties: false
   required: [aggregateType, aggregateId, path, type, rule, winner, losers, detectedAt]
   properties:
     aggregateType: {$ref: "#/components/schemas/Name"}
     aggregateId: {$ref: "#/components/schemas/Name"}
-    path: {type: string, description: JSON Pointer of the field.}
-    type: {type: string, description: Type of the field., example: register}
-    rule: {type: string, description: What decided which one is shown., example: last_writer_wins}
+    path: {type: string, description: "The JSON Pointer of the field."}
+    type: {type: string, description: "The type of the field.", example: register}
+    rule: {type: string, description: "The conflict resolution rule that chose the winning value.", example: last_writer_wins}
     winner: {$ref: "#/components/schemas/ConflictValue"}
     losers: {type: array, minItems: 1, items: {$ref: "#/components/schemas/ConflictValue"}}
     detectedAt: {$ref: "#/components/schemas/Time"}
@@ -94,8 +110,8 @@ ConflictValue:
   additionalProperties: false
   required: [value, region, seq]
   properties:
-    value: {description: "Any JSON value; null for a whole field of another type."}
-    type: {type: string, description: "The other type, where the two differ."}
+    value: {description: "The value that was written. Null if this side of the conflict is a whole field of a different type."}
+    type: {type: string, description: "The field type on this side of the conflict. Present only if the types differ."}
     region: {$ref: "#/components/schemas/Region"}
     seq: {$ref: "#/components/schemas/Count"}
     timestamp: {$ref: "#/components/schemas/Time"}
@@ -105,11 +121,12 @@ StateList:
   required: [items, next]
   properties:
     items: {type: array, items: {$ref: "#/components/schemas/State"}}
-    next: {type: string, nullable: true, description: "`cursor` of the next page; null on the last one."}
+    next: {type: string, nullable: true, description: "The `cursor` value for the next page, or null on the last page."}
 StateKey:
   type: object
   additionalProperties: false
-  description: The long names are taken, too.
+  description: >-
+    Identifies an aggregate by `type` and `id`. `aggregateType` and `aggregateId` are accepted as alternative names.
   properties:
     type: {$ref: "#/components/schemas/Name"}
     id: {$ref: "#/components/schemas/Name"}
@@ -128,5 +145,5 @@ StateCut:
   properties:
     items:
       type: array
-      description: In the order asked for; null where there is no such aggregate.
+      description: The aggregates in the order of the request. An item is null if the aggregate does not exist.
       items: {type: object, nullable: true, allOf: [{$ref: "#/components/schemas/State"}]}
