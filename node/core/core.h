@@ -10,7 +10,7 @@
  * Order of life: gs_core_new → NOTE (every stored note), RESTORE (what was kept, if anything) and RECOVER (every stored
  * record, in log order, or those after what was kept) → START → anything.
  *
- * Promises (G1–G4, G9 of the design, each checked by the simulator)
+ * Promises (G1–G4, G9 of docs/consistency.md, each checked by the simulator)
  * 1. An answer to a write leaves only after STORED for the commit that holds it; so do the batch's messages to peers
  * and the view that shows it.
  * 2. Commits are numbered 1, 2, … and stored in that order. A commit's records are in an order in which they can be

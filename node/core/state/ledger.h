@@ -1,4 +1,4 @@
-/* The conflict ledger: which concurrent writes met in this region, and what decided between them (G7 of the design).
+/* The conflict ledger: this region's record of concurrent writes and their resolution (G7 of docs/consistency.md).
  *
  * When an event is applied whose value ends up beside another one in a field, the meeting is recorded: all values, the
  * vector clock that each of their writers had of the aggregate, the rule, and the window of concurrency (from the first
