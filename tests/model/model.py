@@ -6,7 +6,7 @@ state is a function of a set of known events:
 
     alive(events) = all records of these events − everything that a record of these events takes away
 
-No causal contexts, no marks or frames, no deltas. Quotes ("> …") are from SEMANTICS.md.
+No causal contexts, no marks or frames, no deltas. Lines with "> …" restate rules of SEMANTICS.md.
 """
 
 import os
