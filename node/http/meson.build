@@ -14,6 +14,7 @@ http_lib = static_library(
   'gs_http',
   files(
     'access/audit.c',
+    'access/audit_reason.c',
     'access/causal.c',
     'access/client.c',
     'access/keyring.c',

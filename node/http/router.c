@@ -74,6 +74,9 @@ static int check_access(struct gs_http_request *request, const struct gs_http_ro
     if (error == 0) {
         error = gs_http_session_check_ban(request, fault);
     }
+    if (error == 0) {
+        error = gs_http_audit_read_reason(request, fault);
+    }
     if (error == 0 && !gs_principal_has(request->principal, route->scopes)) {
         error = gs_problem_set(&fault->problem, GS_HTTP_EFORBIDDEN, NULL, "the token lacks the scope %s",
                                gs_scope_name(route->scopes));

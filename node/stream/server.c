@@ -1,10 +1,12 @@
 #include "node/stream/server.h"
 
 #include "node/clock.h"
+#include "node/http/access/audit_reason.h"
 #include "node/http/access/client.h"
 #include "node/http/server/address.h"
 #include "node/http/server/listen.h"
 #include "node/http/server/problem.h"
+#include "node/http/server/text.h"
 #include "node/serve/news.h"
 #include "node/serve/process.h"
 #include "node/stream/session.h"
@@ -230,11 +232,22 @@ static int confirm_upgrade(struct lws *wsi, const char *wanted) {
     return fault.problem.code != 0 ? answer(wsi, &fault) : 0;
 }
 
+static int read_reason(const struct gs_session *session, const struct gs_principal *principal, struct gs_arena *arena,
+                       struct gs_slice *ret_reason, struct gs_http_fault *fault) {
+    static const char name[] = "audit-reason:"; /* as libwebsockets stores the name of a header that it does not know */
+    char text[HEAD_MAX];
+    int length = lws_hdr_custom_copy(session->wsi, text, sizeof text, name, sizeof name - 1);
+    struct gs_slice value = length >= 0 ? gs_slice_trim(gs_slice_make(text, (size_t)length)) : (struct gs_slice){0};
+    return gs_http_audit_reason_accept(session->http, principal, value, arena, ret_reason, fault);
+}
+
 /* Who is let in becomes a client of the hub. */
-static int let_in(struct gs_stream_server *server, struct gs_session *session, struct gs_http_fault *fault) {
+static int let_in(struct gs_stream_server *server, struct gs_session *session, struct gs_arena *arena,
+                  struct gs_slice *ret_reason, struct gs_http_fault *fault) {
     struct gs_principal principal = {0};
     int error = check_path(session->wsi, fault);
     error = error == 0 ? gs_session_admit(session, &principal, fault) : error;
+    error = error == 0 ? read_reason(session, &principal, arena, ret_reason, fault) : error;
     if (error == 0 && (server->hub.client_count >= server->clients_max || server->saying_goodbye)) {
         error = gs_problem_set(&fault->problem, GS_EOVERLOADED, NULL, "%u clients listen already",
                                (unsigned)server->clients_max);
@@ -249,7 +262,7 @@ static int let_in(struct gs_stream_server *server, struct gs_session *session, s
 
 /* Who was let in, or not, is in the audit log, as reads and refusals over HTTP are. */
 static void note_in_audit(const struct gs_stream_server *server, const struct gs_session *session,
-                          const struct gs_http_fault *fault) {
+                          struct gs_slice reason, const struct gs_http_fault *fault) {
     static const char action[] = "GET /stream";
     struct gs_fault_info info = gs_fault_info(fault->problem.code);
     char address[INET6_ADDRSTRLEN] = "";
@@ -269,6 +282,7 @@ static void note_in_audit(const struct gs_stream_server *server, const struct gs
         .target = gs_slice_make("/stream", 7),
         .status = refused ? info.status : 101,
         .code = refused ? gs_slice_make(info.name, strlen(info.name)) : (struct gs_slice){0},
+        .reason = reason,
     };
     gs_audit_add(server->http->audit, &entry);
 }
@@ -282,8 +296,11 @@ static int admit(struct gs_stream_server *server, struct lws *wsi) {
     }
     *session =
         (struct gs_session){.wsi = wsi, .http = server->http, .hub = &server->hub, .quiet_since_ms = gs_mono_ms()};
-    int error = let_in(server, session, &fault);
-    note_in_audit(server, session, &fault);
+    struct gs_arena arena = {0};
+    struct gs_slice reason = {0};
+    int error = let_in(server, session, &arena, &reason, &fault);
+    note_in_audit(server, session, reason, &fault);
+    gs_arena_close(&arena);
     if (error != 0) {
         gs_session_close(session);
         return answer(wsi, &fault);

@@ -113,6 +113,25 @@ static void test_sums(void **state) {
     close_log(&log);
 }
 
+static void test_reasons(void **state) {
+    struct log log = {0};
+    char longest[GS_AUDIT_REASON_MAX + 1] = "";
+    memset(longest, 'x', GS_AUDIT_REASON_MAX);
+    open_log(&log, *state, 0);
+    struct gs_audit_entry entry = {.kind = GS_AUDIT_READ, .time_ms = T0, .target = text("/y"), .reason = text(" a b")};
+    gs_audit_add(log.audit, &entry);
+    gs_audit_add(log.audit, &entry);
+    entry.kind = GS_AUDIT_REFUSAL;
+    entry.request_id = text("r1");
+    entry.reason = text(longest);
+    gs_audit_add(log.audit, &entry);
+    assert_int_equal(ask(&log, (struct gs_audit_query){.kind = GS_AUDIT_READ, .target = text("/y")}), 2);
+    assert_true(shows(&log, "\"status\":0,\"reason\":\" a b\",\"count\":1}"));
+    assert_int_equal(ask(&log, (struct gs_audit_query){.kind = GS_AUDIT_REFUSAL}), 1);
+    assert_true(shows(&log, "\"requestId\":\"r1\",\"reason\":\"x") && shows(&log, longest));
+    close_log(&log);
+}
+
 static void test_hostile_text(void **state) {
     struct log log = {0};
     char lengthy[2 * GS_AUDIT_TEXT_MAX];
@@ -311,6 +330,7 @@ int main(void) {
         cmocka_unit_test(test_a_clock_that_is_set_back),
         ON_EACH(test_entries, NULL, NULL),
         ON_EACH(test_sums, NULL, NULL),
+        ON_EACH(test_reasons, NULL, NULL),
         ON_EACH(test_questions, NULL, NULL),
         ON_EACH(test_hostile_text, NULL, NULL),
         ON_EACH(test_flood, NULL, NULL),

@@ -1,6 +1,7 @@
 #include "node/http/access/audit.h"
 
 #include "node/clock.h"
+#include "node/http/access/audit_reason.h"
 #include "node/http/server/address.h"
 #include "node/http/server/text.h"
 
@@ -52,11 +53,20 @@ void gs_http_audit_remark(struct gs_http_request *request, struct gs_slice text)
     request->remark = gs_slice_make(copy, copy != NULL ? text.length : 0);
 }
 
+int gs_http_audit_read_reason(struct gs_http_request *request, struct gs_http_fault *fault) {
+    struct gs_slice value = {0};
+    int error = gs_http_header_single(request->info, GS_AUDIT_REASON_HEADER, &value, fault);
+    return error != 0 ? error
+                      : gs_http_audit_reason_accept(request->context, request->principal, value, &request->arena,
+                                                    &request->reason, fault);
+}
+
 void gs_http_audit(const struct gs_http_request *request, int status, const struct gs_http_fault *fault) {
     const struct gs_http_route *route = request->route;
     struct gs_audit *audit = request->context->audit;
-    if (audit == NULL || (route != NULL && route->scopes == 0) || (request->leaves_no_trace && status < 400)) {
-        return; /* health, metrics, the document: nobody's doing; and what is to cost no disk */
+    bool exempt = request->leaves_no_trace && status < 400 && request->reason.length == 0;
+    if (audit == NULL || (route != NULL && route->scopes == 0) || exempt) {
+        return; /* Not audited: routes that need no token, and successful volatile writes without a reason. */
     }
     const char *method = request->info->request_method != NULL ? request->info->request_method : "?";
     struct gs_buffer action = {.memory = request->memory};
@@ -73,6 +83,7 @@ void gs_http_audit(const struct gs_http_request *request, int status, const stru
         .action = gs_slice_make(action.bytes, action.length),
         .status = status,
         .request_id = gs_text_slice(request->id),
+        .reason = request->reason,
     };
     gs_http_client_text(&request->client, address);
     entry.address = gs_text_slice(address);

@@ -9,5 +9,7 @@
 void gs_http_audit(const struct gs_http_request *request, int status, const struct gs_http_fault *fault);
 /* What the path does not say, as where to or why: it stands behind the action, if the request succeeds. Copied. */
 void gs_http_audit_remark(struct gs_http_request *request, struct gs_slice text);
+/* Sets request->reason from the header Audit-Reason (audit_reason.h). The request must have a principal. */
+int gs_http_audit_read_reason(struct gs_http_request *request, struct gs_http_fault *fault);
 
 #endif

@@ -109,7 +109,8 @@ class Assembler:
             if status not in operation["responses"]:
                 operation["responses"][status] = response
         causal = [ref("parameters", "CausalToken"), ref("parameters", "CausalWait")] if scope else []
-        operation["parameters"] = operation.get("parameters", []) + causal + [ref("parameters", "RequestId")]
+        audited = [ref("parameters", "AuditReason")] if scope else []
+        operation["parameters"] = operation.get("parameters", []) + causal + [ref("parameters", "RequestId")] + audited
         operation["security"] = [{"bearer": []}] if scope else []
         if scope:
             operation["x-scope"] = scope

@@ -108,6 +108,16 @@ parameters:
       A request ID chosen by the client, which the response repeats. If the header is missing or invalid, the node
       generates an ID.
     schema: {type: string, pattern: "^[A-Za-z0-9._-]{1,64}$"}
+  AuditReason:
+    name: Audit-Reason
+    in: header
+    description: |
+      Why the request is made. The text is stored as `reason` in the request's audit entry, in this region only. It is
+      UTF-8 without NUL, 1 to 1024 bytes after percent-decoding; a browser sends `encodeURIComponent(text)`. A percent sign
+      must be written as `%25`, and `+` is a plus sign. The header is not part of the request that an `Idempotency-Key`
+      identifies. A token without a write scope may send it 10 times per second (429 `rate_limited`).
+    schema: {type: string, minLength: 1, maxLength: 3072}
+    example: Refund%20for%20ticket%204711
   CausalToken:
     name: Causal-Token
     in: header

@@ -9,6 +9,7 @@
       request has its own entry, except writes to volatile types. Reads and rejected requests are combined into summary
       entries, one for each subject, action, outcome and minute. The audit log does not contain the events themselves;
       the event history has them, with their actors.
+      A request with `Audit-Reason` always has its own entry.
     parameters:
       - {name: subject, in: query, description: "Returns only entries of this subject.", schema: {type: string}}
       - name: target
@@ -67,4 +68,5 @@ AuditEntry:
     status: {type: integer}
     code: {type: string, description: "The problem code, if the request was rejected."}
     requestId: {type: string}
+    reason: {type: string, description: "The decoded `Audit-Reason` header of the request, if it had one."}
     count: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of requests that this entry represents."}

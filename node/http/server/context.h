@@ -44,6 +44,7 @@ struct gs_http_context {
     struct gs_access_log access_log;
     struct gs_rate_limit *address_limit; /* NULL: none */
     struct gs_rate_limit *subject_limit;
+    struct gs_rate_limit *reason_limit;               /* access/audit_reason.h; never NULL */
     const struct gs_trusted_proxies *trusted_proxies; /* client.h */
     const struct gs_cors *cors;                       /* cors.h */
     uint32_t waits_max;                               /* requests that may wait for causal tokens at once */

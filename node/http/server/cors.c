@@ -84,7 +84,7 @@ bool gs_cors_preflight(const struct gs_http_request *request, const char *method
     gs_http_response_header(response, "Access-Control-Allow-Methods", methods);
     gs_http_response_header(response, "Access-Control-Allow-Headers",
                             "Authorization, Content-Type, If-Match, If-None-Match, Idempotency-Key, Base-Version, "
-                            "Causal-Token, Causal-Wait, Wait, Stored-In, Prefer, X-Request-Id");
+                            "Causal-Token, Causal-Wait, Wait, Stored-In, Prefer, X-Request-Id, Audit-Reason");
     gs_http_response_header(response, "Access-Control-Max-Age", "600");
     return true;
 }

@@ -34,6 +34,7 @@ struct gs_http_request {
     bool close;                           /* do not keep the connection after this */
     struct gs_slice homes;                /* the regions that have decided about what was written; in the arena */
     struct gs_slice remark;               /* gs_http_audit_remark; in the arena */
+    struct gs_slice reason;               /* the decoded Audit-Reason header, or empty; in the arena */
     bool leaves_no_trace;                 /* it wrote volatile aggregates alone: the audit log is not told */
     bool body_read;                       /* or there is none */
     struct gs_slice body;                 /* in the arena */

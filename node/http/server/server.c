@@ -1,6 +1,7 @@
 #include "node/http/server/server.h"
 
 #include "node/clock.h"
+#include "node/http/access/audit_reason.h"
 #include "node/http/access/client.h"
 #include "node/http/access/session.h"
 #include "node/http/router.h"
@@ -221,7 +222,8 @@ static int open_guards(struct gs_http_server *server, const struct gs_http_confi
     if (config->subject_rate > 0) {
         context->subject_limit = gs_rate_limit_new(config->subject_rate, secret);
     }
-    if ((config->address_rate > 0 && context->address_limit == NULL) ||
+    context->reason_limit = gs_rate_limit_new(GS_AUDIT_REASON_RATE, secret);
+    if (context->reason_limit == NULL || (config->address_rate > 0 && context->address_limit == NULL) ||
         (config->subject_rate > 0 && context->subject_limit == NULL)) {
         return gs_problem_set(problem, GS_ENOMEM, NULL, "no memory for the rate limits");
     }
@@ -327,6 +329,7 @@ void gs_http_server_stop(struct gs_http_server *server) {
     gs_connections_close(&server->context.connections);
     gs_rate_limit_free(server->context.address_limit);
     gs_rate_limit_free(server->context.subject_limit);
+    gs_rate_limit_free(server->context.reason_limit);
     gs_http_keyring_close(&server->context.keyring);
     gs_query_patterns_close(&server->context.query_patterns);
     free(server);

@@ -20,7 +20,9 @@
 #include <string.h>
 #include <time.h>
 
-enum { WRITE_EVERY_MS = 200, RETRY_EVERY_MS = 1000, TRIM_EVERY = 1500, /* turns, five minutes */ TEXTS = 6 };
+enum { WRITE_EVERY_MS = 200, RETRY_EVERY_MS = 1000, TRIM_EVERY = 1500, /* turns, five minutes */ TEXTS = 5 };
+
+enum { ID_AND_REASON_MAX = GS_AUDIT_TEXT_MAX + 1 + GS_AUDIT_REASON_MAX };
 
 struct gs_audit {
     pthread_t thread;
@@ -68,11 +70,11 @@ static size_t character(const uint8_t *bytes, size_t left) {
 }
 
 /* Cut, and with a "?" for every byte that is no text: a path may hold anything. */
-static struct gs_slice clean(struct gs_slice text, uint8_t space[GS_AUDIT_TEXT_MAX]) {
+static struct gs_slice clean_up_to(struct gs_slice text, uint8_t *space, size_t size) {
     size_t at = 0;
-    while (at < text.length && at < GS_AUDIT_TEXT_MAX) {
+    while (at < text.length && at < size) {
         size_t length = character(text.bytes + at, text.length - at);
-        if (at + length > GS_AUDIT_TEXT_MAX) {
+        if (at + length > size) {
             break;
         }
         if (length > 0) {
@@ -83,6 +85,21 @@ static struct gs_slice clean(struct gs_slice text, uint8_t space[GS_AUDIT_TEXT_M
         at += length > 0 ? length : 1;
     }
     return gs_slice_make(space, at);
+}
+
+static struct gs_slice clean(struct gs_slice text, uint8_t space[GS_AUDIT_TEXT_MAX]) {
+    return clean_up_to(text, space, GS_AUDIT_TEXT_MAX);
+}
+
+/* The column request_id holds the id and, after a space, the reason. A column of its own would need a migration, after
+ * which the previous release could not open the store. show_id_and_reason splits the two again. */
+static struct gs_slice join_id_and_reason(const struct gs_audit_entry *entry, uint8_t space[ID_AND_REASON_MAX]) {
+    size_t length = clean(entry->request_id, space).length;
+    if (entry->reason.length > 0) {
+        space[length++] = ' ';
+        length += clean_up_to(entry->reason, space + length, GS_AUDIT_REASON_MAX).length;
+    }
+    return gs_slice_make(space, length);
 }
 
 static struct gs_slice put(uint8_t **at, struct gs_slice text) {
@@ -323,15 +340,17 @@ void gs_audit_add(struct gs_audit *audit, const struct gs_audit_entry *entry) {
         return;
     }
     uint8_t texts[TEXTS][GS_AUDIT_TEXT_MAX];
+    uint8_t id_and_reason[ID_AND_REASON_MAX];
     uint8_t key[3 * GS_AUDIT_TEXT_MAX + 3 + 3 * sizeof(uint64_t)];
     struct gs_audit_entry kept = *entry;
-    bool summed = entry->kind == GS_AUDIT_READ || entry->kind == GS_AUDIT_REFUSAL;
+    bool summed = (entry->kind == GS_AUDIT_READ || entry->kind == GS_AUDIT_REFUSAL) && entry->reason.length == 0;
     kept.subject = clean(entry->subject, texts[0]);
     kept.address = clean(entry->address, texts[1]);
     kept.action = clean(entry->action, texts[2]);
     kept.code = clean(entry->code, texts[3]);
     kept.target = summed ? (struct gs_slice){0} : clean(entry->target, texts[4]);
-    kept.request_id = summed ? (struct gs_slice){0} : clean(entry->request_id, texts[5]);
+    kept.request_id = summed ? (struct gs_slice){0} : join_id_and_reason(entry, id_and_reason);
+    kept.reason = (struct gs_slice){0};
     size_t key_length = summed ? write_key(&kept, key) : 0;
     const struct gs_slice sum = gs_slice_make(key, key_length);
     pthread_mutex_lock(&audit->lock);
@@ -361,6 +380,15 @@ static void show_text(const char *name, struct gs_slice text, struct gs_buffer *
     }
 }
 
+static void show_id_and_reason(struct gs_slice both, struct gs_buffer *out) {
+    const uint8_t *space = both.length > 0 ? memchr(both.bytes, ' ', both.length) : NULL;
+    size_t id_length = space != NULL ? (size_t)(space - both.bytes) : both.length;
+    show_text("requestId", gs_slice_make(both.bytes, id_length), out);
+    if (space != NULL) {
+        show_text("reason", gs_slice_make(space + 1, both.length - id_length - 1), out);
+    }
+}
+
 void gs_audit_show(const struct gs_audit_shown *row, struct gs_buffer *out) {
     gs_json_object(out, NULL);
     gs_json_uint(out, "number", row->number);
@@ -373,7 +401,7 @@ void gs_audit_show(const struct gs_audit_shown *row, struct gs_buffer *out) {
     show_text("target", row->target, out);
     gs_json_int(out, "status", row->status);
     show_text("code", row->code, out);
-    show_text("requestId", row->request_id, out);
+    show_id_and_reason(row->request_id, out);
     gs_json_uint(out, "count", row->count);
     gs_json_end_object(out);
 }

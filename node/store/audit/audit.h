@@ -5,7 +5,9 @@
  * written behind by the log's own thread, a few times a second: to a SQLite database of their own, or to the table
  * audit_log of the region's PostgreSQL. While that is away they wait, up to a bound; how many found no room is said by
  * an entry ("audit.lost") once it is back. What was not written when the machine failed is lost (the events themselves
- * are in the region's log, with their actors). Entries older than the retention are removed. Any thread may call. */
+ * are in the region's log, with their actors). Entries older than the retention are removed. Any thread may call.
+ *
+ * An entry with a reason is never summed, whatever its kind. */
 #ifndef GS_NODE_STORE_AUDIT_AUDIT_H
 #define GS_NODE_STORE_AUDIT_AUDIT_H
 
@@ -21,6 +23,7 @@ enum gs_audit_kind { GS_AUDIT_WRITE, GS_AUDIT_ADMIN, GS_AUDIT_READ, GS_AUDIT_REF
 
 enum {
     GS_AUDIT_TEXT_MAX = 300,     /* bytes kept of each text */
+    GS_AUDIT_REASON_MAX = 1024,  /* bytes of a reason */
     GS_AUDIT_WAITING_MAX = 8192, /* entries not yet written; more are written by who adds them, or are lost */
     GS_AUDIT_PAGE_MAX = 1000
 };
@@ -35,7 +38,8 @@ struct gs_audit_entry {
     struct gs_slice target; /* the path; not kept of what is summed */
     int status;
     struct gs_slice code;       /* of the problem; empty: none */
-    struct gs_slice request_id; /* not kept of what is summed */
+    struct gs_slice request_id; /* not kept of what is summed; contains no space */
+    struct gs_slice reason;     /* why the client made the request; empty: none was given */
 };
 
 /* The audit log of the store that `url` names: its engine knows where that is, in the store's own database or in a file
