@@ -155,21 +155,21 @@ static void test_forged_chunk(void **state) {
     }
     give(world, gs_slice_make(forged.bytes, forged.length), true);
     gs_buffer_close(&forged);
-    assert_caught(world, "does not fit the root");
+    assert_caught(world, "snapshot does not match the signed root hash");
 }
 
 static void test_chunk_of_somebody_else(void **state) {
     struct world *world = *state;
     begin(world);
     give(world, gs_slice_make(world->chunk.bytes, world->chunk.length), false);
-    assert_caught(world, "does not fit the root");
+    assert_caught(world, "snapshot does not match the signed root hash");
 }
 
 static void test_chunk_cut_short(void **state) {
     struct world *world = *state;
     begin(world);
     give(world, gs_slice_make("\x90", 1), true);
-    assert_caught(world, "does not fit the root");
+    assert_caught(world, "snapshot does not match the signed root hash");
 }
 
 /* Asks for parts of the one aggregate that there is: it is too large for a chunk. */
@@ -212,14 +212,14 @@ static void test_aggregate_in_forged_parts(void **state) {
     struct world *world = *state;
     begin_with_parts(world);
     give_leaf(world, world->root.part_count, 1);
-    assert_caught(world, "does not fit the root");
+    assert_caught(world, "snapshot does not match the signed root hash");
 }
 
 static void test_aggregate_in_other_parts(void **state) {
     struct world *world = *state;
     begin_with_parts(world);
     give_leaf(world, world->root.part_count + 1, 0);
-    assert_caught(world, "not asked for");
+    assert_caught(world, "was not requested");
 }
 
 static void test_aggregate_without_signature(void **state) {
@@ -265,7 +265,7 @@ static void test_other_parts(void **state) {
     give(world, gs_slice_make(world->chunk.bytes, world->chunk.length), true);
     struct gs_snapshot part = {.op = GS_SNAPSHOT_CORE, .body = gs_slice_make("something else", 14)};
     say(world, LIAR, &part);
-    assert_caught(world, "parts do not hash");
+    assert_caught(world, "parts of the peer's snapshot do not match");
 }
 
 /* Nodes that do not hash to what is known of them, however many the liar has. */
@@ -284,7 +284,7 @@ static void test_endless_nodes(void **state) {
     }
     struct gs_snapshot nodes = {.op = GS_SNAPSHOT_NODES, .count = 1, .children = &children};
     say(world, LIAR, &nodes);
-    assert_caught(world, "nodes do not hash");
+    assert_caught(world, "nodes do not match");
 }
 
 static void test_too_many_leaves(void **state) {
@@ -294,7 +294,7 @@ static void test_too_many_leaves(void **state) {
     assert_int_equal(gs_snapshot_sign(&root, &world->fixture.config.cluster, &world->fixture.authors[LIAR].keys, NULL),
                      0);
     say(world, LIAR, &root);
-    assert_caught(world, "is not one");
+    assert_caught(world, "snapshot is malformed");
 }
 
 static void second_says(struct world *world, const struct gs_compare *word) {
@@ -334,7 +334,7 @@ static void test_second_is_given_time(void **state) {
     assert_int_not_equal(bootstrap->second_session, second);
 }
 
-/* The other member has another state at the same cut: the snapshot is not taken, whole as it is. */
+/* The other member has a different state for the same events: the snapshot is not taken, whole as it is. */
 static void test_contradicted(void **state) {
     struct world *world = *state;
     core_tick(&world->fixture, 2000);
@@ -352,7 +352,7 @@ static void test_contradicted(void **state) {
     assert_int_equal(gs_attestation_sign(&attestation, &world->fixture.config.cluster, &other->keys), 0);
     memcpy(word.signature, attestation.signature, sizeof word.signature);
     second_says(world, &word);
-    assert_caught(world, "another state at the same cut");
+    assert_caught(world, "a different state for the same events");
 }
 
 /* With nobody left, it is done by the log, and writes are taken again. */

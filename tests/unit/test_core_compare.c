@@ -105,7 +105,7 @@ static void test_forged_root(void **state) {
     begin(fixture, GS_SYNC_FULL, id, &ask);
     answer_root(fixture, &ask, 2, true);
     gs_compare_close(&ask);
-    assert_failed(fixture, id, "its signature does not hold");
+    assert_failed(fixture, id, "the signature is invalid");
 }
 
 /* Inner nodes below inner nodes, for ever. Returns the rounds. */
@@ -133,9 +133,9 @@ static uint32_t show_endless(struct core_fixture *fixture, uint64_t leaves, char
 static void test_endless_differences(void **state) {
     char id[GS_SYNC_ID_SIZE];
     assert_true(show_endless(*state, 2, id) <= 3); /* two leaves do not need so many nodes */
-    assert_failed(*state, id, "it shows more than it has counted");
+    assert_failed(*state, id, "it sent more aggregates than it counted");
     (void)show_endless(*state, UINT64_C(1) << 40, id);
-    assert_failed(*state, id, "it shows more than it has counted");
+    assert_failed(*state, id, "it sent more aggregates than it counted");
 }
 
 static void answer_open(struct core_fixture *fixture, uint32_t count, const struct gs_compare_children *children) {
@@ -156,7 +156,7 @@ static void test_counts_that_do_not_fit(void **state) {
     answer_root(fixture, &ask, 2, false);
     gs_compare_close(&ask);
     answer_open(fixture, 2, &none);
-    assert_failed(fixture, id, "an answer that was not asked for");
+    assert_failed(fixture, id, "the response was not requested");
 }
 
 /* Another root over the very same leaves. */
@@ -180,7 +180,7 @@ static void test_nothing_differs(void **state) {
     answer_root(fixture, &ask, 2, false);
     gs_compare_close(&ask);
     answer_open(fixture, 1, &same);
-    assert_failed(fixture, id, "nothing differs below it");
+    assert_failed(fixture, id, "the root hashes differ, but no aggregate does");
 }
 
 /* A leaf of ours, another hash, and a state that is not what the hash is of. */
@@ -209,7 +209,7 @@ static void test_state_that_was_not_claimed(void **state) {
     gs_aggregate_free(empty);
     gs_buffer_close(&bytes);
     gs_compare_close(&want);
-    assert_failed(fixture, id, "a state is not what its hash was of");
+    assert_failed(fixture, id, "a state does not match its hash");
 }
 
 static char *show_job(struct core_fixture *fixture, const char *id, bool over) {
@@ -275,7 +275,7 @@ static void test_silence(void **state) {
         core_tell(fixture, LIAR, GS_VECTOR_TELL, NULL, 0); /* it lives */
         core_tick(fixture, 5000);
     }
-    assert_failed(fixture, id, "does not answer");
+    assert_failed(fixture, id, "does not respond");
 }
 
 /* What a peer says it has does not come: it is asked again now and then, not whenever it has answered. */

@@ -120,7 +120,7 @@ static void test_one_draws_when_all_agree(void **state) {
     agree(fixture, &arena, 1);
     assert_int_equal(count_kept(fixture), 0);
     assert_int_equal(try_to_spend(fixture, "a", detail), GS_EBOUND);
-    assert_non_null(strstr(detail, "9 that were granted once cannot be spent yet: region region-2 has not agreed"));
+    assert_non_null(strstr(detail, "9 from grants cannot be spent yet: region region-2 has not yet confirmed"));
     core_declare_member(fixture, 2, "sees", declared(fixture, &arena));
     assert_in_range(count_kept(fixture), 1, 7);
     for (size_t i = 0; i < sizeof ids / sizeof ids[0]; i++) {

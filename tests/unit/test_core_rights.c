@@ -166,9 +166,9 @@ static void refuse_transfer(struct core_fixture *fixture, const char *to, const 
 
 static void test_regions_are_named_and_shown(void **state) {
     struct core_fixture *fixture = *state;
-    refuse_transfer(fixture, "region-0", "\"region-0\" is no region that has written");
-    refuse_transfer(fixture, "nowhere", "\"nowhere\" is no region");
-    refuse_transfer(fixture, "0123456789abcdef0123456789abcdef", "is no region");
+    refuse_transfer(fixture, "region-0", "\"region-0\" is not a region from which this region has received");
+    refuse_transfer(fixture, "nowhere", "\"nowhere\" is not a region");
+    refuse_transfer(fixture, "0123456789abcdef0123456789abcdef", "is not a region");
     push(fixture, 0, "[{'op':'set','path':'/other','value':1}]");
     core_write(fixture, "a", "[" CREATE(5) ",{'op':'transfer','path':'/n','to':'region-0','by':2}]");
     struct gs_command *command = core_read_a(fixture);
@@ -190,7 +190,7 @@ static void test_a_life_that_is_only_heard_of_gets_none(void **state) {
     struct gs_head dep = test_author_head(&fixture->authors[1]);
     struct gs_buffer record = author_write(fixture, 0, "a", "[{'op':'set','path':'/other','value':1}]", &dep);
     core_push(fixture, 0, &record);
-    refuse_transfer(fixture, "region-0", "\"region-0\" is no region that has written");
+    refuse_transfer(fixture, "region-0", "\"region-0\" is not a region from which this region has received");
     gs_buffer_close(&missing);
     gs_buffer_close(&record);
 }

@@ -262,9 +262,9 @@ static void test_what_no_log_has_any_more_is_somebodys_to_decide(void **state) {
     const struct gs_head lacked = {.origin = fixture->authors[0].origin, .seq = 5, .hash = {{7}}};
     core_write(fixture, "a", "[{'op':'set','path':'/x','value':1}]");
     core_tell(fixture, 0, GS_VECTOR_TELL, &lacked, 1);
-    assert_true(has_remedy(fixture, "behind", "it catches up by itself"));
+    assert_true(has_remedy(fixture, "behind", "the region catches up automatically"));
     core_deliver(fixture, 0, GS_BATCHES_GONE, NULL, 0);
-    assert_true(has_remedy(fixture, "behind", "\"A region was away for too long\""));
+    assert_true(has_remedy(fixture, "behind", "\"A region needs a snapshot\""));
 }
 
 int main(void) {

@@ -133,7 +133,7 @@ static void test_the_refusal_comes_at_once(void **state) {
     push(fixture, 0, CREATE(10));
     push(fixture, 1, CREATE(20));
     core_settle(fixture);
-    assert_refused(fixture, TAKE(31), "31 are missing; region-1 holds 20, region-0 holds 10");
+    assert_refused(fixture, TAKE(31), "31 missing; region-1 holds 20, region-0 holds 10");
     core_step(fixture, (struct gs_core_event){.type = GS_CORE_PEER_DOWN, .peer = {.peer = 2}}); /* it is away */
     assert_refused(fixture, TAKE(11), "region-1 holds 20");
     core_declare(fixture, 0, 0); /* it could not read the question */

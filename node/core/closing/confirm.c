@@ -119,7 +119,7 @@ int gs_confirm_disk(struct gs_core *core, bool *ret_done, struct gs_problem *pro
         return gs_problem_set(problem, GS_ERETIRED, NULL, "%s", gs_error_message(GS_ERETIRED));
     }
     if (core->self == NULL || core->waiting_for_peers || core->is_stale) {
-        return gs_problem_set(problem, GS_EBUSY, NULL, "the node does not take writes yet");
+        return gs_problem_set(problem, GS_EBUSY, NULL, "the node does not accept writes yet");
     }
     bool open = false;
     bool closed = false;
@@ -132,14 +132,14 @@ int gs_confirm_disk(struct gs_core *core, bool *ret_done, struct gs_problem *pro
         } else {
             const char *region = gs_forms_who_lacks(core, GS_FORM_CONFIRMATIONS);
             return gs_problem_set(problem, GS_EOLDREGION, NULL,
-                                  "region %s has not declared a version that can read a confirmation",
+                                  "region %s has not declared a version that supports disk confirmation",
                                   region != NULL ? region : core->self->region);
         }
     }
     if (!open && !closed) {
         return gs_problem_set(problem, GS_ENOTFOUND, NULL,
-                              "there is nothing to confirm: no earlier incarnation waits to be closed, or this disk "
-                              "is known to be restored, moved or behind");
+                              "there is nothing to confirm: no earlier incarnation is waiting to be closed, or this "
+                              "disk is known to be restored, moved or outdated");
     }
     *ret_done = !open && !core->closings.look_for_rights && !core->closings.is_looking;
     return 0;

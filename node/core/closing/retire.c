@@ -59,17 +59,18 @@ static int check(const struct gs_core *core, struct gs_command *command, const s
     bool known = false;
     const struct gs_trust_entry *entry = find_live(core, region, &known);
     if (own == NULL || is_named(own, region)) {
-        return refuse(command, GS_EINVAL, "region", region, "is this region: ask another one to retire it");
+        return refuse(command, GS_EINVAL, "region", region, "is this region: send the request to another region");
     }
     if (!known) {
-        return refuse(command, GS_ENOTFOUND, "region", region, "is no region of the trust file");
+        return refuse(command, GS_ENOTFOUND, "region", region, "is not a region in the trust file");
     }
     if (entry == NULL) {
-        return refuse(command, GS_ENOTFOUND, "region", region, "is retired or revoked already");
+        return refuse(command, GS_ENOTFOUND, "region", region, "is already retired or revoked");
     }
     *ret_heir = heir.length == 0 ? own : find_live(core, heir, &known);
     if (*ret_heir == NULL || is_named(*ret_heir, region)) {
-        return refuse(command, GS_EINVAL, "/rightsTo", heir, "is no other region that is trusted and not retired");
+        return refuse(command, GS_EINVAL, "/rightsTo", heir,
+                      "must be a different region that is trusted and not retired");
     }
     return 0;
 }

@@ -269,7 +269,7 @@ static int use_rebuilt(struct gs_core *core, struct gs_comparison *c, const stru
         }
         return c->rebuild_error == 0
                    ? at_cut(core, c, update)
-                   : gs_comparison_fail(core, c, GS_COMPARE_DAMAGED, "the own log could not be read", update);
+                   : gs_comparison_fail(core, c, GS_COMPARE_DAMAGED, "the local log could not be read", update);
     }
     if (c->giving != NULL) {
         return gs_giving_rebuilt(core, c, slot, event, update);
@@ -402,7 +402,7 @@ int gs_compares_tick(struct gs_core *core, struct gs_update *update) {
             continue;
         }
         if (c->verify != NULL) {
-            error = gs_verify_failed(core, c, "the peer does not answer", update);
+            error = gs_verify_failed(core, c, "the peer does not respond", update);
         } else {
             gs_comparison_end(core, c);
         }

@@ -88,7 +88,7 @@ static int finish(struct gs_core *core, struct gs_comparison *c, struct gs_updat
 /* What a peer has said does not fit what it said before: it is named, and this is over. */
 static int contradicts(struct gs_core *core, struct gs_comparison *c, const char *what, struct gs_update *update) {
     char reason[GS_VERIFY_REASON_SIZE];
-    snprintf(reason, sizeof reason, "the peer contradicts the root it signed: %s", what);
+    snprintf(reason, sizeof reason, "the peer's response contradicts its signed root hash: %s", what);
     return gs_comparison_fail(core, c, GS_COMPARE_DONE, reason, update);
 }
 
@@ -119,7 +119,7 @@ static int take_root(struct gs_core *core, struct gs_comparison *c, struct gs_co
                      struct gs_update *update) {
     struct gs_verify *verify = c->verify;
     if (c->stage != GS_COMPARING_ASKED) {
-        return contradicts(core, c, "a second root", update);
+        return contradicts(core, c, "it sent a second root hash", update);
     }
     c->theirs = answer->vector;
     answer->vector = (struct gs_vector){0};
@@ -132,7 +132,7 @@ static int take_root(struct gs_core *core, struct gs_comparison *c, struct gs_co
     memcpy(attestation.signature, answer->signature, sizeof attestation.signature);
     error = error != 0 ? error : gs_attestation_verify(&attestation, &core->config.cluster);
     if (error == GS_ESIGNATURE) {
-        return contradicts(core, c, "its signature does not hold", update);
+        return contradicts(core, c, "the signature is invalid", update);
     }
     verify->theirs = answer->root;
     verify->leaves = answer->leaves;
@@ -140,8 +140,9 @@ static int take_root(struct gs_core *core, struct gs_comparison *c, struct gs_co
     gs_digest_write_statement(core, &attestation, &verify->statement);
     error = error != 0 ? error : gs_comparison_cut(core, c, update);
     return error == GS_EOVERLOADED
-               ? gs_comparison_fail(core, c, GS_COMPARE_DONE,
-                                    "too many aggregates have changed since what both regions have", update)
+               ? gs_comparison_fail(
+                     core, c, GS_COMPARE_DONE,
+                     "too many aggregates have changed since the last point that both regions have reached", update)
                : error;
 }
 
@@ -242,7 +243,7 @@ static int take_nodes(struct gs_core *core, struct gs_comparison *c, const struc
     struct gs_verify *verify = c->verify;
     int error = 0;
     if (verify->phase != GS_VERIFY_DESCEND || answer->count != verify->opening) {
-        return contradicts(core, c, "an answer that was not asked for", update);
+        return contradicts(core, c, "the response was not requested", update);
     }
     verify->opened += verify->opening;
     verify->ranges += verify->opening;
@@ -252,13 +253,13 @@ static int take_nodes(struct gs_core *core, struct gs_comparison *c, const struc
     }
     verify->opening = 0;
     if (error == GS_EFORMAT || is_too_much(verify)) {
-        return contradicts(core, c, "it shows more than it has counted", update);
+        return contradicts(core, c, "it sent more aggregates than it counted", update);
     }
     if (error != 0) {
         return error;
     }
     if (verify->want_count + verify->missing_count > GS_VERIFY_DIFFERING_MAX) {
-        return gs_comparison_fail(core, c, GS_COMPARE_DONE, "more aggregates differ than can be examined", update);
+        return gs_comparison_fail(core, c, GS_COMPARE_DONE, "too many aggregates differ to examine them all", update);
     }
     return go_on(core, c, update);
 }
@@ -339,14 +340,14 @@ static int take_states(struct gs_core *core, struct gs_comparison *c, const stru
     struct gs_verify *verify = c->verify;
     int error = 0;
     if (verify->phase != GS_VERIFY_EXAMINE || answer->count != verify->wanting) {
-        return contradicts(core, c, "an answer that was not asked for", update);
+        return contradicts(core, c, "the response was not requested", update);
     }
     verify->wanting = 0;
     for (uint32_t i = 0; error == 0 && i < answer->count; i++) {
         error = take_state(core, c, &verify->wants[verify->wanted++], &answer->states[i], update);
     }
     if (error == GS_EFORMAT) {
-        return contradicts(core, c, "a state is not what its hash was of", update);
+        return contradicts(core, c, "a state does not match its hash", update);
     }
     return error != 0 || verify->items_left > 0 ? error : go_on(core, c, update);
 }
@@ -355,7 +356,7 @@ static int take_mended(struct gs_core *core, struct gs_comparison *c, const stru
                        struct gs_update *update) {
     struct gs_verify *verify = c->verify;
     if (verify->phase != GS_VERIFY_MEND_THEIRS || answer->count != verify->mending_count) {
-        return contradicts(core, c, "an answer that was not asked for", update);
+        return contradicts(core, c, "the response was not requested", update);
     }
     for (uint32_t i = 0; i < answer->count; i++) {
         if (answer->mended[i] == GS_MENDED_REPAIRED) {
@@ -370,8 +371,8 @@ static int take_end(struct gs_core *core, struct gs_comparison *c, enum gs_compa
     static const char *const reasons[] = {
         [GS_COMPARE_DONE] = "the peer ended the comparison",
         [GS_COMPARE_BUSY] = "the peer is busy with other comparisons",
-        [GS_COMPARE_FAR] = "too many aggregates have changed since what both regions have",
-        [GS_COMPARE_DAMAGED] = "the peer cannot read its log, or its history is another one",
+        [GS_COMPARE_FAR] = "too many aggregates have changed since the last point that both regions have reached",
+        [GS_COMPARE_DAMAGED] = "the peer cannot read its log, or it has a different history",
     };
     return gs_verify_failed(core, c, reasons[end], update);
 }
@@ -391,7 +392,7 @@ int gs_verify_answer(struct gs_core *core, struct gs_comparison *c, struct gs_co
     case GS_COMPARE_END:
         return take_end(core, c, answer->end, update);
     default:
-        return contradicts(core, c, "a question for an answer", update);
+        return contradicts(core, c, "it sent a request instead of a response", update);
     }
 }
 
@@ -437,7 +438,7 @@ static int examine_missing(struct gs_core *core, struct gs_comparison *c, struct
 static int end_examination(struct gs_core *core, struct gs_comparison *c, struct gs_update *update) {
     struct gs_verify *verify = c->verify;
     if (verify->want_count + verify->missing_count == 0) {
-        return contradicts(core, c, "nothing differs below it", update);
+        return contradicts(core, c, "the root hashes differ, but no aggregate does", update);
     }
     if (!verify->mend) {
         return finish(core, c, update);

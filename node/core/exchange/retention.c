@@ -57,17 +57,17 @@ static int add_rule(struct gs_slice text, struct gs_retention *retention, struct
     bool others = type.length == 1 && type.bytes[0] == '*';
     int shown = text.length < 80 ? (int)text.length : 80;
     if (!others && !gs_id_valid(type)) {
-        return gs_problem_set(problem, GS_EINVAL, NULL, "\"%.*s\": an aggregate type or * comes before the =", shown,
+        return gs_problem_set(problem, GS_EINVAL, NULL, "\"%.*s\": expected an aggregate type or * before the =", shown,
                               (const char *)text.bytes);
     }
     struct gs_retention_rule *rule = &retention->rules[retention->count];
     if (!parse_period(period, &rule->ms)) {
         return gs_problem_set(problem, GS_EINVAL, NULL,
-                              "\"%.*s\": a period is forever, or a number from 1 with s, m, h or d", shown,
-                              (const char *)text.bytes);
+                              "\"%.*s\": the period must be forever, or a positive number followed by s, m, h or d",
+                              shown, (const char *)text.bytes);
     }
     if (find_rule(retention, type) != NULL) {
-        return gs_problem_set(problem, GS_EINVAL, NULL, "\"%.*s\": there is another rule for this type", shown,
+        return gs_problem_set(problem, GS_EINVAL, NULL, "\"%.*s\": this type already has a rule", shown,
                               (const char *)text.bytes);
     }
     memcpy(rule->type, type.bytes, type.length);

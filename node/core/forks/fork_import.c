@@ -375,8 +375,8 @@ static int make_command(struct gs_core *core, uint32_t first, bool again, struct
         }
         if (has_home(core, event)) {
             refuse(import, item, GS_EHOME,
-                   "it changes what one region decides about, which has gone on without it: write it again if it is to "
-                   "count");
+                   "the event changes an aggregate that has a home, and the home has continued without the event: "
+                   "submit the write again if it is still needed");
             continue;
         }
         error = make_write(core, &head, event, &command->arena, &writes[command->write_count]);
@@ -384,7 +384,7 @@ static int make_command(struct gs_core *core, uint32_t first, bool again, struct
             return error;
         }
         if (error != 0) {
-            refuse(import, item, error, "what it deletes from a list is named by places that are not known any more");
+            refuse(import, item, error, "the event deletes list elements whose positions are no longer known");
             continue;
         }
         import->batch[command->write_count++] = i;

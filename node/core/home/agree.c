@@ -272,10 +272,10 @@ uint64_t gs_homes_deadline(const struct gs_core *core) {
 int gs_homes_admit(const struct gs_core *core, struct gs_slice type, bool at_home, struct gs_problem *problem) {
     const char *region = at_home ? gs_forms_who_is_too_old(core, GS_FORM_HOMES) : NULL;
     if (at_home && type.length > GS_HOME_TYPE_MAX) {
-        return gs_problem_set(problem, GS_EINVAL, "/writes", "\"home\" is for types whose names have at most %d bytes",
+        return gs_problem_set(problem, GS_EINVAL, "/writes", "\"home\" requires a type name of at most %d bytes",
                               GS_HOME_TYPE_MAX);
     }
     return region == NULL ? 0
                           : gs_problem_set(problem, GS_EOLDREGION, "/writes",
-                                           "%s runs a version without homes of aggregates", region);
+                                           "%s runs a version that does not support homes", region);
 }

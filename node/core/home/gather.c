@@ -63,7 +63,7 @@ static void say_silent(const struct gs_core *core, const struct gs_origin_state 
     if (home->shown.heard_ms != 0) {
         gs_hlc_format(gs_hlc_from_ms(home->shown.heard_ms), since);
     }
-    snprintf(home->why, sizeof home->why, "its home %s has not been heard of since %s", holder->region, since);
+    snprintf(home->why, sizeof home->why, "its home %s has been unreachable since %s", holder->region, since);
 }
 
 static bool is_large(const struct gs_command *command) {
@@ -116,21 +116,21 @@ static int look_at(struct gathering *gathering, struct home *home) {
     if (gs_home_step_of(core, home->type) == GS_HOME_STOPS) {
         const char *region = "";
         if (gs_home_is_only_told(gs_home_type_find(core, home->type))) {
-            snprintf(home->why, sizeof home->why, "this region has not caught up with the others yet");
+            snprintf(home->why, sizeof home->why, "this region has not yet caught up with the other regions");
         } else if (gs_homes_missing(core, home->type, 1, &region) > 0) {
-            snprintf(home->why, sizeof home->why, "region %s has not agreed yet that the type has homes", region);
+            snprintf(home->why, sizeof home->why, "region %s has not yet confirmed that the type has homes", region);
         }
         return 0;
     }
     const struct gs_origin_state *holder = NULL;
     int error = gs_home_holder(core, home->type, home->id, &holder);
     if (error == GS_EBUSY) {
-        snprintf(home->why, sizeof home->why, "nothing has arrived yet of the region that is its home");
+        snprintf(home->why, sizeof home->why, "no events from its home region have arrived yet");
         return 0;
     }
     if (error != 0) {
         home->away = home->gone = true;
-        snprintf(home->why, sizeof home->why, "this region cannot read who its home is");
+        snprintf(home->why, sizeof home->why, "this region cannot read the record of its home");
         return 0;
     }
     home->here = holder != NULL && holder == core->self;
@@ -144,8 +144,8 @@ static int look_at(struct gathering *gathering, struct home *home) {
         if (home->away) {
             home->shown = gs_home_show_away(core, holder);
         }
-        snprintf(home->why, sizeof home->why, "it passes on when an earlier life of its home %s has ended",
-                 holder->region);
+        snprintf(home->why, sizeof home->why,
+                 "ownership is transferred only after an earlier incarnation of its home %s is closed", holder->region);
     }
     return 0;
 }
@@ -166,11 +166,12 @@ static bool may_wait(const struct gs_core *core, const struct gs_command *comman
 
 static void refuse(struct gathering *gathering, uint32_t index, const struct home *home) {
     struct gs_write_result *result = &gathering->command->results[index];
-    const char *busy = "other regions were before this one for too long";
+    const char *busy = "the request timed out while other regions were using the aggregate";
     if (!gs_homes_have_room(gathering->core, gathering->command)) {
-        busy = "no more requests can wait for homes here";
+        busy = "too many requests are already waiting for homes in this region";
     } else if (is_large(gathering->command)) {
-        busy = "the homes of this large request did not all arrive in time; send a longer Wait, or fewer aggregates";
+        busy = "the ownership transfers for this large request did not all finish in time; send a longer Wait, or "
+               "fewer aggregates";
     }
     gathering->refused = true;
     gathering->failed = index;

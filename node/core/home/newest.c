@@ -57,14 +57,15 @@ static int refuse(struct gs_core *core, struct gs_command *command, const struct
     core->homes.refused++;
     command->error = GS_EHOME;
     command->newest.home = home != NULL ? gs_home_show_away(core, home) : (struct gs_home_shown){0};
-    const char *why = "does not answer";
+    const char *why = "does not respond";
     if (home != NULL && (home == core->self || !gs_registry_is_present(core, home))) {
-        why = "has an earlier life, or is retired, and has not passed it on yet";
+        why = "is retired or has a new incarnation, and has not transferred ownership yet";
     } else if (!gs_homes_have_room(core, command)) {
-        why = "was not asked, for no more requests can wait for homes here";
+        why = "was not contacted, because too many requests are already waiting for homes";
     }
-    gs_problem_set(&command->problem, GS_EHOME, "newest", "its home %s %s; without newest it can be read",
-                   home != NULL ? home->region : "(not agreed yet)", why);
+    gs_problem_set(&command->problem, GS_EHOME, "newest",
+                   "the aggregate's home %s %s; omit newest to read the local replica",
+                   home != NULL ? home->region : "(not yet assigned)", why);
     return gs_update_answer(update, command);
 }
 

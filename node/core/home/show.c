@@ -42,15 +42,16 @@ static int admit_move(const struct gs_core *core, struct gs_command *command) {
     if (gs_home_step_of(core, command->list_type) != GS_HOME_OWNED) {
         (void)gs_homes_missing(core, command->list_type, 1, &missing);
         return gs_problem_set(&command->problem, GS_EHOME, "",
-                              "nothing was moved: region %s has not agreed yet that the type has homes", missing);
+                              "the home was not moved: region %s has not yet confirmed that the type has homes",
+                              missing);
     }
     for (uint32_t i = 0; i < core->origin_count; i++) {
         const struct gs_origin_state *to = core->origins[i];
         if (to != core->self && gs_slice_is(command->home_to, to->region) && gs_registry_is_present(core, to) &&
             !gs_closing_is_retired(core, &to->key) && !gs_detector_hears(core, gs_members_link(core, &to->key))) {
             command->newest.home = gs_home_show_away(core, to);
-            return gs_problem_set(&command->problem, GS_EHOME, "/region", "nothing was moved: %s is not heard here",
-                                  to->region);
+            return gs_problem_set(&command->problem, GS_EHOME, "/region",
+                                  "the home was not moved: %s is unreachable from this region", to->region);
         }
     }
     bool leaves = core->self != NULL && !gs_slice_is(command->home_to, core->self->region);
@@ -75,7 +76,7 @@ int gs_home_command(struct gs_core *core, struct gs_command *command, struct gs_
     if (home == NULL || !home->wanted) {
         command->error = GS_ENOTFOUND;
         gs_problem_set(&command->problem, GS_ENOTFOUND, "aggregateType",
-                       "aggregates of this type have no homes: its schema does not say \"writes\":\"home\"");
+                       "aggregates of this type have no homes: the schema does not set \"writes\":\"home\"");
         return gs_update_answer(update, command);
     }
     command->error = command->home_to.length > 0 ? admit_move(core, command) : 0;

@@ -4,7 +4,7 @@
 
 #include "node/core/index/indexes.h"
 
-#define GS_INDEX_NO_ROOM "it does not fit into GS_INDEX_BYTES beside the others"
+#define GS_INDEX_NO_ROOM "the index does not fit in GS_INDEX_BYTES together with the other indexes"
 
 /* By certain fields; other fields make another version. */
 struct gs_index_version {

@@ -60,12 +60,12 @@ static int find_field(const struct reading *reading, const char *parameter, stru
     if (error != 0 || path.depth == 0) {
         return error == GS_ENOMEM ? gs_problem_set(reading->problem, error, NULL, "%s", gs_error_message(error))
                                   : gs_problem_set(reading->problem, GS_EINVAL, parameter,
-                                                   "must name a field by a JSON Pointer, like /price");
+                                                   "must name a field with a JSON Pointer, like /price");
     }
     const struct gs_schema_field *field = gs_schema_find(asked->schema, &path);
     if (field == NULL || !field->index) {
         return refuse_name(reading, GS_ENOTINDEXED, pointer,
-                           "has no index: let the schema of the type say \"index\":true of it");
+                           "has no index: set \"index\":true for this field in the type's schema");
     }
     for (uint32_t i = 0; asked->fields != NULL && i < asked->fields->count; i++) {
         if (gs_index_is_field(asked->fields, i, field)) {
@@ -74,7 +74,8 @@ static int find_field(const struct reading *reading, const char *parameter, stru
             return 0;
         }
     }
-    return refuse_name(reading, GS_EINDEXING, pointer, "is being indexed: GET /schema/{type} says how far that is");
+    return refuse_name(reading, GS_EINDEXING, pointer,
+                       "is still being indexed: GET /schema/{type} reports the progress");
 }
 
 static bool holds_elements(const struct gs_schema_field *field) {
@@ -102,18 +103,21 @@ static int read_operand(const struct reading *reading, const struct gs_schema_fi
     if (error != 0) {
         out->length = 0;
         if (quoted || !gs_utf8_valid(text.bytes, text.length)) {
-            return gs_problem_set(reading->problem, GS_EINVAL, "where", "has a text in quotes that is not valid JSON");
+            return gs_problem_set(reading->problem, GS_EINVAL, "where",
+                                  "contains a quoted string that is not valid JSON");
         }
         gs_write_str(out, text.bytes, text.length);
     }
     enum gs_kind kind = gs_value_kind(gs_slice_make(out->bytes, out->length));
     if (out->failed == 0 && holds_numbers(field) && kind != GS_KIND_INT && kind != GS_KIND_DOUBLE) {
-        return gs_problem_set(reading->problem, GS_EINVAL, "where", "compares a number with \"%.*s\"",
-                              shown_length(text), (const char *)text.bytes);
+        return gs_problem_set(reading->problem, GS_EINVAL, "where",
+                              "compares a numeric field with \"%.*s\", which is not a number", shown_length(text),
+                              (const char *)text.bytes);
     }
     if (out->failed == 0 && holds_switches(field) && kind != GS_KIND_BOOL) {
-        return gs_problem_set(reading->problem, GS_EINVAL, "where", "compares true or false with \"%.*s\"",
-                              shown_length(text), (const char *)text.bytes);
+        return gs_problem_set(reading->problem, GS_EINVAL, "where",
+                              "compares a boolean field with \"%.*s\", which is not true or false", shown_length(text),
+                              (const char *)text.bytes);
     }
     return out->failed == 0 ? 0 : gs_problem_set(reading->problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
 }
@@ -169,7 +173,7 @@ static int read_filter(const struct reading *reading, struct gs_slice text, stru
     size_t at = find_operator(text, &how);
     if (at == text.length) {
         return gs_problem_set(reading->problem, GS_EINVAL, "where",
-                              "must be like /price:lte:100, with eq, lt, lte, gt, gte or has");
+                              "must have the form /price:lte:100, with the operator eq, lt, lte, gt, gte or has");
     }
     size_t end = at + strlen(operators[how]);
     const struct gs_schema_field *field = NULL;
@@ -180,9 +184,9 @@ static int read_filter(const struct reading *reading, struct gs_slice text, stru
         return error;
     }
     if (holds_elements(field) != (how == HAS) && field->type != GS_TYPE_REGISTER) {
-        return gs_problem_set(reading->problem, GS_EINVAL, "where", "asks a %s for \"%.*s\": use %s",
-                              gs_type_name((int)field->type), (int)(end - at - 2), operators[how] + 1,
-                              how == HAS ? "eq, lt, lte, gt or gte" : "has");
+        return gs_problem_set(reading->problem, GS_EINVAL, "where",
+                              "a %s does not support the operator \"%.*s\": use %s", gs_type_name((int)field->type),
+                              (int)(end - at - 2), operators[how] + 1, how == HAS ? "eq, lt, lte, gt or gte" : "has");
     }
     struct gs_buffer value = {0};
     struct gs_buffer key = {0};
@@ -216,7 +220,8 @@ static int read_cursor(const struct reading *reading, struct gs_index_question *
         return 0;
     }
     if (!question->by_field) {
-        return gs_problem_set(reading->problem, GS_EINVAL, "cursor", "is not the next of a page in the order of ids");
+        return gs_problem_set(reading->problem, GS_EINVAL, "cursor",
+                              "is not the \"next\" value of a page sorted by id");
     }
     uint8_t *bytes = gs_arena_alloc(reading->arena, cursor.length + 1);
     if (bytes == NULL) {
@@ -229,8 +234,9 @@ static int read_cursor(const struct reading *reading, struct gs_index_question *
     bool fits = value > 0 && length > HEAD + value && length - HEAD <= GS_INDEX_KEY_MAX &&
                 memcmp(bytes, check, CHECK_SIZE) == 0;
     if (!fits) {
-        return gs_problem_set(reading->problem, GS_EINVAL, "cursor",
-                              "is not the next of a page in this order: leave it out to begin anew");
+        return gs_problem_set(
+            reading->problem, GS_EINVAL, "cursor",
+            "is not the \"next\" value of a page with this sort order: omit it to start from the first page");
     }
     question->after_value = gs_slice_make(bytes + HEAD, value);
     question->after_id = gs_slice_make(bytes + HEAD + value, length - HEAD - value);

@@ -33,7 +33,7 @@ static int begin_compare(struct gs_core *core, const struct gs_job *job, struct 
     verify->type_count = job->type_count;
     peer->stage = again ? GS_SYNC_RECHECK : GS_SYNC_COMPARE;
     int error = gs_verify_begin(core, verify, link->id, &link->key, !exchanged, update);
-    return error == GS_EOVERLOADED ? fail_peer(core, peer, "too many comparisons are under way here") : error;
+    return error == GS_EOVERLOADED ? fail_peer(core, peer, "too many comparisons are running in this region") : error;
 }
 
 /* Of the regions that are linked, the one that follows by name, or the first one. */
@@ -71,7 +71,7 @@ static int begin(struct gs_core *core, const struct gs_job *job, struct gs_sync_
     } else if (link == NULL) {
         return core->mono_ms - peer->began_mono_ms < GS_JOB_LINK_WAIT_MS
                    ? 0
-                   : fail_peer(core, peer, "the region is not linked");
+                   : fail_peer(core, peer, "the region is not connected");
     }
     peer->link = link->id;
     peer->base = link->traffic;
@@ -134,7 +134,7 @@ static int exchange(struct gs_core *core, const struct gs_job *job, struct gs_sy
     }
     if (core->mono_ms - peer->moved_mono_ms >= GS_JOB_EXCHANGE_MS) {
         char reason[GS_VERIFY_REASON_SIZE];
-        snprintf(reason, sizeof reason, "nothing has moved for a minute, and %llu events are missing",
+        snprintf(reason, sizeof reason, "no progress for one minute, and %llu events are missing",
                  (unsigned long long)missing);
         return fail_peer(core, peer, reason);
     }
@@ -209,15 +209,15 @@ static int look_behind(struct gs_core *core, struct gs_sync_peer *peer, struct g
             break; /* a region that has just begun is not linked with all of them yet */
         }
         snprintf(reason, sizeof reason,
-                 "its log begins later, as do those of all linked regions: %llu of %llu events before the snapshot "
-                 "cannot be shown",
+                 "the logs of all connected regions are truncated: %llu of %llu events before the snapshot cannot be "
+                 "verified",
                  left, (unsigned long long)behind->total);
         return fail_peer(core, peer, reason);
     case GS_BEHIND_WRONG:
-        snprintf(reason, sizeof reason, "the batches that it shows do not lead to what the snapshot began with");
+        snprintf(reason, sizeof reason, "the peer's batches do not lead to the log position of the snapshot");
         return fail_peer(core, peer, reason);
     case GS_BEHIND_SILENT:
-        return ask_another(core, peer) ? error : fail_peer(core, peer, "it does not answer");
+        return ask_another(core, peer) ? error : fail_peer(core, peer, "the peer does not respond");
     }
     return error;
 }

@@ -261,7 +261,7 @@ static void plan(struct gs_core *core, struct gs_job *job) {
         peer->stage = GS_SYNC_OVER;
         peer->plan_method = "none";
         if (peer->status == GS_SYNC_FAILED) {
-            snprintf(peer->error, sizeof peer->error, "the region is not linked");
+            snprintf(peer->error, sizeof peer->error, "the region is not connected");
             continue;
         }
         peer->percent = 100;
@@ -281,7 +281,8 @@ static void settle(struct gs_core *core, struct gs_job *job) {
     if (job->log_damaged > 0) {
         job->status = GS_SYNC_FAILED;
         snprintf(job->error, sizeof job->error,
-                 "%u records of this region's log are damaged, and nobody has given them again", job->log_damaged);
+                 "%u records of this region's log are damaged, and no peer has supplied a replacement",
+                 job->log_damaged);
     }
     for (uint32_t i = 0; i < job->peer_count; i++) {
         job->status = job->peers[i].status == GS_SYNC_FAILED ? GS_SYNC_FAILED : job->status;
@@ -485,7 +486,7 @@ static int run_job(struct gs_core *core, struct gs_job *job, struct gs_update *u
         job->peers[i].status = GS_SYNC_FAILED;
         job->peers[i].stage = GS_SYNC_OVER;
         snprintf(job->peers[i].error, sizeof job->peers[i].error,
-                 "interrupted: the node was restarted %u times meanwhile", job->resumes);
+                 "interrupted: the node was restarted %u times during the sync", job->resumes);
     }
     for (uint32_t i = 0; i < job->peer_count; i++) {
         int error = gs_job_peer_step(core, job, &job->peers[i], update);

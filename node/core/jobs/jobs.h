@@ -36,7 +36,9 @@ enum {
     GS_JOB_SCAN_MS = 3600000     /* for a walk through the log */
 };
 
-#define GS_JOB_GONE "its log no longer has what this region lacks; another one's may, or this region begins anew, empty"
+#define GS_JOB_GONE                                                                                                   \
+    "the peer's log no longer has the events that this region needs; if no other peer has them, this region needs a " \
+    "snapshot"
 
 /* What has gone over a link, as messages, before encryption. */
 struct gs_traffic {

@@ -222,7 +222,7 @@ bool gs_forms_are_too_new(const struct gs_core *core, const struct gs_trust_entr
 
 const char *gs_forms_notice(const struct gs_core *core, const struct gs_trust_entry *trusted) {
     if (gs_forms_are_too_new(core, trusted)) {
-        return "it writes what this region's version cannot read: upgrade this region";
+        return "the peer writes a format that this region's version cannot read: upgrade this region";
     }
     const struct gs_peer_state *peer = gs_members_link(core, &trusted->key);
     /* A new region of a version like ours declares itself with its first event: by its pings it is known before. */
@@ -230,7 +230,7 @@ const char *gs_forms_notice(const struct gs_core *core, const struct gs_trust_en
     if (!gs_stable_counts(core, trusted) || silent || gs_forms_may_send(core, &trusted->key, core->config.reads)) {
         return NULL;
     }
-    return "its version cannot read all that this one can write: until it is upgraded, the older form is written";
+    return "the peer's version supports a lower feature level: this region uses that level until the peer is upgraded";
 }
 
 void gs_forms_write_peer(const struct gs_core *core, const struct gs_trust_entry *trusted, struct gs_buffer *out) {

@@ -120,7 +120,7 @@ static bool read_view(const struct gs_core *core, struct view *view, struct gs_k
         const struct gs_origin_state *origin = ours ? core->self : find_present(core, &trusted->key);
         if (origin == NULL || view->count == GS_MEMBERS_MAX) {
             keeper->soon = gs_detector_hears(core, gs_members_link(core, &trusted->key));
-            snprintf(keeper->why, sizeof keeper->why, "region %s has written nothing yet", trusted->region);
+            snprintf(keeper->why, sizeof keeper->why, "region %s has not written any event yet", trusted->region);
             return false;
         }
         view->members[view->count++] = origin;
@@ -142,7 +142,7 @@ static bool all_declared(const struct gs_core *core, const struct view *view, st
         if (member != core->self && !gs_detector_hears(core, gs_members_link(core, &member->key))) {
             keeper->soon = false;
         }
-        snprintf(keeper->why, sizeof keeper->why, "region %s has not agreed yet on who the members are",
+        snprintf(keeper->why, sizeof keeper->why, "region %s has not yet confirmed the cluster membership",
                  member->region);
     }
     return all;
@@ -153,7 +153,8 @@ static bool all_closed(const struct gs_core *core, const struct view *view, stru
     for (uint32_t i = 0; i < core->origin_count; i++) {
         const struct gs_origin_state *origin = core->origins[i];
         if (gs_vector_seq(&core->applied, &origin->origin) > 0 && origin->closed == 0 && !is_member(view, origin)) {
-            snprintf(keeper->why, sizeof keeper->why, "an earlier life of region %s is not closed yet", origin->region);
+            snprintf(keeper->why, sizeof keeper->why, "an earlier incarnation of region %s is not closed yet",
+                     origin->region);
             keeper->soon = false;
             return false;
         }
@@ -184,7 +185,8 @@ void gs_keeper_find(const struct gs_core *core, struct gs_slice type, struct gs_
     if (!gs_forms_may_write(core, GS_FORM_GRANTS)) {
         const char *region = gs_forms_who_lacks(core, GS_FORM_GRANTS);
         ret_keeper->soon = false;
-        snprintf(ret_keeper->why, sizeof ret_keeper->why, "region %s cannot read it", region != NULL ? region : "this");
+        snprintf(ret_keeper->why, sizeof ret_keeper->why, "region %s has not yet declared the required feature level",
+                 region != NULL ? region : "this");
         return;
     }
     if (read_view(core, &view, ret_keeper)) {

@@ -237,12 +237,12 @@ int gs_check_judge(struct gs_core *core, const struct gs_write_change *change, c
                                          .detached = target->write->detached};
     int error = region.failed;
     if (error == 0) {
-        error = rules->script == NULL ? gs_problem_set(&cause, GS_ECHECK, "", "it does not compile")
+        error = rules->script == NULL ? gs_problem_set(&cause, GS_ECHECK, "", "the check does not compile")
                                       : gs_check_run(core->config.scripts, rules->script, &judged, violations, &cause);
     }
     if (error == GS_ECHECK) {
         core->stats.checks_failed++;
-        gs_problem_set(problem, error, "", "the check of \"%.*s\": %s", (int)change->aggregate_type.length,
+        gs_problem_set(problem, error, "", "the check of \"%.*s\" failed: %s", (int)change->aggregate_type.length,
                        (const char *)change->aggregate_type.bytes, cause.detail);
     }
     gs_buffer_close(&region);

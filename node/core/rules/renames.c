@@ -30,7 +30,7 @@ static int admit_nested_rule(const struct gs_core *core, const struct gs_schema 
                               (int)field->declared.length, (const char *)field->declared.bytes,
                               gs_type_name((int)parent->type));
     }
-    return require_form(core, "knows the fields of a renamed map only by the map's first name", problem);
+    return require_form(core, "recognizes the fields of a renamed map only under the map's original name", problem);
 }
 
 int gs_renames_admit(const struct gs_core *core, struct gs_slice type, bool has_aggregates, struct gs_schema *proposed,
@@ -39,7 +39,7 @@ int gs_renames_admit(const struct gs_core *core, struct gs_slice type, bool has_
     int error = has_aggregates ? gs_schema_links(current_schema(core, type), arena, &links) : 0;
     error = error == 0 && links.length > 0 ? gs_schema_inherit(proposed, links, arena) : error;
     if (error == 0 && proposed->inherits_names) {
-        error = require_form(core, "does not remember earlier names: let \"was\" name the field's first name", problem);
+        error = require_form(core, "does not track earlier renames: set \"was\" to the field's original name", problem);
     }
     for (uint32_t i = 0; i < proposed->count && error == 0; i++) {
         error = admit_nested_rule(core, proposed, &proposed->fields[i], problem);
@@ -65,7 +65,7 @@ int gs_renames_check(const struct gs_core *core, struct gs_slice type, const str
     struct gs_problem cause;
     int error = gs_schema_check_renames(current, proposed, aggregate, &cause);
     if (error != 0 && aggregate == NULL) {
-        return gs_problem_set(problem, error, cause.field, "in aggregates that there was no time to scan, %s",
+        return gs_problem_set(problem, error, cause.field, "in aggregates that could not be scanned in time, %s",
                               cause.detail);
     }
     if (error != 0) {

@@ -80,10 +80,11 @@ static int read_check(struct gs_slice value, struct gs_rules *rules, struct gs_p
     gs_reader_init(&reader, value.bytes, value.length);
     if (gs_value_kind(value) != GS_KIND_STR) {
         return gs_problem_set(problem, GS_EINVAL, "/check",
-                              "must be a text: function check(before, after, event) … end");
+                              "must be a string: function check(before, after, event) … end");
     }
     rules->check = gs_read_str(&reader, SIZE_MAX);
-    return rules->check.length > 0 ? 0 : gs_problem_set(problem, GS_EINVAL, "/check", "is empty: leave it out");
+    return rules->check.length > 0 ? 0
+                                   : gs_problem_set(problem, GS_EINVAL, "/check", "must not be empty: omit it instead");
 }
 
 static int read_breach(struct gs_slice value, struct gs_rules *rules, struct gs_problem *problem) {
@@ -113,13 +114,13 @@ static int read_public(struct gs_slice value, struct gs_rules *rules, struct gs_
 /* What only events can have. */
 static int check_volatile(const struct gs_rules *rules, struct gs_problem *problem) {
     if (rules->volatile_ttl_ms > 0 && rules->at_home) {
-        return gs_problem_set(problem, GS_EINVAL, "/writes", "a volatile type has no homes");
+        return gs_problem_set(problem, GS_EINVAL, "/writes", "a volatile type cannot have homes");
     }
     if (rules->volatile_ttl_ms == 0 || (!rules->counts_gains && !rules->compensates)) {
         return 0;
     }
-    return gs_problem_set(problem, GS_EINVAL, "/lifetime/kind", "a volatile type has no events %s",
-                          rules->counts_gains ? "in which a maxGain could be counted" : "that could be taken back");
+    return gs_problem_set(problem, GS_EINVAL, "/lifetime/kind", "a volatile type has no events, so it %s",
+                          rules->counts_gains ? "cannot use maxGain" : "cannot compensate violations");
 }
 
 int gs_rules_read(struct gs_slice document, struct gs_arena *arena, struct gs_rules *ret_rules,

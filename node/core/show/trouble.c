@@ -57,10 +57,9 @@ static void add_retired(struct list *list) {
     struct gs_trouble *trouble = list->core->retired ? add(list, "retired", "") : NULL;
     if (trouble != NULL) {
         trouble->unready = true;
-        DETAIL(trouble, "this region was retired for good, or its key was replaced: it takes no writes");
-        REMEDY(trouble,
-               "stop this node; a region that is to come back gets a new key (globalstate keygen) and an empty "
-               "data folder");
+        DETAIL(trouble, "this region was permanently retired, or its key was replaced: it does not accept writes");
+        REMEDY(trouble, "stop this node; to bring the region back, give it a new key (globalstate keygen) and an empty "
+                        "data directory");
     }
 }
 
@@ -69,9 +68,9 @@ static void add_clock(struct list *list) {
     if (trouble != NULL) {
         int64_t ms = list->core->clocks.error_ms;
         trouble->unready = true;
-        DETAIL(trouble, "this machine's clock is %lld s %s that of most other regions: no writes are taken",
+        DETAIL(trouble, "this machine's clock is %lld s %s that of most other regions: writes are rejected",
                (long long)(ms < 0 ? -ms : ms) / 1000, ms < 0 ? "ahead of" : "behind");
-        REMEDY(trouble, "set it right (chronyc makestep); nothing else is to be done");
+        REMEDY(trouble, "correct the clock (chronyc makestep); no other action is needed");
     }
 }
 
@@ -82,16 +81,17 @@ static void add_left_behind(struct list *list) {
     }
     const struct gs_peer_state *awaited = gs_left_behind_awaited(list->core);
     trouble->unready = true;
-    DETAIL(trouble,
-           "this region lacks events that no log has any more: its data is incomplete, and it takes no writes");
+    DETAIL(trouble, "this region is missing events that are no longer in any log: its data is incomplete, and it does "
+                    "not accept writes");
     if (list->core->rejoin.active && list->core->gone_mono_ms == 0) {
-        REMEDY(trouble, "wait: it is ready once it has a snapshot and has caught up with another region");
+        REMEDY(trouble,
+               "wait: the region becomes ready once it has installed a snapshot and caught up with another region");
     } else if (awaited == NULL) {
-        REMEDY(trouble, "wait: after 15 s it replaces its data with a snapshot of another region");
+        REMEDY(trouble, "wait: after 15 s the region replaces its data with a snapshot from another region");
     } else {
         REMEDY(trouble,
-               "it takes a snapshot once %s has all of its events; if that does not happen: docs/operations.md, "
-               "\"A region was away for too long\"",
+               "this region loads a snapshot once %s has all of this region's events; if that does not happen, see "
+               "docs/runbook.md, \"A region needs a snapshot\"",
                awaited->region);
     }
 }
@@ -107,7 +107,9 @@ static void add_clock_doubt(struct list *list) {
     }
     if (paused) {
         int64_t ms = gs_clocks_ahead_ms(core);
-        DETAIL(trouble, "this machine's clock is %lld s %s that of a linked region: nothing expires or is removed here",
+        DETAIL(trouble,
+               "this machine's clock is %lld s %s that of a connected region: expiry and retention are paused in this "
+               "region",
                (long long)(ms < 0 ? -ms : ms) / 1000, ms < 0 ? "behind" : "ahead of");
         REMEDY(trouble, "compare each region's clock with a time server, and correct the wrong one (chronyc makestep)");
         return;
@@ -128,12 +130,12 @@ static void add_unconfirmed(struct list *list) {
     if (trouble != NULL) {
         trouble->patience_ms = UNCONFIRMED_MS;
         DETAIL(trouble,
-               "this region started without an answer from %s, and cannot tell its disk from an older copy: "
-               "its rights of bounded counters, its homes and new homes are frozen",
+               "this region started without a response from %s and cannot verify that its disk is current: its rights "
+               "of bounded counters, its homes and new homes are frozen",
                awaited);
         REMEDY(trouble,
-               "start %s; or, if this is the disk that the region last ran on and no copy, snapshot or "
-               "lagging replica: globalstate confirm-disk",
+               "start %s; or run globalstate confirm-disk if the region last ran on this disk and the disk is not a "
+               "copy, snapshot or lagging replica",
                awaited);
     }
 }
@@ -145,7 +147,7 @@ static void add_version(struct list *list, const struct gs_trust_entry *peer) {
         trouble->patience_ms = VERSIONS_MS;
         trouble->harmless = !gs_forms_are_too_new(list->core, peer);
         DETAIL(trouble, "%s: %s", peer->region, notice);
-        REMEDY(trouble, "docs/upgrading.md says in which order regions are upgraded");
+        REMEDY(trouble, "upgrade the regions in the order described in docs/upgrading.md");
     }
 }
 
@@ -157,17 +159,17 @@ static void add_held(struct list *list) {
         if (trouble == NULL) {
             continue;
         }
-        DETAIL(trouble, "writes of %s are held back here, and all that follows them: %s", region,
+        DETAIL(trouble, "writes from %s, and all writes that depend on them, are quarantined: %s", region,
                gs_error_message(held->reason));
         if (held->reason == GS_ESKEW && !gs_clocks_are_steady(list->core)) {
             REMEDY(trouble,
-                   "the clock of %s is ahead, or this region's is behind: compare both with a time server; "
-                   "GET /quarantine says when the writes are due",
+                   "the clock of %s is ahead, or this region's is behind: compare both with a time server; GET "
+                   "/quarantine reports when the writes will be applied",
                    region);
         } else if (held->reason == GS_ESKEW) {
-            REMEDY(trouble, "set the clock of %s right; GET /quarantine says when they are due", region);
+            REMEDY(trouble, "correct the clock of %s; GET /quarantine reports when the writes will be applied", region);
         } else {
-            REMEDY(trouble, "GET /quarantine shows them and what can be done");
+            REMEDY(trouble, "GET /quarantine lists the writes and the available actions");
         }
     }
 }
@@ -177,8 +179,9 @@ static void add_forks(struct list *list) {
         const struct gs_origin_state *origin = list->core->origins[i];
         struct gs_trouble *trouble = origin->forked ? add(list, "fork", origin->region) : NULL;
         if (trouble != NULL) {
-            DETAIL(trouble, "%s has signed two histories: nothing more is taken of either", origin->region);
-            REMEDY(trouble, "globalstate forks shows them, and globalstate forks decide keeps one");
+            DETAIL(trouble, "%s has signed two different histories: no further events of either history are applied",
+                   origin->region);
+            REMEDY(trouble, "list the histories with globalstate forks, then choose one with globalstate forks decide");
         }
     }
 }
@@ -192,9 +195,12 @@ static void add_peer(struct list *list, const struct gs_trust_entry *peer) {
         struct gs_trouble *trouble = add(list, "peer_lost", peer->region);
         if (trouble != NULL) {
             trouble->patience_ms = PEER_MS;
-            DETAIL(trouble, life == GS_PEER_LEFT ? "%s was stopped" : "%s is not heard of, here or through others",
+            DETAIL(trouble,
+                   life == GS_PEER_LEFT ? "%s was stopped"
+                                        : "%s is unreachable, both directly and through other regions",
                    peer->region);
-            REMEDY(trouble, "start it, or look at the network between; if it is gone for good: globalstate retire %s",
+            REMEDY(trouble,
+                   "start the region, or check the network; if it is permanently lost, run globalstate retire %s",
                    peer->region);
         }
         return;
@@ -206,13 +212,14 @@ static void add_peer(struct list *list, const struct gs_trust_entry *peer) {
     struct gs_trouble *trouble = lacking > 0 ? add(list, "behind", peer->region) : NULL;
     if (trouble != NULL) {
         trouble->patience_ms = BEHIND_MS;
-        DETAIL(trouble, "this region lacks events that %s has%s: %llu now", peer->region,
-               link->has_lost ? ", though not in its log any more" : "", (unsigned long long)lacking);
-        REMEDY(trouble, link->has_lost
-                            ? "another region's log may have them; otherwise this region begins anew, by itself or by "
-                              "your hand: docs/operations.md, \"A region was away for too long\""
-                            : "it catches up by itself if nothing else is wrong; globalstate status says who lacks "
-                              "what and why");
+        DETAIL(trouble, "this region is missing events that %s has%s: currently %llu", peer->region,
+               link->has_lost ? ", although no longer in its log" : "", (unsigned long long)lacking);
+        REMEDY(trouble,
+               link->has_lost
+                   ? "another region's log may have the events; otherwise this region needs a snapshot, loaded "
+                     "automatically or by an operator: see docs/runbook.md, \"A region needs a snapshot\""
+                   : "the region catches up automatically unless there is another fault; globalstate status reports "
+                     "the replication lag and its cause");
     }
 }
 

@@ -171,17 +171,17 @@ static int take_root(struct gs_core *core, const struct gs_peer_state *peer, str
     struct gs_bootstrap *bootstrap = &core->bootstrap;
     uint64_t events = gs_vector_lacking(&core->stored, &answer->vector);
     if (gs_snapshot_verify(answer, &core->config.cluster, &peer->key, &bootstrap->root_hash) != 0) {
-        return lies(core, "the signature of its snapshot does not hold", update);
+        return lies(core, "the signature of the peer's snapshot is invalid", update);
     }
     if (answer->leaves > GS_BOOTSTRAP_LEAVES_MAX || answer->part_count == 0) {
-        return lies(core, "its snapshot is not one", update);
+        return lies(core, "the peer's snapshot is malformed", update);
     }
     uint64_t besides = (uint64_t)answer->part_count * GS_SNAPSHOT_PART_BYTES;
     uint64_t log = events * GS_BOOTSTRAP_EVENT_BYTES;
     if (!peer->has_lost && bootstrap->staged.tree.root == NULL && answer->bytes + besides / 2 >= log) {
         const struct gs_snapshot end = {.op = GS_SNAPSHOT_END, .session = bootstrap->session};
         int error = gs_snapshot_send(bootstrap->link, &end, update);
-        return error != 0 ? error : give_up(core, "the log is shorter than a snapshot", update);
+        return error != 0 ? error : give_up(core, "the log is smaller than a snapshot", update);
     }
     bootstrap->root = *answer;
     bootstrap->staged.tree.is_whole =
@@ -205,13 +205,15 @@ static int take_chunk(struct gs_core *core, const struct gs_snapshot *answer, st
         return gs_update_stage(update, &stage);
     }
     gs_buffer_close(&stage);
-    return error == GS_ENOMEM ? error : lies(core, "a chunk of its snapshot does not fit the root it signed", update);
+    return error == GS_ENOMEM
+               ? error
+               : lies(core, "a chunk of the peer's snapshot does not match the signed root hash", update);
 }
 
 static int take_part(struct gs_core *core, const struct gs_snapshot *answer, struct gs_update *update) {
     struct gs_bootstrap *bootstrap = &core->bootstrap;
     if (answer->part != bootstrap->parts || answer->body.length > GS_SNAPSHOT_PART_BYTES) {
-        return lies(core, "a part of its snapshot that was not asked for", update);
+        return lies(core, "the peer sent a part of its snapshot that was not requested", update);
     }
     gs_snapshot_parts_add(&bootstrap->parts_hash, answer->body);
     gs_buffer_append(&bootstrap->besides, answer->body.bytes, answer->body.length);
@@ -227,7 +229,7 @@ static int take_leaf_part(struct gs_core *core, const struct gs_snapshot *answer
     struct gs_snapshot chunk = {.op = GS_SNAPSHOT_CHUNK, .count = 1, .prefixes = &prefix};
     if (answer->part != bootstrap->root.part_count + bootstrap->leaf_parts ||
         answer->body.length > GS_SNAPSHOT_PART_BYTES) {
-        return lies(core, "a part of an aggregate that was not asked for", update);
+        return lies(core, "the peer sent a part of an aggregate that was not requested", update);
     }
     gs_buffer_append(leaf, answer->body.bytes, answer->body.length);
     bootstrap->leaf_parts++;
@@ -235,7 +237,7 @@ static int take_leaf_part(struct gs_core *core, const struct gs_snapshot *answer
         return leaf->failed;
     }
     if (leaf->length < sizeof chunk.signature) {
-        return lies(core, "an aggregate without a signature", update);
+        return lies(core, "the peer sent an aggregate without a signature", update);
     }
     chunk.body = gs_slice_make(leaf->bytes, leaf->length - sizeof chunk.signature);
     memcpy(chunk.signature, leaf->bytes + chunk.body.length, sizeof chunk.signature);
@@ -266,11 +268,11 @@ static int take_end(struct gs_core *core, enum gs_snapshot_end end, struct gs_up
         return take_large(bootstrap);
     }
     if (bootstrap->in_parts) { /* of a version that knows no such parts */
-        return give_up(core, "an aggregate is too large for its snapshot", update);
+        return give_up(core, "an aggregate is too large for the snapshot format of the peer's version", update);
     }
-    return end == GS_SNAPSHOT_LARGE  ? give_up(core, "what a start needs is too large for a snapshot", update)
-           : end == GS_SNAPSHOT_BUSY ? fail(core, "it has no room for another snapshot", 2000, update)
-                                     : fail(core, "it cannot read its log", 2000, update);
+    return end == GS_SNAPSHOT_LARGE  ? give_up(core, "the recovery metadata is too large for a snapshot", update)
+           : end == GS_SNAPSHOT_BUSY ? fail(core, "the peer has no capacity for another snapshot", 2000, update)
+                                     : fail(core, "the peer cannot read its log", 2000, update);
 }
 
 int gs_bootstrap_answer(struct gs_core *core, struct gs_peer_state *peer, struct gs_snapshot *answer,
@@ -289,7 +291,7 @@ int gs_bootstrap_answer(struct gs_core *core, struct gs_peer_state *peer, struct
     if (answer->op == GS_SNAPSHOT_END) {
         error = take_end(core, answer->end, update);
     } else if (answer->op != answers[bootstrap->question]) {
-        error = lies(core, "an answer to something else", update);
+        error = lies(core, "the peer's response does not match the request", update);
     } else if (answer->op == GS_SNAPSHOT_ROOT) {
         error = take_root(core, peer, answer, update);
     } else if (answer->op == GS_SNAPSHOT_CHUNK) {
@@ -298,7 +300,9 @@ int gs_bootstrap_answer(struct gs_core *core, struct gs_peer_state *peer, struct
         error = bootstrap->in_parts ? take_leaf_part(core, answer, update) : take_part(core, answer, update);
     } else {
         error = gs_bootstrap_take_nodes(bootstrap, answer);
-        error = error == GS_EFORMAT ? lies(core, "its nodes do not hash to the root it signed", update) : error;
+        error = error == GS_EFORMAT
+                    ? lies(core, "the peer's Merkle tree nodes do not match the signed root hash", update)
+                    : error;
     }
     if (error == 0 && bootstrap->ahead_count > 0 && !bootstrap->asked) { /* its answer comes next */
         bootstrap->asked = true;
@@ -443,7 +447,8 @@ int gs_bootstrap_second(struct gs_core *core, struct gs_peer_state *peer, struct
         return 0;
     }
     char what[140];
-    snprintf(what, sizeof what, "%.48s has another state at the same cut: one of them is wrong", peer->region);
+    snprintf(what, sizeof what, "%.48s has a different state for the same events: one of the two regions is wrong",
+             peer->region);
     return lies(core, what, update);
 }
 
@@ -452,7 +457,7 @@ static int install(struct gs_core *core, struct gs_update *update) {
     uint64_t clock = 0;
     int error = gs_bootstrap_try(core, bootstrap, &clock);
     if (error != 0) {
-        return error == GS_ENOMEM ? error : lies(core, "a start cannot begin with its snapshot", update);
+        return error == GS_ENOMEM ? error : lies(core, "recovery from the peer's snapshot failed", update);
     }
     struct gs_core_install *installation = calloc(1, sizeof *installation);
     if (installation == NULL) {
@@ -475,7 +480,8 @@ static int go_on(struct gs_core *core, struct gs_update *update) {
         uint64_t count = 0;
         gs_digest_tree_root(&bootstrap->staged.tree, &root, &count);
         if (count != bootstrap->root.leaves || memcmp(&root, &bootstrap->root.root, GS_HASH_SIZE) != 0) {
-            return fail(core, "what is staged is not its snapshot", 0, update); /* cannot be: every part was checked */
+            return fail(core, "the staged data does not match the peer's snapshot", 0,
+                        update); /* cannot be: every part was checked */
         }
         bootstrap->phase = GS_BOOTSTRAP_BESIDES;
         bootstrap->parts = 0;
@@ -488,7 +494,7 @@ static int go_on(struct gs_core *core, struct gs_update *update) {
     }
     if (bootstrap->phase == GS_BOOTSTRAP_BESIDES) {
         if (memcmp(&bootstrap->parts_hash, &bootstrap->root.parts, GS_HASH_SIZE) != 0) {
-            return lies(core, "its parts do not hash to what it signed", update);
+            return lies(core, "the parts of the peer's snapshot do not match the signed hash", update);
         }
         bootstrap->phase = GS_BOOTSTRAP_CONFIRMING;
     }
@@ -509,7 +515,7 @@ static int look_for_sender(struct gs_core *core, struct gs_update *update) {
             return begin_with(core, &core->peers[i], update);
         }
     }
-    return heard > 0 ? give_up(core, "nobody is left who could give a snapshot", update) : 0;
+    return heard > 0 ? give_up(core, "no remaining peer can provide a snapshot", update) : 0;
 }
 
 int gs_bootstrap_tick(struct gs_core *core, struct gs_update *update) {
@@ -521,7 +527,7 @@ int gs_bootstrap_tick(struct gs_core *core, struct gs_update *update) {
         return look_for_sender(core, update);
     }
     if (bootstrap->asked && core->mono_ms - bootstrap->asked_mono_ms >= GS_BOOTSTRAP_ANSWER_MS) {
-        return fail(core, "it does not answer", 0, update);
+        return fail(core, "the peer does not respond", 0, update);
     }
     if (bootstrap->phase == GS_BOOTSTRAP_ASKING) {
         return 0;
@@ -561,7 +567,7 @@ int gs_bootstrap_installed(struct gs_core *core, int error, struct gs_update *up
         core->must_reload = true; /* a start from what the store has now */
         return 0;
     }
-    return give_up(core, "the store did not take the snapshot", update);
+    return give_up(core, "the store rejected the snapshot", update);
 }
 
 uint32_t gs_bootstrap_percent(const struct gs_core *core) {

@@ -131,8 +131,8 @@ const struct gs_peer_state *gs_left_behind_awaited(const struct gs_core *core) {
 
 int gs_left_behind_refuse(struct gs_command *command) {
     return gs_problem_set(&command->problem, GS_EBUSY, NULL,
-                          "this region lacks events that no log has any more, and takes no writes until it has "
-                          "installed a snapshot: use another region, or repeat later");
+                          "this region is missing events that are no longer in any log, and does not accept writes "
+                          "until it has installed a snapshot: use another region, or retry later");
 }
 
 int gs_left_behind_consider(struct gs_core *core) {

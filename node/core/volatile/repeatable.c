@@ -51,11 +51,11 @@ int gs_volatile_check_repeatable(const struct gs_write *write, struct gs_problem
         for (uint32_t j = 0; change->kind == GS_WRITE_OPS && j < change->op_count; j++) {
             const char *why = why_not_repeatable(change->ops, j);
             if (why != NULL) {
-                return gs_problem_set(
-                    problem, GS_EVOLATILE, "Idempotency-Key",
-                    "the aggregate is volatile, so a retry is carried out again, and \"%s\"%s (%s/%u) "
-                    "is not idempotent: send the write without a key",
-                    gs_op_name(change->ops[j].kind), why, change->prefix != NULL ? change->prefix : "", (unsigned)j);
+                return gs_problem_set(problem, GS_EVOLATILE, "Idempotency-Key",
+                                      "the aggregate is volatile, so a retry is executed again, and \"%s\"%s (%s/%u) "
+                                      "is not idempotent: send the write without a key",
+                                      gs_op_name(change->ops[j].kind), why,
+                                      change->prefix != NULL ? change->prefix : "", (unsigned)j);
             }
         }
     }

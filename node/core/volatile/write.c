@@ -75,11 +75,12 @@ static int check_change(const struct gs_write_change *change, uint64_t version, 
     if (change->base != NULL) {
         result->has_current_version = true;
         result->current_version = version;
-        return gs_problem_set(&result->problem, GS_EVERSIONCONFLICT, "Base-Version",
-                              "the aggregate has changed since, and there is no past of it to merge with");
+        return gs_problem_set(
+            &result->problem, GS_EVERSIONCONFLICT, "Base-Version",
+            "the aggregate has changed since the base version, and a volatile aggregate has no history to merge with");
     }
     if (change->kind == GS_WRITE_BACK) {
-        return gs_problem_set(&result->problem, GS_EVOLATILE, "", "the aggregate is volatile: there is no past of it");
+        return gs_problem_set(&result->problem, GS_EVOLATILE, "", "the aggregate is volatile: it has no history");
     }
     for (uint32_t i = 0; change->kind == GS_WRITE_OPS && i < change->op_count; i++) {
         if (change->ops[i].kind == GS_OP_TRANSFER) {
@@ -88,7 +89,7 @@ static int check_change(const struct gs_write_change *change, uint64_t version, 
         }
         if (change->ops[i].kind == GS_OP_EXPIRE) {
             return gs_problem_set(&result->problem, GS_EVOLATILE, change->prefix,
-                                  "the aggregate is volatile: the schema of its type says when it ends");
+                                  "the aggregate is volatile: the schema of its type sets when it expires");
         }
     }
     return 0;
@@ -192,7 +193,7 @@ static int stage_change(struct gs_core *core, struct staging *staging, const str
         error = apply_copy(core, change, target.aggregate, &delta, &staged.state);
     }
     if (error == GS_ETOOBIG) {
-        gs_problem_set(&result->problem, error, "", "a volatile aggregate takes no more than %d bytes",
+        gs_problem_set(&result->problem, error, "", "a volatile aggregate can have at most %d bytes",
                        GS_VOLATILE_AGGREGATE_BYTES_MAX);
     }
     if (error == 0 &&
@@ -361,7 +362,7 @@ bool gs_volatile_is_all(const struct gs_core *core, const struct gs_command *com
 static int check_command(const struct gs_core *core, struct gs_command *command) {
     if (command->stored_in > 0) {
         return gs_problem_set(&command->problem, GS_EVOLATILE, "Stored-In",
-                              "the aggregate is volatile: no region stores it");
+                              "the aggregate is volatile: no region stores it on disk");
     }
     if (core->is_stale && !core->retired) {
         return gs_left_behind_refuse(command);
@@ -407,12 +408,12 @@ int gs_volatile_admit(const struct gs_core *core, struct gs_slice type, uint32_t
         return gs_problem_set(problem, error, "", "out of memory");
     }
     if (has) {
-        return gs_problem_set(problem, GS_EVOLATILE, "/lifetime/kind", "there are %s aggregates of the type",
+        return gs_problem_set(problem, GS_EVOLATILE, "/lifetime/kind", "the type still has %s aggregates",
                               was ? "volatile" : "durable");
     }
     if (region != NULL) {
-        return gs_problem_set(problem, GS_EOLDREGION, "/lifetime/kind", "%s runs a version without volatile types",
-                              region);
+        return gs_problem_set(problem, GS_EOLDREGION, "/lifetime/kind",
+                              "%s runs a version that does not support volatile types", region);
     }
     return 0;
 }

@@ -117,8 +117,8 @@ int gs_elsewhere_look(struct gs_core *core, struct gs_wait *wait, struct gs_upda
         command->error = GS_ENOTSTORED;
         command->stored_count = count;
         gs_problem_set(&command->problem, GS_ENOTSTORED, "Stored-In",
-                       "%u %s on disk, not yet %u; the write stands, and goes on its way", (unsigned)count,
-                       count == 1 ? "region has it" : "regions have it", (unsigned)command->stored_in);
+                       "%u %s on disk, not yet %u; the write is committed, and replication continues", (unsigned)count,
+                       count == 1 ? "region has the write" : "regions have the write", (unsigned)command->stored_in);
     }
     gs_vector_close(&wait->needed);
     return gs_update_answer(update, command);

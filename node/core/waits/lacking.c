@@ -399,8 +399,7 @@ static void add_pool_detail(const struct counter *counter, struct gs_problem *pr
     size_t length = strlen(problem->detail);
     if (counter->pool > 0 && !counter->keeper.draws && counter->keeper.why[0] != '\0') {
         snprintf(problem->detail + length, sizeof problem->detail - length,
-                 "; %lld that were granted once cannot be spent yet: %s", (long long)counter->pool,
-                 counter->keeper.why);
+                 "; %lld from grants cannot be spent yet: %s", (long long)counter->pool, counter->keeper.why);
     }
 }
 

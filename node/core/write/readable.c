@@ -9,13 +9,13 @@ static int refuse(const struct gs_core *core, const struct gs_write_change *chan
                   struct gs_problem *problem) {
     const char *region = gs_forms_who_lacks(core, form);
     char field[GS_PROBLEM_FIELD_MAX];
-    const char *what = form == GS_FORM_SEASONS  ? "seasons of leaderboards"
-                       : form == GS_FORM_GRANTS ? "increments of bounded counters that count once"
-                                                : "increments that count once";
+    const char *what = form == GS_FORM_SEASONS  ? "leaderboard seasons"
+                       : form == GS_FORM_GRANTS ? "grants (increments with \"once\") on bounded counters"
+                                                : "grants (increments with \"once\")";
     snprintf(field, sizeof field, "%s/%u/%s", change->prefix != NULL ? change->prefix : "", (unsigned)number,
              form == GS_FORM_SEASONS ? "season" : "once");
     return gs_problem_set(problem, GS_EOLDREGION, field,
-                          "region %s has not declared yet that it can read %s: upgrade or start it, or retire it",
+                          "region %s has not yet declared support for %s: upgrade, start or retire that region",
                           region != NULL ? region : "this", what);
 }
 

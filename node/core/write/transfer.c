@@ -23,19 +23,19 @@ static const struct gs_origin_state *find_region(const struct gs_core *core, str
 static const char *why_not(const struct gs_core *core, const struct gs_origin_state *state) {
     /* A life whose first batch has only been heard of may be lost before anybody has it, and the rights with it. */
     if (state == NULL || gs_vector_seq(&core->applied, &state->origin) == 0) {
-        return "is no region that has written anything here yet";
+        return "is not a region from which this region has received any event";
     }
     if (!gs_registry_is_present(core, state)) {
-        return "is an origin that its region has given up: nobody could spend the rights";
+        return "is an earlier incarnation of its region: the rights could never be spent";
     }
     if (state->forked) {
-        return "is a region that has signed two histories and is not taken any further";
+        return "is a region that has signed two histories, so its events are no longer applied";
     }
     if (gs_closing_is_retired(core, &state->key)) {
         return "is a region that has been retired";
     }
     const struct gs_trust_entry *trusted = gs_trust_find_key(core->config.trust, &state->key);
-    return trusted == NULL || trusted->revoked ? "is a region that is not trusted any more" : NULL;
+    return trusted == NULL || trusted->revoked ? "is a region that is no longer trusted" : NULL;
 }
 
 static int refuse(struct gs_slice region, const char *reason, const char *field, struct gs_problem *problem) {

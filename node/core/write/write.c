@@ -123,7 +123,8 @@ static int refuse_again(const struct gs_core *core, const struct gs_write *write
         result->has_current_version = true;
         result->current_version = cell != NULL ? cell->version : 0;
     }
-    gs_problem_set(&result->problem, error, "", "%s: so this request was answered before", gs_error_message(error));
+    gs_problem_set(&result->problem, error, "", "%s (replay of the earlier response to this request)",
+                   gs_error_message(error));
     return fail_write(result, error);
 }
 
@@ -136,7 +137,8 @@ static int replay_write(struct gs_core *core, const struct gs_idempotency_entry 
     bool no_event = gs_idempotency_is_answer(known, &answer);
     if (memcmp(known->request, write->idempotency.request, sizeof known->request) != 0 ||
         (!no_event && known->version_count != write->change_count)) {
-        gs_problem_set(&result->problem, GS_EIDEMPOTENCY, "Idempotency-Key", "the key was used for another request");
+        gs_problem_set(&result->problem, GS_EIDEMPOTENCY, "Idempotency-Key",
+                       "the key was already used for a different request");
         return fail_write(result, GS_EIDEMPOTENCY);
     }
     result->replayed = true;
@@ -395,7 +397,7 @@ static int rehearse(struct gs_core *core, struct gs_command *command, uint32_t *
     }
     if (known > 0) {
         gs_problem_set(&command->results[failed].problem, GS_EIDEMPOTENCY, "Idempotency-Key",
-                       "the key was used for another request");
+                       "the key was already used for a different request");
         return fail_write(&command->results[failed], GS_EIDEMPOTENCY);
     }
     struct gs_arena arena = {0};
@@ -709,7 +711,7 @@ static bool can_be_stored(const struct gs_core *core, struct gs_command *command
     if (command->stored_in <= regions) {
         return true;
     }
-    gs_problem_set(&command->problem, GS_EINVAL, "Stored-In", "there are only %u regions", (unsigned)regions);
+    gs_problem_set(&command->problem, GS_EINVAL, "Stored-In", "the cluster has only %u regions", (unsigned)regions);
     return false;
 }
 

@@ -67,9 +67,10 @@ static int check_precondition(const struct gs_write_change *change, const struct
         error = gs_problem_set(problem, GS_EVERSIONCONFLICT, field, "the aggregate is at version %llu, not %llu",
                                (unsigned long long)version, (unsigned long long)wanted->version);
     } else if (wanted->has_base && strcmp(target->etag, wanted->base) != 0) {
-        error = gs_problem_set(problem, GS_EVERSIONCONFLICT, "Base-Version", "the aggregate has changed since");
+        error = gs_problem_set(problem, GS_EVERSIONCONFLICT, "Base-Version",
+                               "the aggregate has changed since the base version");
     } else if (wanted->must_not_exist && exists) {
-        error = gs_problem_set(problem, GS_EPRECONDITION, "If-None-Match", "the aggregate exists");
+        error = gs_problem_set(problem, GS_EPRECONDITION, "If-None-Match", "the aggregate already exists");
     } else if (wanted->must_exist && !exists) {
         error = gs_problem_set(problem, GS_EPRECONDITION, "If-Match", "the aggregate does not exist");
     } else if (wanted->has_etag && strcmp(target->etag, wanted->etag) != 0) {
@@ -286,7 +287,7 @@ static int check_ops(const struct gs_write_change *change, struct gs_problem *pr
         if (change->ops[i].kind == GS_OP_TAKEOVER) {
             char field[GS_PROBLEM_FIELD_MAX];
             snprintf(field, sizeof field, "%s/%u/op", change->prefix != NULL ? change->prefix : "", (unsigned)i);
-            return gs_problem_set(problem, GS_EUNKNOWNOP, field, "the op takeover is the node's own");
+            return gs_problem_set(problem, GS_EUNKNOWNOP, field, "the takeover op is reserved for internal use");
         }
     }
     return 0;
@@ -300,13 +301,13 @@ static int check_reserved(const struct gs_write *write, struct gs_problem *probl
         struct gs_slice type = write->changes[i].aggregate_type;
         struct gs_slice home_of;
         if (gs_home_names(type, &home_of)) {
-            return gs_problem_set(problem, GS_EINVAL, "aggregateType", "aggregates of types %s… are the node's own",
-                                  GS_HOME_PREFIX);
+            return gs_problem_set(problem, GS_EINVAL, "aggregateType",
+                                  "the aggregate types %s… are reserved for internal use", GS_HOME_PREFIX);
         }
         for (size_t j = 0; j < sizeof reserved / sizeof reserved[0]; j++) {
             if (gs_slice_compare(type, gs_slice_make(reserved[j], strlen(reserved[j]))) == 0) {
-                return gs_problem_set(problem, GS_EINVAL, "aggregateType", "aggregates of type %s are the node's own",
-                                      reserved[j]);
+                return gs_problem_set(problem, GS_EINVAL, "aggregateType",
+                                      "the aggregate type %s is reserved for internal use", reserved[j]);
             }
         }
         int error = check_ops(&write->changes[i], problem);
