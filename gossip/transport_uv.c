@@ -102,11 +102,11 @@ static int start_listening(struct gs_transport *transport, const char *text, str
 int gs_transport_start(const struct gs_transport_config *config, struct gs_transport **ret_transport,
                        struct gs_problem *problem) {
     if (sodium_init() < 0) {
-        return gs_problem_set(problem, GS_EIO, NULL, "libsodium does not start");
+        return gs_problem_set(problem, GS_EIO, NULL, "libsodium could not be initialized");
     }
     struct gs_transport *transport = calloc(1, sizeof *transport);
     if (transport == NULL) {
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "no memory for the transport");
+        return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the peer transport");
     }
     transport->config = *config;
     if (config->queue_bytes_max == 0) {
@@ -149,11 +149,12 @@ int gs_transport_add_seed(struct gs_transport *transport, const char *text, stru
         }
     }
     if (transport->seed_count >= GS_TRANSPORT_SEEDS_MAX) {
-        return gs_problem_set(problem, GS_ETOOBIG, text, "at most %d addresses are dialed", GS_TRANSPORT_SEEDS_MAX);
+        return gs_problem_set(problem, GS_ETOOBIG, text, "at most %d peer addresses can be configured",
+                              GS_TRANSPORT_SEEDS_MAX);
     }
     return gs_seed_new(transport, &address, NULL) != NULL
                ? 0
-               : gs_problem_set(problem, GS_ENOMEM, text, "no memory for another address");
+               : gs_problem_set(problem, GS_ENOMEM, text, "out of memory for a peer address");
 }
 
 void gs_transport_part_closed(struct gs_transport *transport) {

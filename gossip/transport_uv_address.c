@@ -3,7 +3,7 @@
 #include <string.h>
 
 static int bad(struct gs_problem *problem, const char *text, const char *why) {
-    return gs_problem_set(problem, GS_EINVAL, text, "an address is HOST:PORT or [IPV6]:PORT; %s", why);
+    return gs_problem_set(problem, GS_EINVAL, text, "an address must be HOST:PORT or [IPV6]:PORT; %s", why);
 }
 
 static bool port_parse(const char *text, uint16_t *ret_port) {
@@ -29,7 +29,7 @@ int gs_address_parse(const char *text, bool listening, struct gs_address *ret_ad
     struct gs_address address = {.port = 0};
     const char *colon = strrchr(text, ':');
     if (strlen(text) > GS_TRANSPORT_ADDRESS_MAX || colon == NULL) {
-        return bad(problem, text, "the port is missing or it is too long");
+        return bad(problem, text, "the port is missing, or the address is too long");
     }
     const char *host = text;
     size_t length = (size_t)(colon - text);
@@ -37,13 +37,13 @@ int gs_address_parse(const char *text, bool listening, struct gs_address *ret_ad
         host++;
         length -= 2;
     } else if (memchr(host, ':', length) != NULL) {
-        return bad(problem, text, "an IPv6 address goes in brackets");
+        return bad(problem, text, "an IPv6 address must be in brackets");
     }
     if (length >= sizeof address.host || (length == 0 && !listening)) {
         return bad(problem, text, "the host is empty or too long");
     }
     if (!port_parse(colon + 1, &address.port) || (address.port == 0 && !listening)) {
-        return bad(problem, text, "the port is not a number of 1 to 65535");
+        return bad(problem, text, "the port is not a number from 1 to 65535");
     }
     memcpy(address.host, host, length);
     *ret_address = address;

@@ -76,7 +76,7 @@ static int parse_cuts(const struct word *words, int count, const char *line, str
         struct gs_trust_cut *cut = &entry->cuts[entry->cut_count];
         if (parse_cut(&words[i], cut) != 0) {
             return gs_problem_set(problem, GS_EINVAL, line,
-                                  "a cut-off is 32 hexadecimal digits of an origin, a colon and a sequence number");
+                                  "a cut-off must be an origin (32 hexadecimal digits), a colon and a sequence number");
         }
         for (uint32_t j = 0; j < entry->cut_count; j++) {
             if (gs_origin_equal(&entry->cuts[j].origin, &cut->origin)) {
@@ -107,7 +107,7 @@ static int parse_rotation(const struct word *words, int count, const char *line,
     if (count != 3 || gs_public_key_parse(words[0].at, words[0].length, &rotation.old_key) != 0 ||
         !parse_signature(&words[1], rotation.old_signature) || !parse_signature(&words[2], rotation.new_signature)) {
         return gs_problem_set(problem, GS_EINVAL, line,
-                              "behind rotates stand the old public key and two signatures, base64");
+                              "\"rotates\" must be followed by the old public key and two signatures, in base64");
     }
     if (gs_rotation_verify(entry->region, &rotation, &by_old) != 0) {
         return gs_problem_set(problem, GS_ESIGNATURE, line, "the rotation of %s's key is not signed by the %s key",
@@ -129,7 +129,7 @@ static int parse_rest(const struct word *words, int count, const char *line, str
     if (rotation > 0) {
         entry->revoked = is_word(&words[0], "revoked");
         if (!entry->revoked) {
-            return gs_problem_set(problem, GS_EINVAL, line, "the third word may only be: revoked, rotates");
+            return gs_problem_set(problem, GS_EINVAL, line, "the third word must be \"revoked\" or \"rotates\"");
         }
         if (rotation - 1 > GS_TRUST_CUTS_MAX) {
             return gs_problem_set(problem, GS_EINVAL, line, "more than %d cut-offs", GS_TRUST_CUTS_MAX);
@@ -143,15 +143,15 @@ static int parse_rest(const struct word *words, int count, const char *line, str
 static int parse_entry(const struct word *words, int count, const char *line, struct gs_trust_entry *ret_entry,
                        struct gs_problem *problem) {
     if (count < 2 || count > WORDS_MAX) {
-        return gs_problem_set(problem, GS_EINVAL, line,
-                              "a line is: REGION PUBLIC-KEY-BASE64 [revoked [ORIGIN:SEQ …]] [rotates …], with at most "
-                              "%d cut-offs",
-                              GS_TRUST_CUTS_MAX);
+        return gs_problem_set(
+            problem, GS_EINVAL, line,
+            "expected REGION PUBLIC-KEY-BASE64 [revoked [ORIGIN:SEQ …]] [rotates …], with at most %d cut-offs",
+            GS_TRUST_CUTS_MAX);
     }
     struct gs_trust_entry entry = {0};
     if (!gs_region_name_valid(words[0].at, words[0].length)) {
-        return gs_problem_set(problem, GS_EINVAL, line, "the region's name is not 1 to %d of [A-Za-z0-9_.-]",
-                              GS_REGION_NAME_MAX);
+        return gs_problem_set(problem, GS_EINVAL, line,
+                              "the region name must be 1 to %d of the characters [A-Za-z0-9_.-]", GS_REGION_NAME_MAX);
     }
     memcpy(entry.region, words[0].at, words[0].length);
     if (gs_public_key_parse(words[1].at, words[1].length, &entry.key) != 0) {
@@ -175,9 +175,10 @@ static int check_rotations(const struct gs_trust *trust, struct gs_problem *prob
         const char *wrong = old == NULL || strcmp(old->region, entry->region) != 0
                                 ? "rotates a key that the file does not list for the region"
                             : gs_trust_find_successor(trust, &entry->previous) != entry
-                                ? "rotates a key that has another successor"
-                            : gs_trust_follows(trust, &entry->previous, &entry->key) ? "rotates a key that follows it"
-                                                                                     : NULL;
+                                ? "rotates a key that already has another successor"
+                            : gs_trust_follows(trust, &entry->previous, &entry->key)
+                                ? "rotates one of its own successors"
+                                : NULL;
         if (wrong != NULL) {
             return gs_problem_set(problem, GS_EINVAL, entry->region, "a key of %s %s", entry->region, wrong);
         }

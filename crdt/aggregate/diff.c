@@ -41,7 +41,7 @@ static int diff_field(struct diffing *diffing, const struct gs_field *field, str
     if (error == GS_ETYPE) {
         char message[64] = "a ";
         strncat(message, gs_type_name(field->type), 16);
-        strncat(message, " cannot take this value", 32);
+        strncat(message, " cannot hold this value", 32);
         return fail(diffing, error, path, message);
     }
     return error == GS_EOVERFLOW ? fail(diffing, error, path, gs_error_message(error)) : error;

@@ -233,9 +233,9 @@ static const char *refusal(const struct collection *collection, const struct gs_
         return NULL;
     }
     if ((wanted->around || wanted->members) && !has_members) {
-        return "is a list, whose entries have places and no names";
+        return "is a list; list entries are addressed by position, not by name";
     }
-    return wanted->has_scores && !collection->board ? "is no leaderboard, and has no scores" : NULL;
+    return wanted->has_scores && !collection->board ? "is not a leaderboard, so it has no scores" : NULL;
 }
 
 static int write_collection(const struct collection *collection, const struct gs_entries_wanted *wanted,
@@ -267,7 +267,7 @@ int gs_aggregate_write_entries(const struct gs_aggregate *aggregate, const struc
     struct gs_arena arena = {0};
     struct collection collection = {0};
     int error = open_collection(aggregate, schema, path, &arena, &collection);
-    const char *why = error == GS_ETYPE ? "names no leaderboard, set, map or list, and so nothing that has entries"
+    const char *why = error == GS_ETYPE ? "is not a leaderboard, set, map or list, so it has no entries"
                       : error == 0      ? refusal(&collection, wanted)
                                         : NULL;
     if (why) {

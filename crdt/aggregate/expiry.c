@@ -58,7 +58,7 @@ static int read_expire(const struct gs_asked *asked, struct gs_op *op) {
     int64_t count = 0;
     uint64_t ms = 0;
     if ((at.length > 0) == (seconds.length > 0)) {
-        return gs_asked_refuse(asked, GS_EINVAL, "", "expire takes one of \"inSeconds\" and \"at\"");
+        return gs_asked_refuse(asked, GS_EINVAL, "", "expire requires exactly one of \"inSeconds\" and \"at\"");
     }
     if (seconds.length > 0 && (!gs_whole_read(seconds, &count) || count < 1 || count > GS_EXPIRY_SECONDS_MAX)) {
         return gs_asked_refuse(asked, GS_EINVAL, "/inSeconds", "\"inSeconds\" must be an integer from 1 to 3153600000");
@@ -104,14 +104,16 @@ int gs_preparing_expire(struct gs_preparing *preparing, const struct gs_op *op) 
     int64_t count = 0;
     uint64_t ms = 0;
     if (!gs_root_is_alive(preparing->view) && !(preparing->rest && gs_root_is_alive(preparing->rest))) {
-        return gs_preparing_fail(preparing, GS_EGUARD, "", &op->path, "is not there: only what exists can expire");
+        return gs_preparing_fail(preparing, GS_EGUARD, "", &op->path,
+                                 "does not exist: only an existing aggregate can expire");
     }
     if (gs_value_kind(at) == GS_KIND_NIL && seconds.length == 0) {
         return gs_preparing_resolve(preparing, &(struct gs_op){.kind = GS_OP_UNSET, .path = gs_expiry_path});
     }
     if (seconds.length > 0 ? !gs_whole_read(seconds, &count) || count < 1 || count > GS_EXPIRY_SECONDS_MAX
                            : !read_time(at, &ms)) {
-        return gs_preparing_fail(preparing, GS_EINVAL, "", &op->path, "cannot expire at such a time");
+        return gs_preparing_fail(preparing, GS_EINVAL, "", &op->path,
+                                 "cannot expire at this time: the time is invalid or out of range");
     }
     ms = seconds.length > 0 ? gs_hlc_ms(preparing->stamp->clock) + (uint64_t)count * 1000 : ms;
     struct gs_buffer number = {0};

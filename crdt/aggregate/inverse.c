@@ -123,7 +123,7 @@ static int invert_field(struct inverting *inverting, const struct gs_dot_map *ma
         error = same_type ? lead_back(inverting, shown, past, path) : make_again(inverting, past, path);
     }
     return error == GS_EOVERFLOW || error == GS_ETYPE
-               ? fail(inverting, error, path, "cannot be brought back by one operation")
+               ? fail(inverting, error, path, "cannot be restored by a single operation")
                : error;
 }
 

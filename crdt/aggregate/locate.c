@@ -9,9 +9,9 @@
 
 static const struct gs_located absent = {.kind = GS_LOCATED_ABSENT};
 static const struct gs_located below_scalar = {.kind = GS_LOCATED_BELOW_SCALAR,
-                                               .reason = "leads through a single value"};
+                                               .reason = "continues below a scalar value"};
 static const struct gs_located no_index = {.kind = GS_LOCATED_UNKNOWN,
-                                           .reason = "leads into an array without an index: use one, or contains"};
+                                           .reason = "enters an array without an index: add an index, or use contains"};
 
 static struct gs_located unknown(const char *reason) {
     return (struct gs_located){.kind = GS_LOCATED_UNKNOWN, .reason = reason};
@@ -78,7 +78,7 @@ static struct gs_located in_board(const struct gs_dot_map *board, const struct g
                                   struct gs_buffer *buffer) {
     struct gs_member member;
     if (count > 1) {
-        return unknown("leads below a member of a leaderboard: end it with the member, to ask about its score");
+        return unknown("continues below a leaderboard member: end the path at the member to test its score");
     }
     if (!gs_board_find(board, names[0], &member)) {
         return absent;
@@ -97,9 +97,9 @@ static struct gs_located in_field(const struct gs_field *field, const struct gs_
         return in_list(field->store.list, names, count);
     case GS_TYPE_SET:
     case GS_TYPE_SET_RW: /* a number could be an element or a position */
-        return unknown("leads into a set: use contains on the set");
+        return unknown("continues into a set: use contains on the set");
     case GS_TYPE_HYPERLOGLOG:
-        return unknown("leads into a hyperloglog, which does not know its values");
+        return unknown("continues into a hyperloglog, which does not store its values");
     default:
         gs_field_ops(field)->write_value(&field->store, buffer);
         return buffer->failed ? absent : in_value(gs_slice_make(buffer->bytes, buffer->length), names, count);

@@ -61,7 +61,8 @@ static int check_types_of_now(struct gs_preparing *preparing, const struct gs_ch
         const struct gs_field *shown = gs_dot_map_shown(now, name);
         const struct gs_field *seen = before ? gs_dot_map_shown(before, name) : NULL;
         if (shown && shown->type != wanted && (!seen || seen->type != shown->type)) {
-            return gs_preparing_fail(preparing, GS_ETYPE, "", &change->path, "has become of another type since");
+            return gs_preparing_fail(preparing, GS_ETYPE, "", &change->path,
+                                     "has changed its type since the base version");
         }
         now = enter(now, name);
         before = enter(before, name);
@@ -77,7 +78,7 @@ int gs_preparing_emit(struct gs_preparing *preparing, struct gs_change *change) 
         return GS_ETYPE;
     }
     if (preparing->count == GS_CHANGES_PER_DELTA_MAX || preparing->next_index == UINT32_MAX) {
-        return gs_preparing_fail(preparing, GS_ETOOBIG, "", &change->path, "makes too many changes for one event");
+        return gs_preparing_fail(preparing, GS_ETOOBIG, "", &change->path, "produces too many changes for one event");
     }
     if (gs_arena_grow(preparing->arena, &preparing->changes, preparing->count, &preparing->capacity, 4,
                       sizeof(*change)) != 0) {
@@ -86,7 +87,7 @@ int gs_preparing_emit(struct gs_preparing *preparing, struct gs_change *change) 
     change->index = preparing->next_index;
     uint32_t more = gs_change_last_index(change) - change->index;
     if (more >= UINT32_MAX - change->index) {
-        return gs_preparing_fail(preparing, GS_ETOOBIG, "", &change->path, "makes too many changes for one event");
+        return gs_preparing_fail(preparing, GS_ETOOBIG, "", &change->path, "produces too many changes for one event");
     }
     preparing->next_index += more + 1;
     preparing->changes[preparing->count++] = *change;
@@ -123,7 +124,7 @@ static int refuse_field(struct gs_preparing *preparing, const struct gs_op *op, 
     switch (error) {
     case GS_EOVERFLOW:
         refusal.member = "/by";
-        text = "would leave the range of 64-bit integers";
+        text = "would overflow the range of 64-bit integers";
         break;
     case GS_EDEPTH:
         refusal.member = "/value";
@@ -131,11 +132,11 @@ static int refuse_field(struct gs_preparing *preparing, const struct gs_op *op, 
         break;
     case GS_ETYPE:
         refusal.member = "/value";
-        text = "holds no values of this kind";
+        text = "cannot hold a value of this kind";
         break;
     case GS_ERANGE:
         refusal.member = "/index";
-        text = "has no element there";
+        text = "has no element at this index";
         break;
     case GS_EBOUND:
     case GS_EINVAL:
@@ -205,9 +206,8 @@ int gs_preparing_resolve_list(struct gs_preparing *preparing, const struct gs_op
 static int refuse_unset(struct gs_preparing *preparing, const struct gs_op *op, int error) {
     return error == GS_ENOMEM ? error
                               : gs_preparing_fail(preparing, error, "", &op->path,
-                                                  "is or holds a bounded counter above its bound: its rights must be "
-                                                  "spent before it can be taken away, or an unset with "
-                                                  "\"force\":true drops it");
+                                                  "is or contains a bounded counter above its bound: spend its rights "
+                                                  "before removing it, or use unset with \"force\":true");
 }
 
 static int emit_unset(struct gs_preparing *preparing, const struct gs_op *op, struct gs_cleared *cleared,
@@ -287,7 +287,7 @@ static int check_op(struct gs_preparing *preparing, const struct gs_op *op) {
     }
     const struct gs_kind_info *info = gs_kind_find((int)op->kind);
     if (!info) {
-        return gs_preparing_fail(preparing, GS_EINVAL, "/op", &op->path, "is addressed by an unknown op");
+        return gs_preparing_fail(preparing, GS_EINVAL, "/op", &op->path, "is the target of an unknown op");
     }
     if (info->check) {
         struct gs_refusal refusal = {.member = ""};
@@ -305,9 +305,9 @@ static int check_op(struct gs_preparing *preparing, const struct gs_op *op) {
         fits = gs_is_integer(op->value);
     }
     if ((info->parts & GS_PART_MEMBER) && !gs_name_valid(op->member)) {
-        return gs_preparing_fail(preparing, GS_EINVAL, "/member", &op->path, "cannot have a member of this name");
+        return gs_preparing_fail(preparing, GS_EINVAL, "/member", &op->path, "cannot have a member with this name");
     }
-    return fits ? 0 : gs_preparing_fail(preparing, GS_ETYPE, member, &op->path, "cannot take this kind of value");
+    return fits ? 0 : gs_preparing_fail(preparing, GS_ETYPE, member, &op->path, "does not accept this kind of value");
 }
 
 /* The alive field under the name that ops of this kind work on, and the kind that they are there. */
@@ -383,9 +383,9 @@ static int resolve_absent(struct gs_preparing *preparing, const struct gs_op *op
     const struct gs_schema_field *wanted = gs_schema_find(preparing->stamp->schema, &op->path);
     int kind = wanted ? gs_kind_on_type((int)op->kind, (int)wanted->type) : (int)op->kind;
     if (kind < 0) {
-        char message[80];
-        snprintf(message, sizeof(message), "is to be a %s, which takes no %s", gs_type_name((int)wanted->type),
-                 name_op(op));
+        char message[96];
+        snprintf(message, sizeof(message), "is declared as a %s, which does not support %s",
+                 gs_type_name((int)wanted->type), name_op(op));
         return gs_preparing_fail(preparing, GS_ETYPE, "", &op->path, message);
     }
     const struct gs_type_ops *ops = gs_type_find(gs_type_of_kind(kind));
@@ -395,8 +395,8 @@ static int resolve_absent(struct gs_preparing *preparing, const struct gs_op *op
         return error != 0 ? error : gs_preparing_resolve(preparing, op);
     }
     if (needs_create) {
-        char message[96];
-        snprintf(message, sizeof(message), "is not there: %s needs a %s, which create makes with its bound",
+        char message[120];
+        snprintf(message, sizeof(message), "does not exist: %s requires a %s; create it first, with its bound",
                  gs_op_name(kind), ops->name);
         return gs_preparing_fail(preparing, GS_ETYPE, "", &op->path, message);
     }
@@ -446,10 +446,10 @@ static int resolve(struct gs_preparing *preparing, const struct gs_op *op) {
         /* What a PUT made of a number or an array is a register: the way out belongs into the refusal. */
         bool made_by_set = place.shown->type == GS_TYPE_REGISTER;
         char ops[48];
-        char message[160];
+        char message[192];
         gs_type_list_ops(place.shown->type, ops, sizeof(ops));
-        snprintf(message, sizeof(message), "is a %s, which takes %s; %s needs a %s%s", gs_type_name(place.shown->type),
-                 ops, name_op(op), gs_type_name(gs_type_of_kind((int)op->kind)),
+        snprintf(message, sizeof(message), "is a %s, which supports %s; %s requires a %s%s",
+                 gs_type_name(place.shown->type), ops, name_op(op), gs_type_name(gs_type_of_kind((int)op->kind)),
                  made_by_set ? ": unset the field first, in the same event" : "");
         return gs_preparing_fail(preparing, GS_ETYPE, "", &op->path, message);
     }
@@ -549,7 +549,7 @@ int gs_aggregate_prepare(const struct gs_aggregate *aggregate, const struct gs_o
                          struct gs_delta *ret_delta, struct gs_problem *problem) {
     uint64_t previous = gs_context_seq(&aggregate->context, &stamp->origin);
     if (stamp->seq <= previous) {
-        return gs_problem_set(problem, GS_EINVAL, prefix, "the event's number has been applied already");
+        return gs_problem_set(problem, GS_EINVAL, prefix, "the event's sequence number has already been applied");
     }
     struct gs_memory memory = gs_memory_like(&aggregate->memory);
     struct gs_dot_map scratch = {0};

@@ -6,15 +6,15 @@
 #include <stdio.h>
 
 static int refuse(struct gs_preparing *preparing, const struct gs_path *path, const struct gs_field *shown, int type) {
-    char message[80];
-    snprintf(message, sizeof(message), "is a %s already and cannot become a %s", gs_type_name(shown->type),
+    char message[96];
+    snprintf(message, sizeof(message), "is already a %s and cannot become a %s", gs_type_name(shown->type),
              gs_type_name(type));
     return gs_preparing_fail(preparing, GS_ETYPE, "/type", path, message);
 }
 
 static int refuse_other(struct gs_preparing *preparing, const struct gs_path *path, int wanted, int type) {
-    char message[80];
-    snprintf(message, sizeof(message), "is to be a %s and cannot be created as a %s", gs_type_name(wanted),
+    char message[96];
+    snprintf(message, sizeof(message), "is declared as a %s and cannot be created as a %s", gs_type_name(wanted),
              gs_type_name(type));
     return gs_preparing_fail(preparing, GS_ETYPE, "/type", path, message);
 }
@@ -22,7 +22,7 @@ static int refuse_other(struct gs_preparing *preparing, const struct gs_path *pa
 int gs_preparing_create(struct gs_preparing *preparing, const struct gs_op *op, const struct gs_place *place) {
     const struct gs_type_ops *ops = gs_type_find((int)op->type);
     if (!ops) {
-        return gs_preparing_fail(preparing, GS_EINVAL, "/type", &op->path, "is to be of an unknown type");
+        return gs_preparing_fail(preparing, GS_EINVAL, "/type", &op->path, "cannot be created with an unknown type");
     }
     const struct gs_field *field =
         place->parent ? gs_dot_map_find_alive(place->parent, place->name, (int)op->type) : NULL;
@@ -66,7 +66,7 @@ static int grant_first(struct gs_preparing *preparing, const struct gs_op *creat
     gs_wide above = (gs_wide)create->initial - create->bound;
     if (above > INT64_MAX) {
         return gs_preparing_fail(preparing, GS_EOVERFLOW, "", &create->path,
-                                 "would begin further above its bound than a 64-bit integer goes");
+                                 "cannot be created: the initial value minus the bound overflows a 64-bit integer");
     }
     struct gs_op_list list = {.arena = preparing->arena};
     error = gs_op_list_push_integer(&list, GS_OP_GRANT_ONCE, &create->path, (int64_t)above);

@@ -34,8 +34,7 @@ static int read_require(const struct gs_asked *asked, struct gs_op *op) {
         count += value.length > 0;
     }
     if (count == 0) {
-        return gs_asked_refuse(asked, GS_EINVAL, "",
-                               "require lacks its condition: min, max, equals, exists or contains");
+        return gs_asked_refuse(asked, GS_EINVAL, "", "require needs a condition: min, max, equals, exists or contains");
     }
     gs_write_map(&map, count);
     for (int i = 0; i < CONDITIONS; i++) {
@@ -221,11 +220,11 @@ static bool holds(struct subject *subject, int condition, struct gs_slice wanted
 static void describe(struct subject *subject, int condition, struct gs_buffer *out) {
     const struct gs_type_ops *ops = collection_type(subject);
     if (subject->at.reason) {
-        gs_buffer_printf(out, "cannot be judged, as the path %s", subject->at.reason);
+        gs_buffer_printf(out, "cannot be evaluated, because the path %s", subject->at.reason);
     } else if (!is_there(subject) || condition == CONTAINS) {
-        gs_buffer_text(out, is_there(subject) ? "is there, without it" : "is not there");
+        gs_buffer_text(out, is_there(subject) ? "does not contain the value" : "does not exist");
     } else if (ops && subject->at.value.length == 0) {
-        gs_buffer_printf(out, condition == EQUALS ? "is a %s with other entries" : "is a %s", ops->name);
+        gs_buffer_printf(out, condition == EQUALS ? "is a %s with different entries" : "is a %s", ops->name);
     } else if (read_value(subject).length > 0) {
         gs_buffer_text(out, "is ");
         gs_json_write(subject->at.value, out);

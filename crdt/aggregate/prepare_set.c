@@ -92,7 +92,7 @@ static int set_members(struct gs_preparing *preparing, const struct gs_path *pat
     uint32_t count = gs_read_map(&reader, UINT32_MAX);
     if (count > 0 && path->depth == GS_PATH_DEPTH_MAX) {
         return gs_preparing_fail(preparing, GS_EDEPTH, "/value", path,
-                                 "would hold maps nested deeper than the 16 names of a path");
+                                 "would contain maps nested deeper than the limit of 16 path segments");
     }
     int error = 0;
     bool is_part = preparing->left < SIZE_MAX; /* which brings nothing back */
@@ -113,7 +113,7 @@ static int set_members(struct gs_preparing *preparing, const struct gs_path *pat
         struct gs_slice name = gs_read_str(&reader, SIZE_MAX);
         struct gs_slice value = gs_read_nested(&reader);
         if (reader.error != 0) {
-            return gs_preparing_fail(preparing, GS_EINVAL, "/value", path, "is set to what is not a canonical value");
+            return gs_preparing_fail(preparing, GS_EINVAL, "/value", path, "is set to a value that is not canonical");
         }
         error = gs_path_append(path, name, preparing->arena, &below);
         if (error == 0 && (error = gs_path_check(&below)) != 0) {
@@ -131,7 +131,7 @@ static int set_members(struct gs_preparing *preparing, const struct gs_path *pat
 static int refuse_value(struct gs_preparing *preparing, const struct gs_path *path, int type, int error,
                         const struct gs_op_list *list) {
     if (error == GS_EOVERFLOW) {
-        return gs_preparing_fail(preparing, error, "/value", path, "cannot get there by one 64-bit increment");
+        return gs_preparing_fail(preparing, error, "/value", path, "cannot reach this value with one 64-bit increment");
     }
     if (error != GS_ETYPE) {
         return error;
@@ -142,7 +142,7 @@ static int refuse_value(struct gs_preparing *preparing, const struct gs_path *pa
     char message[120];
     const char *takes = gs_type_find(type)->takes;
     snprintf(message, sizeof(message), "is of type %s, which %s%s", gs_type_name(type),
-             takes ? "can only be set to " : "this value does not fit", takes ? takes : "");
+             takes ? "can only be set to " : "cannot hold this value", takes ? takes : "");
     return gs_preparing_fail(preparing, error, "/value", path, message);
 }
 
@@ -207,7 +207,8 @@ int gs_preparing_set(struct gs_preparing *preparing, const struct gs_path *path,
     if (path->depth == 0) {
         const struct gs_dot_map *root = gs_root_is_alive(preparing->view) ? preparing->view : NULL;
         return is_map ? set_members(preparing, path, root, value)
-                      : gs_preparing_fail(preparing, GS_ETYPE, "/value", path, "is the aggregate: only an object fits");
+                      : gs_preparing_fail(preparing, GS_ETYPE, "/value", path,
+                                          "is the aggregate itself and can only be set to an object");
     }
     struct gs_place place;
     int error = gs_preparing_find(preparing, path, &place);
@@ -229,7 +230,8 @@ int gs_preparing_set(struct gs_preparing *preparing, const struct gs_path *path,
         return gs_preparing_resolve_field(preparing, &op, kind, place.shown);
     }
     if (type == GS_TYPE_MAP && wanted) {
-        return gs_preparing_fail(preparing, GS_ETYPE, "/value", path, "is to be a map: only an object fits");
+        return gs_preparing_fail(preparing, GS_ETYPE, "/value", path,
+                                 "is declared as a map and can only be set to an object");
     }
     if (type == GS_TYPE_MAP) {
         error = unset(preparing, path);

@@ -30,7 +30,7 @@ const char *gs_error_message(int code) {
         GS_ERROR_TABLE(MESSAGE_CASE)
 #undef MESSAGE_CASE
     default:
-        return "an error that this program does not know";
+        return "unknown error";
     }
 }
 

@@ -52,7 +52,7 @@ int gs_asked_by(const struct gs_asked *asked, int64_t least, struct gs_op *op) {
         return gs_asked_refuse(asked, GS_ETYPE, "/by", "\"by\" must be a 64-bit integer");
     }
     if (by < least) {
-        return gs_asked_refuse(asked, GS_EINVAL, "/by", "\"by\" must be one right or more");
+        return gs_asked_refuse(asked, GS_EINVAL, "/by", "\"by\" must be at least 1");
     }
     return gs_asked_settle(asked, gs_asked_member(asked, "by"), &op->value);
 }
@@ -128,13 +128,13 @@ static int check_members(const struct gs_asked *asked, const struct gs_kind_info
         if (!is_among(name, all, most_all) && !is_among(name, form->needs, most) &&
             !is_among(name, form->may, most_may)) {
             snprintf(place, sizeof(place), "/%.*s", name.length < 40 ? (int)name.length : 40, (const char *)name.bytes);
-            return gs_asked_refuse(asked, GS_EINVAL, place, "the member does not belong to this op");
+            return gs_asked_refuse(asked, GS_EINVAL, place, "this op does not accept this member");
         }
     }
     for (size_t i = 0; i < most && form->needs[i]; i++) {
         if (gs_asked_member(asked, form->needs[i]).length == 0) {
             snprintf(place, sizeof(place), "/%s", form->needs[i]);
-            return gs_asked_refuse(asked, GS_EINVAL, place, "the op lacks this member");
+            return gs_asked_refuse(asked, GS_EINVAL, place, "this op requires this member");
         }
     }
     return 0;
@@ -163,7 +163,7 @@ static int read_value(const struct gs_asked *asked, const struct gs_kind_info *i
         return info->traits & GS_KIND_WHOLE ? gs_asked_settle(asked, value, &op->value) : 0;
     }
     snprintf(place, sizeof(place), "/%s", info->member);
-    return gs_asked_refuse(asked, GS_ETYPE, place, info->misfit ? info->misfit : "the op takes no such value");
+    return gs_asked_refuse(asked, GS_ETYPE, place, info->misfit ? info->misfit : "this op does not accept this value");
 }
 
 static int parse_op(struct gs_asked *asked, struct gs_slice object, struct gs_op *ret_op) {
@@ -194,7 +194,7 @@ int gs_ops_parse(struct gs_slice array, const char *prefix, struct gs_arena *are
     gs_reader_init(&reader, array.bytes, array.length);
     uint32_t count = gs_read_array(&reader, UINT32_MAX);
     if (count > GS_OPS_PER_EVENT_MAX) {
-        return gs_problem_set(problem, GS_ETOOBIG, prefix, "at most %d ops fit into one event", GS_OPS_PER_EVENT_MAX);
+        return gs_problem_set(problem, GS_ETOOBIG, prefix, "an event can have at most %d ops", GS_OPS_PER_EVENT_MAX);
     }
     struct gs_op *ops = gs_arena_alloc(arena, ((size_t)count + 1) * sizeof(*ops));
     if (!ops) {

@@ -22,8 +22,8 @@ int gs_path_append(const struct gs_path *path, struct gs_slice name, struct gs_a
 
 const char *gs_path_error_message(int error) {
     _Static_assert(GS_PATH_DEPTH_MAX == 16 && GS_NAME_BYTES_MAX == 256, "the messages name the limits");
-    return error == GS_EDEPTH    ? "a path has at most 16 names"
-           : error == GS_ETOOBIG ? "a name has at most 256 bytes"
+    return error == GS_EDEPTH    ? "a path can have at most 16 segments"
+           : error == GS_ETOOBIG ? "a path segment can have at most 256 bytes"
                                  : gs_error_message(error);
 }
 

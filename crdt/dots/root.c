@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-const char gs_expiry_reserved[] = "is the node's own: the op expire says when an aggregate is to be gone";
+const char gs_expiry_reserved[] = "is reserved: use the expire op to set when an aggregate expires";
 
 static const struct gs_slice own_name = {(const uint8_t *)GS_EXPIRY_NAME, sizeof(GS_EXPIRY_NAME) - 1};
 const struct gs_path gs_expiry_path = {.depth = 1, .names = &own_name};

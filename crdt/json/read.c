@@ -169,7 +169,7 @@ static int order_members(struct parser *parser, struct level *level) {
     if (twice < level->count) {
         members[level->count - 1] = members[twice]; /* so that the pointer to the problem names it */
         level->in_element = true;
-        return fail(parser, GS_EDUPKEY, "the object that ends here names a key twice");
+        return fail(parser, GS_EDUPKEY, "the object that ends here has a duplicate key");
     }
     parser->spare.length = 0;
     for (uint32_t i = 0; i < level->count; i++) {
@@ -217,7 +217,7 @@ static int close_container(struct parser *parser) {
 
 static int open_container(struct parser *parser, bool is_map, bool *ret_open) {
     if (parser->depth >= parser->depth_max) {
-        return fail(parser, GS_EDEPTH, "the nesting is too deep: a value has at most 16 levels");
+        return fail(parser, GS_EDEPTH, "the nesting is too deep: a value can have at most 16 levels");
     }
     struct level level = {
         .head = parser->out->length,
@@ -299,7 +299,7 @@ static int read_text(struct parser *parser) {
         }
     }
     (void)next_byte(parser);
-    return parser->text.at == parser->text.end ? 0 : fail(parser, GS_EJSON, "the value is followed by something else");
+    return parser->text.at == parser->text.end ? 0 : fail(parser, GS_EJSON, "unexpected data follows the JSON value");
 }
 
 /* Text that is cut when it is full; one byte more than a problem's field holds, so that the cut is seen there. */

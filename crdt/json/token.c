@@ -116,11 +116,11 @@ int gs_json_token_number(struct gs_json_text *text, struct gs_buffer *out) {
     if (fits) {
         gs_write_int(out, whole);
     } else if (integer && !text->rounds) {
-        return gs_json_text_fail(text, text->at, GS_ERANGE, "the integer is outside of 64 bits");
+        return gs_json_text_fail(text, text->at, GS_ERANGE, "the integer does not fit in 64 bits");
     } else if (parse_double(text->at, length, &value) || text->rounds) {
         gs_write_double(out, isfinite(value) ? value : copysign(DBL_MAX, value));
     } else {
-        return gs_json_text_fail(text, text->at, GS_ERANGE, "the number is too great for a 64-bit float");
+        return gs_json_text_fail(text, text->at, GS_ERANGE, "the number is too large for a 64-bit float");
     }
     text->at = end;
     return out->failed;
@@ -163,7 +163,7 @@ static int parse_unicode_escape(struct gs_json_text *text, const uint8_t **at, u
         second = parse_hex4(*at + 2, text->end);
     }
     if (second < 0xDC00 || second > 0xDFFF) {
-        return gs_json_text_fail(text, start, GS_EUTF8, "the surrogate is not one of a pair");
+        return gs_json_text_fail(text, start, GS_EUTF8, "the string has an unpaired surrogate");
     }
     *at += 6;
     *ret_point = 0x10000 + (((uint32_t)first - 0xD800) << 10) + ((uint32_t)second - 0xDC00);
@@ -182,7 +182,7 @@ static int parse_escape(struct gs_json_text *text, const uint8_t **at, uint32_t 
     }
     const char *found = name != '\0' ? strchr(names, name) : NULL;
     if (found == NULL) {
-        return gs_json_text_fail(text, start, GS_EJSON, "the escape is not one of JSON's");
+        return gs_json_text_fail(text, start, GS_EJSON, "the escape sequence is not valid in JSON");
     }
     *ret_point = (uint8_t)meanings[found - names];
     return 0;
@@ -209,7 +209,7 @@ static int measure_string(struct gs_json_text *text, bool is_key, const uint8_t 
     size_t saved = 0;
     for (;;) {
         if (at >= text->end) {
-            return gs_json_text_fail(text, text->end, GS_EJSON, "the string does not end");
+            return gs_json_text_fail(text, text->end, GS_EJSON, "the string is not terminated");
         }
         if (*at == '"') {
             break;

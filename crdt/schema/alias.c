@@ -108,7 +108,8 @@ static int settle(const struct gs_rename *rename, struct gs_slice name, const st
     if (error == 0 && !new_stays && !gs_value_same(old->value, value) && !gs_value_same(old->value, new->value)) {
         char field[GS_NAME_BYTES_MAX + 2];
         snprintf(field, sizeof(field), "/%.*s", (int)name.length, (const char *)name.bytes);
-        error = gs_problem_set(problem, GS_EINVAL, field, "is \"/%.*s\", too, and the two have different new values",
+        error = gs_problem_set(problem, GS_EINVAL, field,
+                               "is the same field as \"/%.*s\", and the two are set to different values",
                                (int)old->name.length, (const char *)old->name.bytes);
     }
     if (error == 0) {

@@ -136,7 +136,7 @@ static int judge_limits(const struct item *item, const struct sides *sides, stru
     }
     if ((rule->min.length > 0 || rule->max.length > 0) && !gs_is_number(sides->after)) {
         show(sides->after, found);
-        return violate(violations, rule->min.length > 0 ? "min" : "max", &item->path, "is %s, which is no number",
+        return violate(violations, rule->min.length > 0 ? "min" : "max", &item->path, "is %s, which is not a number",
                        found);
     }
     bool was_number = gs_is_number(sides->before);
@@ -144,13 +144,13 @@ static int judge_limits(const struct item *item, const struct sides *sides, stru
         (!was_number || gs_number_compare(sides->after, sides->before) < 0)) {
         show(sides->after, found);
         show(rule->min, limit);
-        error = violate(violations, "min", &item->path, "is %s; at least %s", found, limit);
+        error = violate(violations, "min", &item->path, "is %s; the minimum is %s", found, limit);
     }
     if (error == 0 && rule->max.length > 0 && gs_number_compare(sides->after, rule->max) > 0 &&
         (!was_number || gs_number_compare(sides->after, sides->before) > 0)) {
         show(sides->after, found);
         show(rule->max, limit);
-        error = violate(violations, "max", &item->path, "is %s; at most %s", found, limit);
+        error = violate(violations, "max", &item->path, "is %s; the maximum is %s", found, limit);
     }
     return error;
 }
@@ -161,14 +161,14 @@ static int judge_extent(const struct item *item, const struct sides *sides, stru
     if (rule->max_length > 0) {
         uint32_t length = count_characters(sides->after);
         if (length > rule->max_length && length > count_characters(sides->before)) {
-            error = violate(violations, "maxLength", &item->path, "has %u characters; at most %u", (unsigned)length,
-                            (unsigned)rule->max_length);
+            error = violate(violations, "maxLength", &item->path, "has %u characters; the maximum is %u",
+                            (unsigned)length, (unsigned)rule->max_length);
         }
     }
     if (error == 0 && rule->max_size > 0) {
         uint32_t size = sides->size_after;
         if (size > rule->max_size && size > sides->size_before) {
-            error = violate(violations, "maxSize", &item->path, "has %u elements; at most %u", (unsigned)size,
+            error = violate(violations, "maxSize", &item->path, "has %u elements; the maximum is %u", (unsigned)size,
                             (unsigned)rule->max_size);
         }
     }
@@ -216,7 +216,7 @@ static int judge_step(const struct item *item, const struct sides *sides, struct
     char shown[2][SHOWN_MAX + 4];
     show(from, shown[0]);
     show(to, shown[1]);
-    return violate(violations, "transitions", &item->path, "goes from %s to %s", shown[0], shown[1]);
+    return violate(violations, "transitions", &item->path, "cannot change from %s to %s", shown[0], shown[1]);
 }
 
 static int judge_gain(const struct judging *judging, const struct item *item, const struct sides *sides) {
@@ -233,8 +233,9 @@ static int judge_gain(const struct judging *judging, const struct item *item, co
     bool past = __builtin_sub_overflow(after, before, &sum) || __builtin_add_overflow(sum, gained, &sum) ||
                 sum > item->rule->gain_by;
     return past ? violate(judging->violations, "maxGain", &item->path,
-                          "gains %lld, after %lld in the last %u seconds; at most %lld", (long long)(after - before),
-                          (long long)gained, (unsigned)item->rule->gain_seconds, (long long)item->rule->gain_by)
+                          "gains %lld after gaining %lld in the last %u seconds; the maximum is %lld",
+                          (long long)(after - before), (long long)gained, (unsigned)item->rule->gain_seconds,
+                          (long long)item->rule->gain_by)
                 : 0;
 }
 
@@ -242,12 +243,12 @@ static int judge_presence(const struct item *item, const struct sides *sides, st
     const struct gs_schema_field *rule = item->rule;
     if (rule->required && sides->type_after == 0) {
         return violate(violations, "required", &item->path, "%s",
-                       sides->type_before == 0 ? "is missing" : "is taken away");
+                       sides->type_before == 0 ? "is missing" : "is required and cannot be removed");
     }
     if (rule->immutable && sides->type_before != 0 && !gs_value_same(sides->before, sides->after)) {
         char shown[SHOWN_MAX + 4];
         show(sides->before, shown);
-        return violate(violations, "immutable", &item->path, "is %s, and stays so", shown);
+        return violate(violations, "immutable", &item->path, "is immutable and must remain %s", shown);
     }
     return 0;
 }
@@ -265,14 +266,14 @@ static int judge_sides(const struct judging *judging, const struct item *item, c
     }
     /* A field from before the schema keeps its type. The rules on its value apply all the same. */
     if (sides->type_after != (int)rule->type && sides->type_after != sides->type_before) {
-        return violate(violations, "type", &item->path, "is a %s; wanted: %s", gs_type_name(sides->type_after),
-                       gs_type_name((int)rule->type));
+        return violate(violations, "type", &item->path, "is a %s; the schema requires a %s",
+                       gs_type_name(sides->type_after), gs_type_name((int)rule->type));
     }
     if (!shows_kind(sides->type_after, sides->after, rule->value) && !gs_value_same(sides->before, sides->after)) {
         static const char *const kinds[] = {"", "a string", "an integer", "a number", "true or false"};
         char shown[SHOWN_MAX + 4];
         show(sides->after, shown);
-        error = violate(violations, "value", &item->path, "is %s; wanted: %s", shown, kinds[rule->value]);
+        error = violate(violations, "value", &item->path, "is %s; the schema requires %s", shown, kinds[rule->value]);
         if (error != 0 || !gs_is_number(sides->after)) {
             return error;
         }
@@ -412,7 +413,7 @@ static bool is_known(const struct gs_schema *schema, const struct gs_path *path)
 static int judge_known(const struct judging *judging, const struct gs_path *path) {
     return !judging->schema->closed || is_known(judging->schema, path)
                ? 0
-               : violate(judging->violations, "closed", path, "is no field of this type");
+               : violate(judging->violations, "closed", path, "is not a field of this type");
 }
 
 /* True if the schema has no rule for the field itself, and one for a field in it that names it. */
@@ -431,10 +432,10 @@ static int judge_container(const struct judging *judging, const struct gs_path *
     bool holds_values = type == GS_TYPE_REGISTER
                             ? gs_is_array(value) && count_elements(value) > 0
                             : type == GS_TYPE_MVREGISTER || (type != GS_TYPE_MAP && gs_type_find(type)->entries);
-    return holds_values
-               ? violate(judging->violations, "type", path,
-                         "is a %s; wanted: a map, as the schema has rules for fields in it", gs_type_name(type))
-               : 0;
+    return holds_values ? violate(judging->violations, "type", path,
+                                  "is a %s; the schema requires a map, because it has rules for nested fields",
+                                  gs_type_name(type))
+                        : 0;
 }
 
 /* A collection from before the schema keeps its type here, too. */
@@ -564,7 +565,7 @@ static int judge_rename(const struct judging *judging, const struct gs_rename *r
         struct gs_slice name = rename->names[i];
         if (gs_slice_compare(name, first) != 0 && gs_aggregate_has_name(judging->aggregate, name)) {
             return violate(judging->violations, "was", &(struct gs_path){.depth = 1, .names = &first},
-                           "and \"/%.*s\" are two fields: unset one of them", (int)name.length,
+                           "and \"/%.*s\" exist as separate fields: unset one of them", (int)name.length,
                            (const char *)name.bytes);
         }
     }

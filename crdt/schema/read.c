@@ -42,7 +42,7 @@ static int read_value(const struct reading *reading, struct gs_slice value) {
     struct gs_slice name = {0};
     if (reading->into->type != GS_TYPE_REGISTER && reading->into->type != GS_TYPE_MVREGISTER &&
         reading->into->type != GS_TYPE_MAX && reading->into->type != GS_TYPE_MIN) {
-        return refuse(reading, GS_EINVAL, "value", "is for register, mvregister, max and min");
+        return refuse(reading, GS_EINVAL, "value", "applies only to register, mvregister, max and min");
     }
     for (int i = GS_SCHEMA_STRING; gs_text_read(value, &name) && i <= GS_SCHEMA_BOOLEAN; i++) {
         if (gs_slice_is(name, value_names[i])) {
@@ -64,7 +64,7 @@ static int read_flag(const struct reading *reading, struct gs_slice value, const
 static int read_cap(const struct reading *reading, struct gs_slice value, const char *member, uint32_t *ret_cap) {
     int64_t cap = 0;
     if (!gs_whole_read(value, &cap) || cap < 1 || cap > UINT32_MAX) {
-        return refuse(reading, GS_ETYPE, member, "must be a whole number from 1 on");
+        return refuse(reading, GS_ETYPE, member, "must be a positive integer");
     }
     *ret_cap = (uint32_t)cap;
     return 0;
@@ -78,7 +78,7 @@ static bool holds_number(enum gs_type type) {
 static int read_limit(const struct reading *reading, struct gs_slice value, const char *member,
                       struct gs_slice *ret_limit) {
     if (!holds_number(reading->into->type)) {
-        return refuse(reading, GS_EINVAL, member, "is for fields that hold one number");
+        return refuse(reading, GS_EINVAL, member, "applies only to fields that hold a single number");
     }
     if (!gs_is_number(value)) {
         return refuse(reading, GS_ETYPE, member, "must be a number");
@@ -94,7 +94,7 @@ static int read_limit(const struct reading *reading, struct gs_slice value, cons
 /* `once` says meanwhile that there is one. */
 static int read_initial(const struct reading *reading, struct gs_slice value) {
     if (reading->into->type != GS_TYPE_BOUNDED_COUNTER) {
-        return refuse(reading, GS_EINVAL, "initial", "is for bounded counters");
+        return refuse(reading, GS_EINVAL, "initial", "applies only to bounded counters");
     }
     reading->into->once = true;
     return gs_whole_read(value, &reading->into->initial)
@@ -107,7 +107,7 @@ static int read_gain(const struct reading *reading, struct gs_slice value) {
     struct gs_reader reader;
     gs_reader_init(&reader, value.bytes, value.length);
     if (reading->into->type != GS_TYPE_COUNTER && reading->into->type != GS_TYPE_BOUNDED_COUNTER) {
-        return refuse(reading, GS_EINVAL, "maxGain", "is for counters");
+        return refuse(reading, GS_EINVAL, "maxGain", "applies only to counters");
     }
     bool fits = gs_value_kind(value) == GS_KIND_MAP && gs_read_map(&reader, UINT32_MAX) == 2 &&
                 gs_whole_read(gs_map_get(value, "by"), &reading->into->gain_by) && reading->into->gain_by >= 0 &&
@@ -116,7 +116,7 @@ static int read_gain(const struct reading *reading, struct gs_slice value) {
     reading->into->gain_seconds = (uint32_t)seconds;
     return fits ? 0
                 : refuse(reading, GS_EINVAL, "maxGain",
-                         "must be {\"by\": 0 or more, \"perSeconds\": 1 to 86400}, whole numbers");
+                         "must be {\"by\": 0 or more, \"perSeconds\": 1 to 86400}, both integers");
 }
 
 static bool is_list_of_texts(struct gs_slice value) {
@@ -138,7 +138,7 @@ static int read_transitions(const struct reading *reading, struct gs_slice value
     struct gs_reader reader;
     gs_reader_init(&reader, value.bytes, value.length);
     if (reading->into->type != GS_TYPE_REGISTER) {
-        return refuse(reading, GS_EINVAL, "transitions", "are for registers");
+        return refuse(reading, GS_EINVAL, "transitions", "applies only to registers");
     }
     bool fits = gs_value_kind(value) == GS_KIND_MAP;
     for (uint32_t left = fits ? gs_read_map(&reader, UINT32_MAX) : 0; left > 0 && fits; left--) {
@@ -148,7 +148,7 @@ static int read_transitions(const struct reading *reading, struct gs_slice value
     reading->into->transitions = value;
     return fits ? 0
                 : refuse(reading, GS_EINVAL, "transitions",
-                         "must be an object: each text, and the array of texts that may follow it");
+                         "must be an object that maps each string to the array of strings that may follow it");
 }
 
 static bool has_size(enum gs_type type) {
@@ -169,7 +169,7 @@ static int read_was(const struct reading *reading, struct gs_slice value) {
                 !gs_slice_is(into->path.names[0], "*") && gs_slice_compare(old.names[0], into->path.names[0]) != 0 &&
                 !gs_expiry_is_at(&old);
     if (!fits) {
-        return refuse(reading, GS_EINVAL, "was", "must be the path of another field of the root, like \"/oldname\"");
+        return refuse(reading, GS_EINVAL, "was", "must be the path of another top-level field, like \"/oldname\"");
     }
     into->was = old.names[0];
     into->path = old;
@@ -196,7 +196,7 @@ static int read_member(const struct reading *reading, struct gs_slice name, stru
     if (gs_slice_is(name, "maxSize")) {
         return has_size(into->type)
                    ? read_cap(reading, value, "maxSize", &into->max_size)
-                   : refuse(reading, GS_EINVAL, "maxSize", "is for sets, lists, maps and leaderboards");
+                   : refuse(reading, GS_EINVAL, "maxSize", "applies only to sets, lists, maps and leaderboards");
     }
     if (gs_slice_is(name, "min")) {
         return read_limit(reading, value, "min", &into->min);
@@ -222,7 +222,7 @@ static int read_member(const struct reading *reading, struct gs_slice name, stru
     char member[GS_NAME_BYTES_MAX + 1];
     snprintf(member, sizeof member, "%.*s", (int)(name.length < 64 ? name.length : 64), (const char *)name.bytes);
     return gs_slice_is(name, "public")
-               ? refuse(reading, GS_EINVAL, member, "is not built yet")
+               ? refuse(reading, GS_EINVAL, member, "is not supported for individual fields")
                : refuse(reading, GS_EINVAL, member,
                         "is unknown: a field may have type, value, required, immutable, maxLength, maxSize, min, max, "
                         "initial, maxGain, transitions, was and index");
@@ -238,7 +238,7 @@ static int settle_initial(const struct reading *reading) {
         return refuse(reading, GS_EINVAL, "initial", "is less than \"min\"");
     }
     bool above = into->once && into->max.length > 0 && gs_whole_read(into->max, &most) && into->initial > most;
-    return above ? refuse(reading, GS_EINVAL, "initial", "is more than \"max\"") : 0;
+    return above ? refuse(reading, GS_EINVAL, "initial", "is greater than \"max\"") : 0;
 }
 
 /* What only several members together can get wrong. */
@@ -247,14 +247,14 @@ static int check_field(const struct reading *reading) {
     bool text = into->type == GS_TYPE_REGISTER && (into->value == GS_SCHEMA_ANY || into->value == GS_SCHEMA_STRING);
     bool number = into->value != GS_SCHEMA_STRING && into->value != GS_SCHEMA_BOOLEAN;
     if (into->max_length > 0 && !text) {
-        return refuse(reading, GS_EINVAL, "maxLength", "is for registers that hold texts");
+        return refuse(reading, GS_EINVAL, "maxLength", "applies only to registers that hold strings");
     }
     if (into->transitions.length > 0 && !text) {
-        return refuse(reading, GS_EINVAL, "transitions", "are for registers that hold texts");
+        return refuse(reading, GS_EINVAL, "transitions", "applies only to registers that hold strings");
     }
     if ((into->min.length > 0 || into->max.length > 0) && !number) {
         return refuse(reading, GS_EINVAL, into->min.length > 0 ? "min" : "max",
-                      "is for numbers, which \"value\" excludes");
+                      "applies only to numbers, but \"value\" does not allow numbers");
     }
     if (into->min.length > 0 && into->max.length > 0 && gs_number_compare(into->min, into->max) > 0) {
         return refuse(reading, GS_EINVAL, "max", "is less than \"min\"");
@@ -263,8 +263,7 @@ static int check_field(const struct reading *reading) {
         return refuse(reading, GS_EINVAL, "immutable", "contradicts \"transitions\"");
     }
     if (into->index && !gs_schema_may_index(into)) {
-        return refuse(reading, GS_EINVAL, "index",
-                      "is for fields with a name of their own that hold values: no *, no map and no leaderboard");
+        return refuse(reading, GS_EINVAL, "index", "is not supported for paths with *, for maps or for leaderboards");
     }
     return settle_initial(reading);
 }
@@ -308,8 +307,8 @@ static int check_names(const struct gs_schema_field *fields, uint32_t count, str
                          gs_slice_compare(other->names[0], fields[i].declared) == 0);
             if (same) {
                 return gs_problem_set(problem, GS_EINVAL, "/fields",
-                                      "two fields have the name \"/%.*s\": a name in \"was\" stays in use, so give the "
-                                      "other field a new one",
+                                      "two fields have the name \"/%.*s\": a name in \"was\" remains reserved, so give "
+                                      "the other field a different name",
                                       (int)other->names[0].length, (const char *)other->names[0].bytes);
             }
         }
@@ -324,7 +323,7 @@ static int check_indexes(const struct gs_schema *schema, struct gs_problem *prob
     }
     return count <= GS_SCHEMA_INDEXES_MAX
                ? 0
-               : gs_problem_set(problem, GS_ETOOBIG, "/fields", "%u fields have an index; at most %d may",
+               : gs_problem_set(problem, GS_ETOOBIG, "/fields", "%u fields have an index; the maximum is %d",
                                 (unsigned)count, GS_SCHEMA_INDEXES_MAX);
 }
 
@@ -340,7 +339,7 @@ static int check_parents(const struct gs_schema *schema, struct gs_problem *prob
                 struct gs_buffer path = {0};
                 gs_path_write(&schema->fields[i].path, &path);
                 gs_buffer_byte(&path, '\0');
-                gs_problem_set(problem, GS_EINVAL, "/fields", "\"%s\" lies in a %s, which has no fields",
+                gs_problem_set(problem, GS_EINVAL, "/fields", "\"%s\" is inside a %s, which has no fields",
                                path.failed ? "" : (const char *)path.bytes, gs_type_name((int)parent->type));
                 gs_buffer_close(&path);
                 return GS_EINVAL;
@@ -356,11 +355,11 @@ static int read_fields(struct gs_slice fields, struct gs_arena *arena, struct gs
     gs_reader_init(&reader, fields.bytes, fields.length);
     if (gs_value_kind(fields) != GS_KIND_MAP) {
         return gs_problem_set(problem, GS_EINVAL, "/fields",
-                              "must be an object: the path of each field, and what it is");
+                              "must be an object that maps the path of each field to its definition");
     }
     uint32_t count = gs_read_map(&reader, UINT32_MAX);
     if (count > GS_SCHEMA_FIELDS_MAX) {
-        return gs_problem_set(problem, GS_ETOOBIG, "/fields", "has %u fields; at most %d", (unsigned)count,
+        return gs_problem_set(problem, GS_ETOOBIG, "/fields", "has %u fields; the maximum is %d", (unsigned)count,
                               GS_SCHEMA_FIELDS_MAX);
     }
     struct gs_schema_field *list = gs_arena_alloc(arena, (count + 1) * sizeof(*list));
@@ -395,7 +394,7 @@ int gs_schema_read(struct gs_slice document, struct gs_arena *arena, struct gs_s
         return gs_problem_set(problem, GS_ETOOBIG, "", "the schema has more than %d bytes", GS_SCHEMA_BYTES_MAX);
     }
     if (gs_value_kind(document) != GS_KIND_MAP) {
-        return gs_problem_set(problem, GS_EINVAL, "", "a schema is an object with \"fields\"");
+        return gs_problem_set(problem, GS_EINVAL, "", "a schema must be an object with \"fields\"");
     }
     struct gs_slice fields = gs_map_get(document, "fields");
     struct gs_slice closed = gs_map_get(document, "closed");

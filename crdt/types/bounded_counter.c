@@ -338,7 +338,7 @@ static int invert(const union gs_store *now, bool alive, const union gs_store *p
 
 static int check_create(const union gs_store *store, bool alive, const struct gs_op *op, struct gs_refusal *refusal) {
     if (op->initial < op->bound) {
-        *refusal = (struct gs_refusal){"/initial", "is to begin below its bound"};
+        *refusal = (struct gs_refusal){"/initial", "cannot have an initial value below its bound"};
         return GS_EINVAL;
     }
     int64_t bound = store && store->bounded ? store->bounded->bound : op->bound;
@@ -346,7 +346,7 @@ static int check_create(const union gs_store *store, bool alive, const struct gs
         return 0;
     }
     refusal->member = "/bound";
-    snprintf(refusal->text, sizeof(refusal->text), "%s the bound %" PRId64 ", which cannot become %" PRId64,
+    snprintf(refusal->text, sizeof(refusal->text), "%s the bound %" PRId64 ", which cannot be changed to %" PRId64,
              alive ? "has" : "had, before it was unset,", bound, op->bound);
     return GS_ETYPE;
 }
@@ -355,9 +355,10 @@ static int check_create(const union gs_store *store, bool alive, const struct gs
 static void explain(const union gs_store *store, const struct gs_op *op, const gs_origin *writer, int error,
                     struct gs_refusal *refusal) {
     if (error == GS_EINVAL && op->kind == GS_OP_TRANSFER) {
-        *refusal = (struct gs_refusal){"/to", "has these rights where they are to go already"};
+        *refusal = (struct gs_refusal){"/to", "cannot transfer rights to the origin that already holds them"};
     } else if (error == GS_EINVAL && op->kind == GS_OP_INCREMENT_ONCE) {
-        *refusal = (struct gs_refusal){"/by", "takes only more than 0 under a name, since that may be spent at once"};
+        *refusal = (struct gs_refusal){
+            "/by", "accepts only a positive amount with \"once\", because a grant can be spent immediately"};
     } else if (error == GS_EOVERFLOW && op->kind == GS_OP_GRANT) {
         refusal->member = "/initial";
     }
@@ -374,7 +375,7 @@ static void explain(const union gs_store *store, const struct gs_op *op, const g
     refusal->member = "/by";
     /* No more than 2^63 were asked for, and fewer are held. */
     snprintf(refusal->text, sizeof(refusal->text),
-             "needs %" PRIu64 " rights; %s holds %" PRIu64 " (of %" PRId64 " in all): %" PRIu64 " are missing",
+             "needs %" PRIu64 " rights; %s holds %" PRIu64 " (of %" PRId64 " in total): %" PRIu64 " missing",
              (uint64_t)asked, takes ? "that origin" : "this region", (uint64_t)held,
              gs_wide_clamp(count_rights(counter)), (uint64_t)(asked - held));
 }
@@ -410,14 +411,14 @@ const struct gs_type_ops gs_type_bounded_counter = {
 static int check_transfer(const struct gs_op *op, struct gs_refusal *refusal) {
     int64_t by = 0;
     if (!gs_integer_read(op->value, &by)) {
-        *refusal = (struct gs_refusal){"/by", "takes transfers of an integer"};
+        *refusal = (struct gs_refusal){"/by", "can only transfer an integer number of rights"};
         return GS_ETYPE;
     }
     if (by <= 0) {
-        *refusal = (struct gs_refusal){"/by", "takes transfers of one right or more"};
+        *refusal = (struct gs_refusal){"/by", "can only transfer a positive number of rights"};
         return GS_EINVAL;
     }
-    *refusal = (struct gs_refusal){"/to", "cannot give rights to an origin that nobody knows"};
+    *refusal = (struct gs_refusal){"/to", "cannot transfer rights to an unknown origin"};
     return op->has_target ? 0 : GS_EINVAL;
 }
 
@@ -453,7 +454,8 @@ static bool read_origin(struct gs_slice text, gs_origin *ret_origin) {
 
 static int read_transfer(const struct gs_asked *asked, struct gs_op *op) {
     if (!gs_asked_text(asked, "to", &op->target_name) || op->target_name.length == 0) {
-        return gs_asked_refuse(asked, GS_EINVAL, "/to", "\"to\" must be a string that names who gets the rights");
+        return gs_asked_refuse(asked, GS_EINVAL, "/to",
+                               "\"to\" must be a string that names the recipient of the rights");
     }
     op->has_target = read_origin(op->target_name, &op->target);
     return gs_asked_by(asked, 1, op);

@@ -595,7 +595,7 @@ static int check_once(const struct gs_op *op, struct gs_refusal *refusal) {
         return 0;
     }
     refusal->member = "/once";
-    snprintf(refusal->text, sizeof(refusal->text), "cannot count once without a name");
+    snprintf(refusal->text, sizeof(refusal->text), "cannot be incremented with \"once\" without a valid name");
     return GS_EINVAL;
 }
 

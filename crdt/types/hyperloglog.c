@@ -266,7 +266,8 @@ const struct gs_type_ops gs_type_hyperloglog = {
 /* An array is what only an inverse writes. */
 static int read_observe(const struct gs_asked *asked, struct gs_op *op) {
     op->value = gs_asked_member(asked, "value");
-    return gs_is_scalar(op->value) ? 0 : gs_asked_refuse(asked, GS_ETYPE, "/value", "only a scalar can be observed");
+    return gs_is_scalar(op->value) ? 0
+                                   : gs_asked_refuse(asked, GS_ETYPE, "/value", "observe accepts only a scalar value");
 }
 
 static const struct gs_op_form form = {.needs = {"value"}, .read = read_observe};

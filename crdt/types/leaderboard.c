@@ -272,8 +272,8 @@ static void explain(const union gs_store *store, const struct gs_op *op, const g
     (void)writer;
     if (op->kind == GS_OP_RESET && error == GS_EINVAL) {
         refusal->member = "/season";
-        snprintf(refusal->text, sizeof(refusal->text), "is in season %" PRIu32 " already: seasons only go up",
-                 store->map->season);
+        snprintf(refusal->text, sizeof(refusal->text),
+                 "is already in season %" PRIu32 ": the season number must increase", store->map->season);
     }
 }
 
@@ -321,14 +321,14 @@ static int read_board(struct gs_slice value, struct gs_op_list *list, struct wan
         wanted[i].number = i;
         if (!read_wanted(&reader, &wanted[i])) {
             snprintf(list->reason, sizeof(list->reason),
-                     "cannot take entry %" PRIu32 ": not {member: text, score: int64}", i);
+                     "has an invalid entry %" PRIu32 ": not {member: string, score: int64}", i);
             return GS_ETYPE;
         }
     }
     qsort(wanted, count, sizeof(*wanted), compare_wanted);
     for (uint32_t i = 1; i < count; i++) {
         if (gs_slice_compare(wanted[i - 1].member, wanted[i].member) == 0) {
-            snprintf(list->reason, sizeof(list->reason), "cannot take entries %" PRIu32 " and %" PRIu32 ": one member",
+            snprintf(list->reason, sizeof(list->reason), "has the same member in entries %" PRIu32 " and %" PRIu32,
                      wanted[i - 1].number, wanted[i].number);
             return GS_ETYPE;
         }
@@ -446,7 +446,7 @@ static uint32_t count(const union gs_store *store) {
 
 const struct gs_type_ops gs_type_leaderboard = {
     .name = "leaderboard",
-    .takes = "an array of {member: text, score: int64}",
+    .takes = "an array of {member: string, score: int64}",
     .count = count,
     .clears = GS_CLEARS_TREE,
     .holds = holds,
@@ -494,10 +494,11 @@ static int read_score(const struct gs_asked *asked, struct gs_op *op) {
         return gs_asked_refuse(asked, GS_EINVAL, "/member", "\"member\" must be a string");
     }
     if (!gs_name_valid(op->member)) {
-        return gs_asked_refuse(asked, GS_EINVAL, "/member", "a member's name has at most 256 bytes, none of them NUL");
+        return gs_asked_refuse(asked, GS_EINVAL, "/member",
+                               "a member name can have at most 256 bytes and must not contain NUL");
     }
     if ((to.length > 0) == (by.length > 0)) {
-        return gs_asked_refuse(asked, GS_EINVAL, "", "a score has one of \"to\" and \"by\"");
+        return gs_asked_refuse(asked, GS_EINVAL, "", "score requires exactly one of \"to\" and \"by\"");
     }
     if (by.length > 0) {
         op->kind = GS_OP_SCORE_BY;

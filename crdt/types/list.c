@@ -290,11 +290,10 @@ static int read_natural(const struct gs_asked *asked, const char *name, int64_t 
     char place[32];
     snprintf(place, sizeof(place), "/%s", name);
     if (!gs_whole_read(value, &number)) {
-        return gs_asked_refuse(asked, GS_ETYPE, place, "the member must be an integer");
+        return gs_asked_refuse(asked, GS_ETYPE, place, "must be an integer");
     }
     if (number < least) {
-        return gs_asked_refuse(asked, GS_ERANGE, place,
-                               least > 0 ? "the member must be at least 1" : "the member is negative");
+        return gs_asked_refuse(asked, GS_ERANGE, place, least > 0 ? "must be at least 1" : "must not be negative");
     }
     *ret_number = (uint64_t)number;
     return 0;
@@ -304,10 +303,10 @@ static int read_insert(const struct gs_asked *asked, struct gs_op *op) {
     struct gs_slice one = gs_asked_member(asked, "value");
     struct gs_slice many = gs_asked_member(asked, "values");
     if ((one.length > 0) == (many.length > 0)) {
-        return gs_asked_refuse(asked, GS_EINVAL, "/value", "the op needs \"value\" or \"values\", not both");
+        return gs_asked_refuse(asked, GS_EINVAL, "/value", "the op requires exactly one of \"value\" and \"values\"");
     }
     if (many.length > 0 && !is_filled_array(many)) {
-        return gs_asked_refuse(asked, GS_ETYPE, "/values", "\"values\" must be an array with elements");
+        return gs_asked_refuse(asked, GS_ETYPE, "/values", "\"values\" must be a non-empty array");
     }
     op->value = many;
     if (one.length > 0 && gs_value_wrap(one, gs_asked_arena(asked), &op->value) != 0) {

@@ -56,6 +56,6 @@ const struct gs_kind_info gs_kind_reset = {
     .traits = GS_KIND_PRESENT | GS_KIND_MARKS | GS_KIND_WHOLE,
     .member = "season",
     .fits = is_season,
-    .misfit = "a season is an integer from 1 to 4294967295",
+    .misfit = "\"season\" must be an integer from 1 to 4294967295",
     .form = &form,
 };

@@ -105,7 +105,7 @@ static bool has(const union gs_store *store, struct gs_slice value) {
 
 const struct gs_type_ops gs_type_set = {
     .name = "set",
-    .takes = "an array of texts, numbers, true, false and null",
+    .takes = "an array of strings, numbers, true, false and null",
     .has = has,
     .count = count,
     .close = close_store,
@@ -134,7 +134,7 @@ const struct gs_kind_info gs_kind_add = {
     .traits = GS_KIND_WHOLE,
     .member = "value",
     .fits = gs_is_scalar,
-    .misfit = "elements of a set are scalars",
+    .misfit = "the elements of a set must be scalars",
     .form = &form,
 };
 
@@ -145,6 +145,6 @@ const struct gs_kind_info gs_kind_remove = {
     .traits = GS_KIND_TAKES | GS_KIND_WHOLE,
     .member = "value",
     .fits = gs_is_scalar,
-    .misfit = "elements of a set are scalars",
+    .misfit = "the elements of a set must be scalars",
     .form = &form,
 };

@@ -253,7 +253,7 @@ static int visit_conflicts(const union gs_store *store, const struct gs_path *pa
 
 const struct gs_type_ops gs_type_set_rw = {
     .name = "set_rw",
-    .takes = "an array of texts, numbers, true, false and null",
+    .takes = "an array of strings, numbers, true, false and null",
     .visit_conflicts = visit_conflicts,
     .close = close_store,
     .is_empty = is_empty,

@@ -165,7 +165,7 @@ static int read_integer(const struct gs_asked *asked, const char *name, int64_t 
 /* Who misspells a type gets to know all of them. */
 static int refuse_type(const struct gs_asked *asked) {
     char message[GS_PROBLEM_DETAIL_MAX];
-    int length = snprintf(message, sizeof(message), "there is no such type of field; there are ");
+    int length = snprintf(message, sizeof(message), "unknown field type; the types are ");
     for (int type = 1; type < GS_TYPE_COUNT && length < (int)sizeof(message); type++) {
         length += snprintf(message + length, sizeof(message) - (size_t)length, "%s%s", type > 1 ? ", " : "",
                            gs_type_name(type));
@@ -185,14 +185,14 @@ static int read_create(const struct gs_asked *asked, struct gs_op *op) {
     bool bound = gs_asked_member(asked, "bound").length > 0;
     if (!types[op->type]->needs_create && (bound || gs_asked_member(asked, "initial").length > 0)) {
         return gs_asked_refuse(asked, GS_EINVAL, bound ? "/bound" : "/initial",
-                               "the member belongs to a bounded_counter");
+                               "this member applies only to a bounded_counter");
     }
     int error = read_integer(asked, "bound", &op->bound);
     op->initial = op->bound;
     error = error != 0 ? error : read_integer(asked, "initial", &op->initial);
     return error != 0 || op->initial >= op->bound
                ? error
-               : gs_asked_refuse(asked, GS_EINVAL, "/initial", "\"initial\" lies below the bound");
+               : gs_asked_refuse(asked, GS_EINVAL, "/initial", "\"initial\" is below the bound");
 }
 
 static void write_create(const struct gs_op *op, struct gs_buffer *out) {

@@ -192,7 +192,7 @@ struct gs_op_list {
     struct gs_op *ops;
     uint32_t count;
     uint32_t capacity;
-    char reason[64]; /* why a value does not fit (GS_ETYPE), where a type can say more than that; else empty */
+    char reason[96]; /* why a value does not fit (GS_ETYPE), where a type can say more than that; else empty */
 };
 
 /* Appends an op; 0 or GS_ENOMEM. */

@@ -8,67 +8,67 @@
 
 #include <stdarg.h>
 
-#define GS_ERROR_TABLE(X)                                                                                          \
-    X(GS_ENOMEM, -1, "out_of_memory", "memory could not be allocated")                                             \
-    X(GS_EINVAL, -2, "invalid_argument", "an argument is not valid")                                               \
-    X(GS_EJSON, -3, "malformed_json", "the text is not valid JSON")                                                \
-    X(GS_EDUPKEY, -4, "duplicate_key", "an object names a key twice")                                              \
-    X(GS_EUTF8, -5, "invalid_utf8", "a string is not valid UTF-8")                                                 \
-    X(GS_EDEPTH, -6, "too_deep", "the nesting is deeper than allowed")                                             \
-    X(GS_ERANGE, -7, "number_out_of_range", "a number is outside of what can be held exactly")                     \
-    X(GS_ETOOBIG, -8, "too_large", "a size or count is past its cap")                                              \
-    X(GS_EPATH, -9, "invalid_path", "the path is not a valid JSON Pointer for this state")                         \
-    X(GS_ETYPE, -10, "type_mismatch", "the operation does not fit the type of the field")                          \
-    X(GS_EOVERFLOW, -11, "counter_overflow", "the counter would leave the range of 64-bit integers")               \
-    X(GS_EUNKNOWNOP, -12, "unknown_op", "the operation is not known")                                              \
-    X(GS_EFORMAT, -13, "malformed_encoding", "the bytes are not a canonical encoding")                             \
-    X(GS_EVERSION, -14, "unknown_format_version", "the bytes are of a format version this program does not know")  \
-    X(GS_ESIGNATURE, -15, "bad_signature", "the signature does not verify")                                        \
-    X(GS_ECHAIN, -16, "broken_chain", "the batch does not continue its origin's hash chain")                       \
-    X(GS_EGAP, -17, "sequence_gap", "batches between the applied ones and this one are missing")                   \
-    X(GS_EUNTRUSTED, -18, "untrusted_origin", "no trusted key belongs to this origin")                             \
-    X(GS_EOVERCLAIM, -19, "over_claim", "a delta claims to have seen what its origin had not applied")             \
-    X(GS_ESKEW, -20, "clock_skew", "the batch is stamped too far ahead of this node's clock")                      \
-    X(GS_ECLUSTER, -21, "wrong_cluster", "the bytes belong to another cluster")                                    \
-    X(GS_ENOTFOUND, -22, "not_found", "there is no such thing")                                                    \
-    X(GS_EVERSIONCONFLICT, -23, "version_conflict", "the aggregate is not at the expected version")                \
-    X(GS_EPRECONDITION, -24, "precondition_failed", "a precondition of the request does not hold")                 \
-    X(GS_EIDEMPOTENCY, -25, "idempotency_key_reused", "the idempotency key was used for a different request")      \
-    X(GS_EOVERLOADED, -26, "overloaded", "the node has no room for this request now")                              \
-    X(GS_ESTORE, -27, "store_unavailable", "the region's store is away, or full")                                  \
-    X(GS_EIO, -28, "io_error", "the operating system reported an input/output error")                              \
-    X(GS_EBUSY, -29, "busy", "something else holds what is needed")                                                \
-    X(GS_ECORRUPT, -30, "corrupt", "stored bytes do not match their checksum, chain or signature")                 \
-    X(GS_ESHUTDOWN, -31, "shutting_down", "the node is stopping")                                                  \
-    X(GS_EHANDSHAKE, -32, "handshake_failed", "the peer did not prove who it is")                                  \
-    X(GS_ECLOSED, -33, "closed", "the other side closed the connection")                                           \
-    X(GS_EUNSUPPORTED, -34, "unsupported", "this is not supported")                                                \
-    X(GS_EFORK, -35, "forked_origin", "two signed batches of one origin claim the same sequence number")           \
-    X(GS_EWENTBACK, -36, "store_went_back", "the store holds less than it acknowledged")                           \
-    X(GS_EUNCERTAIN, -37, "store_outcome_unknown",                                                                 \
-      "the store went away before it confirmed the write, which may still be carried out: send it again with the " \
-      "same Idempotency-Key")                                                                                      \
-    X(GS_EBOUND, -38, "insufficient_rights", "this region does not hold the rights that this would take")          \
-    X(GS_ERIGHTS, -39, "rights_left", "a bounded counter above its bound cannot be taken away")                    \
-    X(GS_EOVERSPENT, -40, "overspent", "a delta spends rights of a bounded counter that its origin does not hold") \
-    X(GS_EGONE, -41, "gone", "what lies so far back is no longer kept")                                            \
-    X(GS_EENDED, -46, "origin_closed",                                                                             \
-      "the batch lies, or depends on what lies, behind the end at which its origin was closed")                    \
-    X(GS_ECLOSING, -47, "closing_unproved", "the log does not bear out a decision about the end of an origin")     \
-    X(GS_ERETIRED, -48, "region_retired", "this region has been retired: it takes no writes any more")             \
-    X(GS_ECLOCK, -50, "clock_wrong",                                                                               \
-      "this region's clock is further from most other regions' clocks than GS_MAX_SKEW: it takes no writes until " \
-      "its clock is set right")                                                                                    \
-    X(GS_ENOTSTORED, -52, "not_yet_stored",                                                                        \
-      "the write is stored in this region, and not yet in as many as the request asks for")                        \
-    X(GS_EOLDREGION, -53, "region_too_old", "a region of the cluster runs a version that cannot read this")        \
-    X(GS_EGUARD, -54, "guard_failed", "what the request requires does not hold")                                   \
-    X(GS_ERULE, -55, "rule_violated", "the write breaks a rule of the aggregate's type")                           \
-    X(GS_ECHECK, -56, "rule_failed", "the check of the type failed")                                               \
-    X(GS_EVOLATILE, -60, "volatile_type", "aggregates of this type are volatile: they live in memory alone")       \
-    X(GS_EHOME, -61, "home_unreachable", "the region that decides about the aggregate cannot be reached")          \
-    X(GS_ENOTINDEXED, -70, "not_indexed", "aggregates are found by fields that have an index")                     \
-    X(GS_EINDEXING, -71, "index_not_ready", "the index is being built")                                            \
+#define GS_ERROR_TABLE(X)                                                                                             \
+    X(GS_ENOMEM, -1, "out_of_memory", "memory could not be allocated")                                                \
+    X(GS_EINVAL, -2, "invalid_argument", "an argument is not valid")                                                  \
+    X(GS_EJSON, -3, "malformed_json", "the text is not valid JSON")                                                   \
+    X(GS_EDUPKEY, -4, "duplicate_key", "an object has a duplicate key")                                               \
+    X(GS_EUTF8, -5, "invalid_utf8", "a string is not valid UTF-8")                                                    \
+    X(GS_EDEPTH, -6, "too_deep", "the nesting is deeper than allowed")                                                \
+    X(GS_ERANGE, -7, "number_out_of_range", "a number cannot be represented exactly")                                 \
+    X(GS_ETOOBIG, -8, "too_large", "a size or count exceeds its limit")                                               \
+    X(GS_EPATH, -9, "invalid_path", "the path is not a valid JSON Pointer for this state")                            \
+    X(GS_ETYPE, -10, "type_mismatch", "the operation does not match the type of the field")                           \
+    X(GS_EOVERFLOW, -11, "counter_overflow", "the counter would overflow the range of 64-bit integers")               \
+    X(GS_EUNKNOWNOP, -12, "unknown_op", "the operation is unknown")                                                   \
+    X(GS_EFORMAT, -13, "malformed_encoding", "the bytes are not a canonical encoding")                                \
+    X(GS_EVERSION, -14, "unknown_format_version", "the data has a format version that this program does not support") \
+    X(GS_ESIGNATURE, -15, "bad_signature", "the signature is invalid")                                                \
+    X(GS_ECHAIN, -16, "broken_chain", "the batch does not continue its origin's hash chain")                          \
+    X(GS_EGAP, -17, "sequence_gap", "batches between the applied ones and this one are missing")                      \
+    X(GS_EUNTRUSTED, -18, "untrusted_origin", "no trusted key belongs to this origin")                                \
+    X(GS_EOVERCLAIM, -19, "over_claim", "a delta depends on events that its origin had not applied")                  \
+    X(GS_ESKEW, -20, "clock_skew", "the batch's timestamp is too far ahead of this node's clock")                     \
+    X(GS_ECLUSTER, -21, "wrong_cluster", "the data belongs to another cluster")                                       \
+    X(GS_ENOTFOUND, -22, "not_found", "the resource was not found")                                                   \
+    X(GS_EVERSIONCONFLICT, -23, "version_conflict", "the aggregate is not at the expected version")                   \
+    X(GS_EPRECONDITION, -24, "precondition_failed", "a precondition of the request failed")                           \
+    X(GS_EIDEMPOTENCY, -25, "idempotency_key_reused", "the idempotency key was used for a different request")         \
+    X(GS_EOVERLOADED, -26, "overloaded", "the node is overloaded")                                                    \
+    X(GS_ESTORE, -27, "store_unavailable", "the region's store is unavailable or full")                               \
+    X(GS_EIO, -28, "io_error", "the operating system reported an input/output error")                                 \
+    X(GS_EBUSY, -29, "busy", "the resource is busy")                                                                  \
+    X(GS_ECORRUPT, -30, "corrupt", "stored data does not match its checksum, hash chain or signature")                \
+    X(GS_ESHUTDOWN, -31, "shutting_down", "the node is shutting down")                                                \
+    X(GS_EHANDSHAKE, -32, "handshake_failed", "the peer failed authentication")                                       \
+    X(GS_ECLOSED, -33, "closed", "the other side closed the connection")                                              \
+    X(GS_EUNSUPPORTED, -34, "unsupported", "the operation is not supported")                                          \
+    X(GS_EFORK, -35, "forked_origin", "two signed batches of one origin claim the same sequence number")              \
+    X(GS_EWENTBACK, -36, "store_went_back", "the store has lost writes that it acknowledged")                         \
+    X(GS_EUNCERTAIN, -37, "store_outcome_unknown",                                                                    \
+      "the store became unavailable before it confirmed the write, which may still be applied: retry with the same "  \
+      "Idempotency-Key")                                                                                              \
+    X(GS_EBOUND, -38, "insufficient_rights", "this region does not hold enough rights of the bounded counter")        \
+    X(GS_ERIGHTS, -39, "rights_left", "a bounded counter above its bound cannot be removed")                          \
+    X(GS_EOVERSPENT, -40, "overspent", "a delta spends rights of a bounded counter that its origin does not hold")    \
+    X(GS_EGONE, -41, "gone", "the requested history is no longer retained")                                           \
+    X(GS_EENDED, -46, "origin_closed",                                                                                \
+      "the batch, or a batch that it depends on, is past the sequence number at which its origin was closed")         \
+    X(GS_ECLOSING, -47, "closing_unproved", "the log does not confirm a decision to close an origin")                 \
+    X(GS_ERETIRED, -48, "region_retired", "this region is retired and no longer accepts writes")                      \
+    X(GS_ECLOCK, -50, "clock_wrong",                                                                                  \
+      "this region's clock differs from most other regions' clocks by more than GS_MAX_SKEW: writes are rejected "    \
+      "until the clock is corrected")                                                                                 \
+    X(GS_ENOTSTORED, -52, "not_yet_stored",                                                                           \
+      "the write is stored in this region, but not yet in as many regions as requested")                              \
+    X(GS_EOLDREGION, -53, "region_too_old", "another region runs a version that does not support this feature")       \
+    X(GS_EGUARD, -54, "guard_failed", "a condition of the request is not met")                                        \
+    X(GS_ERULE, -55, "rule_violated", "the write violates a rule of the aggregate's type")                            \
+    X(GS_ECHECK, -56, "rule_failed", "the type's check function failed with an error")                                \
+    X(GS_EVOLATILE, -60, "volatile_type", "the request is not supported for a volatile type")                         \
+    X(GS_EHOME, -61, "home_unreachable", "the aggregate's home region is unreachable")                                \
+    X(GS_ENOTINDEXED, -70, "not_indexed", "the query uses a field that has no index")                                 \
+    X(GS_EINDEXING, -71, "index_not_ready", "the index is being built")                                               \
     X(GS_ERENAME, -72, "rename_conflict", "the schema would separate a stored value from its name")
 
 enum gs_error {

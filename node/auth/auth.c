@@ -36,11 +36,11 @@ static int add_names(struct gs_auth *auth, const struct gs_auth_config *config) 
 static int check_config(const struct gs_auth_config *config, struct gs_problem *problem) {
     if (config->secret.length == 0 && config->public_key.length == 0 && config->key_count == 0) {
         return gs_problem_set(problem, GS_EINVAL, NULL,
-                              "no key to check tokens with: set JWT_SECRET (32 bytes or more), JWT_PUBLIC_KEY_FILE or "
-                              "JWT_KEYS_FILE");
+                              "no key is configured to verify tokens: set JWT_SECRET (32 bytes or more), "
+                              "JWT_PUBLIC_KEY_FILE or JWT_KEYS_FILE");
     }
     if (config->key_count + 2 > GS_JWT_KEYS_MAX) {
-        return gs_problem_set(problem, GS_EINVAL, NULL, "%u keys for tokens; the most is %d",
+        return gs_problem_set(problem, GS_EINVAL, NULL, "%u token keys are configured; the maximum is %d",
                               (unsigned)config->key_count, GS_JWT_KEYS_MAX - 2);
     }
     if (config->secret.length > 0 &&
@@ -49,7 +49,8 @@ static int check_config(const struct gs_auth_config *config, struct gs_problem *
                               config->secret.length, GS_JWT_SECRET_MIN, GS_JWT_SECRET_MAX);
     }
     if (config->public_key.length > 0 && config->public_key.length != GS_JWT_PUBLIC_KEY_SIZE) {
-        return gs_problem_set(problem, GS_EINVAL, NULL, "the public key for tokens has %zu bytes; Ed25519 has %d",
+        return gs_problem_set(problem, GS_EINVAL, NULL,
+                              "the public key for tokens has %zu bytes; an Ed25519 key has %d",
                               config->public_key.length, GS_JWT_PUBLIC_KEY_SIZE);
     }
     return 0;

@@ -22,7 +22,7 @@ static int read_time(const struct gs_words *line, int64_t *ret_s, struct gs_prob
     uint64_t value = 0;
     for (size_t i = 0; i < text.length; i++) {
         if (text.bytes[i] < '0' || text.bytes[i] > '9' || i >= 12) {
-            return gs_words_refuse(line, "the time is not a number of seconds since 1970", problem);
+            return gs_words_refuse(line, "the expiry time must be a number of seconds since 1970", problem);
         }
         value = value * 10 + (uint64_t)(text.bytes[i] - '0');
     }
@@ -35,7 +35,7 @@ static int read_line(const struct gs_words *line, struct gs_denied *ret_denied, 
         return gs_words_refuse(line, "expected JTI [EXPIRES]", problem);
     }
     if (!gs_jwt_id_valid(line->words[0])) {
-        return gs_words_refuse(line, "the token's id is longer than 128 bytes, or not printable ASCII", problem);
+        return gs_words_refuse(line, "the token id is longer than 128 bytes or is not printable ASCII", problem);
     }
     *ret_denied = (struct gs_denied){.id = line->words[0], .expires_s = INT64_MAX};
     return line->count == 2 ? read_time(line, &ret_denied->expires_s, problem) : 0;
@@ -54,7 +54,7 @@ static int read_lines(struct gs_slice rest, int64_t now_s, struct gs_denied *ent
             continue;
         }
         if (count == GS_DENIED_MAX) {
-            error = gs_words_refuse(&line, "more than 65536 tokens that have not expired", problem);
+            error = gs_words_refuse(&line, "the list has more than 65536 unexpired tokens", problem);
         } else if (entries != NULL) {
             entries[count] = denied;
         }

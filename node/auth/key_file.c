@@ -13,11 +13,11 @@ static int decode_key(const struct gs_words *line, struct gs_arena *arena, struc
     int error = sodium_base642bin(bytes, sizeof bytes, (const char *)text.bytes, text.length, NULL, &length, NULL,
                                   sodium_base64_VARIANT_ORIGINAL);
     if (error != 0) {
-        error = gs_words_refuse(line, "the key is not base64, or too long", problem);
+        error = gs_words_refuse(line, "the key is not valid base64, or is too long", problem);
     } else if (key->algorithm == GS_JWT_HS256 && length < GS_JWT_SECRET_MIN) {
-        error = gs_words_refuse(line, "an HS256 key has 32 bytes or more", problem);
+        error = gs_words_refuse(line, "an HS256 key must have at least 32 bytes", problem);
     } else if (key->algorithm == GS_JWT_EDDSA && length != GS_JWT_PUBLIC_KEY_SIZE) {
-        error = gs_words_refuse(line, "an Ed25519 public key has 32 bytes", problem);
+        error = gs_words_refuse(line, "an Ed25519 public key must have 32 bytes", problem);
     }
     const void *copy = error == 0 ? gs_arena_copy(arena, bytes, length) : NULL;
     const void *kid = error == 0 ? gs_arena_copy(arena, line->words[0].bytes, line->words[0].length) : NULL;
@@ -40,15 +40,15 @@ static int read_line(const struct gs_words *line, struct gs_arena *arena, struct
         return gs_words_refuse(line, "too many keys", problem);
     }
     if (line->words[0].length > GS_JWT_KID_MAX) {
-        return gs_words_refuse(line, "the key's id is longer than 64 bytes", problem);
+        return gs_words_refuse(line, "the key id is longer than 64 bytes", problem);
     }
     *key = (struct gs_jwt_key){.algorithm = gs_word_is(line->words[1], "HS256") ? GS_JWT_HS256 : GS_JWT_EDDSA};
     if (key->algorithm == GS_JWT_EDDSA && !gs_word_is(line->words[1], "EdDSA")) {
-        return gs_words_refuse(line, "the algorithm is neither HS256 nor EdDSA", problem);
+        return gs_words_refuse(line, "the algorithm must be HS256 or EdDSA", problem);
     }
     for (uint32_t i = 0; i < count; i++) {
         if (gs_slice_compare(keys[i].kid, line->words[0]) == 0) {
-            return gs_words_refuse(line, "a key of this id is there already", problem);
+            return gs_words_refuse(line, "a key with this id is already listed", problem);
         }
     }
     return decode_key(line, arena, key, problem);
@@ -67,7 +67,7 @@ int gs_jwt_keys_parse(const char *text, size_t length, struct gs_arena *arena, s
         }
     }
     if (error == 0 && count == 0) {
-        error = gs_problem_set(problem, GS_EINVAL, NULL, "there is no key in it");
+        error = gs_problem_set(problem, GS_EINVAL, NULL, "the file contains no key");
     }
     *ret_count = error == 0 ? count : 0;
     return error;

@@ -63,7 +63,8 @@ int gs_finding_start(const char *directory, struct gs_history_pool *pool, struct
     finding->running = error == 0 && pthread_create(&finding->thread, NULL, run, finding) == 0;
     if (!finding->running) {
         gs_finding_end(finding);
-        return error != 0 ? error : gs_problem_set(problem, GS_EIO, NULL, "cannot start the finder's thread");
+        return error != 0 ? error
+                          : gs_problem_set(problem, GS_EIO, NULL, "cannot start the thread of the search index");
     }
     *ret_finding = finding;
     return 0;

@@ -38,10 +38,11 @@ static int find_state(const struct gs_past *past, struct gs_slice type, struct g
 }
 
 int gs_past_follows(uint64_t next, uint64_t found, struct gs_problem *problem) {
-    return found <= next ? 0
-                         : gs_problem_set(problem, GS_EGONE, NULL,
-                                          "the events that made its versions %llu to %llu are no longer kept",
-                                          (unsigned long long)next, (unsigned long long)found - 1);
+    return found <= next
+               ? 0
+               : gs_problem_set(problem, GS_EGONE, NULL,
+                                "the events for versions %llu to %llu of the aggregate are no longer retained",
+                                (unsigned long long)next, (unsigned long long)found - 1);
 }
 
 int gs_past_oldest(const struct gs_past *past, struct gs_slice type, struct gs_slice id,

@@ -74,7 +74,7 @@ int gs_past_record_load(const struct gs_past *past, uint64_t position, struct gs
         error = decode(record);
     }
     if (error == GS_ECORRUPT) {
-        gs_problem_set(problem, error, NULL, "the log's record %llu is damaged", (unsigned long long)position);
+        gs_problem_set(problem, error, NULL, "log record %llu is damaged", (unsigned long long)position);
     }
     record->position = error == 0 ? position : 0;
     return error;

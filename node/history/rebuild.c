@@ -55,7 +55,7 @@ static int apply(struct rebuild *rebuild, const struct gs_history_entry *entry) 
         error = rebuild->point->verify(rebuild->point->verify_context, &record->head);
         if (error != 0) {
             return gs_problem_set(rebuild->problem, error == GS_ENOMEM ? error : GS_ECORRUPT, NULL,
-                                  "the log's record %llu is not what its origin signed",
+                                  "log record %llu does not match its origin's signature",
                                   (unsigned long long)entry->position);
         }
         record->verified = true;
@@ -63,7 +63,7 @@ static int apply(struct rebuild *rebuild, const struct gs_history_entry *entry) 
     const struct gs_event_change *change =
         entry->event < record->head.count ? find_change(rebuild, &record->events[entry->event]) : NULL;
     if (change == NULL) {
-        return gs_problem_set(rebuild->problem, GS_ECORRUPT, NULL, "the index and the log's record %llu differ",
+        return gs_problem_set(rebuild->problem, GS_ECORRUPT, NULL, "the index does not match log record %llu",
                               (unsigned long long)entry->position);
     }
     if (rebuild->point->kind == GS_POINT_CUT &&
@@ -167,7 +167,8 @@ static int begin_with(struct rebuild *rebuild, uint64_t version) {
         char time[25];
         gs_hlc_format(rebuild->oldest.updated, time);
         return gs_problem_set(rebuild->problem, GS_EGONE, NULL,
-                              "its first %llu events are no longer kept: the oldest state is of version %llu, %s",
+                              "the first %llu events of the aggregate are no longer retained: the oldest available "
+                              "state is version %llu, from %s",
                               (unsigned long long)rebuild->oldest.gone, (unsigned long long)rebuild->oldest.version,
                               time);
     }

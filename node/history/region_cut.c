@@ -25,7 +25,7 @@ static int read_at(struct walk *walk, uint64_t seq) {
         error = gs_batch_parse_head(record.batch.bytes, record.batch.length, &walk->head);
     }
     if (error != 0 && error != GS_ENOMEM) {
-        error = gs_problem_set(walk->problem, GS_ECORRUPT, NULL, "the log's record of event %llu is damaged",
+        error = gs_problem_set(walk->problem, GS_ECORRUPT, NULL, "the log record of event %llu is damaged",
                                (unsigned long long)seq);
     }
     return error;
@@ -71,7 +71,7 @@ static int is_gone(const struct walk *walk, const struct gs_base *base) {
     char time[25];
     gs_hlc_format(base->clock, time);
     return gs_problem_set(walk->problem, GS_EGONE, NULL,
-                          "what a region had applied then is no longer kept: it is of times after %s", time);
+                          "a region's view at that time is no longer retained: use a time after %s", time);
 }
 
 /* The base has batches of an origin that no dep so far has named: which of them had been applied is not known. */

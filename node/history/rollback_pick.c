@@ -55,10 +55,11 @@ static int find_first(struct gs_planning *planning, const struct gs_rollback_goa
         range.last = error == 0 && count > 0 ? entries[count - 1].version - 1 : range.last;
     }
     free(entries);
-    return error == 0 && left > 0 ? gs_problem_set(planning->problem, GS_ENOTFOUND, "/events",
-                                                   "%u of these events are not among the last %d of the aggregate",
-                                                   (unsigned)left, GS_ROLLBACK_NAMED_MAX)
-                                  : error;
+    return error == 0 && left > 0
+               ? gs_problem_set(planning->problem, GS_ENOTFOUND, "/events",
+                                "%u of these events are not among the last %d events of the aggregate", (unsigned)left,
+                                GS_ROLLBACK_NAMED_MAX)
+               : error;
 }
 
 static int spend(struct picking *picking, const struct gs_op *op) {

@@ -122,7 +122,7 @@ struct found {
 
 static int refuse_many(struct gs_planning *planning) {
     return gs_problem_set(planning->problem, GS_ETOOBIG, "/toVersion",
-                          "lies more than %d events back: roll back in steps", GS_ROLLBACK_NAMED_MAX);
+                          "is more than %d events back: roll back in several steps", GS_ROLLBACK_NAMED_MAX);
 }
 
 static int add_event(struct gs_planning *planning, uint64_t version, const struct gs_event *event, void *context) {
@@ -232,14 +232,14 @@ static int resolve_goal(const struct gs_planning *planning, const struct gs_roll
     int error = reader->methods->version(reader, planning->type, planning->id, &plan->current);
     plan->to_version = goal->version;
     if (error == 0 && plan->current == 0) {
-        return gs_problem_set(planning->problem, GS_ENOTFOUND, NULL, "there is no such aggregate");
+        return gs_problem_set(planning->problem, GS_ENOTFOUND, NULL, "the aggregate does not exist");
     }
     if (error == 0 && goal->has_time) {
         error = version_at(planning, goal->time_ms, plan->current, &plan->to_version);
     }
     if (error == 0 && plan->to_version > plan->current) {
         error = gs_problem_set(planning->problem, GS_ENOTFOUND, "/toVersion",
-                               "the aggregate has not come to this version: it is at %" PRIu64, plan->current);
+                               "the aggregate has not reached this version: it is at version %" PRIu64, plan->current);
     }
     return error;
 }

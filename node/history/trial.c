@@ -45,15 +45,15 @@ struct walk {
 };
 
 static int say_damaged(const struct walk *walk) {
-    return gs_problem_set(walk->problem, GS_ECORRUPT, NULL, "the log's record %llu is damaged",
+    return gs_problem_set(walk->problem, GS_ECORRUPT, NULL, "log record %llu is damaged",
                           (unsigned long long)walk->position);
 }
 
 static int say_too_big(const struct walk *walk) {
-    return gs_problem_set(walk->problem, GS_ETOOBIG, NULL,
-                          "the aggregates that changed in this span take more than %d MiB of memory: check a shorter "
-                          "one",
-                          GS_TRIAL_BYTES_MAX / (1024 * 1024));
+    return gs_problem_set(
+        walk->problem, GS_ETOOBIG, NULL,
+        "the aggregates that changed in this time range need more than %d MiB of memory: backtest a shorter range",
+        GS_TRIAL_BYTES_MAX / (1024 * 1024));
 }
 
 /* The version that change number `index` of the record made. Asked for in rising order. */
@@ -322,9 +322,9 @@ static int begin_at(struct walk *walk, const struct gs_base *base) {
     if (error == 0 && trial->since_ms > 0 && trial->since_ms < trial->kept_ms) {
         char time[25];
         gs_hlc_format(gs_hlc_from_ms(trial->kept_ms), time);
-        return gs_problem_set(walk->problem, GS_EGONE, "/since",
-                              "what came so early is no longer kept: the events of the type are there from %s on",
-                              time);
+        return gs_problem_set(
+            walk->problem, GS_EGONE, "/since",
+            "events from that time are no longer retained: the events of this type are available from %s", time);
     }
     if (error == 0 && trial->since_ms > 0) {
         error =

@@ -73,7 +73,7 @@ static int list_kept(struct run *run, struct aggregate *aggregate, const struct 
             return 0;
         }
         if (error == GS_ECORRUPT && run->kept.version > 0 && run->kept.version <= version) {
-            find(run, "the kept state of %.*s/%.*s at version %" PRIu64 ": its hash does not match",
+            find(run, "the checkpoint of %.*s/%.*s at version %" PRIu64 ": its hash does not match",
                  (int)change->aggregate_type.length, (const char *)change->aggregate_type.bytes,
                  (int)change->aggregate_id.length, (const char *)change->aggregate_id.bytes, run->kept.version);
         } else if (error != 0) {
@@ -135,7 +135,7 @@ static int begin_late(struct run *run, struct aggregate *aggregate, const struct
     aggregate->version = first - 1;
     uint64_t oldest = aggregate->kept_count > 0 ? aggregate->kept[aggregate->kept_count - 1] : 0;
     if (oldest < aggregate->version) {
-        find(run, "%.*s: its events up to version %" PRIu64 " are gone, and no state of then is kept",
+        find(run, "%.*s: its events up to version %" PRIu64 " were removed, and no checkpoint covers them",
              (int)aggregate->entry.key.length, (const char *)aggregate->entry.key.bytes, aggregate->version);
         return 0;
     }
@@ -225,7 +225,7 @@ static int compare_kept(struct run *run, struct aggregate *aggregate, const stru
         error = is_same(aggregate->state, gs_slice_make(run->kept.state.bytes, run->kept.state.length), &same);
     }
     if (!same) {
-        find(run, "the kept state of %.*s at version %" PRIu64 ": it is not what the log makes",
+        find(run, "the checkpoint of %.*s at version %" PRIu64 ": it differs from the state rebuilt from the log",
              (int)aggregate->entry.key.length, (const char *)aggregate->entry.key.bytes, aggregate->version);
     }
     return error;
@@ -320,7 +320,7 @@ static int apply_events(struct run *run, uint64_t position, const struct gs_batc
         run->report->events++;
     }
     if (error == 0 && (!agrees || (is_indexed && list.length > 0))) {
-        find(run, "record %" PRIu64 ": the index says something else of it", position);
+        find(run, "record %" PRIu64 ": the index does not match it", position);
     }
     return error;
 }
@@ -334,7 +334,7 @@ static int check_signature(struct run *run, uint64_t position, const struct gs_b
         return 0;
     }
     if (gs_run_is_anchor(head)) {
-        find(run, "record %" PRIu64 ": its signature does not verify", position);
+        find(run, "record %" PRIu64 ": its signature is invalid", position);
         return 0;
     }
     struct gs_head bad = {.origin = head->origin, .seq = position};
@@ -343,7 +343,7 @@ static int check_signature(struct run *run, uint64_t position, const struct gs_b
 
 static void name_unproved(struct run *run) {
     for (uint32_t i = 0; i < run->unproved.count; i++) {
-        find(run, "record %" PRIu64 ": its signature does not verify, and no later one vouches for it",
+        find(run, "record %" PRIu64 ": its signature is invalid, and no later signature covers it",
              run->unproved.heads[i].seq);
     }
     gs_vector_close(&run->unproved);
@@ -356,13 +356,13 @@ static int check_head(struct run *run, uint64_t position, const struct gs_batch_
     bool whole = position > run->base.position; /* before it, records between two of an origin may be gone */
     if ((whole || head->first_seq == seq + 1) &&
         gs_batch_check_chain(head, seq, last != NULL ? &last->hash : &none) != 0) {
-        find(run, "record %" PRIu64 ": it does not continue its origin's chain", position);
+        find(run, "record %" PRIu64 ": it does not continue its origin's hash chain", position);
     }
     for (uint32_t i = 0; whole && i < head->dep_count; i++) {
         struct gs_head dep;
         gs_batch_dep(head, i, &dep);
         if (gs_vector_seq(&run->heads, &dep.origin) < dep.seq) {
-            find(run, "record %" PRIu64 ": what it depends on is not before it", position);
+            find(run, "record %" PRIu64 ": one of its dependencies does not precede it in the log", position);
             break;
         }
     }
@@ -370,7 +370,7 @@ static int check_head(struct run *run, uint64_t position, const struct gs_batch_
     if (trust != NULL) {
         const struct gs_trust_entry *key = gs_trust_find_origin(trust, &head->origin, &head->incarnation);
         if (key == NULL) {
-            find(run, "record %" PRIu64 ": no key of the trust file belongs to its origin", position);
+            find(run, "record %" PRIu64 ": no key in the trust file belongs to its origin", position);
         } else {
             return check_signature(run, position, head, &key->key);
         }
@@ -397,7 +397,7 @@ static int check_record(struct run *run, uint64_t position) {
     }
     error = check_head(run, position, &head);
     if (gs_record_attach(&parts, events, head.count) != 0) {
-        find(run, "record %" PRIu64 ": the data beside it is not what was signed", position);
+        find(run, "record %" PRIu64 ": its event data does not match the signed hash", position);
     }
     struct gs_head now = {.origin = head.origin, .seq = gs_batch_last_seq(&head), .hash = head.hash};
     error = error != 0 ? error : gs_vector_set(&run->heads, &now);
@@ -422,7 +422,7 @@ static int look_at(struct run *run, uint64_t position) {
     if (error == 0 && position <= run->report->indexed) {
         error = reader->methods->versions(reader, position, &run->versions);
         if (error == GS_ENOTFOUND) {
-            find(run, "record %" PRIu64 ": the index lacks it", position);
+            find(run, "record %" PRIu64 ": the index does not contain it", position);
             error = 0;
         }
     }
@@ -484,7 +484,7 @@ static int check_entries(struct run *run, const struct aggregate *aggregate) {
     next = agrees ? pass_gaps(aggregate, &gap, next) : next;
     free(entries);
     if (error == 0 && (!agrees || next != aggregate->version + 1)) {
-        find(run, "the index of %.*s: it lacks version %" PRIu64 ", or has more than the log",
+        find(run, "the index of %.*s: version %" PRIu64 " is missing, or the index has more versions than the log",
              (int)aggregate->entry.key.length, (const char *)aggregate->entry.key.bytes, agrees ? next : next - 1);
     }
     return error;
@@ -498,7 +498,7 @@ static int check_aggregates(struct run *run, bool is_indexed) {
         const struct aggregate *aggregate = (const struct aggregate *)entry;
         error = is_indexed ? check_entries(run, aggregate) : 0;
         if (aggregate->kept_count > 0) {
-            find(run, "the kept state of %.*s at version %" PRIu64 ": the log has no such version",
+            find(run, "the checkpoint of %.*s at version %" PRIu64 ": the log has no such version",
                  (int)entry->key.length, (const char *)entry->key.bytes, aggregate->kept[aggregate->kept_count - 1]);
         }
     }
@@ -509,7 +509,7 @@ static int check_aggregates(struct run *run, bool is_indexed) {
 static int begin_at_base(struct run *run) {
     int error = gs_base_complete(&run->base, &run->heads);
     if (error == GS_ECORRUPT) {
-        find(run, "the base: its heads are not those that the records before it make");
+        find(run, "the base of the truncated log: its heads do not match the records before it");
     }
     return error == GS_ECORRUPT ? 0 : error;
 }

@@ -15,8 +15,7 @@ static int check_choice(const struct gs_http_request *request, struct gs_http_fa
             continue;
         }
         if (chosen != NULL) {
-            return gs_problem_set(&fault->problem, GS_EINVAL, ways[i], "does not go with %s: ask for one of the two",
-                                  chosen);
+            return gs_problem_set(&fault->problem, GS_EINVAL, ways[i], "cannot be combined with %s", chosen);
         }
         chosen = ways[i];
     }
@@ -33,7 +32,7 @@ static int read_members(struct gs_http_request *request, struct gs_entries_wante
         const uint8_t *comma = rest.length > 0 ? memchr(rest.bytes, ',', rest.length) : NULL;
         size_t length = comma != NULL ? (size_t)(comma - rest.bytes) : rest.length;
         if (wanted->member_count == GS_ENTRIES_MAX) {
-            return gs_problem_set(&fault->problem, GS_EINVAL, "members", "names more than %d", GS_ENTRIES_MAX);
+            return gs_problem_set(&fault->problem, GS_EINVAL, "members", "names more than %d members", GS_ENTRIES_MAX);
         }
         if (gs_arena_grow(&request->arena, &members, wanted->member_count, &capacity, 8, sizeof *members) != 0) {
             return gs_fault_set(fault, GS_ENOMEM);
@@ -78,7 +77,7 @@ struct gs_view *gs_entries_read(struct gs_http_request *request, struct gs_slice
     }
     int error = read_wanted(request, &around, &wanted, fault);
     if (error == 0 && gs_path_parse(gs_query_text(request, "path"), &command->arena, &command->entries_path) != 0) {
-        error = gs_problem_set(&fault->problem, GS_EINVAL, "path", "must be a JSON Pointer: /board");
+        error = gs_problem_set(&fault->problem, GS_EINVAL, "path", "must be a JSON Pointer, like /board");
     }
     if (error == 0) {
         command->keys = &key;

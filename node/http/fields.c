@@ -52,7 +52,7 @@ static int read_field(struct gs_slice text, struct gs_arena *arena, struct gs_sh
     return error == 0 && ret_field->depth > 0
                ? 0
                : gs_problem_set(&fault->problem, GS_EINVAL, "fields",
-                                "must be JSON Pointers with commas between: /name,/bag/iron");
+                                "must be a comma-separated list of JSON Pointers, like /name,/bag/iron");
 }
 
 int gs_fields_read(struct gs_http_request *request, struct gs_fields *ret_fields, struct gs_http_fault *fault) {

@@ -76,21 +76,19 @@ static int check_value(const struct gs_query_patterns *patterns, const struct gs
     case GS_QUERY_INTEGER:
         return gs_digits_parse(value, &number) && number >= query->min && number <= query->max
                    ? 0
-                   : gs_problem_set(problem, GS_EINVAL, query->name, "must be a whole number from %llu to %llu",
+                   : gs_problem_set(problem, GS_EINVAL, query->name, "must be an integer from %llu to %llu",
                                     (unsigned long long)query->min, (unsigned long long)query->max);
     case GS_QUERY_SCORE:
-        return read_score(value, &score)
-                   ? 0
-                   : gs_problem_set(problem, GS_EINVAL, query->name, "must be a whole number of 64 bits");
+        return read_score(value, &score) ? 0
+                                         : gs_problem_set(problem, GS_EINVAL, query->name, "must be a 64-bit integer");
     case GS_QUERY_WORD:
         return is_word(value, query->wanted)
                    ? 0
-                   : gs_problem_set(problem, GS_EINVAL, query->name, "must be one of these words: %s", query->wanted);
+                   : gs_problem_set(problem, GS_EINVAL, query->name, "must be one of: %s", query->wanted);
     case GS_QUERY_PATTERN:
         return gs_query_pattern_fits(patterns, query->pattern, value)
                    ? 0
-                   : gs_problem_set(problem, GS_EINVAL, query->name, "is malformed. What belongs here: %s",
-                                    query->wanted);
+                   : gs_problem_set(problem, GS_EINVAL, query->name, "is malformed. Expected: %s", query->wanted);
     case GS_QUERY_TIME:
         return read_time(value, &number) ? 0
                                          : gs_problem_set(problem, GS_EINVAL, query->name,
@@ -117,12 +115,12 @@ static int check_one(const struct gs_http_request *request, uint32_t index, stru
     const struct gs_http_query *query = find(request->route, parameter->name);
     int shown = (int)(parameter->name.length > NAME_SHOWN_MAX ? NAME_SHOWN_MAX : parameter->name.length);
     if ((query == NULL || !query->repeatable) && is_repeated(&request->target, index)) {
-        return gs_problem_set(problem, GS_HTTP_EREQUEST, NULL, "the query parameter \"%.*s\" is there twice", shown,
-                              (const char *)parameter->name.bytes);
+        return gs_problem_set(problem, GS_HTTP_EREQUEST, NULL, "the query parameter \"%.*s\" appears more than once",
+                              shown, (const char *)parameter->name.bytes);
     }
     if (query == NULL) {
-        return gs_problem_set(problem, GS_EINVAL, NULL, "the query parameter \"%.*s\" is not known here", shown,
-                              (const char *)parameter->name.bytes);
+        return gs_problem_set(problem, GS_EINVAL, NULL, "the query parameter \"%.*s\" is not supported by this route",
+                              shown, (const char *)parameter->name.bytes);
     }
     return check_value(&request->context->query_patterns, query, parameter->value, problem);
 }
@@ -135,7 +133,7 @@ int gs_query_check(const struct gs_http_request *request, struct gs_http_fault *
     }
     for (size_t i = 0; error == 0 && i < route->parameter_count; i++) {
         if (route->parameters[i].required && gs_query_text(request, route->parameters[i].name).bytes == NULL) {
-            error = gs_problem_set(&fault->problem, GS_EINVAL, route->parameters[i].name, "is needed");
+            error = gs_problem_set(&fault->problem, GS_EINVAL, route->parameters[i].name, "is required");
         }
     }
     return error;

@@ -13,11 +13,11 @@ int gs_query_patterns_open(struct gs_query_patterns *patterns, struct gs_problem
     for (; patterns->compiled != NULL && patterns->count < count; patterns->count++) {
         if (regcomp(&patterns->compiled[patterns->count], gs_http_query_patterns[patterns->count],
                     REG_EXTENDED | REG_NOSUB) != 0) {
-            return gs_problem_set(problem, GS_EINVAL, NULL, "the API's document has a pattern that cannot be read: %s",
+            return gs_problem_set(problem, GS_EINVAL, NULL, "the OpenAPI document has an invalid pattern: %s",
                                   gs_http_query_patterns[patterns->count]);
         }
     }
-    return patterns->compiled != NULL ? 0 : gs_problem_set(problem, GS_ENOMEM, NULL, "no memory for the routes");
+    return patterns->compiled != NULL ? 0 : gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the routes");
 }
 
 void gs_query_patterns_close(struct gs_query_patterns *patterns) {

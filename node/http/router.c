@@ -78,7 +78,7 @@ static int check_access(struct gs_http_request *request, const struct gs_http_ro
         error = gs_http_audit_read_reason(request, fault);
     }
     if (error == 0 && !gs_principal_has(request->principal, route->scopes)) {
-        error = gs_problem_set(&fault->problem, GS_HTTP_EFORBIDDEN, NULL, "the token lacks the scope %s",
+        error = gs_problem_set(&fault->problem, GS_HTTP_EFORBIDDEN, NULL, "the token does not have the scope %s",
                                gs_scope_name(route->scopes));
     }
     return error;
@@ -160,9 +160,9 @@ static int answer(struct gs_http_request *request, char methods[METHODS_SIZE], s
     }
     int error = gs_http_client_limit_address(request, fault);
     if (error == 0 && allowed != 0) {
-        error =
-            gs_problem_set(&fault->problem, GS_HTTP_EMETHOD, NULL, "%s is not one of the methods here, which are %s",
-                           request->info->request_method, methods);
+        error = gs_problem_set(&fault->problem, GS_HTTP_EMETHOD, NULL,
+                               "%s is not allowed on this route; the allowed methods are %s",
+                               request->info->request_method, methods);
     }
     return error != 0 ? error : gs_fault_set(fault, GS_HTTP_EROUTE);
 }

@@ -52,7 +52,8 @@ static int base_type(lua_State *lua) {
 static void check_table(lua_State *lua, const char *function) {
     int type = lua_type(lua, 1);
     if (type != LUA_TTABLE && type != LUA_TUSERDATA) {
-        gs_room_fail(lua, "%s needs a table, not %s", function, type == LUA_TNONE ? "nothing" : gs_room_type(lua, 1));
+        gs_room_fail(lua, "%s requires a table, not %s", function,
+                     type == LUA_TNONE ? "nothing" : gs_room_type(lua, 1));
     }
 }
 
@@ -85,7 +86,7 @@ static int base_next(lua_State *lua) {
         return gs_tables_next(lua);
     }
     if (!lua_isnoneornil(lua, 2)) {
-        gs_room_fail(lua, "next gives the first member of the state alone: use pairs");
+        gs_room_fail(lua, "next returns only the first member of the state: use pairs to iterate");
     }
     (void)gs_seen_pairs(lua);
     lua_call(lua, 0, 2);
@@ -136,7 +137,7 @@ static int string_format(lua_State *lua) {
     for (const char *at = format; (at = memchr(at, '%', (size_t)(end - at))) != NULL; at++) {
         at += 1 + strspn(at + 1, "-+ #0123456789.");
         if (*at == 'p') {
-            gs_room_fail(lua, "format knows no %%p");
+            gs_room_fail(lua, "format does not support %%p");
         }
         if (at == end) {
             break;
@@ -165,7 +166,7 @@ static int table_concat(lua_State *lua) {
         gs_room_spend(lua, 2);
         (void)lua_geti(lua, 1, i);
         if (!lua_isstring(lua, -1)) {
-            gs_room_fail(lua, "concat finds a %s at %lld", gs_room_type(lua, -1), (long long)i);
+            gs_room_fail(lua, "concat cannot join a %s at index %lld", gs_room_type(lua, -1), (long long)i);
         }
         clear_nan_sign(lua, -1);
         luaL_addvalue(&out);

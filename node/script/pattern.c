@@ -70,16 +70,16 @@ static bool parse_special(struct gs_pattern *pattern, struct gs_pattern_item *it
     if (letter == 'b') {
         item->kind = GS_PATTERN_BALANCED;
         length = 2;
-        *ret_problem = text.length - *at < 2 ? "a pattern lacks the two bytes of %b" : NULL;
+        *ret_problem = text.length - *at < 2 ? "a pattern is missing the two bytes after %b" : NULL;
     } else if (letter == 'f') {
         item->kind = GS_PATTERN_FRONTIER;
         length = *at < text.length && text.bytes[*at] == '[' ? class_length(text, *at) : 0;
-        *ret_problem = length == 0 ? "a pattern lacks the [set] of %f" : NULL;
+        *ret_problem = length == 0 ? "a pattern is missing the [set] after %f" : NULL;
     } else {
         item->kind = GS_PATTERN_AGAIN;
         item->capture = (uint8_t)(letter - '1');
         bool closed = letter != '0' && item->capture < pattern->capture_count && !open[item->capture];
-        *ret_problem = closed ? NULL : "a pattern refers to a capture that has not ended";
+        *ret_problem = closed ? NULL : "a pattern refers to a capture that is not closed";
     }
     if (*ret_problem == NULL) {
         item->text = gs_slice_make(text.bytes + *at, length);
@@ -99,7 +99,7 @@ static const char *parse_item(struct gs_pattern *pattern, struct gs_pattern_item
     }
     size_t length = class_length(text, *at);
     if (length == 0) {
-        return text.bytes[*at] == '[' ? "a pattern lacks a ]" : "a pattern ends with %";
+        return text.bytes[*at] == '[' ? "a pattern is missing a ]" : "a pattern ends with %";
     }
     item->kind = GS_PATTERN_ONE;
     item->text = gs_slice_make(text.bytes + *at, length);
@@ -124,7 +124,7 @@ const char *gs_pattern_parse(struct gs_slice text, struct gs_pattern *ret_patter
             break;
         }
         if (pattern->count == GS_PATTERN_ITEMS_MAX) {
-            return "a pattern has more than 64 parts";
+            return "a pattern has more than 64 items";
         }
         struct gs_pattern_item *item = &pattern->items[pattern->count++];
         *item = (struct gs_pattern_item){0};

@@ -93,7 +93,7 @@ void gs_room_spend(lua_State *lua, size_t steps) {
     struct gs_scripts *scripts = gs_room_of(lua);
     if (steps >= (size_t)scripts->steps_left) {
         scripts->steps_left = 0;
-        gs_room_fail(lua, "it takes more than %d steps", GS_SCRIPT_STEPS_MAX);
+        gs_room_fail(lua, "the limit of %d steps was exceeded", GS_SCRIPT_STEPS_MAX);
     }
     scripts->steps_left -= (int64_t)steps;
 }

@@ -92,10 +92,10 @@ static int report(struct gs_scripts *scripts, int status, int code, struct gs_pr
         return gs_problem_set(problem, scripts->error, "/check", "%s", gs_error_message(scripts->error));
     }
     long line = scripts->line;
-    const char *reason =
-        lua_type(scripts->lua, -1) == LUA_TSTRING ? lua_tostring(scripts->lua, -1) : "error was called without a text";
+    const char *reason = lua_type(scripts->lua, -1) == LUA_TSTRING ? lua_tostring(scripts->lua, -1)
+                                                                   : "error was called without a string message";
     if (scripts->full || status == LUA_ERRMEM) {
-        reason = "it takes more than 2 MiB of memory";
+        reason = "the memory limit of 2 MiB was exceeded";
     } else if (strncmp(reason, NAME ":", strlen(NAME ":")) == 0) {
         char *end = NULL;
         long named = strtol(reason + strlen(NAME ":"), &end, 10);
@@ -129,7 +129,8 @@ static int compile(struct gs_scripts *scripts, struct gs_slice text, struct gs_p
     lua_pushglobaltable(lua);
     lua_pushstring(lua, NAME);
     if (lua_rawget(lua, -2) != LUA_TFUNCTION || lua_iscfunction(lua, -1)) {
-        return gs_problem_set(problem, GS_EINVAL, "/check", "it has no function check(before, after, event)");
+        return gs_problem_set(problem, GS_EINVAL, "/check",
+                              "the script does not define function check(before, after, event)");
     }
     lua_remove(lua, 2);
     return 0;
@@ -138,7 +139,7 @@ static int compile(struct gs_scripts *scripts, struct gs_slice text, struct gs_p
 int gs_script_compile(struct gs_scripts *scripts, struct gs_slice text, struct gs_script **ret_script,
                       struct gs_problem *problem) {
     if (text.length > GS_SCRIPT_TEXT_MAX) {
-        return gs_problem_set(problem, GS_ETOOBIG, "/check", "it has %zu bytes; at most %d are taken", text.length,
+        return gs_problem_set(problem, GS_ETOOBIG, "/check", "the script has %zu bytes; the maximum is %d", text.length,
                               GS_SCRIPT_TEXT_MAX);
     }
     struct gs_script *script = gs_memory_zalloc(scripts->memory, sizeof *script);
@@ -232,15 +233,18 @@ static int call_check(lua_State *lua) {
 static int add_violation(lua_State *lua, struct gs_script_verdict *verdict, struct gs_problem *problem) {
     size_t length = 0;
     if (lua_type(lua, -1) != LUA_TSTRING) {
-        return gs_problem_set(problem, GS_ECHECK, "/check", "it returned a list with a %s in it, not a list of texts",
+        return gs_problem_set(problem, GS_ECHECK, "/check",
+                              "it returned a list that contains a %s; the list must contain only strings",
                               gs_room_type(lua, -1));
     }
     const char *text = lua_tolstring(lua, -1, &length);
     if (verdict->count == GS_SCRIPT_VIOLATIONS_MAX) {
-        return gs_problem_set(problem, GS_ECHECK, "/check", "it returned more than %d texts", GS_SCRIPT_VIOLATIONS_MAX);
+        return gs_problem_set(problem, GS_ECHECK, "/check", "it returned more than %d strings",
+                              GS_SCRIPT_VIOLATIONS_MAX);
     }
     if (length > GS_SCRIPT_VIOLATION_BYTES_MAX || !gs_utf8_valid(text, length)) {
-        return gs_problem_set(problem, GS_ECHECK, "/check", "it returned a text that is not UTF-8 of at most %d bytes",
+        return gs_problem_set(problem, GS_ECHECK, "/check",
+                              "it returned a string that is not valid UTF-8 or is longer than %d bytes",
                               GS_SCRIPT_VIOLATION_BYTES_MAX);
     }
     verdict->violations[verdict->count++] = gs_slice_make(text, length);
@@ -258,7 +262,7 @@ static int read_verdict(lua_State *lua, struct gs_script_verdict *verdict, struc
     }
     if (lua_type(lua, -1) != LUA_TTABLE) {
         return gs_problem_set(problem, GS_ECHECK, "/check",
-                              "it returned a %s; a check returns nothing, a text, or a list of texts",
+                              "it returned a %s; a check must return nothing, a string, or a list of strings",
                               gs_room_type(lua, -1));
     }
     lua_Integer count = 0;

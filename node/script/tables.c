@@ -36,7 +36,7 @@ static struct key read_key(lua_State *lua, int index) {
     case LUA_TBOOLEAN:
         return (struct key){.kind = KEY_BOOLEAN, .is.boolean = lua_toboolean(lua, index)};
     default:
-        gs_room_fail(lua, "a table with a %s as a key has no order", gs_room_type(lua, index));
+        gs_room_fail(lua, "a table with a %s as a key has no defined iteration order", gs_room_type(lua, index));
     }
 }
 

@@ -148,7 +148,7 @@ int gs_text_gmatch(lua_State *lua) {
     struct search *search = lua_newuserdatauv(lua, sizeof *search, 0);
     begin_search(lua, search);
     if (search->pattern.anchored) {
-        gs_room_fail(lua, "gmatch takes no pattern that begins with ^");
+        gs_room_fail(lua, "gmatch does not support a pattern that begins with ^");
     }
     lua_pushcclosure(lua, gmatch_on, 3); /* the texts stay with it */
     return 1;
@@ -174,7 +174,7 @@ static void add_template(lua_State *lua, luaL_Buffer *out, const struct search *
             push_capture(lua, search, (uint32_t)(byte - '1'));
             luaL_addvalue(out);
         } else {
-            gs_room_fail(lua, "gsub's replacement has a %% that names no capture");
+            gs_room_fail(lua, "the replacement string of gsub has a %% that refers to no capture");
         }
     }
 }
@@ -200,7 +200,7 @@ static void add_replacement(lua_State *lua, luaL_Buffer *out, const struct searc
     } else if (lua_isstring(lua, -1)) {
         luaL_addvalue(out);
     } else {
-        gs_room_fail(lua, "gsub cannot put a %s into a text", gs_room_type(lua, -1));
+        gs_room_fail(lua, "gsub cannot use a %s as a replacement value", gs_room_type(lua, -1));
     }
 }
 
@@ -210,7 +210,8 @@ int gs_text_gsub(lua_State *lua) {
     int type = lua_type(lua, 3);
     if (type != LUA_TSTRING && type != LUA_TNUMBER && type != LUA_TFUNCTION && type != LUA_TTABLE &&
         type != LUA_TUSERDATA) {
-        gs_room_fail(lua, "gsub replaces by a text, a table or a function, not by a %s", gs_room_type(lua, 3));
+        gs_room_fail(lua, "the replacement of gsub must be a string, a table or a function, not a %s",
+                     gs_room_type(lua, 3));
     }
     begin_search(lua, &search);
     lua_Integer most = luaL_optinteger(lua, 4, (lua_Integer)search.subject.length + 1);

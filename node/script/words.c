@@ -81,10 +81,11 @@ int gs_words_refused(struct gs_slice text, const char **ret_reason) {
         } else if (byte == '"' || byte == '\'') {
             pass_quoted(&place);
         } else if (byte == '.' && peek(&place, 1) == '.' && peek(&place, 2) == '.') {
-            *ret_reason = "functions take a fixed number of values here, not \"...\"";
+            *ret_reason = "variable arguments (\"...\") are not supported";
             return place.line;
         } else if (byte == '^' && !squares(place)) {
-            *ret_reason = "only \"^ 2\" is exact on every machine: multiply, or use math.sqrt";
+            *ret_reason = "only \"^ 2\" is allowed, because other powers are not exact on every machine: multiply, or "
+                          "use math.sqrt";
             return place.line;
         } else if (!pass_long(&place)) {
             move(&place, 1);

@@ -49,11 +49,11 @@ static int subscribe(struct gs_hub *hub, struct gs_client *client, struct gs_sli
         return error;
     }
     if (*find(client, subscription->id) != NULL) {
-        error = gs_problem_set(problem, GS_EINVAL, "/id", "there is a subscription of that name");
+        error = gs_problem_set(problem, GS_EINVAL, "/id", "a live query with this id already exists");
     } else if (client->subscription_count >= GS_SUBSCRIPTIONS_MAX ||
                client->selector_count + subscription->selector_count > GS_SUBSCRIPTION_AGGREGATES_MAX) {
         error = gs_problem_set(problem, GS_ETOOBIG, "/aggregates",
-                               "a connection may have %d subscriptions, to %d aggregates or patterns in all",
+                               "a connection can have at most %d live queries, with %d aggregates or patterns in total",
                                GS_SUBSCRIPTIONS_MAX, GS_SUBSCRIPTION_AGGREGATES_MAX);
     }
     if (error != 0) {
@@ -78,7 +78,7 @@ static int unsubscribe(struct gs_client *client, struct gs_slice id, struct gs_p
     struct gs_subscription **link = find(client, name);
     struct gs_subscription *subscription = *link;
     if (subscription == NULL) {
-        return gs_problem_set(problem, GS_ENOTFOUND, "/unsubscribe", "there is no subscription of that name");
+        return gs_problem_set(problem, GS_ENOTFOUND, "/unsubscribe", "there is no live query with this id");
     }
     *link = subscription->next;
     client->turn = NULL;
@@ -100,7 +100,8 @@ int gs_hub_hear(struct gs_hub *hub, struct gs_client *client, struct gs_slice me
         error = gs_members_read(gs_slice_make(value.bytes, value.length), "", names, 2, members, &problem);
     }
     if (error == 0 && (members[0].bytes == NULL) == (members[1].bytes == NULL)) {
-        error = gs_problem_set(&problem, GS_EINVAL, NULL, "needs \"subscribe\" or \"unsubscribe\"");
+        error = gs_problem_set(&problem, GS_EINVAL, NULL,
+                               "a message requires exactly one of \"subscribe\" and \"unsubscribe\"");
     } else if (error == 0 && members[0].bytes != NULL) {
         struct gs_slice name = gs_map_text(members[0], "id");
         if (gs_id_valid(name) && name.length < sizeof id) {

@@ -194,7 +194,7 @@ static int refuse_request(struct lws *wsi) {
     struct gs_http_fault fault = {0};
     (void)gs_problem_set(
         &fault.problem, GS_HTTP_EROUTE, NULL,
-        "this port speaks WebSocket, at /stream; STREAM_ADDR and SERVER_ADDR say which port does what");
+        "this port serves only WebSocket connections, at /stream (STREAM_ADDR); the REST API is at SERVER_ADDR");
     return answer(wsi, &fault);
 }
 
@@ -227,7 +227,7 @@ static int confirm_upgrade(struct lws *wsi, const char *wanted) {
         (void)gs_problem_set(&fault.problem, GS_HTTP_EUPGRADE, "Sec-WebSocket-Version", "must be 13");
     } else if (lws_hdr_copy(wsi, text, sizeof text, WSI_TOKEN_PROTOCOL) > 0 && !offers_our_protocol(text)) {
         (void)gs_problem_set(&fault.problem, GS_HTTP_EREQUEST, "Sec-WebSocket-Protocol",
-                             "the only subprotocol is %s, and none is needed", protocol_name);
+                             "the only supported subprotocol is %s, and it is optional", protocol_name);
     }
     return fault.problem.code != 0 ? answer(wsi, &fault) : 0;
 }
@@ -249,7 +249,7 @@ static int let_in(struct gs_stream_server *server, struct gs_session *session, s
     error = error == 0 ? gs_session_admit(session, &principal, fault) : error;
     error = error == 0 ? read_reason(session, &principal, arena, ret_reason, fault) : error;
     if (error == 0 && (server->hub.client_count >= server->clients_max || server->saying_goodbye)) {
-        error = gs_problem_set(&fault->problem, GS_EOVERLOADED, NULL, "%u clients listen already",
+        error = gs_problem_set(&fault->problem, GS_EOVERLOADED, NULL, "the limit of %u connected clients is reached",
                                (unsigned)server->clients_max);
     }
     if (error == 0) {
@@ -392,7 +392,7 @@ static int open_doors(struct gs_stream_server *server, const char *text, struct 
     char host[INET6_ADDRSTRLEN];
     int error = gs_listen_parse(text, &where, problem);
     if (error == 0 && server->http->auth_off && !gs_listen_is_loopback(&where)) {
-        error = gs_problem_set(problem, GS_EINVAL, NULL, "GS_AUTH=off wants a loopback address: not %s", text);
+        error = gs_problem_set(problem, GS_EINVAL, NULL, "GS_AUTH=off requires a loopback address, not %s", text);
     }
     error = error == 0 ? gs_listen_open(&where, text, &sockets, problem) : error;
     if (error != 0) {
@@ -448,19 +448,21 @@ int gs_stream_server_start(const struct gs_stream_config *config, struct gs_stre
                            struct gs_problem *problem) {
     struct gs_stream_server *server = calloc(1, sizeof *server);
     if (server == NULL) {
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "no memory for streams");
+        return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for live streams");
     }
     server->http = config->http;
     server->clients_max = config->clients;
     server->ready_end = &server->ready;
     init_loop(server);
     int error = gs_hub_open(&server->hub, config->http->gateway, config->http->region, wake);
-    error = error == 0 ? open_context(server, problem) : gs_problem_set(problem, error, NULL, "no memory for streams");
+    error = error == 0 ? open_context(server, problem)
+                       : gs_problem_set(problem, error, NULL, "out of memory for live streams");
     error = error == 0 ? open_doors(server, config->listen, problem) : error;
     if (error == 0) {
         gs_news_listen(gs_gateway_news(config->http->gateway), heard, server);
         server->has_thread = pthread_create(&server->thread, NULL, serve, server) == 0;
-        error = server->has_thread ? 0 : gs_problem_set(problem, GS_ENOMEM, NULL, "no thread for streams");
+        error =
+            server->has_thread ? 0 : gs_problem_set(problem, GS_ENOMEM, NULL, "cannot start a thread for live streams");
     }
     if (error != 0) {
         gs_stream_server_stop(server);

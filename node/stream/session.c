@@ -76,7 +76,7 @@ static int check_origin(const struct gs_session *session, struct gs_buffer *scra
     struct gs_slice host = header(session->wsi, WSI_TOKEN_HOST, scratch);
     if (session->http->auth_off && !is_local(host)) {
         return gs_problem_set(&fault->problem, GS_HTTP_EFORBIDDEN, "Host",
-                              "without authentication only localhost, 127.0.0.1 and [::1] are answered");
+                              "when authentication is off, the host must be localhost, 127.0.0.1 or [::1]");
     }
     struct gs_buffer page = {0};
     struct gs_slice origin = header(session->wsi, WSI_TOKEN_ORIGIN, &page);
@@ -87,7 +87,7 @@ static int check_origin(const struct gs_session *session, struct gs_buffer *scra
     gs_buffer_close(&page);
     return allowed ? 0
                    : gs_problem_set(&fault->problem, GS_HTTP_EFORBIDDEN, "Origin",
-                                    "GS_CORS_ORIGINS does not name this origin");
+                                    "this origin is not listed in GS_CORS_ORIGINS");
 }
 
 /* From the header, or for a ticket. */
@@ -99,7 +99,8 @@ static int find_token(struct gs_session *session, struct gs_buffer *scratch, str
     struct gs_slice value = header(session->wsi, WSI_TOKEN_HTTP_AUTHORIZATION, scratch);
     if (given != NULL) {
         if (!gs_tickets_take(session->http->tickets, gs_text_slice(given), &token)) {
-            return gs_problem_set(&fault->problem, GS_HTTP_ETOKEN, "ticket", "the ticket is unknown, used or too old");
+            return gs_problem_set(&fault->problem, GS_HTTP_ETOKEN, "ticket",
+                                  "the ticket is unknown, already used or expired");
         }
     } else if (value.length >= sizeof scheme - 1 &&
                strncasecmp((const char *)value.bytes, scheme, sizeof scheme - 1) == 0) {
@@ -215,18 +216,18 @@ void gs_session_tick(struct gs_session *session, uint64_t wall_ms, uint64_t mono
 static const char *encoding_reason(const struct gs_buffer *message) {
     const char *wide = gs_text_wide_encoding(gs_slice_make(message->bytes, message->length));
     if (wide == NULL) {
-        return "messages are UTF-8; this one may be Latin-1 or Windows-1252";
+        return "messages must be UTF-8; this one may be Latin-1 or Windows-1252";
     }
-    return strstr(wide, "16") != NULL ? "messages are UTF-8, not UTF-16" : "messages are UTF-8, not UTF-32";
+    return strstr(wide, "16") != NULL ? "messages must be UTF-8, not UTF-16" : "messages must be UTF-8, not UTF-32";
 }
 
 int gs_session_receive(struct gs_session *session, const void *bytes, size_t length) {
     struct gs_buffer *message = &session->message;
     session->quiet_since_ms = gs_mono_ms();
     if (lws_frame_is_binary(session->wsi)) {
-        gs_session_end(session, LWS_CLOSE_STATUS_UNACCEPTABLE_OPCODE, "messages are text");
+        gs_session_end(session, LWS_CLOSE_STATUS_UNACCEPTABLE_OPCODE, "messages must be text frames");
     } else if (message->length + length > GS_STREAM_MESSAGE_MAX) {
-        gs_session_end(session, LWS_CLOSE_STATUS_MESSAGE_TOO_LARGE, "a message has at most 64 KiB");
+        gs_session_end(session, LWS_CLOSE_STATUS_MESSAGE_TOO_LARGE, "a message can have at most 64 KiB");
     }
     if (session->close_code != 0) {
         gs_buffer_close(message);

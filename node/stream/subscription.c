@@ -95,13 +95,13 @@ static int read_id(struct gs_slice id, struct gs_slice prefix, const char *at, s
                    struct gs_problem *problem) {
     struct gs_slice text = {0};
     if ((id.bytes == NULL) == (prefix.bytes == NULL)) {
-        return gs_problem_set(problem, GS_EINVAL, at, "needs an id (\"*\" for all) or a prefix");
+        return gs_problem_set(problem, GS_EINVAL, at, "requires either an id (\"*\" for all) or a prefix");
     }
     bool is_text = read_text(id.bytes != NULL ? id : prefix, GS_ID_BYTES_MAX, &text);
     selector->is_prefix = id.bytes == NULL || gs_slice_is(text, "*");
     selector->id = id.bytes != NULL && selector->is_prefix ? gs_slice_make(text.bytes, 0) : text;
     if (!is_text || ((selector->id.length > 0 || !selector->is_prefix) && !gs_id_valid(selector->id))) {
-        return gs_problem_set(problem, GS_EINVAL, at, "must name aggregates: letters, digits and _.:- (or \"*\")");
+        return gs_problem_set(problem, GS_EINVAL, at, "must consist of letters, digits and _.:- (or be \"*\")");
     }
     return 0;
 }
@@ -123,7 +123,8 @@ static int read_selector(struct gs_slice value, uint32_t index, const struct gs_
     error = error == 0 ? keep(subscription, selector->type, &selector->type) : error;
     error = error == 0 ? keep(subscription, selector->id, &selector->id) : error;
     if (error == 0 && !covers(principal, selector)) {
-        error = gs_problem_set(problem, GS_HTTP_EFORBIDDEN, prefix, "the token's aggregates do not include this one");
+        error =
+            gs_problem_set(problem, GS_HTTP_EFORBIDDEN, prefix, "the token's aggregates do not include this aggregate");
     }
     selector->subscription = subscription;
     subscription->by_hash[index] = selector;
@@ -233,7 +234,7 @@ static int read_content(struct gs_slice value, const struct gs_principal *princi
             subscription->content = (enum gs_subscription_content)i;
             return gs_principal_has(principal, scopes[i])
                        ? 0
-                       : gs_problem_set(problem, GS_HTTP_EFORBIDDEN, "/content", "the token lacks the scope %s",
+                       : gs_problem_set(problem, GS_HTTP_EFORBIDDEN, "/content", "the token does not have the scope %s",
                                         gs_scope_name(i == 1 ? GS_SCOPE_EVENTS_READ : GS_SCOPE_STATE_READ));
         }
     }
@@ -252,7 +253,7 @@ static int read_since(struct gs_slice value, const char *member, struct gs_subsc
         return GS_ENOMEM;
     }
     if (!read_text(value, GS_CURSOR_MAX, &text) || !gs_cursor_parse(text, subscription->since)) {
-        return gs_problem_set(problem, GS_EINVAL, member, "is not a cursor that a node gave out");
+        return gs_problem_set(problem, GS_EINVAL, member, "is not a cursor issued by a node");
     }
     return 0;
 }
@@ -273,7 +274,7 @@ int gs_subscription_read(struct gs_slice value, const struct gs_principal *princ
     struct gs_slice members[7];
     struct gs_subscription *subscription = calloc(1, sizeof *subscription);
     if (subscription == NULL) {
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "no memory for a subscription");
+        return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for a live query");
     }
     int error = gs_members_read(value, "", names, 7, members, problem);
     error = error == 0 ? read_name(members[0], subscription, problem) : error;
@@ -294,7 +295,7 @@ int gs_subscription_read(struct gs_slice value, const struct gs_principal *princ
     }
     if (error != 0) {
         gs_subscription_free(subscription);
-        return error == GS_ENOMEM ? gs_problem_set(problem, error, NULL, "no memory for a subscription") : error;
+        return error == GS_ENOMEM ? gs_problem_set(problem, error, NULL, "out of memory for a live query") : error;
     }
     subscription->fingerprint = mix(mix(subscription->show_hash + subscription->content, members[1]), members[3]);
     subscription->step = subscription->since != NULL ? GS_STEP_WAIT : GS_STEP_SNAPSHOT;

@@ -46,7 +46,7 @@ static int check_room(struct gs_queue_call *call) {
     gs_buffer_close(&names);
     return error == 0 && count >= GS_QUEUES_MAX
                ? gs_problem_set(call->problem, GS_ETOOBIG, NULL,
-                                "this region has %d subscriptions already: delete one first", GS_QUEUES_MAX)
+                                "this region already has %d subscriptions: delete one first", GS_QUEUES_MAX)
                : error;
 }
 
@@ -56,7 +56,7 @@ static int move(struct gs_queue_call *call, struct gs_queue *queue, struct gs_sl
     int error = look(queue);
     error = error == 0 ? gs_reach_move(&queue->reach, from, &queue->log, queue->past.reader) : error;
     if (error == GS_EINVAL) {
-        return gs_problem_set(call->problem, error, "/from", "lies behind the end of this region's log");
+        return gs_problem_set(call->problem, error, "/from", "is past the end of this region's log");
     }
     gs_work_clear(&queue->work);
     return error;
@@ -115,7 +115,8 @@ int gs_queues_remove(struct gs_queue_call *call) {
     struct gs_queue *queue = NULL;
     int error = gs_queue_call_enter(call, &queue);
     if (error == 0 && !queue->ours) {
-        error = gs_problem_set(call->problem, GS_ENOTFOUND, "subscription", "it is another region's");
+        error =
+            gs_problem_set(call->problem, GS_ENOTFOUND, "subscription", "the subscription belongs to another region");
     }
     error = error == 0 ? gs_queue_store(queue, GS_QUEUE_NOTHING, call->who->subject, call->problem) : error;
     if (queue != NULL) {
@@ -221,7 +222,7 @@ static int retry_all(struct gs_queue_call *call, struct gs_queue *queue, const s
         if (!gs_work_unpark(work, &name.origin, name.seq)) {
             char field[GS_PROBLEM_FIELD_MAX];
             snprintf(field, sizeof field, "/events/%u", (unsigned)tried);
-            return gs_problem_set(call->problem, GS_EINVAL, field, "is not parked");
+            return gs_problem_set(call->problem, GS_EINVAL, field, "is not a parked event");
         }
         error = retry(queue, &name, &gone);
         tried++;

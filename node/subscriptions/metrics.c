@@ -50,14 +50,17 @@ void gs_queues_write_metrics(struct gs_queues *queues, struct gs_buffer *out) {
         any = queue->shown.ours;
     }
     if (any) {
-        write_gauge(queues, "gs_subscription_lag_events", "Events that no worker is done with yet.", events_of, out);
-        write_gauge(queues, "gs_subscription_lag_seconds", "How old the oldest of these is.", seconds_of, out);
-        write_gauge(queues, "gs_subscription_leased", "Events that workers have.", leased_of, out);
-        write_gauge(queues, "gs_subscription_parked", "Events that failed too often.", parked_of, out);
-        write_gauge(queues, "gs_subscription_gone", "Events that the region no longer kept when their turn came.",
+        write_gauge(queues, "gs_subscription_lag_events", "Events that no worker has acknowledged yet.", events_of,
+                    out);
+        write_gauge(queues, "gs_subscription_lag_seconds",
+                    "Age of the oldest event that no worker has acknowledged yet.", seconds_of, out);
+        write_gauge(queues, "gs_subscription_leased", "Events currently leased to workers.", leased_of, out);
+        write_gauge(queues, "gs_subscription_parked", "Events parked (dead-lettered) after too many failures.",
+                    parked_of, out);
+        write_gauge(queues, "gs_subscription_gone", "Unacknowledged or parked events that the region no longer has.",
                     gone_of, out);
         write_gauge(queues, "gs_subscription_retention_used_percent",
-                    "The age of the oldest unfinished or parked event, as a share of its retention.",
+                    "Age of the oldest unacknowledged or parked event, as a percentage of its retention period.",
                     retention_percent_of, out);
     }
     pthread_mutex_unlock(&queues->lock);

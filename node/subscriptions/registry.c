@@ -72,7 +72,7 @@ void gs_queues_leave(struct gs_queues *queues, struct gs_queue *queue) {
 int gs_queue_call_enter(struct gs_queue_call *call, struct gs_queue **ret_queue) {
     int error = gs_queues_enter(call->queues, call->name, ret_queue);
     if (error == GS_ENOTFOUND) {
-        return gs_problem_set(call->problem, error, "subscription", "there is no subscription of this name");
+        return gs_problem_set(call->problem, error, "subscription", "there is no subscription with this name");
     }
     if (error == 0 && !gs_queue_settings_open_to(&(*ret_queue)->settings, call->who)) {
         call->forbidden = true;

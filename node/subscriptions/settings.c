@@ -25,9 +25,9 @@ static int read_list(struct gs_slice value, const char *field, uint32_t max, boo
     gs_reader_init(&reader, value.bytes, value.length);
     uint32_t count = gs_value_kind(value) == GS_KIND_ARRAY ? gs_read_array(&reader, UINT32_MAX) : 0;
     if (count == 0) {
-        return value.bytes == NULL
-                   ? 0
-                   : gs_problem_set(problem, GS_EINVAL, field, "must be an array of at least one name; absent: all");
+        return value.bytes == NULL ? 0
+                                   : gs_problem_set(problem, GS_EINVAL, field,
+                                                    "must be an array of at least one name; omit it to select all");
     }
     if (count > max) {
         return gs_problem_set(problem, GS_ETOOBIG, field, "has more than %u names", (unsigned)max);

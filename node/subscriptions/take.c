@@ -222,7 +222,7 @@ static int finish(struct gs_queue_call *call, struct gs_queue *queue, const char
     int error = gs_work_done(&queue->work, &rules, id, failed, count, gs_wall_ms(), &wrong, &again);
     if (error == GS_EGONE) {
         return gs_problem_set(call->problem, error, "/lease",
-                              "there is no such lease: it has run out, or the node has started since it ended");
+                              "the lease is unknown: it has expired, or it ended before the node was restarted");
     }
     if (error == GS_EINVAL) {
         char field[GS_PROBLEM_FIELD_MAX];

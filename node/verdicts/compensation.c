@@ -28,7 +28,7 @@ static int check_distance(const struct gs_compensation *compensation, const stru
     int error =
         reader->methods->entries(reader, change->aggregate_type, change->aggregate_id, &range, &oldest, 1, &count);
     if (error == 0 && count == 1 && oldest.position > compensation->breach->position) {
-        return gs_problem_set(problem, GS_ENOTFOUND, NULL, "the event is not among the last %d of %.*s/%.*s",
+        return gs_problem_set(problem, GS_ENOTFOUND, NULL, "the event is not among the last %d events of %.*s/%.*s",
                               GS_ROLLBACK_NAMED_MAX, (int)change->aggregate_type.length,
                               (const char *)change->aggregate_type.bytes, (int)change->aggregate_id.length,
                               (const char *)change->aggregate_id.bytes);
@@ -178,7 +178,7 @@ static int describe(const struct gs_breach *breach, const struct gs_finding *fin
     const struct gs_rollback_plan rollback = {.current = version, .count = 1, .cancelled = &cancelled, .picks = true};
     struct gs_buffer reason = {0};
     struct gs_buffer data = {0};
-    gs_buffer_text(&reason, "breaks a rule together with what other regions wrote: ");
+    gs_buffer_text(&reason, "violates a rule in combination with writes from other regions: ");
     gs_buffer_append(&reason, finding->summary.bytes, finding->summary.length);
     gs_rollback_write_data(&rollback, gs_slice_make(reason.bytes, reason.length), &data);
     const void *copy = reason.failed == 0 && data.failed == 0 ? gs_arena_copy(arena, data.bytes, data.length) : NULL;

@@ -294,7 +294,7 @@ async function rule(page) {
   await fields.fill('{"fields":{"/gold":{"type":"counter","max":500}}}');
   await page.getByRole("button", { name: "Try on the past" }).click();
   await see(page, "1 of 4 events would have been refused");
-  await see(page, "gold is 1070; at most 500");
+  await see(page, "gold is 1070; the maximum is 500");
   await page.screenshot({ path: `${shots}/rule.png`, fullPage: true });
   await request("PATCH", "/state/hero/eve", chest); // trying changes nothing
   await page.getByRole("button", { name: "Put in force" }).click();

@@ -171,7 +171,7 @@ class Bans(Regions):
             self.assertEqual((answer.status, answer.json["field"]), (400, field), answer)
         answer = self.eu.call("POST", path("tester"), {"reason": "oops"})
         self.assertEqual((answer.status, answer.json["field"]), (400, "subject"), answer)
-        self.assertIn("nobody can ban themselves", answer.json["detail"])
+        self.assertIn("a subject cannot ban itself", answer.json["detail"])
         for method, body in (("GET", None), ("POST", {"reason": "x"}), ("DELETE", None)):
             answer = self.eu.call(method, path("rogue"), body, bearer=token("game", "state:write sync:write"))
             self.assertEqual((answer.status, answer.json["code"]), (403, "forbidden"))
@@ -206,7 +206,7 @@ class Bans(Regions):
         self.assertEqual(json.loads(self.command("unban", "eve", "--json")), {"subject": "eve", "banned": False})
         self.assertEqual(self.eu.call("GET", "/bans").json["items"], [])
         self.assertIn("404: the subject is not banned", self.command("unban", "eve", status=1))
-        self.assertIn("nobody can ban themselves", self.command("ban", "tester", "--reason", "x", status=1))
+        self.assertIn("a subject cannot ban itself", self.command("ban", "tester", "--reason", "x", status=1))
         self.assertIn("must be in the future", self.command("ban", "eve", "--reason", "x", "--until",
                                                             "2001-01-01T00:00:00Z", status=1))
         for args, says in ((["ban", "eve"], "--reason"), (["ban", "--reason", "x"], "one subject"),

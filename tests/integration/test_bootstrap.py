@@ -229,7 +229,7 @@ class Late(unittest.TestCase):
 
         def unseen():
             return [job for job in ap.call("GET", "/sync").json["items"] if job["mode"] == "history"
-                    and job["status"] == "failed" and "its log begins later" in job["peers"][0]["error"]]
+                    and job["status"] == "failed" and "connected regions are truncated" in job["peers"][0]["error"]]
         wait_for(lambda: f"what is gone cannot be verified: {ap.call('GET', '/sync').body}", unseen)
         wait_for("both agree", lambda: ap.status()["vector"] == eu.status()["vector"])
 

@@ -53,7 +53,7 @@ class Bounded(unittest.TestCase):
     def test_rights_by_region(self):
         self.make("shop/sword", 10)
         detail = self.refused(self.patch(US, "shop/sword", increment(-1)), 409, "insufficient_rights", "/ops/0/by")
-        self.assertIn("this region holds 0 (of 10 in all): 1 are missing; eu-west holds 10", detail)
+        self.assertIn("this region holds 0 (of 10 in total): 1 missing; eu-west holds 10", detail)
         self.write(EU, "shop/sword", transfer(US, 4), increment(-1))
         self.cluster.wait_converged()
         for region in REGIONS:
@@ -100,7 +100,7 @@ class Bounded(unittest.TestCase):
         self.write(AP, "shop/bow", increment(5), transfer(US, 6))
         detail = self.refused(self.cluster[AP].call("POST", "/state/shop/bow/rollback", {"toVersion": 1}, now), 409,
                               "insufficient_rights", "/stock")
-        self.assertIn("this region holds 2 (of 8 in all): 3 are missing", detail)
+        self.assertIn("this region holds 2 (of 8 in total): 3 missing", detail)
         self.cluster.wait_converged()
 
     def test_deleted_with_rights_left(self):

@@ -304,7 +304,7 @@ class Settings(Cli):
         self.assertNotIn("hushhush", done.stdout + done.stderr)
 
     def test_busy_ports(self):
-        for port, word in ((self.node.http_port, "busy"), (self.node.gossip_port, "in use")):
+        for port, word in ((self.node.http_port, "is in use"), (self.node.gossip_port, "in use")):
             with socket.create_server(("127.0.0.1", port)):
                 done = self.serve()
                 self.one_line(done, 1, str(port), word)

@@ -86,7 +86,7 @@ class Clocks(unittest.TestCase):
                 self.wait_count(player, 1 if seconds > 0 else 4, self.eu, self.us)
                 if seconds > 0:
                     held = wait_for("it is a problem", lambda: self.held(self.eu))
-                    self.assertIn(f"set the clock of {AP} right", held["remedy"])
+                    self.assertIn(f"correct the clock of {AP};", held["remedy"])
                 self.assertEqual(self.ap.add(player).status, 503)
                 self.ap.set_clock(0)
                 self.wait_count(player, 4, *self.cluster)

@@ -233,7 +233,7 @@ class Closing(unittest.TestCase):
         wait_for("its rights are spent by its heir", lambda: self.sell(EU, 10).status == 200)
         again = subprocess.run(command + ["--token-file", path], capture_output=True, text=True, timeout=20)
         self.assertEqual(again.returncode, 1)
-        self.assertIn("404: \"ap-south\" is retired or revoked already", again.stderr)
+        self.assertIn("404: \"ap-south\" is already retired or revoked", again.stderr)
         self.cluster[AP].start()
         wait_for("the retired region notices", lambda: self.sell(AP, 1).status == 409)
         self.cluster.check_logs()

@@ -175,7 +175,7 @@ class Grants(unittest.TestCase):
         self.write(a, "fay", CREATE, grant(100, "initial"))
         answer = self.patch(a, "fay", spend(1), wait=0)
         self.assertEqual((answer.status, answer.json["code"]), (409, "insufficient_rights"), answer)
-        self.assertIn(f"100 that were granted once cannot be spent yet: region {c} ", answer.json["detail"])
+        self.assertIn(f"100 from grants cannot be spent yet: region {c} ", answer.json["detail"])
         self.cluster[c].start()
         wait_for("spent", lambda: self.patch(a, "fay", spend(1), wait=2000).status == 200)
         self.cluster.wait_converged()

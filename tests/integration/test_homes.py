@@ -129,9 +129,9 @@ class Together(Homes):
         self.assertEqual(self.cluster[EU].call("DELETE", "/state/gs.home.sword/a").status, 400)
         nowhere = self.cluster[EU].call("POST", "/state/sword/a/home", {"region": "nowhere"})
         self.assertEqual((nowhere.status, nowhere.json["field"]), (400, "/region"), nowhere)
-        self.assertIn('"nowhere" is no region', nowhere.json["detail"])
+        self.assertIn('"nowhere" is not a region', nowhere.json["detail"])
         self.assertEqual(self.home(EU, "a"), US)  # what is refused has moved nothing
-        self.assertIn('".." are not followed', self.program(EU, "home", "sword/..").stderr)
+        self.assertIn('".." are not allowed', self.program(EU, "home", "sword/..").stderr)
 
     def test_sold_once(self):
         """All regions buy the same things at the same moment."""
@@ -163,7 +163,7 @@ class Together(Homes):
         self.assertEqual(self.cluster[US].call("PUT", "/schema/shield", schema).status, 200)  # as it was shown
         early = self.cluster[US].call("POST", shield + "/home", {"region": EU})
         self.assertEqual((early.status, early.json.get("code")), (503, "home_unreachable"), early)
-        self.assertIn(f"region {AP} has not agreed", early.json["detail"])
+        self.assertIn(f"region {AP} has not yet confirmed", early.json["detail"])
         for region in (EU, US):
             self.assertIn(self.cluster[region].call("PATCH", shield, take("x") if region == EU else {"ops": []}).status,
                           (200, 201))

@@ -225,7 +225,7 @@ class Figures(unittest.TestCase):
             done = subprocess.run([PROGRAM, "eu-west", SECRET_OPTION, "listen=" + listen], stdin=subprocess.DEVNULL,
                                   capture_output=True, text=True, timeout=30, check=False)
             self.assertEqual(done.returncode, 3)
-            self.assertIn("does not speak TLS itself", done.stderr)
+            self.assertIn("does not terminate TLS", done.stderr)
             self.assertIn("deploy/up.sh --tls", done.stderr)
         with Server(PROGRAM, SECRET_OPTION) as server:  # a client that begins a handshake nevertheless
             with server.connect() as connection:

@@ -255,7 +255,7 @@ ROWS_REFUSED = {
     "id,open\nok,true\nada,maybe\n": (3, "neither true nor false"),
     "id,items\nok,a\nada,\"a,b;c\"\n": (3, "several separators"),
     'id,items\nok,a\nada,"""Sword, long"", shield"\n': (3, "element in quotes"),
-    "id,level\nok,1\nada,99\n": (3, "at most 80"),  # says the node
+    "id,level\nok,1\nada,99\n": (3, "the maximum is 80"),  # says the node
     '{"id":"ok","gold":1}\n{"id":"ada","gold":2\n{"id":"bob","gold":3}\n': (2, "cut off"),
     '{"id":"ok","gold":1}\n{"id":"ada","gold":1e999}\n': (2, "/gold"),
     '{"id":"ok","gold":1}\nada\n': (2, "no JSON object"),

@@ -203,7 +203,7 @@ class Acknowledged(unittest.TestCase):
             server.query("DELETE FROM global_state.event_store WHERE version = 7", REGION)
             done = self.verify(cluster, server)  # no month is dropped like this
             self.assertEqual(done.returncode, 1, done)
-            self.assertIn("the index of a/b: it lacks version 7", done.stdout)
+            self.assertIn("the index of a/b: version 7 is missing", done.stdout)
 
     def verify(self, cluster, server):
         return cluster.run("verify", "--store", server.url(REGION), "--trust", cluster.trust_file)

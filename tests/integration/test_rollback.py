@@ -102,7 +102,8 @@ class Rollback(unittest.TestCase):
         answer = self.nodes[0].call("PATCH", self.path, {"ops": [
             {"op": "create", "path": "/items", "type": "set"}, increment(1, "/items", once="x")]})
         self.assertEqual((answer.status, answer.json["code"], answer.json["field"]), (422, "type_mismatch", "/ops/1"))
-        self.assertIn('is a set, which takes add, remove; increment with "once" needs a counter', answer.json["detail"])
+        self.assertIn('is a set, which supports add, remove; increment with "once" requires a counter',
+                      answer.json["detail"])
 
     def test_single_events(self):
         a, b, _ = self.nodes

@@ -287,7 +287,7 @@ class Schemas(unittest.TestCase):
             failed = cluster[US].call("PATCH", "/state/hero/ada", {"ops": [bomb]})
             self.assertEqual((failed.status, failed.json["code"], failed.json["detail"]), (
                 422, "rule_failed",
-                "the check of \"hero\": line 11: attempt to index a number value (field 'bomb')"))
+                "the check of \"hero\" failed: line 11: attempt to index a number value (field 'bomb')"))
             wait_for("it is counted", lambda: b"gs_checks_failed_total 1\n" in cluster[US].call("GET", "/metrics").body)
             self.assertEqual(cluster[US].state("hero/ada"), {"gold": 105, "bag": {"rope": 1}})
             cluster[US].kill()

@@ -73,8 +73,8 @@ class StoreCommands(unittest.TestCase):
         done, report = self.verify()
         self.assertEqual((done.returncode, report["ok"]), (1, False))
         named = "\n".join(report["named"])
-        for text in ("it lacks version 7", "record 5: the index", "record 9: its checksum",
-                     f"the kept state of player/hot at version {last}"):
+        for text in ("version 7 is missing", "record 5: the index", "record 9: its checksum",
+                     f"the checkpoint of player/hot at version {last}"):
             self.assertIn(text, named)
 
     def acknowledgements(self):

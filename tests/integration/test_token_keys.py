@@ -139,8 +139,8 @@ class Keys(unittest.TestCase):
         self.node.start()
         bad = self.mint("--jti", "x", env={"JWT_SECRET": SECRET})
         self.assertEqual(self.status(bad), 401)
-        for text, says in (("a b c\n", "line 1: expected JTI [EXPIRES]"), ("y\na soon\n", "line 2: the time"),
-                           ("x" * 129, "line 1: the token's id"), ("a 9999999999999\n", "line 1: the time")):
+        for text, says in (("a b c\n", "line 1: expected JTI [EXPIRES]"), ("y\na soon\n", "line 2: the expiry time"),
+                           ("x" * 129, "line 1: the token id"), ("a 9999999999999\n", "line 1: the expiry time")):
             self.file("denied", text)
             self.reload("the keys for tokens were not taken over")
             self.assertIn(says, self.node.log().splitlines()[-1])

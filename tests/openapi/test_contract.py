@@ -401,7 +401,7 @@ class Everything(unittest.TestCase):
         self.assertEqual((found["events"], found["breaches"], found["actors"]),
                          (1, 1, [{"actor": "tester", "breaches": 1}]))
         self.assertEqual([(one["event"]["aggregateId"], one["violations"]) for one in found["first"]],
-                         [("ada", [{"rule": "max", "path": "/xp", "detail": "is 5; at most 4"}])])
+                         [("ada", [{"rule": "max", "path": "/xp", "detail": "is 5; the maximum is 4"}])])
         path = "/rules/checks/" + found["checkId"]
         self.assertEqual([self.call(method, path).json for method in ("GET", "DELETE")], [found] * 2)
         self.assertEqual([self.call(method, path + "0").status for method in ("GET", "HEAD", "DELETE")], [404] * 3)

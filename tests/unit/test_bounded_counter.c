@@ -71,16 +71,16 @@ static void what_is_missing_is_said(void **state) {
     replica_write(&pair.a, 1, "[" CREATE(10, 15) "]", &pair.arena);
     meet(&pair);
     assert_refused(&pair.b, "[" INCREMENT(2) "," INCREMENT(-3) "]", GS_EBOUND, "/ops/1/by",
-                   "\"/n\" needs 3 rights; this region holds 2 (of 7 in all): 1 are missing");
+                   "\"/n\" needs 3 rights; this region holds 2 (of 7 in total): 1 missing");
     assert_refused(&pair.a, "[" GIVE(2, 6) "]", GS_EBOUND, "/ops/0/by", "needs 6 rights; this region holds 5");
     assert_refused(
         &pair.a, "[" INCREMENT(-9223372036854775808) "]", GS_EBOUND, "/ops/0/by",
-        "needs 9223372036854775808 rights; this region holds 5 (of 5 in all): 9223372036854775803 are missing");
-    assert_refused(&pair.a, "[{'op':'set','path':'/n','value':9}]", GS_EBOUND, "/ops/0/by", "1 are missing");
+        "needs 9223372036854775808 rights; this region holds 5 (of 5 in total): 9223372036854775803 missing");
+    assert_refused(&pair.a, "[{'op':'set','path':'/n','value':9}]", GS_EBOUND, "/ops/0/by", "1 missing");
     assert_refused(&pair.a, "[{'op':'set','path':'/n','value':'x'}]", GS_ETYPE, "/ops/0/value", "");
     replica_write(&pair.a, 2, "[" INCREMENT(-5) "]", &pair.arena);
     assert_json(pair.a.state, "{'n':10}");
-    assert_refused(&pair.a, "[" INCREMENT(-1) "]", GS_EBOUND, "/ops/0/by", "holds 0 (of 0 in all)");
+    assert_refused(&pair.a, "[" INCREMENT(-1) "]", GS_EBOUND, "/ops/0/by", "holds 0 (of 0 in total)");
     pair_close(&pair);
 }
 
@@ -98,12 +98,13 @@ static void transfers_move_rights(void **state) {
     meet(&pair);
     assert_json(pair.a.state, "{'n':0}");
     assert_refused(&pair.a, "[" GIVE(1, 1) "]", GS_EINVAL, "/ops/0/to", "already");
-    assert_refused(&pair.a, "[{'op':'transfer','path':'/n','to':'eu','by':1}]", GS_EINVAL, "/ops/0/to", "nobody knows");
+    assert_refused(&pair.a, "[{'op':'transfer','path':'/n','to':'eu','by':1}]", GS_EINVAL, "/ops/0/to",
+                   "an unknown origin");
     assert_refused(&pair.a, "[{'op':'transfer','path':'/n','to':'','by':1}]", GS_EINVAL, "/ops/0/to", "string");
-    assert_refused(&pair.a, "[" GIVE(2, 0) "]", GS_EINVAL, "/ops/0/by", "one right or more");
+    assert_refused(&pair.a, "[" GIVE(2, 0) "]", GS_EINVAL, "/ops/0/by", "must be at least 1");
     assert_refused(&pair.a, "[" GIVE(2, 1.5) "]", GS_ETYPE, "/ops/0/by", "integer");
     assert_refused(&pair.a, "[{'op':'transfer','path':'/x','to':'02000000000000000000000000000000','by':1}]", GS_ETYPE,
-                   "/ops/0", "is not there");
+                   "/ops/0", "does not exist");
     assert_refused(&pair.a,
                    "[{'op':'increment','path':'/c','by':1},{'op':'transfer','path':'/c','to':"
                    "'02000000000000000000000000000000','by':1}]",
@@ -119,8 +120,9 @@ static void bounds_stay(void **state) {
     replica_write(&pair.a, 1, "[" CREATE(0, 2) "]", &pair.arena);
     assert_int_equal(replica_prepare(&pair.a, 2, "[" CREATE(0, 7) "]", &pair.arena, &delta, &problem), 0);
     assert_int_equal(delta.count, 0);
-    assert_refused(&pair.a, "[" CREATE(1, 7) "]", GS_ETYPE, "/ops/0/bound", "has the bound 0, which cannot become 1");
-    assert_refused(&pair.a, "[" CREATE(-1, 7) "]", GS_ETYPE, "/ops/0/bound", "which cannot become -1");
+    assert_refused(&pair.a, "[" CREATE(1, 7) "]", GS_ETYPE, "/ops/0/bound",
+                   "has the bound 0, which cannot be changed to 1");
+    assert_refused(&pair.a, "[" CREATE(-1, 7) "]", GS_ETYPE, "/ops/0/bound", "which cannot be changed to -1");
     assert_refused(&pair.a, "[" CREATE(1, 0) "]", GS_EINVAL, "/ops/0/initial", "below the bound");
     /* Made apart: the least bound counts, and both put their rights in. */
     replica_write(&pair.b, 1, "[" CREATE(-4, -3) "]", &pair.arena);
@@ -148,7 +150,7 @@ static void rights_cannot_be_unset(void **state) {
         "[{'op':'set','path':'/m','value':1}]", "[{'op':'set','path':'/m','value':{'x':1}}]",
     };
     for (size_t i = 0; i < sizeof(takers) / sizeof(takers[0]); i++) {
-        assert_refused(&pair.a, takers[i], GS_ERIGHTS, "/ops/0", "must be spent before");
+        assert_refused(&pair.a, takers[i], GS_ERIGHTS, "/ops/0", "spend its rights before");
         char spent[160];
         snprintf(spent, sizeof(spent), "[{'op':'increment','path':'/m/n','by':-1},%s", takers[i] + 1);
         struct gs_delta delta;
@@ -170,7 +172,7 @@ static void unset_takes_what_it_saw(void **state) {
     assert_json(pair.a.state, "{'n':1}");
     replica_write(&pair.b, 3, "[" INCREMENT(-1) "]", &pair.arena);
     assert_json(pair.b.state, "{'n':0}");
-    assert_refused(&pair.b, "[" INCREMENT(-1) "]", GS_EBOUND, "/ops/0/by", "1 are missing");
+    assert_refused(&pair.b, "[" INCREMENT(-1) "]", GS_EBOUND, "/ops/0/by", "1 missing");
     replica_write(&pair.b, 4, "[" UNSET "]", &pair.arena);
     /* Bookkeeping stays: what is made anew goes on from there. */
     replica_write(&pair.b, 5, "[" CREATE(0, 3) "]", &pair.arena);

@@ -66,11 +66,11 @@ static void test_bad_files(void **state) {
         {"\na HS512 " SECRET_A "\n", "line 2: the algorithm"},
         {"a none " SECRET_A "\n", "line 1: the algorithm"},
         {"a HS256 c2hvcnQ=\n", "line 1: an HS256 key"},
-        {"a HS256 " SECRET_A "!\n", "line 1: the key is not base64"},
+        {"a HS256 " SECRET_A "!\n", "line 1: the key is not valid base64"},
         {"a EdDSA " SECRET_B "\n", "line 1: an Ed25519"},
-        {"a HS256 " SECRET_A "\na HS256 " SECRET_B "\n", "line 2: a key of this id"},
+        {"a HS256 " SECRET_A "\na HS256 " SECRET_B "\n", "line 2: a key with this id"},
         {"0123456789012345678901234567890123456789012345678901234567890123456789 HS256 " SECRET_A,
-         "line 1: the key's id"},
+         "line 1: the key id"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct gs_arena arena = {0};

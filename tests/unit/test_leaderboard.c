@@ -211,7 +211,7 @@ static void what_does_not_fit_is_named(void **state) {
     refuse(&a, "[{'op':'score','path':'/b','member':'ada','by':1}]", GS_EOVERFLOW, "/ops/0/by", "/b");
     refuse(&a, "[{'op':'score','path':'/b','member':'ada'}]", GS_EINVAL, "/ops/0", "one of");
     refuse(&a, "[{'op':'score','path':'/b','member':'ada','by':1,'to':1}]", GS_EINVAL, "/ops/0", "one of");
-    refuse(&a, "[{'op':'score','path':'/b','to':1}]", GS_EINVAL, "/ops/0/member", "lacks");
+    refuse(&a, "[{'op':'score','path':'/b','to':1}]", GS_EINVAL, "/ops/0/member", "requires this member");
     refuse(&a, "[{'op':'score','path':'/b','member':1,'to':1}]", GS_EINVAL, "/ops/0/member", "string");
     refuse(&a, "[{'op':'score','path':'/b','member':'ada','to':1.5}]", GS_ETYPE, "/ops/0/to", "integer");
     refuse(&a, "[{'op':'score','path':'/b','member':'ada','by':'1'}]", GS_ETYPE, "/ops/0/by", "integer");

@@ -65,7 +65,7 @@ static void a_misspelt_type_is_answered_with_all_of_them(void **state) {
     struct gs_slice value = value_of(&arena, "[{'op':'create','path':'/a','type':'number'}]");
     assert_int_equal(gs_ops_parse(value, "/ops", &arena, &ops, &count, &problem), GS_EINVAL);
     assert_string_equal(problem.field, "/ops/0/type");
-    assert_non_null(strstr(problem.detail, "there are map, list, set, "));
+    assert_non_null(strstr(problem.detail, "the types are map, list, set, "));
     assert_string_equal(strrchr(problem.detail, ' '), " register"); /* the last one: none was cut off */
     gs_arena_close(&arena);
 }
@@ -160,14 +160,15 @@ static void assert_told(const char *ops, const char *detail) {
 static void misfits_name_what_fits(void **state) {
     (void)state;
     assert_told("[{'op':'increment','path':'/s','by':1}]",
-                "\"/s\" is a set, which takes add, remove; increment needs a counter");
+                "\"/s\" is a set, which supports add, remove; increment requires a counter");
     assert_told("[{'op':'insert','path':'/b','index':0,'values':[1]}]",
-                "\"/b\" is a leaderboard, which takes score, remove, reset; insert needs a list");
-    assert_told("[{'op':'increment','path':'/r','by':1}]",
-                "\"/r\" is a register, which takes set; increment needs a counter: unset the field first, in the same "
-                "event");
+                "\"/b\" is a leaderboard, which supports score, remove, reset; insert requires a list");
+    assert_told(
+        "[{'op':'increment','path':'/r','by':1}]",
+        "\"/r\" is a register, which supports set; increment requires a counter: unset the field first, in the same "
+        "event");
     assert_told("[{'op':'set','path':'/s','value':1}]",
-                "\"/s\" is of type set, which can only be set to an array of texts, numbers, true, false and null");
+                "\"/s\" is of type set, which can only be set to an array of strings, numbers, true, false and null");
     assert_told("[{'op':'set','path':'/c','value':'5'}]",
                 "\"/c\" is of type counter, which can only be set to an integer");
     assert_told("[{'op':'set','path':'/f','value':{}}]",

@@ -94,8 +94,8 @@ static void a_name_counts_once(void **state) {
     assert_json(pair.a.state, "{'n':105}");
     struct gs_delta again = replica_write(&pair.a, 3, "[" GRANT(900, "daily-31") "]", &pair.arena);
     assert_int_equal(again.count, 0);
-    assert_refused(&pair.a, "[" GRANT(0, "x") "]", GS_EINVAL, "/ops/0/by", "more than 0");
-    assert_refused(&pair.a, "[" GRANT(-1, "x") "]", GS_EINVAL, "/ops/0/by", "more than 0");
+    assert_refused(&pair.a, "[" GRANT(0, "x") "]", GS_EINVAL, "/ops/0/by", "only a positive amount");
+    assert_refused(&pair.a, "[" GRANT(-1, "x") "]", GS_EINVAL, "/ops/0/by", "only a positive amount");
     assert_refused(&pair.a, "[" GRANT(9223372036854775807, "x") "]", GS_EOVERFLOW, "/ops/0/by", "range");
     assert_refused(&pair.a, "[{'op':'draw','path':'/n','by':1}]", GS_EUNKNOWNOP, "/ops/0/op", "known ops are");
     pair_close(&pair);
@@ -108,7 +108,7 @@ static void only_who_draws_spends(void **state) {
     replica_write(&pair.a, 1, "[" CREATE "," GRANT(10, "a") "," GRANT(5, "b") "]", &pair.arena);
     meet(&pair);
     assert_int_equal(pool_of(pair.a.state), 15);
-    assert_refused(&pair.b, "[" INCREMENT(-1) "]", GS_EBOUND, "/ops/0/by", "holds 0 (of 15 in all): 1 are missing");
+    assert_refused(&pair.b, "[" INCREMENT(-1) "]", GS_EBOUND, "/ops/0/by", "holds 0 (of 15 in total): 1 missing");
     write_drawing(&pair.a, "[" INCREMENT(-1) "]", &pair.arena, &delta);
     assert_int_equal(delta.count, 2);
     assert_int_equal(delta.changes[0].kind, GS_OP_DRAW);
@@ -132,7 +132,7 @@ static void only_who_draws_spends(void **state) {
     assert_int_equal(write_as(&pair.a, (struct gs_stamp){.draws = true}, "[{'op':'set','path':'/n','value':-1}]",
                               &pair.arena, &delta, &problem),
                      GS_EBOUND);
-    assert_non_null(strstr(problem.detail, "needs 14 rights; this region holds 13 (of 13 in all): 1 are missing"));
+    assert_non_null(strstr(problem.detail, "needs 14 rights; this region holds 13 (of 13 in total): 1 missing"));
     write_drawing(&pair.a, "[{'op':'set','path':'/n','value':0}]", &pair.arena, &delta);
     meet(&pair);
     assert_json(pair.b.state, "{'n':0}");
@@ -166,7 +166,7 @@ static void a_name_stays_used(void **state) {
     struct pair pair = pair_new();
     struct gs_delta delta;
     replica_write(&pair.a, 1, "[" CREATE "," GRANT(10, "a") "]", &pair.arena);
-    assert_refused(&pair.a, "[{'op':'unset','path':'/n'}]", GS_ERIGHTS, "/ops/0", "must be spent before");
+    assert_refused(&pair.a, "[{'op':'unset','path':'/n'}]", GS_ERIGHTS, "/ops/0", "spend its rights before");
     write_drawing(&pair.a, "[" INCREMENT(-10) ",{'op':'unset','path':'/n'}]", &pair.arena, &delta);
     assert_json(pair.a.state, "{}");
     delta = replica_write(&pair.a, 1, "[" GRANT(10, "a") "]", &pair.arena);

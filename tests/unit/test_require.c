@@ -142,7 +142,7 @@ static void no_condition_holds_of_a_path_that_cannot_be_judged(void **state) {
     for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {
         for (size_t j = 0; j < sizeof(conditions) / sizeof(conditions[0]); j++) {
             snprintf(op, sizeof(op), "'path':'%s',%s", paths[i], conditions[j]);
-            if (judge(&a, op, detail) != GS_EGUARD || !strstr(detail, "cannot be judged")) {
+            if (judge(&a, op, detail) != GS_EGUARD || !strstr(detail, "cannot be evaluated")) {
                 fail_msg("%s: %s", op, detail);
             }
         }
@@ -160,9 +160,9 @@ static void a_refusal_says_what_was_found(void **state) {
     assert_int_equal(judge(&a, "'path':'/gold','min':30", detail), GS_EGUARD);
     assert_string_equal(detail, "\"/gold\" is 20; required: min 30");
     assert_int_equal(judge(&a, "'path':'/gone','exists':true", detail), GS_EGUARD);
-    assert_string_equal(detail, "\"/gone\" is not there; required: exists true");
+    assert_string_equal(detail, "\"/gone\" does not exist; required: exists true");
     assert_int_equal(judge(&a, "'path':'/items','contains':'bow'", detail), GS_EGUARD);
-    assert_string_equal(detail, "\"/items\" is there, without it; required: contains \"bow\"");
+    assert_string_equal(detail, "\"/items\" does not contain the value; required: contains \"bow\"");
     assert_int_equal(judge(&a, "'path':'/board/0','max':499", detail), GS_EGUARD);
     assert_string_equal(detail, "\"/board/0\" is 900; required: max 499");
     assert_int_equal(judge(&a, "'path':'/board','max':499", detail), GS_EGUARD);

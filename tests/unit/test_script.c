@@ -189,8 +189,8 @@ static void test_own_tables_have_an_order(void **state) {
         {"local t, o, k = {b = 1, a = 2, [9] = 3}, {}, nil repeat k = next(t, k) o[#o + 1] = tostring(k) until not k "
          "return o",
          "9|a|b|nil"},
-        {"for k in pairs({[{}] = 1}) do end", "!line 1: a table with a table as a key has no order"},
-        {"pairs(nil)", "!line 1: pairs needs a table, not nil"},
+        {"for k in pairs({[{}] = 1}) do end", "!line 1: a table with a table as a key has no defined iteration order"},
+        {"pairs(nil)", "!line 1: pairs requires a table, not nil"},
         {"local t = {3, 4, nil, 5} local s = 0 for i, v in ipairs(t) do s = s + v end return tostring(s)", "7"},
     };
     EXPECT_ALL(state, examples);
@@ -203,15 +203,15 @@ static void test_returns_nothing_a_text_or_texts(void **state) {
         {"return {}", ""},
         {"return 'no'", "no"},
         {"return {'a', 'b'}, 'more is not looked at'", "a|b"},
-        {"return false", "!it returned a boolean; a check returns nothing, a text, or a list of texts"},
-        {"return 7", "!it returned a number; a check returns nothing, a text, or a list of texts"},
-        {"return {'a', 7}", "!it returned a list with a number in it, not a list of texts"},
-        {"return {a = 'x'}", "!it returned a list with a nil in it, not a list of texts"},
-        {"return '\\xff'", "!it returned a text that is not UTF-8 of at most 1024 bytes"},
-        {"return ('x'):rep(1025)", "!it returned a text that is not UTF-8 of at most 1024 bytes"},
-        {"local t = {} for i = 1, 33 do t[i] = 'x' end return t", "!it returned more than 32 texts"},
+        {"return false", "!it returned a boolean; a check must return nothing, a string, or a list of strings"},
+        {"return 7", "!it returned a number; a check must return nothing, a string, or a list of strings"},
+        {"return {'a', 7}", "!it returned a list that contains a number; the list must contain only strings"},
+        {"return {a = 'x'}", "!it returned a list that contains a nil; the list must contain only strings"},
+        {"return '\\xff'", "!it returned a string that is not valid UTF-8 or is longer than 1024 bytes"},
+        {"return ('x'):rep(1025)", "!it returned a string that is not valid UTF-8 or is longer than 1024 bytes"},
+        {"local t = {} for i = 1, 33 do t[i] = 'x' end return t", "!it returned more than 32 strings"},
         {"error('so')", "!line 1: so"},
-        {"error({})", "!line 1: error was called without a text"},
+        {"error({})", "!line 1: error was called without a string message"},
         {"assert(before.gold > 1000, 'poor')", "!line 1: poor"},
     };
     EXPECT_ALL(state, examples);
@@ -221,8 +221,8 @@ static void test_texts(void **state) {
     static const struct example examples[] = {
         {"return ('%s-%d-%5.1f'):format('a', 3, 2.25)", "a-3-  2.2"},
         {"return string.format('%s %s', {}, after.bag)", "table table"},
-        {"return string.format('%p', {})", "!line 1: format knows no %p"},
-        {"return ('a\\0%p'):format('x')", "!line 1: format knows no %p"},
+        {"return string.format('%p', {})", "!line 1: format does not support %p"},
+        {"return ('a\\0%p'):format('x')", "!line 1: format does not support %p"},
         {"return tostring(0/0) .. tostring(-(0/0)) .. ('%s%f'):format(0/0, 0/0) .. table.concat({0/0})",
          "nannannannannan"},
         {"return ('ab'):rep(3, '-') .. ('x'):rep(0) .. (''):rep(1 << 60)", "ab-ab-ab"},
@@ -295,8 +295,8 @@ static void test_is_the_same_everywhere(void **state) {
 }
 
 static void test_ends_what_takes_too_much(void **state) {
-    static const char steps[] = "!line 1: it takes more than 100000 steps";
-    static const char memory[] = "!line 1: it takes more than 2 MiB of memory";
+    static const char steps[] = "!line 1: the limit of 100000 steps was exceeded";
+    static const char memory[] = "!line 1: the memory limit of 2 MiB was exceeded";
     static const struct example examples[] = {
         {"while true do end", steps},
         {"local function f() return f() end f()", steps},
@@ -345,7 +345,7 @@ static void test_reads_only_what_is_looked_at(void **state) {
     assert_int_equal(after.finds, 1);
     after.fails_with = GS_ECORRUPT;
     assert_string_equal(run(script, &before, &after).text,
-                        "!stored bytes do not match their checksum, chain or signature");
+                        "!stored data does not match its checksum, hash chain or signature");
     gs_script_free(script);
     script = compile(*state, "function check(before, after) return tostring(before) .. tostring(after == nil) end");
     assert_string_equal(run(script, NULL, NULL).text, "niltrue");
@@ -356,20 +356,21 @@ static void test_reads_only_what_is_looked_at(void **state) {
 
 static void test_refuses_what_is_no_check(void **state) {
     static const struct example examples[] = {
-        {"", "it has no function check(before, after, event)"},
-        {"check = 7", "it has no function check(before, after, event)"},
-        {"check = tostring", "it has no function check(before, after, event)"},
-        {"local function check() end", "it has no function check(before, after, event)"},
+        {"", "the script does not define function check(before, after, event)"},
+        {"check = 7", "the script does not define function check(before, after, event)"},
+        {"check = tostring", "the script does not define function check(before, after, event)"},
+        {"local function check() end", "the script does not define function check(before, after, event)"},
         {"function check()\n  return 1 +\nend", "line 3: unexpected symbol near 'end'"},
         {"function check(", "line 1: <name> or '...' expected near <eof>"},
         {"\n\nlimits.gold = 7 function check() end", "line 3: attempt to index a nil value (global 'limits')"},
-        {"while true do end", "line 1: it takes more than 100000 steps"},
+        {"while true do end", "line 1: the limit of 100000 steps was exceeded"},
         {"\033Lua", "attempt to load a binary chunk (mode is 't')"},
         {"-- ^ ...\nlocal s = '^' .. \"\\\"...\" .. [=[ ]] ^ ]=] --[[\n ^ ]] \nfunction check(a) return a ^ 3 end",
-         "line 4: only \"^ 2\" is exact on every machine: multiply, or use math.sqrt"},
-        {"function check() return 2 ^ 2.5 end",
-         "line 1: only \"^ 2\" is exact on every machine: multiply, or use math.sqrt"},
-        {"function check(...) end", "line 1: functions take a fixed number of values here, not \"...\""},
+         "line 4: only \"^ 2\" is allowed, because other powers are not exact on every machine: multiply, or use "
+         "math.sqrt"},
+        {"function check() return 2 ^ 2.5 end", "line 1: only \"^ 2\" is allowed, because other powers are not exact "
+                                                "on every machine: multiply, or use math.sqrt"},
+        {"function check(...) end", "line 1: variable arguments (\"...\") are not supported"},
     };
     for (size_t i = 0; i < sizeof examples / sizeof *examples; i++) {
         struct gs_script *script = NULL;

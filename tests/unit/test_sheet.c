@@ -162,7 +162,7 @@ static void test_objects(void **state) {
     check_rows("{\"id\":\"x\"\n{\"id\":\"y\"}\n{\"id\":\"}{\\\"\"}\n", NULL,
                "1!the object has no end: the file may be cut off\n2:y\n3:}{\"\n");
     check_rows("[{\"id\":\"x\"},{\"id\":1e999},{\"id\":\"y\"}]", NULL,
-               "1:x\n1!/id: the number is too great for a 64-bit float (byte 6)\n1:y\n");
+               "1:x\n1!/id: the number is too large for a 64-bit float (byte 6)\n1:y\n");
     check_rows("[{\"id\":\"x\"}", NULL, "1:x\n1!the array has no end: the file may be cut off here\n");
     check_rows("[Draft],,\nid,a\nx,1\n", NULL, "3:x|1\n");
 }

@@ -128,7 +128,7 @@ export class Http {
         const headers = await this.headersOf(call, carried);
         const abort = new AbortController();
         const stop = (): void => abort.abort(call.signal?.reason);
-        const timer = setTimeout(() => abort.abort(new Error(`${region.url} does not answer`)),
+        const timer = setTimeout(() => abort.abort(new Error(`${region.url} does not respond`)),
             Math.max(1, Math.min(ANSWER_MS + waitOf(call), end - Date.now())));
         call.signal?.addEventListener("abort", stop, { once: true });
         try {
@@ -198,7 +198,7 @@ function judge(region: Region, response: Response, text: string): Outcome {
         return { answer: { status: response.status, headers: response.headers, body } };
     }
     if (typeof (body as ProblemDocument | undefined)?.code !== "string") { // of a proxy in front of the region
-        const error = new Error(`${region.url} answered ${response.status}`);
+        const error = new Error(`${region.url} responded with status ${response.status}`);
         if (response.status < 500) {
             return { refusal: error };
         }

@@ -39,7 +39,8 @@ export class Live {
 
     subscribe<T>(subscribe: Subscribe, handlers: Handlers<T>): Subscription<T> {
         if (this.WebSocket === undefined) {
-            throw new TypeError("this platform has no WebSocket: give that of the package ws, new GlobalState({ …, WebSocket })");
+            throw new TypeError(
+                "this platform has no WebSocket: pass the one from the ws package, new GlobalState({ …, WebSocket })");
         }
         const id = `s${++this.#count}`;
         const subscribed = new Subscribed<T>(id, subscribe, handlers, () => this.#leave(id));
@@ -97,7 +98,7 @@ export class Live {
             return { cause: outcome.error as Error, heard: false };
         }
         if (this.#subscribed.size === 0) {
-            return { cause: new Error("not needed any more"), heard: false };
+            return { cause: new Error("the connection is no longer needed"), heard: false };
         }
         const { ticket } = outcome.answer.body as { ticket: string };
         return this.#converse(region, new WebSocket(`${region.stream}?ticket=${ticket}`));
@@ -123,17 +124,17 @@ export class Live {
                     region.streamRefused();
                 }
             };
-            const opening = setTimeout(() => finish("does not answer"), CONNECT_MS);
+            const opening = setTimeout(() => finish("does not respond"), CONNECT_MS);
             // Any answer will do; that there is no such subscription is one.
             const pulse = setInterval(() => {
                 if (silent) {
-                    finish("has fallen silent");
+                    finish("has stopped sending messages");
                 } else {
                     silent = true;
                     this.#send?.({ unsubscribe: "-" });
                 }
             }, SILENCE_MS);
-            this.#end = () => finish("is not needed any more", false);
+            this.#end = () => finish("is no longer needed", false);
             socket.onopen = () => {
                 opened = true;
                 clearTimeout(opening);
@@ -149,7 +150,7 @@ export class Live {
             };
             socket.onerror = () => {}; // a close follows
             socket.onclose = ({ code, reason }: { code: number; reason: string }) =>
-                finish(`has ended the connection (${code} ${reason})`, code !== TOKEN_ENDED);
+                finish(`closed the connection (${code} ${reason})`, code !== TOKEN_ENDED);
         });
     }
 

@@ -1,6 +1,6 @@
 import type { ProblemDocument } from "./api.js";
 
-/** A refusal: nothing of the request was applied. `code` is stable; docs/errors.md has advice for each. */
+/** An error response. `code` is stable; docs/errors.md has advice for each. */
 export class Problem extends Error implements ProblemDocument {
     declare readonly type: string;
     declare readonly title: string;
@@ -32,7 +32,7 @@ export class NoAnswer extends Error {
 
     constructor(mayHaveCounted: boolean, idempotencyKey: string | undefined, cause: unknown) {
         const why = cause instanceof Error ? cause.message : String(cause);
-        super(`no answer in time${mayHaveCounted ? ", and the write may have been carried out" : ""}: ${why}`, { cause });
+        super(`no response in time${mayHaveCounted ? ", and the write may have been applied" : ""}: ${why}`, { cause });
         this.name = "NoAnswer";
         this.mayHaveCounted = mayHaveCounted;
         this.idempotencyKey = idempotencyKey;

@@ -65,7 +65,7 @@ export class Regions {
 
     constructor(addresses: (string | RegionAddress)[]) {
         if (addresses.length === 0) {
-            throw new TypeError("regions: at least one is needed");
+            throw new TypeError("regions: at least one region is required");
         }
         this.all = addresses.map((address) => new Region(address));
     }

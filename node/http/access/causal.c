@@ -43,19 +43,20 @@ int gs_http_causal_await(struct gs_http_request *request, const char *header, st
         return gs_fault_set(fault, GS_ENOMEM);
     }
     if (gs_causal_token_parse(text, token) != 0) {
-        return gs_problem_set(&fault->problem, GS_EINVAL, header, "is not one that a node gave out");
+        return gs_problem_set(&fault->problem, GS_EINVAL, header, "is not a token issued by a node");
     }
     struct gs_causal_gate *gate = gs_gateway_causal_gate(request->context->gateway);
     *ret_token = token;
     error = gs_causal_gate_await(gate, token, wait_ms, request->context->waits_max, &fault->lag);
     if (error == GS_EBUSY) {
         fault->has_lag = true;
-        return gs_problem_set(&fault->problem, GS_HTTP_ENOTCAUGHTUP, header,
-                              "this region lacks %llu events of what the token stands for, after %u ms",
-                              (unsigned long long)fault->lag.events, (unsigned)wait_ms);
+        return gs_problem_set(
+            &fault->problem, GS_HTTP_ENOTCAUGHTUP, header,
+            "this region is still missing %llu events that the causal token requires, after waiting %u ms",
+            (unsigned long long)fault->lag.events, (unsigned)wait_ms);
     }
     if (error == GS_EOVERLOADED) {
-        return gs_problem_set(&fault->problem, error, header, "%u requests wait already for other regions",
+        return gs_problem_set(&fault->problem, error, header, "%u requests are already waiting for other regions",
                               (unsigned)request->context->waits_max);
     }
     return error == 0 ? 0 : gs_fault_set(fault, error);

@@ -82,7 +82,7 @@ static int take(struct gs_http_request *request, struct gs_rate_limit *limit, st
         return 0;
     }
     fault->retry_s = answer.retry_s;
-    return gs_problem_set(&fault->problem, GS_HTTP_ERATE, NULL, "more than %u requests a second from this %s",
+    return gs_problem_set(&fault->problem, GS_HTTP_ERATE, NULL, "more than %u requests per second from this %s",
                           (unsigned)answer.limit, whose);
 }
 

@@ -21,7 +21,7 @@ int gs_http_keyring_replace(struct gs_http_keyring *keyring, const struct gs_aut
                             struct gs_problem *problem) {
     struct gs_auth fresh = {0};
     int error = config->off != keyring->auth.off
-                    ? gs_problem_set(problem, GS_EINVAL, NULL, "authentication is switched by a restart only")
+                    ? gs_problem_set(problem, GS_EINVAL, NULL, "turning authentication on or off requires a restart")
                     : gs_auth_init(&fresh, config, problem);
     if (error != 0) {
         return error;

@@ -94,7 +94,7 @@ static int check_host(struct gs_http_request *request, struct gs_http_fault *fau
     }
     if (error == 0 && !known) {
         error = gs_problem_set(&fault->problem, GS_HTTP_EFORBIDDEN, "Host",
-                               "without authentication only localhost, 127.0.0.1 and [::1] are answered");
+                               "when authentication is off, the host must be localhost, 127.0.0.1 or [::1]");
     }
     return error;
 }

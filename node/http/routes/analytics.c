@@ -123,7 +123,7 @@ int gs_handle_get_event_analytics(struct gs_http_request *request, struct gs_htt
     struct gs_insight_feed *feed = gs_gateway_insight(request->context->gateway);
     if (request->principal->limited) {
         return gs_problem_set(&fault->problem, GS_HTTP_EFORBIDDEN, NULL,
-                              "events are counted over all aggregates, and the token is limited to some: ask "
+                              "event counts cover all aggregates, but the token is limited to some: use "
                               "/analytics/state for their types");
     }
     struct gs_insight *insight = gs_insight_feed_look(feed);

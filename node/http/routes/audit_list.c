@@ -11,7 +11,7 @@ static const char *either(const struct gs_http_request *request, const char *nam
                           struct gs_problem *problem) {
     bool has_other = gs_query_text(request, other).bytes != NULL;
     if (has_other && gs_query_text(request, name).bytes != NULL) {
-        (void)gs_problem_set(problem, GS_EINVAL, other, "is another name for %s: say one of the two", name);
+        (void)gs_problem_set(problem, GS_EINVAL, other, "is an alias of %s: use only one of the two", name);
     }
     return has_other ? other : name;
 }

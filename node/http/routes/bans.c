@@ -43,7 +43,7 @@ static int read_reason(struct gs_slice value, struct gs_slice *ret_reason, struc
     struct gs_slice text =
         gs_value_kind(value) == GS_KIND_STR ? gs_read_str(&reader, GS_BAN_REASON_MAX) : (struct gs_slice){0};
     if (reader.error != 0 || text.length == 0) {
-        return gs_problem_set(&fault->problem, GS_EINVAL, "/reason", "must be a text of 1 to %d bytes",
+        return gs_problem_set(&fault->problem, GS_EINVAL, "/reason", "must be a string of 1 to %d bytes",
                               GS_BAN_REASON_MAX);
     }
     *ret_reason = text;
@@ -103,11 +103,11 @@ static int check_bannable(const struct gs_http_request *request, const struct gs
                           struct gs_http_fault *fault) {
     if (gs_slice_compare(ban->subject, ban->by) == 0) {
         return gs_problem_set(&fault->problem, GS_EINVAL, "subject",
-                              "is that of the token that asks: nobody can ban themselves");
+                              "is the subject of the requesting token: a subject cannot ban itself");
     }
     struct gs_bans *bans = gs_gateway_bans(request->context->gateway);
     if (gs_bans_until(bans, ban->subject) <= ban->at_ms && gs_bans_are_full(bans, ban->at_ms)) {
-        return gs_problem_set(&fault->problem, GS_ETOOBIG, NULL, "%d subjects are banned already: lift some bans first",
+        return gs_problem_set(&fault->problem, GS_ETOOBIG, NULL, "%d subjects are already banned: lift some bans first",
                               GS_BANS_MAX);
     }
     return 0;

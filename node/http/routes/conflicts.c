@@ -116,7 +116,7 @@ static int answer(struct gs_http_request *request, struct page *page, struct gs_
     bool names = page->actor.length > 0 || page->event_type.length > 0;
     if (names && !gs_principal_has(request->principal, GS_SCOPE_EVENTS_READ)) { /* who wrote what is history */
         return gs_problem_set(&fault->problem, GS_HTTP_EFORBIDDEN, page->actor.length > 0 ? "actor" : "eventType",
-                              "needs the scope events:read, too");
+                              "also requires the scope events:read");
     }
     if (names) {
         error = gs_look_open(request, &page->look, fault);

@@ -73,12 +73,12 @@ static int check_changes(const struct gs_write_change *changes, uint32_t count, 
                 gs_slice_compare(changes[i].aggregate_id, changes[j].aggregate_id) == 0) {
                 char field[GS_FIELD_SIZE];
                 snprintf(field, sizeof field, "%s/changes/%u", prefix, (unsigned)i);
-                return gs_problem_set(problem, GS_EINVAL, field, "the aggregate is there twice");
+                return gs_problem_set(problem, GS_EINVAL, field, "the aggregate appears more than once in the event");
             }
         }
     }
     if (ops > GS_OPS_PER_EVENT_MAX) {
-        return gs_problem_set(problem, GS_ETOOBIG, prefix, "%u ops; an event has at most %d", (unsigned)ops,
+        return gs_problem_set(problem, GS_ETOOBIG, prefix, "the event has %u ops; the maximum is %d", (unsigned)ops,
                               GS_OPS_PER_EVENT_MAX);
     }
     return 0;
@@ -149,7 +149,8 @@ static int parse_item(const struct parsing *parsing, struct gs_event_item *item,
             if (members[i].bytes != NULL) {
                 char field[GS_FIELD_SIZE];
                 gs_field_join(field, item->prefix, gs_text_slice(member_names[i]));
-                error = gs_problem_set(parsing->problem, GS_EINVAL, field, "belongs into \"changes\" here");
+                error = gs_problem_set(parsing->problem, GS_EINVAL, field,
+                                       "must be inside \"changes\" when the event has \"changes\"");
             }
         }
         if (error == 0) {

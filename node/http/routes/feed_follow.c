@@ -19,13 +19,13 @@ static int await_cut(struct gs_feed_follow *follow, const char *parameter, struc
     error = gs_causal_gate_await(gate, &follow->since->cut, wait_ms, request->context->waits_max, &fault->lag);
     if (error == GS_EBUSY && gs_cursor_is_lost(follow->since, request->context->gateway)) {
         return gs_problem_set(&fault->problem, GS_EGONE, parameter,
-                              "it stands for events that were lost with a region's disk: read the states, and go on "
-                              "from \"now\"");
+                              "the cursor refers to events that were lost with a region's disk: read the current "
+                              "states, then resume from \"now\"");
     }
     if (error == GS_EBUSY) {
         fault->has_lag = true;
         return gs_problem_set(&fault->problem, GS_HTTP_ENOTCAUGHTUP, parameter,
-                              "this region lacks %llu events of what the cursor stands for, after %u ms",
+                              "this region is still missing %llu events that the cursor requires, after waiting %u ms",
                               (unsigned long long)fault->lag.events, (unsigned)wait_ms);
     }
     return error == 0 ? 0 : gs_fault_set(fault, error);
@@ -52,7 +52,7 @@ int gs_feed_follow_open(struct gs_feed_follow *follow, struct gs_slice since, co
         return gs_fault_set(fault, GS_ENOMEM);
     }
     if (!gs_cursor_parse(since, follow->since)) {
-        return gs_problem_set(&fault->problem, GS_EINVAL, parameter, "is not a cursor that a node gave out");
+        return gs_problem_set(&fault->problem, GS_EINVAL, parameter, "is not a cursor issued by a node");
     }
     return await_cut(follow, parameter, fault);
 }
@@ -92,8 +92,9 @@ static int find_place(struct gs_feed_follow *follow, const struct gs_base *base,
     int error = gs_cursor_find_above(follow->since, &follow->log, follow->look.past.reader, floor_of(follow, base),
                                      &place->position, &place->event);
     if (error == GS_EINVAL) {
-        return gs_problem_set(&fault->problem, GS_EINVAL, "since",
-                              "lies after the end of this region's log: it is of another region, or of a lost disk");
+        return gs_problem_set(
+            &fault->problem, GS_EINVAL, "since",
+            "is past the end of this region's log: the cursor is from another region or from a lost disk");
     }
     if (error != 0) {
         return error == GS_EGONE ? gs_look_feed_gone(base, fault) : gs_fault_set(fault, error);

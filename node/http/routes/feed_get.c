@@ -207,7 +207,7 @@ int gs_handle_get_feed(struct gs_http_request *request, struct gs_http_response 
     uint64_t until_ms = gs_mono_ms() + gs_query_uint(request, "wait");
     bool resumes = streams && last.length > 0;
     if (follow.feed.id.length > 0 && follow.feed.type.length == 0) {
-        return gs_problem_set(&fault->problem, GS_EINVAL, "id", "needs a type beside it");
+        return gs_problem_set(&fault->problem, GS_EINVAL, "id", "requires the type parameter");
     }
     int error = gs_feed_follow_open(&follow, resumes ? last : gs_query_text(request, "since"),
                                     resumes ? "Last-Event-ID" : "since", fault);

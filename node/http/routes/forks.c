@@ -91,13 +91,13 @@ static int check_members(struct gs_slice body, struct gs_http_fault *fault) {
         if (value.length > 0 && text_of(value).length == 0) {
             char field[16];
             (void)snprintf(field, sizeof field, "/%s", names[i]);
-            return gs_problem_set(&fault->problem, GS_EINVAL, field, "must be a text that is not empty");
+            return gs_problem_set(&fault->problem, GS_EINVAL, field, "must be a non-empty string");
         }
         known += value.length > 0 ? 1 : 0;
     }
-    return known == count
-               ? 0
-               : gs_problem_set(&fault->problem, GS_EINVAL, "", "only reason, keep, others and importer may be said");
+    return known == count ? 0
+                          : gs_problem_set(&fault->problem, GS_EINVAL, "",
+                                           "only the members reason, keep, others and importer are allowed");
 }
 
 static int read_wish(struct gs_http_request *request, struct gs_arena *arena, struct wish *ret_wish,
@@ -125,10 +125,10 @@ static int read_wish(struct gs_http_request *request, struct gs_arena *arena, st
     }
     if (!ret_wish->imports && !says(others, "drop")) {
         return gs_problem_set(&fault->problem, GS_EINVAL, "/others",
-                              "must be import or drop: what becomes of the branch that is not kept");
+                              "must be import or drop: the action for the branch that is not kept");
     }
     if (!ret_wish->imports && ret_wish->importer.length > 0) {
-        return gs_problem_set(&fault->problem, GS_EINVAL, "/importer", "goes with others: import");
+        return gs_problem_set(&fault->problem, GS_EINVAL, "/importer", "is allowed only with others: import");
     }
     return 0;
 }
@@ -159,7 +159,7 @@ static int choose_the_one(const struct wish *wish, const struct gs_fork_choice *
     if (wish->imports || !says(wish->keep, hash)) {
         return gs_problem_set(
             &fault->problem, GS_HTTP_ENOTLOCATED, "",
-            "no region has the other history: link the machine that has it, or keep %s and drop the others", hash);
+            "no region has the other history: connect the machine that has it, or keep %s and drop the others", hash);
     }
     return 0;
 }
@@ -171,15 +171,16 @@ static int choose_importer(const struct wish *wish, const struct gs_fork_choice 
     }
     if (wish->importer.length > 0) {
         if (!choice->importer_known) {
-            return gs_problem_set(&fault->problem, GS_EINVAL, "/importer", "no trusted key is of this region");
+            return gs_problem_set(&fault->problem, GS_EINVAL, "/importer", "this region has no trusted key");
         }
         memcpy(verdict->importer, wish->importer.bytes, wish->importer.length);
         return 0;
     }
     const char *holder = choice->here[1 - kept] ? choice->region : choice->here[kept] ? choice->other_holder : "";
     if (holder[0] == '\0') {
-        return gs_problem_set(&fault->problem, GS_EINVAL, "/importer",
-                              "name a region that has applied the branch that is not kept: this one does not know any");
+        return gs_problem_set(
+            &fault->problem, GS_EINVAL, "/importer",
+            "name a region that has applied the branch that is not kept: this node has no record of such a region");
     }
     memcpy(verdict->importer, holder, strlen(holder));
     return 0;

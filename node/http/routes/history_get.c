@@ -210,7 +210,7 @@ static int answer(struct gs_http_request *request, const struct gs_look *look, c
     uint64_t version = 0;
     int error = reader->methods->version(reader, query->only.type, query->only.id, &version);
     if (error == 0 && version == 0) {
-        return gs_problem_set(&fault->problem, GS_ENOTFOUND, NULL, "there are no events of %.*s/%.*s",
+        return gs_problem_set(&fault->problem, GS_ENOTFOUND, NULL, "there are no events for %.*s/%.*s",
                               (int)query->only.type.length, (const char *)query->only.type.bytes,
                               (int)query->only.id.length, (const char *)query->only.id.bytes);
     }
@@ -220,7 +220,8 @@ static int answer(struct gs_http_request *request, const struct gs_look *look, c
     bool names_gone = names_any && ((query->range.first > 1 && query->range.first <= oldest.gone) ||
                                     query->range.last <= oldest.gone);
     if (error == 0 && names_gone) {
-        gs_problem_set(&fault->problem, GS_EGONE, NULL, "its first %" PRIu64 " events are no longer kept", oldest.gone);
+        gs_problem_set(&fault->problem, GS_EGONE, NULL,
+                       "the first %" PRIu64 " events of the aggregate are no longer retained", oldest.gone);
         return gs_look_gone(look, query->only.type, query->only.id, fault);
     }
     struct query bounded = *query;

@@ -125,7 +125,7 @@ static int check_conditions(struct gs_http_request *request, struct gs_slice typ
         return fault->problem.code;
     }
     if (wanted.must_not_exist && view->exists) {
-        error = gs_problem_set(&fault->problem, GS_EPRECONDITION, "If-None-Match", "the aggregate exists");
+        error = gs_problem_set(&fault->problem, GS_EPRECONDITION, "If-None-Match", "the aggregate already exists");
     } else if ((wanted.must_exist || wanted.has_etag) && !view->exists) {
         error = gs_problem_set(&fault->problem, GS_EPRECONDITION, "If-Match", "the aggregate does not exist");
     } else if (wanted.has_etag && strcmp(wanted.etag, view->etag) != 0) {

@@ -44,7 +44,7 @@ int gs_look_settle(const struct gs_http_request *request, const struct gs_look *
            : error != GS_EINDEXING
                ? gs_fault_set(fault, error)
                : gs_problem_set(&fault->problem, error, NULL,
-                                "who wrote what is being noted for the first time: %llu records are left",
+                                "the search index is being built for the first time: %llu records remain",
                                 (unsigned long long)left);
 }
 
@@ -71,7 +71,7 @@ int gs_look_volatile(const struct gs_http_request *request, struct gs_slice type
     struct gs_view *view = error == GS_ENOTFOUND ? gs_gateway_view(request->context->gateway, type, id, &failed) : NULL;
     if (view != NULL && view->is_volatile) {
         error = gs_problem_set(&fault->problem, GS_EVOLATILE, NULL,
-                               "aggregates of type %.*s are volatile: there is no past of them", (int)type.length,
+                               "aggregates of type %.*s are volatile: they have no history", (int)type.length,
                                (const char *)type.bytes);
     }
     gs_view_release(view);
@@ -82,6 +82,6 @@ int gs_look_feed_gone(const struct gs_base *base, struct gs_http_fault *fault) {
     fault->oldest =
         (struct gs_http_oldest){.present = true, .position = base->position + 1, .ms = gs_hlc_ms(base->clock)};
     return gs_problem_set(&fault->problem, GS_EGONE, "since",
-                          "what came so early is no longer kept: the feed is whole from %llu.0 on",
+                          "events from that position are no longer retained: the feed is complete from %llu.0",
                           (unsigned long long)base->position + 1);
 }

@@ -50,7 +50,7 @@ int gs_members_read(struct gs_slice value, const char *prefix, const char *const
         if (i == count && reader.error == 0) {
             char field[GS_FIELD_SIZE];
             gs_field_join(field, prefix, name);
-            return gs_problem_set(problem, GS_EINVAL, field, "a member of this name is not known here");
+            return gs_problem_set(problem, GS_EINVAL, field, "unknown member");
         }
         if (i < count) {
             ret_values[i] = member;
@@ -83,7 +83,7 @@ int gs_member_uint(struct gs_slice value, const char *prefix, const char *member
     gs_reader_init(&reader, value.bytes, value.length);
     int64_t number = gs_value_kind(value) == GS_KIND_INT ? gs_read_int(&reader) : -1;
     if (number < 0 || reader.error != 0) {
-        return member_problem(prefix, member, "must be an integer, 0 or more", problem);
+        return member_problem(prefix, member, "must be a non-negative integer", problem);
     }
     *ret_number = (uint64_t)number;
     return 0;

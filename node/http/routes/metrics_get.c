@@ -25,73 +25,82 @@ static void write_numbers(const struct number *numbers, size_t count, struct gs_
 
 static void write_core(const struct gs_core_stats *core, struct gs_buffer *out) {
     const struct number numbers[] = {
-        {"gs_started", "gauge", "1 when writes are taken.", core->started ? 1 : 0},
+        {"gs_started", "gauge", "1 when the node accepts writes.", core->started ? 1 : 0},
         {"gs_events_local_total", "counter", "Events accepted from clients.", core->events_local},
-        {"gs_checks_failed_total", "counter", "Writes that were refused because the check of their type failed.",
+        {"gs_checks_failed_total", "counter", "Writes rejected because the check of their type failed with an error.",
          core->checks_failed},
         {"gs_events_remote_total", "counter", "Events applied from peers.", core->events_remote},
         {"gs_commits_total", "counter", "Commits stored.", core->commits},
-        {"gs_conflicts_total", "counter", "Entries of the conflict ledger.", core->conflicts},
-        {"gs_batches_refused_total", "counter", "Batches of peers that were refused.", core->batches_refused},
-        {"gs_batches_duplicate_total", "counter", "Batches that were there already.", core->batches_duplicate},
-        {"gs_batches_held_total", "counter", "Signed batches that must not be applied (yet).", core->batches_held},
-        {"gs_forks_undecided", "gauge", "Origins of which nothing is taken for a fork.", core->forks},
-        {"gs_fork_decisions", "gauge", "Forks that were decided about.", core->decisions},
-        {"gs_fork_imported_total", "counter", "Events written again after a decision.", core->imported},
+        {"gs_conflicts_total", "counter", "Conflicts recorded in the conflict ledger.", core->conflicts},
+        {"gs_batches_refused_total", "counter", "Batches from peers that were rejected.", core->batches_refused},
+        {"gs_batches_duplicate_total", "counter", "Duplicate batches received from peers.", core->batches_duplicate},
+        {"gs_batches_held_total", "counter", "Signed batches that were put in quarantine.", core->batches_held},
+        {"gs_forks_undecided", "gauge", "Origins whose events are not applied because of an undecided fork.",
+         core->forks},
+        {"gs_fork_decisions", "gauge", "Forks that have been decided.", core->decisions},
+        {"gs_fork_imported_total", "counter", "Events imported again after a fork decision.", core->imported},
         {"gs_fork_import_waiting", "gauge",
-         "Events that are to be written again, including refused ones that are tried again.", core->import_waiting},
-        {"gs_fork_import_refused", "gauge", "Events that GET /forks lists as refused, for now or for good.",
+         "Events waiting to be imported after a fork decision, including rejected events that will be retried.",
+         core->import_waiting},
+        {"gs_fork_import_refused", "gauge", "Events that GET /forks lists as rejected, temporarily or permanently.",
          core->import_refused},
-        {"gs_incarnations_total", "counter", "New lives of this node's log.", core->incarnations},
-        {"gs_aggregates", "gauge", "Aggregates, in memory or not.", core->aggregates},
-        {"gs_aggregate_bytes", "gauge", "Memory of those whose state is in it.", core->aggregate_bytes},
+        {"gs_incarnations_total", "counter", "New incarnations of this node's log.", core->incarnations},
+        {"gs_aggregates", "gauge", "Aggregates, including those evicted from memory.", core->aggregates},
+        {"gs_aggregate_bytes", "gauge", "Memory used by the aggregates that are in memory.", core->aggregate_bytes},
         {"gs_volatile_aggregates", "gauge", "Volatile aggregates in memory.", core->volatiles},
-        {"gs_volatile_bytes", "gauge", "Memory of volatile aggregates.", core->volatile_bytes},
+        {"gs_volatile_bytes", "gauge", "Memory used by volatile aggregates.", core->volatile_bytes},
         {"gs_volatile_refused_total", "counter",
-         "States of volatile aggregates that other regions sent and this one did not take.", core->volatiles_refused},
-        {"gs_homes_came_total", "counter", "Aggregates about which this region decides instead of another one.",
-         core->homes_came},
-        {"gs_homes_went_total", "counter", "Aggregates about which another region decides instead of this one.",
-         core->homes_went},
-        {"gs_homes_inherited_total", "counter", "Homes taken over from a retired region, or from an earlier life.",
+         "States of volatile aggregates that were received from other regions and rejected.", core->volatiles_refused},
+        {"gs_homes_came_total", "counter", "Ownership transfers to this region.", core->homes_came},
+        {"gs_homes_went_total", "counter", "Ownership transfers from this region.", core->homes_went},
+        {"gs_homes_inherited_total", "counter", "Homes inherited from a retired region or from an earlier incarnation.",
          core->homes_inherited},
-        {"gs_homes_waiting", "gauge", "Requests that wait for a home.", core->homes_waiting},
-        {"gs_homes_waits_total", "counter", "Writing requests that have waited for a home.", core->homes_waits},
-        {"gs_homes_refused_total", "counter", "Requests refused because a home was away, or busy for too long.",
+        {"gs_homes_waiting", "gauge", "Requests waiting for a home.", core->homes_waiting},
+        {"gs_homes_waits_total", "counter", "Write requests that had to wait for a home.", core->homes_waits},
+        {"gs_homes_refused_total", "counter", "Requests rejected because a home was unreachable, or busy for too long.",
          core->homes_refused},
-        {"gs_compacted_aggregates_total", "counter", "Times that bookkeeping of an aggregate went out of memory.",
+        {"gs_compacted_aggregates_total", "counter", "Times that the CRDT metadata of an aggregate was compacted.",
          core->compacted},
-        {"gs_compacted_bytes_total", "counter", "Memory of bookkeeping that went.", core->compacted_bytes},
-        {"gs_uncompacted_aggregates", "gauge", "Aggregates whose changes some region may not have yet.", core->unclean},
-        {"gs_causal_queue_bytes", "gauge", "Batches that wait for what they depend on.", core->causal_bytes},
-        {"gs_pull_bytes_total", "counter", "Sent in answers to pulls.", core->pull_bytes},
-        {"gs_push_bytes_total", "counter", "Sent unasked.", core->push_bytes},
-        {"gs_open_events", "gauge", "Own events that are in no batch yet.", core->open_events},
-        {"gs_members_alive", "gauge", "Other regions that are heard, here or through others.", core->members_alive},
-        {"gs_members_suspect", "gauge", "Other regions that nobody asked has heard lately.", core->members_suspect},
-        {"gs_members_dead", "gauge", "Other regions that have been suspect for too long.", core->members_dead},
-        {"gs_members_left", "gauge", "Other regions that were stopped in good order.", core->members_left},
-        {"gs_member_distress", "gauge", "0 to 8: how far this node doubts its own view of others.", core->distress},
-        {"gs_member_probes_total", "counter", "Rounds of questions to others about a silent region.", core->probes},
-        {"gs_member_suspicions_total", "counter", "Regions that began to be suspected.", core->suspicions},
+        {"gs_compacted_bytes_total", "counter", "Memory freed by compacting CRDT metadata.", core->compacted_bytes},
+        {"gs_uncompacted_aggregates", "gauge", "Aggregates with changes that some region may not have yet.",
+         core->unclean},
+        {"gs_causal_queue_bytes", "gauge", "Bytes of batches waiting for their causal dependencies.",
+         core->causal_bytes},
+        {"gs_pull_bytes_total", "counter", "Bytes sent in response to pulls from peers.", core->pull_bytes},
+        {"gs_push_bytes_total", "counter", "Bytes pushed to peers.", core->push_bytes},
+        {"gs_open_events", "gauge", "Local events that are not in a batch yet.", core->open_events},
+        {"gs_members_alive", "gauge", "Other regions that are reachable, directly or through other regions.",
+         core->members_alive},
+        {"gs_members_suspect", "gauge",
+         "Other regions that are suspected to be down, because no probed region has recently received a message from "
+         "them.",
+         core->members_suspect},
+        {"gs_members_dead", "gauge", "Other regions that are considered down, after being suspected for too long.",
+         core->members_dead},
+        {"gs_members_left", "gauge", "Other regions that shut down cleanly.", core->members_left},
+        {"gs_member_distress", "gauge",
+         "Local health score of the failure detector, from 0 (healthy) to 8 (its observations are least reliable).",
+         core->distress},
+        {"gs_member_probes_total", "counter", "Rounds of indirect probes for an unresponsive region.", core->probes},
+        {"gs_member_suspicions_total", "counter", "Times that a region became suspected.", core->suspicions},
     };
     write_numbers(numbers, sizeof numbers / sizeof numbers[0], out);
-    gs_metric_write_head(out, "gs_homes_wait_seconds_total", "counter", "Time that writes have waited for homes.");
+    gs_metric_write_head(out, "gs_homes_wait_seconds_total", "counter",
+                         "Total time that writes have waited for homes.");
     gs_buffer_printf(out, "gs_homes_wait_seconds_total %.3f\n", (double)core->homes_waited_ms / 1e3);
 }
 
 static void write_checks(const struct gs_node_status *node, struct gs_buffer *out) {
     const struct gs_core_stats *core = &node->core;
     const struct number numbers[] = {
-        {"gs_clock_wrong", "gauge", "1 while this machine's clock is wrong, and writes are refused for it.",
+        {"gs_clock_wrong", "gauge", "1 while writes are rejected because this machine's clock is wrong.",
          core->clock_wrong ? 1 : 0},
-        {"gs_quarantine_batches", "gauge", "Signed batches that are held in quarantine.", core->held},
+        {"gs_quarantine_batches", "gauge", "Signed batches in quarantine.", core->held},
         {"gs_forked_origins", "gauge", "Origins that are known to have signed two histories.", core->forks},
-        {"gs_conflict_ledger_entries", "gauge", "Entries that the conflict ledger holds.", core->conflicts_known},
-        {"gs_verify_runs_total", "counter", "Comparisons of digests with a peer that came to an end.",
-         core->verify_runs},
-        {"gs_verify_differing_total", "counter", "Aggregates that were found to differ.", core->verify_differing},
-        {"gs_verify_repaired_total", "counter", "Aggregates replaced by what the log makes of them.",
+        {"gs_conflict_ledger_entries", "gauge", "Entries in the conflict ledger.", core->conflicts_known},
+        {"gs_verify_runs_total", "counter", "Finished digest comparisons with a peer.", core->verify_runs},
+        {"gs_verify_differing_total", "counter", "Aggregates found to differ from a peer's.", core->verify_differing},
+        {"gs_verify_repaired_total", "counter", "Aggregates repaired by rebuilding them from the log.",
          core->verify_repaired},
     };
     write_numbers(numbers, sizeof numbers / sizeof numbers[0], out);
@@ -132,37 +141,43 @@ static void write_lags(const struct gs_node_status *node, struct gs_buffer *out)
     if (node->peer_count == 0) {
         return;
     }
-    write_peers(node, "gs_peer_up", "1 when the region is alive.", alive_of, false, out);
-    write_peers(node, "gs_peer_round_trip_seconds", "Of the link to the region.", round_trip_of, true, out);
-    write_peers(node, "gs_peer_lag_events", "Events stored here that the region lacks.", events_of, false, out);
-    write_peers(node, "gs_peer_lag_bytes", "Bytes of this region's log that the region lacks.", bytes_of, false, out);
-    write_peers(node, "gs_peer_lag_seconds", "How old the oldest of these is.", age_of, false, out);
+    write_peers(node, "gs_peer_up", "1 when the peer region is reachable.", alive_of, false, out);
+    write_peers(node, "gs_peer_round_trip_seconds", "Round-trip time of the link to the peer region.", round_trip_of,
+                true, out);
+    write_peers(node, "gs_peer_lag_events",
+                "Replication lag: events stored in this region that the peer region does not have.", events_of, false,
+                out);
+    write_peers(node, "gs_peer_lag_bytes",
+                "Replication lag: bytes of this region's log that the peer region does not have.", bytes_of, false,
+                out);
+    write_peers(node, "gs_peer_lag_seconds",
+                "Replication lag: age of the oldest event that the peer region does not have.", age_of, false, out);
 }
 
 static void write_node(const struct gs_node_status *node, struct gs_buffer *out) {
     const struct number numbers[] = {
-        {"gs_store_up", "gauge", "1 when the store answers.", node->store_ok ? 1 : 0},
-        {"gs_store_went_back_total", "counter", "Times that the store had lost writes which it had acknowledged.",
+        {"gs_store_up", "gauge", "1 when the store is available.", node->store_ok ? 1 : 0},
+        {"gs_store_went_back_total", "counter", "Times that the store lost writes that it had acknowledged.",
          node->store_went_back},
-        {"gs_store_records_behind", "gauge", "Records stored that history readers and SQL do not see yet.",
+        {"gs_store_records_behind", "gauge", "Stored records that are not yet visible to history reads and SQL.",
          node->store_behind},
-        {"gs_peers_alive", "gauge", "Peers linked.", node->peers_alive},
-        {"gs_peers_configured", "gauge", "Peers this node is told to reach.", node->peers_configured},
-        {"gs_gossip_received_bytes_total", "counter", "From peers.", node->bytes_in},
-        {"gs_gossip_sent_bytes_total", "counter", "To peers.", node->bytes_out},
-        {"gs_handshakes_failed_total", "counter", "Links that did not come about.", node->handshakes_failed},
-        {"gs_links_established_total", "counter", "Links that came about.", node->links_established},
-        {"gs_frames_refused_total", "counter", "Frames of peers that did not verify; each ended its link.",
+        {"gs_peers_alive", "gauge", "Connected peers.", node->peers_alive},
+        {"gs_peers_configured", "gauge", "Configured peers.", node->peers_configured},
+        {"gs_gossip_received_bytes_total", "counter", "Bytes received from peers.", node->bytes_in},
+        {"gs_gossip_sent_bytes_total", "counter", "Bytes sent to peers.", node->bytes_out},
+        {"gs_handshakes_failed_total", "counter", "Peer handshakes that failed.", node->handshakes_failed},
+        {"gs_links_established_total", "counter", "Peer links that were established.", node->links_established},
+        {"gs_frames_refused_total", "counter", "Frames from peers that failed verification; each closed its link.",
          node->frames_refused},
-        {"gs_core_calls_waiting", "gauge", "Requests that wait for the core or the disk.", node->calls_waiting},
-        {"gs_core_calls_refused_total", "counter", "Requests refused because others waited too long.",
+        {"gs_core_calls_waiting", "gauge", "Requests waiting for the core thread or the disk.", node->calls_waiting},
+        {"gs_core_calls_refused_total", "counter", "Requests rejected because queued requests had waited too long.",
          node->calls_refused},
-        {"gs_snapshot_chunks_total", "counter", "Chunks of snapshots taken over.", node->snapshot_chunks},
-        {"gs_snapshots_refused_total", "counter", "Snapshots that were not what their sender had signed.",
-         node->snapshots_refused},
-        {"gs_log_healed_total", "counter", "Damaged records of the log that were put right.", node->log_healed},
-        {"gs_log_damaged", "gauge", "Records of the log that are known to be damaged.", node->log_damaged},
-        {"gs_resident_bytes", "gauge", "Memory of the process.", node->resident_bytes},
+        {"gs_snapshot_chunks_total", "counter", "Snapshot chunks received from peers.", node->snapshot_chunks},
+        {"gs_snapshots_refused_total", "counter",
+         "Snapshots rejected because they did not match their sender's signature.", node->snapshots_refused},
+        {"gs_log_healed_total", "counter", "Damaged log records that were repaired.", node->log_healed},
+        {"gs_log_damaged", "gauge", "Log records that are known to be damaged.", node->log_damaged},
+        {"gs_resident_bytes", "gauge", "Resident memory of the process.", node->resident_bytes},
     };
     write_numbers(numbers, sizeof numbers / sizeof numbers[0], out);
 }
@@ -186,34 +201,36 @@ static void write_levels(const struct gs_node_status *node, struct gs_buffer *ou
                                redis->misses + redis->away + redis->timed_out, node->loads.rebuilt};
     const uint64_t bytes[] = {node->cache_bytes + gs_cold_warm_bytes(core), redis->memory_bytes, UINT64_MAX};
     const uint64_t evictions[] = {node->views_evicted + core->cold_left, redis->evictions, UINT64_MAX};
-    write_level("gs_cache_hits_total", "counter", "Of l1: reads that were answered from it; of the others: states.",
-                hits, node->has_redis, out);
-    write_level("gs_cache_misses_total", "counter", "What the level did not have, and was asked for.", misses,
-                node->has_redis, out);
-    write_level("gs_cache_bytes", "gauge", "What the level holds; of l2: all that its Redis holds.", bytes,
-                node->has_redis, out);
+    write_level("gs_cache_hits_total", "counter",
+                "Cache hits by level: reads served for l1, states loaded for the other levels.", hits, node->has_redis,
+                out);
+    write_level("gs_cache_misses_total", "counter", "Cache misses by level.", misses, node->has_redis, out);
+    write_level("gs_cache_bytes", "gauge", "Bytes held by each cache level; for l2, the total for the Redis server.",
+                bytes, node->has_redis, out);
     write_level("gs_cache_evictions_total", "counter",
-                "What had to make room; of l2: all that its Redis has ever let go.", evictions, node->has_redis, out);
+                "Cache evictions by level; for l2, the total for the Redis server.", evictions, node->has_redis, out);
 }
 
 static void write_caches(const struct gs_node_status *node, struct gs_buffer *out) {
     const struct number numbers[] = {
-        {"gs_view_cache_hits_total", "counter", "Reads answered from the cache.", node->cache_hits},
-        {"gs_view_cache_misses_total", "counter", "Reads that asked the core.", node->cache_misses},
-        {"gs_view_cache_bytes", "gauge", "Views in the cache.", node->cache_bytes},
-        {"gs_index_bytes", "gauge", "What the indexes of types take.", node->core.index_bytes},
-        {"gs_cold_aggregates", "gauge", "Aggregates whose state is not in memory.", node->core.cold},
-        {"gs_cold_loads_total", "counter", "States that came back into memory.", node->core.cold_loaded},
-        {"gs_cold_loads_blocking_total", "counter", "Those of them for which everything else had to wait.",
+        {"gs_view_cache_hits_total", "counter", "Reads served from the view cache.", node->cache_hits},
+        {"gs_view_cache_misses_total", "counter", "Reads that missed the view cache and went to the core thread.",
+         node->cache_misses},
+        {"gs_view_cache_bytes", "gauge", "Bytes in the view cache.", node->cache_bytes},
+        {"gs_index_bytes", "gauge", "Memory used by field indexes.", node->core.index_bytes},
+        {"gs_cold_aggregates", "gauge", "Aggregates whose state is evicted from memory.", node->core.cold},
+        {"gs_cold_loads_total", "counter", "Evicted states that were loaded into memory again.",
+         node->core.cold_loaded},
+        {"gs_cold_loads_blocking_total", "counter", "Loads of evicted states that blocked the core thread.",
          node->core.cold_fetched},
-        {"gs_cold_loads_failed_total", "counter", "States that could not be read.", node->core.cold_failed},
-        {"gs_cold_loads_rebuilt_total", "counter", "States that had to be made again from the log.",
+        {"gs_cold_loads_failed_total", "counter", "Evicted states that could not be loaded.", node->core.cold_failed},
+        {"gs_cold_loads_rebuilt_total", "counter", "Evicted states that had to be rebuilt from the log.",
          node->loads.rebuilt},
     };
     write_numbers(numbers, sizeof numbers / sizeof numbers[0], out);
     write_levels(node, out);
     const struct number refused = {"gs_redis_puts_refused_total", "counter",
-                                   "Writes that Redis refused, for example because it is full or a replica.",
+                                   "Writes that Redis rejected, for example because it is full or is a replica.",
                                    node->redis.refused};
     write_numbers(&refused, node->has_redis ? 1 : 0, out);
 }
@@ -221,7 +238,7 @@ static void write_caches(const struct gs_node_status *node, struct gs_buffer *ou
 /* The problems that /health explains, for alerts. */
 static void write_problems(const struct gs_node_status *node, struct gs_buffer *out) {
     gs_metric_write_head(out, "gs_problem", "gauge",
-                         "1 while /health names this problem, of this other region if it has one.");
+                         "1 while /health reports this health condition, for the named peer region if there is one.");
     for (uint32_t i = 0; i < node->trouble_count; i++) {
         const struct gs_trouble *trouble = &node->troubles[i];
         bool known = false; /* two seeds may be wrong in the same way */
@@ -244,22 +261,25 @@ static void write_seconds(const char *name, const char *help, double ms, struct 
 /* As /health/ready says it, and what it looks at. */
 static void write_readiness(const struct gs_node_status *node, struct gs_buffer *out) {
     uint64_t loop_age_ms = gs_health_loop_age_ms(node);
-    gs_metric_write(out, "gs_ready", "gauge", "1 while /health/ready answers that the node should get requests.",
+    gs_metric_write(out, "gs_ready", "gauge", "1 while /health/ready reports that the node is ready for requests.",
                     gs_health_is_ready(node, loop_age_ms) ? 1 : 0);
-    write_seconds("gs_core_turn_age_seconds", "Since the core's thread last turned: from 10 on, the node is down.",
-                  (double)loop_age_ms, out);
+    write_seconds(
+        "gs_core_turn_age_seconds",
+        "Time since the last iteration of the core thread's event loop; at 10 or more, the node is considered down.",
+        (double)loop_age_ms, out);
     write_seconds("gs_clock_ahead_seconds",
-                  "How far this machine's clock is ahead of what most regions have; negative: behind.",
+                  "Offset of this machine's clock from the clocks of most regions; negative if it is behind.",
                   (double)node->core.clock_ahead_ms, out);
 }
 
 static void write_waits(const struct gs_node_status *node, struct gs_buffer *out) {
-    write_seconds("gs_core_wait_seconds", "How long the oldest call has waited for the core or the disk.",
+    write_seconds("gs_core_wait_seconds", "Time that the oldest request has waited for the core thread or the disk.",
                   (double)node->oldest_call_ms, out);
-    write_seconds("gs_processor_wait_seconds", "What a thread of this node waits for a processor.",
+    write_seconds("gs_processor_wait_seconds", "Time that a runnable thread of this node waits for a CPU.",
                   (double)node->processor_wait_ms, out);
     if (node->verified_ago_ms != UINT64_MAX) {
-        write_seconds("gs_verify_age_seconds", "Since a comparison with a peer last came to an end; absent before.",
+        write_seconds("gs_verify_age_seconds",
+                      "Time since the last digest comparison with a peer finished; absent before the first.",
                       (double)node->verified_ago_ms, out);
     }
 }
@@ -281,14 +301,15 @@ static void write_breakers(const struct gs_node_status *node, struct gs_buffer *
         {"dependency", "redis", &node->redis.breaker},
     };
     size_t count = sizeof rows / sizeof rows[0] - (node->has_redis ? 0 : 1);
-    gs_metric_write_head(out, "gs_breaker_state", "gauge", "Of circuit breakers: 0 closed, 1 half-open, 2 open.");
+    gs_metric_write_head(out, "gs_breaker_state", "gauge", "Circuit breaker state: 0 closed, 1 half-open, 2 open.");
     for (size_t i = 0; i < count; i++) {
         gs_buffer_printf(out, "gs_breaker_state{%s=\"%s\"} %u\n", rows[i].label, rows[i].value,
                          level_of(rows[i].breaker));
     }
     gs_buffer_printf(out, "gs_breaker_state{path=\"load\"} %d\n", node->loads.is_silent ? 2 : 0);
-    gs_metric_write_head(out, "gs_breaker_opened_total", "counter",
-                         "How often they opened since the store was last read.");
+    gs_metric_write_head(
+        out, "gs_breaker_opened_total", "counter",
+        "Times that each circuit breaker has opened since the node last loaded its state from the store.");
     for (size_t i = 0; i < count; i++) {
         gs_buffer_printf(out, "gs_breaker_opened_total{%s=\"%s\"} %" PRIu64 "\n", rows[i].label, rows[i].value,
                          rows[i].breaker->opened);
@@ -296,13 +317,16 @@ static void write_breakers(const struct gs_node_status *node, struct gs_buffer *
 }
 
 static void write_disk(const struct gs_node_status *node, struct gs_buffer *out) {
-    gs_metric_write_head(out, "gs_store_commit_seconds", "histogram", "What the store took for a commit.");
+    gs_metric_write_head(out, "gs_store_commit_seconds", "histogram", "Commit latency of the store.");
     gs_metric_write_durations(out, "gs_store_commit_seconds", "", &node->commits);
     if (node->disk_size > 0) {
-        gs_metric_write(out, "gs_disk_free_bytes", "gauge",
-                        "Room that the node has on the disk of its log, or of its data folder with PostgreSQL.",
-                        node->disk_free);
-        gs_metric_write(out, "gs_disk_size_bytes", "gauge", "All that this disk holds.", node->disk_size);
+        gs_metric_write(
+            out, "gs_disk_free_bytes", "gauge",
+            "Free space available to the node on the disk of its log, or of its data directory with PostgreSQL.",
+            node->disk_free);
+        gs_metric_write(out, "gs_disk_size_bytes", "gauge",
+                        "Total size of the disk of the log, or of the data directory with PostgreSQL.",
+                        node->disk_size);
     }
 }
 
@@ -310,27 +334,30 @@ static void write_process(const struct gs_http_context *context, struct gs_buffe
     struct rusage usage = {0};
     struct gs_connections *connections = (struct gs_connections *)(uintptr_t)&context->connections;
     getrusage(RUSAGE_SELF, &usage);
-    gs_metric_write_head(out, "process_cpu_seconds_total", "counter", "CPU time.");
+    gs_metric_write_head(out, "process_cpu_seconds_total", "counter", "User and system CPU time of the process.");
     gs_buffer_printf(out, "process_cpu_seconds_total %.3f\n",
                      (double)(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) +
                          (double)(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) / 1e6);
-    gs_metric_write_head(out, "process_start_time_seconds", "gauge", "When the process began to serve, since 1970.");
+    gs_metric_write_head(out, "process_start_time_seconds", "gauge",
+                         "Time at which the process began to serve, in seconds since 1970.");
     gs_buffer_printf(out, "process_start_time_seconds %.3f\n", (double)context->started_ms / 1e3);
     const struct number numbers[] = {
-        {"gs_http_connections", "gauge", "Connections that have a thread.", atomic_load(&connections->count)},
-        {"gs_http_connections_most", "gauge", "More than these, and idle ones end.", connections->most},
-        {"gs_http_idle_ended_total", "counter", "Idle connections ended for others.", atomic_load(&connections->ended)},
+        {"gs_http_connections", "gauge", "HTTP connections that have a thread.", atomic_load(&connections->count)},
+        {"gs_http_connections_most", "gauge", "Number of HTTP connections above which idle connections are closed.",
+         connections->most},
+        {"gs_http_idle_ended_total", "counter", "Idle HTTP connections closed to free threads for other connections.",
+         atomic_load(&connections->ended)},
     };
     write_numbers(numbers, sizeof numbers / sizeof numbers[0], out);
 }
 
 static void write_names(const struct gs_http_context *context, const struct gs_node_status *node,
                         struct gs_buffer *out) {
-    gs_metric_write_head(out, "gs_info", "gauge", "This node.");
+    gs_metric_write_head(out, "gs_info", "gauge", "Region, store and version of this node.");
     gs_buffer_printf(out, "gs_info{region=\"%s\",store=\"%s\",version=\"%s\"} 1\n", context->region, node->store_name,
                      context->version);
     gs_metric_write_head(out, "gs_build_info", "gauge",
-                         "The program, and the commit of the sources it was built from.");
+                         "Version of the program, and the commit that it was built from.");
     gs_buffer_printf(out, "gs_build_info{version=\"%s\",commit=\"%s\"} 1\n", context->version, context->commit);
 }
 
@@ -348,9 +375,10 @@ int gs_handle_get_metrics(struct gs_http_request *request, struct gs_http_respon
     write_lags(&node, out);
     write_node(&node, out);
     write_caches(&node, out);
-    gs_metric_write(out, "gs_anomalies_total", "counter",
-                    "Who gained or changed far more than is usual, in this region: GET /analytics/state names them.",
-                    gs_insight_feed_alarms(gs_gateway_insight(request->context->gateway)));
+    gs_metric_write(
+        out, "gs_anomalies_total", "counter",
+        "Anomalies detected in this region: unusually large gains or change rates. GET /analytics/state lists them.",
+        gs_insight_feed_alarms(gs_gateway_insight(request->context->gateway)));
     write_waits(&node, out);
     write_breakers(&node, out);
     write_disk(&node, out);

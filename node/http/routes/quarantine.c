@@ -68,7 +68,8 @@ static int read_reason(struct gs_http_request *request, struct gs_arena *arena, 
     struct gs_reader reader;
     gs_reader_init(&reader, body.bytes, body.length);
     if (gs_read_map(&reader, UINT32_MAX) != 1 || gs_value_kind(reason) != GS_KIND_STR) {
-        return gs_problem_set(&fault->problem, GS_EINVAL, "/reason", "one member is wanted: reason, a text");
+        return gs_problem_set(&fault->problem, GS_EINVAL, "/reason",
+                              "the body must have exactly one member: reason, a string");
     }
     gs_reader_init(&reader, reason.bytes, reason.length);
     struct gs_slice text = gs_read_str(&reader, REASON_BYTES_MAX);
@@ -95,7 +96,7 @@ static int check_releasable(struct gs_http_request *request, struct gs_slice id,
     struct gs_command *command = NULL;
     int error = ask(request, id, &command, fault);
     if (error == 0 && !command->held_releasable) {
-        error = gs_problem_set(&fault->problem, GS_HTTP_ENOTRELEASABLE, NULL, "it is held because %s",
+        error = gs_problem_set(&fault->problem, GS_HTTP_ENOTRELEASABLE, NULL, "the batch is quarantined because %s",
                                gs_error_message(command->held_reason));
     }
     gs_command_free(command);

@@ -25,7 +25,7 @@ static int read_text(struct gs_slice value, const char *field, size_t max, struc
     gs_reader_init(&reader, value.bytes, value.length);
     struct gs_slice text = gs_value_kind(value) == GS_KIND_STR ? gs_read_str(&reader, max) : (struct gs_slice){0};
     if (reader.error != 0 || text.length == 0) {
-        return gs_problem_set(&fault->problem, GS_EINVAL, field, "must be a text of 1 to %d bytes", (int)max);
+        return gs_problem_set(&fault->problem, GS_EINVAL, field, "must be a string of 1 to %d bytes", (int)max);
     }
     *ret_text = text;
     return 0;

@@ -57,7 +57,7 @@ static int read_reason(struct gs_slice value, struct rollback *rollback, struct 
         rollback->reason = gs_read_str(&reader, SIZE_MAX);
     }
     if (rollback->reason.length < 1 || rollback->reason.length > REASON_BYTES_MAX) {
-        return gs_problem_set(problem, GS_EINVAL, "/reason", "must be a text of 1 to %d bytes", REASON_BYTES_MAX);
+        return gs_problem_set(problem, GS_EINVAL, "/reason", "must be a string of 1 to %d bytes", REASON_BYTES_MAX);
     }
     return 0;
 }
@@ -68,7 +68,7 @@ static int read_events(struct gs_slice value, struct rollback *rollback, struct 
     uint32_t count = 0;
     int error = gs_member_array(value, "", "events", &reader, &count, problem);
     if (error == 0 && (count == 0 || count > GS_ROLLBACK_NAMED_MAX)) {
-        error = gs_problem_set(problem, GS_EINVAL, "/events", "must be 1 to %d ids", GS_ROLLBACK_NAMED_MAX);
+        error = gs_problem_set(problem, GS_EINVAL, "/events", "must have 1 to %d event ids", GS_ROLLBACK_NAMED_MAX);
     }
     struct gs_rollback_event *events =
         error == 0 ? gs_arena_alloc(&rollback->command->arena, count * sizeof *events) : NULL;
@@ -81,7 +81,8 @@ static int read_events(struct gs_slice value, struct rollback *rollback, struct 
         if (!valid) {
             char field[GS_FIELD_SIZE];
             snprintf(field, sizeof field, "/events/%u", (unsigned)i);
-            error = gs_problem_set(problem, GS_EINVAL, field, "must be the eventId of one event, named once");
+            error =
+                gs_problem_set(problem, GS_EINVAL, field, "must be the eventId of one event, and must not be repeated");
         }
     }
     rollback->goal.event_count = count;
@@ -95,8 +96,8 @@ static int read_goal(const struct gs_slice *members, struct rollback *rollback, 
         given += members[i].bytes != NULL;
     }
     if (given != 1) {
-        return gs_problem_set(problem, GS_EINVAL, "/toVersion", "one of toVersion, to and events is needed%s",
-                              given > 1 ? ", no more" : "");
+        return gs_problem_set(problem, GS_EINVAL, "/toVersion", "one of toVersion, to and events is required%s",
+                              given > 1 ? ", but not more than one" : "");
     }
     if (members[0].bytes != NULL) {
         return gs_member_uint(members[0], "", "toVersion", &rollback->goal.version, problem);
@@ -174,7 +175,7 @@ static int make_write(struct rollback *rollback, struct gs_http_fault *fault) {
 }
 
 static int refuse_unchanged(struct gs_http_fault *fault) {
-    return gs_problem_set(&fault->problem, GS_HTTP_EROLLEDBACK, NULL, "the state is what it was then");
+    return gs_problem_set(&fault->problem, GS_HTTP_EROLLEDBACK, NULL, "the rollback would not change the state");
 }
 
 static int write_plan(const struct rollback *rollback, struct gs_buffer *out, struct gs_http_fault *fault) {
@@ -260,7 +261,7 @@ static int make_plan(struct rollback *rollback, struct gs_http_fault *fault) {
                                   &fault->problem);
     if (error == 0 && !plan->picks && plan->to_version == plan->current) {
         error = gs_problem_set(&fault->problem, GS_HTTP_EROLLEDBACK, rollback->goal.has_time ? "/to" : "/toVersion",
-                               "nothing has happened since");
+                               "the aggregate has no events after that point");
     }
     return error == GS_EGONE ? gs_look_gone(&rollback->look, rollback->type, rollback->id, fault) : error;
 }
@@ -318,7 +319,7 @@ static int await_expiry(struct rollback *rollback, struct gs_http_fault *fault) 
 static int roll_back(struct rollback *rollback, struct gs_http_response *response, struct gs_http_fault *fault) {
     int error = gs_http_await_newest(rollback->request, rollback->type, rollback->id, fault);
     if (error == GS_EHOME && !rollback->dry) {
-        gs_problem_set(&fault->problem, error, NULL, "nothing was changed: its home does not answer");
+        gs_problem_set(&fault->problem, error, NULL, "the aggregate was not changed: its home does not respond");
         return recognise(rollback, error, response, fault);
     }
     if (error != 0 && error != GS_EHOME) { /* without its home a dry run goes on with what is here */

@@ -43,7 +43,8 @@ static int read_type(const struct gs_http_request *request, struct gs_slice valu
                      struct gs_http_fault *fault) {
     int error = gs_member_name(value, "", "type", ret_type, &fault->problem);
     if (error == 0 && ret_type->length > 3 && memcmp(ret_type->bytes, "gs.", 3) == 0) {
-        return gs_problem_set(&fault->problem, GS_EINVAL, "/type", "types that begin with gs. are the node's own");
+        return gs_problem_set(&fault->problem, GS_EINVAL, "/type",
+                              "types that begin with gs. are reserved for internal use");
     }
     if (error == 0 && !gs_principal_covers_type(request->principal, *ret_type)) {
         return gs_problem_set(&fault->problem, GS_HTTP_EFORBIDDEN, NULL, "the token's aggregates do not include %.*s/*",
@@ -56,7 +57,8 @@ static int read_type(const struct gs_http_request *request, struct gs_slice valu
 static int read_schema(struct gs_slice value, struct gs_trial_job *job, struct gs_http_fault *fault) {
     struct gs_problem problem = {0};
     if (value.length == 0) {
-        return gs_problem_set(&fault->problem, GS_EINVAL, "/schema", "is needed: as PUT /schema/{type} takes it");
+        return gs_problem_set(&fault->problem, GS_EINVAL, "/schema",
+                              "is required: a schema in the format of PUT /schema/{type}");
     }
     int error = gs_rules_read(value, &job->arena, &job->rules, &problem);
     if (error == 0) {
@@ -244,7 +246,8 @@ int gs_handle_check_rules(struct gs_http_request *request, struct gs_http_respon
     if (error == 0) {
         error = gs_trial_jobs_start(request->context->trials, job);
         if (error == GS_EOVERLOADED) {
-            gs_problem_set(&fault->problem, error, NULL, "%d checks run already: wait for one, or cancel it",
+            gs_problem_set(&fault->problem, error, NULL,
+                           "%d backtests are already running: wait for one to finish, or cancel one",
                            GS_TRIAL_JOBS_RUNNING);
         } else if (error != 0) {
             gs_fault_set(fault, error);
@@ -266,11 +269,11 @@ static int answer(struct gs_http_request *request, bool cancels, struct gs_http_
     int error = 0;
     if (job == NULL) {
         return gs_problem_set(&fault->problem, GS_ENOTFOUND, "checkId",
-                              "there is no check of this name, or not any more");
+                              "the backtest does not exist, or is no longer retained");
     }
     if (!gs_principal_covers_type(request->principal, job->trial.type)) {
         error = gs_problem_set(&fault->problem, GS_HTTP_EFORBIDDEN, NULL,
-                               "the token's aggregates do not include those of the check");
+                               "the token's aggregates do not include those of the backtest");
     }
     if (error == 0 && cancels) {
         atomic_store(&job->trial.cancelled, true);

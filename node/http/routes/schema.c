@@ -32,7 +32,7 @@ static int read_type(struct gs_http_request *request, struct gs_slice *ret_type,
     int error = gs_http_request_aggregate(request, ret_type, NULL, fault);
     bool own = error == 0 && ret_type->length > 3 && memcmp(ret_type->bytes, "gs.", 3) == 0;
     return own ? gs_problem_set(&fault->problem, GS_EINVAL, "aggregateType",
-                                "types that begin with gs. are the node's own")
+                                "types that begin with gs. are reserved for internal use")
                : error;
 }
 

@@ -17,8 +17,8 @@ static void write_warnings(struct gs_slice peers, struct gs_buffer *out) {
             gs_json_text(out, "code", "region_too_old");
             gs_json_value(out, "region", gs_map_get(peer, "region"));
             gs_json_text(out, "detail",
-                         "the region runs a version without schemas: until it is upgraded, it accepts "
-                         "writes that break this schema");
+                         "the region runs a version that does not support schemas: until it is upgraded, it accepts "
+                         "writes that violate this schema");
             gs_json_end_object(out);
         }
     }

@@ -14,7 +14,7 @@ static int answer_view(const struct gs_http_request *request, struct gs_view *vi
                        struct gs_slice id, struct gs_http_response *response, struct gs_http_fault *fault) {
     if (!view->exists) {
         gs_view_release(view);
-        return gs_problem_set(&fault->problem, GS_ENOTFOUND, NULL, "there is no %.*s/%.*s", (int)type.length,
+        return gs_problem_set(&fault->problem, GS_ENOTFOUND, NULL, "%.*s/%.*s does not exist", (int)type.length,
                               (const char *)type.bytes, (int)id.length, (const char *)id.bytes);
     }
     if (!gs_http_match(request, view->etag)) {

@@ -29,11 +29,12 @@ static int read_wanted(const struct gs_http_request *request, struct wanted *wan
     bool by_version = gs_query_text(request, "atVersion").bytes != NULL;
     wanted->as = gs_query_text(request, "as");
     if (by_time == by_version) {
-        return gs_problem_set(&fault->problem, GS_EINVAL, "at", "one of at and atVersion is needed%s",
+        return gs_problem_set(&fault->problem, GS_EINVAL, "at", "one of at and atVersion is required%s",
                               by_time ? ", not both" : "");
     }
     if (by_version && wanted->as.bytes != NULL) {
-        return gs_problem_set(&fault->problem, GS_EINVAL, "as", "needs at: versions are counted by each region");
+        return gs_problem_set(&fault->problem, GS_EINVAL, "as",
+                              "requires at instead of atVersion, because each region numbers versions separately");
     }
     wanted->point.kind = by_version ? GS_POINT_VERSION : GS_POINT_TIME;
     wanted->point.version = gs_query_uint(request, "atVersion");
@@ -57,7 +58,8 @@ static const struct gs_origin_name *find_region(const struct gs_past *past, stru
 static int resolve_region(const struct gs_look *look, struct wanted *wanted, struct gs_http_fault *fault) {
     const struct gs_origin_name *origin = find_region(&look->past, wanted->as);
     if (origin == NULL) {
-        return gs_problem_set(&fault->problem, GS_ENOTFOUND, "as", "no region of this name has written anything here");
+        return gs_problem_set(&fault->problem, GS_ENOTFOUND, "as",
+                              "this region has received no events from a region with this name");
     }
     int error = gs_past_region_cut(&look->past, &origin->origin, wanted->point.ms, &wanted->cut, &wanted->cut_ms,
                                    &fault->problem);
@@ -114,14 +116,14 @@ static int answer(const struct gs_look *look, struct wanted *wanted, struct gs_h
     }
     error = gs_past_rebuild(&look->past, wanted->type, wanted->id, &wanted->point, &state, &fault->problem);
     if (error == GS_ENOTFOUND) {
-        return gs_problem_set(&fault->problem, error, "atVersion", "the aggregate has not come to this version");
+        return gs_problem_set(&fault->problem, error, "atVersion", "the aggregate has not reached this version");
     }
     if (error == GS_EGONE) {
         return gs_look_gone(look, wanted->type, wanted->id, fault);
     }
     if (error == 0 && state.version == 0) {
         gs_past_state_close(&state);
-        return gs_problem_set(&fault->problem, GS_ENOTFOUND, NULL, "there was no such aggregate then");
+        return gs_problem_set(&fault->problem, GS_ENOTFOUND, NULL, "the aggregate did not exist at that point");
     }
     if (error == 0) {
         error = write_state(look, wanted, &state, response);

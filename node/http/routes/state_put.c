@@ -129,7 +129,7 @@ static int make_patch(struct gs_http_request *request, struct making *making, st
 
 static int make_delete(struct gs_http_request *request, struct making *making, struct gs_http_fault *fault) {
     if (request->body.length > 0) {
-        return gs_problem_set(&fault->problem, GS_EINVAL, NULL, "DELETE takes no body");
+        return gs_problem_set(&fault->problem, GS_EINVAL, NULL, "a DELETE request must not have a body");
     }
     making->write->event_type = gs_text_slice("state.delete");
     making->change->kind = GS_WRITE_DELETE;

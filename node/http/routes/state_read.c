@@ -31,7 +31,8 @@ static int read_key(const struct gs_http_request *request, struct gs_slice value
         error = gs_member_name(members[id], prefix, names[id], &ret_key->aggregate_id, problem);
     }
     if (error == 0 && !gs_principal_covers(request->principal, ret_key->aggregate_type, ret_key->aggregate_id)) {
-        error = gs_problem_set(problem, GS_HTTP_EFORBIDDEN, prefix, "the token's aggregates do not include this one");
+        error =
+            gs_problem_set(problem, GS_HTTP_EFORBIDDEN, prefix, "the token's aggregates do not include this aggregate");
     }
     return error;
 }
@@ -50,7 +51,7 @@ static int read_keys(struct gs_http_request *request, struct gs_command *command
         error = gs_member_array(member, "", names[0], &reader, &count, &fault->problem);
     }
     if (error == 0 && count > KEYS_MAX) {
-        error = gs_problem_set(&fault->problem, GS_ETOOBIG, "/aggregates", "more than %d", KEYS_MAX);
+        error = gs_problem_set(&fault->problem, GS_ETOOBIG, "/aggregates", "has more than %d items", KEYS_MAX);
     }
     if (error != 0) {
         return error;

@@ -11,7 +11,7 @@ int gs_handle_post_stream_ticket(struct gs_http_request *request, struct gs_http
     char ticket[GS_TICKET_SIZE];
     int error = gs_tickets_write(request->context->tickets, gs_http_session_token(request), ticket);
     if (error == GS_EOVERLOADED) {
-        return gs_problem_set(&fault->problem, error, NULL, "%d tickets wait to be used", GS_TICKETS_MAX);
+        return gs_problem_set(&fault->problem, error, NULL, "too many unused tickets: the limit is %d", GS_TICKETS_MAX);
     }
     if (error != 0) {
         return gs_fault_set(fault, error);

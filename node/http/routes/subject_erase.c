@@ -32,7 +32,7 @@ enum {
 int gs_subject_read(const struct gs_http_request *request, struct gs_slice *ret_subject, struct gs_http_fault *fault) {
     struct gs_slice subject = request->target.segments[1];
     if (subject.length == 0 || subject.length > GS_SUBJECT_BYTES_MAX || !gs_utf8_valid(subject.bytes, subject.length)) {
-        return gs_problem_set(&fault->problem, GS_EINVAL, "subject", "must be a text of 1 to %d bytes",
+        return gs_problem_set(&fault->problem, GS_EINVAL, "subject", "must be a string of 1 to %d bytes",
                               GS_SUBJECT_BYTES_MAX);
     }
     *ret_subject = subject;
@@ -63,7 +63,8 @@ static int read_cursor(struct gs_http_request *request, uint64_t *ret_position, 
         gs_reader_init(&reader, cursor.bytes, cursor.length);
         bool ok = gs_value_kind(cursor) == GS_KIND_STR &&
                   gs_digits_parse(gs_read_str(&reader, SIZE_MAX), ret_position) && *ret_position > 0;
-        error = ok ? 0 : gs_problem_set(&fault->problem, GS_EINVAL, "/cursor", "is not one that an erasure gave out");
+        error =
+            ok ? 0 : gs_problem_set(&fault->problem, GS_EINVAL, "/cursor", "is not a cursor returned by an erasure");
     }
     gs_arena_close(&arena);
     return error;

@@ -32,7 +32,7 @@ static int end(const struct gs_queue_call *call, int error, struct gs_http_respo
     response->status = error == 0 && response->status == 0 ? 200 : response->status;
     if (call->forbidden) {
         return gs_problem_set(&fault->problem, GS_HTTP_EFORBIDDEN, "subscription",
-                              "the token may not read all that this subscription is about");
+                              "the token is not allowed to read all the events that this subscription covers");
     }
     return error == 0 || fault->problem.code == error ? error : gs_fault_set(fault, error);
 }

@@ -19,13 +19,13 @@ int gs_sync_call(struct gs_http_request *request, struct gs_command *command, st
     if (command->error == GS_EINVAL) {
         char field[GS_FIELD_SIZE];
         snprintf(field, sizeof field, "/regions/%u", command->sync.bad_region);
-        return gs_problem_set(&fault->problem, GS_EINVAL, field, "must be another region of the trust file");
+        return gs_problem_set(&fault->problem, GS_EINVAL, field, "must be another region in the trust file");
     }
     if (command->error == GS_ENOTFOUND) {
-        return gs_problem_set(&fault->problem, GS_ENOTFOUND, "id", "there is no sync of this name, or not any more");
+        return gs_problem_set(&fault->problem, GS_ENOTFOUND, "id", "the sync does not exist, or is no longer retained");
     }
     if (command->error == GS_EOVERLOADED) {
-        return gs_problem_set(&fault->problem, GS_EOVERLOADED, NULL, "too many syncs wait or run already");
+        return gs_problem_set(&fault->problem, GS_EOVERLOADED, NULL, "too many syncs are already queued or running");
     }
     return gs_http_command_fault(command, fault);
 }
@@ -98,7 +98,7 @@ static int read_request(struct gs_http_request *request, struct gs_command *comm
     }
     if (error == 0 && sync->mode == GS_SYNC_DELTA && sync->type_count > 0) {
         error = gs_problem_set(&fault->problem, GS_EINVAL, "/aggregateTypes",
-                               "does not go with \"delta\": events of all types travel together");
+                               "cannot be combined with \"delta\", which exchanges the events of all types together");
     }
     return error;
 }

@@ -66,7 +66,7 @@ static void follow(struct gs_http_request *request, struct gs_http_response *res
 int gs_sync_watch(struct gs_http_request *request, struct gs_http_response *response, struct gs_http_fault *fault) {
     if (atomic_fetch_add(&request->context->sync_watchers, 1) >= GS_SYNC_WATCHERS_MAX) {
         atomic_fetch_sub(&request->context->sync_watchers, 1);
-        return gs_problem_set(&fault->problem, GS_EOVERLOADED, NULL, "%d clients watch syncs already",
+        return gs_problem_set(&fault->problem, GS_EOVERLOADED, NULL, "%d clients are already watching syncs",
                               GS_SYNC_WATCHERS_MAX);
     }
     response->body.length = 0;

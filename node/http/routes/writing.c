@@ -179,7 +179,8 @@ int gs_http_event_type(struct gs_slice value, const char *prefix, struct gs_slic
     if (error == 0 && type.length >= 3 && memcmp(type.bytes, "gs.", 3) == 0) {
         char field[GS_FIELD_SIZE];
         gs_field_join(field, prefix, gs_text_slice("eventType"));
-        error = gs_problem_set(problem, GS_EINVAL, field, "types that begin with \"gs.\" are the node's own");
+        error =
+            gs_problem_set(problem, GS_EINVAL, field, "types that begin with \"gs.\" are reserved for internal use");
     }
     if (error == 0) {
         *ret_type = type;
@@ -200,7 +201,7 @@ static int detached_problem(int error, struct gs_slice data, const char *prefix,
     char field[GS_FIELD_SIZE];
     gs_field_join(field, prefix, gs_text_slice(data.bytes != NULL ? "data" : "metadata"));
     if (error == GS_ETOOBIG) {
-        return gs_problem_set(problem, error, field, "data and metadata together take more than %d bytes",
+        return gs_problem_set(problem, error, field, "data and metadata together exceed %d bytes",
                               GS_DETACHED_BYTES_MAX);
     }
     return gs_problem_set(problem, error, field, "%s", gs_error_message(error));
@@ -272,7 +273,7 @@ static int read_stored_in(const struct gs_http_request *request, uint32_t *ret_r
     if (error != 0 || text.bytes == NULL || (valid && regions > 0)) {
         return error;
     }
-    return gs_problem_set(&fault->problem, GS_EINVAL, "Stored-In", "must be a number of regions, from 1 on");
+    return gs_problem_set(&fault->problem, GS_EINVAL, "Stored-In", "must be a positive number of regions");
 }
 
 int gs_http_write(struct gs_http_request *request, struct gs_command *command, struct gs_http_fault *fault) {

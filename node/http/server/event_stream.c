@@ -20,7 +20,7 @@ int gs_http_follower_enter(struct gs_http_request *request, struct gs_http_fault
     if (atomic_fetch_add(&context->followers, 1) >= context->waits_max) {
         atomic_fetch_sub(&context->followers, 1);
         return gs_problem_set(&fault->problem, GS_EOVERLOADED, NULL,
-                              "%u requests wait for changes already: listen over WebSocket instead",
+                              "%u requests are already waiting for changes: use a WebSocket live stream instead",
                               (unsigned)context->waits_max);
     }
     return 0;

@@ -61,7 +61,7 @@ struct gs_fault_info gs_fault_info(int code) {
         GS_HTTP_FAULT_TABLE(FAULT_CASE)
 #undef FAULT_CASE
     case GS_EBUSY: /* the core says so while it waits to hear from its peers */
-        return (struct gs_fault_info){503, "starting", "the node is starting and does not take writes yet"};
+        return (struct gs_fault_info){503, "starting", "the node is starting and does not accept writes yet"};
     case GS_EIO: /* which disk call it was is for the log */
         return (struct gs_fault_info){503, gs_error_name(GS_ESTORE), gs_error_message(GS_ESTORE)};
     default:

@@ -14,28 +14,28 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define GS_HTTP_FAULT_TABLE(X)                                                                                       \
-    X(GS_HTTP_EREQUEST, 1, 400, "bad_request", "the request is not well-formed")                                     \
-    X(GS_HTTP_ETOKEN, 2, 401, "unauthorized", "a valid bearer token is needed")                                      \
-    X(GS_HTTP_EFORBIDDEN, 3, 403, "forbidden", "the token does not allow this")                                      \
-    X(GS_HTTP_EBANNED, 16, 403, "banned", "the subject is banned")                                                   \
-    X(GS_HTTP_EROUTE, 4, 404, "unknown_route", "there is no such route")                                             \
-    X(GS_HTTP_EMETHOD, 5, 405, "method_not_allowed", "the route does not know this method")                          \
-    X(GS_HTTP_ETIMEOUT, 6, 408, "request_timeout", "the request did not arrive in time")                             \
-    X(GS_HTTP_ELENGTH, 7, 411, "length_required", "a body is needed, with its length or in chunks")                  \
-    X(GS_HTTP_EBODY, 8, 413, "too_large", "a size or count is past its cap")                                         \
-    X(GS_HTTP_EMEDIA, 9, 415, "unsupported_media_type", "the body must be application/json")                         \
-    X(GS_HTTP_EEXPECT, 10, 417, "expectation_failed", "the only expectation that can be met is 100-continue")        \
-    X(GS_HTTP_EUPGRADE, 34, 426, "upgrade_required", "this version of the WebSocket protocol is not supported")      \
-    X(GS_HTTP_EHEAD, 11, 431, "head_too_large", "the request's head is larger than allowed, or has too many fields") \
-    X(GS_HTTP_ERATE, 14, 429, "rate_limited", "too many requests")                                                   \
-    X(GS_HTTP_ENOTCAUGHTUP, 13, 409, "not_caught_up", "the region does not have what the causal token stands for")   \
-    X(GS_HTTP_ENOTRELEASABLE, 31, 409, "not_releasable", "what is wrong with it cannot be overruled")                \
-    X(GS_HTTP_ENOTLOCATED, 32, 409, "not_located", "it is not known yet where the histories part")                   \
-    X(GS_HTTP_EDECIDED, 33, 409, "already_decided", "it has been decided")                                           \
-    X(GS_HTTP_EROLLEDBACK, 30, 409, "already_rolled_back", "there is nothing left to roll back")                     \
-    X(GS_HTTP_EUNKNOWNMETHOD, 15, 501, "unknown_method", "no route here has this method")                            \
-    X(GS_HTTP_EVERSION, 12, 505, "http_version_not_supported", "only HTTP/1.0 and HTTP/1.1 are spoken here")
+#define GS_HTTP_FAULT_TABLE(X)                                                                                   \
+    X(GS_HTTP_EREQUEST, 1, 400, "bad_request", "the request is not well-formed")                                 \
+    X(GS_HTTP_ETOKEN, 2, 401, "unauthorized", "a valid bearer token is required")                                \
+    X(GS_HTTP_EFORBIDDEN, 3, 403, "forbidden", "the token does not permit this request")                         \
+    X(GS_HTTP_EBANNED, 16, 403, "banned", "the subject is banned")                                               \
+    X(GS_HTTP_EROUTE, 4, 404, "unknown_route", "the route does not exist")                                       \
+    X(GS_HTTP_EMETHOD, 5, 405, "method_not_allowed", "the route does not support this method")                   \
+    X(GS_HTTP_ETIMEOUT, 6, 408, "request_timeout", "the request did not arrive in time")                         \
+    X(GS_HTTP_ELENGTH, 7, 411, "length_required", "a body is required, with Content-Length or chunked encoding") \
+    X(GS_HTTP_EBODY, 8, 413, "too_large", "a size or count exceeds its limit")                                   \
+    X(GS_HTTP_EMEDIA, 9, 415, "unsupported_media_type", "the body must be application/json")                     \
+    X(GS_HTTP_EEXPECT, 10, 417, "expectation_failed", "the only supported expectation is 100-continue")          \
+    X(GS_HTTP_EUPGRADE, 34, 426, "upgrade_required", "this version of the WebSocket protocol is not supported")  \
+    X(GS_HTTP_EHEAD, 11, 431, "head_too_large", "the request headers are too large or too many")                 \
+    X(GS_HTTP_ERATE, 14, 429, "rate_limited", "too many requests")                                               \
+    X(GS_HTTP_ENOTCAUGHTUP, 13, 409, "not_caught_up", "the region has not caught up with the causal token")      \
+    X(GS_HTTP_ENOTRELEASABLE, 31, 409, "not_releasable", "the quarantined batch cannot be released")             \
+    X(GS_HTTP_ENOTLOCATED, 32, 409, "not_located", "the point at which the histories diverge is not known yet")  \
+    X(GS_HTTP_EDECIDED, 33, 409, "already_decided", "the fork has already been decided")                         \
+    X(GS_HTTP_EROLLEDBACK, 30, 409, "already_rolled_back", "there is nothing left to roll back")                 \
+    X(GS_HTTP_EUNKNOWNMETHOD, 15, 501, "unknown_method", "the method is not implemented")                        \
+    X(GS_HTTP_EVERSION, 12, 505, "http_version_not_supported", "only HTTP/1.0 and HTTP/1.1 are supported")
 
 enum gs_http_fault_code {
 #define GS_HTTP_FAULT_ENUM(id, value, status, name, message) id = value,

@@ -10,7 +10,7 @@ int gs_http_header_single(const struct mg_request_info *info, const char *name, 
             continue;
         }
         if (value.bytes != NULL) {
-            return gs_problem_set(&fault->problem, GS_HTTP_EREQUEST, name, "the header is there twice");
+            return gs_problem_set(&fault->problem, GS_HTTP_EREQUEST, name, "the header appears more than once");
         }
         value = gs_slice_trim(gs_text_slice(info->http_headers[i].value));
     }
@@ -50,17 +50,19 @@ static bool head_is_plain(const struct mg_request_info *info) {
 static int check_head(const struct mg_request_info *info, struct gs_http_fault *fault) {
     struct gs_problem *problem = &fault->problem;
     if (info->num_headers > GS_HTTP_HEADERS_MAX) {
-        return gs_problem_set(problem, GS_HTTP_EHEAD, NULL, "more than %d header fields", GS_HTTP_HEADERS_MAX);
+        return gs_problem_set(problem, GS_HTTP_EHEAD, NULL, "the request has more than %d header fields",
+                              GS_HTTP_HEADERS_MAX);
     }
     if (info->num_headers > 0) {
         const struct mg_header *last = &info->http_headers[info->num_headers - 1];
         if (last->value + strlen(last->value) + 4 - info->request_method > GS_HTTP_HEAD_MAX) {
-            return gs_problem_set(problem, GS_HTTP_EHEAD, NULL, "the head is larger than %d bytes", GS_HTTP_HEAD_MAX);
+            return gs_problem_set(problem, GS_HTTP_EHEAD, NULL, "the request line and headers exceed %d bytes",
+                                  GS_HTTP_HEAD_MAX);
         }
     }
     if (!head_is_plain(info)) {
         return gs_problem_set(problem, GS_HTTP_EREQUEST, NULL,
-                              "a header line is folded, has blanks around its name, or does not end in CR LF");
+                              "a header line is folded, has whitespace around its name, or does not end in CR LF");
     }
     struct gs_slice host;
     int error = gs_http_header_single(info, "Host", &host, fault);
@@ -78,7 +80,7 @@ static int parse_length(struct gs_slice text, uint64_t *ret_length, struct gs_ht
         length = length * 10 + (uint64_t)(text.bytes[i] - '0');
     }
     if (!ok) {
-        return gs_problem_set(&fault->problem, GS_HTTP_EREQUEST, "Content-Length", "not a length");
+        return gs_problem_set(&fault->problem, GS_HTTP_EREQUEST, "Content-Length", "is not a valid length");
     }
     *ret_length = length;
     return 0;
@@ -98,10 +100,12 @@ static int check_length(const struct mg_request_info *info, struct gs_http_frami
     if (encoding.bytes != NULL) {
         if (length.bytes != NULL || !gs_slice_is_nocase(encoding, "chunked")) {
             return gs_problem_set(&fault->problem, GS_HTTP_EREQUEST, "Transfer-Encoding",
-                                  length.bytes != NULL ? "together with Content-Length" : "not supported");
+                                  length.bytes != NULL ? "cannot be combined with Content-Length"
+                                                       : "only chunked is supported");
         }
         if (strcmp(info->http_version, "1.1") != 0) {
-            return gs_problem_set(&fault->problem, GS_HTTP_EREQUEST, "Transfer-Encoding", "not known to HTTP/1.0");
+            return gs_problem_set(&fault->problem, GS_HTTP_EREQUEST, "Transfer-Encoding",
+                                  "is not supported in HTTP/1.0");
         }
         framing->chunked = true;
         return 0;

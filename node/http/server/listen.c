@@ -72,8 +72,8 @@ int gs_listen_parse(const char *text, struct gs_listen *ret_listen, struct gs_pr
     if (strncmp(text, "https:", 6) == 0 || strncmp(text, "tls:", 4) == 0 ||
         (text[0] != '\0' && text[strlen(text) - 1] == 's')) { /* CivetWeb's mark of a port with TLS */
         return gs_problem_set(problem, GS_EINVAL, NULL,
-                              "%s: this node does not speak TLS itself: put a proxy in front that ends it, as "
-                              "deploy/up.sh --tls does with HAProxy",
+                              "%s: this node does not terminate TLS: put a TLS proxy in front of it, as deploy/up.sh "
+                              "--tls does with HAProxy",
                               text);
     }
     const char *colon = strrchr(text, ':');
@@ -151,7 +151,7 @@ int gs_listen_open(struct gs_listen *where, const char *text, struct gs_listen_s
         gs_listen_close(&sockets);
     }
     if (reason == EADDRINUSE) {
-        return gs_problem_set(problem, GS_EBUSY, NULL, "port %u is busy: something else listens on %s",
+        return gs_problem_set(problem, GS_EBUSY, NULL, "port %u is in use: another program is listening on %s",
                               (unsigned)gs_listen_port(&found), text);
     }
     return gs_problem_set(problem, GS_EIO, NULL, "cannot listen on %s: %s", text, strerror(reason));

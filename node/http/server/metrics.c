@@ -48,7 +48,7 @@ static const char *method_of(size_t index) {
 }
 
 static void write_answers(const struct gs_http_metrics *metrics, struct gs_buffer *out) {
-    gs_metric_write_head(out, "gs_http_requests_total", "counter", "Requests answered (GET includes HEAD).");
+    gs_metric_write_head(out, "gs_http_requests_total", "counter", "HTTP requests completed (GET includes HEAD).");
     for (size_t i = 0; i <= GS_METRIC_ROUTES; i++) {
         const char *path = i < gs_http_route_count ? gs_http_routes[i].path : "none";
         for (int class = 0; class < GS_METRIC_CLASSES && answers_of(&metrics->routes[i]) > 0; class ++) {
@@ -59,8 +59,9 @@ static void write_answers(const struct gs_http_metrics *metrics, struct gs_buffe
 }
 
 static void write_times(const struct gs_http_metrics *metrics, struct gs_buffer *out) {
-    gs_metric_write_head(out, "gs_http_request_seconds", "histogram",
-                         "From a request's head to the end of its answer (GET includes HEAD).");
+    gs_metric_write_head(
+        out, "gs_http_request_seconds", "histogram",
+        "Time from receiving the request headers to sending the end of the response (GET includes HEAD).");
     for (size_t i = 0; i <= GS_METRIC_ROUTES; i++) {
         const char *path = i < gs_http_route_count ? gs_http_routes[i].path : "none";
         for (size_t k = 0; k <= GS_METRIC_CODES; k++) {
@@ -105,8 +106,8 @@ void gs_metric_write_durations(struct gs_buffer *out, const char *name, const ch
 void gs_metrics_write(const struct gs_http_metrics *metrics, struct gs_buffer *out) {
     write_answers(metrics, out);
     write_times(metrics, out);
-    gs_metric_write(out, "gs_http_requests_under_way", "gauge", "Requests that are being answered.",
+    gs_metric_write(out, "gs_http_requests_under_way", "gauge", "HTTP requests in progress.",
                     atomic_load((atomic_uint *)(uintptr_t)&metrics->under_way));
-    gs_metric_write(out, "gs_http_requests_limited_total", "counter", "Requests refused for their rate (429).",
+    gs_metric_write(out, "gs_http_requests_limited_total", "counter", "Requests rejected by a rate limit (429).",
                     read_count(&metrics->limited));
 }

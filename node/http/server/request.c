@@ -93,7 +93,7 @@ int gs_http_request_open(struct gs_http_request *request, struct gs_http_context
     }
     request->body_read = request->framing.length == 0 && !request->framing.chunked;
     if (request->framing.length > GS_HTTP_BODY_MAX) {
-        return gs_problem_set(&fault->problem, GS_HTTP_EBODY, NULL, "the body has %llu bytes; the most is %d",
+        return gs_problem_set(&fault->problem, GS_HTTP_EBODY, NULL, "the body has %llu bytes; the maximum is %d",
                               (unsigned long long)request->framing.length, GS_HTTP_BODY_MAX);
     }
     request->close = !request->framing.keep_alive;
@@ -139,7 +139,7 @@ static int read_chunks(struct gs_http_request *request, struct gs_http_fault *fa
     if (got < 0) {
         request->body_read = true; /* where it ends is in doubt */
         error = gs_problem_set(&fault->problem, late ? GS_HTTP_ETIMEOUT : GS_HTTP_EREQUEST, "Transfer-Encoding",
-                               "the chunks of the body are malformed, or their end did not arrive");
+                               "the chunked body is malformed or incomplete");
     } else if (body.length > GS_HTTP_BODY_MAX) {
         error =
             gs_problem_set(&fault->problem, GS_HTTP_EBODY, NULL, "the body has more than %d bytes", GS_HTTP_BODY_MAX);
@@ -158,7 +158,8 @@ static int check_encoding(const struct gs_http_request *request, struct gs_http_
     struct gs_slice encoding = {0};
     int error = gs_http_header_single(request->info, "Content-Encoding", &encoding, fault);
     if (error == 0 && encoding.length > 0 && !gs_slice_is_nocase(encoding, "identity")) {
-        error = gs_problem_set(&fault->problem, GS_HTTP_EMEDIA, "Content-Encoding", "bodies are taken as they are");
+        error = gs_problem_set(&fault->problem, GS_HTTP_EMEDIA, "Content-Encoding",
+                               "content encodings are not supported: send the body uncompressed");
     }
     return error;
 }
@@ -191,7 +192,7 @@ int gs_http_request_read_body(struct gs_http_request *request, struct gs_http_fa
     request->body_read = true; /* there is no second try */
     if (got < 0 || (size_t)got != length) {
         request->close = true;
-        return gs_problem_set(&fault->problem, GS_HTTP_ETIMEOUT, NULL, "%d of %zu bytes of the body arrived",
+        return gs_problem_set(&fault->problem, GS_HTTP_ETIMEOUT, NULL, "only %d of %zu bytes of the body arrived",
                               got < 0 ? 0 : got, length);
     }
     request->body = gs_slice_make(bytes, length);
@@ -223,7 +224,7 @@ int gs_http_request_aggregate(struct gs_http_request *request, struct gs_slice *
     struct gs_slice id = request->target.segments[2];
     if (!gs_id_valid(type) || (ret_id != NULL && !gs_id_valid(id))) {
         return gs_problem_set(&fault->problem, GS_EINVAL, gs_id_valid(type) ? "aggregateId" : "aggregateType",
-                              "a name has 1 to 128 of the characters A-Z a-z 0-9 _ . : -");
+                              "must be 1 to 128 of the characters A-Z a-z 0-9 _ . : -");
     }
     bool covered = ret_id == NULL ? gs_principal_covers_type(request->principal, type)
                                   : gs_principal_covers(request->principal, type, id);

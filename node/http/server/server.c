@@ -182,23 +182,23 @@ static int open_doors(struct gs_http_server *server, const struct gs_http_config
     error = start_civetweb(server, config, where, problem);
     gs_listen_close(&sockets);
     if (error == 0 && context->ipv6_door.path[0] != '\0' && gs_ipv6_door_start(&context->ipv6_door) != 0) {
-        error = gs_problem_set(problem, GS_ENOMEM, NULL, "no thread for the HTTP server");
+        error = gs_problem_set(problem, GS_ENOMEM, NULL, "cannot start a thread for the HTTP server");
     }
     return error;
 }
 
 static int check_config(const struct gs_http_config *config, struct gs_listen *ret_where, struct gs_problem *problem) {
     if (config->threads > GS_HTTP_THREADS_MAX) {
-        return gs_problem_set(problem, GS_EINVAL, NULL, "%u HTTP threads; the most is %d", (unsigned)config->threads,
-                              GS_HTTP_THREADS_MAX);
+        return gs_problem_set(problem, GS_EINVAL, NULL, "%u HTTP threads are configured; the maximum is %d",
+                              (unsigned)config->threads, GS_HTTP_THREADS_MAX);
     }
     if (!gs_region_name_valid(config->region, strlen(config->region))) {
-        return gs_problem_set(problem, GS_EINVAL, NULL, "\"%s\" is not a name for a region", config->region);
+        return gs_problem_set(problem, GS_EINVAL, NULL, "\"%s\" is not a valid region name", config->region);
     }
     int error = gs_listen_parse(config->listen, ret_where, problem);
     if (error == 0 && config->auth.off && !gs_listen_is_loopback(ret_where)) {
         error = gs_problem_set(problem, GS_EINVAL, NULL,
-                               "GS_AUTH=off wants a loopback address: listen on 127.0.0.1:%u instead of %s",
+                               "GS_AUTH=off requires a loopback address: listen on 127.0.0.1:%u instead of %s",
                                (unsigned)gs_listen_port(ret_where), config->listen);
     }
     return error;
@@ -225,7 +225,7 @@ static int open_guards(struct gs_http_server *server, const struct gs_http_confi
     context->reason_limit = gs_rate_limit_new(GS_AUDIT_REASON_RATE, secret);
     if (context->reason_limit == NULL || (config->address_rate > 0 && context->address_limit == NULL) ||
         (config->subject_rate > 0 && context->subject_limit == NULL)) {
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "no memory for the rate limits");
+        return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the rate limits");
     }
     int error = config->trusted_proxies == NULL
                     ? 0
@@ -254,17 +254,17 @@ static int open_context(struct gs_http_server *server, const struct gs_http_conf
     context->started_ms = gs_wall_ms();
     gs_connections_open(&context->connections, threads);
     if (sodium_init() < 0) {
-        return gs_problem_set(problem, GS_EIO, NULL, "libsodium does not work on this machine");
+        return gs_problem_set(problem, GS_EIO, NULL, "libsodium could not be initialized");
     }
     randombytes_buf(&context->request_id_seed, sizeof context->request_id_seed);
     context->trials = gs_trial_jobs_new();
     context->tickets = gs_tickets_new();
     context->queues = gs_queues_new(context->gateway, context->region);
     if (context->trials == NULL || context->tickets == NULL || context->queues == NULL) {
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "no memory for the HTTP server");
+        return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the HTTP server");
     }
     if (gs_watchdog_start(&context->watchdog, relieve, &context->connections) != 0) {
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "no thread for the HTTP server");
+        return gs_problem_set(problem, GS_ENOMEM, NULL, "cannot start a thread for the HTTP server");
     }
     int error = gs_query_patterns_open(&context->query_patterns, problem);
     if (error == 0) {
@@ -282,7 +282,7 @@ int gs_http_server_start(const struct gs_http_config *config, struct gs_http_ser
     }
     struct gs_http_server *server = calloc(1, sizeof *server);
     if (server == NULL) {
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "no memory for the HTTP server");
+        return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the HTTP server");
     }
     gs_futex_slots_widen(config->threads != 0 ? config->threads : GS_HTTP_THREADS_DEFAULT);
     mg_init_library(0);

@@ -28,17 +28,19 @@ static int decode(struct gs_slice text, uint8_t plus, struct gs_arena *arena, st
             int high = room ? hex_digit(text.bytes[i + 1]) : -1;
             int low = room ? hex_digit(text.bytes[i + 2]) : -1;
             if (high < 0 || low < 0) {
-                return gs_problem_set(&fault->problem, GS_HTTP_EREQUEST, NULL, "\"%%\" without two hex digits");
+                return gs_problem_set(&fault->problem, GS_HTTP_EREQUEST, NULL,
+                                      "the URL has a \"%%\" that is not followed by two hexadecimal digits");
             }
             c = (uint8_t)(high << 4 | low);
             i += 2;
         } else if (c == '+') {
             c = plus;
         } else if (c <= ' ' || c >= 0x7f) {
-            return gs_problem_set(&fault->problem, GS_HTTP_EREQUEST, NULL, "a byte that must be percent-encoded");
+            return gs_problem_set(&fault->problem, GS_HTTP_EREQUEST, NULL,
+                                  "the URL has a byte that must be percent-encoded");
         }
         if (c == '\0') {
-            return gs_problem_set(&fault->problem, GS_HTTP_EREQUEST, NULL, "a NUL byte in the target");
+            return gs_problem_set(&fault->problem, GS_HTTP_EREQUEST, NULL, "the URL has a NUL byte");
         }
         bytes[length++] = c;
     }
@@ -64,7 +66,8 @@ static int parse_path(const char *path, struct gs_arena *arena, struct gs_http_t
         bool is_encoded_subject =
             target->segment_count == 2 && gs_slice_is(target->segments[0], "subjects") && length > segment->length;
         if (gs_is_dot_name(*segment) && !is_encoded_subject) {
-            return gs_problem_set(&fault->problem, GS_HTTP_EREQUEST, NULL, "\".\" and \"..\" are not followed");
+            return gs_problem_set(&fault->problem, GS_HTTP_EREQUEST, NULL,
+                                  "the path segments \".\" and \"..\" are not allowed");
         }
         if (at[length] == '\0') {
             return 0;
@@ -76,7 +79,7 @@ static int parse_path(const char *path, struct gs_arena *arena, struct gs_http_t
 static int add_parameter(struct gs_slice text, struct gs_arena *arena, struct gs_http_target *target,
                          struct gs_http_fault *fault) {
     if (target->parameter_count == GS_HTTP_PARAMETERS_MAX) {
-        return gs_problem_set(&fault->problem, GS_HTTP_EREQUEST, NULL, "more than %d parameters",
+        return gs_problem_set(&fault->problem, GS_HTTP_EREQUEST, NULL, "the URL has more than %d query parameters",
                               GS_HTTP_PARAMETERS_MAX);
     }
     const uint8_t *equals = text.length == 0 ? NULL : memchr(text.bytes, '=', text.length);
