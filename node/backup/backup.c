@@ -90,8 +90,9 @@ static int look_through(const char *url, const struct gs_trust *trust, struct gs
     gs_buffer_append(&backup->named, report.named.bytes, report.named.length);
     gs_verify_report_close(&report);
     if (error == 0 && backup->findings > 0) {
-        return gs_problem_set(problem, GS_ECORRUPT, NULL,
-                              "the store is damaged, so there is no backup; globalstate sync --mode full heals it");
+        return gs_problem_set(
+            problem, GS_ECORRUPT, NULL,
+            "the store is damaged, so no backup was created; repair it with globalstate sync --mode full");
     }
     return error == 0 ? 0
                       : gs_problem_set(problem, error, NULL, "the copy cannot be read: %s", gs_error_message(error));
@@ -144,19 +145,19 @@ int gs_backup_make(const struct gs_backup_place *from, const char *path, const c
         return gs_problem_set(problem, GS_EINVAL, NULL, "only sqlite:PATH and postgres://… can be backed up");
     }
     if (file != NULL && access(file, R_OK) != 0) {
-        return gs_problem_set(problem, GS_EIO, NULL, "there is no store to be read at %s: %s", file, strerror(errno));
+        return gs_problem_set(problem, GS_EIO, NULL, "cannot read the store at %s: %s", file, strerror(errno));
     }
     if (access(path, F_OK) == 0) {
-        return gs_problem_set(problem, GS_EINVAL, NULL, "%s is there already", path);
+        return gs_problem_set(problem, GS_EINVAL, NULL, "%s already exists", path);
     }
     int length = snprintf(part, sizeof part, "%s.part", path);
     if (length < 0 || (size_t)length >= sizeof part) {
         return gs_problem_set(problem, GS_EINVAL, NULL, "the path is too long");
     }
     if (mkdir(part, 0700) != 0) {
-        return gs_problem_set(problem, GS_EIO, NULL, "cannot make %s: %s%s", part, strerror(errno),
-                              errno == EEXIST ? "; another backup goes on there, or was interrupted: remove it then"
-                                              : "");
+        return gs_problem_set(
+            problem, GS_EIO, NULL, "cannot create %s: %s%s", part, strerror(errno),
+            errno == EEXIST ? "; another backup is running there, or was interrupted and must be removed" : "");
     }
     (void)snprintf(ret_backup->engine, sizeof ret_backup->engine, "%s", file != NULL ? "sqlite" : "postgres");
     (void)snprintf(ret_backup->region, sizeof ret_backup->region, "%s", region);
@@ -271,7 +272,7 @@ static int check_free(const struct gs_backup_place *to, struct gs_problem *probl
         return access(target, F_OK) != 0
                    ? 0
                    : gs_problem_set(problem, GS_EBUSY, NULL,
-                                    "%s is there: stop the node, and move its data folder away", target);
+                                    "%s already exists; stop the node and move its data directory aside", target);
     }
     int error = gs_store_look(to->store, &reader, problem);
     if (error != 0) {
@@ -281,8 +282,9 @@ static int check_free(const struct gs_backup_place *to, struct gs_problem *probl
     reader->methods->end(reader);
     reader->methods->close(reader);
     return !there ? 0
-                  : gs_problem_set(problem, GS_EBUSY, NULL,
-                                   "the database has a schema global_state already: use an empty one, or rename that");
+                  : gs_problem_set(
+                        problem, GS_EBUSY, NULL,
+                        "the database already has a schema global_state; use an empty database or rename the schema");
 }
 
 static int return_postgres(const char *path, const struct gs_backup_place *to, struct gs_backup_return *back,
@@ -302,17 +304,17 @@ int gs_backup_restore(const char *path, const struct gs_backup_place *to, struct
     if (error == 0 && backup.findings > 0) {
         const uint8_t *end = memchr(backup.named.bytes, '\n', backup.named.length);
         int length = (int)(end != NULL ? (size_t)(end - backup.named.bytes) : backup.named.length);
-        error = gs_problem_set(problem, GS_ECORRUPT, NULL, "%.*s (globalstate backup --check names all)", length,
+        error = gs_problem_set(problem, GS_ECORRUPT, NULL, "%.*s (globalstate backup --check lists all damage)", length,
                                (const char *)backup.named.bytes);
     }
     if (error == 0 && to_sqlite != (strcmp(backup.engine, "sqlite") == 0)) {
-        error =
-            gs_problem_set(problem, GS_EINVAL, NULL,
-                           "the backup is of %s: restore it there, then globalstate replay --from-store copies the log",
-                           backup.engine);
+        error = gs_problem_set(
+            problem, GS_EINVAL, NULL,
+            "this is a %s backup; restore it to that engine, then copy the log with globalstate replay --from-store",
+            backup.engine);
     }
     if (error == 0 && mkdir(to->data_dir, 0700) != 0 && errno != EEXIST) {
-        error = gs_problem_set(problem, GS_EIO, NULL, "cannot make %s: %s", to->data_dir, strerror(errno));
+        error = gs_problem_set(problem, GS_EIO, NULL, "cannot create %s: %s", to->data_dir, strerror(errno));
     }
     if (back->has_at && back->timeline == NULL) {
         gs_timeline_draw(back->ret_timeline);

@@ -269,7 +269,8 @@ static int check_file(const char *folder, struct gs_slice entry, uint8_t *block,
     if (hash_file(file, block, check_block, &checking, &bytes) != 0) {
         gs_backup_find(backup, "%s cannot be read after byte %" PRIu64 ": %s", name, bytes, strerror(errno));
     } else if (bytes != read_number(entry, "bytes")) {
-        gs_backup_find(backup, "%s has %" PRIu64 " bytes, and had %" PRIu64, name, bytes, read_number(entry, "bytes"));
+        gs_backup_find(backup, "%s has %" PRIu64 " bytes, but the manifest lists %" PRIu64, name, bytes,
+                       read_number(entry, "bytes"));
     }
     close(file);
     backup->bytes += bytes;
@@ -291,7 +292,7 @@ static int load(const char *folder, struct gs_buffer *ret_value, struct gs_probl
     }
     if (count < 0) {
         gs_buffer_close(&text);
-        return gs_problem_set(problem, GS_EIO, NULL, "%s is no backup: %s cannot be read: %s", folder, manifest_name,
+        return gs_problem_set(problem, GS_EIO, NULL, "%s is not a backup: %s cannot be read: %s", folder, manifest_name,
                               strerror(errno));
     }
     struct gs_slice json = gs_slice_make(text.bytes, text.length);
@@ -326,7 +327,7 @@ int gs_manifest_check(const char *folder, struct gs_backup *ret_backup, struct g
     ret_backup->records = read_number(manifest, "records");
     error = read_number(manifest, "format") == FORMAT
                 ? 0
-                : gs_problem_set(problem, GS_EVERSION, NULL, "%s was made by a newer program", folder);
+                : gs_problem_set(problem, GS_EVERSION, NULL, "%s was created by a newer program", folder);
     uint8_t *block = malloc(GS_MANIFEST_BLOCK);
     struct gs_slice files = gs_map_get(manifest, "files");
     struct gs_reader reader;

@@ -56,16 +56,17 @@ int gs_moment_return(struct gs_store *store, uint64_t at_ms, uint64_t *ret_dropp
     int error = gs_vector_copy(&walk.kept, &store->log_base.heads);
     error = error != 0 ? error : store->methods->replay(store, visit, &walk);
     if (error == 0 && walk.dropped > 0 && (store->log_base.position > 0 || gs_hlc_ms(store->log_base.clock) > at_ms)) {
-        error = gs_problem_set(problem, GS_EINVAL, NULL,
-                               "%llu records are past the moment, and this log cannot be cut: its oldest records are "
-                               "gone. A backup that was made before the moment will do, or one of another region",
-                               (unsigned long long)walk.dropped);
+        error =
+            gs_problem_set(problem, GS_EINVAL, NULL,
+                           "%llu records are later than --at, but this log cannot be truncated because its oldest "
+                           "records were removed. Use a backup created before that time, or a backup of another region",
+                           (unsigned long long)walk.dropped);
     } else if (error == 0 && walk.dropped > 0) {
         error =
             store->methods->cut(store, walk.after, gs_slice_make(walk.records.bytes, walk.records.length), walk.count);
     }
     if (error != 0 && problem->detail[0] == '\0') {
-        gs_problem_set(problem, error, NULL, "the log cannot be taken back: %s",
+        gs_problem_set(problem, error, NULL, "the log cannot be truncated: %s",
                        store->trouble[0] != '\0' ? store->trouble : gs_error_message(error));
     }
     *ret_dropped = walk.dropped;

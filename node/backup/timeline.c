@@ -35,9 +35,9 @@ static int take(void *context, const char *name, struct gs_slice bytes) {
 int gs_timeline_read(const char *notes, char ret_name[GS_TIMELINE_MAX + 1], struct gs_problem *problem) {
     ret_name[0] = '\0';
     int error = gs_notes_visit(notes, take, ret_name, problem);
-    return error == GS_EFORMAT
-               ? gs_problem_set(problem, error, NULL, "%s/%s.note is damaged: it names no timeline", notes, note)
-               : error;
+    return error == GS_EFORMAT ? gs_problem_set(problem, error, NULL,
+                                                "%s/%s.note is damaged: it contains no timeline name", notes, note)
+                               : error;
 }
 
 int gs_timeline_write(const char *notes, const char *name, struct gs_problem *problem) {

@@ -264,7 +264,7 @@ static void on_connected(void *context) {
                 (url->user[0] != '\0' ? send_words(redis, hello, auth, 3) : send_words(redis, hello, old_auth, 2));
     sent = sent && (url->database == 0 || send_words(redis, hello, select, 2));
     if (!sent || !send_words(redis, (struct command){.kind = PROBE}, probe, 2)) {
-        lose(redis, "cannot greet Redis: out of memory");
+        lose(redis, "cannot send the handshake to Redis: out of memory");
         return;
     }
     arm(redis);
@@ -309,14 +309,14 @@ static void describe(const struct gs_redis_reply *reply, char ret_text[GS_PROBLE
     if (is_error(reply, "MOVED") || is_error(reply, "ASK") || is_error(reply, "CLUSTERDOWN")) {
         set_text(ret_text, "Redis runs in cluster mode, which is not supported");
     } else if (is_error(reply, "NOPERM")) {
-        set_text(ret_text, "Redis refuses: NOPERM, the user needs GET and SET on the keys gs/*");
+        set_text(ret_text, "Redis returned an error: NOPERM, the user needs GET and SET on the keys gs/*");
     } else if (reply->kind == GS_REDIS_ERROR) {
         char text[GS_PROBLEM_DETAIL_MAX];
         int length = reply->bytes.length < 160 ? (int)reply->bytes.length : 160;
-        (void)snprintf(text, sizeof text, "Redis refuses: %.*s", length, (const char *)reply->bytes.bytes);
+        (void)snprintf(text, sizeof text, "Redis returned an error: %.*s", length, (const char *)reply->bytes.bytes);
         set_text(ret_text, text);
     } else {
-        set_text(ret_text, "what answers is no Redis: its reply does not fit the command");
+        set_text(ret_text, "the server is not Redis: its reply does not match the command");
     }
 }
 
@@ -481,7 +481,7 @@ static void expire(struct gs_redis *redis, uint64_t now_us) {
         }
     }
     if (redis->state == GREETING || redis->stats.breaker.state != GS_BREAKER_CLOSED) {
-        lose(redis, "Redis does not answer in time");
+        lose(redis, "Redis did not respond in time");
     }
 }
 
@@ -514,7 +514,7 @@ static void on_timer(uv_timer_t *timer) {
         } else if (redis->state == UP) {
             look(redis);
         } else if (redis->state != CLOSING) {
-            lose(redis, "cannot connect to Redis: it takes too long");
+            lose(redis, "cannot connect to Redis: timed out");
         }
     }
     tell_answers(redis);
@@ -582,7 +582,7 @@ int gs_redis_open(const struct gs_redis_config *config, struct gs_redis **ret_re
     struct gs_redis *redis = calloc(1, sizeof *redis);
     if (redis == NULL || uv_timer_init(config->loop, &redis->timer) != 0) {
         free(redis);
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "no memory for the connection to Redis");
+        return gs_problem_set(problem, GS_ENOMEM, NULL, "not enough memory for the connection to Redis");
     }
     redis->url = url;
     redis->loop = config->loop;

@@ -129,9 +129,9 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *ret_buffer
 static const char *find_excess(const redisReader *reader) {
     size_t length = reader->len - reader->pos;
     if (length > LINE_BYTES_MAX && memchr(reader->buf + reader->pos, '\n', LENGTH_BYTES_MAX) == NULL) {
-        return "it sent a line that does not end";
+        return "it sent an overlong line";
     }
-    return length > GS_REDIS_REPLY_BYTES_MAX ? "it sent a reply that does not end" : NULL;
+    return length > GS_REDIS_REPLY_BYTES_MAX ? "it sent an overlong reply" : NULL;
 }
 
 static void on_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer) {
@@ -140,7 +140,7 @@ static void on_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
         return;
     }
     if (length < 0) {
-        tell_lost(link, "the connection to Redis broke", uv_strerror((int)length));
+        tell_lost(link, "the connection to Redis was lost", uv_strerror((int)length));
         return;
     }
     int error = redisReaderFeed(link->reader, buffer->base, (size_t)length);
@@ -153,9 +153,9 @@ static void on_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
         link->events.replied(link->events.context, reply);
         free(reply);
     }
-    const char *excess = error == REDIS_OK ? find_excess(link->reader) : "it sent something else than replies";
+    const char *excess = error == REDIS_OK ? find_excess(link->reader) : "it sent data that is not a Redis reply";
     if (excess != NULL) {
-        tell_lost(link, "what answers is no Redis", excess);
+        tell_lost(link, "the server is not Redis", excess);
     }
 }
 
@@ -190,7 +190,7 @@ static void on_resolved(uv_getaddrinfo_t *request, int status, struct addrinfo *
         count++;
     }
     if (status != 0 || count == 0) {
-        tell_lost(link, "cannot resolve the name of Redis' host", uv_strerror(status));
+        tell_lost(link, "cannot resolve the Redis host name", uv_strerror(status));
     } else if (!link->closing) {
         const struct addrinfo *picked = list;
         for (uint32_t i = link->attempt % count; i > 0; i--) {
@@ -270,7 +270,7 @@ static void on_written(uv_write_t *request, int status) {
     gs_buffer_close(&write->commands);
     free(write);
     if (status != 0) {
-        tell_lost(link, "the connection to Redis broke", uv_strerror(status));
+        tell_lost(link, "the connection to Redis was lost", uv_strerror(status));
     }
 }
 

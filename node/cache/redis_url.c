@@ -78,10 +78,10 @@ static bool read_number(struct part part, uint32_t least, uint32_t most, uint32_
 }
 
 static int bad(struct gs_problem *problem, const char *why) {
-    return gs_problem_set(problem, GS_EINVAL, NULL,
-                          "%s; a Redis is redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE] or "
-                          "unix://[[USER]:PASSWORD@]/PATH[?db=DATABASE]",
-                          why);
+    return gs_problem_set(
+        problem, GS_EINVAL, NULL,
+        "%s; expected redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE] or unix://[[USER]:PASSWORD@]/PATH[?db=DATABASE]",
+        why);
 }
 
 /* [[USER]:PASSWORD@] before `rest`. A user alone would silently be nobody. */
@@ -94,13 +94,13 @@ static int read_login(struct part *rest, struct gs_redis_url *url, struct gs_pro
         return 0;
     }
     if (!split(login, ':', false, &user, &password)) {
-        return bad(problem, "a password needs a colon before it");
+        return bad(problem, "the password must be preceded by a colon");
     }
     if (password.length == 0) {
-        return bad(problem, "the password is empty: without one, leave out the @ and what is before it");
+        return bad(problem, "the password is empty; to connect without one, omit the @ and everything before it");
     }
     if (!decode(user, url->user, sizeof url->user) || !decode(password, url->password, sizeof url->password)) {
-        return bad(problem, "the user or the password is too long, or has a % that begins no %XX");
+        return bad(problem, "the user or the password is too long, or has an invalid %XX escape");
     }
     *rest = place;
     return 0;
@@ -116,7 +116,7 @@ static int read_place(struct part place, struct gs_redis_url *url, struct gs_pro
         struct part behind;
         if (!split((struct part){place.text + 1, place.length - 1}, ']', false, &host, &behind) ||
             (behind.length > 0 && behind.text[0] != ':')) {
-            return bad(problem, "the address in brackets does not end");
+            return bad(problem, "the address in brackets is malformed");
         }
         has_port = split(behind, ':', false, &behind, &port);
     } else {
@@ -159,12 +159,12 @@ static int read_unix(struct part rest, struct gs_redis_url *url, struct gs_probl
     bool has_query = split(rest, '?', false, &place, &query);
     int error = read_login(&place, url, problem);
     if (error == 0 && (!begins(place, "/") || !decode(place, url->path, sizeof url->path))) {
-        error = bad(problem, "the path of the socket does not begin with /, or is longer than 103 bytes");
+        error = bad(problem, "the socket path must begin with / and have at most 103 bytes");
     }
     if (error == 0 && has_query) {
         struct part database = begins(query, "db=") ? (struct part){query.text + 3, query.length - 3} : query;
         if (database.text == query.text || !read_number(database, 0, DATABASE_MAX, &url->database)) {
-            error = bad(problem, "behind the ? there is no db=DATABASE from 0 to 65535");
+            error = bad(problem, "only db=DATABASE, from 0 to 65535, may follow the ?");
         }
     }
     return error;
@@ -181,7 +181,7 @@ int gs_redis_url_parse(const char *text, struct gs_redis_url *ret_url, struct gs
     } else if (begins(whole, "unix://")) {
         error = read_unix(text_part(text + strlen("unix://")), &url, problem);
     } else if (begins(whole, "rediss://") || begins(whole, "valkeys://")) {
-        error = bad(problem, "TLS is not supported: put HAProxy between the node and Redis (docs/capacity.md)");
+        error = bad(problem, "TLS is not supported; put HAProxy between the node and Redis (docs/capacity.md)");
     } else {
         error = bad(problem,
                     "the URL must begin with redis://, valkey:// or unix:// (Cluster and Sentinel are not supported)");

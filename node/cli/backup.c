@@ -56,16 +56,16 @@ static int show(const char *path, const struct gs_backup *backup, bool json, boo
         gs_buffer_close(&out);
     } else {
         gs_print_lines(stdout, gs_slice_make(backup->named.bytes, backup->named.length));
-        gs_print("%s: %" PRIu64 " records, %" PRIu64 " bytes, of %s%s%s, %s", path, backup->records, backup->bytes,
+        gs_print("%s: %" PRIu64 " records, %" PRIu64 " bytes, created %s%s%s, %s", path, backup->records, backup->bytes,
                  backup->made_at, backup->region[0] != '\0' ? ", region " : "", backup->region, backup->engine);
         if (backup->findings > 0) {
             gs_print(": %" PRIu64 " FINDINGS\n", backup->findings);
         } else {
-            gs_print(": all is well\n");
+            gs_print(": no damage found\n");
         }
         if (made) {
-            gs_print("Not in it: the region's key, the trust file, the secrets and keys of tokens. Keep a copy of them "
-                     "elsewhere.\n");
+            gs_print("The backup does not include the region's key, the trust file, or the secrets and keys for "
+                     "tokens. Back them up separately.\n");
         }
     }
     return backup->findings == 0 ? 0 : 1;
@@ -87,21 +87,23 @@ int gs_cli_backup(int argc, char **argv) {
     char buffer[PATH_MAX];
     enum { STORE, DATA, TRUST, CHECK, JSON };
     struct gs_option options[] = {
-        [STORE] = {"store", &store, 1, 0, "the store (default: DATABASE_URL, else globalstate.db in the data folder)"},
-        [DATA] = {"data-dir", &data_dir, 1, 0, "the node's data folder (default: GS_DATA_DIR, else data)"},
-        [TRUST] = {"trust-file", &trust_file, 1, 0, "check every signature, too (default: GS_TRUST_FILE)"},
-        [CHECK] = {"check", &checked, 1, 0, "instead: read a backup, and name what is damaged"},
-        [JSON] = {"json", NULL, 1, 0, "machine-readable"},
+        [STORE] = {"store", &store, 1, 0,
+                   "store to back up (default: DATABASE_URL, else globalstate.db in the data directory)"},
+        [DATA] = {"data-dir", &data_dir, 1, 0, "the node's data directory (default: GS_DATA_DIR, else ./data)"},
+        [TRUST] = {"trust-file", &trust_file, 1, 0, "trust file for verifying signatures (default: GS_TRUST_FILE)"},
+        [CHECK] = {"check", &checked, 1, 0, "verify this existing backup instead"},
+        [JSON] = {"json", NULL, 1, 0, "print JSON"},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words = 0;
-    int parsed = gs_options_parse("backup", "FOLDER [--store URL] [--data-dir FOLDER] | --check FOLDER", argc, argv,
-                                  options, &path, 1, &words);
+    int parsed = gs_options_parse("backup", "DIR [--store URL] [--data-dir DIR] | --check DIR", argc, argv, options,
+                                  &path, 1, &words);
     if (parsed != 0) {
         return parsed > 0 ? 0 : 2;
     }
     if ((words == 1) == (checked != NULL)) {
-        return gs_cli_usage("backup", "names one folder: a new one to make the backup in, or one to --check");
+        return gs_cli_usage("backup",
+                            "specify either a new directory for the backup, or --check with an existing backup");
     }
     if (checked != NULL) {
         return check(checked, options[JSON].count > 0);
@@ -140,13 +142,15 @@ static int say_restored(const char *path, const struct gs_backup_return *back, c
         gs_buffer_close(&out);
         return 0;
     }
-    gs_print("restored from %s; start the node: it begins a new life, and takes from the others what is newer\n", path);
+    gs_print("restored from %s; start the node: it begins a new incarnation and fetches newer events from the other "
+             "regions\n",
+             path);
     if (back->has_at) {
-        gs_print("%" PRIu64
-                 " records past %s are gone. This region is on the timeline %s now, and links with no region that "
-                 "is not. In every other region:\n"
-                 "    globalstate restore BACKUP --at %s --timeline %s\n",
-                 back->ret_dropped, at, back->ret_timeline, at, back->ret_timeline);
+        gs_print(
+            "%" PRIu64
+            " records after %s were discarded. This region is now on the timeline %s and connects only to regions on "
+            "that timeline. In every other region, run:\n    globalstate restore BACKUP --at %s --timeline %s\n",
+            back->ret_dropped, at, back->ret_timeline, at, back->ret_timeline);
     }
     return 0;
 }
@@ -156,29 +160,33 @@ int gs_cli_restore(int argc, char **argv) {
     char buffer[PATH_MAX];
     enum { STORE, DATA, AT, TIMELINE, JSON };
     struct gs_option options[] = {
-        [STORE] = {"store", &store, 1, 0, "where to (default: DATABASE_URL, else globalstate.db in the data folder)"},
-        [DATA] = {"data-dir", &data_dir, 1, 0, "the node's data folder (default: GS_DATA_DIR, else data)"},
-        [AT] = {"at", &at, 1, 0, "take ALL regions back to this moment, as 2026-01-31T12:00:00Z: begins a timeline"},
-        [TIMELINE] = {"timeline", &timeline, 1, 0, "with --at: the one that the first region has begun"},
-        [JSON] = {"json", NULL, 1, 0, "machine-readable"},
+        [STORE] = {"store", &store, 1, 0,
+                   "store to create (default: DATABASE_URL, else globalstate.db in the data directory)"},
+        [DATA] = {"data-dir", &data_dir, 1, 0, "the node's data directory (default: GS_DATA_DIR, else ./data)"},
+        [AT] = {"at", &at, 1, 0,
+                "recover to this point in time, such as 2026-01-31T12:00:00Z; ALL regions must be restored this way"},
+        [TIMELINE] = {"timeline", &timeline, 1, 0,
+                      "with --at: name of the timeline that the restore of the first region printed"},
+        [JSON] = {"json", NULL, 1, 0, "print JSON"},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words = 0;
-    int parsed = gs_options_parse("restore", "FOLDER [--store URL] [--data-dir FOLDER] [--at TIME [--timeline NAME]]",
-                                  argc, argv, options, &path, 1, &words);
+    int parsed = gs_options_parse("restore", "DIR [--store URL] [--data-dir DIR] [--at TIME [--timeline NAME]]", argc,
+                                  argv, options, &path, 1, &words);
     if (parsed != 0) {
         return parsed > 0 ? 0 : 2;
     }
     struct gs_backup_return back = {
         .region = setting(NULL, "GS_REGION", ""), .has_at = at != NULL, .timeline = timeline};
     if (words != 1) {
-        return gs_cli_usage("restore", "names one folder that globalstate backup has made");
+        return gs_cli_usage("restore", "specify one directory created by globalstate backup");
     }
     if (at != NULL && gs_time_parse(gs_slice_make(at, strlen(at)), &back.at_ms) != 0) {
-        return gs_cli_usage("restore", "--at wants a time as 2026-01-31T12:00:00Z, not %s", at);
+        return gs_cli_usage("restore", "--at must be a time such as 2026-01-31T12:00:00Z, not %s", at);
     }
     if (timeline != NULL && (at == NULL || !gs_timeline_valid(timeline))) {
-        return gs_cli_usage("restore", "--timeline goes with --at, and names what the first region said");
+        return gs_cli_usage(
+            "restore", "--timeline requires --at, and must be the name that the restore of the first region printed");
     }
     struct gs_backup_place to;
     struct gs_problem problem = {0};

@@ -44,10 +44,10 @@ static void print_done(const struct request *request, const struct gs_http_answe
         gs_json_end_object(&out);
         gs_cli_print_line(stdout, &out);
     } else if (bans) {
-        gs_print("%s is banned %s%s\n", request->subject, request->until != NULL ? "until " : "until that is lifted",
+        gs_print("%s is banned %s%s\n", request->subject, request->until != NULL ? "until " : "until the ban is lifted",
                  request->until != NULL ? request->until : "");
     } else {
-        gs_print("%s is banned no longer\n", request->subject);
+        gs_print("%s is no longer banned\n", request->subject);
     }
 }
 
@@ -90,8 +90,7 @@ static int run(struct request *request, const char *synopsis, struct gs_option *
     }
     size_t length = words == 1 ? strlen(request->subject) : 0;
     if (length == 0 || length > SUBJECT_MAX || !gs_utf8_valid(request->subject, length)) {
-        return gs_cli_usage(request->command, "names one subject, as tokens have it: a text of 1 to %d bytes",
-                            SUBJECT_MAX);
+        return gs_cli_usage(request->command, "specify one token subject of 1 to %d bytes", SUBJECT_MAX);
     }
     if (strcmp(request->command, "ban") == 0 && request->reason == NULL) {
         return gs_cli_usage(request->command, "--reason is required");
@@ -112,11 +111,11 @@ static int run(struct request *request, const char *synopsis, struct gs_option *
 int gs_cli_ban(int argc, char **argv) {
     struct request request = {.command = "ban", .url = "http://127.0.0.1:8087"};
     struct gs_option options[] = {
-        {"reason", &request.reason, 1, 0, "for people, kept in the history (required)"},
-        {"until", &request.until, 1, 0, "when it is over, like 2026-01-31T12:00:00Z (default: when it is lifted)"},
-        {"url", &request.url, 1, 0, "any region (default: http://127.0.0.1:8087)"},
-        {"token-file", &request.token_file, 1, 0, "file with a JWT of the scope admin"},
-        {"json", NULL, 1, 0, "machine-readable"},
+        {"reason", &request.reason, 1, 0, "reason for the ban, recorded in the event history (required)"},
+        {"until", &request.until, 1, 0, "end of the ban, like 2026-01-31T12:00:00Z (default: indefinite)"},
+        {"url", &request.url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
+        {"token-file", &request.token_file, 1, 0, "file containing a JWT with scope admin"},
+        {"json", NULL, 1, 0, "print JSON"},
         {NULL, NULL, 0, 0, NULL},
     };
     return run(&request, "SUBJECT --reason TEXT [--until TIME] [--url URL] [--token-file FILE] [--json]", options, argc,
@@ -126,10 +125,10 @@ int gs_cli_ban(int argc, char **argv) {
 int gs_cli_unban(int argc, char **argv) {
     struct request request = {.command = "unban", .url = "http://127.0.0.1:8087"};
     struct gs_option options[] = {
-        {"reason", &request.reason, 1, 0, "for people, kept in the history"},
-        {"url", &request.url, 1, 0, "any region (default: http://127.0.0.1:8087)"},
-        {"token-file", &request.token_file, 1, 0, "file with a JWT of the scope admin"},
-        {"json", NULL, 1, 0, "machine-readable"},
+        {"reason", &request.reason, 1, 0, "reason for lifting the ban, recorded in the event history"},
+        {"url", &request.url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
+        {"token-file", &request.token_file, 1, 0, "file containing a JWT with scope admin"},
+        {"json", NULL, 1, 0, "print JSON"},
         {NULL, NULL, 0, 0, NULL},
     };
     return run(&request, "SUBJECT [--reason TEXT] [--url URL] [--token-file FILE] [--json]", options, argc, argv);

@@ -58,10 +58,11 @@ static int confirm(const char *url, const char *token) {
     }
     gs_http_client_free(client);
     if (status == 0 && !done) {
-        return gs_cli_fail(command, "%s has accepted the confirmation, but has not finished: see its /health", url);
+        return gs_cli_fail(command, "%s accepted the confirmation but has not finished applying it; check its /health",
+                           url);
     }
     if (status == 0) {
-        gs_print("the disk is confirmed: the region has its rights of bounded counters and its homes again\n");
+        gs_print("the disk is confirmed: the region can use its bounded-counter rights and its homes again\n");
     }
     return status;
 }
@@ -70,8 +71,8 @@ int gs_cli_confirm_disk(int argc, char **argv) {
     const char *url = "http://127.0.0.1:8087";
     const char *token_file = NULL;
     struct gs_option options[] = {
-        {"url", &url, 1, 0, "the region whose /health names disk_unconfirmed (default: http://127.0.0.1:8087)"},
-        {"token-file", &token_file, 1, 0, "file with a JWT of the scope admin"},
+        {"url", &url, 1, 0, "URL of the node whose /health reports disk_unconfirmed (default http://127.0.0.1:8087)"},
+        {"token-file", &token_file, 1, 0, "file containing a JWT with scope admin"},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words = 0;

@@ -376,7 +376,7 @@ static bool find_held(struct gs_region_view *region, const char *of, struct gs_l
             cut_name(name, whose, sizeof whose);
             found = strcmp(whose, of) == 0;
             if (found) {
-                snprintf(lack->why, sizeof lack->why, "it holds them back%s%s: %s (GET /quarantine)",
+                snprintf(lack->why, sizeof lack->why, "they are quarantined%s%s: %s (GET /quarantine)",
                          since[0] != '\0' ? " since " : "", since, detail);
             }
         }
@@ -405,15 +405,15 @@ static void explain_link(struct gs_slice peer, const char *other, struct gs_lack
     char state[16];
     read_text(gs_map_get(peer, "state"), state, sizeof state);
     if (strcmp(state, "alive") == 0) {
-        snprintf(lack->why, sizeof lack->why, "they are on their way");
+        snprintf(lack->why, sizeof lack->why, "they are being replicated");
         return;
     }
     struct gs_slice silent = gs_map_get(peer, "silentMs");
     if (gs_value_kind(silent) == GS_KIND_INT) {
-        snprintf(lack->why, sizeof lack->why, "%s is %s, and has been silent for %" PRIu64 " s", other, state,
+        snprintf(lack->why, sizeof lack->why, "%s is %s and has not responded for %" PRIu64 " s", other, state,
                  read_number(silent) / 1000);
     } else {
-        snprintf(lack->why, sizeof lack->why, "%s is %s: no link since this node started", other, state);
+        snprintf(lack->why, sizeof lack->why, "%s is %s and has not connected since this node started", other, state);
     }
 }
 
@@ -435,9 +435,10 @@ static void explain(struct gs_convergence *convergence, struct gs_lack *lack) {
     } else if (find_held(there, lack->of, lack)) {
         return;
     } else if (strcmp(lack->region, lack->of) == 0) {
-        snprintf(lack->why, sizeof lack->why, "they are of an earlier life of its own, and come back from the others");
+        snprintf(lack->why, sizeof lack->why,
+                 "they belong to an earlier incarnation of this region and are being fetched from its peers");
     } else if (!find_peer(there, lack->of, &peer)) {
-        snprintf(lack->why, sizeof lack->why, "its trust file has no key of %s", lack->of);
+        snprintf(lack->why, sizeof lack->why, "its trust file has no key for %s", lack->of);
     } else {
         explain_link(peer, lack->of, lack);
     }
@@ -462,18 +463,19 @@ int gs_convergence_wait(struct gs_convergence *convergence, uint64_t wait_ms) {
 
 void gs_convergence_print(const struct gs_convergence *convergence) {
     if (convergence->converged) {
-        gs_print("CONVERGED: all %u regions have what any of them had when this began\n", convergence->parties);
+        gs_print("CONVERGED: all %u regions have every event that existed when the command started\n",
+                 convergence->parties);
         return;
     }
-    gs_print("NOT CONVERGED: not all of the %u regions have what any of them had when this began\n",
+    gs_print("NOT CONVERGED: not all of the %u regions have every event that existed when the command started\n",
              convergence->parties);
     for (uint32_t i = 0; i < convergence->lack_count; i++) {
         const struct gs_lack *lack = &convergence->lacks[i];
         if (lack->of[0] == '\0') {
-            gs_print("    %s cannot be asked: %s\n", lack->region, lack->why);
+            gs_print("    %s cannot be queried: %s\n", lack->region, lack->why);
             continue;
         }
-        gs_print("    %s lacks %" PRIu64 " events of %s", lack->region, lack->events, lack->of);
+        gs_print("    %s is missing %" PRIu64 " events from %s", lack->region, lack->events, lack->of);
         if (lack->has_seconds && lack->seconds > 0) {
             gs_print(" for %" PRIu64 " s", lack->seconds);
         }

@@ -50,7 +50,7 @@ static int erase_store(const char *url, const char *actor, bool json) {
     struct gs_erasure_report report = {0};
     const struct gs_erasure erasure = {
         .actor = gs_slice_make(actor, strlen(actor)), .progress = on_progress, .context = &progress};
-    gs_progress_start(&progress, "looking through", "records", 0, json);
+    gs_progress_start(&progress, "scanning", "records", 0, json);
     int error = gs_erase_actor(store, &erasure, &report);
     int status = 0;
     if (error != 0) {
@@ -87,11 +87,11 @@ static int call(struct gs_region_view *region, const char *path, const struct gs
         }
     }
     if (status == 0 && answer.status != 200) {
-        status = gs_cli_fail("erase", "%s answers %ld: %.*s", region->url, answer.status, (int)answer.body.length,
+        status = gs_cli_fail("erase", "%s returned %ld: %.*s", region->url, answer.status, (int)answer.body.length,
                              (const char *)answer.body.bytes);
     } else if (status == 0 && gs_json_parse((const char *)answer.body.bytes, answer.body.length, ANSWER_DEPTH,
                                             ret_value, &problem) != 0) {
-        status = gs_cli_fail("erase", "%s answers what is not JSON: %s", region->url, problem.detail);
+        status = gs_cli_fail("erase", "%s returned invalid JSON: %s", region->url, problem.detail);
     }
     gs_buffer_close(&answer.body);
     return status;
@@ -125,7 +125,7 @@ static int erase_region(const char *url, const char *token, const char *actor, b
     gs_subject_path_write(actor, "erase", &path);
     gs_buffer_byte(&path, '\0');
     gs_buffer_text(&body, "{}");
-    gs_progress_start(&progress, "looking through", "records", 0, json);
+    gs_progress_start(&progress, "scanning", "records", 0, json);
     int status = path.failed != 0 ? gs_cli_fail("erase", "out of memory") : 0;
     for (bool more = true; status == 0 && more;) {
         struct gs_buffer value = {0};
@@ -169,11 +169,12 @@ int gs_cli_erase(int argc, char **argv) {
     const char *actor = NULL;
     const char *token_file = NULL;
     struct gs_option options[] = {
-        {"actor", &actor, 1, 0, "whose: the subject of the tokens that wrote (required)"},
-        {"url", urls, GS_REGIONS_MAX, 0, "a running node; may repeat: each region has a copy of its own"},
-        {"token-file", &token_file, 1, 0, "file with a JWT (scope admin)"},
-        {"store", &store, 1, 0, "or the store of a stopped node, as DATABASE_URL has it"},
-        {"json", NULL, 1, 0, "machine-readable"},
+        {"actor", &actor, 1, 0, "token subject that wrote the events (required)"},
+        {"url", urls, GS_REGIONS_MAX, 0,
+         "URL of a running node; repeat for every region, because each has its own copy"},
+        {"token-file", &token_file, 1, 0, "file containing a JWT with scope admin"},
+        {"store", &store, 1, 0, "store of a stopped node, in DATABASE_URL format"},
+        {"json", NULL, 1, 0, "print JSON"},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words;
@@ -183,7 +184,7 @@ int gs_cli_erase(int argc, char **argv) {
         return parsed > 0 ? 0 : 2;
     }
     if (actor == NULL || (store == NULL) == (options[1].count == 0)) {
-        return gs_cli_usage("erase", "--actor is required, and either --url or --store");
+        return gs_cli_usage("erase", "--actor and exactly one of --url and --store are required");
     }
     bool json = options[4].count > 0;
     return store != NULL ? erase_store(store, actor, json)

@@ -130,11 +130,11 @@ static int show_page(struct wanted *wanted, const char *cursor, char **ret_next,
                             &problem) != 0) {
         status = gs_cli_fail(wanted->command, "%s: %s", wanted->region.url, problem.detail);
     } else if (answer.status != 200) {
-        status = gs_cli_fail(wanted->command, "%s answers %ld: %.*s", wanted->region.url, answer.status,
+        status = gs_cli_fail(wanted->command, "%s returned %ld: %.*s", wanted->region.url, answer.status,
                              (int)answer.body.length, (const char *)answer.body.bytes);
     } else if (gs_json_parse((const char *)answer.body.bytes, answer.body.length, ANSWER_DEPTH, &value, &problem) !=
                0) {
-        status = gs_cli_fail(wanted->command, "%s answers what is not JSON: %s", wanted->region.url, problem.detail);
+        status = gs_cli_fail(wanted->command, "%s returned invalid JSON: %s", wanted->region.url, problem.detail);
     }
     wanted->status = answer.status;
     if (status == 0) {
@@ -180,13 +180,13 @@ int gs_cli_events(int argc, char **argv) {
     const char *since = NULL;
     struct wanted wanted = {.command = "events", .page = PAGE};
     struct gs_option options[] = {
-        {"url", &url, 1, 0, "the node (default http://127.0.0.1:8087)"},
-        {"token-file", &token_file, 1, 0, "file with a JWT"},
-        {"limit", &limit, 1, 0, "at most so many"},
-        {"since", &since, 1, 0, "feed: where to go on (a cursor, or \"now\")"},
-        {"newest", NULL, 1, 0, "history: newest first"},
-        {"follow", NULL, 1, 0, "feed: go on as events come"},
-        {"json", NULL, 1, 0, "one JSON document a line"},
+        {"url", &url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
+        {"token-file", &token_file, 1, 0, "file containing a JWT"},
+        {"limit", &limit, 1, 0, "maximum number of events"},
+        {"since", &since, 1, 0, "without TYPE/ID: start the feed at this cursor, or at \"now\""},
+        {"newest", NULL, 1, 0, "with TYPE/ID: print the newest events first"},
+        {"follow", NULL, 1, 0, "without TYPE/ID: keep running and print new events"},
+        {"json", NULL, 1, 0, "print one JSON document per line"},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words = 0;
@@ -203,7 +203,7 @@ int gs_cli_events(int argc, char **argv) {
     wanted.json = options[6].count > 0;
     wanted.cursor = since;
     if (words > 0 && (since != NULL || wanted.follow)) {
-        return gs_cli_usage("events", "--since and --follow are for the feed, without TYPE/ID");
+        return gs_cli_usage("events", "--since and --follow apply to the event feed and cannot be used with TYPE/ID");
     }
     struct gs_buffer token = {0};
     if (gs_region_token("events", token_file, &token) != 0) {
@@ -272,11 +272,11 @@ int gs_cli_watch(int argc, char **argv) {
     const char *limit = "1000000000";
     struct wanted wanted = {.command = "watch", .cursor = "now", .page = PAGE};
     struct gs_option options[] = {
-        {"url", urls, URLS_MAX, 0, "a node, and others to go on with when it falls (default http://127.0.0.1:8087)"},
-        {"token-file", &token_file, 1, 0, "file with a JWT"},
-        {"limit", &limit, 1, 0, "end after so many events"},
-        {"since", &wanted.cursor, 1, 0, "a cursor: begin there, not now"},
-        {"json", NULL, 1, 0, "one JSON document a line"},
+        {"url", urls, URLS_MAX, 0, "node URL; repeat it to name nodes for failover (default http://127.0.0.1:8087)"},
+        {"token-file", &token_file, 1, 0, "file containing a JWT"},
+        {"limit", &limit, 1, 0, "exit after this many events"},
+        {"since", &wanted.cursor, 1, 0, "start at this cursor (default: now)"},
+        {"json", NULL, 1, 0, "print one JSON document per line"},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words = 0;
@@ -289,7 +289,7 @@ int gs_cli_watch(int argc, char **argv) {
         return 2;
     }
     if (!read_watched(&wanted)) {
-        return gs_cli_usage("watch", "name what to watch: player/ada, or 'guild/*' for all guilds");
+        return gs_cli_usage("watch", "specify an aggregate such as player/ada, or a type such as 'guild/*'");
     }
     wanted.json = options[4].count > 0;
     struct gs_buffer token = {0};

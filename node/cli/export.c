@@ -43,11 +43,11 @@ static int show_page(struct gs_region_view *region, const char *subject, const c
                                                 NULL, &answer, &problem) != 0) {
         status = gs_cli_fail("export", "%s: %s", region->url, problem.detail);
     } else if (answer.status != 200) {
-        status = gs_cli_fail("export", "%s answers %ld: %.*s", region->url, answer.status, (int)answer.body.length,
+        status = gs_cli_fail("export", "%s returned %ld: %.*s", region->url, answer.status, (int)answer.body.length,
                              (const char *)answer.body.bytes);
     } else if (gs_json_parse((const char *)answer.body.bytes, answer.body.length, ANSWER_DEPTH, &value, &problem) !=
                0) {
-        status = gs_cli_fail("export", "%s answers what is not JSON: %s", region->url, problem.detail);
+        status = gs_cli_fail("export", "%s returned invalid JSON: %s", region->url, problem.detail);
     }
     if (status == 0) {
         struct gs_slice map = gs_slice_make(value.bytes, value.length);
@@ -78,7 +78,7 @@ static int show(struct gs_region_view *region, const char *subject, const char *
         char *next = NULL;
         status = show_page(region, subject, cursor, &next);
         if (status != 0 && cursor != NULL) {
-            gs_print_to(stderr, "to go on: --cursor %s\n", cursor);
+            gs_print_to(stderr, "to resume the export, add: --cursor %s\n", cursor);
         }
         free(cursor);
         cursor = next;
@@ -93,10 +93,10 @@ int gs_cli_export(int argc, char **argv) {
     const char *subject = NULL;
     const char *cursor = NULL;
     struct gs_option options[] = {
-        {"subject", &subject, 1, 0, "whose: the subject of the tokens (required)"},
-        {"url", &url, 1, 0, "the node (default http://127.0.0.1:8087)"},
-        {"token-file", &token_file, 1, 0, "file with a JWT (scope admin)"},
-        {"cursor", &cursor, 1, 0, "where an export that failed said that it goes on"},
+        {"subject", &subject, 1, 0, "token subject (required)"},
+        {"url", &url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
+        {"token-file", &token_file, 1, 0, "file containing a JWT with scope admin"},
+        {"cursor", &cursor, 1, 0, "resume at the cursor that a failed export printed"},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words;

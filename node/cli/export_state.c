@@ -51,7 +51,8 @@ static int write_line(struct exporting *exporting, struct gs_slice id, struct gs
     struct gs_buffer line = {0};
     struct gs_reader reader;
     if (gs_map_get(state, exporting->style.id).length > 0) {
-        return gs_cli_fail("export-state", "%s/%.*s has a field \"%s\" of its own: name the ids otherwise with --id",
+        return gs_cli_fail("export-state",
+                           "%s/%.*s has a field named \"%s\"; choose another name for the id column with --id",
                            exporting->type, (int)id.length, (const char *)id.bytes, exporting->style.id);
     }
     gs_json_object(&line, NULL);
@@ -149,10 +150,9 @@ static int fetch(struct exporting *exporting) {
         } else if (answer.status != 200) {
             char why[GS_PROBLEM_DETAIL_MAX];
             gs_http_answer_refusal(&answer, why, sizeof why);
-            status = gs_cli_fail("export-state", "%s answers %s", exporting->region.url, why);
+            status = gs_cli_fail("export-state", "%s returned %s", exporting->region.url, why);
         } else if (parse(gs_slice_make(answer.body.bytes, answer.body.length), ANSWER_DEPTH, &page, &problem) != 0) {
-            status =
-                gs_cli_fail("export-state", "%s answers what is not JSON: %s", exporting->region.url, problem.detail);
+            status = gs_cli_fail("export-state", "%s returned invalid JSON: %s", exporting->region.url, problem.detail);
         } else {
             status = take_items(exporting, gs_slice_make(page.bytes, page.length));
             next = gs_map_text(gs_slice_make(page.bytes, page.length), "next");
@@ -216,7 +216,7 @@ static bool name_next(const char *path, char *ret_next, size_t size) {
 static int run(struct exporting *exporting, const char *path) {
     char next[PATH_MAX] = "";
     if (path != NULL && !name_next(path, next, sizeof next)) {
-        return gs_cli_fail("export-state", "%s is too long", path);
+        return gs_cli_fail("export-state", "the path %s is too long", path);
     }
     exporting->out = path != NULL ? fopen(next, "w") : stdout;
     if (exporting->out == NULL) {
@@ -232,7 +232,7 @@ static int run(struct exporting *exporting, const char *path) {
         (void)(status != 0 || !is_written ? unlink(next) : 0);
     }
     if (status == 0 && exporting->count == 0) {
-        gs_print_to(stderr, "there is no %s\n", exporting->type);
+        gs_print_to(stderr, "no aggregates of type %s exist\n", exporting->type);
     }
     if (status == 0 && !is_written) {
         status =
@@ -249,12 +249,12 @@ static int run(struct exporting *exporting, const char *path) {
 static bool read_style(const char *format, const char *sheet, struct exporting *exporting) {
     exporting->is_table = strcmp(format, "csv") == 0;
     if (!exporting->is_table && strcmp(format, "jsonl") != 0) {
-        gs_cli_usage("export-state", "--format is csv or jsonl, not \"%s\"", format);
+        gs_cli_usage("export-state", "--format must be csv or jsonl, not \"%s\"", format);
         return false;
     }
     bool comma = sheet != NULL && strcmp(sheet, "comma") == 0;
     if (sheet != NULL && !comma && strcmp(sheet, "point") != 0) {
-        gs_cli_usage("export-state", "--excel is point or comma, not \"%s\"", sheet);
+        gs_cli_usage("export-state", "--excel must be point or comma, not \"%s\"", sheet);
         return false;
     }
     exporting->style.is_for_excel = sheet != NULL;
@@ -271,13 +271,13 @@ int gs_cli_export_state(int argc, char **argv) {
     const char *sheet = NULL;
     const char *out = NULL;
     struct gs_option options[] = {
-        {"type", &exporting.type, 1, 0, "the type of the aggregates (required)"},
+        {"type", &exporting.type, 1, 0, "aggregate type (required)"},
         {"format", &format, 1, 0, "csv (default) or jsonl"},
-        {"excel", &sheet, 1, 0, "for Excel where people write 1.5 (point) or 1,5 (comma)"},
-        {"id", &exporting.style.id, 1, 0, "name of the column with the ids (default: id)"},
-        {"out", &out, 1, 0, "the file to write (default: standard output)"},
-        {"url", &url, 1, 0, "the node (default http://127.0.0.1:8087)"},
-        {"token-file", &token_file, 1, 0, "file with a JWT"},
+        {"excel", &sheet, 1, 0, "format for Excel in a locale whose decimal mark is point (1.5) or comma (1,5)"},
+        {"id", &exporting.style.id, 1, 0, "name of the id column (default: id)"},
+        {"out", &out, 1, 0, "output file (default: standard output)"},
+        {"url", &url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
+        {"token-file", &token_file, 1, 0, "file containing a JWT"},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words = 0;

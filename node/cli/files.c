@@ -110,7 +110,8 @@ int gs_file_write_secret(const char *path, const void *bytes, size_t length, str
     int file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (file < 0) {
         return gs_problem_set(problem, errno == EEXIST ? GS_EBUSY : GS_EIO, path,
-                              errno == EEXIST ? "%s exists already; it is left as it is (%s)" : "cannot make %s: %s",
+                              errno == EEXIST ? "%s already exists and was not overwritten (%s)"
+                                              : "cannot create %s: %s",
                               path, strerror(errno));
     }
     ssize_t written = write(file, bytes, length);
@@ -163,7 +164,8 @@ int gs_key_file_read(const char *path, struct gs_key_pair *ret_pair, struct gs_p
     if (error == 0 && (sodium_base642bin(seed, sizeof seed, (const char *)text.bytes, text.length - 1, NULL, &length,
                                          NULL, sodium_base64_VARIANT_ORIGINAL) != 0 ||
                        length != sizeof seed)) {
-        error = gs_problem_set(problem, GS_EINVAL, path, "%s does not hold a key made by `globalstate keygen`", path);
+        error =
+            gs_problem_set(problem, GS_EINVAL, path, "%s does not contain a key created by `globalstate keygen`", path);
     }
     if (error == 0) {
         gs_key_pair_from_seed(seed, ret_pair);

@@ -23,7 +23,7 @@ struct gs_secret_file {
 };
 /* A warning for such a file. Its arguments are the path and `wide_encoding`. */
 #define GS_SECRET_WIDE_WARNING                                                                                      \
-    "%s looks like %s text, but its bytes are the secret as they are: save it as UTF-8 if other issuers sign with " \
+    "%s looks like %s text, but its raw bytes are used as the secret; save it as UTF-8 if other issuers sign with " \
     "the text"
 /* GS_EIO, GS_ETOOBIG or GS_ENOMEM. Close the file in any case: that overwrites the secret. */
 int gs_file_read_secret(const char *path, struct gs_secret_file *ret_file, struct gs_problem *problem);

@@ -67,7 +67,7 @@ static void print_branch(struct gs_slice branch) {
         print_json(branch, "eventsHere", " events");
     }
     if (is_true(branch, "alone")) {
-        gs_print(", no region has the other one");
+        gs_print(", no region has the other branch");
     }
     if (gs_map_get(branch, "heldBy").length > 0) {
         gs_print(", applied by ");
@@ -77,8 +77,8 @@ static void print_branch(struct gs_slice branch) {
 }
 
 static void print_waiting(struct gs_slice waiting) {
-    gs_print("    waiting for it here: ");
-    print_json(waiting, "batches", " batches of ");
+    gs_print("    waiting for this branch: ");
+    print_json(waiting, "batches", " batches from ");
     print_text(waiting, "region", "\n");
 }
 
@@ -96,7 +96,7 @@ static void print_fork(struct gs_slice fork) {
     print_text(fork, "origin", "  ");
     print_text(fork, "state", "");
     if (is_true(fork, "located")) {
-        gs_print("  histories part after event ");
+        gs_print("  histories diverge after event ");
         print_json(fork, "pointSeq", "");
     }
     gs_print("\n");
@@ -106,7 +106,7 @@ static void print_fork(struct gs_slice fork) {
 }
 
 static void print_refused(struct gs_slice refused) {
-    gs_print("    not written again: event ");
+    gs_print("    not imported: event ");
     print_json(refused, "seq", " of ");
     print_text(refused, "region", ": ");
     print_text(refused, "detail", "\n");
@@ -115,8 +115,8 @@ static void print_refused(struct gs_slice refused) {
 static void print_all(struct gs_slice answer) {
     struct gs_slice imports = gs_map_get(answer, "imports");
     each(answer, "items", print_fork);
-    gs_print("written again here: ");
-    print_json(imports, "written", ", still to be: ");
+    gs_print("events imported in this region: ");
+    print_json(imports, "written", ", waiting: ");
     print_json(imports, "waiting", "\n");
     each(imports, "refused", print_refused);
 }
@@ -138,13 +138,13 @@ static int call(const struct gs_region_view *region, const char *method, const c
     if (error != 0) {
         status = gs_cli_fail("forks", "%s: %s", region->url, problem.detail);
     } else if (answer.status != 200) {
-        status = gs_cli_fail("forks", "%s answers %ld: %.*s", region->url, answer.status, (int)answer.body.length,
+        status = gs_cli_fail("forks", "%s returned %ld: %.*s", region->url, answer.status, (int)answer.body.length,
                              (const char *)answer.body.bytes);
     } else if (json) {
         gs_print("%.*s\n", (int)answer.body.length, (const char *)answer.body.bytes);
     } else if (gs_json_parse((const char *)answer.body.bytes, answer.body.length, ANSWER_DEPTH, &value, &problem) !=
                0) {
-        status = gs_cli_fail("forks", "%s does not answer in JSON", region->url);
+        status = gs_cli_fail("forks", "%s returned invalid JSON", region->url);
     } else {
         print(gs_slice_make(value.bytes, value.length));
     }
@@ -155,7 +155,7 @@ static int call(const struct gs_region_view *region, const char *method, const c
 
 static void print_decided(struct gs_slice decided) {
     print_text(decided, "origin", ": ");
-    print_text(decided, "keep", " is kept; the others: ");
+    print_text(decided, "keep", " is kept; the other branches: ");
     print_text(decided, "others", " ");
     print_text(decided, "importer", "\n");
 }
@@ -164,11 +164,11 @@ static int decide(const struct gs_region_view *region, const char *origin, const
     char path[PATH_MAX_BYTES];
     struct gs_buffer body = {0};
     if (strlen(origin) != 2 * 16 || strspn(origin, "0123456789abcdef") != strlen(origin)) {
-        return gs_cli_usage("forks", "%s is not an origin: 32 hexadecimal digits, as `globalstate forks` shows",
-                            origin);
+        return gs_cli_usage(
+            "forks", "%s is not an origin; expected 32 hexadecimal digits, as printed by `globalstate forks`", origin);
     }
     if (choice->others == NULL || choice->reason == NULL) {
-        return gs_cli_usage("forks", "decide wants --others import|drop and --reason TEXT");
+        return gs_cli_usage("forks", "decide requires --others import|drop and --reason TEXT");
     }
     snprintf(path, sizeof path, "/forks/%s/decide", origin);
     gs_buffer_text(&body, "{");
@@ -190,13 +190,14 @@ int gs_cli_forks(int argc, char **argv) {
     struct choice choice = {0};
     const char *words[2] = {NULL, NULL};
     struct gs_option options[] = {
-        {"url", &url, 1, 0, "the node (default http://127.0.0.1:8087)"},
-        {"token-file", &token_file, 1, 0, "file with a JWT; decide wants the scope admin"},
-        {"keep", &choice.keep, 1, 0, "decide: hash of the branch that keeps the origin (default: the lower one)"},
-        {"others", &choice.others, 1, 0, "decide: import (write their events again) or drop"},
-        {"importer", &choice.importer, 1, 0, "decide: the region that imports (default: one that has the branch)"},
-        {"reason", &choice.reason, 1, 0, "decide: why, for the history"},
-        {"json", NULL, 1, 0, "the node's answer as it is"},
+        {"url", &url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
+        {"token-file", &token_file, 1, 0, "file containing a JWT; decide requires scope admin"},
+        {"keep", &choice.keep, 1, 0, "decide: hash of the branch to keep (default: the lower hash)"},
+        {"others", &choice.others, 1, 0,
+         "decide: import (write them again as new events) or drop the events of the other branches"},
+        {"importer", &choice.importer, 1, 0, "decide: importing region (default: a region that has the branch)"},
+        {"reason", &choice.reason, 1, 0, "decide: reason for the decision, recorded in the event history"},
+        {"json", NULL, 1, 0, "print JSON"},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t count = 0;
@@ -207,7 +208,7 @@ int gs_cli_forks(int argc, char **argv) {
     }
     bool decides = count == 2 && strcmp(words[0], "decide") == 0;
     if (count > 0 && !decides) {
-        return gs_cli_usage("forks", "nothing, or decide ORIGIN, is wanted");
+        return gs_cli_usage("forks", "expected no arguments, or decide ORIGIN");
     }
     struct gs_buffer token = {0};
     struct gs_region_view region = {0};

@@ -38,7 +38,8 @@ static struct gs_slice read_text(struct gs_slice value) {
 static void show_missing(struct gs_slice missing) {
     struct gs_reader reader;
     gs_reader_init(&reader, missing.bytes, missing.length);
-    gs_print("The type has no homes yet: all regions write to it until these have agreed:");
+    gs_print(
+        "Homes are not active for this type yet. All regions can write to it until these regions confirm the schema:");
     for (uint32_t left = missing.length > 0 ? gs_read_array(&reader, UINT32_MAX) : 0; left > 0; left--) {
         struct gs_slice name = gs_read_str(&reader, SIZE_MAX);
         gs_print(" %.*s", (int)name.length, (const char *)name.bytes);
@@ -52,12 +53,12 @@ static void show(const struct request *request, struct gs_slice answer) {
     if (!is_true(gs_map_get(answer, "agreed"))) {
         show_missing(gs_map_get(answer, "missing"));
     } else if (region.length == 0) {
-        gs_print("nobody decides about %s yet: the regions agree on who they are\n", request->aggregate);
+        gs_print("%s has no home yet: the regions are still agreeing on the cluster membership\n", request->aggregate);
     } else if (since.length == 0) {
-        gs_print("%.*s decides about %s once somebody writes to it\n", (int)region.length, (const char *)region.bytes,
+        gs_print("%.*s becomes the home of %s at the first write\n", (int)region.length, (const char *)region.bytes,
                  request->aggregate);
     } else {
-        gs_print("%.*s decides about %s since %.*s\n", (int)region.length, (const char *)region.bytes,
+        gs_print("%.*s is the home of %s since %.*s\n", (int)region.length, (const char *)region.bytes,
                  request->aggregate, (int)since.length, (const char *)since.bytes);
     }
 }
@@ -70,7 +71,7 @@ static int show_answer(const struct request *request, const struct gs_http_answe
         gs_print("%.*s\n", (int)answer->body.length, (const char *)answer->body.bytes);
     } else if (gs_json_parse((const char *)answer->body.bytes, answer->body.length, ANSWER_DEPTH, &value, &problem) !=
                0) {
-        status = gs_cli_fail("home", "%s: the answer is no JSON: %s", request->url, problem.detail);
+        status = gs_cli_fail("home", "%s returned invalid JSON: %s", request->url, problem.detail);
     } else {
         show(request, gs_slice_make(value.bytes, value.length));
     }
@@ -122,10 +123,10 @@ int gs_cli_home(int argc, char **argv) {
     static const char synopsis[] = "TYPE/ID [--move REGION] [--url URL] [--token-file FILE] [--json]";
     struct request request = {.url = "http://127.0.0.1:8087"};
     struct gs_option options[] = {
-        {"move", &request.move, 1, 0, "this region is to decide from now on"},
-        {"url", &request.url, 1, 0, "a node (default http://127.0.0.1:8087)"},
-        {"token-file", &request.token_file, 1, 0, "file with a JWT; --move asks for the scope admin"},
-        {"json", NULL, 1, 0, "machine-readable"},
+        {"move", &request.move, 1, 0, "transfer ownership to this region"},
+        {"url", &request.url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
+        {"token-file", &request.token_file, 1, 0, "file containing a JWT; --move requires scope admin"},
+        {"json", NULL, 1, 0, "print JSON"},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words = 0;
@@ -134,11 +135,11 @@ int gs_cli_home(int argc, char **argv) {
         return parsed > 0 ? 0 : 2;
     }
     if (words != 1 || !names_aggregate(request.aggregate)) {
-        return gs_cli_usage("home", "name one aggregate: sword/excalibur");
+        return gs_cli_usage("home", "specify one aggregate, such as sword/excalibur");
     }
     if (request.move != NULL && !gs_region_name_valid(request.move, strlen(request.move))) {
-        return gs_cli_usage("home", "\"%s\" is not a region name (1..%d of A-Z a-z 0-9 _ . -)", request.move,
-                            GS_REGION_NAME_MAX);
+        return gs_cli_usage("home", "\"%s\" is not a region name (1 to %d characters from A-Z a-z 0-9 _ . -)",
+                            request.move, GS_REGION_NAME_MAX);
     }
     request.json = options[3].count > 0;
     struct gs_buffer token = {0};

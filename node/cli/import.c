@@ -95,11 +95,11 @@ static int open_file(struct import *import) {
     }
     if (S_ISDIR(about.st_mode)) {
         close(file);
-        return gs_cli_fail("import", "%s is a folder", import->path);
+        return gs_cli_fail("import", "%s is a directory", import->path);
     }
     import->file = S_ISREG(about.st_mode) ? file : spool(file);
     if (import->file < 0 || fstat(import->file, &about) != 0) {
-        return gs_cli_fail("import", "cannot keep what comes from %s: %s", import->path, strerror(errno));
+        return gs_cli_fail("import", "cannot copy %s to a temporary file: %s", import->path, strerror(errno));
     }
     import->size = (uint64_t)about.st_size;
     return 0;
@@ -112,7 +112,7 @@ static int ask_node(struct import *import) {
                                      &import->ids, &problem);
     import->wishes.names = &import->known.names;
     if (error == GS_EIO && import->dry) {
-        gs_print_to(stderr, "no node answers (%s): shown without the type's schema\n", problem.detail);
+        gs_print_to(stderr, "no node is reachable (%s); the preview does not use the type's schema\n", problem.detail);
         return 0;
     }
     return error != 0 ? gs_cli_fail("import", "%s", problem.code != 0 ? problem.detail : gs_error_message(error)) : 0;
@@ -148,8 +148,8 @@ static int survey(struct import *import) {
     const struct gs_sheet_splitter *splitter = &import->sheet.splitter;
     if (error == 0 && !import->has_dialect && splitter->has_null && splitter->escape_line > 0) {
         error = gs_problem_set(&problem, GS_EINVAL, "",
-                               "line %llu has a backslash that may begin a database's escape, as the file has \\N; say "
-                               "--dialect database or --dialect quoted",
+                               "line %llu has a backslash that may be a database escape, because the file contains "
+                               "\\N; specify --dialect database or --dialect quoted",
                                (unsigned long long)splitter->escape_line);
     }
     gs_sheet_ids_decide(&import->ids);
@@ -282,13 +282,14 @@ static int check_replaced(struct import *import) {
     struct gs_import_replaced *replaced = &import->replaced;
     if (gs_import_replaced_find(replaced, import->url, (const char *)import->token.bytes, import->type, &problem) !=
         0) {
-        gs_print_to(stderr, "warning: cannot tell whether another import has changed those rows: %s\n", problem.detail);
+        gs_print_to(stderr, "warning: cannot determine whether another import has changed the skipped rows: %s\n",
+                    problem.detail);
     }
     return replaced->count == 0
                ? 0
                : gs_cli_fail("import",
-                             "another import has changed %llu of these rows since this file was imported, such as "
-                             "%s; they were not written, and --again writes them",
+                             "another import has changed %llu of these rows since this file was imported, such as %s; "
+                             "they were not written; use --again to overwrite them",
                              (unsigned long long)replaced->count, replaced->first);
 }
 
@@ -315,7 +316,7 @@ static int run(struct import *import) {
     import->totals.seconds = (double)(gs_mono_ms() - begun) / 1000.0;
     gs_import_show_totals(import->type, &import->totals, import->json);
     if (import->totals.sent.failure.code != 0) {
-        return gs_cli_fail("import", "%s; the same command goes on where it ended", import->totals.sent.failure.detail);
+        return gs_cli_fail("import", "%s; run the same command again to resume", import->totals.sent.failure.detail);
     }
     if (error != 0) {
         return gs_cli_fail("import", "%s: %s", import->path, gs_error_message(error));
@@ -346,7 +347,7 @@ static bool read_words(const struct words *words, struct import *import) {
     if (words->decimal != NULL) {
         bool comma = strcmp(words->decimal, "comma") == 0 || strcmp(words->decimal, ",") == 0;
         if (!comma && strcmp(words->decimal, "point") != 0 && strcmp(words->decimal, ".") != 0) {
-            gs_cli_usage("import", "--decimal is point or comma, not \"%s\"", words->decimal);
+            gs_cli_usage("import", "--decimal must be point or comma, not \"%s\"", words->decimal);
             return false;
         }
         import->wishes.said.mark = comma ? ',' : '.';
@@ -354,7 +355,7 @@ static bool read_words(const struct words *words, struct import *import) {
     if (words->dates != NULL) {
         bool month = strcmp(words->dates, "month-first") == 0;
         if (!month && strcmp(words->dates, "day-first") != 0) {
-            gs_cli_usage("import", "--dates is day-first or month-first, not \"%s\"", words->dates);
+            gs_cli_usage("import", "--dates must be day-first or month-first, not \"%s\"", words->dates);
             return false;
         }
         import->wishes.said.order = month ? GS_MONTH_FIRST : GS_DAY_FIRST;
@@ -362,7 +363,7 @@ static bool read_words(const struct words *words, struct import *import) {
     if (words->separator != NULL) {
         bool tab = strcmp(words->separator, "tab") == 0 || strcmp(words->separator, "\\t") == 0;
         if (!tab && (strlen(words->separator) != 1 || strchr("\"\r\n", words->separator[0]) != NULL)) {
-            gs_cli_usage("import", "--separator is one character, or tab");
+            gs_cli_usage("import", "--separator must be one character, or tab");
             return false;
         }
         import->options.separator = tab ? '\t' : words->separator[0];
@@ -371,7 +372,7 @@ static bool read_words(const struct words *words, struct import *import) {
     if (import->has_dialect && strcmp(words->dialect, "quoted") != 0) {
         bool plain = strcmp(words->dialect, "plain") == 0;
         if (!plain && strcmp(words->dialect, "database") != 0) {
-            gs_cli_usage("import", "--dialect is quoted, plain or database, not \"%s\"", words->dialect);
+            gs_cli_usage("import", "--dialect must be quoted, plain or database, not \"%s\"", words->dialect);
             return false;
         }
         import->options.dialect = plain ? GS_SHEET_PLAIN : GS_SHEET_DATABASE;
@@ -396,23 +397,26 @@ int gs_cli_import(int argc, char **argv) {
     const char *texts[WISHES_MAX];
     const char *numbers[WISHES_MAX];
     struct gs_option options[] = {
-        {"type", &import.type, 1, 0, "the type of the aggregates (required)"},
-        {"id", &import.options.id, 1, 0, "the column with the ids (default: id)"},
-        {"dry-run", NULL, 1, 0, "show what is understood and what would be refused; write nothing"},
-        {"column", columns, WISHES_MAX, 0, "\"NAME=FIELD\": another field for a column; \"NAME=\" leaves it out"},
-        {"text", texts, WISHES_MAX, 0, "a column that is text as it stands, numbers and dates too"},
-        {"numbers", numbers, WISHES_MAX, 0, "a column whose cells, or the elements of whose lists, are numbers"},
-        {"dialect", &given.dialect, 1, 0, "quoted (default); plain: quotes are text; database: plain, with escapes"},
-        {"decimal", &given.decimal, 1, 0, "point or comma, where the file does not tell"},
-        {"dates", &given.dates, 1, 0, "day-first or month-first, where the file does not tell"},
-        {"encoding", &import.options.encoding, 1, 0, "such as WINDOWS-1250, where the file does not tell"},
-        {"separator", &given.separator, 1, 0, "between cells, where the file does not tell: a character, or tab"},
-        {"empty", &import.options.empty, 1, 0, "a word that stands for an empty cell, such as n/a"},
-        {"trust-ids", NULL, 1, 0, "take ids that look as if a spreadsheet had changed them"},
-        {"again", NULL, 1, 0, "also write what the same file has written within the last day"},
-        {"url", &import.url, 1, 0, "the node (default http://127.0.0.1:8087)"},
-        {"token-file", &token_file, 1, 0, "file with a JWT"},
-        {"json", NULL, 1, 0, "machine-readable"},
+        {"type", &import.type, 1, 0, "aggregate type (required)"},
+        {"id", &import.options.id, 1, 0, "name of the id column (default: id)"},
+        {"dry-run", NULL, 1, 0, "preview columns and rejected rows without writing"},
+        {"column", columns, WISHES_MAX, 0, "\"NAME=FIELD\" maps a column to a field; \"NAME=\" skips it"},
+        {"text", texts, WISHES_MAX, 0, "import this column as text, without converting numbers or dates"},
+        {"numbers", numbers, WISHES_MAX, 0, "import this column's cells or list elements as numbers"},
+        {"dialect", &given.dialect, 1, 0,
+         "quoted (default), plain (quotes are ordinary text) or database (plain, with backslash escapes)"},
+        {"decimal", &given.decimal, 1, 0, "decimal mark: point or comma (default: detected from the file)"},
+        {"dates", &given.dates, 1, 0, "date order: day-first or month-first (default: detected from the file)"},
+        {"encoding", &import.options.encoding, 1, 0,
+         "file encoding, such as WINDOWS-1250 (default: detected from the file)"},
+        {"separator", &given.separator, 1, 0,
+         "cell separator: one character, or tab (default: detected from the file)"},
+        {"empty", &import.options.empty, 1, 0, "value that means an empty cell, like n/a"},
+        {"trust-ids", NULL, 1, 0, "accept ids that a spreadsheet may have altered"},
+        {"again", NULL, 1, 0, "also write the rows that were imported from this file in the last 24 hours"},
+        {"url", &import.url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
+        {"token-file", &token_file, 1, 0, "file containing a JWT"},
+        {"json", NULL, 1, 0, "print JSON"},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words = 0;
@@ -422,11 +426,11 @@ int gs_cli_import(int argc, char **argv) {
         return parsed > 0 ? 0 : 2;
     }
     if (import.type != NULL && !is_name(import.type)) {
-        return gs_cli_usage("import", "\"%s\" is no type: up to 128 letters from A to Z, digits, and _ . : -",
+        return gs_cli_usage("import", "\"%s\" is not a type name (up to 128 characters from A-Z a-z 0-9 _ . : -)",
                             import.type);
     }
     if (import.path == NULL || import.type == NULL) {
-        return gs_cli_usage("import", "a file (or - for what comes through a pipe) and --type are required");
+        return gs_cli_usage("import", "a file (or - for standard input) and --type are required");
     }
     if (!read_words(&given, &import)) {
         return 2;

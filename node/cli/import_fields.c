@@ -238,11 +238,10 @@ static int check_twice(const struct gs_import_fields *fields, uint32_t number, c
         const struct gs_import_field *other = &fields->fields[i];
         if (i != sheet->id && other->left_out == NULL &&
             strcmp((const char *)other->pointer.bytes, (const char *)field->pointer.bytes) == 0) {
-            return gs_problem_set(problem, GS_EINVAL, "",
-                                  "columns %u (\"%s\") and %u (\"%s\") are both %s: rename one, or leave it out with "
-                                  "--column 'NAME='",
-                                  i + 1, sheet->names[i], number + 1, sheet->names[number],
-                                  (const char *)field->pointer.bytes);
+            return gs_problem_set(
+                problem, GS_EINVAL, "",
+                "columns %u (\"%s\") and %u (\"%s\") both map to %s; rename one, or skip it with --column 'NAME='",
+                i + 1, sheet->names[i], number + 1, sheet->names[number], (const char *)field->pointer.bytes);
         }
     }
     return 0;
@@ -353,22 +352,22 @@ int gs_import_fields_decide(struct gs_import_fields *fields, const struct gs_she
         }
         struct gs_problem question = {0};
         if (has_serials(field, sheet->names[i])) {
-            return gs_problem_set(
-                problem, GS_EINVAL, "",
-                "column \"%s\": %s (line %llu) seems to be a day, as a spreadsheet counts them: show the "
-                "column as dates, and save again, or take it as it is with --text",
-                sheet->names[i], field->column.first.text, (unsigned long long)field->column.first.line);
+            return gs_problem_set(problem, GS_EINVAL, "",
+                                  "column \"%s\": %s (line %llu) looks like a spreadsheet date serial number; format "
+                                  "the column as dates and save again, or import it unchanged with --text",
+                                  sheet->names[i], field->column.first.text,
+                                  (unsigned long long)field->column.first.line);
         }
         int error = gs_sheet_column_decide(&field->column, said, &question);
         if (error != 0) {
             return gs_problem_set(problem, error, "", "column \"%s\": %s", sheet->names[i], question.detail);
         }
         if (has_versions(&field->column, sheet->names[i])) {
-            return gs_problem_set(
-                problem, GS_EINVAL, "",
-                "column \"%s\": %s (line %llu) may be a version, which would lose its zero as a number; "
-                "say --text COLUMN or --numbers COLUMN",
-                sheet->names[i], field->column.zero.text, (unsigned long long)field->column.zero.line);
+            return gs_problem_set(problem, GS_EINVAL, "",
+                                  "column \"%s\": %s (line %llu) may be a version, which would lose its trailing zero "
+                                  "as a number; specify --text COLUMN or --numbers COLUMN",
+                                  sheet->names[i], field->column.zero.text,
+                                  (unsigned long long)field->column.zero.line);
         }
     }
     return 0;
@@ -387,8 +386,9 @@ static int take_out(struct gs_buffer *out, size_t begin, struct gs_problem *prob
             out->length = begin;
             gs_json_write(gs_skip_value(&reader), out);
         } else {
-            error = gs_problem_set(problem, GS_EINVAL, "",
-                                   "is an mvregister, which is written with one value: leave the one that is right");
+            error =
+                gs_problem_set(problem, GS_EINVAL, "",
+                               "is an mvregister, which can be written with only one value; remove the other values");
         }
     }
     gs_buffer_close(&value);
@@ -425,7 +425,7 @@ int gs_import_fields_write(const struct gs_import_fields *fields, const struct g
         if (twin != cell && twin->kind != GS_SHEET_EMPTY && gs_slice_compare(twin->text, cell->text) != 0) {
             return gs_problem_set(
                 problem, GS_EINVAL, "",
-                "%s and %s are two names of one field, and differ: leave one out with --column 'NAME='",
+                "%s and %s name the same field but have different values; skip one with --column 'NAME='",
                 sheet->names[field->twin - 1], sheet->names[i]);
         }
         gs_buffer_text(out, *ret_count > 0 ? "," : "");

@@ -17,7 +17,7 @@ int gs_import_ask(struct gs_http_client *client, const char *url, const char *pa
     } else if (error == 0 && answer.status != 404) {
         char why[GS_PROBLEM_DETAIL_MAX];
         gs_http_answer_refusal(&answer, why, sizeof why);
-        error = gs_problem_set(problem, GS_EINVAL, "", "%s answers %s", url, why);
+        error = gs_problem_set(problem, GS_EINVAL, "", "%s returned %s", url, why);
     }
     gs_buffer_close(&answer.body);
     return error;

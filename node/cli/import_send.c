@@ -83,7 +83,7 @@ static int post(const struct gs_import_sender *sender, struct gs_http_client *cl
     if (error == 0 && answer->status / 100 != 2 && !is_unreadable(answer)) {
         char why[GS_PROBLEM_DETAIL_MAX];
         gs_http_answer_refusal(answer, why, sizeof why);
-        error = gs_problem_set(problem, GS_EIO, "", "%s answers %s", sender->url, why);
+        error = gs_problem_set(problem, GS_EIO, "", "%s returned %s", sender->url, why);
     }
     return error;
 }

@@ -16,11 +16,11 @@ static const char *form_of(const struct gs_sheet *sheet) {
     if (sheet->is_json) {
         return "JSON";
     }
-    return sheet->separator == ';'    ? "semicolons between cells"
-           : sheet->separator == '\t' ? "tabs between cells"
-           : sheet->separator == '|'  ? "bars between cells"
-           : sheet->separator == ','  ? "commas between cells"
-                                      : "a separator of its own";
+    return sheet->separator == ';'    ? "semicolon-separated"
+           : sheet->separator == '\t' ? "tab-separated"
+           : sheet->separator == '|'  ? "pipe-separated"
+           : sheet->separator == ','  ? "comma-separated"
+                                      : "custom separator";
 }
 
 /* The first cell that would be another value if it was meant as text; else the column's first cell. */
@@ -41,7 +41,7 @@ static void write_example(const struct gs_import_field *field, struct gs_buffer 
         out->length = 0; /* it was cut */
     } else if (gs_sheet_column_write(&field->column, &cell, out, &problem) != 0) {
         out->length = 0;
-        gs_buffer_text(out, "refused");
+        gs_buffer_text(out, "rejected");
     } else if (field->column.kind == GS_SHEET_NUMBER) { /* as the node will show it */
         struct gs_buffer value = {0};
         if (gs_json_parse((const char *)out->bytes, out->length, GS_VALUE_DEPTH_MAX, &value, &problem) == 0) {
@@ -62,7 +62,7 @@ static const char *kind_of(const struct gs_import_field *field) {
 static void show_column(const char *name, const struct gs_import_field *field) {
     struct gs_buffer example = {0};
     if (field->left_out != NULL) {
-        gs_print("  %-20s left out: %s\n", name[0] != '\0' ? name : "(no name)", field->left_out);
+        gs_print("  %-20s skipped: %s\n", name[0] != '\0' ? name : "(no name)", field->left_out);
         return;
     }
     if (field->column.filled == 0) {
@@ -76,7 +76,7 @@ static void show_column(const char *name, const struct gs_import_field *field) {
         gs_print(": %s becomes %s", example_of(&field->column), (const char *)example.bytes);
     }
     if (field->column.currency[0] != '\0') {
-        gs_print("; %s is left out", field->column.currency);
+        gs_print("; %s is removed", field->column.currency);
     }
     gs_print("\n");
     gs_buffer_close(&example);
@@ -122,14 +122,16 @@ static void warn(const struct gs_sheet *sheet, const struct gs_import_fields *fi
         const struct gs_import_field *field = &fields->fields[i];
         if (field->alike.length > 0) {
             gs_print_to(
-                stderr, "warning: \"%s\" is not the schema's field %s; to write that one, say --column '%s=%s'\n",
+                stderr,
+                "warning: \"%s\" does not match the schema's field %s; to write that field, specify --column '%s=%s'\n",
                 sheet->names[i], (const char *)field->alike.bytes, sheet->names[i], (const char *)field->alike.bytes);
         }
     }
     if (sheet->separator == '\t' && sheet->splitter.escape_line > 0) {
-        gs_print_to(stderr,
-                    "warning: backslashes, as on line %llu, stay as they are; --dialect database undoes escapes\n",
-                    (unsigned long long)sheet->splitter.escape_line);
+        gs_print_to(
+            stderr,
+            "warning: backslashes, as on line %llu, are imported unchanged; use --dialect database to decode escapes\n",
+            (unsigned long long)sheet->splitter.escape_line);
     }
 }
 
@@ -141,7 +143,7 @@ void gs_import_show_plan(const char *file, const char *type, const struct gs_she
         return;
     }
     gs_print("%s: %s, %s%s", file, form_of(sheet), sheet->encoding.name,
-             sheet->encoding.from_page ? " (by its words)" : "");
+             sheet->encoding.from_page ? " (detected from the text)" : "");
     if (!sheet->is_json) {
         gs_print(", header on line %llu", (unsigned long long)sheet->header_line);
     }
@@ -152,9 +154,9 @@ void gs_import_show_plan(const char *file, const char *type, const struct gs_she
         }
     }
     if (!has_schema) {
-        gs_print(
-            "%s has no schema: numbers and lists of new fields become registers, which `increment` and `add` refuse\n",
-            type);
+        gs_print("%s has no schema: numbers and lists in new fields become registers, which do not support `increment` "
+                 "and `add`\n",
+                 type);
     }
     fflush(stdout);
 }
@@ -192,17 +194,17 @@ void gs_import_show_totals(const char *type, const struct gs_import_totals *tota
         return;
     }
     if (totals->is_dry) {
-        gs_print("%llu rows could be written, %llu refused; nothing was written",
+        gs_print("%llu rows can be written, %llu rejected; nothing was written",
                  (unsigned long long)(totals->rows - refused - totals->bare), (unsigned long long)refused);
     } else {
-        gs_print("%llu rows written to %s, %llu refused", (unsigned long long)totals->sent.written, type,
+        gs_print("%llu rows written to %s, %llu rejected", (unsigned long long)totals->sent.written, type,
                  (unsigned long long)refused);
     }
     if (totals->bare > 0) {
-        gs_print("; %llu have nothing but an id", (unsigned long long)totals->bare);
+        gs_print("; %llu contain only an id", (unsigned long long)totals->bare);
     }
     if (totals->sent.known > 0) {
-        gs_print("; %llu were written by an earlier run and are left as they are now (--again writes them again)",
+        gs_print("; %llu were written by an earlier run and were skipped (--again writes them again)",
                  (unsigned long long)totals->sent.known);
     }
     gs_print("\n");

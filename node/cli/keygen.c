@@ -29,8 +29,8 @@ int gs_cli_keygen(int argc, char **argv) {
     const char *region = NULL;
     const char *out = NULL;
     struct gs_option options[] = {
-        {"region", &region, 1, 0, "the region's name, for the trust line (required)"},
-        {"out", &out, 1, 0, "the key file to make; a file that exists is never overwritten (required)"},
+        {"region", &region, 1, 0, "region name (required)"},
+        {"out", &out, 1, 0, "key file to create; never overwritten (required)"},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words;
@@ -42,7 +42,7 @@ int gs_cli_keygen(int argc, char **argv) {
         return gs_cli_usage("keygen", "--region and --out are required");
     }
     if (!gs_region_name_valid(region, strlen(region))) {
-        return gs_cli_usage("keygen", "\"%s\" is not a region name (1..%d of A-Z a-z 0-9 _ . -)", region,
+        return gs_cli_usage("keygen", "\"%s\" is not a region name (1 to %d characters from A-Z a-z 0-9 _ . -)", region,
                             GS_REGION_NAME_MAX);
     }
     if (gs_is_dot_name(gs_slice_make(region, strlen(region)))) {

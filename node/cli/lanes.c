@@ -111,7 +111,7 @@ static void send_request(struct lane *lane, struct gs_http_client *client, struc
             if (error != 0 && lane->first.code == 0) {
                 lane->first = problem;
             } else if (outcome.refused > 0 && lane->first.code == 0) {
-                gs_problem_set(&lane->first, GS_EIO, "", "%s answered %ld %s", lane->config->urls[lane->region],
+                gs_problem_set(&lane->first, GS_EIO, "", "%s returned %ld %s", lane->config->urls[lane->region],
                                outcome.status, outcome.why);
             }
             return;

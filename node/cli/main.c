@@ -12,31 +12,31 @@ static const struct {
     int (*run)(int argc, char **argv);
     const char *help;
 } commands[] = {
-    {"serve", gs_cli_serve, "run the node of one region (serve --help lists all settings)"},
-    {"keygen", gs_cli_keygen, "make a region's key; prints its line for the trust file"},
+    {"serve", gs_cli_serve, "run a region's node (serve --help lists the settings)"},
+    {"keygen", gs_cli_keygen, "generate a region's key and print its trust file entry"},
     {"trust", gs_cli_trust, "list, add, revoke or rotate keys in the trust file"},
-    {"token", gs_cli_token, "mint a JWT for clients"},
-    {"status", gs_cli_status, "show regions: vectors, lag, whether they agree"},
-    {"retire", gs_cli_retire, "retire a region for good: the others close what it wrote, and go on without it"},
+    {"token", gs_cli_token, "create or revoke a client token (JWT)"},
+    {"status", gs_cli_status,
+     "report each region's version vector and replication lag, and whether the regions have converged"},
+    {"retire", gs_cli_retire, "remove a region from the cluster permanently"},
     {"confirm-disk", gs_cli_confirm_disk,
-     "after a reboot while a region is down: confirm that this disk is no older copy"},
-    {"home", gs_cli_home, "show which region decides about an aggregate; make another one do so"},
-    {"sync", gs_cli_sync, "compare regions, down to the field that differs; exchange, repair"},
-    {"replay", gs_cli_replay,
-     "send a recorded trace to running regions, or a store's log into a fresh store; and compare"},
-    {"events", gs_cli_events, "show the history of an aggregate, or a region's feed"},
-    {"watch", gs_cli_watch, "show what happens to an aggregate, or to all of a type, as it happens"},
-    {"forks", gs_cli_forks, "show regions that have signed two histories; decide which one is kept"},
-    {"import", gs_cli_import, "a table as people save it becomes state: CSV, TSV, JSON lines or arrays"},
-    {"export-state", gs_cli_export_state, "all aggregates of a type, as a table or lines of JSON for import"},
-    {"backup", gs_cli_backup, "copy a region's store into a folder while its node runs; check such a folder"},
-    {"restore", gs_cli_restore, "put a backup where a node will find it; or take all regions back to a moment"},
-    {"ban", gs_cli_ban, "refuse a subject's requests in every region"},
+     "confirm that a rebooted node's disk is not an older copy, while another region is down"},
+    {"home", gs_cli_home, "print or change the home (owner region) of an aggregate"},
+    {"sync", gs_cli_sync, "synchronize, compare or repair replicas"},
+    {"replay", gs_cli_replay, "replay a recorded trace or a store's log, and compare the resulting states"},
+    {"events", gs_cli_events, "print an aggregate's history or a region's event feed"},
+    {"watch", gs_cli_watch, "print the events of an aggregate or type as they occur"},
+    {"forks", gs_cli_forks, "list or resolve forks (conflicting histories signed by one region)"},
+    {"import", gs_cli_import, "import aggregates from CSV, TSV, JSON lines or a JSON array"},
+    {"export-state", gs_cli_export_state, "export all aggregates of a type in a format that import reads"},
+    {"backup", gs_cli_backup, "back up a running region's store, or verify a backup"},
+    {"restore", gs_cli_restore, "restore a backup, optionally to a point in time"},
+    {"ban", gs_cli_ban, "reject a subject's requests in every region"},
     {"unban", gs_cli_unban, "lift a ban in every region"},
-    {"export", gs_cli_export, "everything that a region has written down about one subject"},
-    {"erase", gs_cli_erase, "take the data of one actor's events out of regions' logs; the chains stay whole"},
-    {"salvage", gs_cli_salvage, "give up what nobody can heal in a stopped node's log; shows it first"},
-    {"verify", gs_cli_verify, "walk a stopped node's whole log and all that is kept beside it; name what is damaged"},
+    {"export", gs_cli_export, "export all data that a region has recorded about a subject"},
+    {"erase", gs_cli_erase, "erase the data of an actor's events, leaving the hash chains valid"},
+    {"salvage", gs_cli_salvage, "list, and optionally discard, the unrepairable part of a stopped node's log"},
+    {"verify", gs_cli_verify, "verify a stopped node's log and derived data"},
 };
 
 static void report(const char *command, const char *format, va_list arguments) {
@@ -80,7 +80,7 @@ static void print_help(FILE *to) {
 
 int main(int argc, char **argv) {
     if (sodium_init() < 0) {
-        gs_print_to(stderr, "globalstate: libsodium could not be initialised\n");
+        gs_print_to(stderr, "globalstate: libsodium could not be initialized\n");
         return 1;
     }
     if (argc < 2) {
@@ -100,6 +100,6 @@ int main(int argc, char **argv) {
             return commands[i].run(argc - 2, argv + 2);
         }
     }
-    gs_print_to(stderr, "globalstate: there is no command \"%s\"; globalstate --help lists them\n", argv[1]);
+    gs_print_to(stderr, "globalstate: unknown command \"%s\"; globalstate --help lists the commands\n", argv[1]);
     return 2;
 }

@@ -36,7 +36,7 @@ int gs_options_parse(const char *command, const char *synopsis, int argc, char *
         }
         if (strncmp(argv[i], "--", 2) != 0) {
             if (*word_count == word_max) {
-                gs_cli_usage(command, "\"%s\" is one argument too many", argv[i]);
+                gs_cli_usage(command, "unexpected argument \"%s\"", argv[i]);
                 return -1;
             }
             words[(*word_count)++] = argv[i];
@@ -44,7 +44,8 @@ int gs_options_parse(const char *command, const char *synopsis, int argc, char *
         }
         struct gs_option *option = find(options, argv[i] + 2);
         if (option == NULL || option->count == option->max) {
-            gs_cli_usage(command, option == NULL ? "there is no flag %s; --help lists them" : "%s is given too often",
+            gs_cli_usage(command,
+                         option == NULL ? "unknown flag %s; --help lists the flags" : "%s is specified too many times",
                          argv[i]);
             return -1;
         }

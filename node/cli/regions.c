@@ -25,8 +25,8 @@ static int ask(struct gs_region_view *region, const char *path, struct gs_buffer
     region->error =
         gs_http_client_call(region->client, "GET", path, (struct gs_slice){0}, NULL, &answer, &region->problem);
     if (region->error == 0 && answer.status != 200) {
-        region->error = gs_problem_set(&region->problem, GS_EIO, "", "%s%s answered %ld%s", region->url, path,
-                                       answer.status, answer.status == 401 ? ": it wants a token" : "");
+        region->error = gs_problem_set(&region->problem, GS_EIO, "", "%s%s returned %ld%s", region->url, path,
+                                       answer.status, answer.status == 401 ? ": a valid token is required" : "");
     }
     if (region->error == 0) {
         region->error = gs_json_parse((const char *)answer.body.bytes, answer.body.length, GS_VALUE_DEPTH_MAX,

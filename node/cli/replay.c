@@ -124,15 +124,14 @@ static void print_result(const struct replay *replay, const struct gs_lanes_resu
         result->max_ms);
     gs_print(result->retries > 0 ? "; %llu retries\n" : "\n", (unsigned long long)result->retries);
     if (result->refused > 0) {
-        gs_print("refused: %llu events, the first because: %s\n", (unsigned long long)result->refused,
-                 result->first.detail);
+        gs_print("rejected: %llu events; first error: %s\n", (unsigned long long)result->refused, result->first.detail);
     }
     if (!agreed) {
-        gs_print("NOT CONVERGED: %llu ms after the last write regions still lack something of it\n",
+        gs_print("NOT CONVERGED: some regions are still missing events %llu ms after the last write\n",
                  (unsigned long long)settled_ms);
         return;
     }
-    gs_print("%s: everybody had everything %llu ms after the last write; %u of %u aggregates equal in all regions\n",
+    gs_print("%s: all regions had all events %llu ms after the last write; %u of %u aggregates equal in all regions\n",
              converged ? "CONVERGED" : "NOT CONVERGED", (unsigned long long)settled_ms,
              replay->trace.key_count - differing, replay->trace.key_count);
 }
@@ -140,7 +139,7 @@ static void print_result(const struct replay *replay, const struct gs_lanes_resu
 static int run(struct replay *replay, const struct gs_lanes_config *lanes) {
     struct gs_lanes_result result;
     if (gs_lanes_run(lanes, &result) != 0) {
-        return gs_cli_fail("replay", "the connections could not be started");
+        return gs_cli_fail("replay", "cannot start the connections");
     }
     uint64_t start = gs_mono_ms();
     struct gs_convergence convergence;
@@ -204,7 +203,7 @@ static bool read_numbers(struct wanted *wanted) {
 /* 0 to go on, 1 when help was asked for, -1 when the command line is wrong (which was said). */
 static int check_store(const struct wanted *wanted, const struct replay *replay) {
     if (wanted->path != NULL || replay->url_count > 0) {
-        gs_cli_usage("replay", "--from-store goes without a trace and --url");
+        gs_cli_usage("replay", "--from-store cannot be used with a trace or --url");
         return -1;
     }
     if (wanted->store.into == NULL || wanted->store.trust_file == NULL) {
@@ -216,19 +215,20 @@ static int check_store(const struct wanted *wanted, const struct replay *replay)
 
 static int read_command_line(int argc, char **argv, struct wanted *wanted, struct replay *replay) {
     struct gs_option options[] = {
-        {"url", replay->urls, GS_REGIONS_MAX, 0, "a region's node; repeat for each region (required)"},
-        {"token-file", &wanted->token_file, 1, 0, "file with a JWT"},
-        {"batch", &wanted->batch, 1, 0, "events in one request (default 1)"},
-        {"connections", &wanted->connections, 1, 0, "keep-alive connections a region (default 4)"},
+        {"url", replay->urls, GS_REGIONS_MAX, 0, "node URL; repeat for each region (required)"},
+        {"token-file", &wanted->token_file, 1, 0, "file containing a JWT"},
+        {"batch", &wanted->batch, 1, 0, "events per request (default 1)"},
+        {"connections", &wanted->connections, 1, 0, "keep-alive connections per region (default 4)"},
         {"limit", &wanted->limit, 1, 0, "send only the first N events"},
-        {"settle", &wanted->settle, 1, 0, "seconds to wait for the regions to agree (default 60)"},
-        {"run-id", &wanted->run_id, 1, 0, "a name: the same run, repeated within a day, counts once"},
-        {"from-store", &wanted->store.from, 1, 0,
-         "instead of a trace: replay this store's log (its node is stopped) …"},
-        {"into", &wanted->store.into, 1, 0, "… into this one, which is empty, and compare the states byte for byte"},
-        {"trust", &wanted->store.trust_file, 1, 0, "the trust file, for --from-store"},
-        {"retry", NULL, 1, 0, "resend after a lost connection or a 503, with the same Idempotency-Key"},
-        {"json", NULL, 1, 0, "machine-readable"},
+        {"settle", &wanted->settle, 1, 0, "seconds to wait for convergence (default 60)"},
+        {"run-id", &wanted->run_id, 1, 0,
+         "name of the run; a run repeated under the same name within 24 hours is applied once"},
+        {"from-store", &wanted->store.from, 1, 0, "replay the log of this stopped node's store instead of a trace"},
+        {"into", &wanted->store.into, 1, 0,
+         "with --from-store: empty destination store; the two states are compared byte for byte"},
+        {"trust", &wanted->store.trust_file, 1, 0, "with --from-store: trust file"},
+        {"retry", NULL, 1, 0, "retry after a lost connection or a 503, with the same Idempotency-Key"},
+        {"json", NULL, 1, 0, "print JSON"},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words = 0;

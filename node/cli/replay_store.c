@@ -144,7 +144,7 @@ static int compare(struct gs_store *from, struct gs_store *to, const struct gs_t
         gs_cli_print_line(stdout, &out);
     } else {
         gs_print("%" PRIu64 " records replayed into a fresh store; %" PRIu64 " aggregates: %s (digest %s)\n", records,
-                 digests[1].aggregates, same ? "byte for byte the same" : "THEY DIFFER", hex);
+                 digests[1].aggregates, same ? "identical byte for byte" : "THEY DIFFER", hex);
     }
     return same ? 0 : 1;
 }
@@ -154,13 +154,13 @@ static int copy_log(struct gs_store *from, struct gs_store *to, bool json, uint6
     uint64_t present = 0;
     if (from->log_base.position > 0) {
         return gs_cli_fail("replay",
-                           "records up to %" PRIu64 " of the store are no longer kept: its log cannot be "
-                           "replayed from the beginning",
+                           "records up to %" PRIu64
+                           " are no longer retained, so the log cannot be replayed from the beginning",
                            from->log_base.position);
     }
     int error = to->methods->replay(to, count_record, &present);
     if (error == 0 && present > 0) {
-        return gs_cli_fail("replay", "the store to replay into is not empty: it has %" PRIu64 " records", present);
+        return gs_cli_fail("replay", "the destination store is not empty: it has %" PRIu64 " records", present);
     }
     if (error == 0) {
         error = from->methods->replay(from, count_record, &total);

@@ -46,8 +46,8 @@ static int retire(const struct request *request, const char *token) {
     } else if (error == 0 && request->json) {
         gs_print("%.*s\n", (int)answer.body.length, (const char *)answer.body.bytes);
     } else if (error == 0) {
-        gs_print("%s is retired; %s gets its rights of bounded counters\n", request->region,
-                 request->rights_to != NULL ? request->rights_to : "the region that was asked");
+        gs_print("%s is retired; %s receives its bounded-counter rights\n", request->region,
+                 request->rights_to != NULL ? request->rights_to : "the region at --url");
     }
     gs_buffer_close(&body);
     gs_buffer_close(&answer.body);
@@ -65,11 +65,12 @@ int gs_cli_retire(int argc, char **argv) {
     struct request request = {.url = "http://127.0.0.1:8087"};
     const char *region = NULL;
     struct gs_option options[] = {
-        {"url", &request.url, 1, 0, "a region that stays (default: http://127.0.0.1:8087)"},
-        {"rights-to", &request.rights_to, 1, 0, "who gets its rights of bounded counters (default: the region asked)"},
-        {"reason", &request.reason, 1, 0, "kept in the history"},
-        {"token-file", &request.token_file, 1, 0, "file with a JWT of the scope admin"},
-        {"json", NULL, 1, 0, "machine-readable"},
+        {"url", &request.url, 1, 0, "node of a remaining region (default http://127.0.0.1:8087)"},
+        {"rights-to", &request.rights_to, 1, 0,
+         "region that receives the bounded-counter rights (default: the region at --url)"},
+        {"reason", &request.reason, 1, 0, "reason for the retirement, recorded in the event history"},
+        {"token-file", &request.token_file, 1, 0, "file containing a JWT with scope admin"},
+        {"json", NULL, 1, 0, "print JSON"},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words = 0;
@@ -78,10 +79,10 @@ int gs_cli_retire(int argc, char **argv) {
         return parsed > 0 ? 0 : 2;
     }
     if (words != 1) {
-        return gs_cli_usage("retire", "names one region, the one that is to be retired for good");
+        return gs_cli_usage("retire", "specify the one region to retire permanently");
     }
     if (!gs_region_name_valid(region, strlen(region))) {
-        return gs_cli_usage("retire", "\"%s\" is not a region name (1..%d of A-Z a-z 0-9 _ . -)", region,
+        return gs_cli_usage("retire", "\"%s\" is not a region name (1 to %d characters from A-Z a-z 0-9 _ . -)", region,
                             GS_REGION_NAME_MAX);
     }
     request.region = region;

@@ -17,16 +17,15 @@ struct task {
 };
 
 static void print_losses(const struct gs_salvage *salvage) {
-    gs_print("%" PRIu64 " records are damaged, the first is record %" PRIu64 ".\n", salvage->damaged, salvage->first);
-    gs_print("A log that ends before it loses %" PRIu64 " records, unless other regions have them:\n",
+    gs_print("%" PRIu64 " records are damaged; the first is record %" PRIu64 ".\n", salvage->damaged, salvage->first);
+    gs_print("Truncating the log before that record loses %" PRIu64 " records, unless other regions have them:\n",
              salvage->records);
     for (uint32_t i = 0; i < salvage->loss_count; i++) {
         const struct gs_salvage_loss *loss = &salvage->losses[i];
         if (loss->first_seq > 0) {
             gs_print("  %s (origin %02x%02x%02x…): events %" PRIu64 " to %" PRIu64 "\n",
-                     loss->region[0] != '\0' ? loss->region : "a region that no sound record names",
-                     loss->origin.bytes[0], loss->origin.bytes[1], loss->origin.bytes[2], loss->first_seq,
-                     loss->last_seq);
+                     loss->region[0] != '\0' ? loss->region : "unknown region", loss->origin.bytes[0],
+                     loss->origin.bytes[1], loss->origin.bytes[2], loss->first_seq, loss->last_seq);
         }
     }
 }
@@ -37,15 +36,15 @@ static int cut(const struct task *task, struct gs_store *store, const struct gs_
     int error = length < 0 || (size_t)length >= sizeof notes ? GS_ETOOBIG : gs_salvage_cut(store, salvage, notes);
     if (error == GS_EINVAL) {
         return gs_cli_fail("salvage",
-                           "the log begins after record %" PRIu64
-                           ", where older ones were removed: it cannot be cut. Move the store away and start the node "
-                           "empty: it takes a snapshot from another region",
+                           "the log cannot be truncated, because records up to %" PRIu64
+                           " were removed. Move the store aside and start the node with an empty store; it loads a "
+                           "snapshot from another region",
                            store->log_base.position);
     }
     if (error != 0) {
         return gs_cli_fail("salvage", "%s", gs_error_message(error));
     }
-    gs_print("Done: the log ends with record %" PRIu64 ". The node goes on as a new incarnation.\n",
+    gs_print("Done: the log ends with record %" PRIu64 ". The node will start as a new incarnation.\n",
              salvage->first - 1);
     return 0;
 }
@@ -55,19 +54,18 @@ static int salvage_store(const struct task *task, struct gs_store *store) {
     struct gs_salvage salvage = {0};
     int error = gs_salvage_look(store, &cluster, &task->trust, &salvage);
     if (error != 0) {
-        return gs_cli_fail("salvage", "the log cannot be looked through: %s", gs_error_message(error));
+        return gs_cli_fail("salvage", "cannot scan the log: %s", gs_error_message(error));
     }
     int status = 0;
     if (salvage.first == 0) {
-        gs_print("No record is damaged beyond help: nothing to do.\n");
+        gs_print("No record has unrepairable damage: nothing to do.\n");
     } else {
         print_losses(&salvage);
         if (task->yes) {
             status = cut(task, store, &salvage);
         } else {
-            gs_print(
-                "Nothing was changed. Start the node while a region that has them runs, and they are fetched; to give "
-                "them up, copy the store and say --yes.\n");
+            gs_print("Nothing was changed. To recover these records, start the node while a region that has them is "
+                     "running. To discard them, copy the store and run this command with --yes.\n");
             status = 1;
         }
     }
@@ -93,11 +91,11 @@ int gs_cli_salvage(int argc, char **argv) {
     const char *trust_file = NULL;
     struct task task = {.cluster = "globalstate"};
     struct gs_option options[] = {
-        {"store", &task.url, 1, 0, "the store, as DATABASE_URL has it (required)"},
-        {"data-dir", &task.data_dir, 1, 0, "GS_DATA_DIR of the node (required)"},
-        {"trust", &trust_file, 1, 0, "the trust file (required)"},
-        {"cluster", &task.cluster, 1, 0, "the cluster's name (default globalstate)"},
-        {"yes", NULL, 1, 0, "take out of the log what is shown"},
+        {"store", &task.url, 1, 0, "store, in DATABASE_URL format (required)"},
+        {"data-dir", &task.data_dir, 1, 0, "the node's GS_DATA_DIR (required)"},
+        {"trust", &trust_file, 1, 0, "trust file (required)"},
+        {"cluster", &task.cluster, 1, 0, "cluster name (default globalstate)"},
+        {"yes", NULL, 1, 0, "truncate the log (default: only list the affected records)"},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words;

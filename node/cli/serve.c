@@ -78,7 +78,7 @@ static int check_identity(const struct service *service, const struct gs_trust *
 
 static int make_data_dir(const char *path, struct gs_problem *problem) {
     if (mkdir(path, 0700) != 0 && errno != EEXIST) {
-        return gs_problem_set(problem, GS_EIO, "GS_DATA_DIR", "cannot make %s: %s", path, strerror(errno));
+        return gs_problem_set(problem, GS_EIO, "GS_DATA_DIR", "cannot create %s: %s", path, strerror(errno));
     }
     return 0;
 }
@@ -103,17 +103,18 @@ static int read_timeline(struct service *service, struct gs_problem *problem) {
         return error;
     }
     if (!gs_timeline_valid(told)) {
-        return gs_problem_set(problem, GS_EINVAL, "GS_TIMELINE", "GS_TIMELINE: \"%s\" is no name of a timeline", told);
+        return gs_problem_set(problem, GS_EINVAL, "GS_TIMELINE", "GS_TIMELINE: \"%s\" is not a valid timeline name",
+                              told);
     }
     if (service->timeline[0] != '\0') {
         return gs_problem_set(problem, GS_EINVAL, "GS_TIMELINE",
-                              "GS_TIMELINE is %s, but the data in %s is of the timeline %s", told,
+                              "GS_TIMELINE is %s, but the data in %s belongs to the timeline %s", told,
                               service->config.data_dir, service->timeline);
     }
     if (has_records(service->config.database_url)) {
         return gs_problem_set(problem, GS_EINVAL, "GS_TIMELINE",
-                              "GS_TIMELINE is for a region that begins empty: the data here is of before; globalstate "
-                              "restore --at takes it back");
+                              "GS_TIMELINE applies only to an empty region, and this store has data from before the "
+                              "timeline; use globalstate restore --at");
     }
     snprintf(service->timeline, sizeof service->timeline, "%s", told);
     return gs_timeline_write(service->config.notes_directory, told, problem);
@@ -185,8 +186,8 @@ static void warn_of_two_keys(const struct gs_trust *trust) {
             if (!a->revoked && !b->revoked && strcmp(a->region, b->region) == 0 &&
                 !gs_trust_follows(trust, &a->key, &b->key) && !gs_trust_follows(trust, &b->key, &a->key)) {
                 gs_log(GS_LOG_WARNING, "two_keys",
-                       "the trust file has two keys for %s, and neither rotates the other: revoke the one that is "
-                       "not in use",
+                       "the trust file has two keys for %s, and neither is a rotation of the other; revoke the key "
+                       "that is not in use",
                        a->region);
             }
         }
@@ -202,7 +203,7 @@ static void reload_trust(struct service *service) {
         error = check_identity(service, &trust, &problem);
     }
     if (error != 0) {
-        gs_log(GS_LOG_ERROR, "trust_refused", "the trust file was not taken over: %s", problem.detail);
+        gs_log(GS_LOG_ERROR, "trust_refused", "the trust file was not reloaded: %s", problem.detail);
         gs_trust_close(&trust);
         return;
     }
@@ -210,7 +211,7 @@ static void reload_trust(struct service *service) {
     service->trust = trust;
     gs_node_set_trust(service->node, &service->trust);
     gs_trust_close(&old);
-    gs_log(GS_LOG_INFO, "trust_read", "trust file read again, %u keys", service->trust.count);
+    gs_log(GS_LOG_INFO, "trust_read", "trust file reloaded, %u keys", service->trust.count);
     warn_of_two_keys(&service->trust);
 }
 
@@ -223,9 +224,9 @@ static void reload_keys(struct service *service) {
         error = gs_http_server_set_keys(service->http, &keys.auth, &problem);
     }
     if (error != 0) {
-        gs_log(GS_LOG_ERROR, "token_keys_refused", "the keys for tokens were not taken over: %s", problem.detail);
+        gs_log(GS_LOG_ERROR, "token_keys_refused", "the token keys were not reloaded: %s", problem.detail);
     } else {
-        gs_log(GS_LOG_INFO, "token_keys_read", "keys for tokens read again, %u tokens are refused",
+        gs_log(GS_LOG_INFO, "token_keys_read", "token keys reloaded, %u tokens are revoked",
                (unsigned)keys.auth.denied.count);
     }
     gs_token_keys_close(&keys);
@@ -305,7 +306,7 @@ static void on_repaired(void *context, const char *name) {
     char target[300];
     snprintf(target, sizeof target, "/state/%s", name);
     add_audit(context, "repair", target);
-    gs_log(GS_LOG_WARNING, "repaired", "%s in memory was not what the log makes of it, and was replaced", name);
+    gs_log(GS_LOG_WARNING, "repaired", "the state of %s in memory did not match the log and was rebuilt", name);
 }
 
 /* So is a log that was damaged on the disk. */
@@ -314,7 +315,8 @@ static void on_healed(void *context, uint64_t position, const char *text) {
     snprintf(target, sizeof target, "/log/%llu", (unsigned long long)position);
     add_audit(context, "heal", target);
     gs_log(GS_LOG_WARNING, "healed",
-           "%s was damaged on the disk; it was fetched again from another region, or found whole, and put back", text);
+           "%s was damaged on disk and has been repaired; it was fetched from another region or found to be intact",
+           text);
 }
 
 static int start_node(struct service *service, struct gs_problem *problem) {
@@ -377,7 +379,7 @@ static void start_finding(struct service *service) {
     struct gs_problem problem = {0};
     struct gs_history_pool *pool = gs_gateway_history(gs_node_gateway(service->node));
     if (gs_finding_start(service->config.data_dir, pool, &service->finding, &problem) != 0) {
-        gs_log(GS_LOG_WARNING, "no_finder", "history is not searched by who wrote it: %s", problem.detail);
+        gs_log(GS_LOG_WARNING, "no_finder", "event search is unavailable: %s", problem.detail);
     }
 }
 
@@ -438,19 +440,19 @@ static void start_streams(struct service *service) {
                                             .http = gs_http_server_context(service->http),
                                             .clients = config->stream_clients};
     if (gs_stream_server_start(&stream, &service->streams, &problem) != 0) {
-        gs_log(GS_LOG_WARNING, "no_streams", "no live changes over WebSocket: %s; STREAM_ADDR sets another address",
-               problem.detail);
+        gs_log(GS_LOG_WARNING, "no_streams",
+               "live streams over WebSocket are unavailable: %s; set STREAM_ADDR to another address", problem.detail);
         return;
     }
     atomic_store(&stream.http->stream_port, gs_stream_server_port(service->streams));
-    gs_log(GS_LOG_INFO, "streams", "live changes over WebSocket on %s (port %u)", stream.listen,
+    gs_log(GS_LOG_INFO, "streams", "live streams over WebSocket on %s (port %u)", stream.listen,
            gs_stream_server_port(service->streams));
 }
 
 static void warn_of_unused(const struct gs_serve_config *config) {
     if (config->two_secrets) {
         gs_log(GS_LOG_WARNING, "setting_unused",
-               "JWT_SECRET and JWT_SECRET_FILE are both set: JWT_SECRET counts, and the file is not read");
+               "JWT_SECRET and JWT_SECRET_FILE are both set: JWT_SECRET is used and the file is ignored");
     }
 }
 
@@ -460,8 +462,8 @@ static void check_files(const struct service *service) {
     uint64_t allowed = gs_allow_files();
     if (allowed < needed) {
         gs_log(GS_LOG_WARNING, "files",
-               "with GS_HTTP_THREADS=%u and GS_STREAM_CLIENTS=%u this process may need %llu open files, and may have "
-               "%llu: raise the limit (LimitNOFILE=, ulimit -n) or lower them",
+               "with GS_HTTP_THREADS=%u and GS_STREAM_CLIENTS=%u this process may need %llu open files, but the limit "
+               "is %llu; raise the limit (LimitNOFILE=, ulimit -n) or lower these settings",
                service->config.http_threads, service->config.stream_clients, (unsigned long long)needed,
                (unsigned long long)allowed);
     }
@@ -512,7 +514,7 @@ int gs_cli_serve(int argc, char **argv) {
     gs_leftovers_look(&service.leftovers, service.config.data_dir, service.config.database_url);
     error = read_files(&service, &problem);
     if (error == 0 && uv_loop_init(&service.loop) != 0) {
-        error = gs_problem_set(&problem, GS_EIO, "", "cannot make an event loop");
+        error = gs_problem_set(&problem, GS_EIO, "", "cannot create an event loop");
     } else if (error == 0) {
         error = run(&service, &problem);
         uv_loop_close(&service.loop);

@@ -189,10 +189,10 @@ int gs_cli_status(int argc, char **argv) {
     const char *wait = "5";
     uint64_t wait_s;
     struct gs_option options[] = {
-        {"url", urls, GS_REGIONS_MAX, 0, "a node; may repeat (default http://127.0.0.1:8087)"},
-        {"token-file", &token_file, 1, 0, "file with a JWT"},
-        {"json", NULL, 1, 0, "machine-readable"},
-        {"wait", &wait, 1, 0, "seconds that regions have to get what others had when this began (default 5)"},
+        {"url", urls, GS_REGIONS_MAX, 0, "node URL; repeatable (default http://127.0.0.1:8087)"},
+        {"token-file", &token_file, 1, 0, "file containing a JWT"},
+        {"json", NULL, 1, 0, "print JSON"},
+        {"wait", &wait, 1, 0, "seconds to wait for convergence (default 5)"},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words;

@@ -117,17 +117,17 @@ int gs_cli_sync(int argc, char **argv) {
     const char *regions[NAMES_MAX], *types[NAMES_MAX];
     enum { URL, TOKEN, MODE, REGIONS, TYPES, DRY, WATCH, JSON, CHECK, TRUST };
     struct gs_option options[] = {
-        [URL] = {"url", &url, 1, 0, "a node (default http://127.0.0.1:8087)"},
-        [TOKEN] = {"token-file", &token_file, 1, 0, "file with a JWT"},
+        [URL] = {"url", &url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
+        [TOKEN] = {"token-file", &token_file, 1, 0, "file containing a JWT"},
         [MODE] = {"mode", &mode, 1, 0,
-                  "delta: exchange events; verify: compare, down to the field (default); full: repair"},
-        [REGIONS] = {"regions", regions, NAMES_MAX, 0, "with these regions only"},
-        [TYPES] = {"types", types, NAMES_MAX, 0, "with verify and full: these aggregate types only"},
-        [DRY] = {"dry-run", NULL, 1, 0, "say what it would take"},
-        [WATCH] = {"watch", NULL, 1, 0, "follow it to its end; exit 0: converged, 1: not, or it failed"},
-        [JSON] = {"json", NULL, 1, 0, "machine-readable"},
-        [CHECK] = {"check", &check, 1, 0, "check a region's signed digest, as GET /cluster/digest answers it"},
-        [TRUST] = {"trust-file", &trust_file, 1, 0, "with --check: the cluster's public keys"},
+                  "delta (exchange events), verify (compare states; default) or full (also repair the log)"},
+        [REGIONS] = {"regions", regions, NAMES_MAX, 0, "synchronize with these regions only"},
+        [TYPES] = {"types", types, NAMES_MAX, 0, "with verify and full: only these aggregate types"},
+        [DRY] = {"dry-run", NULL, 1, 0, "estimate the transfer without performing it"},
+        [WATCH] = {"watch", NULL, 1, 0, "wait for the result; exit 0 if converged, otherwise 1"},
+        [JSON] = {"json", NULL, 1, 0, "print JSON"},
+        [CHECK] = {"check", &check, 1, 0, "verify a signed digest from GET /cluster/digest"},
+        [TRUST] = {"trust-file", &trust_file, 1, 0, "with --check: trust file"},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words;
@@ -136,7 +136,7 @@ int gs_cli_sync(int argc, char **argv) {
         return parsed > 0 ? 0 : 2;
     }
     if ((check == NULL) != (trust_file == NULL)) {
-        return gs_cli_usage("sync", "--check and --trust-file go together");
+        return gs_cli_usage("sync", "--check and --trust-file must be used together");
     }
     if (check != NULL) {
         return gs_cli_sync_check(check, trust_file);

@@ -49,13 +49,13 @@ static const char *verify(struct gs_slice map, const struct gs_trust *trust, str
         !read_hex(map, "cluster", cluster.bytes, GS_CLUSTER_SIZE) ||
         !read_hex(map, "root", attestation.root.bytes, GS_HASH_SIZE) ||
         !read_hex(map, "signature", attestation.signature, GS_SIGNATURE_SIZE) || !read_heads(map, vector)) {
-        return "it is not a statement";
+        return "the file is not a signed digest";
     }
     *ret_entry = gs_trust_find_key(trust, &attestation.key);
     if (*ret_entry == NULL) {
-        return "the trust file does not know the key that signed it";
+        return "the signing key is not in the trust file";
     }
-    return gs_attestation_verify(&attestation, &cluster) == 0 ? NULL : "the signature does not hold";
+    return gs_attestation_verify(&attestation, &cluster) == 0 ? NULL : "the signature is invalid";
 }
 
 static int check(struct gs_slice answer, const struct gs_trust *trust) {
@@ -67,9 +67,9 @@ static int check(struct gs_slice answer, const struct gs_trust *trust) {
     const char *wrong = verify(map, trust, &vector, &entry);
     if (wrong == NULL) {
         gs_show_text(map, "root", root, sizeof root);
-        gs_print("%s%s signed that %llu aggregates with the root %s are its state, once this is applied:\n",
-                 entry->region, entry->revoked ? " (its key is revoked)" : "",
-                 (unsigned long long)gs_show_number(map, "aggregates"), root);
+        gs_print("%s%s signed a digest of %llu aggregates with the root %s at this version vector:\n", entry->region,
+                 entry->revoked ? " (its key is revoked)" : "", (unsigned long long)gs_show_number(map, "aggregates"),
+                 root);
         for (uint32_t i = 0; i < vector.count; i++) {
             char origin[2 * GS_ORIGIN_SIZE + 1];
             sodium_bin2hex(origin, sizeof origin, vector.heads[i].origin.bytes, GS_ORIGIN_SIZE);

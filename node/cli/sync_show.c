@@ -93,7 +93,7 @@ static void print_fields(struct gs_slice difference) {
         gs_show_text(field, "path", path, sizeof path);
         gs_json_write(gs_map_get(field, "local"), &ours);
         gs_json_write(gs_map_get(field, "remote"), &theirs);
-        gs_print("      %s  here %.*s  there %.*s\n", path[0] != '\0' ? path : "(history)", (int)ours.length,
+        gs_print("      %s  local %.*s  remote %.*s\n", path[0] != '\0' ? path : "(history)", (int)ours.length,
                  (const char *)ours.bytes, (int)theirs.length, (const char *)theirs.bytes);
         gs_buffer_close(&ours);
         gs_buffer_close(&theirs);
@@ -130,7 +130,8 @@ static void print_peer(struct gs_slice peer) {
                  : gs_show_flag(peer, "converged") ? "equal"
                                                    : "DIFFERENT");
     } else {
-        snprintf(verdict, sizeof verdict, "LACKING: %" PRIu64 " events here, %" PRIu64 " there", here, there);
+        snprintf(verdict, sizeof verdict, "LACKING: %" PRIu64 " events missing locally, %" PRIu64 " on the peer", here,
+                 there);
     }
     gs_print("%-16s %-*.*s  %-*.*s  %8" PRIu64 "  %8" PRIu64 "  %s\n", region, DIGEST_SHOWN, DIGEST_SHOWN,
              ours[0] != '\0' ? ours : "-", DIGEST_SHOWN, DIGEST_SHOWN, theirs[0] != '\0' ? theirs : "-",
@@ -165,7 +166,7 @@ int gs_sync_show_result(const struct gs_sync_show *show, struct gs_slice sync) {
         return result;
     }
     if (!plan) {
-        gs_print("%-16s %-*s  %-*s  %8s  %8s\n", "region", DIGEST_SHOWN, "digest here", DIGEST_SHOWN, "digest there",
+        gs_print("%-16s %-*s  %-*s  %8s  %8s\n", "region", DIGEST_SHOWN, "local digest", DIGEST_SHOWN, "remote digest",
                  "differ", "repaired");
     }
     uint32_t count = open_list(sync, "peers", &reader);
@@ -182,7 +183,7 @@ int gs_sync_show_result(const struct gs_sync_show *show, struct gs_slice sync) {
     }
     uint64_t healed = gs_show_number(gs_map_get(sync, "log"), "healed");
     if (healed > 0) {
-        gs_print("%" PRIu64 " records of this region's log were damaged, and are whole again\n", healed);
+        gs_print("%" PRIu64 " damaged records of this region's log were repaired\n", healed);
     }
     char error[200];
     gs_show_text(sync, "error", error, sizeof error);
@@ -190,11 +191,13 @@ int gs_sync_show_result(const struct gs_sync_show *show, struct gs_slice sync) {
         gs_print("%s\n", error);
     }
     if (!plan) {
-        gs_print("%s\n", result == 0
-                             ? "CONVERGED: equal states, and all regions of the sync have what any had when it began"
-                         : completed && lacking ? "NOT CONVERGED: regions lack events that others had when it began"
-                         : completed            ? "NOT CONVERGED: the digests differ"
-                                     : "the sync did not come to its end: nothing is proved for what failed");
+        gs_print("%s\n", result == 0 ? "CONVERGED: the states are identical, and all compared regions have every event "
+                                       "that existed when the sync started"
+                         : completed && lacking
+                             ? "NOT CONVERGED: some regions are missing events that existed when the sync started"
+                         : completed
+                             ? "NOT CONVERGED: the digests differ"
+                             : "the sync did not complete: convergence is not verified for the regions that failed");
     }
     return result;
 }

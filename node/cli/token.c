@@ -92,7 +92,7 @@ static int check(const struct wanted *wanted, struct life *ret_life) {
     struct gs_slice unknown = {0};
     (void)gs_scopes_parse(gs_slice_make(wanted->scopes, strlen(wanted->scopes)), &unknown);
     if (unknown.length > 0) {
-        return gs_cli_usage("token", "there is no scope \"%.*s\"", (int)unknown.length, (const char *)unknown.bytes);
+        return gs_cli_usage("token", "unknown scope \"%.*s\"", (int)unknown.length, (const char *)unknown.bytes);
     }
     for (uint32_t i = 0; i < wanted->pattern_count; i++) {
         if (!gs_pattern_valid(gs_slice_make(wanted->patterns[i], strlen(wanted->patterns[i])))) {
@@ -100,16 +100,17 @@ static int check(const struct wanted *wanted, struct life *ret_life) {
         }
     }
     if (wanted->secret_file != NULL && wanted->key_file != NULL) {
-        return gs_cli_usage("token", "--secret-file and --key-file are two ways to sign: choose one");
+        return gs_cli_usage("token", "--secret-file and --key-file cannot be used together");
     }
     if (wanted->kid != NULL && (wanted->kid[0] == '\0' || strlen(wanted->kid) > GS_JWT_KID_MAX)) {
-        return gs_cli_usage("token", "--kid: 1 to %d bytes", GS_JWT_KID_MAX);
+        return gs_cli_usage("token", "--kid must have 1 to %d bytes", GS_JWT_KID_MAX);
     }
     if (wanted->id != NULL && !gs_jwt_id_valid(gs_slice_make(wanted->id, strlen(wanted->id)))) {
-        return gs_cli_usage("token", "--jti: 1 to %d printable ASCII characters without \"#\"", GS_JWT_ID_MAX);
+        return gs_cli_usage("token", "--jti must have 1 to %d printable ASCII characters other than \"#\"",
+                            GS_JWT_ID_MAX);
     }
     if (wanted->days != NULL && wanted->minutes != NULL) {
-        return gs_cli_usage("token", "--days and --minutes: choose one");
+        return gs_cli_usage("token", "--days and --minutes cannot be used together");
     }
     uint64_t count = 1;
     bool valid = true;
@@ -150,7 +151,7 @@ static int mint(const struct wanted *wanted, const struct life *life) {
         };
         error = gs_jwt_mint(&key, &claims, &token);
         if (error != 0) {
-            gs_problem_set(&problem, error, "", "the secret must have %d..%d bytes, and the token at most %d",
+            gs_problem_set(&problem, error, "", "the secret must have %d to %d bytes, and the token at most %d bytes",
                            GS_JWT_SECRET_MIN, GS_JWT_SECRET_MAX, GS_JWT_TOKEN_MAX);
         }
     }
@@ -174,18 +175,20 @@ int gs_cli_token(int argc, char **argv) {
     }
     struct wanted wanted = {.scopes = "state:read state:write events:read events:write"};
     struct gs_option options[] = {
-        {"secret-file", &wanted.secret_file, 1, 0, "file with the HS256 key (default: the variable JWT_SECRET)"},
-        {"key-file", &wanted.key_file, 1, 0, "file of `globalstate keygen`: an Ed25519 token, for JWT_PUBLIC_KEY_FILE"},
-        {"kid", &wanted.kid, 1, 0, "id of the key, where the nodes have a JWT_KEYS_FILE"},
-        {"jti", &wanted.id, 1, 0, "the token's id, by which it can be revoked (default: a random one)"},
-        {"subject", &wanted.subject, 1, 0, "who the token is for (required)"},
-        {"scopes", &wanted.scopes, 1, 0, "names with spaces between; \"admin\" is everything"},
-        {"days", &wanted.days, 1, 0, "how long it is good (default 1)"},
-        {"minutes", &wanted.minutes, 1, 0, "the same in minutes"},
-        {"delay", &wanted.delay, 1, 0, "seconds until it begins to be good (default 0)"},
-        {"aggregate", wanted.patterns, PATTERNS_MAX, 0, "a pattern like player/* that it is limited to; may repeat"},
-        {"issuer", &wanted.issuer, 1, 0, "`iss`, where the nodes check it"},
-        {"audience", &wanted.audience, 1, 0, "`aud`, where the nodes check it"},
+        {"secret-file", &wanted.secret_file, 1, 0, "file containing the HS256 key (default: use JWT_SECRET)"},
+        {"key-file", &wanted.key_file, 1, 0,
+         "sign with this Ed25519 key from `globalstate keygen` (see JWT_PUBLIC_KEY_FILE)"},
+        {"kid", &wanted.kid, 1, 0, "key id in JWT_KEYS_FILE"},
+        {"jti", &wanted.id, 1, 0, "token id, used for revocation (default: random)"},
+        {"subject", &wanted.subject, 1, 0, "identity of the client that uses the token (required)"},
+        {"scopes", &wanted.scopes, 1, 0, "space-separated scopes; \"admin\" includes all scopes"},
+        {"days", &wanted.days, 1, 0, "lifetime in days (default 1)"},
+        {"minutes", &wanted.minutes, 1, 0, "lifetime in minutes"},
+        {"delay", &wanted.delay, 1, 0, "seconds until the token becomes valid (default 0)"},
+        {"aggregate", wanted.patterns, PATTERNS_MAX, 0,
+         "restrict the token to aggregates that match a pattern such as player/*; repeatable"},
+        {"issuer", &wanted.issuer, 1, 0, "value of the `iss` claim (see GS_JWT_ISSUER)"},
+        {"audience", &wanted.audience, 1, 0, "value of the `aud` claim (see GS_JWT_AUDIENCE)"},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words;

@@ -65,7 +65,7 @@ static int read_public_key(const struct gs_serve_config *config, struct gs_token
     int error = gs_file_read_line(path, &text, problem);
     if (error == 0 && gs_public_key_parse((const char *)text.bytes, text.length - 1, &key) != 0) {
         error =
-            gs_problem_set(problem, GS_EINVAL, "JWT_PUBLIC_KEY_FILE", "%s does not hold a base64 Ed25519 key", path);
+            gs_problem_set(problem, GS_EINVAL, "JWT_PUBLIC_KEY_FILE", "%s does not contain a base64 Ed25519 key", path);
     }
     if (error == 0) {
         error = keep(keys, key.bytes, sizeof key.bytes, &keys->auth.public_key, problem);

@@ -32,12 +32,12 @@ static int read_claims(struct gs_slice token, struct gs_buffer *claims, struct g
     if (second == NULL || token.length > GS_JWT_TOKEN_MAX ||
         sodium_base642bin((unsigned char *)json, sizeof json, (const char *)first + 1, (size_t)(second - first - 1),
                           NULL, &length, NULL, sodium_base64_VARIANT_URLSAFE_NO_PADDING) != 0) {
-        return gs_problem_set(problem, GS_EINVAL, "", "that is not a token");
+        return gs_problem_set(problem, GS_EINVAL, "", "the argument is not a token");
     }
     struct gs_problem cause = {0};
     return gs_json_parse(json, length, CLAIMS_DEPTH, claims, &cause) == 0
                ? 0
-               : gs_problem_set(problem, GS_EINVAL, "", "the claims of that token are not JSON");
+               : gs_problem_set(problem, GS_EINVAL, "", "the token's claims are not valid JSON");
 }
 
 static int64_t read_expiry(struct gs_slice value) {
@@ -51,7 +51,7 @@ static int64_t read_expiry(struct gs_slice value) {
 
 static int add_line(struct gs_slice id, int64_t expires_s, struct gs_buffer *lines, struct gs_problem *problem) {
     if (!gs_jwt_id_valid(id)) {
-        return gs_problem_set(problem, GS_EINVAL, "", "an id of a token is 1 to %d printable ASCII characters",
+        return gs_problem_set(problem, GS_EINVAL, "", "a token id must have 1 to %d printable ASCII characters",
                               GS_JWT_ID_MAX);
     }
     gs_buffer_append(lines, id.bytes, id.length);
@@ -76,9 +76,9 @@ static int add_token(const char *text, struct gs_buffer *lines, struct gs_proble
     struct gs_slice map = gs_slice_make(claims.bytes, claims.length);
     struct gs_slice id = error == 0 ? gs_map_get(map, "jti") : (struct gs_slice){0};
     if (error == 0 && (id.bytes == NULL || gs_value_kind(id) != GS_KIND_STR)) {
-        error = gs_problem_set(problem, GS_EINVAL, "",
-                               "that token has no `jti`: it cannot be revoked alone, only with "
-                               "the key that signed it");
+        error =
+            gs_problem_set(problem, GS_EINVAL, "",
+                           "the token has no `jti` and cannot be revoked individually; replace the key that signed it");
     }
     if (error == 0) {
         struct gs_reader reader;
@@ -145,8 +145,8 @@ int gs_cli_token_revoke(int argc, char **argv) {
     const char *tokens[IDS_MAX];
     uint32_t token_count = 0;
     struct gs_option options[] = {
-        {"deny-file", &path, 1, 0, "the nodes' JWT_DENY_FILE; made if it is not there (required)"},
-        {"jti", ids, IDS_MAX, 0, "the id of a token, where the token is not at hand; may repeat"},
+        {"deny-file", &path, 1, 0, "the nodes' JWT_DENY_FILE; created if missing (required)"},
+        {"jti", ids, IDS_MAX, 0, "id of a token to revoke; repeatable"},
         {NULL, NULL, 0, 0, NULL},
     };
     int parsed = gs_options_parse("token", usage_line, argc, argv, options, tokens, IDS_MAX, &token_count);
@@ -172,6 +172,7 @@ int gs_cli_token_revoke(int argc, char **argv) {
     if (error != 0) {
         return gs_cli_fail("token", "%s", problem.detail);
     }
-    gs_print("%u revoked in %s; nodes take it over on SIGHUP\n", (unsigned)(token_count + options[1].count), path);
+    gs_print("%u revoked in %s; send SIGHUP to the nodes to apply the change\n",
+             (unsigned)(token_count + options[1].count), path);
     return 0;
 }

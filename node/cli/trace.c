@@ -121,7 +121,7 @@ static int add_event(struct reading *reading, struct gs_slice object) {
     }
     struct gs_trace_event event = {.region = region.length > 0 ? gs_read_u32(&reader, 1024) : 0};
     if (reader.error != 0) {
-        return wrong(reading, GS_EINVAL, "`region` is not a small number");
+        return wrong(reading, GS_EINVAL, "`region` must be an integer from 0 to 1024");
     }
     int error = number_of(reading, type, id, &event.key);
     reading->text.length = 0;
@@ -182,7 +182,7 @@ int gs_trace_read(const char *path, uint32_t limit, struct gs_trace *ret_trace, 
     gs_buffer_close(&reading.value);
     gs_buffer_close(&reading.text);
     if (error == 0 && trace.count == 0) {
-        error = gs_problem_set(problem, GS_EINVAL, path, "%s holds no events", path);
+        error = gs_problem_set(problem, GS_EINVAL, path, "%s contains no events", path);
     }
     if (error != 0) {
         gs_trace_close(&trace);

@@ -115,7 +115,7 @@ static int rotate(const struct request *request, const struct gs_trust *trust, s
     }
     const struct gs_trust_entry *entry = gs_trust_find_key(trust, &old_pair.public_key);
     if (entry == NULL || entry->revoked) {
-        error = gs_problem_set(problem, GS_ENOTFOUND, "key-file", "%s lists no key that is not revoked for %s",
+        error = gs_problem_set(problem, GS_ENOTFOUND, "key-file", "%s lists no unrevoked key that matches %s",
                                request->file, request->old_file);
     } else {
         gs_rotation_sign(entry->region, &old_pair, &new_pair, &rotation);
@@ -193,14 +193,13 @@ static int revoke(const struct request *request, const struct gs_trust *trust, c
             continue;
         }
         if (wanted != NULL) {
-            return gs_problem_set(problem, GS_EINVAL, "region", "%s has several keys: name one with --key",
+            return gs_problem_set(problem, GS_EINVAL, "region", "%s has several keys; select one with --key",
                                   request->region);
         }
         wanted = &trust->entries[i];
     }
     if (wanted == NULL) {
-        return gs_problem_set(problem, GS_ENOTFOUND, "region", "%s lists no such key that is not revoked already",
-                              request->file);
+        return gs_problem_set(problem, GS_ENOTFOUND, "region", "%s lists no matching unrevoked key", request->file);
     }
     char key[45];
     struct gs_buffer out = {0};
@@ -232,17 +231,17 @@ static int check_request(const char *action, const struct request *request) {
         return gs_cli_usage("trust", "--file is required");
     }
     if (adding && (request->region == NULL || request->key == NULL)) {
-        return gs_cli_usage("trust", "add needs --region and --key, as `globalstate keygen` prints them");
+        return gs_cli_usage("trust", "add needs --region and --key, as printed by `globalstate keygen`");
     }
     if (strcmp(action, "revoke") == 0 && request->region == NULL && request->key == NULL) {
         return gs_cli_usage("trust", "revoke needs --region or --key");
     }
     bool rotating = strcmp(action, "rotate") == 0;
     if (rotating != (request->old_file != NULL) || rotating != (request->new_file != NULL)) {
-        return gs_cli_usage("trust", "rotate needs --key-file and --new-key-file, which are for nothing else");
+        return gs_cli_usage("trust", "rotate needs --key-file and --new-key-file; other actions do not accept them");
     }
     if (request->cuts != NULL && (adding || strlen(request->cuts) > CUT_TEXT_MAX)) {
-        return gs_cli_usage("trust", "--cut is for revoke, with at most %d cut-offs", GS_TRUST_CUTS_MAX);
+        return gs_cli_usage("trust", "--cut applies only to revoke, with at most %d cut-offs", GS_TRUST_CUTS_MAX);
     }
     return 0;
 }
@@ -250,13 +249,13 @@ static int check_request(const char *action, const struct request *request) {
 int gs_cli_trust(int argc, char **argv) {
     struct request request = {0};
     struct gs_option options[] = {
-        {"file", &request.file, 1, 0, "the trust file (required)"},
-        {"region", &request.region, 1, 0, "a region's name"},
-        {"key", &request.key, 1, 0, "a public key, base64"},
+        {"file", &request.file, 1, 0, "trust file (required)"},
+        {"region", &request.region, 1, 0, "region name"},
+        {"key", &request.key, 1, 0, "public key in base64"},
         {"cut", &request.cuts, 1, 0,
-         "what of a revoked key is still taken, so that all regions end with the same: ORIGIN:SEQ,…"},
-        {"key-file", &request.old_file, 1, 0, "rotate: the region's secret key until now"},
-        {"new-key-file", &request.new_file, 1, 0, "rotate: its next one, from `globalstate keygen`"},
+         "revoke: for each origin (event log) of the key, the last sequence number that all regions still accept"},
+        {"key-file", &request.old_file, 1, 0, "rotate: current secret key"},
+        {"new-key-file", &request.new_file, 1, 0, "rotate: new secret key from `globalstate keygen`"},
         {NULL, NULL, 0, 0, NULL},
     };
     const char *action = NULL;
@@ -267,7 +266,7 @@ int gs_cli_trust(int argc, char **argv) {
     }
     if (words != 1 || (strcmp(action, "list") != 0 && strcmp(action, "add") != 0 && strcmp(action, "revoke") != 0 &&
                        strcmp(action, "rotate") != 0)) {
-        return gs_cli_usage("trust", "say what to do: %s", usage_line);
+        return gs_cli_usage("trust", "specify an action: %s", usage_line);
     }
     int wrong = check_request(action, &request);
     if (wrong != 0) {
@@ -278,7 +277,7 @@ int gs_cli_trust(int argc, char **argv) {
         return gs_cli_fail("trust", "%s", problem.detail);
     }
     if (strcmp(action, "list") != 0) {
-        gs_print_to(stderr, "globalstate trust: %s written; running nodes read it again on SIGHUP\n", request.file);
+        gs_print_to(stderr, "globalstate trust: %s written; send SIGHUP to running nodes to reload it\n", request.file);
     }
     return 0;
 }

@@ -57,18 +57,18 @@ static void print_text(const struct gs_verify_report *report, bool signatures) {
         gs_print_lines(stdout, gs_slice_make(report->named.bytes, report->named.length));
     }
     gs_print("%" PRIu64 " records, %" PRIu64 " events of %" PRIu64 " origins, %" PRIu64 " aggregates, %" PRIu64
-             " kept states, index over %" PRIu64 " records: ",
+             " checkpointed states, index over %" PRIu64 " records: ",
              report->records, report->events, report->origins, report->aggregates, report->states, report->indexed);
     if (report->base > 0) {
-        gs_print("the log is whole after record %" PRIu64 ", before it %" PRIu64 " are gone: ", report->base,
-                 report->gone);
+        gs_print("the log is complete after record %" PRIu64 ", and %" PRIu64 " earlier records were removed: ",
+                 report->base, report->gone);
     }
     for (uint32_t i = 0; i < report->dropped_count; i++) {
-        gs_print("%" PRIu64 " events of %s were dropped from the index, the log has them: ", report->dropped[i].events,
-                 report->dropped[i].name);
+        gs_print("%" PRIu64 " events of %s were dropped from the index but remain in the log: ",
+                 report->dropped[i].events, report->dropped[i].name);
     }
     if (report->findings == 0) {
-        gs_print("all is well%s\n", signatures ? "" : " (signatures were not checked: no --trust)");
+        gs_print("no damage found%s\n", signatures ? "" : " (signatures were not verified: no --trust)");
     } else {
         gs_print("%" PRIu64 " FINDINGS\n", report->findings);
     }
@@ -141,7 +141,7 @@ static void check_kept(struct gs_store *store, struct gs_problem *problem) {
         .checkpoint = skip_checkpoint, .entries = skip_entries, .state = skip_state};
     int error = store->log_base.position > 0 ? store->methods->visit_kept(store, &visitor, problem) : 0;
     if (error != 0 && problem->detail[0] == '\0') {
-        gs_problem_set(problem, error, NULL, "what the log's base stands on cannot be read: %s",
+        gs_problem_set(problem, error, NULL, "cannot read the state at the base of the log: %s",
                        gs_error_message(error));
     }
 }
@@ -169,9 +169,9 @@ int gs_cli_verify(int argc, char **argv) {
     const char *url = NULL;
     const char *trust_file = NULL;
     struct gs_option options[] = {
-        {"store", &url, 1, 0, "the store, as DATABASE_URL has it: sqlite:PATH (required)"},
-        {"trust", &trust_file, 1, 0, "the trust file: every signature is checked, too"},
-        {"json", NULL, 1, 0, "machine-readable"},
+        {"store", &url, 1, 0, "store, in DATABASE_URL format (required)"},
+        {"trust", &trust_file, 1, 0, "trust file for verifying signatures"},
+        {"json", NULL, 1, 0, "print JSON"},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words;

@@ -73,123 +73,119 @@ static const struct {
     uint64_t least, most; /* of a number; most 0: not one */
     const char *section;  /* begins with this row; NULL: goes on */
 } settings[SETTING_COUNT] = {
-    [SERVER_ADDR] = {"SERVER_ADDR", "server-addr", ":8087",
-                     "HTTP address: HOST:PORT, [IPV6]:PORT, or :PORT for all; localhost is 127.0.0.1 and ::1",
-                     .section = "Addresses and identity"},
-    [STREAM_ADDR] =
-        {"STREAM_ADDR", "stream-addr", "",
-         "address of live changes over WebSocket; off: none (default: port 8088 beside SERVER_ADDR, if it is "
-         "free)"},
-    [GOSSIP_ADDR] = {"GOSSIP_ADDR", "gossip-addr", ":8089", "address that peers connect to"},
-    [ADVERTISE_ADDR] =
-        {"GS_ADVERTISE_ADDR", "advertise-addr", "",
-         "HOST:PORT,… at which peers reach GOSSIP_ADDR, as other regions are told; off: nowhere (default: "
-         "its host, or the first address of this machine)"},
+    [SERVER_ADDR] =
+        {"SERVER_ADDR", "server-addr", ":8087",
+         "HTTP address: HOST:PORT, [IPV6]:PORT, or :PORT for all interfaces; localhost means 127.0.0.1 and ::1",
+         .section = "Addresses and identity"},
+    [STREAM_ADDR] = {"STREAM_ADDR", "stream-addr", "",
+                     "WebSocket address, or off (default: port 8088 on the host of SERVER_ADDR, if free)"},
+    [GOSSIP_ADDR] = {"GOSSIP_ADDR", "gossip-addr", ":8089", "address for peer connections"},
+    [ADVERTISE_ADDR] = {"GS_ADVERTISE_ADDR", "advertise-addr", "",
+                        "HOST:PORT list at which peers can reach GOSSIP_ADDR, or off (default: its host, or this "
+                        "machine's first address)"},
     [LOCATION] = {"GS_LOCATION", "location", "",
-                  "where this node is, for the dashboard's map: LATITUDE,LONGITUDE in degrees, and the place: "
-                  "`53.3,-6.3 Dublin`"},
-    [REGION] = {"GS_REGION", "region", NULL, "this region's name, as in the trust file (required)"},
-    [CLUSTER] = {"GS_CLUSTER", "cluster", "globalstate", "the cluster's name: peers of another cluster are refused"},
-    [TIMELINE] = {"GS_TIMELINE", "timeline", "",
-                  "for a region that begins empty in a cluster that was taken back to a moment: the name that "
-                  "`globalstate restore --at` said"},
+                  "latitude, longitude and place for the dashboard's map: `53.3,-6.3 Dublin`"},
+    [REGION] = {"GS_REGION", "region", NULL, "region name, as in the trust file (required)"},
+    [CLUSTER] = {"GS_CLUSTER", "cluster", "globalstate", "cluster name; peers with another name are rejected"},
+    [TIMELINE] =
+        {"GS_TIMELINE", "timeline", "",
+         "timeline printed by `globalstate restore --at`; for empty regions that join after a point-in-time recovery"},
     [SEEDS] = {"GS_SEEDS", "seeds", "", "peers to connect to: HOST:PORT,HOST:PORT,…"},
-    [KEY_FILE] = {"GS_KEY_FILE", "key-file", NULL, "this region's secret key, from `globalstate keygen` (required)"},
+    [KEY_FILE] = {"GS_KEY_FILE", "key-file", NULL, "the region's secret key, from `globalstate keygen` (required)"},
     [TRUST_FILE] = {"GS_TRUST_FILE", "trust-file", NULL,
-                    "public keys of all regions, a line each; read again on SIGHUP (required)"},
-    [DATA_DIR] = {"GS_DATA_DIR", "data-dir", "data", "directory of the embedded store", .section = "Storage"},
+                    "public keys of all regions, one per line; reloaded on SIGHUP (required)"},
+    [DATA_DIR] = {"GS_DATA_DIR", "data-dir", "data", "directory for the SQLite store and the node's other files",
+                  .section = "Storage"},
     [DATABASE_URL] = {"DATABASE_URL", "database-url", NULL,
-                      "sqlite:PATH or postgres://… (default: sqlite: in the data directory)"},
+                      "sqlite:PATH or postgres://… (default: SQLite in the data directory)"},
     [WITNESS_DIR] = {"GS_WITNESS_DIR", "witness-dir", "/dev/shm",
-                     "folder on tmpfs that remembers, until the machine is rebooted, what was written last: a restart "
-                     "then goes on at once; off: it asks the other regions each time"},
-    [JWT_SECRET] = {"JWT_SECRET", "jwt-secret", NULL, "HS256 key of at least 32 bytes", .section = "Who may call"},
+                     "tmpfs directory that records the last write until the next reboot, so that a restarted node "
+                     "resumes immediately; off: always consult the other regions first"},
+    [JWT_SECRET] = {"JWT_SECRET", "jwt-secret", NULL, "HS256 key of at least 32 bytes", .section = "Authentication"},
     [JWT_SECRET_FILE] = {"JWT_SECRET_FILE", "jwt-secret-file", NULL,
-                         "file that holds the HS256 key; read again on SIGHUP"},
+                         "file containing the HS256 key; reloaded on SIGHUP"},
     [JWT_PUBLIC_KEY_FILE] = {"JWT_PUBLIC_KEY_FILE", "jwt-public-key-file", NULL,
-                             "file that holds an Ed25519 public key, base64"},
+                             "file containing a base64 Ed25519 public key"},
     [JWT_KEYS_FILE] = {"JWT_KEYS_FILE", "jwt-keys-file", NULL,
-                       "file of keys for tokens, `KID HS256|EdDSA BASE64` a line; read again on SIGHUP"},
-    [JWT_DENY_FILE] =
-        {"JWT_DENY_FILE", "jwt-deny-file", NULL,
-         "file of tokens that are refused before they expire (`globalstate token revoke` writes it), `JTI "
-         "[EXPIRES]` a line; read again on SIGHUP"},
-    [JWT_ISSUER] = {"GS_JWT_ISSUER", "jwt-issuer", NULL, "`iss` that tokens must carry"},
-    [JWT_AUDIENCE] = {"GS_JWT_AUDIENCE", "jwt-audience", NULL, "`aud` that tokens must carry"},
-    [AUTH] = {"GS_AUTH", "auth", "on", "off: no tokens, and loopback addresses only"},
-    [HTTP_THREADS] = {"GS_HTTP_THREADS", "http-threads", "256", "keep-alive connections served at once", .least = 4,
+                       "token keys, one `KID HS256|EdDSA BASE64` per line; reloaded on SIGHUP"},
+    [JWT_DENY_FILE] = {"JWT_DENY_FILE", "jwt-deny-file", NULL,
+                       "revoked tokens (`globalstate token revoke`), one `JTI [EXPIRES]` per line; reloaded on SIGHUP"},
+    [JWT_ISSUER] = {"GS_JWT_ISSUER", "jwt-issuer", NULL, "required `iss` claim"},
+    [JWT_AUDIENCE] = {"GS_JWT_AUDIENCE", "jwt-audience", NULL, "required `aud` claim"},
+    [AUTH] = {"GS_AUTH", "auth", "on", "off disables authentication and allows only loopback addresses"},
+    [HTTP_THREADS] = {"GS_HTTP_THREADS", "http-threads", "256",
+                      "maximum number of HTTP keep-alive connections served at the same time", .least = 4,
                       .most = 16384, .section = "HTTP and load"},
-    [STREAM_CLIENTS] = {"GS_STREAM_CLIENTS", "stream-clients", "16384", "clients that listen over WebSocket at once",
+    [STREAM_CLIENTS] = {"GS_STREAM_CLIENTS", "stream-clients", "16384", "maximum number of WebSocket clients",
                         .least = 1, .most = 1000000},
-    [RATE_ADDRESS] = {"GS_RATE_ADDRESS", "rate-address", "100000", "requests a second of one address; 0: no limit",
-                      .least = 0, .most = 10000000},
-    [RATE_SUBJECT] = {"GS_RATE_SUBJECT", "rate-subject", "100000", "requests a second of one subject; 0: no limit",
-                      .least = 0, .most = 10000000},
+    [RATE_ADDRESS] = {"GS_RATE_ADDRESS", "rate-address", "100000",
+                      "requests per second per client address; 0: unlimited", .least = 0, .most = 10000000},
+    [RATE_SUBJECT] = {"GS_RATE_SUBJECT", "rate-subject", "100000",
+                      "requests per second per token subject; 0: unlimited", .least = 0, .most = 10000000},
     [TRUSTED_PROXIES] = {"GS_TRUSTED_PROXIES", "trusted-proxies", "",
-                         "IP addresses of proxies whose X-Forwarded-For is believed"},
+                         "IP addresses of proxies whose X-Forwarded-For is trusted"},
     [CORS_ORIGINS] = {"GS_CORS_ORIGINS", "cors-origins", "",
-                      "origins of pages that may call this node from a browser: https://play.example …"},
+                      "web origins that may call this node from a browser: https://play.example …"},
     [PURGE_URL] = {"GS_PURGE_URL", "purge-url", NULL,
-                   "address of a cache in front that is told what has changed of public types: "
-                   "http://127.0.0.1:6083/purge"},
+                   "URL of the HTTP cache to notify when public aggregates change: http://127.0.0.1:6083/purge"},
     [PURGE_HEADER] = {"GS_PURGE_HEADER", "purge-header", NULL,
-                      "a header for every call to GS_PURGE_URL, such as a CDN's API key: NAME: VALUE"},
+                      "header for purge requests, such as a CDN's API key: NAME: VALUE"},
     [HTTP_LOG] = {"GS_HTTP_LOG", "http-log", "errors",
-                  "requests to log, a JSON line each: off, errors (5xx), refusals (and 4xx), all"},
-    [QUEUE_TARGET] =
-        {"GS_QUEUE_TARGET", "queue-target", "10",
-         "milliseconds that requests may wait, beside what the store needs, before new ones are refused; 0: any",
-         .least = 0, .most = 60000},
-    [SCHEDULING] = {"GS_SCHEDULING", "scheduling", "shared",
-                    "shared: processors as Linux shares them among all programs; realtime: requests in the order in "
-                    "which they came, before other programs of this machine"},
+                  "requests to log: off, errors (5xx), refusals (4xx and 5xx) or all"},
+    [QUEUE_TARGET] = {"GS_QUEUE_TARGET", "queue-target", "10",
+                      "milliseconds that a request may wait, in addition to the store's commit time, before new "
+                      "requests are rejected; 0: unlimited",
+                      .least = 0, .most = 60000},
+    [SCHEDULING] =
+        {"GS_SCHEDULING", "scheduling", "shared",
+         "shared (normal Linux scheduling) or realtime (requests run in arrival order, ahead of other programs)"},
     [L1_BYTES] = {"GS_L1_BYTES", "l1-bytes", NULL,
-                  "bytes of states, and of answers to reads, that are kept in memory (default: a quarter of what this "
-                  "machine has)",
+                  "memory budget in bytes for states and cached responses (default: a quarter of the machine's memory)",
                   .least = UINT64_C(1) << 20, .most = UINT64_C(1) << 40},
-    [INDEX_BYTES] =
-        {"GS_INDEX_BYTES", "index-bytes", NULL,
-         "bytes that the indexes of types may take, in memory (default: an eighth of what this machine has)",
-         .least = UINT64_C(1) << 16, .most = UINT64_C(1) << 40},
+    [INDEX_BYTES] = {"GS_INDEX_BYTES", "index-bytes", NULL,
+                     "memory budget in bytes for indexes (default: an eighth of the machine's memory)",
+                     .least = UINT64_C(1) << 16, .most = UINT64_C(1) << 40},
     [REDIS_URL] = {"REDIS_URL", "redis-url", NULL,
-                   "redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE] or unix://…: a Redis that keeps states which this "
-                   "process has no memory for (default: none)"},
+                   "Redis server that caches states evicted from memory: "
+                   "redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE] or unix://… (default: none)"},
     [REDIS_TIMEOUT] = {"GS_REDIS_TIMEOUT", "redis-timeout", "50",
-                       "milliseconds after which a read goes to the store instead", .least = 1, .most = 10000},
+                       "milliseconds before a Redis read falls back to the store", .least = 1, .most = 10000},
     [REQUESTS_IN_MEMORY] =
         {"GS_REQUESTS_IN_MEMORY", "requests-in-memory", "1000000",
-         "Idempotency-Keys that are looked up in memory, the newest; older ones, up to 24 hours, are "
-         "in files beside the database",
+         "number of recent idempotency keys held in memory; older keys are stored in files until they are 24 hours old",
          .least = 1000, .most = 100000000},
     [BREAKER_THRESHOLD] = {"CIRCUIT_BREAKER_THRESHOLD", "circuit-breaker-threshold", "5",
-                           "failures of the store in a row after which requests no longer wait for it", .least = 1,
-                           .most = GS_BREAKER_THRESHOLD_MAX},
-    [TLS] = {"GS_TLS", "tls", "off", "off: TLS ends at a proxy in front (deploy/up.sh --tls)"},
-    [AUDIT_DAYS] = {"GS_AUDIT_DAYS", "audit-days", "365", "days that the audit log is kept; 0: for ever", .least = 0,
-                    .most = 36500, .section = "What is remembered"},
+                           "consecutive store failures after which requests fail immediately instead of waiting",
+                           .least = 1, .most = GS_BREAKER_THRESHOLD_MAX},
+    [TLS] = {"GS_TLS", "tls", "off", "must be off; terminate TLS in a proxy (deploy/up.sh --tls)"},
+    [AUDIT_DAYS] = {"GS_AUDIT_DAYS", "audit-days", "365", "audit log retention in days; 0: forever", .least = 0,
+                    .most = 36500, .section = "Retention"},
     [RETENTION] = {"GS_RETENTION", "retention", "forever",
-                   "how long events are remembered, by aggregate type: combat=30d,*=365d (s, m, h, d or forever)"},
-    [MAX_SKEW] = {"GS_MAX_SKEW", "max-skew", "60000", "milliseconds that a peer's clock may be ahead of ours",
-                  .least = 1, .most = UINT64_C(86400000), .section = "Replication"},
+                   "event retention by aggregate type: combat=30d,*=365d (s, m, h, d or forever)"},
+    [MAX_SKEW] = {"GS_MAX_SKEW", "max-skew", "60000",
+                  "milliseconds that a peer's clock may be ahead of this node's clock", .least = 1,
+                  .most = UINT64_C(86400000), .section = "Replication"},
     [VERIFY_INTERVAL] = {"GS_VERIFY_INTERVAL", "verify-interval", "300000",
-                         "milliseconds between comparisons of digests with all peers; 0: never", .least = 0,
+                         "milliseconds between digest comparisons with all peers; 0: never", .least = 0,
                          .most = UINT64_C(86400000)},
-    [BOOTSTRAP_EVENTS] = {"GS_BOOTSTRAP_EVENTS", "bootstrap-events", "10000",
-                          "events that an empty node must lack before it takes a snapshot instead of the log",
-                          .least = 1, .most = UINT64_C(1) << 62},
+    [BOOTSTRAP_EVENTS] =
+        {"GS_BOOTSTRAP_EVENTS", "bootstrap-events", "10000",
+         "minimum number of missing events for which an empty node loads a snapshot instead of the log", .least = 1,
+         .most = UINT64_C(1) << 62},
     [BOOTSTRAP_RATE] = {"GS_BOOTSTRAP_RATE", "bootstrap-rate", "0",
-                        "bytes a second that a snapshot may take on the way; 0: as fast as it goes", .least = 0,
+                        "snapshot transfer limit in bytes per second; 0: unlimited", .least = 0,
                         .most = UINT64_C(1) << 40},
     [SYNC_INTERVAL] = {"GS_SYNC_INTERVAL", "sync-interval", "500",
-                       "milliseconds between comparisons with a random peer", .least = 10, .most = 3600000},
+                       "milliseconds between anti-entropy rounds with a random peer", .least = 10, .most = 3600000},
     [ACK_INTERVAL] = {"GS_ACK_INTERVAL", "ack-interval", "5000",
-                      "milliseconds until a node that only receives acknowledges", .least = 10, .most = 3600000},
+                      "milliseconds between acknowledgments from a node that only receives writes from peers",
+                      .least = 10, .most = 3600000},
     [START_WAIT] = {"GS_START_WAIT", "start-wait", "1500",
                     "milliseconds to wait for peers before the first write after a restart", .least = 0,
                     .most = 600000},
     [CLOSE_AFTER] =
         {"GS_CLOSE_AFTER", "close-after", "30000",
-         "milliseconds that nothing must come of an ended life of this region before it is closed; 0: never",
+         "milliseconds without new events after which an earlier incarnation of this region is closed; 0: never",
          .least = 0, .most = UINT64_C(86400000)},
 };
 
@@ -229,7 +225,8 @@ static int check_environment(struct gs_problem *problem) {
         if (!known) {
             char name[64];
             snprintf(name, sizeof name, "%.*s", (int)(length < 63 ? length : 63), *entry);
-            return gs_problem_set(problem, GS_EINVAL, name, "no such setting; `globalstate serve --help` lists them");
+            return gs_problem_set(problem, GS_EINVAL, name,
+                                  "unknown setting; `globalstate serve --help` lists the settings");
         }
     }
     return 0;
@@ -248,7 +245,8 @@ static int read_flags(int argc, char **argv, const char *values[SETTING_COUNT], 
             }
         }
         if (found < 0) {
-            return gs_problem_set(problem, GS_EINVAL, argv[i], "no such flag; `globalstate serve --help` lists them");
+            return gs_problem_set(problem, GS_EINVAL, argv[i],
+                                  "unknown flag; `globalstate serve --help` lists the flags");
         }
         if (++i == argc) {
             return gs_problem_set(problem, GS_EINVAL, argv[i - 1], "the flag needs a value");
@@ -341,7 +339,7 @@ static int read_choice(const char *values[SETTING_COUNT], enum setting setting, 
             return 0;
         }
     }
-    return gs_problem_set(problem, GS_EINVAL, settings[setting].name, "\"%s\" is none of %s", values[setting],
+    return gs_problem_set(problem, GS_EINVAL, settings[setting].name, "\"%s\" is not one of %s", values[setting],
                           choices_text);
 }
 
@@ -358,9 +356,9 @@ static int read_http(const char *values[SETTING_COUNT], struct gs_serve_config *
     uint64_t subject = 0;
     uint64_t queue_target = 0;
     if (strcmp(values[TLS], "off") != 0) {
-        return gs_problem_set(problem, GS_EINVAL, settings[TLS].name,
-                              "this node does not speak TLS itself: put a proxy in front that ends it, as deploy/up.sh "
-                              "--tls does with HAProxy");
+        return gs_problem_set(
+            problem, GS_EINVAL, settings[TLS].name,
+            "the node does not support TLS; terminate TLS in a proxy, as deploy/up.sh --tls does with HAProxy");
     }
     int error = read_number(values, RATE_ADDRESS, &address, problem);
     if (error == 0) {
@@ -377,7 +375,7 @@ static int read_http(const char *values[SETTING_COUNT], struct gs_serve_config *
     config->purge_url = values[PURGE_URL];
     if (error == 0 && config->purge_url != NULL && !gs_url_is_http(config->purge_url)) { /* it may hold a password */
         error = gs_problem_set(problem, GS_EINVAL, settings[PURGE_URL].name,
-                               "this is no address like http://127.0.0.1:6083/purge");
+                               "must be a URL such as http://127.0.0.1:6083/purge");
     }
     config->purge_header = values[PURGE_HEADER];
     if (error == 0 && config->purge_header != NULL && !is_header_line(config->purge_header)) { /* it may be a secret */
@@ -427,8 +425,9 @@ static int check_location(const char *text, struct gs_problem *problem) {
         valid = valid && (unsigned char)*c >= ' ' && *c != 0x7f;
     }
     return valid ? 0
-                 : gs_problem_set(problem, GS_EINVAL, settings[LOCATION].name,
-                                  "not LATITUDE,LONGITUDE in degrees and a place, in 64 bytes: 53.3,-6.3 Dublin");
+                 : gs_problem_set(
+                       problem, GS_EINVAL, settings[LOCATION].name,
+                       "must be LATITUDE,LONGITUDE in degrees and a place name, at most 64 bytes: 53.3,-6.3 Dublin");
 }
 
 static int read_retention(const char *value, struct gs_serve_config *config, struct gs_problem *problem) {
@@ -492,10 +491,9 @@ static int read_auth(const char *values[SETTING_COUNT], struct gs_serve_config *
     bool none = config->jwt_secret == NULL && config->jwt_secret_file == NULL && config->jwt_public_key_file == NULL &&
                 config->jwt_keys_file == NULL;
     if (!config->auth_off && none) {
-        return gs_problem_set(
-            problem, GS_EINVAL, settings[JWT_SECRET].name,
-            "no JWT_SECRET, JWT_SECRET_FILE, JWT_PUBLIC_KEY_FILE or JWT_KEYS_FILE: without a key nobody "
-            "could be let in (GS_AUTH=off serves loopback without tokens)");
+        return gs_problem_set(problem, GS_EINVAL, settings[JWT_SECRET].name,
+                              "no JWT_SECRET, JWT_SECRET_FILE, JWT_PUBLIC_KEY_FILE or JWT_KEYS_FILE is set, so no "
+                              "token can be verified (GS_AUTH=off serves loopback addresses without tokens)");
     }
     return 0;
 }

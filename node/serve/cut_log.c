@@ -134,8 +134,10 @@ int gs_cut_log(struct gs_store *store, const char *notes_directory, const struct
     gs_buffer_close(&cutting.piles[1].records);
     if (error == GS_EUNSUPPORTED) {
         return gs_problem_set(problem, error, NULL,
-                              "the log does not reach back to where the forked histories part: start this region anew "
+                              "the log begins after the point where the forked histories diverge; restart this region "
                               "with an empty store");
     }
-    return error == 0 ? 0 : gs_problem_set(problem, error, NULL, "the log cannot be cut: %s", gs_error_message(error));
+    return error == 0
+               ? 0
+               : gs_problem_set(problem, error, NULL, "the log cannot be truncated: %s", gs_error_message(error));
 }

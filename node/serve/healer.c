@@ -129,7 +129,7 @@ static void end_walk(struct gs_healer *healer) {
     if (error != 0 || healer->damage.hopeless) {
         uint32_t left = healer->damage.row_count > 0 ? healer->damage.row_count : 1;
         finish(healer, 0, left,
-               error != 0 ? gs_error_message(error) : "sound records of the log contradict each other");
+               error != 0 ? gs_error_message(error) : "intact records of the log contradict each other");
     } else if (healer->damage.row_count == 0) {
         finish(healer, 0, 0, "");
     } else {
@@ -147,7 +147,7 @@ static void on_walked(void *context, int error) {
         finish(healer, 0, GS_DAMAGED_MAX, "too many records are damaged");
     } else if (error == GS_ECORRUPT) {
         gs_healer_reset(healer);
-        healer->config.finished(healer->config.context, 0, 1, true, "the database itself is damaged");
+        healer->config.finished(healer->config.context, 0, 1, true, "the database structure is damaged");
     } else if (error != 0) {
         finish(healer, 0, 1, gs_error_message(error));
     } else if (healer->seen == healer->after) {
@@ -207,7 +207,7 @@ static void write_records(struct gs_healer *healer) {
     }
     if (error != 0) {
         finish(healer, 0, count,
-               error == GS_ECORRUPT ? "what peers have does not fit the records that are damaged"
+               error == GS_ECORRUPT ? "the records from peers do not match the damaged records"
                                     : gs_error_message(error));
     }
 }
@@ -255,7 +255,7 @@ static void ask(struct gs_healer *healer, const struct gs_damage_gap *gap, uint6
 static void give_up(struct gs_healer *healer, uint64_t mono_ms) {
     uint32_t left = healer->damage.row_count;
     healer->failed_mono_ms = mono_ms;
-    finish(healer, 0, left, "no region that can be reached has them");
+    finish(healer, 0, left, "no reachable region has them");
 }
 
 static void complain(struct gs_healer *healer, const struct gs_damage_gap *gap, uint64_t mono_ms) {
@@ -265,12 +265,11 @@ static void complain(struct gs_healer *healer, const struct gs_damage_gap *gap, 
             snprintf(name + 2 * i, 3, "%02x", gap->origin.bytes[i]);
         }
         healer->complain_mono_ms = mono_ms + COMPLAIN_MS;
-        gs_log(
-            GS_LOG_ERROR, "log_damaged",
-            "%u records of the log are damaged; nobody who can be reached has the events of origin %s… after %llu that "
-            "belong there: waiting for a region that does. If there is none any more, stop the node: `globalstate "
-            "salvage` shows what is lost without them, and goes on without them if you say so",
-            healer->damage.row_count, name, (unsigned long long)gap->at.seq);
+        gs_log(GS_LOG_ERROR, "log_damaged",
+               "%u records of the log are damaged, and no reachable region has the events of origin %s… after %llu; "
+               "waiting for a region that has them. If no such region exists, stop the node and run `globalstate "
+               "salvage`, which lists the events that would be lost and can discard them",
+               healer->damage.row_count, name, (unsigned long long)gap->at.seq);
     }
 }
 

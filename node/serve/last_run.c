@@ -63,9 +63,9 @@ static const char *find_fault(int file) {
         return "it is not on tmpfs";
     }
     if (fstat(file, &status) != 0 || !S_ISREG(status.st_mode) || status.st_uid != geteuid()) {
-        return "the file belongs to somebody else";
+        return "the file belongs to another user";
     }
-    return flock(file, LOCK_EX | LOCK_NB) != 0 ? "another node that runs has it" : NULL;
+    return flock(file, LOCK_EX | LOCK_NB) != 0 ? "another running node uses it" : NULL;
 }
 
 static const char *open_file(const char *folder, const gs_public_key *key, int *ret_file) {
@@ -78,7 +78,7 @@ static const char *open_file(const char *folder, const gs_public_key *key, int *
     }
     int file = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (file < 0) {
-        return errno == ENOENT ? "there is no such folder" : "it cannot be opened";
+        return errno == ENOENT ? "the directory does not exist" : "it cannot be opened";
     }
     const char *fault = find_fault(file);
     if (fault != NULL) {
@@ -119,7 +119,7 @@ struct gs_last_run *gs_last_run_open(const char *folder, const gs_public_key *ke
     uint8_t *boot = put(last_run->bytes, magic, sizeof magic);
     uint8_t *at = put(boot + BOOT_SIZE, key->bytes, GS_PUBLIC_KEY_SIZE);
     (void)put(at, cluster->bytes, GS_CLUSTER_SIZE);
-    const char *fault = read_boot(boot) ? open_file(folder, key, &last_run->file) : "this boot has no name";
+    const char *fault = read_boot(boot) ? open_file(folder, key, &last_run->file) : "the boot id cannot be read";
     if (fault != NULL) {
         free(last_run);
         *ret_reason = fault;

@@ -138,8 +138,9 @@ static int read_state(struct gs_history_reader *reader, const struct gs_core_loa
     error = rebuild(reader, load, ret_state);
     if (is_damaged && error == 0) {
         gs_log(GS_LOG_WARNING, "damage_forgotten",
-               "the kept state of %.*s/%.*s is damaged: it was made anew from the log", (int)load->type.length,
-               (const char *)load->type.bytes, (int)load->id.length, (const char *)load->id.bytes);
+               "the checkpointed state of %.*s/%.*s was damaged and has been rebuilt from the log",
+               (int)load->type.length, (const char *)load->type.bytes, (int)load->id.length,
+               (const char *)load->id.bytes);
     }
     return error;
 }

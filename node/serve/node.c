@@ -102,7 +102,7 @@ static bool must_be_durable(const char *name) {
 static void put_now(const struct gs_node *node, struct gs_update *update, const struct gs_core_note *note) {
     if (gs_notes_put(node->config.notes_directory, note->name, gs_slice_make(note->bytes.bytes, note->bytes.length)) !=
         0) {
-        gs_log(GS_LOG_ERROR, "note_failed", "the note %s could not be written: the log is not cut", note->name);
+        gs_log(GS_LOG_ERROR, "note_failed", "cannot write the metadata file %s; the log was not truncated", note->name);
         update->has_cut = false;
     }
 }
@@ -238,16 +238,14 @@ void gs_node_step(struct gs_node *node, struct gs_core_event *event) {
     gs_update_clear(&update);
     if (broken != NULL) {
         char reason[512];
-        snprintf(
-            reason, sizeof reason,
-            "what must always hold in memory does not (%s: %s): the node stops, nothing of this step was written or "
-            "sent; start it again, it recovers from its log",
-            broken->name, broken->says);
+        snprintf(reason, sizeof reason,
+                 "an internal invariant was violated (%s: %s); the node is stopping, and nothing from the failed step "
+                 "was written or sent. Restart the node; it recovers from its log",
+                 broken->name, broken->says);
         gs_node_fail(node, reason);
     } else if (halt) {
-        gs_node_fail(
-            node, "another node that runs with this region's key began earlier and is alive: this one stops (a cloned "
-                  "disk? give it a key of its own, or stop the other one)");
+        gs_node_fail(node, "another node with this region's key started earlier and is still running, so this node is "
+                           "stopping. If this is a cloned disk, give the node its own key or stop the other node");
     }
     if (append_error != 0 && !reload) {
         gs_node_step(
@@ -308,15 +306,17 @@ static void on_appended(void *context, uint64_t tag, int error) {
         if (reason[0] != '\0') {
             gs_log(GS_LOG_ERROR, "store_failed", "%s", reason);
         }
-        gs_node_fail(node, "the store reported an input/output error; what is on disk is unknown, so the node stops");
+        gs_node_fail(
+            node,
+            "the store reported an input/output error; the contents of the disk are unknown, so the node is stopping");
     } else if (error == GS_EBUSY) {
-        gs_node_fail(node, "another node has taken over this node's store, so this one stops");
+        gs_node_fail(node, "another node has taken over this node's store, so this node is stopping");
     } else if (error == GS_EWENTBACK) {
         node->store_went_back++;
-        gs_log(
-            GS_LOG_ERROR, "store_went_back",
-            "THE STORE WENT BACK: it has lost writes that were acknowledged (a failover to a standby that lagged, or "
-            "an old backup); going on as a new incarnation, and taking what peers have back from them");
+        gs_log(GS_LOG_ERROR, "store_went_back",
+               "THE STORE WENT BACK: it has lost acknowledged writes (after a failover to a lagging standby, or a "
+               "restore of an old backup); the node continues as a new incarnation and fetches the missing events that "
+               "its peers have");
         if (node->core != NULL) {
             gs_origin origin = gs_core_origin(node->core);
             node->config.core.lost.origin = origin;
@@ -329,7 +329,9 @@ static void on_appended(void *context, uint64_t tag, int error) {
 static void on_rewritten(void *context, uint64_t tag, int error) {
     struct gs_node *node = context;
     if (error == GS_EIO) {
-        gs_node_fail(node, "the store reported an input/output error; what is on disk is unknown, so the node stops");
+        gs_node_fail(
+            node,
+            "the store reported an input/output error; the contents of the disk are unknown, so the node is stopping");
     }
     gs_rewriter_done(&node->rewriter, node->gateway, tag, error);
 }
@@ -347,11 +349,11 @@ static void on_away(void *context, bool away, bool open, const char *reason) {
     struct gs_node *node = context;
     if (away && !node->store_away) {
         gs_rewriter_give_up(&node->rewriter, node->gateway, GS_ESTORE);
-        gs_log(GS_LOG_ERROR, "store_away", "the store is away: %s; reads go on, writes are refused until it is back",
-               reason);
+        gs_log(GS_LOG_ERROR, "store_away",
+               "the store is unavailable: %s; reads continue, and writes are rejected until it recovers", reason);
         uv_timer_start(&node->grace, on_grace_over, AWAY_GRACE_MS, 0);
     } else if (!away && node->store_away) {
-        gs_log(GS_LOG_INFO, "store_back", "the store is back");
+        gs_log(GS_LOG_INFO, "store_back", "the store is available again");
         uv_timer_stop(&node->grace);
     }
     bool back = !away && node->store_away;
@@ -386,9 +388,11 @@ static void on_remembered(void *context, int error) {
 static void on_truncated(void *context, int error, const struct gs_truncated *result, const char *reason) {
     struct gs_node *node = context;
     if (error == GS_EIO) {
-        gs_node_fail(node, "the store reported an input/output error; what is on disk is unknown, so the node stops");
+        gs_node_fail(
+            node,
+            "the store reported an input/output error; the contents of the disk are unknown, so the node is stopping");
     } else if (error != 0 && error != GS_ESHUTDOWN) {
-        gs_log(GS_LOG_WARNING, "truncation_failed", "old records stay for now: %s",
+        gs_log(GS_LOG_WARNING, "truncation_failed", "old records could not be removed yet: %s",
                reason[0] != '\0' ? reason : gs_error_message(error));
     }
     gs_node_step(node,
@@ -436,7 +440,7 @@ static void on_peer_down(void *context, uint64_t link_id, int error) {
 
 static void on_note_failed(void *context, const char *name, int error) {
     (void)context;
-    gs_log(GS_LOG_ERROR, "note_failed", "the note %s could not be written: %s", name, gs_error_message(error));
+    gs_log(GS_LOG_ERROR, "note_failed", "cannot write the metadata file %s: %s", name, gs_error_message(error));
 }
 
 int gs_node_visit_notes(void *context, gs_notes_fn visit, void *visit_context, struct gs_problem *problem) {
@@ -460,9 +464,8 @@ static int cut_log(struct gs_node *node, struct gs_store **store, struct gs_prob
     }
     node->has_cut = false;
     gs_log(GS_LOG_WARNING, node->cut.found ? "disk_found" : "fork_decided",
-           "%s: %llu batches were taken out of the log from record %llu on; %llu of them are "
-           "written again here",
-           node->cut.found ? "this disk was thought lost" : "a decision about a fork",
+           "%s: %llu batches were removed from the log, starting at record %llu; this region writes %llu of them again",
+           node->cut.found ? "a disk that was presumed lost is in use again" : "a fork was resolved",
            (unsigned long long)(report.ours + report.others), (unsigned long long)report.first,
            (unsigned long long)report.ours);
     return gs_store_open(node->config.database_url, store, problem);
@@ -476,13 +479,13 @@ static int set_log_aside(struct gs_node *node, struct gs_store **store, struct g
     error = error != 0 ? error : (*store)->methods->set_aside(*store, gs_wall_ms(), where);
     if (error == 0) {
         gs_log(GS_LOG_WARNING, "left_behind",
-               "no region's log has what this one lacks any more, and another region has all of this one: its log was "
-               "put aside as %s, and it begins anew with a snapshot",
+               "no region's log still has the events that this region is missing, and another region has all of this "
+               "region's events; the local log was moved to %s, and the node is loading a snapshot",
                where);
     } else {
         gs_log(GS_LOG_ERROR, "left_behind",
-               "no region's log has what this one lacks any more, and its own could not be put aside (%s): move the "
-               "store away, and start it empty",
+               "no region's log still has the events that this region is missing, and the local log could not be moved "
+               "aside (%s); move the store aside and start the node with an empty store",
                (*store)->trouble[0] != '\0' ? (*store)->trouble : gs_error_message(error));
         node->config.core.sets_log_aside = false;
     }
@@ -506,8 +509,8 @@ static void open_witness(struct gs_node *node) {
 static void tell_unwitnessed(struct gs_node *node) {
     if (node->unwitnessed != NULL) {
         gs_log(GS_LOG_WARNING, "no_witness",
-               "GS_WITNESS_DIR: nothing can be remembered in %s, as %s: a restart while a region is away begins a new "
-               "identity",
+               "GS_WITNESS_DIR: cannot record the last write in %s, because %s; a restart while another region is "
+               "unreachable will begin a new incarnation",
                node->config.witness_directory, node->unwitnessed);
         node->unwitnessed = NULL;
     }
@@ -558,8 +561,8 @@ static int recover(struct gs_node *node, struct gs_store **ret_store, struct gs_
     }
     tell_unwitnessed(node);
     if (report.damage[0] != '\0') {
-        gs_log(GS_LOG_WARNING, "damage_forgotten", "%s: it was forgotten, and all states were made anew from the log",
-               report.damage);
+        gs_log(GS_LOG_WARNING, "damage_forgotten",
+               "%s; the checkpoint was discarded, and all states were rebuilt from the log", report.damage);
     }
     snprintf(node->store_name, sizeof node->store_name, "%s", store->methods->name);
     node->core = core;
@@ -596,14 +599,15 @@ static int start_store(struct gs_node *node, struct gs_problem *problem) {
         store->methods->close(store);
         gs_core_free(node->core);
         node->core = NULL;
-        return gs_problem_set(problem, error, "DATABASE_URL", "cannot start the store's thread, or read its past");
+        return gs_problem_set(problem, error, "DATABASE_URL",
+                              "cannot start the store thread or open the event history");
     }
     if (node->core != NULL) {
         gs_history_pool_set_hurry(history, hurry, node->store);
         gs_book_keeper_begin(node->books, node->core);
         gs_stager_load(node->stager, node->core);
     } else {
-        gs_log(GS_LOG_ERROR, "log_damaged", "%s; fetching what is damaged from other regions before the start",
+        gs_log(GS_LOG_ERROR, "log_damaged", "%s; fetching the damaged records from other regions before starting",
                node->damage);
         node->reloading = true;
         gs_node_heal(node);
@@ -651,14 +655,14 @@ static void on_opened(void *context, struct gs_store *store, int error, const st
     }
     node->opened = store;
     if (error != 0 || start_store(node, &problem) != 0) {
-        gs_log(GS_LOG_ERROR, "store_away", "still no store: %s", problem.detail);
+        gs_log(GS_LOG_ERROR, "store_away", "the store is still unavailable: %s", problem.detail);
         retry_later(node);
         return;
     }
     if (node->core == NULL) {
         return; /* its log is healed first */
     }
-    gs_log(GS_LOG_INFO, "store_back", "the store is back; recovered");
+    gs_log(GS_LOG_INFO, "store_back", "the store is available again; recovery is complete");
     gs_node_begin(node);
 }
 
@@ -707,11 +711,12 @@ static void on_store_closed_for_reload(void *context) {
 }
 
 static const char *why_reload(const struct gs_node *node) {
-    return node->has_cut        ? (node->cut.found ? "this disk was thought lost: what it has alone is written again"
-                                                   : "a decision about a fork takes some of the log")
-           : node->set_aside    ? "others' logs have left this one behind"
-           : node->installed    ? "a snapshot is installed"
-           : node->core == NULL ? "the log is healed"
+    return node->has_cut ? (node->cut.found ? "a disk that was presumed lost is in use again, and the events that only "
+                                              "it has are being written again"
+                                            : "a fork resolution removes part of the log")
+           : node->set_aside    ? "the other regions no longer retain the events that this region is missing"
+           : node->installed    ? "a snapshot was installed"
+           : node->core == NULL ? "the log was repaired"
                                 : "a commit failed";
 }
 
@@ -806,7 +811,7 @@ static void init_handles(struct gs_node *node) {
 
 /* A database that is not up yet, as after a power cut: requests are refused until it is. */
 static void wait_for_store(struct gs_node *node, const struct gs_problem *problem) {
-    gs_log(GS_LOG_ERROR, "store_away", "the store is away: %s; waiting for it", problem->detail);
+    gs_log(GS_LOG_ERROR, "store_away", "the store is unavailable: %s; waiting for it", problem->detail);
     node->reloading = true;
     retry_later(node);
     uv_timer_start(&node->status, gs_node_on_status, 0, STATUS_INTERVAL_MS);

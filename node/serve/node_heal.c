@@ -34,7 +34,7 @@ static void on_liar(void *context, uint64_t link) {
     struct gs_node *node = context;
     char address[GS_TRANSPORT_ADDRESS_MAX + 1];
     gs_transport_address(node->transport, link, address);
-    gs_log(GS_LOG_WARNING, "peer_lied", "%s has sent records that their origin has not signed", address);
+    gs_log(GS_LOG_WARNING, "peer_lied", "%s sent records without a valid signature of their origin", address);
     (void)gs_transport_drop(node->transport, link);
 }
 

@@ -18,7 +18,7 @@ static void on_turn(uv_timer_t *timer) {
     node->installed = false;
     gs_book_keeper_begin(node->books, node->core);
     gs_stager_load(node->stager, node->core);
-    gs_log(GS_LOG_INFO, "snapshot_taken", "going on with the snapshot");
+    gs_log(GS_LOG_INFO, "snapshot_taken", "continuing from the installed snapshot");
     gs_node_begin(node);
 }
 
@@ -34,7 +34,7 @@ static void make_successor(struct gs_node *node, const struct gs_core_install *i
     int error = gs_recover_installed(&config, &notes, install, &staged, &node->successor, &problem);
     gs_staged_close(&staged);
     if (error != 0) {
-        gs_log(GS_LOG_WARNING, "snapshot_again", "the snapshot is read again from the store: %s", problem.detail);
+        gs_log(GS_LOG_WARNING, "snapshot_again", "reloading the snapshot from the store: %s", problem.detail);
     }
 }
 

@@ -20,11 +20,10 @@ int gs_priority_raise(bool realtime, struct gs_priority *ret_requests, struct gs
     if (realtime) {
         return set_policy(SCHED_RR, GS_PRIORITY_REALTIME) == 0
                    ? 0
-                   : gs_problem_set(
-                         problem, GS_EINVAL, NULL,
-                         "GS_SCHEDULING=realtime is not allowed to this process (%s): it needs CAP_SYS_NICE, or "
-                         "LimitRTPRIO=%d of its systemd unit",
-                         strerror(errno), GS_PRIORITY_REALTIME);
+                   : gs_problem_set(problem, GS_EINVAL, NULL,
+                                    "GS_SCHEDULING=realtime is not permitted for this process (%s); it needs "
+                                    "CAP_SYS_NICE, or LimitRTPRIO=%d in its systemd unit",
+                                    strerror(errno), GS_PRIORITY_REALTIME);
     }
     if (setpriority(PRIO_PROCESS, 0, given - GS_PRIORITY_STEP) != 0) {
         ret_requests->niceness = given + GS_PRIORITY_STEP_DOWN < NICEST ? given + GS_PRIORITY_STEP_DOWN : NICEST;

@@ -160,7 +160,7 @@ static bool tell(struct gs_purger *purger, const struct key *keys) {
     if (code != CURLE_OK && purger->reason[0] == '\0') {
         snprintf(purger->reason, sizeof purger->reason, "%s", curl_easy_strerror(code));
     } else if (code == CURLE_OK) {
-        snprintf(purger->reason, sizeof purger->reason, "it answers %ld", status);
+        snprintf(purger->reason, sizeof purger->reason, "it returned %ld", status);
     }
     return code == CURLE_OK && status >= 200 && status < 300;
 }
@@ -233,10 +233,10 @@ static void *run(void *argument) {
         }
         bool told = tell_next(purger);
         if (!told && pause_ms == 0 && !atomic_load(&purger->stopping)) {
-            gs_log(GS_LOG_WARNING, "purge_failed",
-                   "the cache at GS_PURGE_URL does not hear what has changed: %s; trying on", purger->reason);
+            gs_log(GS_LOG_WARNING, "purge_failed", "cannot notify the cache at GS_PURGE_URL of changes: %s; retrying",
+                   purger->reason);
         } else if (told && pause_ms > 0) {
-            gs_log(GS_LOG_INFO, "purge_back", "the cache at GS_PURGE_URL hears again what has changed");
+            gs_log(GS_LOG_INFO, "purge_back", "the cache at GS_PURGE_URL accepts change notifications again");
         }
         uint64_t longer_ms = pause_ms > 0 ? 2 * pause_ms : GS_PURGE_PAUSE_MS;
         pause_ms = told ? 0 : longer_ms < GS_PURGE_PAUSE_MAX_MS ? longer_ms : GS_PURGE_PAUSE_MAX_MS;

@@ -122,9 +122,10 @@ static int replay(struct recovery *recovery, struct gs_store *store) {
 }
 
 static int name_damage(const struct recovery *recovery, int error, struct gs_problem *problem) {
-    const char *cause = error == GS_EUNTRUSTED
-                            ? "the trust file lacks the key of this region, or of one whose batches are in the log"
-                            : gs_error_message(error);
+    const char *cause =
+        error == GS_EUNTRUSTED
+            ? "the trust file is missing the key of this region, or of a region whose batches are in the log"
+            : gs_error_message(error);
     if (error == GS_ECORRUPT) {
         return gs_problem_set(problem, error, NULL, "the log is damaged at or after record %llu: %s",
                               (unsigned long long)(recovery->at > 0 ? recovery->at : recovery->low + 1), cause);
@@ -135,10 +136,9 @@ static int name_damage(const struct recovery *recovery, int error, struct gs_pro
 /* Where records are gone, the kept states are the only copy here. */
 static int name_loss(const struct gs_store *store, const struct gs_problem *damage, struct gs_problem *problem) {
     return gs_problem_set(problem, GS_ECORRUPT, NULL,
-                          "%s, and the log begins after record %llu: what it stands on is lost here. Move the store "
-                          "away and start empty: the "
-                          "node takes a snapshot from another region (what only this store had is lost)",
-                          damage->detail[0] != '\0' ? damage->detail : "the kept states do not fit the log",
+                          "%s, and the log begins after record %llu. Move the store aside and start empty: the node "
+                          "loads a snapshot from another region (data that only this store had is lost)",
+                          damage->detail[0] != '\0' ? damage->detail : "the checkpointed states do not match the log",
                           (unsigned long long)store->log_base.position);
 }
 
@@ -162,7 +162,7 @@ int gs_recover_core(struct gs_store *store, const struct gs_core_config *config,
             error = name_loss(store, &damage, problem);
         } else if (error != 0 && is_damage(error) && kept != GS_ENOTFOUND) {
             snprintf(ret_report->damage, sizeof ret_report->damage, "%s",
-                     damage.detail[0] != '\0' ? damage.detail : "the kept states do not fit the log");
+                     damage.detail[0] != '\0' ? damage.detail : "the checkpointed states do not match the log");
             ret_report->used_kept = false;
             ret_report->records = 0;
             gs_core_free(recovery.core);

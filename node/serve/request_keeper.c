@@ -38,7 +38,7 @@ static void on_worked(uv_work_t *work, int status) {
     gs_buffer_close(&keeper->entries);
     if (error != 0) {
         gs_log(GS_LOG_WARNING, "requests_not_kept",
-               "old requests could not be written down: %s; they stay in memory, and are tried again",
+               "cannot write old idempotency keys to disk: %s; they stay in memory, and the write will be retried",
                gs_error_message(error));
     }
     error = keeper->refused ? GS_EBUSY : error;

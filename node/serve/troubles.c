@@ -56,31 +56,32 @@ static void add_store(struct looking *looking, const struct gs_node_status *stat
     if (!status->store_ok) {
         struct gs_trouble *trouble = add(looking, "store_away", "");
         trouble->unready = true;
-        DETAIL(trouble, "the store cannot be written to: reads go on, writes are refused");
-        REMEDY(trouble, "it goes on by itself when the database, or room on the disk, is back");
+        DETAIL(trouble, "the store is not writable: reads continue, and writes are rejected");
+        REMEDY(trouble, "restore access to the database or free disk space; the node then recovers automatically");
     }
-    static const char anew[] = "stop this node: globalstate verify names the damage. To begin anew, move its database "
-                               "away and start it: it takes what other regions have; the rest is in your backups";
+    static const char anew[] =
+        "stop this node and run globalstate verify to list the damage. To rebuild the region, move its database aside "
+        "and start the node: it fetches the data that other regions have. Any other data is only in your backups";
     if (status->log_unreadable) {
         struct gs_trouble *trouble = add(looking, "damaged", "");
         trouble->number = DAMAGED_DATABASE;
-        DETAIL(trouble, "this region's database is damaged itself: part of the log cannot be read");
+        DETAIL(trouble, "the structure of this region's database is damaged: part of the log cannot be read");
         REMEDY(trouble, "%s", anew);
     } else if (status->log_damaged > 0) {
         struct gs_trouble *trouble = add(looking, "damaged", "");
         trouble->number = DAMAGED_RECORDS;
         DETAIL(trouble, "%" PRIu64 " records on this region's disk are damaged", status->log_damaged);
-        REMEDY(trouble,
-               "globalstate sync --mode full --watch fetches them again; what no region has: globalstate salvage");
+        REMEDY(trouble, "run globalstate sync --mode full --watch to fetch them from other regions; if no region has "
+                        "them, use globalstate salvage");
     }
     if (status->history_damaged) {
         struct gs_trouble *trouble = add(looking, "damaged", "");
         trouble->number = DAMAGED_HISTORY;
-        DETAIL(trouble, "the log is whole, but what this region's database has beside it is damaged: part of the past "
-                        "cannot be shown");
+        DETAIL(trouble, "the log is intact, but data derived from it in this region's database is damaged: part of the "
+                        "event history cannot be read");
         REMEDY(trouble, "%s",
                strcmp(status->store_name, "postgres") == 0
-                   ? "have the tables written again: docs/postgresql.md, \"Rebuild the tables\""
+                   ? "rebuild the derived tables: see docs/postgresql.md, \"Rebuild the tables\""
                    : anew);
     }
 }
@@ -90,12 +91,14 @@ static void add_redis(struct looking *looking, const struct gs_redis_stats *redi
         struct gs_trouble *trouble = add(looking, "redis_unavailable", "");
         trouble->patience_ms = REDIS_MS;
         DETAIL(trouble, "%s", redis->reason);
-        REMEDY(trouble, "check the Redis server and REDIS_URL; until then, reads use the store");
+        REMEDY(trouble, "check the Redis server and REDIS_URL; reads use the store in the meantime");
     }
     if (redis->refusal[0] != '\0') {
         struct gs_trouble *trouble = add(looking, "redis_refuses_writes", "");
         DETAIL(trouble, "%s", redis->refusal);
-        REMEDY(trouble, "make REDIS_URL name the primary, with a user that may SET; until then, nothing new is cached");
+        REMEDY(
+            trouble,
+            "point REDIS_URL at the primary, with a user that may run SET; no new states are cached in the meantime");
     }
 }
 
@@ -113,9 +116,9 @@ static void add_disk(struct looking *looking, const struct gs_node_status *statu
     uint64_t least = share < DISK_BYTES ? share : DISK_BYTES;
     if (status->disk_free < least + (was_there(&looking->node->troubles, "disk_low") ? least / 2 : 0)) {
         struct gs_trouble *trouble = add(looking, "disk_low", "");
-        DETAIL(trouble, "%" PRIu64 " MB are left on this region's disk: without room, writes are refused",
+        DETAIL(trouble, "%" PRIu64 " MB are free on this region's disk; writes are rejected when the disk is full",
                status->disk_free / 1000000);
-        REMEDY(trouble, "make room, or a larger disk; GS_RETENTION keeps the log from growing");
+        REMEDY(trouble, "free disk space or enlarge the disk; set GS_RETENTION to limit the growth of the log");
     }
 }
 
@@ -137,10 +140,9 @@ static void add_joining(struct looking *looking, const struct gs_node_status *st
         struct gs_trouble *trouble = add(looking, "not_joined", "");
         trouble->unready = true;
         trouble->patience_ms = JOIN_MS;
-        DETAIL(trouble, "this region is empty, and has not joined the others yet");
-        REMEDY(trouble,
-               "it is ready once it has what they have; if no link comes up, look at GS_SEEDS, the trust files and "
-               "the network. To begin a cluster here: write to it");
+        DETAIL(trouble, "this region is empty and has not joined the cluster yet");
+        REMEDY(trouble, "the region becomes ready when it has caught up with its peers; if no peer connects, check "
+                        "GS_SEEDS, the trust files and the network. To start a new cluster, write to this region");
     }
 }
 
@@ -156,11 +158,10 @@ static void add_refused(struct looking *looking, const struct gs_seed_view *seed
     trouble->number = number;
     trouble->patience_ms = SEED_MS;
     trouble->unready = alone;
-    DETAIL(trouble, "%s at %s ends every link at once: it does not trust this region's key",
+    DETAIL(trouble, "%s at %s closes every connection immediately: it does not trust this region's key",
            region[0] != '\0' ? region : "a region", seed->address);
-    REMEDY(trouble,
-           "put this region's line into its trust file and send it SIGHUP; after a key was rotated, every region needs "
-           "the new trust file");
+    REMEDY(trouble, "add this region's key to that region's trust file and send its node SIGHUP; after a key rotation, "
+                    "every region needs the new trust file");
 }
 
 /* The operator's own addresses: what is wrong with them is a mistake in a file, and is said in one line. */
@@ -169,17 +170,17 @@ static void add_seed(struct looking *looking, const struct gs_seed_view *seed, u
         const char *code, *detail, *remedy;
     } texts[] = {
         [GS_SEED_UNRESOLVED] = {"seed_unresolved", "the name of the seed %s cannot be resolved",
-                                "correct GS_SEEDS, or the name service of this machine"},
-        [GS_SEED_HTTP] = {"seed_http", "the seed %s is a port for HTTP",
-                          "GS_SEEDS wants the other region's GOSSIP_ADDR (port 8089 unless it says otherwise)"},
-        [GS_SEED_ITSELF] = {"seed_itself", "the seed %s is this region itself",
-                            "take it out of GS_SEEDS; it does no harm"},
+                                "correct GS_SEEDS or this machine's DNS configuration"},
+        [GS_SEED_HTTP] = {"seed_http", "the seed %s is an HTTP port",
+                          "set GS_SEEDS to the other region's GOSSIP_ADDR (port 8089 by default)"},
+        [GS_SEED_ITSELF] = {"seed_itself", "the seed %s is this region's own address",
+                            "this is harmless; you can remove the address from GS_SEEDS"},
         [GS_SEED_STRANGER] = {"untrusted", "the region at %s has a key that this region's trust file does not list",
-                              "put its line into the trust file (globalstate trust add) and send this node SIGHUP"},
-        [GS_SEED_FOREIGN] =
-            {"seed_foreign", "what answers at the seed %s is no region of this cluster",
-             "if it is a proxy or a tunnel, the region behind it may be away; else compare GS_CLUSTER on both sides; "
-             "a cluster that was taken back has a timeline, which globalstate restore --at puts this region on"},
+                              "add its key to the trust file (globalstate trust add) and send this node SIGHUP"},
+        [GS_SEED_FOREIGN] = {"seed_foreign", "the server at the seed %s is not a region of this cluster",
+                             "if the seed is a proxy or tunnel, the region behind it may be down; otherwise compare "
+                             "GS_CLUSTER on both sides. After a point-in-time recovery, move this region to the "
+                             "cluster's timeline with globalstate restore --at"},
     };
     if (seed->trouble >= sizeof texts / sizeof texts[0] || texts[seed->trouble].code == NULL) {
         return;
@@ -223,7 +224,7 @@ static void log_changes(const struct gs_troubles *before, const bool *said, cons
             over = !is_same(&before->seen[j], &now[i]);
         }
         if (over) {
-            gs_log(GS_LOG_INFO, "over", "%s%s%s: over", before->seen[j].code,
+            gs_log(GS_LOG_INFO, "over", "%s%s%s: resolved", before->seen[j].code,
                    before->seen[j].region[0] != '\0' ? " " : "", before->seen[j].region);
         }
     }
@@ -233,9 +234,9 @@ static void log_incarnation(struct gs_node *node, const struct gs_node_status *s
     if (status->core.incarnations > node->troubles.incarnations) {
         bool empty = gs_core_stored(node->core)->count == 0;
         gs_log(GS_LOG_INFO, "new_life", "%s",
-               empty ? "this region begins with an empty disk, under a new identity"
-                     : "this region goes on under a new identity: its disk was behind or of another machine, or not "
-                       "everybody could be asked");
+               empty ? "this region starts with an empty disk, as a new incarnation"
+                     : "this region continues as a new incarnation: its disk was out of date or came from another "
+                       "machine, or not every region could be reached");
     }
     node->troubles.incarnations = status->core.incarnations;
 }

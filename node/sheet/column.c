@@ -278,11 +278,12 @@ static int choose(int said, const struct gs_sheet_sight sights[2], const struct 
 static int ask(const struct gs_sheet_sight *sights, const struct gs_sheet_sight *either, const char *readings,
                const char *flags, struct gs_problem *problem) {
     if (sights[0].line > 0 && sights[1].line > 0) {
-        return gs_problem_set(
-            problem, GS_EINVAL, "", "is spelled in two ways: %s (line %llu) and %s (line %llu); say %s", sights[0].text,
-            (unsigned long long)sights[0].line, sights[1].text, (unsigned long long)sights[1].line, flags);
+        return gs_problem_set(problem, GS_EINVAL, "", "uses two formats: %s (line %llu) and %s (line %llu); specify %s",
+                              sights[0].text, (unsigned long long)sights[0].line, sights[1].text,
+                              (unsigned long long)sights[1].line, flags);
     }
-    return gs_problem_set(problem, GS_EINVAL, "", "%s (line %llu) may be %s, and no other cell tells; say %s",
+    return gs_problem_set(problem, GS_EINVAL, "",
+                          "%s (line %llu) may be %s, and no other cell resolves the ambiguity; specify %s",
                           either->text, (unsigned long long)either->line, readings, flags);
 }
 
@@ -312,11 +313,11 @@ static int decide_order(struct gs_sheet_column *column, struct gs_sheet_said sai
                                          : column->orders[1].line > 0 ? &column->orders[1]
                                                                       : &column->any_order;
     if (said.order < 0 && column->dots.line > 0 && other->line > 0) {
-        return gs_problem_set(
-            problem, GS_EINVAL, "",
-            "is spelled in two ways: %s (line %llu) and %s (line %llu); a spreadsheet may have turned "
-            "day and month round in some. Correct them, or say --dates day-first or --dates month-first",
-            column->dots.text, (unsigned long long)column->dots.line, other->text, (unsigned long long)other->line);
+        return gs_problem_set(problem, GS_EINVAL, "",
+                              "uses two formats: %s (line %llu) and %s (line %llu); a spreadsheet may have swapped day "
+                              "and month. Correct the dates, or specify --dates day-first or --dates month-first",
+                              column->dots.text, (unsigned long long)column->dots.line, other->text,
+                              (unsigned long long)other->line);
     }
     column->order = choose(said.order, column->orders, &column->any_order, said.shows_order);
     if (column->order < 0) {
@@ -364,23 +365,21 @@ int gs_sheet_column_decide(struct gs_sheet_column *column, struct gs_sheet_said 
         column->kind = GS_SHEET_DATE;
     }
     if (column->kind == GS_SHEET_DATE && column->short_dates > 0 && said.order < 0) {
-        return gs_problem_set(
-            problem, GS_EINVAL, "",
-            "%s (line %llu) has a year of two digits: say --dates day-first or --dates month-first, or "
-            "keep it as it is with --text",
-            column->short_date.text, (unsigned long long)column->short_date.line);
+        return gs_problem_set(problem, GS_EINVAL, "",
+                              "%s (line %llu) has a two-digit year; specify --dates day-first or --dates month-first, "
+                              "or import it unchanged with --text",
+                              column->short_date.text, (unsigned long long)column->short_date.line);
     }
     if (column->kind == GS_SHEET_TEXT && !column->is_literal && column->filled > 0 && column->null.line > 0) {
         return gs_problem_set(
             problem, GS_EINVAL, "",
-            "%s (line %llu) may be a text, or a database's word for nothing; say --empty %s, or keep it "
-            "with --text",
+            "%s (line %llu) may be text or a database null; specify --empty %s, or import it unchanged with --text",
             column->null.text, (unsigned long long)column->null.line, column->null.text);
     }
     if (column->kind == GS_SHEET_NUMBER && column->is_guessed && said.mark == 0 && column->triples.line > 0 &&
         !column->has_thousands) {
         return gs_problem_set(problem, GS_EINVAL, "",
-                              "%s (line %llu) may be one number or a list; say --numbers COLUMN or --text COLUMN",
+                              "%s (line %llu) may be one number or a list; specify --numbers COLUMN or --text COLUMN",
                               column->triples.text, (unsigned long long)column->triples.line);
     }
     if (column->kind == GS_SHEET_DATE) {
@@ -415,38 +414,38 @@ static int write_number(const struct gs_sheet_column *column, const struct gs_sh
     if (!gs_spelled_number_read(cell->text, column->mark, &number)) {
         if (is_word_for_nothing(cell->text)) {
             return gs_problem_set(problem, GS_EINVAL, "",
-                                  "\"%.*s\" is no number (--empty '%.*s' takes it for an empty cell)",
+                                  "\"%.*s\" is not a number (--empty '%.*s' treats it as an empty cell)",
                                   (int)cell->text.length, (const char *)cell->text.bytes, (int)cell->text.length,
                                   (const char *)cell->text.bytes);
         }
         bool other = gs_spelled_number_read(cell->text, column->mark == '.' ? ',' : '.', &number);
         return refuse(cell,
-                      other && column->mark == '.' ? "is no number with a decimal point"
-                      : other                      ? "is no number with a decimal comma"
-                                                   : "is no number",
+                      other && column->mark == '.' ? "is not a number with a decimal point"
+                      : other                      ? "is not a number with a decimal comma"
+                                                   : "is not a number",
                       problem);
     }
     if (number.is_cut) {
-        return refuse(cell,
-                      "is a number of which a spreadsheet has left out digits: show the column as a plain number, "
-                      "and save again",
-                      problem);
+        return refuse(
+            cell,
+            "was shortened by a spreadsheet and has lost digits; format the column as a plain number and save again",
+            problem);
     }
     if (number.is_percent) {
-        return refuse(cell, "is a percentage: show the column as a plain number, and save again", problem);
+        return refuse(cell, "is a percentage; format the column as a plain number and save again", problem);
     }
     if (number.currency[0] != '\0' && strcmp(number.currency, column->currency) != 0) {
-        return refuse(cell, "has another currency than the column began with", problem);
+        return refuse(cell, "has a different currency than the first amount in the column", problem);
     }
     if (column->kind == GS_SHEET_INTEGER) {
         if (!number.is_whole) {
-            return refuse(cell, "is no whole number", problem);
+            return refuse(cell, "is not a whole number", problem);
         }
         number.text[strcspn(number.text, ".")] = '\0';
     }
     errno = 0;
     if (strpbrk(number.text, ".e") == NULL && (strtoll(number.text, NULL, 10), errno != 0)) {
-        return refuse(cell, "is beyond what can be held exactly (-2^63 to 2^63 - 1)", problem);
+        return refuse(cell, "is outside the range of exact integers (-2^63 to 2^63 - 1)", problem);
     }
     gs_buffer_text(out, number.text);
     return 0;
@@ -474,13 +473,13 @@ static int write_element(const struct gs_sheet_column *column, const struct gs_s
         return write_number(column, &(struct gs_sheet_cell){.kind = GS_SHEET_TYPED, .text = item}, out, problem);
     }
     if (item.bytes[0] == '"') {
-        return refuse(cell, "has an element in quotes: write the list as JSON, [\"a, b\",\"c\"]", problem);
+        return refuse(cell, "has a quoted element; write the list as JSON: [\"a, b\",\"c\"]", problem);
     }
     if (gs_spelled_needs_apostrophe(item)) {
-        return refuse(cell,
-                      "has something in it that may be no text: write the list as JSON, [\"7\"] or [7], "
-                      "or say --numbers COLUMN",
-                      problem);
+        return refuse(
+            cell,
+            "has an element that may not be text; write the list as JSON, [\"7\"] or [7], or specify --numbers COLUMN",
+            problem);
     }
     gs_json_write_string(item.bytes, item.length, out);
     return 0;
@@ -494,7 +493,7 @@ static int write_list(const struct gs_sheet_column *column, const struct gs_shee
         left = gs_slice_make(left.bytes + 1, left.length - 2);
     }
     if (separator == 1) {
-        return refuse(cell, "has several separators: write the list as JSON, [\"a\",\"b\"]", problem);
+        return refuse(cell, "has several kinds of separator; write the list as JSON: [\"a\",\"b\"]", problem);
     }
     gs_buffer_byte(out, '[');
     while (left.length > 0) {
@@ -520,7 +519,7 @@ static int write_json(const struct gs_sheet_cell *cell, struct gs_buffer *out, s
         gs_json_write(gs_slice_make(value.bytes, value.length), out);
     }
     gs_buffer_close(&value);
-    return error == 0 ? 0 : refuse(cell, "is no JSON", problem);
+    return error == 0 ? 0 : refuse(cell, "is not valid JSON", problem);
 }
 
 static int write_switch(const struct gs_sheet_cell *cell, struct gs_buffer *out, struct gs_problem *problem) {
@@ -538,9 +537,8 @@ static int write_date(const struct gs_sheet_column *column, const struct gs_shee
     enum gs_spelled_order order = (enum gs_spelled_order)column->order;
     if (!gs_spelled_date_read(cell->text, order, date) && !gs_spelled_short_date_read(cell->text, order, date)) {
         return refuse(cell,
-                      column->order == GS_DAY_FIRST
-                          ? "is no date with the day first (--text takes the column as it is)"
-                          : "is no date with the month first (--text takes the column as it is)",
+                      column->order == GS_DAY_FIRST ? "is not a day-first date (--text imports the column unchanged)"
+                                                    : "is not a month-first date (--text imports the column unchanged)",
                       problem);
     }
     gs_json_write_string(date, strlen(date), out);
@@ -555,11 +553,12 @@ static int check_digits(const struct gs_sheet_column *column, const struct gs_sh
     bool has_plus = column->kind == GS_SHEET_TEXT && memchr(text.bytes, '+', text.length) != NULL;
     if (has_plus && text.length < GS_SPELLED_MAX &&
         (gs_spelled_number_read(text, '.', &number) || gs_spelled_number_read(text, ',', &number)) && number.is_cut) {
-        return refuse(cell, "is what a spreadsheet makes of a long number: its digits are lost", problem);
+        return refuse(cell, "is a long number that a spreadsheet has shortened: its digits are lost", problem);
     }
     bool is_long = column->long_numbers > 0 && column->long_numbers == column->filled - column->exact;
     if (is_long && column->rounded == column->long_numbers && (column->kind == GS_SHEET_TEXT || column->is_guessed)) {
-        return refuse(cell, "seems to have lost digits: a spreadsheet keeps 15 (--text takes the column as it is)",
+        return refuse(cell,
+                      "seems to have lost digits: a spreadsheet keeps only 15 (--text imports the column unchanged)",
                       problem);
     }
     return 0;
@@ -600,10 +599,9 @@ int gs_sheet_column_write(const struct gs_sheet_column *column, const struct gs_
     }
     char right[GS_SPELLED_MAX];
     if (cell->kind == GS_SHEET_TYPED && gs_spelled_is_garbled(text, right)) {
-        return gs_problem_set(
-            problem, GS_EINVAL, "",
-            "\"%.*s\" seems to be \"%s\": some program has read the file in the wrong encoding, and saved it",
-            shown(text, SHOWN), (const char *)text.bytes, right);
+        return gs_problem_set(problem, GS_EINVAL, "",
+                              "\"%.*s\" seems to be \"%s\": the file was read in the wrong encoding and then saved",
+                              shown(text, SHOWN), (const char *)text.bytes, right);
     }
     switch (column->kind) {
     case GS_SHEET_INTEGER:

@@ -33,11 +33,10 @@ static int from_head(const uint8_t *head, size_t length, struct gs_sheet_encodin
         const char *bytes;
         size_t length;
         const char *what;
-    } others[] = {
-        {"PK\x03\x04", 4, "a workbook or an archive: open it in its program, and save the sheet as CSV (UTF-8)"},
-        {"\xd0\xcf\x11\xe0", 4, "a workbook: open it in its program, and save the sheet as CSV (UTF-8)"},
-        {"\x1f\x8b", 2, "compressed: unpack it first (gunzip)"},
-        {"%PDF", 4, "a PDF: save the table as CSV in the program that it comes from"}};
+    } others[] = {{"PK\x03\x04", 4, "a workbook or an archive; open it and save the sheet as CSV (UTF-8)"},
+                  {"\xd0\xcf\x11\xe0", 4, "a workbook; open it and save the sheet as CSV (UTF-8)"},
+                  {"\x1f\x8b", 2, "compressed; decompress it first (gunzip)"},
+                  {"%PDF", 4, "a PDF; export the table as CSV from the program that created it"}};
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
         if (length >= others[i].length && memcmp(head, others[i].bytes, others[i].length) == 0) {
             return gs_problem_set(problem, GS_EINVAL, "", "the file is %s", others[i].what);
@@ -193,9 +192,10 @@ static int ask(const struct gs_sheet_source *source, uint64_t offset, const char
     char words[2][WORD_BYTES * 3];
     show(source, offset, one, words[0], sizeof words[0]);
     show(source, offset, other, words[1], sizeof words[1]);
-    return gs_problem_set(problem, GS_EINVAL, "",
-                          "the file does not say its encoding: is it \"%s\" (--encoding %s) or \"%s\" (--encoding %s)?",
-                          words[0], one, words[1], other);
+    return gs_problem_set(
+        problem, GS_EINVAL, "",
+        "the file's encoding is ambiguous: the text may be \"%s\" (--encoding %s) or \"%s\" (--encoding %s)", words[0],
+        one, words[1], other);
 }
 
 static int from_words(const struct gs_sheet_source *source, const struct gs_sheet_bytes *bytes,
@@ -228,8 +228,8 @@ static int from_words(const struct gs_sheet_source *source, const struct gs_shee
     }
     if (found < 0) {
         return gs_problem_set(problem, GS_EINVAL, "",
-                              "the file is not UTF-8 and does not say its encoding: save it as CSV UTF-8, or name it, "
-                              "such as --encoding WINDOWS-1252, SHIFT_JIS or GBK");
+                              "the file is not UTF-8 and its encoding cannot be detected; save it as CSV UTF-8, or "
+                              "specify the encoding, such as --encoding WINDOWS-1252, SHIFT_JIS or GBK");
     }
     set(ret, gs_sheet_page_name(found), 0);
     ret->from_page = true;
@@ -240,8 +240,8 @@ static int from_person(const char *wanted, const struct gs_sheet_encoding *marke
                        struct gs_problem *problem) {
     iconv_t converter = iconv_open("UTF-8", wanted);
     if (converter == (iconv_t)-1 || strlen(wanted) >= sizeof ret->name) {
-        return gs_problem_set(problem, GS_EINVAL, "", "\"%s\" is no encoding that is known here; `iconv -l` lists them",
-                              wanted);
+        return gs_problem_set(problem, GS_EINVAL, "",
+                              "unknown encoding \"%s\"; `iconv -l` lists the supported encodings", wanted);
     }
     iconv_close(converter);
     bool utf8 = strcasecmp(wanted, "UTF-8") == 0 || strcasecmp(wanted, "UTF8") == 0;

@@ -133,28 +133,28 @@ static const char *why_changed(const struct gs_sheet_ids *ids, struct gs_slice i
     struct gs_spelled_number number;
     size_t digits = count_digits(id);
     if (gs_sheet_id_is_total(id)) {
-        return "looks like a line of totals (--trust-ids takes it)";
+        return "looks like a row of totals (--trust-ids accepts it)";
     }
     if (digits == 0) {
         return NULL;
     }
     bool is_number = gs_spelled_number_read(id, '.', &number) || gs_spelled_number_read(id, ',', &number);
     if (is_number && number.is_cut && memchr(id.bytes, '+', id.length) != NULL) {
-        return "is what a spreadsheet makes of a long number: its digits are lost; make the column text before you "
-               "fill it";
+        return "is a long number that a spreadsheet has shortened: its digits are lost; format the column as text "
+               "before you enter the ids";
     }
     if (digits == id.length && digits > KEPT_DIGITS && ids->rounded == ids->long_numbers) {
-        return "seems to have lost digits: a spreadsheet keeps 15 (--trust-ids takes it)";
+        return "seems to have lost digits: a spreadsheet keeps only 15 (--trust-ids accepts it)";
     }
     if (digits == id.length && id.bytes[0] != '0' && digits < ids->padded_length &&
         (ids->shortest == 0 || ids->shortest >= ids->padded_length)) {
-        return "seems to have lost the zeros at its beginning, which others have (--trust-ids takes it)";
+        return "seems to have lost its leading zeros, which other ids have (--trust-ids accepts it)";
     }
     if (is_number && digits + 2 == id.length && memcmp(id.bytes + digits, ".0", 2) == 0) {
-        return "is a number with a fraction: a program has taken the ids for numbers (--trust-ids takes it)";
+        return "is a number with a fraction: a program may have converted the ids to numbers (--trust-ids accepts it)";
     }
     if (digits < id.length && ids->days * 2 <= ids->count && is_day(id)) {
-        return "is a date, which a spreadsheet may have made of something else (--trust-ids takes it)";
+        return "is a date, which may be the result of a spreadsheet conversion (--trust-ids accepts it)";
     }
     return NULL;
 }
@@ -163,7 +163,7 @@ int gs_sheet_ids_check(const struct gs_sheet_ids *ids, const struct gs_sheet_cel
     struct gs_slice id = gs_sheet_id(cell);
     if (id.length == 0) {
         return gs_problem_set(problem, GS_EINVAL, "", "%s",
-                              cell->text.bytes == NULL ? "has no member for the id (--id names it)" : "has no id");
+                              cell->text.bytes == NULL ? "has no id member (select one with --id)" : "has no id");
     }
     const char *why = is_open(ids, cell) ? why_changed(ids, id) : NULL;
     if (why != NULL) {
@@ -175,11 +175,11 @@ int gs_sheet_ids_check(const struct gs_sheet_ids *ids, const struct gs_sheet_cel
         is_valid = (c >= '0' && c <= '9') || ((c | 32) >= 'a' && (c | 32) <= 'z') || gs_sheet_is_among(c, "_.:-");
     }
     if (!is_valid) {
-        return refuse(id, "may have up to 128 letters from A to Z, digits, and _ . : - only", problem);
+        return refuse(id, "must have at most 128 characters from A-Z a-z 0-9 _ . : -", problem);
     }
     uint64_t wanted = hash(id);
     if (ids->hash_count > 0 && bsearch(&wanted, ids->hashes, ids->hash_count, sizeof wanted, compare) != NULL) {
-        return refuse(id, "is in the file several times: none of its rows is taken", problem);
+        return refuse(id, "occurs several times in the file; none of its rows is imported", problem);
     }
     return 0;
 }

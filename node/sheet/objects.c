@@ -97,7 +97,7 @@ static int give_up(struct gs_sheet_objects *objects) {
 
 static int refuse(struct gs_sheet_objects *objects, struct gs_sheet_row *row, const char *why) {
     gs_problem_set(&row->problem, GS_EJSON, "", "%s%s", why,
-                   objects->in_array ? "; what follows in the array cannot be read" : "");
+                   objects->in_array ? "; the rest of the array cannot be read" : "");
     int error = give_up(objects);
     return error != 0 ? error : 1;
 }
@@ -111,13 +111,13 @@ int gs_sheet_objects_next(struct gs_sheet_objects *objects, struct gs_sheet_row 
     if (!found) {
         if (error == 0 && objects->in_array) {
             objects->in_array = false;
-            gs_problem_set(&ret_row->problem, GS_EJSON, "", "the array has no end: the file may be cut off here");
+            gs_problem_set(&ret_row->problem, GS_EJSON, "", "the array is not closed: the file may be truncated here");
             return 1;
         }
         return error;
     }
     if (text->bytes[text->at] != '{') {
-        return refuse(objects, ret_row, "is no JSON object");
+        return refuse(objects, ret_row, "is not a JSON object");
     }
     uint64_t lines = 0;
     size_t length = measure(text, &lines);
@@ -130,8 +130,8 @@ int gs_sheet_objects_next(struct gs_sheet_objects *objects, struct gs_sheet_row 
     }
     if (length == 0 || length > GS_SHEET_ROW_BYTES_MAX) {
         return refuse(objects, ret_row,
-                      text->ended && length == 0 ? "the object has no end: the file may be cut off"
-                                                 : "is longer than 1 MiB, or has no end");
+                      text->ended && length == 0 ? "the object is not closed: the file may be truncated"
+                                                 : "is longer than 1 MiB, or is not closed");
     }
     struct gs_problem problem = {0};
     objects->value.length = 0;

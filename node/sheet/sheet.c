@@ -88,7 +88,7 @@ static int try_separator(struct gs_sheet *sheet, char separator, const char *id,
 static int copy_names(struct gs_sheet *sheet, const struct gs_sheet_row *row, const char *id,
                       struct gs_problem *problem) {
     if (row->count > GS_SHEET_COLUMNS_MAX) {
-        return gs_problem_set(problem, GS_ETOOBIG, "", "the header has %u columns; at most %d are read", row->count,
+        return gs_problem_set(problem, GS_ETOOBIG, "", "the header has %u columns; the limit is %d", row->count,
                               GS_SHEET_COLUMNS_MAX);
     }
     sheet->names = calloc(row->count, sizeof *sheet->names);
@@ -257,8 +257,7 @@ static int find_header(struct gs_sheet *sheet, const struct gs_sheet_options *op
         gs_buffer_close(&above);
         return error != 0 ? error : find_width(sheet);
     }
-    return gs_problem_set(problem, GS_ENOTFOUND, "", "no row has a cell \"%s\", the name of the column with the ids",
-                          options->id);
+    return gs_problem_set(problem, GS_ENOTFOUND, "", "no header row with the id column \"%s\" was found", options->id);
 }
 
 static bool begins_markup(struct gs_sheet *sheet) {
@@ -287,7 +286,7 @@ static void show_first_row(struct gs_sheet *sheet, struct gs_problem *problem) {
     if (shown.length > 1 && shown.failed == 0) {
         char before[GS_PROBLEM_DETAIL_MAX];
         memcpy(before, problem->detail, sizeof before);
-        gs_problem_set(problem, problem->code, "", "%s; line %llu has: %s (--id names the column)", before,
+        gs_problem_set(problem, problem->code, "", "%s; line %llu has: %s (select the column with --id)", before,
                        (unsigned long long)row.line, (const char *)shown.bytes);
     }
     gs_buffer_close(&shown);
@@ -334,7 +333,7 @@ int gs_sheet_open(struct gs_sheet *sheet, const struct gs_sheet_source *source, 
     if (error == GS_ENOTFOUND) {
         if (begins_markup(sheet)) {
             gs_problem_set(problem, error, "",
-                           "the file is a page of HTML or XML: open it in a spreadsheet, and save it as CSV (UTF-8)");
+                           "the file is HTML or XML; open it in a spreadsheet and save it as CSV (UTF-8)");
         } else {
             show_first_row(sheet, problem);
         }
@@ -419,7 +418,7 @@ static bool is_passed(struct gs_sheet *sheet, struct gs_sheet_row *row) {
     if (header == OTHER_HEADER) {
         sheet->is_over = true;
         gs_problem_set(&row->problem, GS_EINVAL, "",
-                       "is the header of another table, which is not read: save it as a file of its own");
+                       "is the header of another table, which is not imported; save that table as a separate file");
         return false;
     }
     return row->count == 0 || header == SAME_HEADER || is_ruled(row);
@@ -439,8 +438,8 @@ static void check_width(const struct gs_sheet *sheet, struct gs_sheet_row *row) 
         bool is_last = sheet->text.ended && sheet->text.at == sheet->text.end;
         gs_problem_set(&row->problem, GS_EINVAL, "", "has %u cell%s, the header has %u%s", count, count == 1 ? "" : "s",
                        sheet->count,
-                       count > sheet->count ? ": a separator stands in a cell without quotes"
-                       : is_last            ? ": the file may be cut off here"
+                       count > sheet->count ? ": an unquoted cell contains a separator"
+                       : is_last            ? ": the file may be truncated here"
                                             : ": a separator is missing");
     }
 }
@@ -462,7 +461,7 @@ static void check_shape(struct gs_slice object, struct gs_problem *problem) {
         if (gs_value_kind(value) == GS_KIND_ARRAY && gs_read_array(&inner, UINT32_MAX) > 0 &&
             gs_value_kind(gs_skip_value(&inner)) == GS_KIND_MAP) {
             gs_problem_set(problem, GS_EINVAL, "",
-                           "has no member for the id (--id names it); if the rows are wrapped in the array \"%.*s\", "
+                           "has no id member (select one with --id); if the rows are wrapped in the array \"%.*s\", "
                            "unwrap them first: jq .NAME FILE",
                            key.length < 60 ? (int)key.length : 0, (const char *)key.bytes);
             return;
@@ -470,8 +469,8 @@ static void check_shape(struct gs_slice object, struct gs_problem *problem) {
     }
     if (objects == count && count > 0) {
         gs_problem_set(problem, GS_EINVAL, "",
-                       "is one object that is keyed by id; make rows of it first: "
-                       "jq 'to_entries | map({id: .key} + .value)' FILE");
+                       "is one object that is keyed by id; convert it to rows first: jq 'to_entries | map({id: .key} + "
+                       ".value)' FILE");
     }
 }
 
@@ -498,7 +497,7 @@ static int spread(struct gs_sheet *sheet, struct gs_slice object, struct gs_shee
         if (column >= sheet->count || !gs_slice_is(key, sheet->names[column])) {
             column = sheet->count;
             if (column == GS_SHEET_COLUMNS_MAX) {
-                return gs_problem_set(&row->problem, GS_ETOOBIG, "", "has more names than the %d that are read",
+                return gs_problem_set(&row->problem, GS_ETOOBIG, "", "exceeds the limit of %d distinct member names",
                                       GS_SHEET_COLUMNS_MAX);
             }
             int error = add_name(sheet, key);

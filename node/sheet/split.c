@@ -123,7 +123,7 @@ static enum outcome take_cell(struct attempt *attempt, const uint8_t **ret_begin
         attempt->is_beyond_ascii |= *at >= 128;
         attempt->has_nul |= *at == 0;
         if (is_quoted && *at != ' ' && *at != '\t') {
-            attempt->why = "text stands behind a closing quote; within a cell in quotes, a quote is written twice";
+            attempt->why = "text follows a closing quote; inside a quoted cell, a quote must be doubled";
             return SPOILED;
         }
     }
@@ -261,13 +261,13 @@ static int judge(const struct attempt *attempt, enum outcome outcome, struct gs_
     }
     if (outcome == SPOILED) {
         return gs_problem_set(problem, GS_EINVAL, "", "%s%s", attempt->why,
-                              attempt->splitter->separator == '\t' ? " (--dialect plain takes quotes as text)" : "");
+                              attempt->splitter->separator == '\t' ? " (--dialect plain treats quotes as text)" : "");
     }
     if (attempt->has_nul) {
-        return gs_problem_set(problem, GS_EINVAL, "", "has a zero byte, which is no text");
+        return gs_problem_set(problem, GS_EINVAL, "", "contains a zero byte, which is not valid in text");
     }
     if (attempt->is_beyond_ascii && !gs_utf8_valid(row.bytes, row.length)) {
-        return gs_problem_set(problem, GS_EUTF8, "", "has bytes that are no text in the file's encoding");
+        return gs_problem_set(problem, GS_EUTF8, "", "contains bytes that are invalid in the file's encoding");
     }
     return 0;
 }

@@ -87,7 +87,7 @@ int gs_notes_read(const char *directory, const char *name, struct gs_buffer *out
 
 int gs_notes_visit(const char *directory, gs_notes_fn visit, void *context, struct gs_problem *problem) {
     if (mkdir(directory, 0700) != 0 && errno != EEXIST) {
-        return gs_problem_set(problem, GS_EIO, NULL, "cannot make %s: %s", directory, strerror(errno));
+        return gs_problem_set(problem, GS_EIO, NULL, "cannot create %s: %s", directory, strerror(errno));
     }
     DIR *files = opendir(directory);
     if (files == NULL) {
@@ -102,7 +102,8 @@ int gs_notes_visit(const char *directory, gs_notes_fn visit, void *context, stru
             continue;
         }
         if (++count > GS_NOTES_MAX) {
-            error = gs_problem_set(problem, GS_ETOOBIG, NULL, "%s holds more than %d notes", directory, GS_NOTES_MAX);
+            error = gs_problem_set(problem, GS_ETOOBIG, NULL, "%s contains more than %d metadata files", directory,
+                                   GS_NOTES_MAX);
         } else {
             error = visit_file(directory, name, visit, context, problem);
         }

@@ -34,7 +34,8 @@ static int find_engine(const char *url, const struct engine **ret_engine, struct
     }
     /* Only the scheme is repeated: a URL may hold a password. */
     int scheme_length = (int)strcspn(url, ":");
-    return gs_problem_set(problem, GS_EINVAL, NULL, "a store is sqlite:PATH, postgres://… or memory:, not %.*s:…",
+    return gs_problem_set(problem, GS_EINVAL, NULL,
+                          "a store URL must be sqlite:PATH, postgres://… or memory:, not %.*s:…",
                           scheme_length < 32 ? scheme_length : 32, url);
 }
 

@@ -95,7 +95,7 @@ def run_import(program: str, node: Node, token_file: str, path: str, kind: str) 
         seconds = time.monotonic() - begun
         said.seek(0)
         text = said.read()
-    assert re.search(r"^\d+ rows written to \S+, 0 refused$", text, re.M), text
+    assert re.search(r"^\d+ rows written to \S+, 0 rejected$", text, re.M), text
     return seconds, cpu_of_children() - cpu, memory / 1024
 
 

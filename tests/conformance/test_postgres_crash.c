@@ -146,7 +146,7 @@ static void test_store_went_back(void **state) {
     sql(fixture, "DELETE FROM global_state.delta_log WHERE position = 3");
     sql(fixture, END_SESSIONS);
     assert_int_equal(append_next(fixture, &author), GS_EWENTBACK);
-    assert_non_null(strstr(fixture->store->trouble, "acknowledged 3 records and holds 2"));
+    assert_non_null(strstr(fixture->store->trouble, "acknowledged 3 records but contains 2"));
     assert_int_equal(append_next(fixture, &author), GS_EIO);
 }
 

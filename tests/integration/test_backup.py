@@ -51,7 +51,7 @@ class Backup(unittest.TestCase):
         writers.check(self)
         self.check_damage(cluster[EU], path)
         cluster[EU].kill()
-        self.assertIn("is there" if lose is None else "already", self.restore(cluster[EU], path, status=1))
+        self.assertIn("already exists" if lose is None else "already", self.restore(cluster[EU], path, status=1))
         shutil.rmtree(os.path.join(cluster[EU].directory, "data"))
         if lose is not None:
             lose()
@@ -149,10 +149,10 @@ class Backup(unittest.TestCase):
         with Cluster(PROGRAM, regions=[EU], start=False) as cluster:
             node, none = cluster[EU], os.path.join(cluster.directory, "none")
             for arguments, status, word in (
-                    (("backup",), 2, "one folder"), (("backup", none), 1, "there is no store"),
-                    (("backup", "--check", none), 1, "is no backup"), (("restore", none), 1, "is no backup"),
+                    (("backup",), 2, "specify either a new directory"), (("backup", none), 1, "cannot read the store"),
+                    (("backup", "--check", none), 1, "is not a backup"), (("restore", none), 1, "is not a backup"),
                     (("restore", none, "--at", "yesterday"), 2, "2026-01-31T12:00:00Z"),
-                    (("restore", none, "--timeline", "x"), 2, "goes with --at")):
+                    (("restore", none, "--timeline", "x"), 2, "requires --at")):
                 done = self.command(node, *arguments)
                 self.assertEqual((done.returncode, done.stderr.count("\n")), (status, 1), done)
                 self.assertIn(word, done.stderr)

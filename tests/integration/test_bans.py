@@ -202,15 +202,15 @@ class Bans(Regions):
                          "a/b is banned until 2099-01-01T00:00:00Z\n")
         self.assertEqual(self.eu.call("GET", path("a/b")).json["reason"], "bot")
         self.assertEqual(json.loads(self.command("ban", "eve", "--reason", "bot", "--json"))["until"], None)
-        self.assertEqual(self.command("unban", "a/b", "--reason", "no bot"), "a/b is banned no longer\n")
+        self.assertEqual(self.command("unban", "a/b", "--reason", "no bot"), "a/b is no longer banned\n")
         self.assertEqual(json.loads(self.command("unban", "eve", "--json")), {"subject": "eve", "banned": False})
         self.assertEqual(self.eu.call("GET", "/bans").json["items"], [])
         self.assertIn("404: the subject is not banned", self.command("unban", "eve", status=1))
         self.assertIn("a subject cannot ban itself", self.command("ban", "tester", "--reason", "x", status=1))
         self.assertIn("must be in the future", self.command("ban", "eve", "--reason", "x", "--until",
                                                             "2001-01-01T00:00:00Z", status=1))
-        for args, says in ((["ban", "eve"], "--reason"), (["ban", "--reason", "x"], "one subject"),
-                           (["unban"], "one subject"), (["unban", "x" * 257], "one subject")):
+        for args, says in ((["ban", "eve"], "--reason"), (["ban", "--reason", "x"], "one token subject"),
+                           (["unban"], "one token subject"), (["unban", "x" * 257], "one token subject")):
             self.assertIn(says, self.command(*args, status=2))
 
 

@@ -80,7 +80,7 @@ class Bootstrap(unittest.TestCase):
         again = self.ap.call("POST", "/events", self.request, headers=self.key)
         self.assertEqual((again.status, again.json["eventId"]), (200, self.first.json["eventId"]))
         self.assertEqual(self.ap.call("POST", "/events", {**self.request, "aggregateId": "new"}).status, 201)
-        self.assertIn("a snapshot is installed; recovering from memory", self.ap.log())
+        self.assertIn("a snapshot was installed; recovering from memory", self.ap.log())
         self.assertFalse(os.path.exists(os.path.join(self.ap.directory, "data", "notes.stage")))
 
     def chunks(self):
@@ -225,7 +225,7 @@ class Late(unittest.TestCase):
         ap.start(wait=False)
         wait_for(lambda: f"ap-south has all; it says: {ap.log()[-1000:]}",
                  lambda: ap.ready() and eu.states("player") == ap.states_if_any("player"), 30)
-        self.assertIn("a snapshot is installed", ap.log())
+        self.assertIn("a snapshot was installed", ap.log())
 
         def unseen():
             return [job for job in ap.call("GET", "/sync").json["items"] if job["mode"] == "history"
@@ -257,7 +257,7 @@ class Late(unittest.TestCase):
         ap.start(wait=False)
         wait_for(lambda: f"ap-south has all; it says: {ap.log()[-1000:]}",
                  lambda: ap.ready() and eu.states("player") == ap.states_if_any("player"), 60)
-        self.assertIn("a snapshot is installed", ap.log())
+        self.assertIn("a snapshot was installed", ap.log())
         ask = "/state/game/season/entries?path=/board&from=50000&limit=1000"
         first = ap.call("GET", ask)
         self.assertEqual((first.status, first.json["total"]), (200, 100000))

@@ -317,7 +317,7 @@ class Regions(unittest.TestCase):
         third = cluster["ap-south"]
         roomy.stop()
         third.start()
-        wait_for("a snapshot is installed", lambda: "a snapshot is installed" in third.log(), 60)
+        wait_for("a snapshot is installed", lambda: "a snapshot was installed" in third.log(), 60)
         third.wait_ready()
         roomy.start()
         self.agree(cluster, US, "ap-south")

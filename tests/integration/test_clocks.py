@@ -95,7 +95,7 @@ class Clocks(unittest.TestCase):
                     self.wait_count(player, count, *self.cluster)
                 wait_for("nothing is held", lambda: not any(node.call("GET", "/quarantine").json["items"]
                                                             for node in self.cluster), 10)
-        wait_for("the problem is over", lambda: self.eu.log().count(f"held {AP}: over") == 3)
+        wait_for("the problem is over", lambda: self.eu.log().count(f"held {AP}: resolved") == 3)
         self.assertEqual(self.eu.log().count('"event":"held"'), 3)
 
 

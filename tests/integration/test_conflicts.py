@@ -138,7 +138,7 @@ class Conflicts(unittest.TestCase):
         end(self.cluster[region])
         self.cluster[region].start()
         self.assertEqual(self.ledger(region, query="?limit=1000"), before)
-        self.assertNotIn("it was forgotten", self.cluster[region].log())  # it began with what was kept
+        self.assertNotIn("the checkpoint was discarded", self.cluster[region].log())  # it began with what was kept
         return before["conflicts"]
 
     def test_survives_a_restart(self):

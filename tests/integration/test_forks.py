@@ -107,7 +107,7 @@ class Forks(unittest.TestCase):
         self.assertEqual(kept["eventsHere"] >= 3, True, fork)
         text = self.forks()
         self.assertEqual(text.returncode, 0, text.stderr)
-        self.assertIn("undecided  histories part after event", text.stdout)
+        self.assertIn("undecided  histories diverge after event", text.stdout)
         bad = self.forks("decide", fork["origin"], "--others", "keep", "--reason", "x")
         self.assertEqual(bad.returncode, 1)
         self.assertIn("/others", bad.stderr)

@@ -56,7 +56,7 @@ class Health(unittest.TestCase):
             self.wait_well(cluster[EU])
             self.assertNotIn(named, self.get(cluster[EU], "/metrics").body.decode())
             self.assertEqual(len(self.lines(cluster[EU], "peer_lost")), 1)
-            self.assertIn(f"peer_lost {AP}: over", [line["message"] for line in self.lines(cluster[EU], "over")])
+            self.assertIn(f"peer_lost {AP}: resolved", [line["message"] for line in self.lines(cluster[EU], "over")])
 
     def test_a_region_that_is_empty(self):
         with Cluster(PROGRAM) as cluster:

@@ -120,9 +120,9 @@ class Together(Homes):
         self.assertEqual(self.home(EU, "a"), AP)
         event = self.cluster[EU].call("GET", "/events/gs.home.sword/a").json["events"][-1]
         self.assertEqual((event["eventType"], event["actor"], event["region"]), ("gs.home.moved", "tester", US), event)
-        self.assertIn(f"{AP} decides about sword/a since 20", self.command(EU, "sword/a"))
-        self.assertIn(f"{US} decides about sword/a since 20", self.command(EU, "sword/a", "--move", US))
-        self.assertIn(" decides about sword/new once", self.command(AP, "sword/new"))
+        self.assertIn(f"{AP} is the home of sword/a since 20", self.command(EU, "sword/a"))
+        self.assertIn(f"{US} is the home of sword/a since 20", self.command(EU, "sword/a", "--move", US))
+        self.assertIn(" becomes the home of sword/new at", self.command(AP, "sword/new"))
         moves = {"gs_homes_came_total": 1, "gs_homes_went_total": went}
         wait_for(lambda: f"{moves} in {self.metrics(AP)}", lambda: moves.items() <= self.metrics(AP).items())
         self.assertIn("POST /state/{}/{}/home (ap-south)", self.audited(US))
@@ -159,7 +159,7 @@ class Together(Homes):
         schema = wait_for("who is missing", lambda: next((
             answer.json for answer in [self.cluster[US].call("GET", "/schema/shield")]
             if answer.json.get("homes") == {"agreed": False, "missing": [AP]}), None))
-        self.assertIn(f"until these have agreed: {AP}", self.command(US, "shield/a"))
+        self.assertIn(f"until these regions confirm the schema: {AP}", self.command(US, "shield/a"))
         self.assertEqual(self.cluster[US].call("PUT", "/schema/shield", schema).status, 200)  # as it was shown
         early = self.cluster[US].call("POST", shield + "/home", {"region": EU})
         self.assertEqual((early.status, early.json.get("code")), (503, "home_unreachable"), early)
@@ -375,7 +375,7 @@ class Apart(Homes):
         self.assertEqual(self.metrics(US)["gs_homes_refused_total"], refused + 1)  # not under a second key, too
         once = self.program(US, *trace).stdout
         self.assertIn("sent 2 events", once)
-        self.assertRegex(once, "refused: 1 events, .* 503 sword/a was not changed")
+        self.assertRegex(once, "rejected: 1 events; .* 503 sword/a was not changed")
         refused = self.metrics(US)["gs_homes_refused_total"]
         with concurrent.futures.ThreadPoolExecutor() as pool:
             again = pool.submit(self.program, US, *trace, "--retry")

@@ -195,7 +195,7 @@ class Identity(unittest.TestCase):
             time.sleep(0.02)
         wait_for(lambda: f"one of two stops; the twin's log: {twin.log()[-2000:]}", lambda: not twin.alive(), 60)
         self.assertEqual(twin.wait(), 1)
-        self.assertIn("another node that runs with this region's key began earlier", twin.log())
+        self.assertIn("another node with this region's key started earlier", twin.log())
         self.assertTrue(self.cluster[EU].alive())
         self.write(EU)
         self.cluster.wait_linked()

@@ -198,7 +198,7 @@ QUESTIONS = {
     "some days turned round": ("id,since\nada,01.02.2026\nbob,1/31/2026\n",
                                ["01.02.2026 (line 2)", "1/31/2026 (line 3)"], ["--dates", "month-first"],
                                {"ada": {"since": "2026-02-01"}, "bob": {"since": "2026-01-31"}}),
-    "days as numbers": ("id,since\nada,46053\nbob,46380.5\n", ["46053 (line 2) seems to be a day"],
+    "days as numbers": ("id,since\nada,46053\nbob,46380.5\n", ["46053 (line 2) looks like a spreadsheet date"],
                         ["--text", "since"], {"ada": {"since": "46053"}, "bob": {"since": "46380.5"}}),
     "nothing, or a text": ("id,name\nada,NULL\nbob,Bob\n", ["NULL (line 2)", "--empty NULL"], ["--text", "name"],
                            {"ada": {"name": "NULL"}, "bob": {"name": "Bob"}}),
@@ -232,34 +232,34 @@ ROWS_REFUSED = {
     "id,rate,name\nok,1,x\nada,1,5,\n": (3, "4 cells"),
     "id,rate,name\nada,1,5,\nok,1,\n": (2, "4 cells"),
     "id,rate,name\nok,1,x,\nada,1,5,,\n": (3, "5 cells"),
-    "id,gold,rate\nok,1,1\nada,2": (3, "cut off"),
+    "id,gold,rate\nok,1,1\nada,2": (3, "may be truncated"),
     "id,gold\nok,1\nada,2\nada,3\n": (3, "several times"),
     "id,gold\nok,1\n\"1,23457E+15\",2\n": (3, "digits are lost"),
     "id,gold\nok,1\n123456789012345000,2\n": (3, "lost digits"),
     "id,gold\nok,1\n0012,1\n0345,1\n17,2\n": (5, "zeros"),
     "id,gold\nok,1\nTotal,2\n": (3, "totals"),
     "id,gold\nok,1\nbob,3\nmar,1\n02.03.2026,2\n": (5, "date"),
-    "id,gold\nok,1\nada,1.5\n": (3, "gold: \"1.5\" is no whole number"),
+    "id,gold\nok,1\nada,1.5\n": (3, "gold: \"1.5\" is not a whole number"),
     "id,gold\nok,1\nada,12 %\n": (3, "percentage"),
-    "id,gold\nok,1\nada,1.2E+09\n": (3, "left out digits"),
-    "id,gold\nok,1\nada,n/a\n": (3, "\"n/a\" is no number"),
+    "id,gold\nok,1\nada,1.2E+09\n": (3, "shortened by a spreadsheet"),
+    "id,gold\nok,1\nada,n/a\n": (3, "\"n/a\" is not a number"),
     "id,gold\nok,1\nada,#REF!\n": (3, "formula that failed"),
-    "id,gold\nok,1\nada,9223372036854775808\n": (3, "beyond"),
+    "id,gold\nok,1\nada,9223372036854775808\n": (3, "outside the range"),
     "id,gold\nok,1\n\"ada\" the first,2\n": (3, "closing quote"),
     "id,gold\nok,1\n\"ada,2\n": (3, "never closed"),
     "id,name\nok,x\nada,7.65612E+16\n": (3, "digits are lost"),
     "id,steam,gold\nok,,1\nada,76561198012345600,2\n": (3, "seems to have lost digits"),
     "id,name,gold\nok,x,1\nid,gold,name\nada,2,Ada\n": (3, "another table"),
     "id,gold\nok,1\nada\0,2\n": (3, "zero byte"),
-    "id,name,gold\nok,Ö,1\nada,\udcff,2\n": (3, "no text"),
+    "id,name,gold\nok,Ö,1\nada,\udcff,2\n": (3, "invalid in the file's encoding"),
     "id,open\nok,true\nada,maybe\n": (3, "neither true nor false"),
-    "id,items\nok,a\nada,\"a,b;c\"\n": (3, "several separators"),
-    'id,items\nok,a\nada,"""Sword, long"", shield"\n': (3, "element in quotes"),
+    "id,items\nok,a\nada,\"a,b;c\"\n": (3, "several kinds of separator"),
+    'id,items\nok,a\nada,"""Sword, long"", shield"\n': (3, "quoted element"),
     "id,level\nok,1\nada,99\n": (3, "the maximum is 80"),  # says the node
-    '{"id":"ok","gold":1}\n{"id":"ada","gold":2\n{"id":"bob","gold":3}\n': (2, "cut off"),
+    '{"id":"ok","gold":1}\n{"id":"ada","gold":2\n{"id":"bob","gold":3}\n': (2, "may be truncated"),
     '{"id":"ok","gold":1}\n{"id":"ada","gold":1e999}\n': (2, "/gold"),
-    '{"id":"ok","gold":1}\nada\n': (2, "no JSON object"),
-    '[{"id":"ok","gold":1},\n': (2, "cut off"),
+    '{"id":"ok","gold":1}\nada\n': (2, "not a JSON object"),
+    '[{"id":"ok","gold":1},\n': (2, "may be truncated"),
 }
 
 
@@ -325,7 +325,7 @@ class Import(unittest.TestCase):
         type = self.new_type()
         err = self.load("id,since,until\nada,31.01.2026,2026-01-31\nbob,31.02.2026,never\nkim,1.3.2026,2026-03-01\n"
                         "lea,2.3.2026,never\nmax,,2026-03-02\n", type, status=1)[1]
-        self.assertIn('line 3: since: "31.02.2026" is no date', err)
+        self.assertIn('line 3: since: "31.02.2026" is not a day-first date', err)
         self.assertEqual(self.states(type), {
             "ada": {"since": "2026-01-31", "until": "2026-01-31"},
             "kim": {"since": "2026-03-01", "until": "2026-03-01"},
@@ -417,7 +417,7 @@ class Import(unittest.TestCase):
     def test_a_field_with_two_names(self):
         type = self.new_type({"fields": {"/coins": {"type": "counter", "was": "/gold"}}})
         err = self.load("id,coins,gold\nada,9,5\nbob,7,7\nkim,,3\n", type, status=1)[1]
-        self.assertIn("line 2: coins and gold are two names of one field", err)
+        self.assertIn("line 2: coins and gold name the same field", err)
         self.assertEqual(self.states(type), {"bob": {"coins": 7, "gold": 7}, "kim": {"coins": 3, "gold": 3}})
 
     def test_volatile(self):
@@ -437,7 +437,7 @@ class Import(unittest.TestCase):
             wait_for("a row", lambda: self.node.call("GET", f"/state/{type}?limit=1").json["items"])
             process.kill()
         out = self.run_program("import", path, "--type", type)[0]
-        counts = re.search(r"(\d+) rows written .* 0 refused; (\d+) were written by an earlier run", out)
+        counts = re.search(r"(\d+) rows written .* 0 rejected; (\d+) were written by an earlier run", out)
         written, known = counts.groups()
         self.assertEqual(int(written) + int(known), count, out)
         found = self.node.states(type)
@@ -448,8 +448,8 @@ class Import(unittest.TestCase):
         type = self.new_type({**SCHEMA, "closed": True})
         text = table(";", change=german, header=[*HEADER[:-1], "Notes"]) + "x y;;;;;;;\n"
         out, err = self.load(text, type, "--dry-run", status=1)
-        for words in ("semicolons", "3 rows could be written, 1 refused; nothing was written",
-                      "Notes                left out: is no field of the type",
+        for words in ("semicolon-separated", "3 rows can be written, 1 rejected; nothing was written",
+                      "Notes                skipped: is no field of the type",
                       "whole numbers (counter): 12.345 becomes 12345"):
             self.assertIn(words, out)
         self.assertIn("line 5: ", err)

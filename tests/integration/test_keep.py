@@ -82,10 +82,10 @@ class Keep(unittest.TestCase):
         before = self.filled()
         for table, column, where, named in (
                 ("aggregate_states", "state", "id = 'hot' AND version = (SELECT max(version) FROM aggregate_states "
-                 "WHERE id = 'hot')", "the kept state of player/hot is damaged"),
+                 "WHERE id = 'hot')", "the checkpointed state of player/hot was damaged"),
                 ("checkpoints", "core", "number = 1", "the checkpoint is damaged"),
                 ("kept_entries", "entries", "journal = 0 AND last = (SELECT max(last) FROM kept_entries)",
-                 "kept entries")):
+                 "checkpoint entries")):
             with self.subTest(table):
                 with self.database() as database:
                     present = database.execute(f"SELECT count(*) FROM {table} WHERE {where}").fetchone()[0]

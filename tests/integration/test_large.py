@@ -66,7 +66,7 @@ class Large(unittest.TestCase):
         cluster.write(cluster.trust_file, giver.trust_line + "\n" + taker.trust_line + "\n")
         giver.send_signal(signal.SIGHUP)
         taker.start(wait=False)
-        wait_for("it has begun", lambda: "a snapshot is installed" in taker.log() and taker.ready(), 90)
+        wait_for("it has begun", lambda: "a snapshot was installed" in taker.log() and taker.ready(), 90)
         self.check_alike(cluster)
         for node in sorted(cluster, key=lambda node: node.is_older):
             node.kill()

@@ -48,9 +48,9 @@ class LeftBehind(unittest.TestCase):
             return all((node.call("GET", "/state/player/p").json or {}).get("state", {}).get("gold") == value
                        for node in (eu, ap))
         wait_for(lambda: f"ap-south begins anew; it says {ap.log()[-1000:]}",
-                 lambda: "its log was put aside" in ap.log() and ap.ready()
+                 lambda: "the local log was moved to" in ap.log() and ap.ready()
                  and ap.states_if_any("player") == eu.states("player"), 60)
-        self.assertIn("a snapshot is installed", ap.log())
+        self.assertIn("a snapshot was installed", ap.log())
         gold = eu.call("GET", "/state/player/p").json["state"]["gold"]
         for node in (eu, ap):
             self.assertEqual(node.call("POST", "/events", {
@@ -60,7 +60,7 @@ class LeftBehind(unittest.TestCase):
         ap.kill()
         ap.start()
         wait_for("it goes on where it was", lambda: both(gold + 2))
-        self.assertEqual(ap.log().count("its log was put aside"), 1)
+        self.assertEqual(ap.log().count("the local log was moved to"), 1)
 
     def leave_behind(self, url=None):
         """ap-south has something, and eu-west's log begins after what it lacks."""

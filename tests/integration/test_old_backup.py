@@ -65,7 +65,7 @@ class OldBackup(unittest.TestCase):
                 self.assertEqual(increment(node, "old").status, 200)
 
             wait_for(lambda: f"the region is repaired: {ap.log()[-2000:]}",
-                     lambda: "a snapshot is installed" in ap.log() and ap.ready(), 120)
+                     lambda: "a snapshot was installed" in ap.log() and ap.ready(), 120)
             before = writer.acknowledged
             wait_for("it takes writes again", lambda: writer.acknowledged > before)
             writer.stop()
@@ -73,7 +73,7 @@ class OldBackup(unittest.TestCase):
             self.assertEqual([node.state("t/old")["n"] for node in cluster], [old + 2] * 3)
             for node in cluster:
                 self.assertIn(node.state("t/new")["n"] - writer.acknowledged, range(writer.unknown + 1))
-            self.assertEqual(ap.log().count("its log was put aside"), 1)
+            self.assertEqual(ap.log().count("the local log was moved to"), 1)
             wait_for("the rights of the restored region can be spent elsewhere",
                      lambda: increment(eu, "purse", "/gold", -100).status == 200, 60, every=0.5)
 

@@ -92,7 +92,7 @@ class Storage(unittest.TestCase):
             cluster.write(cluster.trust_file, old.trust_line + "\n" + new.trust_line + "\n")
             old.send_signal(signal.SIGHUP)
             new.start(wait=False)
-            wait_for("the snapshot is installed", lambda: "a snapshot is installed" in new.log() and new.ready(), 120)
+            wait_for("the snapshot is installed", lambda: "a snapshot was installed" in new.log() and new.ready(), 120)
             cluster.wait_converged()
             for node in cluster:
                 for name in names[node]:

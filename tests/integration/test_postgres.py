@@ -79,7 +79,7 @@ class OnPostgres(unittest.TestCase):
             self.check(cluster, writers)
             for node in cluster:
                 self.check_log(server, node)
-                self.assertIn("the store is back", node.log())
+                self.assertIn("the store is available again", node.log())
                 self.check_events(server, node)
 
     def breakers(self, node):

@@ -197,9 +197,9 @@ class Acknowledged(unittest.TestCase):
             node.stop()
             done = self.verify(cluster, server)
             self.assertEqual(done.returncode, 0, done)
-            dropped = f"6 events of {month[-7:].replace('_', '-')} were dropped from the index, the log has them"
+            dropped = f"6 events of {month[-7:].replace('_', '-')} were dropped from the index but remain in the log"
             self.assertIn(dropped, done.stdout)  # the first one said what the node's version can read
-            self.assertIn("all is well", done.stdout)
+            self.assertIn("no damage found", done.stdout)
             server.query("DELETE FROM global_state.event_store WHERE version = 7", REGION)
             done = self.verify(cluster, server)  # no month is dropped like this
             self.assertEqual(done.returncode, 1, done)

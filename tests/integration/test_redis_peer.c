@@ -198,7 +198,7 @@ static void test_refused_read_opens_the_breaker(void **state) {
     static const char *const cases[][2] = {{"-MOVED 3999 192.0.2.1:6381\r\n", "cluster mode"},
                                            {"-NOPERM no access to player/1\r\n", "needs GET and SET"},
                                            {"-ERR no\r\n", "ERR no"},
-                                           {"-\r\n", "refuses"}};
+                                           {"-\r\n", "returned an error"}};
     (void)state;
     uv_loop_t *loop = loop_new();
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -300,8 +300,8 @@ static void test_slow(void **state) {
 static void test_reply_without_an_end(void **state) {
     static const struct {
         const char *begins, *reason;
-    } cases[] = {{"$900000000\r\n", "what answers is no Redis: it sent a reply that does not end"},
-                 {"+", "what answers is no Redis: it sent a line that does not end"}};
+    } cases[] = {{"$900000000\r\n", "the server is not Redis: it sent an overlong reply"},
+                 {"+", "the server is not Redis: it sent an overlong line"}};
     (void)state;
     uv_loop_t *loop = loop_new();
     for (int i = 0; i < 2; i++) {

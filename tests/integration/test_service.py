@@ -109,7 +109,7 @@ class Service(unittest.TestCase):
         self.cluster.write(secret, "another secret of at least 32 bytes\n")
         self.node.extra["JWT_SECRET_FILE"] = secret
         self.node.start()
-        self.assertEqual(len(lines("setting_unused", "JWT_SECRET counts")), 1)
+        self.assertEqual(len(lines("setting_unused", "JWT_SECRET is used")), 1)
         self.assertEqual(self.node.call("GET", "/cluster", bearer=token()).status, 200)  # it does
         self.assertEqual(lines("two_keys", ""), [])
         with open(self.cluster.trust_file, "a", encoding="utf-8") as trust:

@@ -170,7 +170,7 @@ class Sync(unittest.TestCase):
         path = os.path.join(self.cluster.directory, "digest.json")
         statement = node.call("GET", "/cluster/digest").json
         check = ("--check", path, "--trust-file", self.cluster.trust_file)
-        for wanted, word, change in ((0, EU, {}), (1, "does not hold", {"aggregates": 3})):
+        for wanted, word, change in ((0, EU, {}), (1, "signature is invalid", {"aggregates": 3})):
             with open(path, "w") as file:
                 json.dump({**statement["statement"], **change}, file)
             done = subprocess.run([PROGRAM, "sync", *check], capture_output=True, text=True, timeout=60)
@@ -223,13 +223,13 @@ class Sync(unittest.TestCase):
         self.assertEqual(damaged.state("player/hot")["hand"], "golden sword")
         out, _ = self.cli(asker, "--watch", status=1)
         self.assertIn("NOT CONVERGED", out)
-        self.assertRegex(out, "/hand  here .wooden sword.  there .golden sword.")
+        self.assertRegex(out, "/hand  local .wooden sword.  remote .golden sword.")
         mended = self.sync(asker, mode="full")
         self.assertTrue(mended["converged"], mended)
         peers = {peer["region"]: peer for peer in mended["peers"]}
         self.assertEqual((peers[US]["aggregatesRepaired"], peers[AP]["aggregatesRepaired"]), (1, 0))
         self.assertEqual(damaged.state("player/hot")["hand"], "wooden sword")
-        wait_for("the node's log says so", lambda: "player/hot in memory was not what the log makes" in damaged.log())
+        wait_for("the node's log says so", lambda: "player/hot in memory did not match the log" in damaged.log())
         audit = damaged.call("GET", "/audit?subject=globalstate").json["entries"]
         self.assertEqual([(e["action"], e["target"]) for e in audit], [("repair", "/state/player/hot")])
         self.assertEqual(damaged.status()["counters"]["aggregatesRepaired"], 1)

@@ -55,10 +55,10 @@ class Keys(unittest.TestCase):
         self.assertEqual([self.status(t) for t in (old, new, wrong, plain)], [404, 401, 401, 404])
         self.assertEqual(self.status(old, kept), 404)
         self.file("keys", f"2026-01 HS256 {base(OLD)}\n2026-02 HS256 {base(NEW)}\n")
-        self.reload("keys for tokens read again")
+        self.reload("token keys reloaded")
         self.assertEqual([self.status(t) for t in (old, new, wrong)], [404, 404, 401])
         self.file("keys", f"2026-02 HS256 {base(NEW)}\n")
-        self.reload("keys for tokens read again")
+        self.reload("token keys reloaded")
         self.assertEqual([self.status(t) for t in (old, new, wrong, plain)], [401, 404, 401, 401])
         self.assertEqual(self.status(old, kept), 401)
         self.assertEqual(self.status(token(secret=SECRET)), 404)  # JWT_SECRET goes on beside the file
@@ -67,11 +67,11 @@ class Keys(unittest.TestCase):
         old = self.mint("--kid", "2026-01", env={"JWT_SECRET": OLD})
         for text, says in (("nonsense\n", "line 1: expected KID"), ("", "no key"), ("a HS256 AA==\n", "line 1")):
             self.file("keys", text)
-            self.reload("the keys for tokens were not taken over")
+            self.reload("the token keys were not reloaded")
             self.assertIn(says, self.node.log().splitlines()[-1])
             self.assertEqual(self.status(old), 404)
         os.unlink(self.keys)
-        self.reload("the keys for tokens were not taken over")
+        self.reload("the token keys were not reloaded")
         self.assertEqual(self.status(old), 404)
         self.assertNotIn(base(OLD), self.node.log())
 
@@ -79,7 +79,7 @@ class Keys(unittest.TestCase):
         secret = os.path.join(self.folder.name, "issuer")
         line = self.cluster.run("keygen", "--region", "issuer", "--out", secret).stdout.split()
         self.file("keys", f"login EdDSA {line[1]}\n")
-        self.reload("keys for tokens read again")
+        self.reload("token keys reloaded")
         good = self.mint("--key-file", secret, "--kid", "login")
         self.assertEqual(self.status(good), 404)
         self.assertEqual(self.status(self.mint("--key-file", secret, "--kid", "other")), 401)
@@ -94,8 +94,9 @@ class Keys(unittest.TestCase):
         limited = self.mint("--aggregate", "guild/*", env=env)
         self.assertEqual(self.status(limited), 403)
         for args, says in ((["--kid", ""], "--kid"), (["--kid", "x" * 65], "--kid"), (["--days", "0"], "days"),
-                           (["--days", "1", "--minutes", "1"], "choose one"), (["--delay", "-1"], "delay"),
-                           (["--secret-file", "a", "--key-file", "b"], "choose one"), (["--minutes", "x"], "minutes")):
+                           (["--days", "1", "--minutes", "1"], "cannot be used together"), (["--delay", "-1"], "delay"),
+                           (["--secret-file", "a", "--key-file", "b"], "cannot be used together"),
+                           (["--minutes", "x"], "minutes")):
             self.assertIn(says, self.mint(*args, env=env, status=2))
 
     def revoke(self, *args, status=0, **options):
@@ -118,7 +119,7 @@ class Keys(unittest.TestCase):
         with open(deny, "a", encoding="ascii") as file:
             file.write("long-ago 1000\nlater 99999999999\n")
         self.revoke("--deny-file", deny, "--jti", "ada-1", "-", input=stolen + "\n")
-        self.reload("keys for tokens read again, 3 tokens are refused")
+        self.reload("token keys reloaded, 3 tokens are revoked")
         self.assertEqual([self.status(t) for t in (stolen, good, named)], [401, 404, 401])
         self.assertEqual(self.status(stolen, kept), 401)
         bodies = [self.node.call("GET", "/state/player/none", bearer=bearer).json for bearer in (stolen, "nonsense")]
@@ -129,7 +130,7 @@ class Keys(unittest.TestCase):
         self.assertRegex(lines[3], r"^\S{16} \d+$")
         self.assertEqual(len(lines), 4)
         self.file("denied", "")
-        self.reload("keys for tokens read again, 0 tokens are refused")
+        self.reload("token keys reloaded, 0 tokens are revoked")
         self.assertEqual(self.status(stolen), 404)
 
     def test_a_bad_deny_list_changes_nothing(self):
@@ -142,7 +143,7 @@ class Keys(unittest.TestCase):
         for text, says in (("a b c\n", "line 1: expected JTI [EXPIRES]"), ("y\na soon\n", "line 2: the expiry time"),
                            ("x" * 129, "line 1: the token id"), ("a 9999999999999\n", "line 1: the expiry time")):
             self.file("denied", text)
-            self.reload("the keys for tokens were not taken over")
+            self.reload("the token keys were not reloaded")
             self.assertIn(says, self.node.log().splitlines()[-1])
             self.assertIn("line", self.revoke("--deny-file", deny, "--jti", "z", status=1))
         self.assertEqual(self.status(bad), 401)

@@ -110,7 +110,7 @@ class Truncation(unittest.TestCase):
         self.node.stop()
         store = "sqlite:" + self.path()
         newest = "type = 'combat' AND version = (SELECT max(version) FROM aggregate_states WHERE type = 'combat')"
-        for place, name in ((("aggregate_states", "state", newest), "the kept state of combat/a is damaged"),
+        for place, name in ((("aggregate_states", "state", newest), "the checkpointed state of combat/a is damaged"),
                             (("checkpoints", "core", "number = 1"), "the checkpoint is damaged"),
                             (("log_base", "base", "number = 1"), "base")):
             self.flip(*place)
@@ -137,8 +137,8 @@ class Truncation(unittest.TestCase):
         store = "sqlite:" + os.path.join(self.node.directory, "data", "globalstate.db")
         done = self.cluster.run("verify", "--store", store, "--trust", self.cluster.trust_file)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        self.assertIn("the log is whole after record", done.stdout)
-        self.assertIn("all is well", done.stdout)
+        self.assertIn("the log is complete after record", done.stdout)
+        self.assertIn("no damage found", done.stdout)
         self.node.start()
 
 

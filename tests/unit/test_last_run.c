@@ -90,7 +90,7 @@ static void test_one_run_at_a_time_has_it(void **state) {
     struct gs_last_run *last_run = open_witness(fixture);
     const char *reason = NULL;
     assert_null(gs_last_run_open(fixture->folder, &fixture->key, &fixture->cluster, &reason));
-    assert_non_null(strstr(reason, "another node"));
+    assert_non_null(strstr(reason, "another running node"));
     gs_last_run_free(last_run);
 }
 
@@ -135,7 +135,7 @@ static void test_a_folder_on_a_disk_is_refused(void **state) {
     assert_null(gs_last_run_open("/proc/self", &fixture->key, &fixture->cluster, &reason));
     assert_non_null(reason);
     assert_null(gs_last_run_open("/nowhere", &fixture->key, &fixture->cluster, &reason));
-    assert_non_null(strstr(reason, "no such folder"));
+    assert_non_null(strstr(reason, "does not exist"));
 }
 
 int main(void) {

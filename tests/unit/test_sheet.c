@@ -73,18 +73,17 @@ static void test_rows(void **state) {
     check_rows("id,a\nx,\"1\"\"2\"\"\"\ny,\"a\r\nb\"\nz,3\n", NULL, "2:x|1\"2\"\n3:y|a\r\nb\n5:z|3\n");
     check_rows("id,a\nx, \"1,2\" \n", NULL, "2:x|1,2\n");
     check_rows("id,a\nx\ny,1", NULL, "2!has 1 cell, the header has 2: a separator is missing\n3:y|1\n");
-    check_rows("id,a,b\nx,1", NULL, "2!has 2 cells, the header has 3: the file may be cut off here\n");
+    check_rows("id,a,b\nx,1", NULL, "2!has 2 cells, the header has 3: the file may be truncated here\n");
     check_rows("", NULL, "the file is empty");
-    check_rows(
-        "a,b\n1,2\n", NULL,
-        "no row has a cell \"id\", the name of the column with the ids; line 1 has: a, b (--id names the column)");
+    check_rows("a,b\n1,2\n", NULL,
+               "no header row with the id column \"id\" was found; line 1 has: a, b (select the column with --id)");
 }
 
 static void test_headers(void **state) {
     (void)state;
     check_rows("id,a\n--,---\nx,1\n\nID,A\ny,2\n", NULL, "3:x|1\n6:y|2\n");
     check_rows("id,a\nx,1\na,id\ny,2\n", NULL,
-               "2:x|1\n3!is the header of another table, which is not read: save it as a file of its own\n");
+               "2:x|1\n3!is the header of another table, which is not imported; save that table as a separate file\n");
     check_rows("id,a\nx,id\n", NULL, "2:x|id\n");
     check_rows("id,a,b,\n,,c,d\nx,1,2,3\n", NULL, "3:x|1|2|3\n");
     check_rows("id,a,b\n,kg,m\nx,1,2\n", NULL, "2:|kg|m\n3:x|1|2\n"); /* units: a row without an id */
@@ -94,12 +93,11 @@ static void test_headers(void **state) {
 /* What is wrong with a row costs that row alone. */
 static void test_broken_quotes(void **state) {
     (void)state;
-    check_rows(
-        "id,a\n\"x,1\ny,2\nz,\"3\"\n", NULL,
-        "2!text stands behind a closing quote; within a cell in quotes, a quote is written twice\n3:y|2\n4:z|3\n");
+    check_rows("id,a\n\"x,1\ny,2\nz,\"3\"\n", NULL,
+               "2!text follows a closing quote; inside a quoted cell, a quote must be doubled\n3:y|2\n4:z|3\n");
     check_rows("id,a\n\"x,1\ny,2\n", NULL, "2!a quote is opened and never closed\n3:y|2\n");
-    check_rows("id,a\nx,\0\ny,2\n", NULL, "2!has a zero byte, which is no text\n3:y|2\n");
-    check_rows("id,\xc3\xa4\nx,\xff\ny,2\n", NULL, "2!has bytes that are no text in the file's encoding\n3:y|2\n");
+    check_rows("id,a\nx,\0\ny,2\n", NULL, "2!contains a zero byte, which is not valid in text\n3:y|2\n");
+    check_rows("id,\xc3\xa4\nx,\xff\ny,2\n", NULL, "2!contains bytes that are invalid in the file's encoding\n3:y|2\n");
 }
 
 static void test_encodings(void **state) {
@@ -112,30 +110,27 @@ static void test_encodings(void **state) {
     check_rows("id,a\nx,M\xfcller\n", NULL, "2:x|Müller\n"); /* Windows */
     check_rows("id,a\nx,M\x81ller\n", NULL, "2:x|Müller\n"); /* DOS */
     check_rows("id,a\nx,Dvo\xf8\xe1k, \"Ji\xf8\xed\"\n", NULL,
-               "2!has 3 cells, the header has 2: a separator stands in a cell without quotes\n");
+               "2!has 3 cells, the header has 2: an unquoted cell contains a separator\n");
     check_rows("id;a\nx;\xd1\xfa\xe5\xf8\xfc \xe5\xf9\xb8, \xde\xeb\xff\n", NULL, "2:x|Съешь ещё, Юля\n");
     check_rows("id;a\nx;\xf3\xdf\xc5\xdb\xd8 \xc5\xdd\xa3, \xe0\xcc\xd1\n", NULL, "2:x|Съешь ещё, Юля\n"); /* KOI8-R */
     check_rows("id,a\nx,Paw\xb3owski\n", NULL, "2:x|Pawłowski\n");
     check_rows("id,a\nx,Jos\xe9 Mu\xf1oz\n", NULL, "2:x|José Muñoz\n");
-    check_rows(
-        "id,a\nx,H\xe9l\xe8ne\n", NULL,
-        "the file does not say its encoding: is it \"Hélène\" (--encoding WINDOWS-1252) or \"Hélčne\" (--encoding "
-        "WINDOWS-1250)?");
+    check_rows("id,a\nx,H\xe9l\xe8ne\n", NULL,
+               "the file's encoding is ambiguous: the text may be \"Hélène\" (--encoding WINDOWS-1252) or \"Hélčne\" "
+               "(--encoding WINDOWS-1250)");
     check_rows("id,a\nx,H\xe9l\xe8ne\n", "windows-1252", "2:x|Hélène\n");
     check_rows("id;a\nx;\xd3\xed\xdd \xc3\xcd\xe3\xcf\n", NULL, "2:x|سيف أحمد\n"); /* Arabic */
     check_rows("id;a\nx;\xe3\xe5\xe3\n", NULL,
-               "the file does not say its encoding: is it \"гег\" (--encoding WINDOWS-1251) or \"γεγ\" (--encoding "
-               "WINDOWS-1253)?");
-    check_rows(
-        "id;a\nx;\xcf\xd0\xc8\xc2\xc5\xd2\n", NULL,
-        "the file does not say its encoding: is it \"ПРИВЕТ\" (--encoding WINDOWS-1251) or \"دذبآإز\" (--encoding "
-        "WINDOWS-1256)?");
-    check_rows(
-        "id,a\nx,\x83G\x83"
-        "C\x83_\n",
-        NULL,
-        "the file is not UTF-8 and does not say its encoding: save it as CSV UTF-8, or name it, such as --encoding "
-        "WINDOWS-1252, SHIFT_JIS or GBK");
+               "the file's encoding is ambiguous: the text may be \"гег\" (--encoding WINDOWS-1251) or \"γεγ\" "
+               "(--encoding WINDOWS-1253)");
+    check_rows("id;a\nx;\xcf\xd0\xc8\xc2\xc5\xd2\n", NULL,
+               "the file's encoding is ambiguous: the text may be \"ПРИВЕТ\" (--encoding WINDOWS-1251) or \"دذبآإز\" "
+               "(--encoding WINDOWS-1256)");
+    check_rows("id,a\nx,\x83G\x83"
+               "C\x83_\n",
+               NULL,
+               "the file is not UTF-8 and its encoding cannot be detected; save it as CSV UTF-8, or specify the "
+               "encoding, such as --encoding WINDOWS-1252, SHIFT_JIS or GBK");
     check_rows("id,a\nx,\x83G\x83"
                "C\x83_\n",
                "SHIFT_JIS", "2:x|エイダ\n");
@@ -149,10 +144,9 @@ static void test_signs(void **state) {
     check_rows("id,a\nx,Pok\xe9mon\x99\n", NULL, "2:x|Pokémon™\n");
     check_rows("id,a\nx,\xa3\x35\n", NULL, "2:x|£5\n");
     check_rows("id,a\nx,wait\x85\n", NULL, "2:x|wait…\n");
-    check_rows(
-        "id,a\nx,coraz\x97n\n", NULL,
-        "the file does not say its encoding: is it \"coraz—n\" (--encoding WINDOWS-1252) or \"corazón\" (--encoding "
-        "MACINTOSH)?");
+    check_rows("id,a\nx,coraz\x97n\n", NULL,
+               "the file's encoding is ambiguous: the text may be \"coraz—n\" (--encoding WINDOWS-1252) or \"corazón\" "
+               "(--encoding MACINTOSH)");
 }
 
 static void test_objects(void **state) {
@@ -160,10 +154,10 @@ static void test_objects(void **state) {
     check_rows("{\"id\":\"x\",\"b\":[1, 2.0]}\r\n{\"a\":\"\\u00fc\",\"id\":\"y\"}", NULL, "1:x|[1,2.0]|\n2:y||ü\n");
     check_rows("[\n{\"id\":\"x\"},\n{\"id\":\n\"y\"},]\n", NULL, "2:x\n3:y\n");
     check_rows("{\"id\":\"x\"\n{\"id\":\"y\"}\n{\"id\":\"}{\\\"\"}\n", NULL,
-               "1!the object has no end: the file may be cut off\n2:y\n3:}{\"\n");
+               "1!the object is not closed: the file may be truncated\n2:y\n3:}{\"\n");
     check_rows("[{\"id\":\"x\"},{\"id\":1e999},{\"id\":\"y\"}]", NULL,
                "1:x\n1!/id: the number is too large for a 64-bit float (byte 6)\n1:y\n");
-    check_rows("[{\"id\":\"x\"}", NULL, "1:x\n1!the array has no end: the file may be cut off here\n");
+    check_rows("[{\"id\":\"x\"}", NULL, "1:x\n1!the array is not closed: the file may be truncated here\n");
     check_rows("[Draft],,\nid,a\nx,1\n", NULL, "3:x|1\n");
 }
 
@@ -360,42 +354,42 @@ static void test_columns(void **state) {
     check_column(GS_SHEET_ANY, "1|2.5|-3|", "1|2.5|-3|");
     check_column(GS_SHEET_ANY, "1,234|12,5|", "1.234|12.5|");
     check_column(GS_SHEET_ANY, "1,234|12.5|", "1234|12.5|");
-    check_column(
-        GS_SHEET_ANY, "7|1,234|",
-        "1,234 (line 3) may be 1234 or 1.234, and no other cell tells; say --decimal point or --decimal comma");
+    check_column(GS_SHEET_ANY, "7|1,234|",
+                 "1,234 (line 3) may be 1234 or 1.234, and no other cell resolves the ambiguity; specify --decimal "
+                 "point or --decimal comma");
     check_column(GS_SHEET_INTEGER, "7|1,234|2,000|", "7|1234|2000|");
     check_column(GS_SHEET_INTEGER, "1.234|", "1234|");
     check_column(GS_SHEET_INTEGER, "2,000|",
-                 "2,000 (line 2) may be 2000 or 2, and no other cell tells; say --decimal point or --decimal comma");
+                 "2,000 (line 2) may be 2000 or 2, and no other cell resolves the ambiguity; specify --decimal point "
+                 "or --decimal comma");
     check_column(GS_SHEET_INTEGER, "1,5|1.5|",
-                 "is spelled in two ways: 1.5 (line 3) and 1,5 (line 2); say --decimal point or --decimal comma");
+                 "uses two formats: 1.5 (line 3) and 1,5 (line 2); specify --decimal point or --decimal comma");
     check_column(GS_SHEET_ANY, "007|123|", "\"007\"|\"123\"|");
     check_column(GS_SHEET_ANY, "ada|7|x|", "\"ada\"|\"7\"|\"x\"|");
-    check_column(GS_SHEET_ANY, "5|7|x|", "5|7|(\"x\" is no number)|");
+    check_column(GS_SHEET_ANY, "5|7|x|", "5|7|(\"x\" is not a number)|");
     check_column(GS_SHEET_ANY, "TRUE|Falsch|", "true|false|");
     check_column(GS_SHEET_ANY, "yes|no|", "\"yes\"|\"no\"|");
     check_column(GS_SHEET_SWITCH, "yes|no|maybe|", "true|false|(\"maybe\" is neither true nor false)|");
     check_column(GS_SHEET_TEXT, "01/02/2026|31/12/2026|", "\"2026-02-01\"|\"2026-12-31\"|");
-    check_column(
-        GS_SHEET_TEXT, "01/02/2026|05/05/2026|",
-        "01/02/2026 (line 2) may be 2026-02-01 or 2026-01-02, and no other cell tells; say --dates day-first or "
-        "--dates month-first");
+    check_column(GS_SHEET_TEXT, "01/02/2026|05/05/2026|",
+                 "01/02/2026 (line 2) may be 2026-02-01 or 2026-01-02, and no other cell resolves the ambiguity; "
+                 "specify --dates day-first or --dates month-first");
     check_column(GS_SHEET_TEXT, "01/02/2026|soon|", "\"01/02/2026\"|\"soon\"|");
     check_column(GS_SHEET_TEXT, "=1+1|'=1+1|''=1|'tis|", "\"=1+1\"|\"=1+1\"|\"'=1\"|\"'tis\"|");
     check_column(GS_SHEET_ANY, "5|'5|(null)|'|", "5|\"5\"|null|\"\"|");
-    check_column(
-        GS_SHEET_LIST, "a, b|c|[1]|a;b,c|7|",
-        "[\"a\",\"b\"]|[\"c\"]|[1]|(\"a;b,c\" has several separators: write the "
-        "list as JSON, [\"a\",\"b\"])|[(\"7\" has something in it that may be no text: write the list as JSON, "
-        "[\"7\"] or [7], or say --numbers COLUMN)|");
+    check_column(GS_SHEET_LIST, "a, b|c|[1]|a;b,c|7|",
+                 "[\"a\",\"b\"]|[\"c\"]|[1]|(\"a;b,c\" has several kinds of separator; write the list as JSON: "
+                 "[\"a\",\"b\"])|[(\"7\" has an element that may not be text; write the list as JSON, [\"7\"] or [7], "
+                 "or specify --numbers COLUMN)|");
     check_column(GS_SHEET_ANY, "5|NULL|7|", "5|7|");
     check_column(GS_SHEET_ANY, "612 345 678|912 345 678|", "\"612 345 678\"|\"912 345 678\"|");
-    check_column(GS_SHEET_ANY, "5|7|n/a|", "5|7|(\"n/a\" is no number (--empty 'n/a' takes it for an empty cell))|");
+    check_column(GS_SHEET_ANY, "5|7|n/a|", "5|7|(\"n/a\" is not a number (--empty 'n/a' treats it as an empty cell))|");
     check_column(GS_SHEET_ANY, "31.01.26|",
-                 "31.01.26 (line 2) has a year of two digits: say --dates day-first or "
-                 "--dates month-first, or keep it as it is with --text");
+                 "31.01.26 (line 2) has a two-digit year; specify --dates day-first or --dates month-first, or import "
+                 "it unchanged with --text");
     check_column(GS_SHEET_TEXT, "1.2.26|1.12.3|", "\"1.2.26\"|\"1.12.3\"|");
-    check_column(GS_SHEET_ANY, "5 €|7|6 $|", "5|7|(\"6 $\" has another currency than the column began with)|");
+    check_column(GS_SHEET_ANY, "5 €|7|6 $|",
+                 "5|7|(\"6 $\" has a different currency than the first amount in the column)|");
 }
 
 static void check_id(struct gs_sheet_ids *ids, const char *text, const char *why) {
@@ -409,11 +403,10 @@ static void check_id(struct gs_sheet_ids *ids, const char *text, const char *why
 static void test_garbled(void **state) {
     (void)state;
     check_column(GS_SHEET_ANY, "MÃ¼ller|Müller|'MÃ¼ller|SÃO|Ã|",
-                 "(\"MÃ¼ller\" seems to be \"Müller\": some program has read the file in the wrong encoding, and saved "
-                 "it)|\"Müller\"|\"MÃ¼ller\"|\"SÃO\"|\"Ã\"|");
+                 "(\"MÃ¼ller\" seems to be \"Müller\": the file was read in the wrong encoding and then "
+                 "saved)|\"Müller\"|\"MÃ¼ller\"|\"SÃO\"|\"Ã\"|");
     check_column(GS_SHEET_TEXT, "â‚¬ 5|",
-                 "(\"â‚¬ 5\" seems to be \"€ 5\": some program has read the file in the wrong "
-                 "encoding, and saved it)|");
+                 "(\"â‚¬ 5\" seems to be \"€ 5\": the file was read in the wrong encoding and then saved)|");
 }
 
 static void test_ids(void **state) {
@@ -438,7 +431,7 @@ static void test_ids(void **state) {
     check_id(&ids, "02.03.2026", "date");
     check_id(&ids, "Summe", "totals");
     check_id(&ids, "", "no id");
-    check_id(&ids, "a b", "letters");
+    check_id(&ids, "a b", "characters from A-Z");
     ids.is_trusted = true;
     check_id(&ids, "17", NULL);
     gs_sheet_ids_close(&ids);

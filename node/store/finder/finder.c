@@ -530,7 +530,7 @@ int gs_finder_open(const char *directory, struct gs_finder **ret_finder, struct 
         error = open_database(finder);
     }
     if (error != 0) {
-        (void)gs_problem_set(problem, error, NULL, "%s: %s", directory != NULL ? path : "the finder",
+        (void)gs_problem_set(problem, error, NULL, "%s: %s", directory != NULL ? path : "the search index",
                              finder->db != NULL ? sqlite3_errmsg(finder->db) : gs_error_message(error));
         gs_finder_close(finder);
         return error;

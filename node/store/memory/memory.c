@@ -304,14 +304,14 @@ static const struct gs_store_methods memory_methods = {
 
 int gs_memory_open(const char *rest, struct gs_store **ret_store, struct gs_problem *problem) {
     if (*rest != '\0') {
-        return gs_problem_set(problem, GS_EINVAL, NULL, "a store in memory is memory:, with nothing behind it");
+        return gs_problem_set(problem, GS_EINVAL, NULL, "the URL of an in-memory store must be exactly memory:");
     }
     struct gs_memory_store *store = calloc(1, sizeof *store);
     struct gs_memory_data *memory = calloc(1, sizeof *memory);
     if (store == NULL || memory == NULL) {
         free(store);
         free(memory);
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "memory: no memory for a store");
+        return gs_problem_set(problem, GS_ENOMEM, NULL, "memory: not enough memory to open the store");
     }
     pthread_mutex_init(&memory->lock, NULL);
     atomic_init(&memory->references, 1);

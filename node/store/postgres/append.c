@@ -32,7 +32,7 @@ static int send_commit(struct gs_postgres *postgres) {
     }
     GS_FAILPOINT("commit.before");
     if (error == 0 && PQpipelineSync(link->conn) == 0) {
-        error = gs_pg_link_lose(link, "the connection is lost");
+        error = gs_pg_link_lose(link, "the connection was lost");
     }
     (void)PQflush(link->conn);
     GS_FAILPOINT("commit.sent");
@@ -96,7 +96,7 @@ static int take_answers(struct gs_postgres *postgres) {
 int gs_pg_insert_links(struct gs_postgres *postgres) {
     struct gs_pg_link *link = &postgres->link;
     if (PQenterPipelineMode(link->conn) == 0) {
-        return gs_pg_link_lose(link, "the connection is lost");
+        return gs_pg_link_lose(link, "the connection was lost");
     }
     int error = send_commit(postgres);
     if (error == 0) {
@@ -104,7 +104,7 @@ int gs_pg_insert_links(struct gs_postgres *postgres) {
         GS_FAILPOINT("commit.after");
     }
     if (link->conn != NULL && PQexitPipelineMode(link->conn) == 0) {
-        error = gs_pg_link_lose(link, "the connection is out of step");
+        error = gs_pg_link_lose(link, "the connection is in an unexpected protocol state");
     }
     return error;
 }

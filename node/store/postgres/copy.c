@@ -120,7 +120,7 @@ static int send_rows(struct gs_pg_link *link, const struct gs_buffer *rows) {
         int chunk = (int)(left < COPY_CHUNK ? left : COPY_CHUNK);
         int result = PQputCopyData(link->conn, (const char *)rows->bytes + sent, chunk);
         if (result < 0) {
-            return gs_pg_link_lose(link, "the connection is lost");
+            return gs_pg_link_lose(link, "the connection was lost");
         }
         sent += result > 0 ? (size_t)chunk : 0;
         int error = gs_pg_link_flush(link);
@@ -128,7 +128,7 @@ static int send_rows(struct gs_pg_link *link, const struct gs_buffer *rows) {
             return error;
         }
     }
-    return PQputCopyEnd(link->conn, NULL) > 0 ? 0 : gs_pg_link_lose(link, "the connection is lost");
+    return PQputCopyEnd(link->conn, NULL) > 0 ? 0 : gs_pg_link_lose(link, "the connection was lost");
 }
 
 int gs_pg_copy(struct gs_pg_link *link, const char *sql, struct gs_buffer *rows) {
@@ -141,7 +141,7 @@ int gs_pg_copy(struct gs_pg_link *link, const char *sql, struct gs_buffer *rows)
         return rows->failed;
     }
     if (link->conn == NULL || PQsendQuery(link->conn, sql) == 0) {
-        return gs_pg_link_lose(link, "the connection is lost");
+        return gs_pg_link_lose(link, "the connection was lost");
     }
     int error = gs_pg_link_next(link, &result);
     bool ready = error == 0 && PQresultStatus(result) == PGRES_COPY_IN;

@@ -92,7 +92,7 @@ static int run(const char *url, char *const arguments[], struct gs_problem *prob
     int status = 0;
     int error = url != NULL ? read_url(url, &surroundings, problem) : 0;
     if (error == 0 && pipe(ends) != 0) {
-        error = gs_problem_set(problem, GS_EIO, NULL, "no pipe: %s", strerror(errno));
+        error = gs_problem_set(problem, GS_EIO, NULL, "cannot create a pipe: %s", strerror(errno));
     }
     if (error != 0) {
         close_surroundings(&surroundings);
@@ -116,14 +116,15 @@ static int run(const char *url, char *const arguments[], struct gs_problem *prob
     close(ends[0]);
     close_surroundings(&surroundings);
     if (spawned != 0) {
-        return gs_problem_set(problem, GS_EINVAL, NULL, "%s: %s (Debian's package postgresql-client has it)",
+        return gs_problem_set(problem, GS_EINVAL, NULL, "%s: %s (on Debian, install the package postgresql-client)",
                               arguments[0], strerror(spawned));
     }
     if (!WIFEXITED(status) || WEXITSTATUS(status) != 0) {
         bool there = strstr(said, "already exists") != NULL;
         return gs_problem_set(
             problem, there ? GS_EBUSY : GS_ESTORE, NULL, "%s%.300s",
-            there ? "the database has a schema global_state already: use an empty one, or rename that: " : "", said);
+            there ? "the database already has a schema global_state; use an empty database or rename the schema: " : "",
+            said);
     }
     return 0;
 }

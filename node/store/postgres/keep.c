@@ -95,7 +95,7 @@ static int begin_unsynced(struct gs_postgres *postgres) {
     struct gs_pg_link *link = &postgres->link;
     int error = gs_pg_connect(postgres, NULL);
     if (error == 0 && PQenterPipelineMode(link->conn) == 0) {
-        error = gs_pg_link_lose(link, "the connection is lost");
+        error = gs_pg_link_lose(link, "the connection was lost");
     }
     const struct gs_pg_parameters none = {.count = 0};
     return error == 0 ? gs_pg_link_send(link, "unsynced", &none) : error;
@@ -188,7 +188,7 @@ static int visit_entries(void *context, const PGresult *row) {
     uint8_t hash[GS_LOG_CHECKSUM_SIZE];
     gs_kept_row_hash("gs-keep-entry-v1", numbers, 3, value_of(row, 4), hash);
     if (!hash_matches(row, 3, hash) || numbers[0] >= GS_KEEP_JOURNALS) {
-        return gs_problem_set(visit->problem, GS_ECORRUPT, NULL, "kept entries up to %llu are damaged",
+        return gs_problem_set(visit->problem, GS_ECORRUPT, NULL, "checkpoint entries up to %llu are damaged",
                               (unsigned long long)numbers[1]);
     }
     return visit->visitor->entries(visit->visitor->context, (enum gs_keep_journal)numbers[0], numbers[2], numbers[1],
@@ -237,8 +237,9 @@ static int visit_state(void *context, const PGresult *row) {
         error = visit->visitor->state(visit->visitor->context, &state);
     }
     if (error == GS_ECORRUPT) {
-        gs_problem_set(visit->problem, error, NULL, "the kept state of %.*s/%.*s is damaged", (int)state.type.length,
-                       (const char *)state.type.bytes, (int)state.id.length, (const char *)state.id.bytes);
+        gs_problem_set(visit->problem, error, NULL, "the checkpointed state of %.*s/%.*s is damaged",
+                       (int)state.type.length, (const char *)state.type.bytes, (int)state.id.length,
+                       (const char *)state.id.bytes);
     }
     gs_buffer_close(&kept.state);
     return error;
@@ -250,7 +251,7 @@ int gs_pg_each_row(struct gs_pg_link *link, const char *name, int (*row)(void *c
     uint64_t count = 0;
     int error = gs_pg_link_send(link, name, &none);
     if (error == 0 && PQsetSingleRowMode(link->conn) == 0) {
-        error = gs_pg_link_lose(link, "the connection is out of step");
+        error = gs_pg_link_lose(link, "the connection is in an unexpected protocol state");
     }
     while (error == 0) {
         PGresult *result = NULL;

@@ -60,7 +60,7 @@ static int wait_for(struct gs_pg_link *link, short events, int64_t deadline_ms) 
             return 0;
         }
         if (ready == 0) {
-            return gs_pg_link_lose(link, "the server does not answer");
+            return gs_pg_link_lose(link, "the server does not respond");
         }
         if (errno != EINTR) {
             return gs_pg_link_lose(link, strerror(errno));
@@ -86,7 +86,7 @@ static int finish_connecting(struct gs_pg_link *link) {
             events = POLLOUT;
             break;
         default:
-            return gs_pg_link_lose(link, "no connection");
+            return gs_pg_link_lose(link, "cannot connect");
         }
     }
 }
@@ -226,13 +226,13 @@ static int try_address(struct gs_pg_link *link, const char *url, const char *nam
     (void)PQsetErrorVerbosity(link->conn, PQERRORS_VERBOSE); /* with the SQLSTATE */
     (void)PQsetNoticeReceiver(link->conn, on_notice, link);  /* the default writes to stderr */
     int error =
-        PQstatus(link->conn) == CONNECTION_BAD ? gs_pg_link_lose(link, "no connection") : finish_connecting(link);
+        PQstatus(link->conn) == CONNECTION_BAD ? gs_pg_link_lose(link, "cannot connect") : finish_connecting(link);
     if (error == GS_ESTORE) {
         take_sqlstate(link);
         return is_told_wrong(link) ? GS_EINVAL : error;
     }
     (void)PQsetErrorVerbosity(link->conn, PQERRORS_DEFAULT);
-    return PQsetnonblocking(link->conn, 1) == 0 ? 0 : gs_pg_link_lose(link, "no connection");
+    return PQsetnonblocking(link->conn, 1) == 0 ? 0 : gs_pg_link_lose(link, "cannot connect");
 }
 
 /* The first that answers as asked; `trouble` says of each of the others why it is not. */
@@ -269,18 +269,18 @@ int gs_pg_link_next(struct gs_pg_link *link, PGresult **ret_result) {
             return error;
         }
         if (PQconsumeInput(link->conn) == 0) {
-            return gs_pg_link_lose(link, "the connection is lost");
+            return gs_pg_link_lose(link, "the connection was lost");
         }
         left = PQflush(link->conn);
     }
     if (left < 0) {
-        return gs_pg_link_lose(link, "the connection is lost");
+        return gs_pg_link_lose(link, "the connection was lost");
     }
     PGresult *result = PQgetResult(link->conn);
     if (PQstatus(link->conn) == CONNECTION_BAD || link->unreplicated) {
         PQclear(result);
-        return gs_pg_link_lose(link, link->unreplicated ? "somebody has ended the wait for the synchronous standby"
-                                                        : "the connection is lost");
+        return gs_pg_link_lose(link, link->unreplicated ? "the wait for the synchronous standby was canceled"
+                                                        : "the connection was lost");
     }
     *ret_result = result;
     return 0;
@@ -339,7 +339,7 @@ int gs_pg_link_sync(struct gs_pg_link *link) {
     int refused = 0;
     bool end = false;
     if (PQpipelineSync(link->conn) == 0) {
-        return gs_pg_link_lose(link, "the connection is lost");
+        return gs_pg_link_lose(link, "the connection was lost");
     }
     while (!end) {
         PGresult *result = NULL;
@@ -360,7 +360,9 @@ int gs_pg_link_sync(struct gs_pg_link *link) {
             return refused;
         }
     }
-    return PQexitPipelineMode(link->conn) != 0 ? refused : gs_pg_link_lose(link, "the connection is out of step");
+    return PQexitPipelineMode(link->conn) != 0
+               ? refused
+               : gs_pg_link_lose(link, "the connection is in an unexpected protocol state");
 }
 
 int gs_pg_link_flush(struct gs_pg_link *link) {
@@ -375,7 +377,7 @@ int gs_pg_link_flush(struct gs_pg_link *link) {
             break;
         }
     }
-    return left == 0 ? 0 : gs_pg_link_lose(link, "the connection is lost");
+    return left == 0 ? 0 : gs_pg_link_lose(link, "the connection was lost");
 }
 
 int gs_pg_link_query(struct gs_pg_link *link, const char *sql, PGresult **ret_result) {
@@ -383,7 +385,7 @@ int gs_pg_link_query(struct gs_pg_link *link, const char *sql, PGresult **ret_re
         return GS_ESTORE;
     }
     if (PQsendQuery(link->conn, sql) == 0) {
-        return gs_pg_link_lose(link, "the connection is lost");
+        return gs_pg_link_lose(link, "the connection was lost");
     }
     return collect(link, ret_result);
 }
@@ -392,7 +394,8 @@ int gs_pg_link_command(struct gs_pg_link *link, const char *sql) {
     if (link->conn == NULL) {
         return GS_ESTORE;
     }
-    return PQsendQuery(link->conn, sql) != 0 ? gs_pg_link_drain(link) : gs_pg_link_lose(link, "the connection is lost");
+    return PQsendQuery(link->conn, sql) != 0 ? gs_pg_link_drain(link)
+                                             : gs_pg_link_lose(link, "the connection was lost");
 }
 
 int gs_pg_link_prepare(struct gs_pg_link *link, const char *name, const char *sql) {
@@ -400,7 +403,7 @@ int gs_pg_link_prepare(struct gs_pg_link *link, const char *name, const char *sq
         return GS_ESTORE;
     }
     return PQsendPrepare(link->conn, name, sql, 0, NULL) != 0 ? gs_pg_link_drain(link)
-                                                              : gs_pg_link_lose(link, "the connection is lost");
+                                                              : gs_pg_link_lose(link, "the connection was lost");
 }
 
 static void add(struct gs_pg_parameters *parameters, const void *bytes, size_t length) {
@@ -429,7 +432,7 @@ int gs_pg_link_send(struct gs_pg_link *link, const char *name, const struct gs_p
     }
     int sent =
         PQsendQueryPrepared(link->conn, name, parameters->count, parameters->values, parameters->lengths, binary, 1);
-    return sent != 0 ? 0 : gs_pg_link_lose(link, "the connection is lost");
+    return sent != 0 ? 0 : gs_pg_link_lose(link, "the connection was lost");
 }
 
 int gs_pg_link_run(struct gs_pg_link *link, const char *name, const struct gs_pg_parameters *parameters,

@@ -40,7 +40,8 @@ static int read_version(struct gs_pg_link *link, long *ret_version) {
     }
     if (version > (long)gs_postgresql_migration_count) {
         (void)snprintf(link->trouble, sizeof link->trouble,
-                       "the schema global_state was made by a newer program: it is version %ld, this one knows %zu",
+                       "the schema global_state was created by a newer program: its version is %ld, and this program "
+                       "supports up to %zu",
                        version, gs_postgresql_migration_count);
         return GS_EVERSION;
     }

@@ -34,10 +34,11 @@ static int reconcile(struct gs_postgres *postgres, bool *ret_pending) {
                  gs_vector_equal(&found, &chain->next);
     if (error == 0 && !before && !after) {
         bool less = last < acknowledged || !gs_vector_covers(&found, &chain->heads);
-        (void)snprintf(postgres->link.trouble, sizeof postgres->link.trouble,
-                       less ? "the store went back: it acknowledged %llu records and holds %llu"
-                            : "another node has written: this one has stored %llu records, and there are %llu",
-                       (unsigned long long)acknowledged, (unsigned long long)last);
+        (void)snprintf(
+            postgres->link.trouble, sizeof postgres->link.trouble,
+            less ? "the store went back: it acknowledged %llu records but contains %llu"
+                 : "another node has written to this database: this node stored %llu records, but it contains %llu",
+            (unsigned long long)acknowledged, (unsigned long long)last);
         error = less ? GS_EWENTBACK : GS_EBUSY;
     }
     gs_vector_close(&found);
@@ -160,7 +161,7 @@ static struct gs_postgres *postgres_new(const char *url) {
 int gs_postgres_open(const char *url, struct gs_store **ret_store, struct gs_problem *problem) {
     struct gs_postgres *postgres = postgres_new(url);
     if (postgres == NULL) {
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "no memory for a store");
+        return gs_problem_set(problem, GS_ENOMEM, NULL, "not enough memory to open the store");
     }
     int error = gs_pg_connect(postgres, NULL);
     if (error != 0) {

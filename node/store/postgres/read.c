@@ -54,7 +54,7 @@ static int stream(struct gs_postgres *postgres, struct walk *walk) {
     gs_pg_add_number(&parameters, walk->position);
     error = gs_pg_link_send(link, "replay", &parameters);
     if (error == 0 && PQsetSingleRowMode(link->conn) == 0) {
-        return gs_pg_link_lose(link, "the connection is out of step");
+        return gs_pg_link_lose(link, "the connection is in an unexpected protocol state");
     }
     while (error == 0) {
         PGresult *result = NULL;

@@ -32,7 +32,7 @@ static int check_settings(struct gs_pg_link *link, const PGresult *settings) {
                       PQgetvalue(settings, 0, SYNCHRONOUS_COMMIT));
     }
     if (strcmp(PQgetvalue(settings, 0, FSYNC), "on") != 0) {
-        return refuse(link, "fsync is %s: an acknowledged write would not survive a power cut; set it to on",
+        return refuse(link, "fsync is %s: an acknowledged write would not survive a power failure; set it to on",
                       PQgetvalue(settings, 0, FSYNC));
     }
     if (strcmp(PQgetvalue(settings, 0, ENCODING), "UTF8") != 0) {
@@ -102,7 +102,8 @@ int gs_pg_session_is_own(struct gs_pg_link *link, const char *url, const char *n
     error = read_pid(link, "SELECT pg_backend_pid()", &after);
     gs_pg_link_close(&other);
     return error == 0 && (shared || after != before)
-               ? refuse(link, "a pooler gives each transaction another session (PgBouncer: pool_mode=transaction), "
-                              "which loses acknowledged writes: connect to the server itself, or set pool_mode=session")
+               ? refuse(link, "a connection pooler assigns each transaction a different session (PgBouncer: "
+                              "pool_mode=transaction), which loses acknowledged writes; connect directly to the server "
+                              "or set pool_mode=session")
                : error;
 }

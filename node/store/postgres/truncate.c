@@ -62,7 +62,7 @@ static int flush_cuts(struct step *step) {
     }
     if (error == 0 && (gs_pg_number(result, 0, 0) != step->cut_count || gs_pg_number(result, 0, 1) != 0)) {
         (void)snprintf(link->trouble, sizeof link->trouble,
-                       "no kept state has all of an aggregate's events up to record %llu: they stay",
+                       "records up to %llu cannot be removed: no checkpointed state covers all events of an aggregate",
                        (unsigned long long)step->floor);
         error = GS_ECORRUPT;
     }

@@ -77,7 +77,7 @@ static int checkpoint_if_due(struct gs_sqlite *sqlite) {
     }
     if (sqlite->unsettled) {
         (void)snprintf(sqlite->base.trouble, sizeof sqlite->base.trouble,
-                       "there is no room to write what an earlier process left in the log");
+                       "not enough disk space to recover the write-ahead log left by an earlier process");
         return GS_ESTORE;
     }
     return 0;

@@ -71,7 +71,7 @@ int gs_sqlite_set_aside(struct gs_store *store, uint64_t now_ms, char ret_where[
         return GS_EIO;
     }
     if (access(ret_where, F_OK) == 0) {
-        (void)snprintf(store->trouble, sizeof store->trouble, "%.200s is there already", ret_where);
+        (void)snprintf(store->trouble, sizeof store->trouble, "%.200s already exists", ret_where);
         return GS_ESTORE;
     }
     int result = copy_whole(sqlite, ret_where);

@@ -49,8 +49,8 @@ int gs_sqlite_watch(struct gs_store *store) {
     (void)sqlite3_busy_timeout(sqlite->db, 0);
     sqlite->failed = true;
     (void)snprintf(store->trouble, sizeof store->trouble,
-                   result == SQLITE_OK ? "%.110s-wal was deleted while this node used it; what it held was saved"
-                                       : "%.110s-wal was deleted while this node used it, and what it held is lost",
+                   result == SQLITE_OK ? "%.110s-wal was deleted while this node used it; its contents were saved"
+                                       : "%.110s-wal was deleted while this node used it; its contents are lost",
                    path);
     return GS_EIO;
 }

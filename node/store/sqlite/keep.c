@@ -233,7 +233,7 @@ static int visit_entries(const struct visiting *visiting, sqlite3_stmt *statemen
     uint8_t hash[GS_LOG_CHECKSUM_SIZE];
     gs_kept_row_hash("gs-keep-entry-v1", numbers, 3, bytes, hash);
     if (!hash_matches(statement, 3, hash) || numbers[0] >= GS_KEEP_JOURNALS) {
-        return gs_problem_set(visiting->problem, GS_ECORRUPT, NULL, "kept entries up to %llu are damaged",
+        return gs_problem_set(visiting->problem, GS_ECORRUPT, NULL, "checkpoint entries up to %llu are damaged",
                               (unsigned long long)numbers[1]);
     }
     return visiting->visitor->entries(visiting->visitor->context, (enum gs_keep_journal)numbers[0], numbers[2],
@@ -257,7 +257,7 @@ static int give(const struct visiting *visiting, struct held *held) {
     held->full = false;
     int error = held->error != 0 ? held->error : visiting->visitor->state(visiting->visitor->context, state);
     if (error == GS_ECORRUPT) {
-        gs_problem_set(visiting->problem, error, NULL, "the kept state of %.*s/%.*s is damaged",
+        gs_problem_set(visiting->problem, error, NULL, "the checkpointed state of %.*s/%.*s is damaged",
                        (int)state->type.length, (const char *)state->type.bytes, (int)state->id.length,
                        (const char *)state->id.bytes);
     }

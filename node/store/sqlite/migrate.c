@@ -47,9 +47,10 @@ int gs_sqlite_check_schema(sqlite3 *db, const char *path, struct gs_problem *pro
         return gs_problem_set(problem, GS_EINVAL, NULL, "%s is a database of another program", path);
     }
     if (version > (int64_t)gs_sqlite_migration_count) {
-        return gs_problem_set(problem, GS_EVERSION, NULL,
-                              "%s was made by a newer program: its schema is version %lld, this program knows %zu",
-                              path, (long long)version, gs_sqlite_migration_count);
+        return gs_problem_set(
+            problem, GS_EVERSION, NULL,
+            "%s was created by a newer program: its schema version is %lld, and this program supports up to %zu", path,
+            (long long)version, gs_sqlite_migration_count);
     }
     return 0;
 }

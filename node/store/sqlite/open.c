@@ -138,7 +138,8 @@ int gs_sqlite_sync_directory(const char *path, struct gs_problem *problem) {
     if (fd >= 0) {
         close(fd);
     }
-    return synced ? 0 : gs_problem_set(problem, GS_EIO, NULL, "the directory of %s: %s", path, strerror(cause));
+    return synced ? 0
+                  : gs_problem_set(problem, GS_EIO, NULL, "cannot sync the directory of %s: %s", path, strerror(cause));
 }
 
 static int open_schema(struct gs_sqlite *sqlite, const char *path, struct gs_problem *problem) {
@@ -156,7 +157,8 @@ static int open_schema(struct gs_sqlite *sqlite, const char *path, struct gs_pro
         error = result == SQLITE_OK ? 0 : gs_sqlite_problem(problem, sqlite->db, path, result);
     }
     if (error == 0 && gs_sqlite_know_files(sqlite) != 0) {
-        error = gs_problem_set(problem, GS_EIO, NULL, "%s or its -wal was deleted while it was opened", path);
+        error = gs_problem_set(problem, GS_EIO, NULL,
+                               "%s or its -wal file was deleted while the store was being opened", path);
     }
     return error == 0 ? gs_sqlite_sync_directory(path, problem) : error;
 }
@@ -191,7 +193,7 @@ static int open_database(struct gs_sqlite *sqlite, const char *path, struct gs_p
 
 int gs_sqlite_open(const char *path, struct gs_store **ret_store, struct gs_problem *problem) {
     if (*path == '\0') {
-        return gs_problem_set(problem, GS_EINVAL, NULL, "a store in SQLite is sqlite:PATH: the path is missing");
+        return gs_problem_set(problem, GS_EINVAL, NULL, "the path is missing: a SQLite store URL is sqlite:PATH");
     }
     char resolved[PATH_MAX];
     int error = resolve_path(path, resolved, problem);
@@ -200,7 +202,7 @@ int gs_sqlite_open(const char *path, struct gs_store **ret_store, struct gs_prob
     }
     struct gs_sqlite *sqlite = calloc(1, sizeof *sqlite);
     if (sqlite == NULL) {
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "%s: no memory for a store", path);
+        return gs_problem_set(problem, GS_ENOMEM, NULL, "%s: not enough memory to open the store", path);
     }
     sqlite->base.methods = &sqlite_methods;
     sqlite->lock_fd = -1;

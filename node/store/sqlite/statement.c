@@ -92,7 +92,7 @@ int gs_sqlite_error(int result) {
 
 int gs_sqlite_problem(struct gs_problem *problem, sqlite3 *db, const char *path, int result) {
     if (gs_sqlite_is_full(result)) {
-        return gs_problem_set(problem, GS_ESTORE, NULL, "%s: the disk is full, or its quota is used up", path);
+        return gs_problem_set(problem, GS_ESTORE, NULL, "%s: the disk is full, or the disk quota is exceeded", path);
     }
     const char *message = db != NULL ? sqlite3_errmsg(db) : sqlite3_errstr(result);
     return gs_problem_set(problem, gs_sqlite_error(result), NULL, "%s: %s (SQLite error %d)", path, message, result);

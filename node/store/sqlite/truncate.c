@@ -74,8 +74,8 @@ static int run(struct step *step, enum gs_sqlite_statement which, const struct g
 
 static int no_state(struct step *step, struct gs_slice type, struct gs_slice id, uint64_t version) {
     (void)snprintf(step->sqlite->base.trouble, sizeof step->sqlite->base.trouble,
-                   "no kept state of %.*s/%.*s has its events up to version %" PRIu64 ": they stay", (int)type.length,
-                   (const char *)type.bytes, (int)id.length, (const char *)id.bytes, version);
+                   "events of %.*s/%.*s up to version %" PRIu64 " cannot be removed: no checkpointed state covers them",
+                   (int)type.length, (const char *)type.bytes, (int)id.length, (const char *)id.bytes, version);
     return GS_ECORRUPT;
 }
 

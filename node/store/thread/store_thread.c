@@ -434,7 +434,7 @@ static void on_async_closed(uv_handle_t *handle) {
 static void report_availability(struct gs_store_thread *thread) {
     bool away = thread->away || thread->stall.stalled;
     bool open = thread->breaker.state != GS_BREAKER_CLOSED;
-    char reason[sizeof thread->reason] = "the database or its disk does not answer";
+    char reason[sizeof thread->reason] = "the database or its disk does not respond";
     if (thread->away) {
         memcpy(reason, thread->reason, sizeof reason);
     }
