@@ -9,9 +9,9 @@
 #include "node/cache/redis.h"
 
 #include "gossip/batch.h"
+#include "node/base/clock.h"
 #include "node/cache/redis_link.h"
 #include "node/cache/redis_url.h"
-#include "node/clock.h"
 
 #include <sodium.h>
 #include <stdio.h>

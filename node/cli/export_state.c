@@ -1,11 +1,11 @@
 /* `globalstate export-state`: all aggregates of a type as a table or as lines of JSON, which `globalstate import` takes
  * back. For a table the states are kept in a file without a name first: which columns there are is known at the end. */
+#include "node/base/clock.h"
 #include "node/cli/command_line.h"
 #include "node/cli/export_columns.h"
 #include "node/cli/import_fields.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
-#include "node/clock.h"
 #include "node/http/json_walk.h"
 #include "node/serve/terminal.h"
 

@@ -5,7 +5,7 @@
 #ifndef GS_NODE_CLI_IMPORT_REPLACED_H
 #define GS_NODE_CLI_IMPORT_REPLACED_H
 
-#include "node/core/tools/table.h"
+#include "node/base/table.h"
 
 #include <globalstate/error.h>
 

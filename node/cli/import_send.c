@@ -1,8 +1,8 @@
 #include "node/cli/import_send.h"
 
+#include "node/base/clock.h"
 #include "node/cli/http_client.h"
 #include "node/cli/refusals.h"
-#include "node/clock.h"
 
 #include "gossip/identity.h"
 

@@ -1,9 +1,9 @@
 #include "node/cli/lanes.h"
 
+#include "node/base/clock.h"
 #include "node/cli/http_client.h"
 #include "node/cli/progress.h"
 #include "node/cli/refusals.h"
-#include "node/clock.h"
 
 #include "gossip/identity.h"
 

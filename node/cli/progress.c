@@ -1,7 +1,7 @@
 #include "node/cli/progress.h"
 
+#include "node/base/clock.h"
 #include "node/cli/command_line.h"
-#include "node/clock.h"
 #include "node/serve/terminal.h"
 
 #include <globalstate/json_document.h>

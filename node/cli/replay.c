@@ -1,6 +1,7 @@
 /* `globalstate replay`: a recorded trace against running regions, and the proof that they converge: each
  * has what any of them had after the last write, and every aggregate of the trace read from every region and compared.
  */
+#include "node/base/clock.h"
 #include "node/cli/command_line.h"
 #include "node/cli/convergence.h"
 #include "node/cli/lanes.h"
@@ -8,7 +9,6 @@
 #include "node/cli/progress.h"
 #include "node/cli/regions.h"
 #include "node/cli/replay_store.h"
-#include "node/clock.h"
 #include "node/serve/terminal.h"
 
 #include <globalstate/json_document.h>

@@ -3,12 +3,12 @@
  * store. */
 #include "gossip/trust.h"
 #include "node/backup/timeline.h"
+#include "node/base/clock.h"
 #include "node/cli/command_line.h"
 #include "node/cli/commit.h"
 #include "node/cli/files.h"
 #include "node/cli/leftovers.h"
 #include "node/cli/token_keys.h"
-#include "node/clock.h"
 #include "node/history/finding.h"
 #include "node/http/server/server.h"
 #include "node/script/script.h"

@@ -1,9 +1,9 @@
 #include "node/auth/auth.h"
+#include "node/base/clock.h"
 #include "node/cli/command_line.h"
 #include "node/cli/files.h"
 #include "node/cli/options.h"
 #include "node/cli/token_revoke.h"
-#include "node/clock.h"
 #include "node/serve/terminal.h"
 
 #include <sodium.h>

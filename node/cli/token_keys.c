@@ -2,8 +2,8 @@
 
 #include "gossip/trust.h"
 #include "node/auth/key_file.h"
+#include "node/base/clock.h"
 #include "node/cli/files.h"
-#include "node/clock.h"
 #include "node/serve/log.h"
 
 #include <globalstate/text.h>

@@ -3,10 +3,10 @@
 #include "node/cli/token_revoke.h"
 #include "node/auth/deny_list.h"
 #include "node/auth/words.h"
+#include "node/base/clock.h"
 #include "node/cli/command_line.h"
 #include "node/cli/files.h"
 #include "node/cli/options.h"
-#include "node/clock.h"
 #include "node/serve/terminal.h"
 
 #include <globalstate/json.h>

@@ -1,7 +1,7 @@
 #include "node/cli/trace.h"
 
 #include "gossip/batch.h"
-#include "node/core/tools/table.h"
+#include "node/base/table.h"
 
 #include <globalstate/json.h>
 #include <globalstate/text.h>

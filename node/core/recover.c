@@ -1,5 +1,6 @@
 /* From the log to a running core; incarnations. */
 #include "node/core/recover.h"
+#include "node/base/rng.h"
 #include "node/core/closing/closing.h"
 #include "node/core/closing/confirm.h"
 #include "node/core/digest/digest.h"
@@ -20,7 +21,6 @@
 #include "node/core/replica.h"
 #include "node/core/snapshot/left_behind.h"
 #include "node/core/state/cells.h"
-#include "node/core/tools/rng.h"
 
 #include "gossip/run.h"
 

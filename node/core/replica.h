@@ -6,6 +6,8 @@
 #define GS_NODE_CORE_REPLICA_H
 
 #include "gossip/message.h"
+#include "node/base/order.h"
+#include "node/base/rng.h"
 #include "node/core/closing/closing.h"
 #include "node/core/closing/confirm.h"
 #include "node/core/cold/cold.h"
@@ -35,8 +37,6 @@
 #include "node/core/state/expiry.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/state/ledger.h"
-#include "node/core/tools/order.h"
-#include "node/core/tools/rng.h"
 #include "node/core/volatile/volatile.h"
 #include "node/core/waits/waits.h"
 

@@ -1,6 +1,6 @@
 #include "node/history/finding.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 
 #include <pthread.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 #include "node/history/pool.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 
 #include <errno.h>
 #include <pthread.h>

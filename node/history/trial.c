@@ -1,6 +1,6 @@
 #include "node/history/trial.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/core/rules/checks.h"
 #include "node/history/past.h"
 #include "node/script/script.h"

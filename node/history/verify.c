@@ -1,7 +1,7 @@
 #include "node/history/verify.h"
 
 #include "gossip/run.h"
-#include "node/core/tools/table.h"
+#include "node/base/table.h"
 
 #include <globalstate/aggregate.h>
 

@@ -1,6 +1,6 @@
 #include "node/http/router.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/http/access/audit.h"
 #include "node/http/access/causal.h"
 #include "node/http/access/client.h"

@@ -1,6 +1,6 @@
 #include "node/serve/gateway.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/insight/feed.h"
 #include "node/serve/admission.h"
 #include "node/serve/bans.h"

@@ -5,10 +5,10 @@
 #ifndef GS_NODE_SERVE_GATEWAY_H
 #define GS_NODE_SERVE_GATEWAY_H
 
+#include "node/base/durations.h"
 #include "node/core/core.h"
 #include "node/core/exchange/command.h"
 #include "node/core/show/trouble.h"
-#include "node/durations.h"
 #include "node/history/pool.h"
 #include "node/serve/causal_gate.h"
 #include "node/serve/loader.h"

@@ -1,6 +1,6 @@
 #include "node/serve/insight_keeper.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/serve/priority.h"
 
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 #include "node/serve/loader.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/history/past.h"
 #include "node/serve/log.h"
 

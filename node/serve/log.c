@@ -1,6 +1,6 @@
 #include "node/serve/log.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/serve/terminal.h"
 
 #include <globalstate/codec.h>

@@ -1,6 +1,6 @@
 #include "node/serve/news.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 #include "node/core/check.h"
 #include "node/core/peers/removal_time.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/serve/advertise.h"
 #include "node/serve/bans.h"
 #include "node/serve/cut_log.h"

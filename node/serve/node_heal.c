@@ -1,5 +1,5 @@
 /* The node's log when it is damaged: what the healer (healer.h) asks of the node, and when it is asked. */
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/serve/log.h"
 #include "node/serve/node_impl.h"
 

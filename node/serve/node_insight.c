@@ -2,7 +2,7 @@
  */
 #include "node/serve/node_impl.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 
 int gs_node_open_insight(struct gs_node *node) {
     const struct gs_trust_entry *ours = gs_trust_find_key(node->config.core.trust, &node->config.core.keys.public_key);

@@ -1,6 +1,6 @@
 /* The core that comes next when a snapshot is installed is made of what is in memory anyway, while the store is given
  * the same. If that fails, it is read from the store, as at any start. */
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/serve/log.h"
 #include "node/serve/node_impl.h"
 #include "node/serve/recovery.h"

@@ -1,5 +1,5 @@
 /* What /health and /metrics show of the node, several times a second. */
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/serve/node_impl.h"
 #include "node/serve/process.h"
 

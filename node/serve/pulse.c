@@ -1,6 +1,6 @@
 #include "node/serve/pulse.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 
 #include <globalstate/error.h>
 

@@ -1,7 +1,7 @@
 #include "node/serve/purger.h"
 
-#include "node/clock.h"
-#include "node/core/tools/table.h"
+#include "node/base/clock.h"
+#include "node/base/table.h"
 #include "node/serve/log.h"
 #include "node/serve/url.h"
 

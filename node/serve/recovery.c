@@ -1,6 +1,6 @@
 #include "node/serve/recovery.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/core/snapshot/giving.h"
 #include "node/serve/gains_reader.h"
 #include "node/serve/kept_reader.h"

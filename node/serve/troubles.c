@@ -1,6 +1,6 @@
 #include "node/serve/troubles.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/serve/log.h"
 #include "node/serve/node_impl.h"
 

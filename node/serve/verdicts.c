@@ -1,6 +1,6 @@
 #include "node/serve/verdicts.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/history/pool.h"
 #include "node/script/script.h"
 #include "node/serve/priority.h"

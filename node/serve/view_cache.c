@@ -1,7 +1,7 @@
 #include "node/serve/view_cache.h"
 
-#include "node/core/tools/evict.h"
-#include "node/core/tools/table.h"
+#include "node/base/evict.h"
+#include "node/base/table.h"
 
 #include <globalstate/codec.h>
 

@@ -2,7 +2,7 @@
  *
  * The loop puts and forgets (when what it shows is stored, before the writer gets its answer); any thread reads.
  * Sharded by key, one lock a shard, held for a lookup only. Bounded in bytes, which are counted exactly; a shard that
- * is full forgets by node/core/tools/evict.h: somebody who reads everything once pushes little of it out. */
+ * is full forgets by node/base/evict.h: somebody who reads everything once pushes little of it out. */
 #ifndef GS_NODE_SERVE_VIEW_CACHE_H
 #define GS_NODE_SERVE_VIEW_CACHE_H
 

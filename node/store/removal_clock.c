@@ -1,6 +1,6 @@
 #include "node/store/removal_clock.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 
 #include <stdatomic.h>
 

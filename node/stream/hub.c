@@ -1,6 +1,6 @@
 #include "node/stream/hub.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/serve/news.h"
 #include "node/stream/catch_up.h"
 #include "node/stream/views.h"

@@ -1,6 +1,6 @@
 #include "node/stream/session.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/http/server/cors.h"
 #include "node/http/server/text.h"
 #include "node/serve/bans.h"

@@ -1,6 +1,6 @@
 #include "node/stream/views.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 
 #include <stdlib.h>
 

@@ -2,7 +2,7 @@
 #include "node/core/exchange/command.h"
 #include "node/subscriptions/queue.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 
 #include <globalstate/json.h>
 

@@ -1,7 +1,7 @@
 /* Making subscriptions, looking at them, and trying again what was parked. */
 #include "node/subscriptions/registry.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 
 #include <globalstate/json_document.h>
 

@@ -1,7 +1,7 @@
 /* What /metrics says of subscriptions: as each was when somebody last used it, or the keeper looked. */
 #include "node/subscriptions/registry.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 
 #include <inttypes.h>
 

@@ -1,6 +1,6 @@
 #include "node/subscriptions/queue.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/subscriptions/losses.h"
 
 #include <sodium.h>

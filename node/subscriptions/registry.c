@@ -1,6 +1,6 @@
 #include "node/subscriptions/registry.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/serve/priority.h"
 #include "node/subscriptions/losses.h"
 

@@ -1,6 +1,6 @@
 #include "node/subscriptions/shelf.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 
 #include <stdlib.h>
 

@@ -1,7 +1,7 @@
 /* Giving events out, and hearing how it went. */
 #include "node/subscriptions/registry.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/serve/news.h"
 
 #include <globalstate/json_document.h>

@@ -7,7 +7,7 @@
 #define GS_NODE_VERDICTS_BREACHES_H
 
 #include "gossip/batch.h"
-#include "node/core/tools/table.h"
+#include "node/base/table.h"
 
 enum {
     GS_BREACHES_MAX = 10000,                 /* while there are as many, no more events are judged */

@@ -5,7 +5,7 @@
  * Writes a log of batches of 20 events to an SQLite store, a second of the log's time each, and notes it. Then the 20
  * newest events are found and read for questions of several kinds; printed are the median and the slowest one in 100.
  */
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/store/finder/finder.h"
 #include "node/store/store.h"
 #include "tests/support/batches.h"

@@ -2,8 +2,8 @@
 #ifndef GS_TESTS_REDIS_FIXTURE_H
 #define GS_TESTS_REDIS_FIXTURE_H
 
+#include "node/base/clock.h"
 #include "node/cache/redis.h"
-#include "node/clock.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,6 +2,7 @@
  * whose log begins behind the snapshot; the records before that are those of the giver, gone already: checks over the
  * whole history still look at them, the node must not. What goes on in memory must be what a start makes of the disk.
  */
+#include "node/base/table.h"
 #include "node/core/core.h"
 #include "node/core/digest/digest.h"
 #include "node/core/digest/digest_tree.h"
@@ -10,7 +11,6 @@
 #include "node/core/snapshot/bootstrap.h"
 #include "node/core/snapshot/giving.h"
 #include "node/core/snapshot/staged.h"
-#include "node/core/tools/table.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/items.h"
 #include "tests/simulation/losses.h"

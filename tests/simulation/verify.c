@@ -1,10 +1,10 @@
 /* Digests between simulated nodes: what the log makes of an aggregate, memory that changes by itself, and the sync jobs
  * that must find and mend it. */
+#include "node/base/table.h"
 #include "node/core/compare/compare.h"
 #include "node/core/core.h"
 #include "node/core/exchange/command.h"
 #include "node/core/replica.h"
-#include "node/core/tools/table.h"
 #include "tests/simulation/checks.h"
 
 #include <stdio.h>

@@ -28,7 +28,7 @@ PURE = {
     "uv_\\w+|PQ\\w+|redis\\w+|mg_\\w+|sqlite3_\\w+": "an adapter's library",
 }
 COMMANDS = {"v?f?printf|f?puts": "passes users' control characters to the terminal; use node/serve/terminal.h"}
-ASSERT = "checks vanish with NDEBUG and abort a server; return a GS_E… code (static_assert is welcome)"
+ASSERT = "vanishes with NDEBUG; return a GS_E… code, or use GS_ASSERT for a precondition (static_assert is welcome)"
 
 
 def check(tree):

@@ -39,14 +39,18 @@ class Layer:
 
 
 PUBLIC = "include/globalstate/"
+CLOCKS = ("node/base/clock.h", "node/base/durations.h")
+PURE_BASE = tuple(f"node/base/{name}.h" for name in ("assertion", "evict", "order", "rng", "table"))
 LAYERS = {
     "include": Layer("include", PURE_LIBC | {"sodium.h"}, (PUBLIC,)),
     "crdt": Layer("crdt", PURE_LIBC | {"sodium.h", "msgpack.h"}, (PUBLIC, "crdt/")),
     "gossip": Layer("gossip", PURE_LIBC | {"sodium.h", "zstd.h"}, (PUBLIC, "gossip/")),
     "gossip transport": Layer("gossip transport", None, (PUBLIC, "gossip/")),
+    "node/base": Layer("node/base", PURE_LIBC | {"sodium.h"}, (PUBLIC, *PURE_BASE)),
+    "clocks": Layer("clocks", None, (PUBLIC, "node/base/")),
     # Of the scripts the core knows the types alone, and calls through pointers.
     "node/core": Layer(
-        "node/core", CORE_LIBC | {"sodium.h"}, (PUBLIC, "gossip/", "node/core/", "node/script/script.h")
+        "node/core", CORE_LIBC | {"sodium.h"}, (PUBLIC, "gossip/", *PURE_BASE, "node/core/", "node/script/script.h")
     ),
     "node/script": Layer(
         "node/script",
@@ -58,12 +62,13 @@ LAYERS = {
         "node/verdicts",
         PURE_LIBC,
         (PUBLIC, "gossip/", "node/core/", "node/script/script.h", "node/verdicts/", "node/store/history.h",
-         "node/history/past.h", "node/history/rollback_"),
+         "node/history/past.h", "node/history/rollback_", *PURE_BASE),
     ),
     "node/store": Layer(
         "node/store",
         None,
-        (PUBLIC, "gossip/", "node/core/", "node/store/", "node/clock.h", "node/durations.h"),
+        (PUBLIC, "gossip/", "node/base/", "node/core/exchange/keep.h", "node/core/exchange/truncation.h",
+         "node/store/"),
     ),
     "node": Layer("node", None, (PUBLIC, "gossip/", "node/")),
     "clients": Layer("clients", None, (PUBLIC, "clients/")),
@@ -79,8 +84,10 @@ def layer_of(path):
     """The layer that `path` belongs to; None for a place that no arrow leads to."""
     if is_transport(path):
         return LAYERS["gossip transport"]
-    for name in ("include", "crdt", "gossip", "node/core", "node/script", "node/verdicts", "node/store", "node",
-                 "clients", "tests"):
+    if path in CLOCKS:
+        return LAYERS["clocks"]
+    for name in ("include", "crdt", "gossip", "node/base", "node/core", "node/script", "node/verdicts", "node/store",
+                 "node", "clients", "tests"):
         if path.startswith(name + "/"):
             return LAYERS[name]
     return None
@@ -89,7 +96,7 @@ def layer_of(path):
 def is_pure(path):
     """No clock, socket, file, thread or randomness in these."""
     layer = layer_of(path)
-    pure = ("include", "crdt", "gossip", "node/core", "node/script", "node/verdicts")
+    pure = ("include", "crdt", "gossip", "node/base", "node/core", "node/script", "node/verdicts")
     return layer is not None and layer.name in pure
 
 

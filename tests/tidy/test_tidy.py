@@ -89,6 +89,12 @@ class Includes(Sample):
     def test_clean(self):
         self.expect({})
 
+    def test_the_core_uses_containers_but_no_clock(self):
+        self.write({"node/base/README.md": "# Base\n", "node/base/table.h": "",
+                    "node/base/clock.h": "#include <time.h>\n"})
+        self.expect_source("node/core/a.c", '#include "node/base/table.h"\n#include "node/base/clock.h"\n',
+                           "node/core/a.c:2: include")
+
     def test_pure_library_and_the_world(self):
         for header in ("time.h", "pthread.h", "sys/socket.h", "unistd.h", "uv.h", "sqlite3.h"):
             self.expect_source("crdt/bad.c", f"#include <{header}>\n", "crdt/bad.c:1: include")

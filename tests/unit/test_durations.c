@@ -1,5 +1,5 @@
 /* Durations by classes. */
-#include "node/durations.h"
+#include "node/base/durations.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

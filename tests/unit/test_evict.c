@@ -1,5 +1,5 @@
 /* Who leaves a cache: against a plain map of what is in it, over random programs; and what S3-FIFO is chosen for. */
-#include "node/core/tools/evict.h"
+#include "node/base/evict.h"
 #include "tests/unit/random.h"
 
 #include <setjmp.h>

@@ -1,6 +1,6 @@
 /* Names in order, against a plain table of what is there: every walk from every place shows exactly the names after it.
  */
-#include "node/core/tools/order.h"
+#include "node/base/order.h"
 #include "tests/unit/random.h"
 
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* The table of names: a name is there once, and what is there stays. */
-#include "node/core/tools/table.h"
+#include "node/base/table.h"
 #include "tests/unit/random.h"
 
 #include <globalstate/error.h>

@@ -13,9 +13,9 @@
 #ifndef GS_NODE_CORE_COLD_H
 #define GS_NODE_CORE_COLD_H
 
+#include "node/base/evict.h"
 #include "node/core/exchange/command.h"
 #include "node/core/exchange/keep.h"
-#include "node/core/tools/evict.h"
 
 struct gs_cell;
 struct gs_core;

@@ -1,4 +1,5 @@
 /* States that come back, and who waits for them. */
+#include "node/base/order.h"
 #include "node/core/cold/cold.h"
 #include "node/core/core.h"
 #include "node/core/digest/digest.h"
@@ -7,7 +8,6 @@
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/compact.h"
-#include "node/core/tools/order.h"
 
 #include <stdlib.h>
 #include <string.h>

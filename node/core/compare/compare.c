@@ -1,5 +1,6 @@
 /* What both sides of a comparison share; see compare.h. */
 #include "node/core/compare/compare.h"
+#include "node/base/rng.h"
 #include "node/core/compare/session.h"
 #include "node/core/digest/digest.h"
 #include "node/core/digest/digest_tree.h"
@@ -10,7 +11,6 @@
 #include "node/core/snapshot/bootstrap.h"
 #include "node/core/snapshot/giving.h"
 #include "node/core/state/cells.h"
-#include "node/core/tools/rng.h"
 
 #include <stdlib.h>
 #include <string.h>

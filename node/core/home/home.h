@@ -17,8 +17,8 @@
 #define GS_NODE_CORE_HOME_H
 
 #include "gossip/ask_message.h"
+#include "node/base/table.h"
 #include "node/core/exchange/command.h"
-#include "node/core/tools/table.h"
 
 struct gs_cell;
 struct gs_core;

@@ -6,10 +6,10 @@
  * The clocks of the two may differ: "earlier" is by the clock and then by name, the same for both, so one of them stops
  * and not the other. */
 #include "node/core/identity/instances.h"
+#include "node/base/rng.h"
 #include "node/core/exchange/update.h"
 #include "node/core/identity/start.h"
 #include "node/core/replica.h"
-#include "node/core/tools/rng.h"
 
 #include <string.h>
 

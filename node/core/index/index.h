@@ -9,7 +9,7 @@
 #ifndef GS_NODE_CORE_INDEX_INDEX_H
 #define GS_NODE_CORE_INDEX_INDEX_H
 
-#include "node/core/tools/order.h"
+#include "node/base/order.h"
 
 enum { GS_INDEX_FIELDS_MAX = 16 };
 

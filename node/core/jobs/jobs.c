@@ -1,11 +1,11 @@
 #include "node/core/jobs/jobs.h"
+#include "node/base/rng.h"
 #include "node/core/closing/closing.h"
 #include "node/core/compare/verify.h"
 #include "node/core/core.h"
 #include "node/core/exchange/update.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/behind.h"
-#include "node/core/tools/rng.h"
 
 #include <globalstate/json_document.h>
 

@@ -1,8 +1,8 @@
 /* Member records: our own, and the newest of everybody else. */
 #include "node/core/peers/members.h"
+#include "node/base/rng.h"
 #include "node/core/exchange/update.h"
 #include "node/core/replica.h"
-#include "node/core/tools/rng.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -6,11 +6,11 @@
  * the question on; one that can not, or gets no answer in time, says so (Lifeguard's nack): a helper that says nothing
  * at all makes us doubt ourselves. Helpers ask nobody but the member, so that no question goes round; members that are
  * only reachable over several others come to be known by what each of these has asked for itself. */
+#include "node/base/rng.h"
 #include "node/core/exchange/update.h"
 #include "node/core/peers/members.h"
 #include "node/core/peers/peer.h"
 #include "node/core/replica.h"
-#include "node/core/tools/rng.h"
 
 #include <string.h>
 

@@ -3,6 +3,7 @@
  * long absence) is pulled. A peer that is slow or gone costs no memory. */
 #include "node/core/peers/sync.h"
 #include "gossip/snapshot.h"
+#include "node/base/rng.h"
 #include "node/core/closing/closing.h"
 #include "node/core/compare/compare.h"
 #include "node/core/exchange/update.h"
@@ -24,7 +25,6 @@
 #include "node/core/replica.h"
 #include "node/core/snapshot/bootstrap.h"
 #include "node/core/snapshot/ranges.h"
-#include "node/core/tools/rng.h"
 
 #include "gossip/compress.h"
 

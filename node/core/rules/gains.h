@@ -6,7 +6,7 @@
 #ifndef GS_NODE_CORE_GAINS_H
 #define GS_NODE_CORE_GAINS_H
 
-#include "node/core/tools/table.h"
+#include "node/base/table.h"
 
 #include <globalstate/aggregate.h>
 

@@ -1,8 +1,8 @@
 /* Decisions about subjects, read from their aggregates. */
+#include "node/base/order.h"
 #include "node/core/exchange/ban.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
-#include "node/core/tools/order.h"
 
 #include <globalstate/json.h>
 

@@ -1,3 +1,4 @@
+#include "node/base/order.h"
 #include "node/core/exchange/update.h"
 #include "node/core/exchange/view.h"
 #include "node/core/log/group.h"
@@ -6,7 +7,6 @@
 #include "node/core/show/show.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/document.h"
-#include "node/core/tools/order.h"
 #include "node/core/volatile/volatile.h"
 
 #include <globalstate/json_document.h>

@@ -1,9 +1,9 @@
 #include "node/core/snapshot/behind.h"
 
+#include "node/base/rng.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/giving.h"
 #include "node/core/snapshot/ranges.h"
-#include "node/core/tools/rng.h"
 
 #include <string.h>
 

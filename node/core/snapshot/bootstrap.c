@@ -1,6 +1,7 @@
 #include "node/core/snapshot/bootstrap.h"
 
 #include "gossip/attestation.h"
+#include "node/base/rng.h"
 #include "node/core/compare/compare.h"
 #include "node/core/compare/session.h"
 #include "node/core/core.h"
@@ -12,7 +13,6 @@
 #include "node/core/replica.h"
 #include "node/core/snapshot/ranges.h"
 #include "node/core/snapshot/staged.h"
-#include "node/core/tools/rng.h"
 #include "node/core/write/backlog.h"
 
 #include <stdio.h>

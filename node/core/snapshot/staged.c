@@ -1,10 +1,10 @@
 #include "node/core/snapshot/staged.h"
 
+#include "node/base/table.h"
 #include "node/core/digest/digest.h"
 #include "node/core/digest/digest_tree.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
-#include "node/core/tools/table.h"
 #include "node/core/write/spend.h"
 
 #include <stdlib.h>

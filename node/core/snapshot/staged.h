@@ -4,8 +4,8 @@
 #ifndef GS_NODE_CORE_STAGED_H
 #define GS_NODE_CORE_STAGED_H
 
+#include "node/base/table.h"
 #include "node/core/digest/digest_tree.h"
-#include "node/core/tools/table.h"
 
 struct gs_cell;
 struct gs_core;

@@ -1,4 +1,6 @@
 #include "node/core/state/cells.h"
+#include "node/base/order.h"
+#include "node/base/table.h"
 #include "node/core/closing/closing.h"
 #include "node/core/core.h"
 #include "node/core/digest/digest.h"
@@ -13,8 +15,6 @@
 #include "node/core/state/compact.h"
 #include "node/core/state/document.h"
 #include "node/core/state/expiry.h"
-#include "node/core/tools/order.h"
-#include "node/core/tools/table.h"
 #include "node/core/write/spend.h"
 
 #include <globalstate/fields.h>

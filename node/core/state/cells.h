@@ -3,10 +3,10 @@
 #define GS_NODE_CORE_STATE_CELLS_H
 
 #include "gossip/batch.h"
+#include "node/base/evict.h"
+#include "node/base/table.h"
 #include "node/core/exchange/keep.h"
 #include "node/core/exchange/view.h"
-#include "node/core/tools/evict.h"
-#include "node/core/tools/table.h"
 
 #include <globalstate/aggregate.h>
 

@@ -18,7 +18,7 @@
 #ifndef GS_NODE_CORE_STATE_EXPIRY_H
 #define GS_NODE_CORE_STATE_EXPIRY_H
 
-#include "node/core/tools/table.h"
+#include "node/base/table.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,7 +1,7 @@
 #include "node/core/state/idempotency.h"
+#include "node/base/table.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/replica.h"
-#include "node/core/tools/table.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -7,8 +7,8 @@
 #ifndef GS_NODE_CORE_STATE_IDEMPOTENCY_H
 #define GS_NODE_CORE_STATE_IDEMPOTENCY_H
 
+#include "node/base/table.h"
 #include "node/core/exchange/command.h"
-#include "node/core/tools/table.h"
 
 struct gs_core;
 struct gs_update;

@@ -25,8 +25,8 @@
 #ifndef GS_NODE_CORE_VOLATILE_H
 #define GS_NODE_CORE_VOLATILE_H
 
+#include "node/base/order.h"
 #include "node/core/exchange/command.h"
-#include "node/core/tools/order.h"
 
 #include <globalstate/aggregate.h>
 

@@ -1,7 +1,7 @@
 #include "node/core/write/spend.h"
+#include "node/base/table.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
-#include "node/core/tools/table.h"
 #include "node/core/volatile/volatile.h"
 #include "node/core/write/write.h"
 

@@ -1,6 +1,6 @@
 #include "node/http/access/audit.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/http/access/audit_reason.h"
 #include "node/http/server/address.h"
 #include "node/http/server/text.h"

@@ -1,6 +1,6 @@
 #include "node/http/access/audit_reason.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 
 #include <globalstate/codec.h>
 

@@ -1,6 +1,6 @@
 #include "node/http/access/client.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/http/server/address.h"
 #include "node/http/server/text.h"
 

@@ -1,6 +1,6 @@
 #include "node/http/access/session.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/http/server/text.h"
 #include "node/serve/bans.h"
 #include "node/store/removal_clock.h"

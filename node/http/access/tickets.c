@@ -1,6 +1,6 @@
 #include "node/http/access/tickets.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 
 #include <globalstate/error.h>
 

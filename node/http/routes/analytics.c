@@ -5,7 +5,7 @@
 #include "node/http/routes/writing.h"
 #include "node/http/server/context.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/insight/feed.h"
 
 #include <globalstate/json.h>

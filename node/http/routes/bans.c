@@ -7,7 +7,7 @@
 #include "node/http/routes/subject.h"
 #include "node/http/server/text.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/history/past.h"
 #include "node/serve/bans.h"
 #include "node/store/removal_clock.h"

@@ -7,7 +7,7 @@
  * cursor of before is a 410, unless `type` names one whose events are retained. since=now begins after the last.
  *
  * wait=MS: an answer without events is held back until there is one. Accept: text/event-stream: the answer goes on. */
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/http/access/session.h"
 #include "node/http/handlers.h"
 #include "node/http/query.h"

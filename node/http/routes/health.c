@@ -4,7 +4,7 @@
  * should it get requests? */
 #include "node/http/routes/health.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/http/handlers.h"
 
 #include <globalstate/json_document.h>

@@ -2,7 +2,7 @@
  *
  * An answer has nothing that differs between readers or regions, so that a cache may give it to everybody, and equal
  * states have equal bytes. What is not public is answered like what is not there. */
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/http/entries.h"
 #include "node/http/fields.h"
 #include "node/http/handlers.h"

@@ -1,7 +1,7 @@
 #include "node/http/routes/rollback_turn.h"
 
 #include "gossip/identity.h"
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/http/routes/writing.h"
 #include "node/http/server/text.h"
 

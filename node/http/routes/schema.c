@@ -9,7 +9,7 @@
 #include "node/http/server/context.h"
 #include "node/http/server/text.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/core/rules/parted.h"
 #include "node/core/rules/rules.h"
 

@@ -1,6 +1,6 @@
 #include "node/http/routes/state_follow.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/http/access/session.h"
 #include "node/http/fields.h"
 #include "node/http/json_walk.h"

@@ -3,7 +3,7 @@
 #include "node/http/query.h"
 #include "node/http/routes/writing.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/core/exchange/command.h"
 
 #include <globalstate/json_document.h>

@@ -2,7 +2,7 @@
 #include "node/http/access/session.h"
 #include "node/http/handlers.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 
 #include <globalstate/json_document.h>
 

@@ -1,6 +1,6 @@
 #include "node/http/routes/sync_watch.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/core/exchange/command.h"
 #include "node/http/access/session.h"
 #include "node/http/server/event_stream.h"

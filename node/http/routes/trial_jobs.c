@@ -1,6 +1,6 @@
 #include "node/http/routes/trial_jobs.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/serve/priority.h"
 
 #include <sodium.h>

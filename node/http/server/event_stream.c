@@ -1,6 +1,6 @@
 #include "node/http/server/event_stream.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/http/access/session.h"
 #include "node/http/server/cors.h"
 #include "node/http/server/text.h"

@@ -3,7 +3,7 @@
 #ifndef GS_NODE_HTTP_METRICS_H
 #define GS_NODE_HTTP_METRICS_H
 
-#include "node/durations.h"
+#include "node/base/durations.h"
 
 #include <globalstate/memory.h>
 

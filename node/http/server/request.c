@@ -1,6 +1,6 @@
 #include "node/http/server/request.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/http/server/text.h"
 
 #include <globalstate/text.h>

@@ -1,6 +1,6 @@
 #include "node/http/server/response.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/http/server/cors.h"
 
 #include <globalstate/hlc.h>

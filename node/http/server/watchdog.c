@@ -1,6 +1,6 @@
 #include "node/http/server/watchdog.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/http/server/sockets.h"
 
 #include <globalstate/error.h>

@@ -5,7 +5,7 @@
  * A list in flight is offered to the engine until it is written or lost; what comes meanwhile waits in the queue. */
 #include "node/store/audit/engine.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/store/engines.h"
 #include "node/store/removal_clock.h"
 

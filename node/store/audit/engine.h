@@ -4,7 +4,7 @@
 #ifndef GS_NODE_STORE_AUDIT_ENGINE_H
 #define GS_NODE_STORE_AUDIT_ENGINE_H
 
-#include "node/core/tools/table.h"
+#include "node/base/table.h"
 #include "node/store/audit/audit.h"
 
 /* An entry, or the sum of several, that waits to be written. Its texts follow it: they are UTF-8 without NULs.

@@ -1,6 +1,6 @@
 #include "node/store/finder/finder.h"
 
-#include "node/core/tools/table.h"
+#include "node/base/table.h"
 
 #include <limits.h>
 #include <pthread.h>

@@ -1,6 +1,6 @@
 #include "node/store/log/truncate.h"
 
-#include "node/core/tools/table.h"
+#include "node/base/table.h"
 
 #include <stdlib.h>
 #include <string.h>

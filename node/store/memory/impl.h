@@ -4,7 +4,7 @@
 #ifndef GS_NODE_STORE_MEMORY_IMPL_H
 #define GS_NODE_STORE_MEMORY_IMPL_H
 
-#include "node/core/tools/table.h"
+#include "node/base/table.h"
 #include "node/store/index/projection.h"
 #include "node/store/log/chain.h"
 #include "node/store/store.h"

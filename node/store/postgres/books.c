@@ -1,6 +1,6 @@
 #include "node/store/postgres/books.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 #include "node/store/postgres/copy.h"
 #include "node/store/postgres/impl.h"
 

@@ -1,6 +1,6 @@
 #include "node/store/postgres/link.h"
 
-#include "node/clock.h"
+#include "node/base/clock.h"
 
 #include <errno.h>
 #include <netdb.h>

@@ -8,7 +8,7 @@
 #ifndef GS_NODE_STORE_POSTGRES_PROJECT_H
 #define GS_NODE_STORE_POSTGRES_PROJECT_H
 
-#include "node/core/tools/table.h"
+#include "node/base/table.h"
 #include "node/store/history.h"
 #include "node/store/log/row.h"
 #include "node/store/postgres/link.h"

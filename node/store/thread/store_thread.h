@@ -8,7 +8,7 @@
 #ifndef GS_NODE_STORE_THREAD_STORE_THREAD_H
 #define GS_NODE_STORE_THREAD_STORE_THREAD_H
 
-#include "node/durations.h"
+#include "node/base/durations.h"
 #include "node/store/breaker.h"
 #include "node/store/store.h"
 

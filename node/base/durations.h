@@ -2,8 +2,8 @@
  *
  * Any thread adds, at the cost of two atomic additions: no lock, no memory. Any thread reads; what is being added
  * meanwhile may be missing in part. */
-#ifndef GS_NODE_DURATIONS_H
-#define GS_NODE_DURATIONS_H
+#ifndef GS_NODE_BASE_DURATIONS_H
+#define GS_NODE_BASE_DURATIONS_H
 
 #include <stdatomic.h>
 #include <stddef.h>

@@ -1,4 +1,4 @@
-#include "node/core/tools/rng.h"
+#include "node/base/rng.h"
 
 #include <sodium.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-#include "node/core/tools/evict.h"
+#include "node/base/evict.h"
 
 #include <stdlib.h>
 

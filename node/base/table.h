@@ -1,8 +1,8 @@
 /* A hash table of intrusive entries with byte-string keys. Names come from clients, so the hash is keyed (SipHash):
  * nobody can choose names that collide. Lookup, insertion and removal take constant time on average. It grows by one
  * bucket an entry (linear hashing: Litwin, VLDB 1980): no insertion waits until millions of entries have moved. */
-#ifndef GS_NODE_CORE_TABLE_H
-#define GS_NODE_CORE_TABLE_H
+#ifndef GS_NODE_BASE_TABLE_H
+#define GS_NODE_BASE_TABLE_H
 
 #include <globalstate/memory.h>
 

@@ -1,12 +1,12 @@
 /* Names in their order: what a list is read from, so that a page costs what it shows and not what there is.
  *
- * A sorted sequence of table entries (node/core/tools/table.h) in blocks of up to GS_ORDER_BLOCK. Finding a place takes
+ * A sorted sequence of table entries (node/base/table.h) in blocks of up to GS_ORDER_BLOCK. Finding a place takes
  * O(log n) comparisons, putting in and taking out moves a block's pointers at most; names that come in ascending order,
  * as a store hands them over at a start, are appended. 8 to 16 bytes a name. Zero-initialise. */
-#ifndef GS_NODE_CORE_TOOLS_ORDER_H
-#define GS_NODE_CORE_TOOLS_ORDER_H
+#ifndef GS_NODE_BASE_ORDER_H
+#define GS_NODE_BASE_ORDER_H
 
-#include "node/core/tools/table.h"
+#include "node/base/table.h"
 
 enum { GS_ORDER_BLOCK = 256 };
 

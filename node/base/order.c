@@ -1,4 +1,4 @@
-#include "node/core/tools/order.h"
+#include "node/base/order.h"
 
 #include <globalstate/error.h>
 

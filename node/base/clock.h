@@ -5,8 +5,8 @@
  * expiry of tokens, and nothing that is waited for.
  *
  * The core and everything below it call neither: time is an argument there. */
-#ifndef GS_NODE_CLOCK_H
-#define GS_NODE_CLOCK_H
+#ifndef GS_NODE_BASE_CLOCK_H
+#define GS_NODE_BASE_CLOCK_H
 
 #include <pthread.h>
 #include <stdint.h>

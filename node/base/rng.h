@@ -1,7 +1,7 @@
 /* The core's own generator: a keyed hash in counter mode. Seeded once, it repeats exactly, which is what the simulator
  * needs; seeded with entropy, it is unpredictable, which is what incarnations and hash keys need. */
-#ifndef GS_NODE_CORE_RNG_H
-#define GS_NODE_CORE_RNG_H
+#ifndef GS_NODE_BASE_RNG_H
+#define GS_NODE_BASE_RNG_H
 
 #include <stddef.h>
 #include <stdint.h>

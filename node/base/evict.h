@@ -5,8 +5,8 @@
  * rest leaves soon, so that somebody who reads everything once pushes nothing out. What comes back not long after it
  * left goes to the main queue at once: its name's hash is remembered for that. Using an entry writes one byte and moves
  * nothing. The caller owns the entries, and decides when to take one out. Zero-initialise. */
-#ifndef GS_NODE_CORE_TOOLS_EVICT_H
-#define GS_NODE_CORE_TOOLS_EVICT_H
+#ifndef GS_NODE_BASE_EVICT_H
+#define GS_NODE_BASE_EVICT_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,4 +1,4 @@
-#include "node/core/tools/table.h"
+#include "node/base/table.h"
 
 #include <globalstate/error.h>
 
