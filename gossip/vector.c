@@ -134,3 +134,12 @@ bool gs_vector_covers(const struct gs_vector *a, const struct gs_vector *b) {
     }
     return true;
 }
+
+uint64_t gs_vector_lacking(const struct gs_vector *has, const struct gs_vector *wanted) {
+    uint64_t events = 0;
+    for (uint32_t i = 0; i < wanted->count; i++) {
+        uint64_t seq = gs_vector_seq(has, &wanted->heads[i].origin);
+        events += wanted->heads[i].seq > seq ? wanted->heads[i].seq - seq : 0;
+    }
+    return events;
+}

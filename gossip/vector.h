@@ -28,6 +28,9 @@ void gs_vector_close(struct gs_vector *vector);
 const struct gs_head *gs_vector_find(const struct gs_vector *vector, const gs_origin *origin);
 /* seq of `origin`, 0 if absent. */
 uint64_t gs_vector_seq(const struct gs_vector *vector, const gs_origin *origin);
+
+/* The number of events that `wanted` covers and `has` does not. */
+uint64_t gs_vector_lacking(const struct gs_vector *has, const struct gs_vector *wanted);
 /* Sets (adds or replaces) a head. 0, GS_ENOMEM, or GS_ETOOBIG past GS_VECTOR_MAX origins. */
 int gs_vector_set(struct gs_vector *vector, const struct gs_head *head);
 /* Takes a head out, if it is there. */

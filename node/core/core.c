@@ -118,6 +118,7 @@ void gs_core_free(struct gs_core *core) {
     gs_homes_close(core);
     gs_order_close(&core->listed);
     gs_rules_close(core);
+    gs_judging_close(&core->rules.judging);
     gs_indexes_close(core);
     gs_volatile_close(core);
     gs_expiry_close(core);
@@ -552,37 +553,6 @@ void gs_core_set_trust(struct gs_core *core, const struct gs_trust *trust) {
     core->config.trust = trust;
     core->members.trust_changed = true;
     core->members.look_mono_ms = 0;
-}
-
-void gs_core_get_stats(const struct gs_core *core, struct gs_core_stats *ret_stats) {
-    *ret_stats = core->stats;
-    ret_stats->peers = core->peer_count;
-    ret_stats->clock_wrong = gs_clocks_are_off(core);
-    ret_stats->clock_ahead_ms = gs_clocks_ahead_ms(core);
-    for (uint32_t i = 0; i < core->peer_count; i++) {
-        ret_stats->behind_base += core->peers[i].has_lost ? 1 : 0;
-    }
-    ret_stats->conflicts = core->ledger.recorded;
-    ret_stats->open_events = core->writer.count;
-    ret_stats->index_bytes = gs_indexes_bytes(core);
-    ret_stats->volatiles = core->volatiles.cells.count;
-    ret_stats->volatile_bytes = core->volatiles.bytes;
-    ret_stats->volatiles_refused = core->volatiles.refused;
-    ret_stats->homes_came = core->homes.came;
-    ret_stats->homes_went = core->homes.went;
-    ret_stats->homes_inherited = core->homes.inherited;
-    ret_stats->homes_waits = core->homes.waits;
-    ret_stats->homes_waited_ms = core->homes.waited_ms;
-    ret_stats->homes_waiting = gs_homes_waiting(core);
-    ret_stats->homes_refused = core->homes.refused;
-    gs_members_count(core, ret_stats);
-    ret_stats->imported = core->import.done;
-    ret_stats->import_refused = core->import.refused;
-    ret_stats->import_waiting = gs_import_waiting(&core->import);
-    ret_stats->requests_known = core->idempotency.count;
-    ret_stats->conflicts_known = core->ledger.count;
-    ret_stats->keep_behind =
-        core->behind_oldest != NULL ? core->changes - core->behind_oldest->warm->behind_changes + 1 : 0;
 }
 
 const struct gs_vector *gs_core_applied(const struct gs_core *core) {

@@ -1,6 +1,5 @@
-/* From the log to a running core; incarnations. */
+/* From the log to a running core. */
 #include "node/core/recover.h"
-#include "node/base/rng.h"
 #include "node/core/closing/closing.h"
 #include "node/core/closing/confirm.h"
 #include "node/core/digest/digest.h"
@@ -8,6 +7,7 @@
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/fork_import.h"
 #include "node/core/forks/forks.h"
+#include "node/core/identity/incarnation.h"
 #include "node/core/identity/numbered.h"
 #include "node/core/identity/start.h"
 #include "node/core/jobs/jobs.h"
@@ -159,52 +159,6 @@ static struct gs_origin_state *find_self(const struct gs_core *core) {
         }
     }
     return self;
-}
-
-static uint64_t incarnation_ms(const gs_incarnation *incarnation) {
-    uint64_t ms = 0;
-    for (int i = 0; i < 6; i++) {
-        ms = ms << 8 | incarnation->bytes[i];
-    }
-    return ms;
-}
-
-int gs_core_reincarnate(struct gs_core *core) {
-    if (core->self != NULL && (core->writer.count > 0 || core->flight.own_count > 0 || core->open.own_count > 0)) {
-        core->must_reload = true; /* events numbered by the old life are on their way: start over without them */
-        return 0;
-    }
-    uint64_t ms = gs_clocks_now(core);
-    for (uint32_t i = 0; i < core->origin_count; i++) { /* later than all of ours, under this key or those before it */
-        const struct gs_origin_state *other = core->origins[i];
-        bool ours = memcmp(&other->key, &core->config.keys.public_key, sizeof other->key) == 0 ||
-                    gs_trust_follows(core->config.trust, &core->config.keys.public_key, &other->key);
-        if (ours && ms <= incarnation_ms(&other->incarnation)) {
-            ms = incarnation_ms(&other->incarnation) + 1;
-        }
-    }
-    if (ms <= incarnation_ms(&core->latest_told)) {
-        ms = incarnation_ms(&core->latest_told) + 1;
-    }
-    uint8_t random[6];
-    gs_rng_bytes(&core->rng, random, sizeof random);
-    gs_incarnation incarnation = gs_incarnation_make(ms, random);
-    gs_origin origin = gs_origin_derive(&core->config.keys.public_key, &incarnation);
-    const struct gs_trust_entry *trusted = gs_trust_find_key(core->config.trust, &core->config.keys.public_key);
-    if (trusted == NULL) {
-        return GS_EUNTRUSTED;
-    }
-    struct gs_origin_state *self = gs_registry_add(core, &origin, &incarnation, trusted);
-    if (self == NULL) {
-        return GS_ENOMEM;
-    }
-    core->self = self;
-    core->note_self = true;
-    core->commit_count = 0; /* what is remembered has the old life's numbers */
-    gs_clocks_settle(core);
-    core->stats.incarnations++;
-    gs_batch_writer_begin(&core->writer, &self->origin, 1);
-    return 0;
 }
 
 int gs_core_note(struct gs_core *core, const char *name, struct gs_slice bytes) {

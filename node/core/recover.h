@@ -1,4 +1,4 @@
-/* From a stored log to a running core; our own lives. */
+/* From a stored log to a running core. */
 #ifndef GS_NODE_CORE_RECOVER_H
 #define GS_NODE_CORE_RECOVER_H
 
@@ -16,8 +16,6 @@ int gs_core_note_self(struct gs_core *core, struct gs_update *update);
 
 int gs_core_recover(struct gs_core *core, struct gs_slice record);
 int gs_core_start(struct gs_core *core);
-/* Our own origin ends; a new one begins with the next write. */
-int gs_core_reincarnate(struct gs_core *core);
 int gs_core_note(struct gs_core *core, const char *name, struct gs_slice bytes);
 
 #endif

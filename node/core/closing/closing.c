@@ -39,17 +39,8 @@ static const struct gs_change *find_set(const struct gs_delta *delta, const char
     return NULL;
 }
 
-/* What one change of an event decides. */
-struct decision {
-    enum { DECIDES_NOTHING, DECIDES_PROPOSAL, DECIDES_CLOSING, DECIDES_RETIREMENT } kind;
-    gs_origin of;
-    uint64_t final;
-    bool is_confirmed; /* a closing on an operator's word */
-    gs_public_key key, heir;
-};
-
-static struct decision read_origin(const struct gs_event_change *change) {
-    struct decision decision = {0};
+static struct gs_closing_decision read_origin(const struct gs_event_change *change) {
+    struct gs_closing_decision decision = {0};
     const struct gs_change *closed = find_set(&change->delta, "closed");
     if (!read_hex(change->aggregate_id, decision.of.bytes, GS_ORIGIN_SIZE)) {
         return decision;
@@ -58,17 +49,17 @@ static struct decision read_origin(const struct gs_event_change *change) {
         struct gs_reader reader;
         gs_reader_init(&reader, closed->value.bytes, closed->value.length);
         int64_t final = gs_value_kind(closed->value) == GS_KIND_INT ? gs_read_int(&reader) : -1;
-        decision.kind = DECIDES_CLOSING;
+        decision.kind = GS_DECIDES_CLOSING;
         decision.is_confirmed = find_set(&change->delta, GS_CONFIRMED_FIELD) != NULL;
         decision.final = final > 0 ? (uint64_t) final : 0;
     } else if (find_set(&change->delta, "closing") != NULL) {
-        decision.kind = DECIDES_PROPOSAL;
+        decision.kind = GS_DECIDES_PROPOSAL;
     }
     return decision;
 }
 
-static struct decision read_member(const struct gs_event_change *change) {
-    struct decision decision = {0};
+static struct gs_closing_decision read_member(const struct gs_event_change *change) {
+    struct gs_closing_decision decision = {0};
     const struct gs_change *heir = find_set(&change->delta, "heir");
     if (heir == NULL || gs_value_kind(heir->value) != GS_KIND_STR ||
         !read_hex(change->aggregate_id, decision.key.bytes, sizeof decision.key.bytes)) {
@@ -78,16 +69,16 @@ static struct decision read_member(const struct gs_event_change *change) {
     gs_reader_init(&reader, heir->value.bytes, heir->value.length);
     struct gs_slice text = gs_read_str(&reader, 2 * sizeof decision.heir.bytes);
     if (reader.error == 0 && read_hex(text, decision.heir.bytes, sizeof decision.heir.bytes)) {
-        decision.kind = DECIDES_RETIREMENT;
+        decision.kind = GS_DECIDES_RETIREMENT;
     }
     return decision;
 }
 
-static struct decision read_change(const struct gs_event_change *change) {
+struct gs_closing_decision gs_closing_read_change(const struct gs_event_change *change) {
     if (is_text(change->aggregate_type, origin_type)) {
         return read_origin(change);
     }
-    return is_text(change->aggregate_type, member_type) ? read_member(change) : (struct decision){0};
+    return is_text(change->aggregate_type, member_type) ? read_member(change) : (struct gs_closing_decision){0};
 }
 
 const struct gs_closed *gs_closing_find(const struct gs_core *core, const gs_origin *origin) {
@@ -206,8 +197,8 @@ bool gs_closing_inherits(const struct gs_core *core, const gs_origin *origin, co
     return false;
 }
 
-/* The proposal of `by` to close `of`, or NULL. */
-static const struct gs_proposal *find_proposal(const struct gs_core *core, const gs_origin *of, const gs_origin *by) {
+const struct gs_proposal *gs_closing_find_proposal(const struct gs_core *core, const gs_origin *of,
+                                                   const gs_origin *by) {
     for (uint32_t i = 0; i < core->closings.proposal_count; i++) {
         const struct gs_proposal *proposal = &core->closings.proposals[i];
         if (gs_origin_equal(&proposal->of, of) && gs_origin_equal(&proposal->by, by)) {
@@ -222,7 +213,7 @@ static const struct gs_proposal *find_proposal(const struct gs_core *core, const
 static bool may_ask_for(const struct gs_core *core, const struct gs_origin_state *other,
                         const struct gs_origin_state *of) {
     return memcmp(&other->key, &of->key, sizeof of->key) != 0 ||
-           find_proposal(core, &of->origin, &other->origin) != NULL;
+           gs_closing_find_proposal(core, &of->origin, &other->origin) != NULL;
 }
 
 /* How far batches that wait here depend on the origin. */
@@ -310,50 +301,6 @@ static bool waits_beyond(const struct gs_core *core, const struct gs_origin_stat
     return gs_causal_peek(core, origin, &head) && gs_closing_takes(core, &head) == GS_EENDED;
 }
 
-/* True if the closing follows from its batch's past, whatever is here. */
-static bool is_proved(const struct gs_core *core, const struct gs_past *past, const struct decision *decision) {
-    const struct gs_proposal *proposal = find_proposal(core, &decision->of, &past->origin->origin);
-    return proposal != NULL && decision->final == gs_past_seq(core, past, &decision->of) &&
-           gs_proof_is_complete(core, past, proposal);
-}
-
-/* A confirmed closing needs no votes, but only the origin's own key may write one. It is no proof: a node that has more
- * of the origin holds the closing, and never cuts its log for it (gs_closing_overtaken). */
-static bool is_confirmed(const struct gs_core *core, const struct gs_past *past, const struct decision *decision) {
-    const struct gs_origin_state *of = gs_registry_find(core, &decision->of);
-    const struct gs_proposal *proposal = find_proposal(core, &decision->of, &past->origin->origin);
-    return decision->is_confirmed && of != NULL && memcmp(&of->key, &past->origin->key, sizeof of->key) == 0 &&
-           proposal != NULL && decision->final == gs_past_seq(core, past, &decision->of) &&
-           gs_proof_is_uncontested(core, past, proposal);
-}
-
-static bool is_borne_out(const struct gs_core *core, const struct gs_past *past, const struct decision *decision) {
-    const struct gs_origin_state *of = gs_registry_find(core, &decision->of);
-    if (decision->kind == DECIDES_PROPOSAL) {
-        return of != NULL && of != past->origin && gs_past_seq(core, past, &of->origin) > 0 &&
-               gs_proof_may_propose(core, past, past->origin, of);
-    }
-    if (decision->kind != DECIDES_CLOSING) {
-        return true;
-    }
-    return (is_proved(core, past, decision) || is_confirmed(core, past, decision)) &&
-           gs_vector_seq(&core->applied, &decision->of) <= decision->final;
-}
-
-int gs_closing_check(const struct gs_core *core, const struct gs_origin_state *origin, const struct gs_batch_head *head,
-                     const struct gs_event *events) {
-    struct gs_past past = {.origin = origin, .head = head};
-    for (uint32_t i = 0; i < head->count && !core->recovering; i++) { /* what the log has was found in order */
-        for (uint32_t j = 0; j < events[i].change_count; j++) {
-            struct decision decision = read_change(&events[i].changes[j]);
-            if (decision.kind != DECIDES_NOTHING && !is_borne_out(core, &past, &decision)) {
-                return GS_ECLOSING;
-            }
-        }
-    }
-    return 0;
-}
-
 void gs_closing_abandon(struct gs_core *core, const gs_origin *origin, uint64_t seq) {
     if (core->base_position > 0) {
         return; /* a log that does not begin at its beginning cannot be cut: the region stays as it is, for people */
@@ -363,24 +310,10 @@ void gs_closing_abandon(struct gs_core *core, const gs_origin *origin, uint64_t 
     memcpy(core->cut.importer, core->self->region, sizeof core->cut.importer);
 }
 
-void gs_closing_overtaken(struct gs_core *core, const struct gs_origin_state *origin, const struct gs_batch_head *head,
-                          const struct gs_event *events) {
-    struct gs_past past = {.origin = origin, .head = head};
-    for (uint32_t i = 0; i < head->count && !core->must_cut; i++) {
-        for (uint32_t j = 0; j < events[i].change_count && !core->must_cut; j++) {
-            struct decision decision = read_change(&events[i].changes[j]);
-            if (decision.kind == DECIDES_CLOSING && is_proved(core, &past, &decision) &&
-                gs_vector_seq(&core->applied, &decision.of) > decision.final) {
-                gs_closing_abandon(core, &decision.of, decision.final);
-            }
-        }
-    }
-}
-
 static int add_proposal(struct gs_core *core, const gs_origin *by, const struct gs_event *event, const gs_origin *of) {
     struct gs_closings *closings = &core->closings;
     struct gs_origin_state *origin = gs_registry_find(core, of);
-    if (find_proposal(core, of, by) != NULL) {
+    if (gs_closing_find_proposal(core, of, by) != NULL) {
         return 0;
     }
     if (gs_array_reserve((void **)&closings->proposals, &closings->proposal_capacity, closings->proposal_count,
@@ -399,7 +332,7 @@ static int add_proposal(struct gs_core *core, const gs_origin *by, const struct 
 }
 
 static int add_closed(struct gs_core *core, const gs_origin *by, const struct gs_event *event,
-                      const struct decision *decision) {
+                      const struct gs_closing_decision *decision) {
     struct gs_closings *closings = &core->closings;
     if (gs_closing_find(core, &decision->of) != NULL) {
         return 0;
@@ -425,7 +358,7 @@ static int add_closed(struct gs_core *core, const gs_origin *by, const struct gs
 }
 
 static int add_retired(struct gs_core *core, const gs_origin *by, const struct gs_event *event,
-                       const struct decision *decision) {
+                       const struct gs_closing_decision *decision) {
     struct gs_closings *closings = &core->closings;
     if (gs_array_reserve((void **)&closings->retired, &closings->retired_capacity, closings->retired_count,
                          sizeof *closings->retired) != 0) {
@@ -439,17 +372,17 @@ static int add_retired(struct gs_core *core, const gs_origin *by, const struct g
 int gs_closing_apply(struct gs_core *core, const gs_origin *by, const struct gs_event *event) {
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < event->change_count; i++) {
-        struct decision decision = read_change(&event->changes[i]);
+        struct gs_closing_decision decision = gs_closing_read_change(&event->changes[i]);
         switch (decision.kind) {
-        case DECIDES_NOTHING:
+        case GS_DECIDES_NOTHING:
             break;
-        case DECIDES_PROPOSAL:
+        case GS_DECIDES_PROPOSAL:
             error = add_proposal(core, by, event, &decision.of);
             break;
-        case DECIDES_CLOSING:
+        case GS_DECIDES_CLOSING:
             error = add_closed(core, by, event, &decision);
             break;
-        case DECIDES_RETIREMENT:
+        case GS_DECIDES_RETIREMENT:
             error = add_retired(core, by, event, &decision);
             break;
         }
@@ -490,4 +423,13 @@ void gs_closing_close(struct gs_closings *closings) {
     free(closings->closed);
     free(closings->retired);
     *closings = (struct gs_closings){0};
+}
+
+void gs_takeover_notice(struct gs_core *core, const struct gs_delta *delta) {
+    for (uint32_t i = 0; core->closings.closed_count > 0 && i < delta->count; i++) {
+        const struct gs_change *change = &delta->changes[i];
+        if (change->kind == GS_OP_TRANSFER && gs_closing_find(core, &change->target) != NULL) {
+            core->closings.look_for_rights = true;
+        }
+    }
 }

@@ -167,4 +167,19 @@ const char *gs_closing_find_unlinked(const struct gs_core *core);
 /* Our own origin is to be closed: a new one begins, or this node stops taking writes. 0 or GS_ENOMEM. */
 int gs_closing_end_self(struct gs_core *core);
 
+/* What one change of an event decides. */
+struct gs_closing_decision {
+    enum { GS_DECIDES_NOTHING, GS_DECIDES_PROPOSAL, GS_DECIDES_CLOSING, GS_DECIDES_RETIREMENT } kind;
+    gs_origin of;
+    uint64_t final;
+    bool is_confirmed; /* a closing on an operator's word */
+    gs_public_key key, heir;
+};
+
+/* Decodes the proposal, closing or retirement that a change contains, if any. */
+struct gs_closing_decision gs_closing_read_change(const struct gs_event_change *change);
+/* The proposal of `by` to close `of`, or NULL. */
+const struct gs_proposal *gs_closing_find_proposal(const struct gs_core *core, const gs_origin *of,
+                                                   const gs_origin *by);
+
 #endif

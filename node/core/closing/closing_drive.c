@@ -4,10 +4,10 @@
  * on that wait but how much a closing leaves behind. A closing waits until it is proved by what is applied here. */
 #include "node/core/closing/closing.h"
 #include "node/core/closing/confirm.h"
+#include "node/core/identity/incarnation.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/members.h"
-#include "node/core/recover.h"
 #include "node/core/replica.h"
 #include "node/core/write/write.h"
 
@@ -77,13 +77,6 @@ static bool nobody_has(const struct gs_core *core, const gs_origin *origin, uint
     return true;
 }
 
-/* Two runs with one key take each other's links: that nothing comes of the other does not mean that it has ended. */
-bool gs_closing_may_be_a_rival(const struct gs_core *core, const struct gs_origin_state *of) {
-    uint64_t told = core->closings.rival_mono_ms;
-    return told != 0 && core->mono_ms - told < core->config.close_after_ms &&
-           memcmp(&of->key, &core->self->key, sizeof of->key) == 0;
-}
-
 /* What waits may go on waiting for batches that were on a disk which is lost: then nobody tells of them. */
 static bool may_still_move(const struct gs_core *core, const struct gs_origin_state *of) {
     uint64_t seq = gs_vector_seq(&core->applied, &of->origin);
@@ -103,17 +96,6 @@ static bool is_stolen(const struct gs_core *core, const struct gs_origin_state *
         }
     }
     return false;
-}
-
-const char *gs_closing_find_unlinked(const struct gs_core *core) {
-    for (uint32_t i = 0; i < core->config.trust->count; i++) {
-        const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
-        if (memcmp(&trusted->key, &core->config.keys.public_key, sizeof trusted->key) != 0 &&
-            gs_stable_counts(core, trusted) && !gs_detector_hears(core, gs_members_link(core, &trusted->key))) {
-            return trusted->region;
-        }
-    }
-    return NULL;
 }
 
 /* A region that has the proposal takes no more of the origin, and has told what it had of it until then. */

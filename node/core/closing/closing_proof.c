@@ -4,7 +4,6 @@
 #include "node/core/origins/registry.h"
 #include "node/core/origins/witness.h"
 #include "node/core/peers/forms.h"
-#include "node/core/receive/apply.h"
 #include "node/core/replica.h"
 
 #include <string.h>

@@ -4,6 +4,7 @@
 #include "node/core/exchange/update.h"
 #include "node/core/log/away.h"
 #include "node/core/origins/registry.h"
+#include "node/core/origins/stable.h"
 #include "node/core/peers/forms.h"
 #include "node/core/peers/members.h"
 #include "node/core/replica.h"
@@ -188,4 +189,22 @@ const struct gs_origin_state *gs_confirm_first_of(const struct gs_core *core, co
         }
     }
     return first;
+}
+
+/* Two runs with one key take each other's links: that nothing comes of the other does not mean that it has ended. */
+bool gs_closing_may_be_a_rival(const struct gs_core *core, const struct gs_origin_state *of) {
+    uint64_t told = core->closings.rival_mono_ms;
+    return told != 0 && core->mono_ms - told < core->config.close_after_ms &&
+           memcmp(&of->key, &core->self->key, sizeof of->key) == 0;
+}
+
+const char *gs_closing_find_unlinked(const struct gs_core *core) {
+    for (uint32_t i = 0; i < core->config.trust->count; i++) {
+        const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
+        if (memcmp(&trusted->key, &core->config.keys.public_key, sizeof trusted->key) != 0 &&
+            gs_stable_counts(core, trusted) && !gs_detector_hears(core, gs_members_link(core, &trusted->key))) {
+            return trusted->region;
+        }
+    }
+    return NULL;
 }

@@ -25,15 +25,6 @@ struct taking {
     uint32_t count;
 };
 
-void gs_takeover_notice(struct gs_core *core, const struct gs_delta *delta) {
-    for (uint32_t i = 0; core->closings.closed_count > 0 && i < delta->count; i++) {
-        const struct gs_change *change = &delta->changes[i];
-        if (change->kind == GS_OP_TRANSFER && gs_closing_find(core, &change->target) != NULL) {
-            core->closings.look_for_rights = true;
-        }
-    }
-}
-
 static int add_op(struct taking *taking, const struct gs_path *path, const struct gs_rights_holder *holder) {
     struct gs_buffer number = {0};
     struct gs_op *op = &taking->ops[taking->count++];

@@ -1,5 +1,6 @@
 /* States that come back, and who waits for them. */
 #include "node/base/order.h"
+#include "node/base/table.h"
 #include "node/core/cold/cold.h"
 #include "node/core/core.h"
 #include "node/core/digest/digest.h"
@@ -327,4 +328,19 @@ void gs_cold_close(struct gs_core *core) {
     free(core->cold.wanted);
     free(core->cold.waits);
     core->cold = (struct gs_cold){0};
+}
+
+int gs_core_visit(const struct gs_core *core, gs_core_aggregate_fn visit, void *context) {
+    int result = 0;
+    for (struct gs_table_entry *entry = gs_table_next(&core->cells, NULL); entry != NULL && result == 0;
+         entry = gs_table_next(&core->cells, entry)) {
+        struct gs_cell *cell = (struct gs_cell *)entry;
+        struct gs_aggregate *read = NULL;
+        result = cell->aggregate == NULL ? gs_cold_read(core, cell, &read) : 0;
+        result = result != 0 ? result
+                             : visit(context, gs_cell_type(cell), gs_cell_id(cell), cell->version,
+                                     read != NULL ? read : cell->aggregate);
+        gs_aggregate_free(read);
+    }
+    return result;
 }

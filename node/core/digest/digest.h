@@ -107,6 +107,8 @@ int gs_digest_leaf_of(const struct gs_digest_tree *tree, struct gs_slice name, c
 /* … of a cell that is in memory, by its parts. */
 int gs_digest_hash_cell(struct gs_core *core, const struct gs_digest_tree *tree, struct gs_cell *cell,
                         gs_hash *ret_hash);
+/* Adds the cell to digest.fingerprinted, unless it is there. 0 or GS_ENOMEM. */
+int gs_fingerprinted_add(struct gs_core *core, struct gs_cell *cell);
 
 /* Scrubbing: aggregates that were not hashed for GS_SCRUB_FRESH_MS are hashed again, a few a tick, so that the tree
  * says what memory is, not what it was when it was last written. Returns the number of passes to wait for

@@ -6,20 +6,6 @@
 
 #include <string.h>
 
-int gs_fingerprinted_add(struct gs_core *core, struct gs_cell *cell) {
-    struct gs_fingerprinted *fingerprinted = &core->digest.fingerprinted;
-    if (cell->has_fingerprint) {
-        return 0;
-    }
-    if (gs_array_grow(NULL, &fingerprinted->cells, fingerprinted->count, &fingerprinted->capacity, 8,
-                      sizeof *fingerprinted->cells) != 0) {
-        return GS_ENOMEM;
-    }
-    fingerprinted->cells[fingerprinted->count++] = (struct gs_fingerprinted_cell){.cell = cell};
-    cell->has_fingerprint = true;
-    return 0;
-}
-
 bool gs_whole_is_common(const struct gs_core *core) {
     return core->config.reads < GS_FORM_FINGERPRINTS || gs_forms_who_is_too_old(core, GS_FORM_FINGERPRINTS) != NULL;
 }

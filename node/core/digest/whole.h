@@ -20,9 +20,6 @@ struct gs_fingerprinted {
     uint32_t count, capacity;
 };
 
-/* 0 or GS_ENOMEM. */
-int gs_fingerprinted_add(struct gs_core *core, struct gs_cell *cell);
-
 /* True while a region of the cluster is known to lack fingerprints. */
 bool gs_whole_is_common(const struct gs_core *core);
 /* Of memory as it is, right after gs_digest_flush; `ret_tree` is to be closed. GS_ENOMEM, or why a state was not read.

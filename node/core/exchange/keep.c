@@ -3,6 +3,7 @@
 #include "gossip/batch.h"
 #include "gossip/bytes.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 void gs_keep_state_hash(struct gs_keep_state *state) {
@@ -18,4 +19,19 @@ void gs_keep_state_hash(struct gs_keep_state *state) {
     gs_put_be(head + length + 8, state->position, 8);
     gs_put_be(head + length + 16, state->updated, 8);
     gs_hash16("gs-state-row-v1", head, length + 24, state->state.bytes, state->state.length, state->hash);
+}
+
+void gs_keep_free(struct gs_keep *keep) {
+    if (keep == NULL) {
+        return;
+    }
+    for (uint32_t i = 0; i < keep->count; i++) {
+        gs_buffer_close(&keep->states[i].state);
+    }
+    for (int i = 0; i < GS_KEEP_JOURNALS; i++) {
+        gs_buffer_close(&keep->journals[i].entries);
+    }
+    gs_buffer_close(&keep->core);
+    gs_arena_close(&keep->arena);
+    free(keep);
 }

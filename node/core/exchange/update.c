@@ -189,3 +189,18 @@ int gs_update_dial(struct gs_update *update, const struct gs_core_dial *dial) {
     update->dials[update->dial_count++] = *dial;
     return 0;
 }
+
+void gs_truncation_free(struct gs_truncation *truncation) {
+    if (truncation != NULL) {
+        gs_vector_close(&truncation->stable);
+        free(truncation);
+    }
+}
+
+void gs_core_install_free(struct gs_core_install *install) {
+    if (install != NULL) {
+        gs_vector_close(&install->heads);
+        gs_buffer_close(&install->besides);
+        free(install);
+    }
+}

@@ -6,9 +6,9 @@
 #include "node/core/forks/fork.h"
 #include "node/core/forks/fork_point.h"
 #include "node/core/forks/forks.h"
+#include "node/core/identity/incarnation.h"
 #include "node/core/origins/registry.h"
 #include "node/core/receive/causal.h"
-#include "node/core/recover.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 

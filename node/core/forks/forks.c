@@ -5,9 +5,9 @@
 #include "node/core/forks/forks.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_decision.h"
+#include "node/core/identity/incarnation.h"
 #include "node/core/origins/registry.h"
 #include "node/core/receive/causal.h"
-#include "node/core/recover.h"
 #include "node/core/replica.h"
 
 #include "gossip/fork.h"

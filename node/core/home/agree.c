@@ -11,23 +11,15 @@
 
 #include "node/core/origins/stable.h"
 #include "node/core/peers/forms.h"
+#include "node/core/peers/members.h"
 #include "node/core/replica.h"
 #include "node/core/rules/rules.h"
 #include "node/core/state/cells.h"
-#include "node/core/write/write.h"
 
 #include <globalstate/json.h>
 
-#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
-
-enum { KEY_TEXT_SIZE = 2 * GS_PUBLIC_KEY_SIZE + 1, LOOK_MS = 500 /* trust and membership may have changed */ };
-
-static struct gs_slice name_key(const gs_public_key *key, char ret_text[KEY_TEXT_SIZE]) {
-    sodium_bin2hex(ret_text, KEY_TEXT_SIZE, key->bytes, GS_PUBLIC_KEY_SIZE);
-    return gs_slice_make(ret_text, KEY_TEXT_SIZE - 1);
-}
 
 static struct gs_home_step_taken read_step(struct gs_slice value) {
     struct gs_home_step_taken taken = {0};
@@ -101,12 +93,12 @@ static uint32_t find_missing(const struct gs_core *core, struct gs_slice map, st
     uint32_t missing = 0;
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
-        char key[KEY_TEXT_SIZE];
+        char key[GS_MEMBER_ID_SIZE];
         struct gs_home_step_taken taken = {0};
         if (!gs_stable_counts(core, trusted)) {
             continue;
         }
-        taken = read_step(gs_map_get(map, (const char *)name_key(&trusted->key, key).bytes));
+        taken = read_step(gs_map_get(map, (const char *)gs_member_id(&trusted->key, key).bytes));
         if (taken.round != wanted.round || taken.step < wanted.step) {
             if (missing < max) {
                 ret_regions[missing] = trusted->region;
@@ -131,7 +123,7 @@ static int refresh(struct gs_core *core, struct gs_slice type) {
     struct gs_home_type *home = (struct gs_home_type *)gs_table_find(&core->homes.types, type);
     struct gs_buffer steps = {0};
     struct gs_reader reader;
-    char key[KEY_TEXT_SIZE];
+    char key[GS_MEMBER_ID_SIZE];
     bool wanted = rules != NULL && rules->at_home;
     bool shown = gs_home_step_of(core, type) == GS_HOME_OWNED; /* state documents name their homes */
     int error = read_steps(core, type, &steps);
@@ -142,7 +134,7 @@ static int refresh(struct gs_core *core, struct gs_slice type) {
     if (error == 0 && home != NULL) {
         struct gs_slice map = gs_slice_make(steps.bytes, steps.length);
         home->wanted = wanted;
-        home->ours = read_step(gs_map_get(map, (const char *)name_key(&core->config.keys.public_key, key).bytes));
+        home->ours = read_step(gs_map_get(map, (const char *)gs_member_id(&core->config.keys.public_key, key).bytes));
         home->greatest = (struct gs_home_step_taken){0};
         gs_reader_init(&reader, map.bytes, map.length);
         for (uint32_t left = map.length > 0 ? gs_read_map(&reader, UINT32_MAX) : 0; left > 0; left--) {
@@ -179,30 +171,6 @@ uint32_t gs_homes_missing(const struct gs_core *core, struct gs_slice type, uint
     return missing < max ? missing : max;
 }
 
-static int declare(struct gs_core *core, struct gs_slice type, struct gs_home_step_taken taken) {
-    static const char event_type[] = "gs.homes.step";
-    struct gs_buffer value = {0};
-    char key[KEY_TEXT_SIZE];
-    const struct gs_slice path = name_key(&core->config.keys.public_key, key);
-    gs_write_array(&value, 2);
-    gs_write_uint(&value, taken.round);
-    gs_write_uint(&value, taken.step);
-    const struct gs_op op = {
-        .kind = GS_OP_SET, .path = {.depth = 1, .names = &path}, .value = gs_slice_make(value.bytes, value.length)};
-    const struct gs_write_change change = {.aggregate_type = gs_slice_make(GS_HOMES_TYPE, strlen(GS_HOMES_TYPE)),
-                                           .aggregate_id = type,
-                                           .kind = GS_WRITE_OPS,
-                                           .ops = &op,
-                                           .op_count = 1};
-    const struct gs_write write = {.event_type = gs_slice_make(event_type, sizeof event_type - 1),
-                                   .internal = true,
-                                   .change_count = 1,
-                                   .changes = &change};
-    int error = value.failed != 0 ? GS_ENOMEM : gs_write_own(core, &write);
-    gs_buffer_close(&value);
-    return error;
-}
-
 /* The step to take next; the present one if there is none. */
 static struct gs_home_step_taken find_next(const struct gs_core *core, const struct gs_home_type *home,
                                            struct gs_slice map) {
@@ -225,48 +193,20 @@ static struct gs_home_step_taken find_next(const struct gs_core *core, const str
     return ours;
 }
 
-static int take_step(struct gs_core *core, struct gs_home_type *home) {
+int gs_home_next_step(const struct gs_core *core, const struct gs_home_type *home,
+                      struct gs_home_step_taken *ret_next) {
     struct gs_buffer steps = {0};
     int error = read_steps(core, home->entry.key, &steps);
-    struct gs_home_step_taken next = home->ours;
     if (error == 0) {
-        next = find_next(core, home, gs_slice_make(steps.bytes, steps.length));
+        *ret_next = find_next(core, home, gs_slice_make(steps.bytes, steps.length));
     }
     gs_buffer_close(&steps);
-    bool moves = next.round != home->ours.round || next.step != home->ours.step;
-    return error == 0 && moves ? declare(core, home->entry.key, next) : error;
+    return error;
 }
 
 bool gs_homes_may_decide(const struct gs_core *core) {
     return core->self != NULL && !core->waiting_for_peers && !core->closings.self_ended && !core->retired &&
            !core->must_reload && !core->halted && !core->bootstrap.active;
-}
-
-int gs_homes_tick(struct gs_core *core) {
-    struct gs_homes *homes = &core->homes;
-    bool due = homes->look || core->mono_ms >= homes->look_mono_ms;
-    int error = 0;
-    if (homes->types.count == 0 || !due || core->store_away || !gs_homes_may_decide(core)) {
-        return 0;
-    }
-    homes->look = false;
-    homes->look_mono_ms = core->mono_ms + LOOK_MS;
-    for (struct gs_table_entry *it = gs_table_next(&homes->types, NULL); it != NULL && error == 0;
-         it = gs_table_next(&homes->types, it)) {
-        error = take_step(core, (struct gs_home_type *)it);
-    }
-    error = error == GS_EBUSY || error == GS_EINVAL ? 0 : error; /* another time */
-    return error != 0 ? error : gs_homes_end_some(core);
-}
-
-uint64_t gs_homes_deadline(const struct gs_core *core) {
-    const struct gs_homes *homes = &core->homes;
-    if (homes->types.count == 0 || core->store_away || !gs_homes_may_decide(core)) {
-        return UINT64_MAX; /* what is due stays so, and is no reason to be called */
-    }
-    uint64_t look = homes->look ? core->mono_ms : homes->look_mono_ms;
-    uint64_t serve = homes->asked.count == 0 ? UINT64_MAX : homes->asked.look_mono_ms;
-    return look < serve ? look : serve;
 }
 
 int gs_homes_admit(const struct gs_core *core, struct gs_slice type, bool at_home, struct gs_problem *problem) {

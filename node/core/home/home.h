@@ -6,7 +6,7 @@
  * written to the aggregate. What nobody has written to yet is its keeper's (node/core/peers/keepers.h).
  *
  * A write that comes to another region waits while its region takes the home over, and is then judged and carried out
- * here, as all others are (gather.c). So a home follows its use. Who is asked gives it at once (asked.c), but
+ * here, as all others are (gather.c). So a home follows its use. Who is asked gives it at once (serve.c), but
  *   - not while a client waits here that came earlier: of two writes that need the same homes the older one gets all of
  *     them first, so none waits for ever, and no two for each other;
  *   - where two regions take a home from each other again and again it stays longer with each: GS_HOME_STAY_MS, doubled
@@ -127,9 +127,6 @@ struct gs_homes {
 /* agree.c */
 /* A cell has changed that may be a schema, or the steps of a type. 0 or GS_ENOMEM. */
 int gs_homes_follow(struct gs_core *core, const struct gs_cell *cell);
-/* Takes the next step of each type. 0 or a failure of the core. */
-int gs_homes_tick(struct gs_core *core);
-uint64_t gs_homes_deadline(const struct gs_core *core);
 /* The type's state here, or NULL: it never had homes. */
 const struct gs_home_type *gs_home_type_find(const struct gs_core *core, struct gs_slice type);
 /* A type that is not there yet; the core's. NULL when out of memory. */
@@ -138,6 +135,8 @@ struct gs_home_type *gs_home_type_add(struct gs_core *core, struct gs_slice type
 bool gs_homes_may_decide(const struct gs_core *core);
 /* How far this node is with it: who writes looks at this, not at the schema. */
 enum gs_home_step gs_home_step_of(const struct gs_core *core, struct gs_slice type);
+/* The step that this node has to declare next; its current step if there is none. 0 or GS_ENOMEM. */
+int gs_home_next_step(const struct gs_core *core, const struct gs_home_type *home, struct gs_home_step_taken *ret_next);
 /* The regions that are behind with the type's next step: up to `max` names, static until the trust file changes. */
 uint32_t gs_homes_missing(const struct gs_core *core, struct gs_slice type, uint32_t max, const char **ret_regions);
 /* Whether a schema of the type may say "home": 0, or GS_EINVAL, GS_EOLDREGION with a problem. */
@@ -153,6 +152,8 @@ bool gs_home_is_only_told(const struct gs_home_type *home);
 /* record.c */
 /* The type and id of the aggregate whose home this one is; false: it is no such aggregate. */
 bool gs_home_names(struct gs_slice record_type, struct gs_slice *ret_type);
+/* The type of the home records of `type`, gs.home.TYPE; empty if that name is too long. */
+struct gs_slice gs_home_record_type(struct gs_slice type, char ret_type[GS_ID_BYTES_MAX]);
 /* The aggregate that says who holds the home; NULL: nobody ever did. */
 struct gs_cell *gs_home_record(const struct gs_core *core, struct gs_slice type, struct gs_slice id);
 /* 0 if the functions below can read the home record without blocking on the store. GS_EBUSY: the record is not in
@@ -168,12 +169,6 @@ bool gs_home_is_here(struct gs_core *core, struct gs_slice type, struct gs_slice
 const char *gs_home_region(struct gs_core *core, struct gs_slice type, struct gs_slice id);
 /* A number for it; two homes may have the same, which nothing depends on but who waits a moment longer. */
 uint64_t gs_home_name(struct gs_slice type, struct gs_slice id);
-/* Events of ours: the home is ours, which was nobody's and ours to take; it is the other origin's, and was ours. 0,
- * GS_EBUSY: another time, or a failure of the core. */
-int gs_home_begin(struct gs_core *core, struct gs_slice type, struct gs_slice id);
-int gs_home_give(struct gs_core *core, struct gs_slice type, struct gs_slice id, const gs_origin *to);
-/* The aggregate is deleted, and its home is nobody's again: who makes it anew asks the keeper. */
-int gs_home_end(struct gs_core *core, struct gs_slice type, struct gs_slice id);
 
 /* gather.c */
 enum gs_home_ready {
@@ -230,8 +225,6 @@ int gs_home_command(struct gs_core *core, struct gs_command *command, struct gs_
 
 /* asked.c */
 int gs_home_asked(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_home_question *question);
-/* Gives what was asked for and may go. After the commands that wait. 0 or a failure of the core. */
-int gs_homes_serve(struct gs_core *core);
 /* Something has happened to the home. If it was given to somebody (else NULL), his question is over. */
 void gs_home_changed(struct gs_core *core, struct gs_slice type, struct gs_slice id, const gs_origin *given_to);
 void gs_homes_close(struct gs_core *core);
@@ -249,7 +242,24 @@ bool gs_home_is_on_the_move(const struct gs_core *core, uint64_t name);
 int gs_homes_look_at(struct gs_core *core, const struct gs_cell *cell);
 /* A write has got its homes, and has changed nothing: they may be those of nothing. 0 or GS_ENOMEM. */
 int gs_homes_look_at_unused(struct gs_core *core, const struct gs_write *write);
-/* Gives up the homes of aggregates that are gone. 0 or a failure of the core. */
-int gs_homes_end_some(struct gs_core *core);
+/* True if the aggregate exists, even if it is evicted or has expired. `cell` may be NULL. */
+bool gs_home_aggregate_exists(const struct gs_cell *cell);
+
+/* transfer.c */
+/* Events of ours: the home is ours, which was nobody's and ours to take; it is the other origin's, and was ours. 0,
+ * GS_EBUSY: another time, or a failure of the core. */
+int gs_home_begin(struct gs_core *core, struct gs_slice type, struct gs_slice id);
+int gs_home_give(struct gs_core *core, struct gs_slice type, struct gs_slice id, const gs_origin *to);
+/* The aggregate is deleted, and its home is nobody's again: who makes it anew asks the keeper. */
+int gs_home_end(struct gs_core *core, struct gs_slice type, struct gs_slice id);
+
+/* serve.c */
+/* Gives what was asked for and may go. After the commands that wait. 0 or a failure of the core. */
+int gs_homes_serve(struct gs_core *core);
+
+/* tick.c */
+/* Takes the next step of each type. 0 or a failure of the core. */
+int gs_homes_tick(struct gs_core *core);
+uint64_t gs_homes_deadline(const struct gs_core *core);
 
 #endif

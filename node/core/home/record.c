@@ -1,16 +1,13 @@
-/* The right that is an aggregate's home: who holds it, and the events that make and move it. */
+/* Reads the home record of an aggregate: the bounded counter whose single right is the home. */
 #include "node/core/home/home.h"
 
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
-#include "node/core/write/write.h"
 
 #include <globalstate/rights.h>
 
 #include <string.h>
-
-static const struct gs_slice field = {(const uint8_t *)"home", 4};
 
 bool gs_home_names(struct gs_slice record_type, struct gs_slice *ret_type) {
     enum { LENGTH = sizeof GS_HOME_PREFIX - 1 };
@@ -21,8 +18,7 @@ bool gs_home_names(struct gs_slice record_type, struct gs_slice *ret_type) {
     return true;
 }
 
-/* gs.home.TYPE; empty if that is too long. */
-static struct gs_slice name_record(struct gs_slice type, char ret_type[GS_ID_BYTES_MAX]) {
+struct gs_slice gs_home_record_type(struct gs_slice type, char ret_type[GS_ID_BYTES_MAX]) {
     enum { LENGTH = sizeof GS_HOME_PREFIX - 1 };
     if (type.length > GS_HOME_TYPE_MAX) {
         return (struct gs_slice){0};
@@ -34,7 +30,7 @@ static struct gs_slice name_record(struct gs_slice type, char ret_type[GS_ID_BYT
 
 struct gs_cell *gs_home_record(const struct gs_core *core, struct gs_slice type, struct gs_slice id) {
     char record[GS_ID_BYTES_MAX];
-    return gs_cell_find(core, name_record(type, record), id);
+    return gs_cell_find(core, gs_home_record_type(type, record), id);
 }
 
 int gs_home_load(struct gs_core *core, struct gs_slice type, struct gs_slice id) {
@@ -99,43 +95,4 @@ const char *gs_home_region(struct gs_core *core, struct gs_slice type, struct gs
     const struct gs_origin_state *holder = NULL;
     bool known = gs_home_step_of(core, type) == GS_HOME_OWNED && gs_home_holder(core, type, id, &holder) == 0;
     return known && holder != NULL ? holder->region : NULL;
-}
-
-/* `op` NULL: all of it goes, with the right. */
-static int write_op(struct gs_core *core, struct gs_slice type, struct gs_slice id, const char *event_type,
-                    const struct gs_op *op) {
-    char record[GS_ID_BYTES_MAX];
-    const struct gs_write_change change = {.aggregate_type = name_record(type, record),
-                                           .aggregate_id = id,
-                                           .kind = op != NULL ? GS_WRITE_OPS : GS_WRITE_DELETE,
-                                           .ops = op,
-                                           .op_count = op != NULL ? 1 : 0};
-    const struct gs_write write = {.event_type = gs_slice_make(event_type, strlen(event_type)),
-                                   .internal = true,
-                                   .change_count = 1,
-                                   .changes = &change};
-    return gs_write_own(core, &write);
-}
-
-int gs_home_begin(struct gs_core *core, struct gs_slice type, struct gs_slice id) {
-    const struct gs_op op = {.kind = GS_OP_CREATE,
-                             .path = {.depth = 1, .names = &field},
-                             .type = GS_TYPE_BOUNDED_COUNTER,
-                             .bound = 0,
-                             .initial = 1};
-    return write_op(core, type, id, "gs.home.begun", &op);
-}
-
-int gs_home_give(struct gs_core *core, struct gs_slice type, struct gs_slice id, const gs_origin *to) {
-    static const uint8_t one = 1; /* canonical */
-    const struct gs_op op = {.kind = GS_OP_TRANSFER,
-                             .path = {.depth = 1, .names = &field},
-                             .value = {&one, 1},
-                             .target = *to,
-                             .has_target = true};
-    return write_op(core, type, id, "gs.home.moved", &op);
-}
-
-int gs_home_end(struct gs_core *core, struct gs_slice type, struct gs_slice id) {
-    return write_op(core, type, id, "gs.home.ended", NULL);
 }

@@ -13,12 +13,12 @@
 #include "node/core/closing/closing.h"
 #include "node/core/closing/confirm.h"
 #include "node/core/exchange/update.h"
+#include "node/core/identity/incarnation.h"
 #include "node/core/identity/instances.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/receive/held.h"
-#include "node/core/recover.h"
 #include "node/core/replica.h"
-#include "node/core/write/backlog.h"
+#include "node/core/write/write.h"
 
 #include <stdlib.h>
 #include <string.h>

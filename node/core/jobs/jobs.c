@@ -217,15 +217,6 @@ static struct gs_job *find_same(struct gs_core *core, const struct gs_job *job) 
     return NULL;
 }
 
-uint64_t gs_vector_lacking(const struct gs_vector *has, const struct gs_vector *wanted) {
-    uint64_t events = 0;
-    for (uint32_t i = 0; i < wanted->count; i++) {
-        uint64_t seq = gs_vector_seq(has, &wanted->heads[i].origin);
-        events += wanted->heads[i].seq > seq ? wanted->heads[i].seq - seq : 0;
-    }
-    return events;
-}
-
 enum { EVENT_BYTES_GUESS = 300, ROOTS_BYTES_GUESS = 700 };
 
 /* What a delta takes. The log; but who has nothing takes a snapshot of much (bootstrap.h), and what a log no longer has

@@ -132,8 +132,6 @@ void gs_jobs_records(struct gs_core *core, const struct gs_peer_state *peer, con
 int gs_jobs_remember(struct gs_core *core, const struct gs_job *job);
 /* job_peer.c: one peer of a job that is running goes on. */
 int gs_job_peer_step(struct gs_core *core, struct gs_job *job, struct gs_sync_peer *peer, struct gs_update *update);
-/* How many events `has` lacks of `wanted`. */
-uint64_t gs_vector_lacking(const struct gs_vector *has, const struct gs_vector *wanted);
 /* job_json.c */
 void gs_job_write(const struct gs_core *core, const struct gs_job *job, struct gs_buffer *out);
 /* job_restore.c: from a note: a line with the start's milliseconds, then what gs_job_write made. NULL in `ret_job`: it

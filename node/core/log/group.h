@@ -33,6 +33,8 @@ struct gs_group {
 int gs_group_answer(struct gs_core *core, struct gs_command *command, uint64_t group, struct gs_update *update);
 int gs_group_touch(struct gs_core *core, struct gs_cell *cell);
 int gs_group_add_remote(struct gs_core *core, struct gs_slice record);
+/* Signs this node's open events as the next batch of its origin, and adds the batch to `group`. */
+int gs_group_seal_own(struct gs_core *core, struct gs_group *group);
 /* Seals our open events now if one of them is on an aggregate that `events` are going to change: the log then has both
  * in the order in which they were applied, so that versions mean the same in memory, in history and after a restart. */
 int gs_group_keep_order(struct gs_core *core, const struct gs_event *events, uint32_t count);

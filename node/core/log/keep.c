@@ -24,21 +24,6 @@ void gs_keep_policy_fill(struct gs_keep_policy *policy) {
     policy->interval_ms = policy->interval_ms != 0 ? policy->interval_ms : GS_KEEP_INTERVAL_MS;
 }
 
-void gs_keep_free(struct gs_keep *keep) {
-    if (keep == NULL) {
-        return;
-    }
-    for (uint32_t i = 0; i < keep->count; i++) {
-        gs_buffer_close(&keep->states[i].state);
-    }
-    for (int i = 0; i < GS_KEEP_JOURNALS; i++) {
-        gs_buffer_close(&keep->journals[i].entries);
-    }
-    gs_buffer_close(&keep->core);
-    gs_arena_close(&keep->arena);
-    free(keep);
-}
-
 static void unlink_cell(struct gs_core *core, struct gs_cell *cell) {
     if (!cell->behind) {
         return;
@@ -48,21 +33,6 @@ static void unlink_cell(struct gs_core *core, struct gs_cell *cell) {
     *(cell->warm->behind_newer != NULL ? &cell->warm->behind_newer->warm->behind_older : &core->behind_newest) =
         cell->warm->behind_older;
     cell->behind = false;
-}
-
-void gs_keep_touch(struct gs_core *core, struct gs_cell *cell) {
-    core->changes++;
-    if (cell->behind) {
-        return;
-    }
-    cell->behind = true;
-    cell->warm->behind_position = core->position;
-    cell->warm->behind_changes = core->changes;
-    cell->warm->behind_mono_ms = core->mono_ms;
-    cell->warm->behind_older = core->behind_newest;
-    cell->warm->behind_newer = NULL;
-    *(core->behind_newest != NULL ? &core->behind_newest->warm->behind_newer : &core->behind_oldest) = cell;
-    core->behind_newest = cell;
 }
 
 /* Would looking back from here take long? */

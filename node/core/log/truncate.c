@@ -21,13 +21,6 @@ struct request {
     struct gs_retention retention;
 };
 
-void gs_truncation_free(struct gs_truncation *truncation) {
-    if (truncation != NULL) {
-        gs_vector_close(&truncation->stable);
-        free(truncation);
-    }
-}
-
 static bool is_wanted(const struct gs_core *core) {
     return core->config.retention != NULL && gs_retention_is_bounded(core->config.retention);
 }

@@ -1,10 +1,7 @@
 #include "node/core/origins/registry.h"
-#include "node/core/closing/closing.h"
 #include "node/core/core.h"
-#include "node/core/digest/digest.h"
 #include "node/core/exchange/update.h"
 #include "node/core/origins/witness.h"
-#include "node/core/peers/clocks.h"
 #include "node/core/receive/causal.h"
 #include "node/core/replica.h"
 #include "node/core/state/document.h"
@@ -124,29 +121,6 @@ int gs_registry_check_end(const struct gs_origin_state *state, uint64_t seq, con
     return state->end_count <= ENDS_KEPT ? GS_EFORK : 0;
 }
 
-int gs_registry_advance(struct gs_core *core, struct gs_origin_state *state, const struct gs_batch_head *head) {
-    for (uint32_t i = 0; i < head->dep_count; i++) {
-        struct gs_head dep;
-        gs_batch_dep(head, i, &dep);
-        if (gs_vector_seq(&state->witnessed, &dep.origin) < dep.seq && gs_vector_set(&state->witnessed, &dep) != 0) {
-            return GS_ENOMEM;
-        }
-    }
-    struct gs_head now = {.origin = head->origin, .seq = gs_batch_last_seq(head), .hash = head->hash};
-    if (gs_vector_set(&core->applied, &now) != 0) {
-        return GS_ENOMEM;
-    }
-    state->moved_mono_ms = core->mono_ms;
-    state->clock_last = head->clock_last;
-    state->ends[state->end_count++ % ENDS_KEPT] = (struct gs_end){.seq = now.seq, .hash = now.hash};
-    memcpy(state->tail_signature, head->signature, GS_SIGNATURE_SIZE);
-    gs_clocks_observe(core, state);
-    if (gs_closing_vote(core, state, head) != 0) {
-        return GS_ENOMEM;
-    }
-    return gs_digest_advanced(core, &now, state == core->self);
-}
-
 void gs_registry_write_name(const struct gs_core *core, const gs_origin *origin, struct gs_buffer *out) {
     const struct gs_origin_state *state = gs_registry_find(core, origin);
     if (state == NULL) {
@@ -211,4 +185,25 @@ void gs_registry_close(struct gs_core *core) {
     free(core->origins);
     core->origins = NULL;
     core->origin_count = 0;
+}
+
+/* What the batch's origin had applied of `origin` when it sealed the batch: a function of its own log, the same at
+ * every node. Comparing with what *we* have applied instead would let nodes disagree. */
+uint64_t gs_events_witnessed(const struct gs_origin_state *origin, const struct gs_batch_head *head,
+                             const gs_origin *of) {
+    uint64_t seq = gs_vector_seq(&origin->witnessed, of);
+    uint32_t low = 0;
+    uint32_t high = head->dep_count;
+    while (low < high) { /* deps are sorted, and there may be as many of them as claims */
+        uint32_t middle = low + (high - low) / 2;
+        struct gs_head dep;
+        gs_batch_dep(head, middle, &dep);
+        int order = gs_origin_compare(&dep.origin, of);
+        if (order == 0) {
+            return dep.seq > seq ? dep.seq : seq;
+        }
+        low = order < 0 ? middle + 1 : low;
+        high = order > 0 ? middle : high;
+    }
+    return seq;
 }

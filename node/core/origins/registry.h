@@ -73,6 +73,9 @@ int gs_registry_advance(struct gs_core *core, struct gs_origin_state *state, con
 /* What is known about a batch of the origin that ends at `seq`: 0 it is applied with this hash, or too old to say;
  * GS_EFORK: another one is applied. */
 int gs_registry_check_end(const struct gs_origin_state *state, uint64_t seq, const gs_hash *hash);
+/* The last seq of `of` that the origin of a batch had applied when it sealed the batch. */
+uint64_t gs_events_witnessed(const struct gs_origin_state *origin, const struct gs_batch_head *head,
+                             const gs_origin *of);
 /* Appends the origin's name as the API prints it: region, or region~XXXX for an earlier incarnation. */
 void gs_registry_write_name(const struct gs_core *core, const gs_origin *origin, struct gs_buffer *out);
 /* {"eu-west":12,…} of a version vector, without what is folded, and of an aggregate's context. */

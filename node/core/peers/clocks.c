@@ -1,12 +1,12 @@
 #include "node/core/peers/clocks.h"
 
 #include "node/core/closing/closing.h"
+#include "node/core/identity/incarnation.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/peer.h"
 #include "node/core/peers/removal_time.h"
 #include "node/core/receive/causal.h"
 #include "node/core/receive/held.h"
-#include "node/core/recover.h"
 #include "node/core/replica.h"
 
 #include <stdlib.h>

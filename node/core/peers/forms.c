@@ -7,15 +7,13 @@
 #include "node/core/receive/held.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
-#include "node/core/write/write.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
 
-#include <sodium.h>
 #include <string.h>
 
-enum { KEY_TEXT_SIZE = 2 * GS_PUBLIC_KEY_SIZE + 1, VERSION_MAX = 64, LOCATION_MAX = 64 };
+enum { VERSION_MAX = 64, LOCATION_MAX = 64 };
 
 struct declared {
     bool present;
@@ -23,11 +21,6 @@ struct declared {
     char version[VERSION_MAX + 1];   /* "" if there is none, or it is no plain text */
     char location[LOCATION_MAX + 1]; /* "" if there is none, or it has control characters */
 };
-
-static struct gs_slice name_member(const gs_public_key *key, char ret_id[KEY_TEXT_SIZE]) {
-    sodium_bin2hex(ret_id, KEY_TEXT_SIZE, key->bytes, GS_PUBLIC_KEY_SIZE);
-    return gs_slice_make(ret_id, KEY_TEXT_SIZE - 1);
-}
 
 /* At most `max` bytes, and a NUL. */
 static void read_text(struct gs_slice value, size_t max, char *ret_text) {
@@ -63,9 +56,9 @@ static struct declared find_declared(const struct gs_core *core, const gs_public
     struct declared declared = {0};
     struct gs_buffer value = {0};
     struct gs_reader reader;
-    char id[KEY_TEXT_SIZE];
+    char id[GS_MEMBER_ID_SIZE];
     const struct gs_cell *cell =
-        gs_cell_find(core, gs_slice_make(GS_MEMBER_TYPE, strlen(GS_MEMBER_TYPE)), name_member(key, id));
+        gs_cell_find(core, gs_slice_make(GS_MEMBER_TYPE, strlen(GS_MEMBER_TYPE)), gs_member_id(key, id));
     if (cell != NULL && gs_aggregate_write_value(cell->aggregate, &value) == 0) {
         struct gs_slice all = gs_slice_make(value.bytes, value.length);
         struct gs_slice reads = gs_map_get(all, "reads");
@@ -129,8 +122,8 @@ bool gs_forms_may_write(const struct gs_core *core, uint32_t form) {
 
 /* A declaration is never taken back, so its existence is enough, and the document need not be read. */
 static bool has_declared(const struct gs_core *core, const gs_public_key *key) {
-    char id[KEY_TEXT_SIZE];
-    return gs_cell_find(core, gs_slice_make(GS_MEMBER_TYPE, strlen(GS_MEMBER_TYPE)), name_member(key, id)) != NULL;
+    char id[GS_MEMBER_ID_SIZE];
+    return gs_cell_find(core, gs_slice_make(GS_MEMBER_TYPE, strlen(GS_MEMBER_TYPE)), gs_member_id(key, id)) != NULL;
 }
 
 enum gs_undeclared gs_forms_undeclared(const struct gs_core *core) {
@@ -150,63 +143,11 @@ enum gs_undeclared gs_forms_undeclared(const struct gs_core *core) {
     return undeclared;
 }
 
-static const char *own_location(const struct gs_core *core) {
-    return core->config.location != NULL ? core->config.location : "";
-}
-
-/* An event of ours that sets the members; the last one only if `moved`. */
-static int declare(struct gs_core *core, bool moved) {
-    static const char type[] = "gs.member.reads";
-    struct gs_slice paths[3] = {gs_slice_make("reads", 5), gs_slice_make("version", 7), gs_slice_make("location", 8)};
-    struct gs_buffer values[3] = {{0}, {0}, {0}};
-    struct gs_op ops[3];
-    char id[KEY_TEXT_SIZE];
-    gs_write_uint(&values[0], core->config.reads);
-    gs_write_str(&values[1], core->config.version, strlen(core->config.version));
-    gs_write_str(&values[2], own_location(core), strlen(own_location(core)));
-    for (int i = 0; i < 3; i++) {
-        ops[i] = (struct gs_op){.kind = GS_OP_SET, .path = {.depth = 1, .names = &paths[i]}};
-        ops[i].value = gs_slice_make(values[i].bytes, values[i].length);
-    }
-    struct gs_write_change change = {
-        .aggregate_type = gs_slice_make(GS_MEMBER_TYPE, strlen(GS_MEMBER_TYPE)),
-        .aggregate_id = name_member(&core->config.keys.public_key, id),
-        .kind = GS_WRITE_OPS,
-        .ops = ops,
-        .op_count = moved ? 3 : 2,
-    };
-    struct gs_write write = {
-        .event_type = gs_slice_make(type, sizeof type - 1),
-        .internal = true,
-        .change_count = 1,
-        .changes = &change,
-    };
-    bool failed = values[0].failed != 0 || values[1].failed != 0 || values[2].failed != 0;
-    int error = failed ? GS_ENOMEM : gs_write_own(core, &write);
-    gs_buffer_close(&values[0]);
-    gs_buffer_close(&values[1]);
-    gs_buffer_close(&values[2]);
-    return error == GS_EBUSY || error == GS_EINVAL ? 0 : error; /* another time */
-}
-
-static int declare_unless_current(struct gs_core *core) {
+bool gs_forms_are_declared(const struct gs_core *core, const char *location, bool *ret_moved) {
     struct declared ours = find_declared(core, &core->config.keys.public_key);
-    bool moved = strcmp(ours.location, own_location(core)) != 0;
-    core->declared =
-        ours.present && ours.reads == core->config.reads && strcmp(ours.version, core->config.version) == 0 && !moved;
-    return core->declared ? 0 : declare(core, moved);
-}
-
-int gs_forms_join(struct gs_core *core) {
-    return core->declared || core->config.version == NULL ? 0 : declare_unless_current(core);
-}
-
-int gs_forms_tick(struct gs_core *core) {
-    if (core->config.version == NULL || core->waiting_for_peers || core->store_away || core->retired ||
-        core->must_reload || core->halted || core->bootstrap.active || core->stored.count == 0) {
-        return 0;
-    }
-    return declare_unless_current(core);
+    *ret_moved = strcmp(ours.location, location) != 0;
+    return ours.present && ours.reads == core->config.reads && strcmp(ours.version, core->config.version) == 0 &&
+           !*ret_moved;
 }
 
 bool gs_forms_are_too_new(const struct gs_core *core, const struct gs_trust_entry *trusted) {

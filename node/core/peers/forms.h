@@ -56,6 +56,9 @@ enum gs_undeclared gs_forms_undeclared(const struct gs_core *core);
 /* True if this member can read the form: for messages that only it gets. */
 bool gs_forms_may_send(const struct gs_core *core, const gs_public_key *to, uint32_t form);
 
+/* True if the log has this node's current feature level, version and location. `*ret_moved`: the location differs. */
+bool gs_forms_are_declared(const struct gs_core *core, const char *location, bool *ret_moved);
+
 /* Declares what this node can read: of a new region before its first write, … */
 int gs_forms_join(struct gs_core *core);
 /* … otherwise once there is a log to do so in. 0, or a failure of the core. */

@@ -5,11 +5,11 @@
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/forms.h"
+#include "node/core/peers/keepers_view.h"
 #include "node/core/peers/members.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/volatile/volatile.h"
-#include "node/core/write/write.h"
 
 #include <globalstate/json.h>
 
@@ -17,30 +17,8 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { KEY_TEXT_SIZE = 2 * GS_PUBLIC_KEY_SIZE + 1, SET_SIZE = 16, SET_TEXT_SIZE = 2 * SET_SIZE + 1 };
-
-static const char sees[] = "sees";
-
-/* The members as this node sees them. */
-struct view {
-    uint32_t count;
-    const struct gs_origin_state *members[GS_MEMBERS_MAX];
-    char set[SET_TEXT_SIZE]; /* names them all */
-};
-
-/* [number, set]; number 0: nothing was declared. */
-struct declared {
-    uint64_t number;
-    char set[SET_TEXT_SIZE];
-};
-
-static struct gs_slice name_member(const gs_public_key *key, char ret_id[KEY_TEXT_SIZE]) {
-    sodium_bin2hex(ret_id, KEY_TEXT_SIZE, key->bytes, GS_PUBLIC_KEY_SIZE);
-    return gs_slice_make(ret_id, KEY_TEXT_SIZE - 1);
-}
-
-static struct declared read_declared(struct gs_slice value) {
-    struct declared declared = {0};
+static struct gs_keepers_declaration read_declared(struct gs_slice value) {
+    struct gs_keepers_declaration declared = {0};
     struct gs_reader reader;
     if (value.length == 0 || gs_value_kind(value) != GS_KIND_ARRAY) {
         return declared;
@@ -48,22 +26,22 @@ static struct declared read_declared(struct gs_slice value) {
     gs_reader_init(&reader, value.bytes, value.length);
     gs_read_array_exact(&reader, 2);
     uint64_t number = gs_read_uint(&reader);
-    struct gs_slice set = gs_read_str(&reader, SET_TEXT_SIZE);
-    if (reader.error == 0 && set.length == SET_TEXT_SIZE - 1) {
+    struct gs_slice set = gs_read_str(&reader, GS_KEEPERS_SET_TEXT_SIZE);
+    if (reader.error == 0 && set.length == GS_KEEPERS_SET_TEXT_SIZE - 1) {
         declared.number = number;
         memcpy(declared.set, set.bytes, set.length);
     }
     return declared;
 }
 
-static struct declared find_declared(const struct gs_core *core, const gs_public_key *key) {
-    struct declared declared = {0};
+struct gs_keepers_declaration gs_keepers_find_declared(const struct gs_core *core, const gs_public_key *key) {
+    struct gs_keepers_declaration declared = {0};
     struct gs_buffer value = {0};
-    char id[KEY_TEXT_SIZE];
+    char id[GS_MEMBER_ID_SIZE];
     const struct gs_cell *cell =
-        gs_cell_find(core, gs_slice_make(GS_MEMBER_TYPE, strlen(GS_MEMBER_TYPE)), name_member(key, id));
+        gs_cell_find(core, gs_slice_make(GS_MEMBER_TYPE, strlen(GS_MEMBER_TYPE)), gs_member_id(key, id));
     if (cell != NULL && gs_aggregate_write_value(cell->aggregate, &value) == 0) {
-        declared = read_declared(gs_map_get(gs_slice_make(value.bytes, value.length), sees));
+        declared = read_declared(gs_map_get(gs_slice_make(value.bytes, value.length), GS_KEEPERS_FIELD));
     }
     gs_buffer_close(&value);
     return declared;
@@ -80,7 +58,7 @@ static const struct gs_origin_state *find_present(const struct gs_core *core, co
     return present;
 }
 
-static bool is_member(const struct view *view, const struct gs_origin_state *origin) {
+static bool is_member(const struct gs_keepers_view *view, const struct gs_origin_state *origin) {
     bool found = false;
     for (uint32_t i = 0; i < view->count && !found; i++) {
         found = view->members[i] == origin;
@@ -89,10 +67,10 @@ static bool is_member(const struct view *view, const struct gs_origin_state *ori
 }
 
 /* Names the members in the order of their origins, which is that of the registry. False when out of memory. */
-static bool name_set(const struct gs_core *core, struct view *view) {
-    uint8_t hash[SET_SIZE];
+static bool name_set(const struct gs_core *core, struct gs_keepers_view *view) {
+    uint8_t hash[GS_KEEPERS_SET_SIZE];
     struct gs_buffer all = {0};
-    struct view named = {.count = view->count};
+    struct gs_keepers_view named = {.count = view->count};
     for (uint32_t i = 0; i < view->count; i++) {
         named.members[i] = gs_confirm_first_of(core, view->members[i]);
     }
@@ -102,14 +80,13 @@ static bool name_set(const struct gs_core *core, struct view *view) {
         }
     }
     gs_hash16("gs-members-v1", all.bytes, all.length, "", 0, hash);
-    sodium_bin2hex(view->set, SET_TEXT_SIZE, hash, sizeof hash);
+    sodium_bin2hex(view->set, GS_KEEPERS_SET_TEXT_SIZE, hash, sizeof hash);
     bool complete = all.failed == 0;
     gs_buffer_close(&all);
     return complete;
 }
 
-/* False, and why, if a member has not been heard of. */
-static bool read_view(const struct gs_core *core, struct view *view, struct gs_keeper *keeper) {
+bool gs_keepers_read_view(const struct gs_core *core, struct gs_keepers_view *view, struct gs_keeper *keeper) {
     view->count = 0;
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
@@ -128,13 +105,12 @@ static bool read_view(const struct gs_core *core, struct view *view, struct gs_k
     return view->count > 0 && name_set(core, view);
 }
 
-/* Condition 1 of the header. Ours is the number that all must have. */
-static bool all_declared(const struct gs_core *core, const struct view *view, struct gs_keeper *keeper) {
-    struct declared ours = find_declared(core, &core->config.keys.public_key);
+bool gs_keepers_all_declared(const struct gs_core *core, const struct gs_keepers_view *view, struct gs_keeper *keeper) {
+    struct gs_keepers_declaration ours = gs_keepers_find_declared(core, &core->config.keys.public_key);
     bool all = true;
     for (uint32_t i = 0; i < view->count; i++) {
         const struct gs_origin_state *member = view->members[i];
-        struct declared declared = find_declared(core, &member->key);
+        struct gs_keepers_declaration declared = gs_keepers_find_declared(core, &member->key);
         if (declared.number > 0 && declared.number == ours.number && strcmp(declared.set, view->set) == 0) {
             continue;
         }
@@ -148,8 +124,7 @@ static bool all_declared(const struct gs_core *core, const struct view *view, st
     return all;
 }
 
-/* Condition 2. */
-static bool all_closed(const struct gs_core *core, const struct view *view, struct gs_keeper *keeper) {
+bool gs_keepers_all_closed(const struct gs_core *core, const struct gs_keepers_view *view, struct gs_keeper *keeper) {
     for (uint32_t i = 0; i < core->origin_count; i++) {
         const struct gs_origin_state *origin = core->origins[i];
         if (gs_vector_seq(&core->applied, &origin->origin) > 0 && origin->closed == 0 && !is_member(view, origin)) {
@@ -162,13 +137,14 @@ static bool all_closed(const struct gs_core *core, const struct view *view, stru
     return true;
 }
 
-static const struct gs_origin_state *pick(const struct view *view, struct gs_slice type, struct gs_slice id) {
+static const struct gs_origin_state *pick(const struct gs_keepers_view *view, struct gs_slice type,
+                                          struct gs_slice id) {
     const struct gs_origin_state *keeper = NULL;
-    uint8_t name[SET_SIZE];
-    uint8_t greatest[SET_SIZE];
+    uint8_t name[GS_KEEPERS_SET_SIZE];
+    uint8_t greatest[GS_KEEPERS_SET_SIZE];
     gs_hash16("gs-keeper-v1", type.bytes, type.length, id.bytes, id.length, name);
     for (uint32_t i = 0; i < view->count; i++) {
-        uint8_t hash[SET_SIZE];
+        uint8_t hash[GS_KEEPERS_SET_SIZE];
         gs_hash16("gs-keeper-v1", view->members[i]->key.bytes, GS_PUBLIC_KEY_SIZE, name, sizeof name, hash);
         if (keeper == NULL || memcmp(hash, greatest, sizeof hash) > 0) {
             keeper = view->members[i];
@@ -180,7 +156,7 @@ static const struct gs_origin_state *pick(const struct view *view, struct gs_sli
 
 void gs_keeper_find(const struct gs_core *core, struct gs_slice type, struct gs_slice id,
                     struct gs_keeper *ret_keeper) {
-    struct view view;
+    struct gs_keepers_view view;
     *ret_keeper = (struct gs_keeper){.soon = true};
     if (!gs_forms_may_write(core, GS_FORM_GRANTS)) {
         const char *region = gs_forms_who_lacks(core, GS_FORM_GRANTS);
@@ -189,16 +165,17 @@ void gs_keeper_find(const struct gs_core *core, struct gs_slice type, struct gs_
                  region != NULL ? region : "this");
         return;
     }
-    if (read_view(core, &view, ret_keeper)) {
+    if (gs_keepers_read_view(core, &view, ret_keeper)) {
         ret_keeper->origin = pick(&view, type, id);
-        ret_keeper->draws = all_closed(core, &view, ret_keeper) && all_declared(core, &view, ret_keeper);
+        ret_keeper->draws =
+            gs_keepers_all_closed(core, &view, ret_keeper) && gs_keepers_all_declared(core, &view, ret_keeper);
     }
 }
 
 void gs_keeper_find_next(const struct gs_core *core, struct gs_slice type, struct gs_slice id,
                          struct gs_keeper *keeper) {
-    struct view view;
-    if (keeper->draws && read_view(core, &view, keeper)) {
+    struct gs_keepers_view view;
+    if (keeper->draws && gs_keepers_read_view(core, &view, keeper)) {
         keeper->origin = pick(&view, type, id);
     } else {
         gs_keeper_find(core, type, id, keeper);
@@ -226,80 +203,4 @@ void gs_keepers_notice(struct gs_core *core, const struct gs_cell *cell, const s
     if (granted || gs_slice_compare(gs_cell_type(cell), gs_slice_make(GS_MEMBER_TYPE, strlen(GS_MEMBER_TYPE))) == 0) {
         core->keepers.look_mono_ms = 0;
     }
-}
-
-static int declare(struct gs_core *core, const struct view *view, uint64_t number) {
-    static const char type[] = "gs.member.sees";
-    const struct gs_slice path = gs_slice_make(sees, strlen(sees));
-    struct gs_buffer value = {0};
-    char id[KEY_TEXT_SIZE];
-    gs_write_array(&value, 2);
-    gs_write_uint(&value, number);
-    gs_write_str(&value, view->set, strlen(view->set));
-    const struct gs_op op = {
-        .kind = GS_OP_SET, .path = {.depth = 1, .names = &path}, .value = gs_slice_make(value.bytes, value.length)};
-    struct gs_write_change change = {.aggregate_type = gs_slice_make(GS_MEMBER_TYPE, strlen(GS_MEMBER_TYPE)),
-                                     .aggregate_id = name_member(&core->config.keys.public_key, id),
-                                     .kind = GS_WRITE_OPS,
-                                     .ops = &op,
-                                     .op_count = 1};
-    struct gs_write write = {
-        .event_type = gs_slice_make(type, sizeof type - 1), .internal = true, .change_count = 1, .changes = &change};
-    int error = value.failed != 0 ? GS_ENOMEM : gs_write_own(core, &write);
-    gs_buffer_close(&value);
-    return error == GS_EBUSY || error == GS_EINVAL ? 0 : error; /* another time */
-}
-
-/* Declares the set that we see under the greatest number that somebody has given it; one that nobody has, or whose
- * numbers are not above ours, under a new one. */
-static int declare_unless_current(struct gs_core *core, const struct view *view) {
-    struct declared ours = find_declared(core, &core->config.keys.public_key);
-    uint64_t greatest = ours.number;
-    uint64_t same = 0;
-    for (uint32_t i = 0; i < view->count; i++) {
-        struct declared declared = find_declared(core, &view->members[i]->key);
-        bool is_same = view->members[i] != core->self && strcmp(declared.set, view->set) == 0;
-        greatest = declared.number > greatest ? declared.number : greatest;
-        same = is_same && declared.number > same ? declared.number : same;
-    }
-    if (same > ours.number) {
-        return declare(core, view, same);
-    }
-    return ours.number > 0 && strcmp(ours.set, view->set) == 0 ? 0 : declare(core, view, greatest + 1);
-}
-
-/* A node that joins, or has begun with kept states, has not seen the grants, but that others have declared. */
-static bool has_anybody_declared(const struct gs_core *core) {
-    bool any = false;
-    for (uint32_t i = 0; i < core->config.trust->count && !any; i++) {
-        any = find_declared(core, &core->config.trust->entries[i].key).number > 0;
-    }
-    return any;
-}
-
-int gs_keepers_tick(struct gs_core *core) {
-    struct gs_keepers *keepers = &core->keepers;
-    struct gs_keeper keeper = {.soon = true};
-    struct view view;
-    if (core->mono_ms < keepers->look_mono_ms || core->self == NULL || core->waiting_for_peers || core->store_away ||
-        core->closings.self_ended || core->retired || core->must_reload || core->halted || core->bootstrap.active) {
-        return 0;
-    }
-    keepers->look_mono_ms = core->mono_ms + GS_KEEPERS_LOOK_MS;
-    keepers->wanted = keepers->wanted || has_anybody_declared(core);
-    if (!keepers->wanted || !gs_forms_may_write(core, GS_FORM_GRANTS) || !read_view(core, &view, &keeper)) {
-        return 0;
-    }
-    bool closed = all_closed(core, &view, &keeper);
-    /* A new declaration is of no use before the closing, and would end the agreement that a confirmed one keeps. */
-    int error = closed || gs_closing_find_unlinked(core) == NULL ? declare_unless_current(core, &view) : 0;
-    bool all = error == 0 && closed && all_declared(core, &view, &keeper);
-    uint64_t agreed = all ? find_declared(core, &core->config.keys.public_key).number : 0;
-    if (agreed > 0 && agreed != keepers->agreed) {
-        core->spend_again = core->spend_again || keepers->left; /* it may be ours to draw now */
-        keepers->left = false;
-        core->waits.news = true;
-    }
-    keepers->agreed = agreed;
-    return error;
 }

@@ -4,6 +4,7 @@
 #include "node/core/exchange/update.h"
 #include "node/core/replica.h"
 
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -448,4 +449,9 @@ void gs_members_close(struct gs_core *core) {
         remove_at(&core->members, core->members.count - 1);
     }
     gs_buffer_close(&core->members.own_record);
+}
+
+struct gs_slice gs_member_id(const gs_public_key *key, char ret_id[GS_MEMBER_ID_SIZE]) {
+    sodium_bin2hex(ret_id, GS_MEMBER_ID_SIZE, key->bytes, GS_PUBLIC_KEY_SIZE);
+    return gs_slice_make(ret_id, GS_MEMBER_ID_SIZE - 1);
 }

@@ -143,4 +143,10 @@ int gs_probes_asked(struct gs_core *core, struct gs_peer_state *peer, const stru
 int gs_probes_answered(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
                        struct gs_update *update);
 
+enum { GS_MEMBER_ID_SIZE = 2 * GS_PUBLIC_KEY_SIZE + 1 };
+
+/* Writes the key in hexadecimal, which identifies a member in the node's own aggregates. Returns a slice of `ret_id`.
+ */
+struct gs_slice gs_member_id(const gs_public_key *key, char ret_id[GS_MEMBER_ID_SIZE]);
+
 #endif

@@ -19,7 +19,6 @@
 #include "node/core/peers/members.h"
 #include "node/core/peers/peer.h"
 #include "node/core/receive/causal.h"
-#include "node/core/receive/held.h"
 #include "node/core/receive/remote.h"
 #include "node/core/receive/vouch.h"
 #include "node/core/replica.h"
@@ -34,70 +33,7 @@
 enum {
     PEERS_PER_EXCHANGE = 8, /* one exchange an interval for so many peers */
     PING_INTERVAL_MS = 1000,
-    PULL_TIMEOUT_MS = 5000, /* an unanswered pull may be asked again after this … */
-    GONE_PAUSE_MS = 250     /* … and one of what the peer no longer has */
 };
-
-static bool is_spared(const struct gs_core *core, const struct gs_origin_state *origin) {
-    return origin != NULL && (origin->forked || gs_held_find(core, &origin->origin) != NULL ||
-                              (core->closings.proposal_count > 0 && !gs_closing_wants(core, &origin->origin)));
-}
-
-/* Origins of which we take nothing for now. `ret_spared` is NULL if there are none, else the caller's to free. */
-static int list_spared(const struct gs_core *core, struct gs_spared **ret_spared, uint32_t *ret_count) {
-    if (core->stats.held == 0 && core->stats.forks == 0 && core->closings.proposal_count == 0) {
-        return 0;
-    }
-    struct gs_spared *spared = calloc(core->origin_count + 1, sizeof *spared);
-    if (spared == NULL) {
-        return GS_ENOMEM;
-    }
-    for (uint32_t i = 0; i < core->origin_count; i++) { /* sorted, as the message wants them */
-        const struct gs_origin_state *origin = core->origins[i];
-        if (is_spared(core, origin)) {
-            spared[(*ret_count)++] = (struct gs_spared){.origin = origin->origin, .forked = origin->forked};
-        }
-    }
-    *ret_spared = spared;
-    return 0;
-}
-
-static int send_vector(struct gs_core *core, struct gs_peer_state *peer, enum gs_vector_want want,
-                       struct gs_update *update) {
-    struct gs_buffer message = {0};
-    struct gs_spared *spared = NULL;
-    uint32_t spared_count = 0;
-    if (list_spared(core, &spared, &spared_count) != 0) {
-        return GS_ENOMEM;
-    }
-    gs_message_write_vector_sparing(&core->stored, want, spared, spared_count, &message);
-    free(spared);
-    peer->vector_group = core->stored_group;
-    if (want != GS_VECTOR_TELL) {
-        peer->pulling = true;
-        peer->owed = 0;
-        peer->pull_mono_ms = core->mono_ms;
-    }
-    return gs_update_send(update, peer->id, &message);
-}
-
-bool gs_sync_is_paced(const struct gs_core *core) {
-    return core->jobs.rate > 0 && core->mono_ms < core->pull_not_before_mono_ms;
-}
-
-int gs_sync_pull(struct gs_core *core, struct gs_peer_state *peer, bool urgent, struct gs_update *update) {
-    if (core->bootstrap.active) {
-        return 0; /* the log comes after the snapshot */
-    }
-    if (gs_sync_is_paced(core)) {
-        return 0; /* a sync job asks again */
-    }
-    uint64_t pause = peer->pulling ? PULL_TIMEOUT_MS : peer->has_lost ? GONE_PAUSE_MS : 0;
-    if (core->mono_ms - peer->pull_mono_ms < pause) {
-        return 0;
-    }
-    return send_vector(core, peer, urgent ? GS_VECTOR_URGENT : GS_VECTOR_WANT, update);
-}
 
 static int send_ping(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
     struct gs_buffer message = {0};
@@ -131,7 +67,7 @@ int gs_sync_peer_up(struct gs_core *core, const struct gs_core_event *event, str
     error = error != 0 ? error : send_ping(core, peer, update);
     error = error != 0 ? error : gs_instances_tell(core, peer, update);
     error = error != 0 ? error : gs_members_peer_up(core, peer, update);
-    return error != 0 ? error : send_vector(core, peer, GS_VECTOR_URGENT, update);
+    return error != 0 ? error : gs_sync_send_vector(core, peer, GS_VECTOR_URGENT, update);
 }
 
 void gs_sync_peer_down(struct gs_core *core, gs_peer id, bool replaced) {
@@ -265,7 +201,7 @@ static int answer_pull(struct gs_core *core, struct gs_peer_state *peer, bool ur
 static bool has_news(const struct gs_core *core, const struct gs_vector *told) {
     for (uint32_t i = 0; i < told->count; i++) {
         if (told->heads[i].seq > gs_vector_seq(&core->applied, &told->heads[i].origin) &&
-            !is_spared(core, gs_registry_find(core, &told->heads[i].origin))) {
+            !gs_sync_is_spared(core, gs_registry_find(core, &told->heads[i].origin))) {
             return true;
         }
     }
@@ -637,7 +573,7 @@ int gs_sync_tick(struct gs_core *core, struct gs_update *update) {
     /* The others hear what we have, if it is news: that is what their view of our lag rests on. */
     for (uint32_t i = 0; error == 0 && i < core->peer_count && core->peer_count <= TELL_PEERS_MAX; i++) {
         if (core->peers[i].vector_group != core->stored_group) {
-            error = send_vector(core, &core->peers[i], GS_VECTOR_TELL, update);
+            error = gs_sync_send_vector(core, &core->peers[i], GS_VECTOR_TELL, update);
         }
     }
     return error;

@@ -2,11 +2,13 @@
 #ifndef GS_NODE_CORE_PEERS_SYNC_H
 #define GS_NODE_CORE_PEERS_SYNC_H
 
+#include "gossip/message.h"
 #include "node/core/log/group.h"
 #include "node/core/peers/peer.h"
 
 struct gs_core;
 struct gs_core_event;
+struct gs_origin_state;
 struct gs_update;
 
 int gs_sync_peer_up(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update);
@@ -22,5 +24,11 @@ int gs_sync_push(struct gs_core *core, const struct gs_group *group, struct gs_u
 bool gs_sync_is_paced(const struct gs_core *core);
 /* Asks a peer for what we lack, unless an answer is under way. */
 int gs_sync_pull(struct gs_core *core, struct gs_peer_state *peer, bool urgent, struct gs_update *update);
+/* Sends the stored version vector to a peer; `want` says whether it requests the missing batches. */
+int gs_sync_send_vector(struct gs_core *core, struct gs_peer_state *peer, enum gs_vector_want want,
+                        struct gs_update *update);
+/* True if no batch of the origin is accepted for now: it is forked, quarantined or being closed. `origin` may be NULL.
+ */
+bool gs_sync_is_spared(const struct gs_core *core, const struct gs_origin_state *origin);
 
 #endif

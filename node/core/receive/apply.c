@@ -16,27 +16,6 @@ struct claims {
     const struct gs_context *seen; /* of the aggregate */
 };
 
-/* What the batch's origin had applied of `origin` when it sealed the batch: a function of its own log, the same at
- * every node. Comparing with what *we* have applied instead would let nodes disagree. */
-uint64_t gs_events_witnessed(const struct gs_origin_state *origin, const struct gs_batch_head *head,
-                             const gs_origin *of) {
-    uint64_t seq = gs_vector_seq(&origin->witnessed, of);
-    uint32_t low = 0;
-    uint32_t high = head->dep_count;
-    while (low < high) { /* deps are sorted, and there may be as many of them as claims */
-        uint32_t middle = low + (high - low) / 2;
-        struct gs_head dep;
-        gs_batch_dep(head, middle, &dep);
-        int order = gs_origin_compare(&dep.origin, of);
-        if (order == 0) {
-            return dep.seq > seq ? dep.seq : seq;
-        }
-        low = order < 0 ? middle + 1 : low;
-        high = order > 0 ? middle : high;
-    }
-    return seq;
-}
-
 /* A dot that an origin has seen in an aggregate is here too, since its deps are. One that is not was never in this
  * aggregate (or not yet: then the batch waits): in the context it would pass for an event of its origin here, and the
  * `previous` of that origin's next one would be refused. */

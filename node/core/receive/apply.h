@@ -7,9 +7,6 @@
 struct gs_core;
 struct gs_origin_state;
 
-/* what the origin of a batch had applied of `of` when it sealed the batch. */
-uint64_t gs_events_witnessed(const struct gs_origin_state *origin, const struct gs_batch_head *head,
-                             const gs_origin *of);
 /* 0 if a batch's clocks go on from its origin's last (else GS_EFORMAT), and its events claim nothing beyond
  * what their origin had applied (else GS_EOVERCLAIM) … */
 int gs_events_check(struct gs_core *core, const struct gs_origin_state *origin, const struct gs_batch_head *head,

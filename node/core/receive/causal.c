@@ -2,8 +2,8 @@
  * bytes over all origins. What finds no room is dropped: it will be asked for again, because the vector says that it is
  * missing. */
 #include "node/core/receive/causal.h"
+#include "node/base/assertion.h"
 #include "node/core/origins/registry.h"
-#include "node/core/receive/remote.h"
 #include "node/core/replica.h"
 
 #include <stdlib.h>
@@ -65,7 +65,8 @@ int gs_causal_put(struct gs_core *core, struct gs_origin_state *origin, const st
     return 0;
 }
 
-static void pop(struct gs_core *core, struct gs_origin_state *origin) {
+void gs_causal_pop(struct gs_core *core, struct gs_origin_state *origin) {
+    GS_ASSERT(origin->waiting != NULL);
     struct gs_waiting *first = origin->waiting;
     origin->waiting = first->next;
     core->stats.causal_bytes -= sizeof *first + first->length;
@@ -73,69 +74,9 @@ static void pop(struct gs_core *core, struct gs_origin_state *origin) {
     free(first);
 }
 
-/* True if the first waiting batch of an origin may be applied now. This is asked after every batch that is applied, and
- * to parse one is to hash it: so what was missing last time is looked at first. */
-static bool is_ready(const struct gs_core *core, const struct gs_origin_state *origin) {
-    struct gs_waiting *first = origin->waiting;
-    uint64_t seq = gs_vector_seq(&core->applied, &origin->origin);
-    if (first->is_cold && first->arrivals == core->cold.arrivals) {
-        return false;
-    }
-    if (first->first_seq > seq + 1 || gs_vector_seq(&core->applied, &first->blocker.origin) < first->blocker.seq) {
-        return false;
-    }
-    struct gs_record record;
-    struct gs_batch_head head;
-    bool parsed = gs_record_parse(gs_slice_make(first->record, first->length), &record) == 0 &&
-                  gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) == 0;
-    return !parsed || first->last_seq <= seq || gs_causal_unblocked(core, &head, &first->blocker);
-}
-
-/* Applies the first waiting batches of one origin as far as they go; `*ret_moved` if any was. */
-static int drain_origin(struct gs_core *core, struct gs_origin_state *origin, bool *ret_moved) {
-    while (origin->waiting != NULL && is_ready(core, origin)) {
-        struct gs_waiting *first = origin->waiting;
-        int error = gs_remote_apply_waiting(core, origin, gs_slice_make(first->record, first->length));
-        if (error == GS_ENOMEM) {
-            return error;
-        }
-        if (error == GS_EGAP) {
-            first->is_cold = true;
-            first->arrivals = core->cold.arrivals;
-            return 0;
-        }
-        pop(core, origin);
-        if (error != 0) {
-            gs_causal_clear(core, origin); /* what follows cannot continue a chain that is broken here */
-            return 0;
-        }
-        *ret_moved = true;
-    }
-    return 0;
-}
-
-int gs_causal_drain(struct gs_core *core) {
-    bool moved = core->stats.causal_bytes > 0;
-    while (moved) {
-        moved = false;
-        for (uint32_t i = 0; i < core->origin_count; i++) {
-            int error = drain_origin(core, core->origins[i], &moved);
-            if (error != 0) {
-                return error;
-            }
-        }
-    }
-    return 0;
-}
-
-int gs_causal_look_again(struct gs_core *core) {
-    core->cold.batches_wait = false;
-    return gs_causal_drain(core);
-}
-
 void gs_causal_clear(struct gs_core *core, struct gs_origin_state *origin) {
     while (origin->waiting != NULL) {
-        pop(core, origin);
+        gs_causal_pop(core, origin);
     }
 }
 

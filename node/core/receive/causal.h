@@ -30,6 +30,8 @@ int gs_causal_put(struct gs_core *core, struct gs_origin_state *origin, const st
 int gs_causal_drain(struct gs_core *core);
 /* The same, after states were loaded or could not be. */
 int gs_causal_look_again(struct gs_core *core);
+/* Frees the first batch in the origin's queue, which must not be empty. */
+void gs_causal_pop(struct gs_core *core, struct gs_origin_state *origin);
 void gs_causal_clear(struct gs_core *core, struct gs_origin_state *origin);
 /* The first batch of the origin that waits, if it is the next one. */
 bool gs_causal_peek(const struct gs_core *core, const struct gs_origin_state *origin, struct gs_batch_head *ret_head);

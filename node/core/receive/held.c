@@ -8,12 +8,10 @@
  * release travels like any other write, and every node comes to the same. It counts once it is stored: a batch that was
  * released then stands behind its release in every log, and recovery finds them in that order. */
 #include "node/core/receive/held.h"
+#include "node/base/assertion.h"
 #include "node/core/closing/closing.h"
 #include "node/core/exchange/update.h"
 #include "node/core/origins/registry.h"
-#include "node/core/peers/clocks.h"
-#include "node/core/receive/causal.h"
-#include "node/core/receive/remote.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 
@@ -65,14 +63,13 @@ bool gs_held_is_released(const struct gs_core *core, const gs_hash *hash) {
     return released;
 }
 
-/* A log that has lost its tail has older batches to take first. */
-static bool is_next(const struct gs_core *core, const struct gs_held *held) {
+bool gs_held_is_next(const struct gs_core *core, const struct gs_held *held) {
     return held->first_seq == gs_vector_seq(&core->applied, &held->origin) + 1;
 }
 
 const struct gs_held *gs_held_find(const struct gs_core *core, const gs_origin *origin) {
     for (const struct gs_held *held = core->held; held != NULL; held = held->next) {
-        if (gs_origin_equal(&held->origin, origin) && is_next(core, held)) {
+        if (gs_origin_equal(&held->origin, origin) && gs_held_is_next(core, held)) {
             return held;
         }
     }
@@ -141,8 +138,8 @@ int gs_held_put(struct gs_core *core, const struct gs_batch_head *head, struct g
     return keep_note(core, held);
 }
 
-/* Takes `*link` out. */
-static int forget(struct gs_core *core, struct gs_held **link) {
+int gs_held_remove(struct gs_core *core, struct gs_held **link) {
+    GS_ASSERT(*link != NULL);
     struct gs_held *held = *link;
     char name[GS_NOTE_NAME_MAX + 1];
     struct gs_buffer nothing = {0};
@@ -154,60 +151,10 @@ static int forget(struct gs_core *core, struct gs_held **link) {
     return gs_update_note(&core->later, name, &nothing);
 }
 
-/* Its time has come, or its region stands by it. */
-static bool is_due(const struct gs_core *core, const struct gs_held *held) {
-    const struct gs_origin_state *origin = held->reason == GS_ESKEW ? gs_registry_find(core, &held->origin) : NULL;
-    return origin != NULL && (gs_hlc_ms(held->clock_last) <= gs_clocks_now(core) + core->config.max_skew_ms ||
-                              gs_clocks_are_stood_by(core, origin, held->last_seq));
-}
-
-static bool read_head(struct gs_slice encoded, struct gs_batch_head *ret_head) {
+bool gs_held_read_head(struct gs_slice encoded, struct gs_batch_head *ret_head) {
     struct gs_record record;
     return gs_record_parse(encoded, &record) == 0 &&
            gs_batch_parse_head(record.batch.bytes, record.batch.length, ret_head) == 0;
-}
-
-/* True if another attempt may end otherwise than the last one. */
-static bool is_worth_trying(const struct gs_core *core, const struct gs_held *held) {
-    struct gs_batch_head head;
-    if (is_due(core, held) || held->reason == GS_ECLOSING ||
-        (held->reason == GS_EOVERSPENT && held->rights_moves != core->rights_moves)) {
-        return true;
-    }
-    return core->look_at_releases && gs_held_releasable(held->reason) &&
-           read_head(gs_slice_make(held->record, held->length), &head) && gs_held_is_released(core, &head.hash);
-}
-
-int gs_held_retry(struct gs_core *core) {
-    bool moved = false;
-    bool waits = false; /* for a state that is on its way into memory */
-    struct gs_held **link = &core->held;
-    while (*link != NULL) {
-        struct gs_held *held = *link;
-        struct gs_origin_state *origin = gs_registry_find(core, &held->origin);
-        bool gone = origin == NULL || origin->forked || !is_next(core, held);
-        int error = gone ? 0 : GS_EBUSY;
-        if (!gone && is_worth_trying(core, held)) {
-            error = gs_remote_apply_held(core, origin, held);
-            held->rights_moves = error == GS_EGAP ? held->rights_moves : core->rights_moves;
-            waits = waits || error == GS_EGAP;
-            moved = moved || error == 0;
-        }
-        if (error == GS_ENOMEM) {
-            return error;
-        }
-        if (error == 0) {
-            error = forget(core, link);
-        } else {
-            link = &held->next;
-            error = 0;
-        }
-        if (error != 0) {
-            return error;
-        }
-    }
-    core->look_at_releases = core->look_at_releases && waits;
-    return moved ? gs_causal_drain(core) : 0;
 }
 
 /* A held batch of an earlier run. Whether it still is in the way is seen after the log was recovered. */
@@ -225,7 +172,7 @@ int gs_held_recover(struct gs_core *core, const char *name, struct gs_slice byte
     uint64_t held_ms = gs_read_uint(&reader);
     struct gs_slice encoded = gs_read_bin(&reader, GS_RECORD_BYTES_MAX);
     if (gs_reader_finish(&reader) != 0 || version != NOTE_VERSION || reason >= 0 || reason < INT16_MIN ||
-        !read_head(encoded, &head) || core->stats.held >= GS_CORE_HELD_MAX) {
+        !gs_held_read_head(encoded, &head) || core->stats.held >= GS_CORE_HELD_MAX) {
         return 0; /* whoever has the batch sends it again */
     }
     if (gs_held_is_unreadable((int)reason)) { /* by the program that ran before: this one may be newer */
@@ -249,14 +196,15 @@ int gs_held_recover(struct gs_core *core, const char *name, struct gs_slice byte
 
 static bool has_ended(const struct gs_core *core, const struct gs_held *held) {
     struct gs_batch_head head;
-    return read_head(gs_slice_make(held->record, held->length), &head) && gs_closing_takes(core, &head) == GS_EENDED;
+    return gs_held_read_head(gs_slice_make(held->record, held->length), &head) &&
+           gs_closing_takes(core, &head) == GS_EENDED;
 }
 
 int gs_held_start(struct gs_core *core) {
     int error = 0;
     for (struct gs_held **link = &core->held; *link != NULL && error == 0;) {
         if ((*link)->reason == GS_EENDED && !has_ended(core, *link)) {
-            error = forget(core, link); /* whoever has the batch sends it again */
+            error = gs_held_remove(core, link); /* whoever has the batch sends it again */
         } else {
             link = &(*link)->next;
         }

@@ -34,6 +34,13 @@ struct gs_held {
 int gs_held_put(struct gs_core *core, const struct gs_batch_head *head, struct gs_slice record, int reason);
 /* The batch of an origin that is held, if it is the next one to apply; or NULL. */
 const struct gs_held *gs_held_find(const struct gs_core *core, const gs_origin *origin);
+/* True if the batch directly follows the applied head of its origin. A log that has lost its tail needs older batches
+ * first. */
+bool gs_held_is_next(const struct gs_core *core, const struct gs_held *held);
+/* Unlinks and frees the batch at `*link`, and deletes its note. 0 or GS_ENOMEM. */
+int gs_held_remove(struct gs_core *core, struct gs_held **link);
+/* Parses the batch head of an encoded record. False if the record is malformed. */
+bool gs_held_read_head(struct gs_slice encoded, struct gs_batch_head *ret_head);
 /* Applies what is due or released, forgets what is there already. */
 int gs_held_retry(struct gs_core *core);
 bool gs_held_releasable(int reason);

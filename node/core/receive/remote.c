@@ -3,6 +3,7 @@
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/forks.h"
+#include "node/core/identity/incarnation.h"
 #include "node/core/log/group.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
@@ -10,7 +11,6 @@
 #include "node/core/receive/causal.h"
 #include "node/core/receive/held.h"
 #include "node/core/receive/vouch.h"
-#include "node/core/recover.h"
 #include "node/core/replica.h"
 #include "node/core/state/expiry_races.h"
 

@@ -310,7 +310,6 @@ void gs_rules_close(struct gs_core *core) {
         core->config.scripts->close(book->scripts);
     }
     gs_gains_close(&book->gains);
-    gs_judging_close(&book->judging);
 }
 
 struct asker {

@@ -13,19 +13,11 @@
 #include "node/core/replica.h"
 #include "node/core/snapshot/ranges.h"
 #include "node/core/snapshot/staged.h"
-#include "node/core/write/backlog.h"
+#include "node/core/write/write.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-void gs_core_install_free(struct gs_core_install *install) {
-    if (install != NULL) {
-        gs_vector_close(&install->heads);
-        gs_buffer_close(&install->besides);
-        free(install);
-    }
-}
 
 void gs_bootstrap_close(struct gs_core *core) {
     gs_snapshot_close(&core->bootstrap.root);

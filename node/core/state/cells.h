@@ -133,6 +133,8 @@ int gs_cell_changed(struct gs_core *core, struct gs_cell *cell);
 /* The part of that which follows whether clients see the aggregate: lists and indexes. The state of a cell that is
  * marked `expired` need not be in memory. 0 or GS_ENOMEM. */
 int gs_cell_relist(struct gs_core *core, struct gs_cell *cell);
+/* The same if `delta` is the only change of the state; NULL: anything may have changed. */
+int gs_cell_relist_delta(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta);
 void gs_cell_etag(const struct gs_cell *cell, char ret_etag[GS_ETAG_SIZE]);
 /* Forgets all views: the names of origins that they show have changed. */
 void gs_cells_forget_views(struct gs_core *core);

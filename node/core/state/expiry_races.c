@@ -2,7 +2,6 @@
 
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
-#include "node/core/receive/apply.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/expiry.h"

@@ -11,6 +11,8 @@
 
 enum { KEY_BYTES_MAX = 2 * GS_ID_BYTES_MAX + 1 };
 
+const gs_origin gs_volatile_writer = {{0}};
+
 static struct gs_slice make_key(struct gs_slice type, struct gs_slice id, uint8_t ret_key[KEY_BYTES_MAX]) {
     memcpy(ret_key, type.bytes, type.length);
     ret_key[type.length] = '/';

@@ -12,8 +12,6 @@
 
 #include <string.h>
 
-const gs_origin gs_volatile_writer = {{0}};
-
 /* One change, carried out on a copy. */
 struct staged {
     struct gs_volatile_state state; /* its aggregate is owned until it is put */

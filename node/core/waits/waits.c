@@ -1,9 +1,6 @@
 #include "node/core/waits/waits.h"
 #include "node/core/exchange/update.h"
-#include "node/core/home/home.h"
 #include "node/core/replica.h"
-#include "node/core/show/show.h"
-#include "node/core/write/write.h"
 
 #include <stdlib.h>
 
@@ -28,35 +25,6 @@ int gs_waits_add(struct gs_core *core, const struct gs_wait *wait, struct gs_upd
     waits->look_mono_ms = waits->count == 0 || look < waits->look_mono_ms ? look : waits->look_mono_ms;
     waits->list[waits->count++] = *wait;
     return 0;
-}
-
-/* Each one that is looked at goes, or is added again behind those before it: the order stays, in the same memory. */
-int gs_waits_step(struct gs_core *core, struct gs_update *update) {
-    struct gs_waits *waits = &core->waits;
-    waits->started_mono_ms = waits->started_mono_ms != 0 ? waits->started_mono_ms : core->mono_ms;
-    if (waits->count == 0 || (!waits->news && core->mono_ms < waits->look_mono_ms)) {
-        waits->news = false;
-        return 0;
-    }
-    uint32_t count = waits->count;
-    int error = 0;
-    waits->count = 0;
-    waits->news = waits->any_reads = false;
-    for (uint32_t i = 0; i < count; i++) {
-        struct gs_wait wait = waits->list[i];
-        if (error != 0) {
-            waits->list[waits->count++] = wait;
-        } else if (wait.is_stored) {
-            error = gs_elsewhere_look(core, &wait, update);
-        } else if (wait.reads) {
-            error = gs_read_command(core, wait.command, update);
-        } else if (wait.homes && gs_homes_are_as_before(core, &wait)) {
-            error = gs_waits_add(core, &wait, update);
-        } else {
-            error = gs_write_command(core, wait.command, update);
-        }
-    }
-    return error;
 }
 
 uint64_t gs_waits_deadline(const struct gs_core *core) {

@@ -3,7 +3,6 @@
 #include "node/core/write/backlog.h"
 #include "node/core/exchange/update.h"
 #include "node/core/replica.h"
-#include "node/core/write/write.h"
 
 #include <stdlib.h>
 
@@ -47,22 +46,4 @@ struct gs_command *gs_backlog_pop(struct gs_core *core) {
 void gs_backlog_unpop(struct gs_core *core, struct gs_command *command) {
     core->backlog_head = (core->backlog_head + core->backlog_capacity - 1) % core->backlog_capacity;
     core->backlog[core->backlog_head] = command;
-}
-
-int gs_backlog_drain(struct gs_core *core, struct gs_update *update) {
-    uint32_t count = core->backlog_count;
-    while (count-- > 0) {
-        uint32_t before = core->backlog_count;
-        struct gs_command *command = gs_backlog_pop(core);
-        int error = gs_write_command(core, command, update);
-        if (error != 0) {
-            return error;
-        }
-        if (core->backlog_count == before && !command->in_parts) {
-            /* No room again: it went to the back; keep the order. */
-            gs_backlog_unpop(core, command);
-            return 0;
-        }
-    }
-    return 0;
 }

@@ -11,7 +11,5 @@ struct gs_update;
 int gs_backlog_push(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 struct gs_command *gs_backlog_pop(struct gs_core *core);
 void gs_backlog_unpop(struct gs_core *core, struct gs_command *command);
-/* Carries out waiting writes as far as there is room for them. */
-int gs_backlog_drain(struct gs_core *core, struct gs_update *update);
 
 #endif

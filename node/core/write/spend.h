@@ -17,6 +17,13 @@
 struct gs_cell;
 struct gs_core;
 
+/* An aggregate in which this region may still hold rights of a dropped counter. */
+struct gs_spend_note {
+    struct gs_spend_note *next;
+    size_t type_length, id_length;
+    uint8_t bytes[]; /* type, id */
+};
+
 /* Ops that take the whole aggregate away, in `arena`. 0 or GS_ENOMEM. */
 int gs_spend_delete_ops(const struct gs_core *core, const struct gs_write_change *change,
                         const struct gs_aggregate *aggregate, struct gs_arena *arena, const struct gs_op **ret_ops,
@@ -32,6 +39,9 @@ int gs_spend_unset_ops(const struct gs_core *core, const struct gs_write_change 
 int gs_spend_dropped_ops(const struct gs_core *core, const struct gs_write_change *change,
                          const struct gs_aggregate *aggregate, struct gs_arena *arena, const struct gs_op **ret_ops,
                          uint32_t *ret_count);
+/* The same for a cell in memory. Also records in gs_keepers.left whether a pool remains for another region to spend. */
+int gs_spend_leftover_ops(struct gs_core *core, const struct gs_cell *cell, struct gs_arena *arena,
+                          const struct gs_op **ret_ops, uint32_t *ret_count);
 
 /* True if one of the ops names the path, or a path above or below it. */
 bool gs_spend_is_touched(const struct gs_op *ops, uint32_t count, const struct gs_path *path);

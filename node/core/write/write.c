@@ -354,26 +354,6 @@ static int carry_out(struct gs_core *core, struct gs_command *command, uint32_t 
     return fatal;
 }
 
-int gs_write_allocate_results(struct gs_command *command) {
-    size_t size = command->write_count * sizeof *command->results;
-    struct gs_write_result *results = gs_arena_alloc(&command->arena, size + 1);
-    if (results == NULL) {
-        return GS_ENOMEM;
-    }
-    memset(results, 0, size);
-    for (uint32_t i = 0; i < command->write_count; i++) {
-        size_t changes_size = command->writes[i].change_count * sizeof(struct gs_change_result);
-        results[i].arena = &command->arena;
-        results[i].changes = gs_arena_alloc(&command->arena, changes_size + 1);
-        if (results[i].changes == NULL) {
-            return GS_ENOMEM;
-        }
-        memset(results[i].changes, 0, changes_size);
-    }
-    command->results = results;
-    return 0;
-}
-
 /* How many of the writes have a key that is known, and the first of them. */
 static uint32_t count_known(struct gs_core *core, const struct gs_command *command, uint32_t *ret_first) {
     uint32_t count = 0;
@@ -415,47 +395,6 @@ static int rehearse(struct gs_core *core, struct gs_command *command, uint32_t *
         *ret_failed = failed;
     }
     return error;
-}
-
-int gs_write_own(struct gs_core *core, const struct gs_write *write) {
-    if (core->is_stale) {
-        return GS_EBUSY;
-    }
-    if (gs_clocks_are_off(core)) {
-        return GS_EBUSY;
-    }
-    for (uint32_t i = 0; i < write->change_count; i++) {
-        struct gs_cell *cell = gs_cell_find(core, write->changes[i].aggregate_type, write->changes[i].aggregate_id);
-        int cold = cell != NULL ? gs_cold_fetch(core, cell) : 0;
-        if (cold != 0) {
-            return cold == GS_ENOMEM ? cold : GS_EBUSY;
-        }
-    }
-    struct gs_arena arena = {0};
-    struct gs_prepared prepared = {0};
-    struct gs_write_result result = {0};
-    int refused = gs_write_prepare(core, NULL, write, &arena, &prepared, &result);
-    int error = refused != 0 ? refused : gs_batch_writer_add(&core->writer, &prepared.event);
-    if (error != 0) {
-        gs_arena_close(&arena);
-        return error == GS_ENOMEM ? error : refused != 0 ? GS_EINVAL : GS_EBUSY;
-    }
-    error = gs_write_apply(core, &prepared.event);
-    gs_arena_close(&arena);
-    return error;
-}
-
-int gs_write_apply(struct gs_core *core, const struct gs_event *event) {
-    int error = 0;
-    core->clock = event->clock;
-    for (uint32_t i = 0; error == 0 && i < event->change_count; i++) {
-        struct gs_cell *cell = gs_cell_get(core, event->changes[i].aggregate_type, event->changes[i].aggregate_id);
-        error = cell == NULL ? GS_ENOMEM : gs_cell_apply(core, cell, &event->changes[i].delta);
-        if (error == 0) {
-            cell->warm->last_own_seq = event->seq;
-        }
-    }
-    return error != 0 ? error : gs_closing_apply(core, &core->self->origin, event);
 }
 
 void gs_write_begin(const struct gs_core *core, struct gs_command *command) {
@@ -810,4 +749,22 @@ int gs_write_command(struct gs_core *core, struct gs_command *command, struct gs
         core->homes.asked.line_moved = true; /* somebody may have stood behind it */
     }
     return error;
+}
+
+int gs_backlog_drain(struct gs_core *core, struct gs_update *update) {
+    uint32_t count = core->backlog_count;
+    while (count-- > 0) {
+        uint32_t before = core->backlog_count;
+        struct gs_command *command = gs_backlog_pop(core);
+        int error = gs_write_command(core, command, update);
+        if (error != 0) {
+            return error;
+        }
+        if (core->backlog_count == before && !command->in_parts) {
+            /* No room again: it went to the back; keep the order. */
+            gs_backlog_unpop(core, command);
+            return 0;
+        }
+    }
+    return 0;
 }

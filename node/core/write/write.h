@@ -11,6 +11,8 @@ struct gs_update;
 void gs_write_begin(const struct gs_core *core, struct gs_command *command);
 /* Carries it out, or goes on with it; or puts it where it waits. */
 int gs_write_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
+/* Carries out waiting writes as far as there is room for them. */
+int gs_backlog_drain(struct gs_core *core, struct gs_update *update);
 /* Empty results for all writes of the command. 0 or GS_ENOMEM. */
 int gs_write_allocate_results(struct gs_command *command);
 /* An event of the node's own; nobody is answered. 0; GS_EBUSY: there is no room for it now; GS_EINVAL: the state does

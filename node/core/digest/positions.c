@@ -1,0 +1,128 @@
+/* Takes the digest tree at the end of a commit, for the commands, comparisons and snapshots that wait for it. */
+#include "gossip/attestation.h"
+#include "node/core/compare/compare.h"
+#include "node/core/digest/digest.h"
+#include "node/core/digest/digest_tree.h"
+#include "node/core/exchange/update.h"
+#include "node/core/log/group.h"
+#include "node/core/origins/registry.h"
+#include "node/core/replica.h"
+#include "node/core/snapshot/giving.h"
+
+#include <globalstate/json_document.h>
+
+/* Of memory as it is. */
+static int take_trees(struct gs_core *core, struct gs_digest_trees *ret_trees) {
+    struct gs_digest_trees trees = {0};
+    int error = gs_digest_flush(core);
+    bool is_free = core->digest.fingerprinted.count == 0;
+    if (error == 0 && (is_free || gs_compares_want_whole(core) || gs_whole_is_common(core))) {
+        error = gs_whole_tree(core, &trees.whole) == GS_ENOMEM ? GS_ENOMEM : 0;
+    }
+    if (error == 0) {
+        gs_digest_tree_share(&trees.own, &core->digest.tree);
+        *ret_trees = trees;
+    }
+    return error;
+}
+
+int gs_digest_take(struct gs_core *core, struct gs_digest_trees *ret_trees) {
+    if (core->in_flight || !gs_group_is_empty(core)) {
+        core->digest.wanted = true;
+        return GS_EBUSY;
+    }
+    return take_trees(core, ret_trees);
+}
+
+int gs_digest_sealed(struct gs_core *core) {
+    struct gs_digest *digest = &core->digest;
+    if (!digest->wanted) {
+        return 0;
+    }
+    gs_digest_trees_close(&digest->sealed);
+    int error = take_trees(core, &digest->sealed);
+    error = error != 0 ? error : gs_givings_sealed(core, &digest->sealed);
+    if (error == 0) {
+        digest->wanted = false;
+        digest->taken = true;
+    }
+    return error;
+}
+
+/* With the root that all regions can make. */
+static int answer(struct gs_core *core, struct gs_command *command, const struct gs_digest_trees *trees,
+                  struct gs_update *update) {
+    const struct gs_digest_tree *tree = trees->whole.is_whole && gs_whole_is_common(core) ? &trees->whole : &trees->own;
+    struct gs_attestation attestation;
+    struct gs_buffer *out = &command->json;
+    command->error = gs_digest_attest(core, tree, &core->stored, &attestation);
+    if (command->error == 0) {
+        gs_json_object(out, NULL);
+        gs_json_text(out, "region", core->self->region);
+        gs_json_name(out, "vector");
+        gs_registry_write_vector(core, &core->stored, out);
+        gs_json_hex(out, "root", attestation.root.bytes, GS_HASH_SIZE);
+        gs_json_uint(out, "aggregates", attestation.count);
+        gs_json_name(out, "statement");
+        gs_digest_write_statement(core, &attestation, out);
+        gs_json_end_object(out);
+        command->error = out->failed;
+    }
+    return gs_update_answer(update, command);
+}
+
+int gs_digest_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    struct gs_digest *digest = &core->digest;
+    struct gs_digest_trees trees;
+    int error = gs_digest_take(core, &trees);
+    if (error == 0) {
+        error = answer(core, command, &trees, update);
+        gs_digest_trees_close(&trees);
+        return error;
+    }
+    if (error == GS_EBUSY) {
+        error = digest->waiting_count < GS_CORE_COMMANDS_MAX
+                    ? gs_array_reserve((void **)&digest->waiting, &digest->waiting_capacity, digest->waiting_count,
+                                       sizeof *digest->waiting)
+                    : GS_EOVERLOADED;
+    }
+    if (error != 0) {
+        command->error = error;
+        return gs_update_answer(update, command);
+    }
+    digest->waiting[digest->waiting_count++] = command;
+    return 0;
+}
+
+int gs_digest_stored(struct gs_core *core, struct gs_update *update) {
+    struct gs_digest *digest = &core->digest;
+    struct gs_digest_trees trees = digest->sealed;
+    int error = 0;
+    if (digest->taken) {
+        digest->taken = false;
+        digest->sealed = (struct gs_digest_trees){0};
+    } else if (digest->wanted && gs_group_is_empty(core)) {
+        digest->wanted = false;
+        error = gs_digest_take(core, &trees);
+        error = error != 0 ? error : gs_givings_sealed(core, &trees);
+    } else {
+        return 0;
+    }
+    while (error == 0 && digest->waiting_count > 0) {
+        error = answer(core, digest->waiting[--digest->waiting_count], &trees, update);
+    }
+    if (error == 0) {
+        error = gs_compares_take(core, &trees, update);
+    }
+    gs_digest_trees_close(&trees);
+    return error;
+}
+
+void gs_digest_fail_all(struct gs_core *core, int error, struct gs_update *update) {
+    struct gs_digest *digest = &core->digest;
+    while (digest->waiting_count > 0) {
+        struct gs_command *command = digest->waiting[--digest->waiting_count];
+        command->error = error;
+        (void)gs_update_answer(update, command);
+    }
+}

@@ -1,0 +1,38 @@
+/* Requests of other regions for homes. Private to asked.c, which records them, and serve.c, which grants them. */
+#ifndef GS_NODE_CORE_HOME_ASKED_H
+#define GS_NODE_CORE_HOME_ASKED_H
+
+#include "node/core/home/home.h"
+
+enum { GS_HOME_ASK_MS = 1000 /* a request expires after this time; a region that still waits repeats it */ };
+
+/* One region's request. */
+struct gs_home_ask {
+    struct gs_home_ask *next; /* owned */
+    gs_origin asker;
+    uint64_t since_ms; /* wall clock: when the requesting client arrived */
+    uint64_t until_mono_ms;
+};
+
+/* A home that this region holds or may receive, and the requests for it. */
+struct gs_home_wanted {
+    struct gs_table_entry entry;     /* key: "type/id" */
+    struct gs_home_ask *asks;        /* owned */
+    struct gs_home_wanted *next_due; /* if `is_due` */
+    bool is_due;
+    const struct gs_home_ask *kept_from; /* the oldest request, if an older local client blocks it */
+    uint32_t place;                      /* in gs_homes_asked.all */
+    uint64_t name;                       /* gs_home_name */
+    uint64_t look_mono_ms;
+    size_t type_length;
+    uint8_t key[];
+};
+
+/* Unlinks and frees the request at `*link`. */
+void gs_home_drop_ask(struct gs_home_ask **link);
+/* Frees a home's entry with all of its requests. The entry must not be due. */
+void gs_home_drop_wanted(struct gs_homes_asked *asked, struct gs_home_wanted *wanted);
+/* Queues the home for the next gs_homes_serve. */
+void gs_home_make_due(struct gs_homes_asked *asked, struct gs_home_wanted *wanted);
+
+#endif

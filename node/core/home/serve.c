@@ -1,0 +1,134 @@
+/* Transfers homes to the regions that have requested them, oldest request first. */
+#include "node/core/home/asked.h"
+#include "node/core/home/home.h"
+#include "node/core/origins/registry.h"
+#include "node/core/peers/members.h"
+#include "node/core/replica.h"
+
+enum {
+    SWEEP_MS = 256, /* expired requests are removed at multiples of this */
+    BUSY_MS = 5,    /* the delay before a failed transfer is retried */
+    TRIES_A_MS = 16 /* it grows by 1 ms for this many requested homes, so that retries leave time for commits */
+};
+
+static struct gs_slice type_of(const struct gs_home_wanted *wanted) {
+    return gs_slice_make(wanted->key, wanted->type_length);
+}
+
+static struct gs_slice id_of(const struct gs_home_wanted *wanted) {
+    return gs_slice_make(wanted->key + wanted->type_length + 1, wanted->entry.key.length - wanted->type_length - 1);
+}
+
+/* A home that went to a region which is away would be away with it. */
+static bool is_open(const struct gs_core *core, const struct gs_home_ask *ask) {
+    const struct gs_origin_state *asker = gs_registry_find(core, &ask->asker);
+    return core->mono_ms < ask->until_mono_ms && asker != NULL && gs_members_link(core, &asker->key) != NULL;
+}
+
+/* Drops the questions that are over, and that of who has it, which came after its answer. Of the others the one whose
+ * client came first; or NULL. */
+static const struct gs_home_ask *find_first(const struct gs_core *core, struct gs_home_wanted *wanted,
+                                            const struct gs_origin_state *holder) {
+    const struct gs_home_ask *first = NULL;
+    for (struct gs_home_ask **link = &wanted->asks; *link != NULL;) {
+        const struct gs_home_ask *ask = *link;
+        if (!is_open(core, ask) || (holder != NULL && gs_origin_equal(&holder->origin, &ask->asker))) {
+            gs_home_drop_ask(link);
+            continue;
+        }
+        if (first == NULL || ask->since_ms < first->since_ms ||
+            (ask->since_ms == first->since_ms && gs_origin_compare(&ask->asker, &first->asker) < 0)) {
+            first = ask;
+        }
+        link = &(*link)->next;
+    }
+    return first;
+}
+
+static void look_again(struct gs_homes_asked *asked, struct gs_home_wanted *wanted, uint64_t mono_ms) {
+    wanted->look_mono_ms = mono_ms;
+    asked->look_mono_ms = mono_ms < asked->look_mono_ms ? mono_ms : asked->look_mono_ms;
+}
+
+/* Who holds it, which is us if it was ours to make. 0, GS_EBUSY or GS_EINVAL: later, or a failure of the core. */
+static int find_holder(struct gs_core *core, const struct gs_home_wanted *wanted,
+                       const struct gs_origin_state **ret_holder) {
+    int error = gs_home_load(core, type_of(wanted), id_of(wanted));
+    error = error != 0 ? error : gs_home_holder(core, type_of(wanted), id_of(wanted), ret_holder);
+    if (error == 0 && *ret_holder == NULL && gs_keeper_is_self(core, type_of(wanted), id_of(wanted))) {
+        error = gs_home_begin(core, type_of(wanted), id_of(wanted));
+        *ret_holder = core->self;
+    }
+    return error;
+}
+
+static bool is_kept(const struct gs_core *core, const struct gs_home_wanted *wanted, const struct gs_home_ask *from) {
+    return gs_homes_comes_first(core, wanted->name, &from->asker, from->since_ms);
+}
+
+/* Somebody still asks for it. Errors as above. */
+static int serve(struct gs_core *core, struct gs_home_wanted *wanted) {
+    const struct gs_origin_state *holder = NULL;
+    int error = find_holder(core, wanted, &holder);
+    const struct gs_home_ask *first = error == 0 ? find_first(core, wanted, holder) : NULL;
+    if (first == NULL || holder != core->self) { /* it may come here next */
+        return error;
+    }
+    uint64_t free_mono_ms = gs_home_stays_until(core, wanted->name);
+    if (free_mono_ms > core->mono_ms) {
+        look_again(&core->homes.asked, wanted, free_mono_ms);
+        return 0;
+    }
+    if (is_kept(core, wanted, first)) {
+        wanted->kept_from = first;
+        return 0;
+    }
+    error = gs_home_give(core, type_of(wanted), id_of(wanted), &first->asker);
+    core->waits.news = core->waits.news || error == 0; /* who waits for it here has to ask now */
+    return error;
+}
+
+/* Those whose time has come, and those that no client here stands before any more. */
+static void find_due(struct gs_core *core) {
+    struct gs_homes_asked *asked = &core->homes.asked;
+    asked->look_mono_ms = UINT64_MAX;
+    for (uint32_t i = 0; i < asked->count; i++) {
+        struct gs_home_wanted *wanted = asked->all[i];
+        if (wanted->look_mono_ms <= core->mono_ms ||
+            (asked->line_moved && wanted->kept_from != NULL && !is_kept(core, wanted, wanted->kept_from))) {
+            gs_home_make_due(asked, wanted);
+        } else {
+            look_again(asked, wanted, wanted->look_mono_ms);
+        }
+    }
+    asked->line_moved = false;
+}
+
+int gs_homes_serve(struct gs_core *core) {
+    struct gs_homes_asked *asked = &core->homes.asked;
+    if (asked->count == 0 || core->store_away || !gs_homes_may_decide(core)) {
+        return 0;
+    }
+    if (asked->line_moved || core->mono_ms >= asked->look_mono_ms) {
+        find_due(core);
+    }
+    while (asked->first_due != NULL) {
+        struct gs_home_wanted *wanted = asked->first_due;
+        asked->first_due = wanted->next_due;
+        wanted->is_due = false;
+        wanted->kept_from = NULL;
+        if (find_first(core, wanted, NULL) == NULL) {
+            gs_home_drop_wanted(asked, wanted);
+            continue;
+        }
+        look_again(asked, wanted, ((core->mono_ms + GS_HOME_ASK_MS) / SWEEP_MS + 1) * SWEEP_MS);
+        int error = serve(core, wanted);
+        if (error != 0) {
+            look_again(asked, wanted, core->mono_ms + BUSY_MS + asked->count / TRIES_A_MS);
+        }
+        if (error != 0 && error != GS_EBUSY && error != GS_EINVAL) {
+            return error;
+        }
+    }
+    return 0;
+}

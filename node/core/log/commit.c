@@ -1,0 +1,172 @@
+/* Hands the open group to the store as one commit. When the commit is stored, publishes its changes, answers its
+ * commands and resumes the work that waited for it. */
+#include "node/core/digest/digest.h"
+#include "node/core/exchange/update.h"
+#include "node/core/exchange/view.h"
+#include "node/core/forks/fork_decision.h"
+#include "node/core/forks/forks.h"
+#include "node/core/log/group.h"
+#include "node/core/log/keeping.h"
+#include "node/core/peers/credit.h"
+#include "node/core/peers/sync.h"
+#include "node/core/receive/held.h"
+#include "node/core/receive/vouch.h"
+#include "node/core/replica.h"
+#include "node/core/state/cells.h"
+#include "node/core/write/backlog.h"
+#include "node/core/write/write.h"
+
+#include <string.h>
+
+int gs_group_seal(struct gs_core *core, struct gs_update *update) {
+    if (core->in_flight || gs_group_is_empty(core)) {
+        return 0;
+    }
+    struct gs_group *group = &core->open;
+    gs_vouch_seal(core);
+    int error = core->writer.count > 0 ? gs_group_seal_own(core, group) : 0;
+    if (error == 0) {
+        error = gs_vector_copy(&group->heads, &core->applied);
+    }
+    if (error == 0) {
+        error = gs_digest_sealed(core);
+    }
+    if (error != 0) {
+        return error;
+    }
+    struct gs_commit *commit = &update->commit;
+    commit->number = group->number;
+    commit->count = group->record_count;
+    commit->records = group->records;
+    group->records = (struct gs_buffer){0};
+    update->has_commit = true;
+    core->flight = *group;
+    core->in_flight = true;
+    core->open = (struct gs_group){.number = core->flight.number + 1};
+    core->position += core->flight.record_count;
+    for (uint32_t i = 0; i < core->flight.touched_count; i++) {
+        gs_keep_note_far(core, core->flight.touched[i]);
+    }
+    return commit->records.failed;
+}
+
+/* What the commit changed is shown from now on: request threads forget their old views, and ask for new ones when they
+ * need them. */
+static int publish(const struct gs_group *group, struct gs_update *update) {
+    for (uint32_t i = 0; i < group->touched_count; i++) {
+        struct gs_cell *cell = group->touched[i];
+        bool current = cell->last_group == group->number && cell->warm != NULL && cell->warm->view != NULL;
+        struct gs_view *view = current ? gs_view_retain(cell->warm->view) : NULL;
+        if (gs_update_publish(update, view, cell->entry.key) != 0) {
+            gs_view_release(view);
+            return GS_ENOMEM;
+        }
+    }
+    return 0;
+}
+
+/* True if the commit changed an aggregate of the type: it may have released a batch, or decided about a fork. */
+static bool touches(const struct gs_group *group, const char *type) {
+    for (uint32_t i = 0; i < group->touched_count; i++) {
+        if (gs_slice_compare(gs_cell_type(group->touched[i]), gs_slice_make(type, strlen(type))) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int note_own_decisions(struct gs_core *core, const struct gs_group *group) {
+    struct gs_reader reader;
+    int error = 0;
+    gs_reader_init(&reader, group->own_records.bytes, group->own_records.length);
+    reader.nodes_left = UINT32_MAX;
+    for (uint32_t i = 0; error == 0 && i < group->own_count; i++) {
+        struct gs_record record;
+        struct gs_batch_head head;
+        struct gs_arena arena = {0};
+        struct gs_event *events = NULL;
+        error = gs_record_read(&reader, &record);
+        error = error != 0 ? error : gs_batch_parse_head(record.batch.bytes, record.batch.length, &head);
+        error = error != 0 ? error : gs_batch_decode(&head, &arena, &events);
+        error = error != 0 ? error : gs_decisions_note(core, &head, events);
+        gs_arena_close(&arena);
+    }
+    return error;
+}
+
+int gs_group_stored(struct gs_core *core, uint64_t commit, int error, struct gs_update *update) {
+    if (!core->in_flight || commit != core->flight.number) {
+        return GS_EINVAL;
+    }
+    if (error != 0) {
+        gs_group_fail_all(core, GS_ESTORE, update);
+        update->reload = true;
+        return 0;
+    }
+    struct gs_group group = core->flight;
+    core->flight = (struct gs_group){0};
+    core->in_flight = false;
+    core->stored_group = commit;
+    core->waits.news = core->waits.news || commit <= core->homes.gift_group;
+    core->stats.commits++;
+    int failed = gs_vector_copy(&core->stored, &group.heads);
+    core->look_at_releases = core->stats.held > 0 && touches(&group, GS_QUARANTINE_TYPE);
+    if (failed == 0 && group.own_count > 0 && touches(&group, GS_FORK_TYPE)) {
+        failed = note_own_decisions(core, &group);
+    }
+    if (failed == 0) {
+        failed = publish(&group, update);
+    }
+    if (failed == 0) {
+        failed = gs_digest_stored(core, update);
+    }
+    for (uint32_t i = 0; i < group.command_count; i++) {
+        if (failed != 0) {
+            group.commands[i]->error = failed; /* it is stored, but the core is going to be made anew */
+        }
+        int lost = gs_elsewhere_answer(core, group.commands[i], update);
+        failed = failed != 0 ? failed : lost;
+    }
+    if (failed == 0 && group.own_count > 0) {
+        failed = gs_sync_push(core, &group, update);
+    }
+    if (failed == 0) {
+        failed = gs_elsewhere_tell(core, update);
+    }
+    gs_group_close(&group);
+    if (failed == 0) {
+        failed = gs_credit_pay(core, update);
+    }
+    if (failed == 0 && core->stats.forks > 0) {
+        failed = gs_forks_read(core, update);
+    }
+    if (failed == 0 && core->look_at_releases) {
+        failed = gs_held_retry(core);
+    }
+    return failed != 0 ? failed : gs_backlog_drain(core, update);
+}
+
+/* The first writes of a batch that has waited or yielded may be in an earlier commit. */
+static void fail_command(struct gs_command *command, int error, struct gs_update *update) {
+    command->error = command->kind == GS_COMMAND_WRITE && command->waiting.next > 0 ? GS_EUNCERTAIN : error;
+    (void)gs_update_answer(update, command);
+}
+
+static void fail_commands(struct gs_group *group, int error, struct gs_update *update) {
+    for (uint32_t i = 0; i < group->command_count; i++) {
+        fail_command(group->commands[i], error, update);
+    }
+    group->command_count = 0;
+}
+
+void gs_group_fail_all(struct gs_core *core, int error, struct gs_update *update) {
+    fail_commands(&core->flight, error, update);
+    fail_commands(&core->open, error, update);
+    gs_digest_fail_all(core, error, update);
+    gs_waits_fail(core, error, true, update);
+    gs_cold_fail_all(core, error, update);
+    gs_indexes_fail_all(core, error, update);
+    while (core->backlog_count > 0) {
+        fail_command(gs_backlog_pop(core), error, update);
+    }
+}

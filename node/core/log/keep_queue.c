@@ -1,0 +1,20 @@
+/* The queue of cells that have changed since their last checkpoint, oldest change first. keep.c consumes it. */
+#include "node/base/assertion.h"
+#include "node/core/log/keeping.h"
+#include "node/core/replica.h"
+
+void gs_keep_touch(struct gs_core *core, struct gs_cell *cell) {
+    GS_ASSERT(cell->warm != NULL);
+    core->changes++;
+    if (cell->behind) {
+        return;
+    }
+    cell->behind = true;
+    cell->warm->behind_position = core->position;
+    cell->warm->behind_changes = core->changes;
+    cell->warm->behind_mono_ms = core->mono_ms;
+    cell->warm->behind_older = core->behind_newest;
+    cell->warm->behind_newer = NULL;
+    *(core->behind_newest != NULL ? &core->behind_newest->warm->behind_newer : &core->behind_oldest) = cell;
+    core->behind_newest = cell;
+}

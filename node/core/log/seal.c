@@ -1,0 +1,97 @@
+/* Signs this node's open events as a batch. */
+#include "node/base/assertion.h"
+#include "node/core/log/group.h"
+#include "node/core/log/lag.h"
+#include "node/core/origins/registry.h"
+#include "node/core/origins/witness.h"
+#include "node/core/replica.h"
+#include "node/core/state/cells.h"
+
+#include <stdlib.h>
+
+/* deps: the heads of other origins that moved since our last batch. */
+static int collect_deps(const struct gs_core *core, struct gs_head **ret_deps, uint32_t *ret_count) {
+    struct gs_head *deps = calloc(core->applied.count + 1, sizeof *deps);
+    if (deps == NULL) {
+        return GS_ENOMEM;
+    }
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < core->applied.count; i++) {
+        const struct gs_head *head = &core->applied.heads[i];
+        if (!gs_origin_equal(&head->origin, &core->self->origin) &&
+            gs_vector_seq(&core->self->witnessed, &head->origin) < head->seq) {
+            deps[count++] = *head;
+        }
+    }
+    *ret_deps = deps;
+    *ret_count = count;
+    return 0;
+}
+
+/* Adds our batch, just signed, to its group. */
+static int take_own(struct gs_core *core, struct gs_group *group, struct gs_slice bytes) {
+    struct gs_record record;
+    struct gs_batch_head head;
+    int error = gs_record_parse(bytes, &record);
+    if (error == 0) {
+        error = gs_batch_parse_head(record.batch.bytes, record.batch.length, &head);
+    }
+    if (error == 0) {
+        error = gs_witness_note(core, core->self, &head);
+    }
+    if (error == 0) {
+        error = gs_registry_advance(core, core->self, &head);
+    }
+    if (error != 0) {
+        return error;
+    }
+    group->own_first_seq = group->own_count == 0 ? head.first_seq : group->own_first_seq;
+    group->own_last_seq = gs_batch_last_seq(&head);
+    group->own_count++;
+    group->record_count++;
+    gs_buffer_append(&group->own_records, bytes.bytes, bytes.length);
+    gs_buffer_append(&group->records, bytes.bytes, bytes.length);
+    core->ack_due = false;
+    gs_lag_remember(core, group->own_last_seq, bytes.length);
+    gs_batch_writer_begin(&core->writer, &core->self->origin, group->own_last_seq + 1);
+    return group->own_records.failed != 0 ? group->own_records.failed : group->records.failed;
+}
+
+int gs_group_seal_own(struct gs_core *core, struct gs_group *group) {
+    GS_ASSERT(core->writer.count > 0);
+    const struct gs_head *last = gs_vector_find(&core->applied, &core->self->origin);
+    struct gs_batch_seal_input input = {
+        .cluster = core->config.cluster,
+        .incarnation = core->self->incarnation,
+        .keys = &core->config.keys,
+    };
+    if (last != NULL) {
+        input.prev_hash = last->hash;
+    }
+    struct gs_head *deps = NULL;
+    int error = collect_deps(core, &deps, &input.dep_count);
+    input.deps = deps;
+    gs_hash hash;
+    struct gs_buffer bytes = {0};
+    if (error == 0) {
+        error = gs_batch_seal(&core->writer, &input, &bytes, &hash);
+    }
+    free(deps);
+    if (error == 0) {
+        error = take_own(core, group, gs_slice_make(bytes.bytes, bytes.length));
+    }
+    gs_buffer_close(&bytes);
+    return error;
+}
+
+int gs_group_keep_order(struct gs_core *core, const struct gs_event *events, uint32_t count) {
+    bool ours = false;
+    for (uint32_t i = 0; core->writer.count > 0 && !ours && i < count; i++) {
+        for (uint32_t j = 0; !ours && j < events[i].change_count; j++) {
+            const struct gs_event_change *change = &events[i].changes[j];
+            const struct gs_cell *cell = gs_cell_find(core, change->aggregate_type, change->aggregate_id);
+            ours = cell != NULL && cell->warm->last_own_seq >= core->writer.first_seq;
+        }
+    }
+    return ours ? gs_group_seal_own(core, &core->open) : 0;
+}

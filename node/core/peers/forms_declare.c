@@ -1,0 +1,64 @@
+/* Writes this node's feature level, version and location to the log. */
+#include "node/core/peers/forms.h"
+#include "node/core/peers/members.h"
+#include "node/core/replica.h"
+#include "node/core/write/write.h"
+
+#include <string.h>
+
+static const char *own_location(const struct gs_core *core) {
+    return core->config.location != NULL ? core->config.location : "";
+}
+
+/* An event of ours that sets the members; the last one only if `moved`. */
+static int declare(struct gs_core *core, bool moved) {
+    static const char type[] = "gs.member.reads";
+    struct gs_slice paths[3] = {gs_slice_make("reads", 5), gs_slice_make("version", 7), gs_slice_make("location", 8)};
+    struct gs_buffer values[3] = {{0}, {0}, {0}};
+    struct gs_op ops[3];
+    char id[GS_MEMBER_ID_SIZE];
+    gs_write_uint(&values[0], core->config.reads);
+    gs_write_str(&values[1], core->config.version, strlen(core->config.version));
+    gs_write_str(&values[2], own_location(core), strlen(own_location(core)));
+    for (int i = 0; i < 3; i++) {
+        ops[i] = (struct gs_op){.kind = GS_OP_SET, .path = {.depth = 1, .names = &paths[i]}};
+        ops[i].value = gs_slice_make(values[i].bytes, values[i].length);
+    }
+    struct gs_write_change change = {
+        .aggregate_type = gs_slice_make(GS_MEMBER_TYPE, strlen(GS_MEMBER_TYPE)),
+        .aggregate_id = gs_member_id(&core->config.keys.public_key, id),
+        .kind = GS_WRITE_OPS,
+        .ops = ops,
+        .op_count = moved ? 3 : 2,
+    };
+    struct gs_write write = {
+        .event_type = gs_slice_make(type, sizeof type - 1),
+        .internal = true,
+        .change_count = 1,
+        .changes = &change,
+    };
+    bool failed = values[0].failed != 0 || values[1].failed != 0 || values[2].failed != 0;
+    int error = failed ? GS_ENOMEM : gs_write_own(core, &write);
+    gs_buffer_close(&values[0]);
+    gs_buffer_close(&values[1]);
+    gs_buffer_close(&values[2]);
+    return error == GS_EBUSY || error == GS_EINVAL ? 0 : error; /* another time */
+}
+
+static int declare_unless_current(struct gs_core *core) {
+    bool moved = false;
+    core->declared = gs_forms_are_declared(core, own_location(core), &moved);
+    return core->declared ? 0 : declare(core, moved);
+}
+
+int gs_forms_join(struct gs_core *core) {
+    return core->declared || core->config.version == NULL ? 0 : declare_unless_current(core);
+}
+
+int gs_forms_tick(struct gs_core *core) {
+    if (core->config.version == NULL || core->waiting_for_peers || core->store_away || core->retired ||
+        core->must_reload || core->halted || core->bootstrap.active || core->stored.count == 0) {
+        return 0;
+    }
+    return declare_unless_current(core);
+}

@@ -1,0 +1,86 @@
+/* Writes this node's view of the member set to the log, and detects when all members agree on it. */
+#include "node/core/closing/closing.h"
+#include "node/core/peers/forms.h"
+#include "node/core/peers/keepers.h"
+#include "node/core/peers/keepers_view.h"
+#include "node/core/peers/members.h"
+#include "node/core/replica.h"
+#include "node/core/write/write.h"
+
+#include <string.h>
+
+static int declare(struct gs_core *core, const struct gs_keepers_view *view, uint64_t number) {
+    static const char type[] = "gs.member.sees";
+    const struct gs_slice path = gs_slice_make(GS_KEEPERS_FIELD, strlen(GS_KEEPERS_FIELD));
+    struct gs_buffer value = {0};
+    char id[GS_MEMBER_ID_SIZE];
+    gs_write_array(&value, 2);
+    gs_write_uint(&value, number);
+    gs_write_str(&value, view->set, strlen(view->set));
+    const struct gs_op op = {
+        .kind = GS_OP_SET, .path = {.depth = 1, .names = &path}, .value = gs_slice_make(value.bytes, value.length)};
+    struct gs_write_change change = {.aggregate_type = gs_slice_make(GS_MEMBER_TYPE, strlen(GS_MEMBER_TYPE)),
+                                     .aggregate_id = gs_member_id(&core->config.keys.public_key, id),
+                                     .kind = GS_WRITE_OPS,
+                                     .ops = &op,
+                                     .op_count = 1};
+    struct gs_write write = {
+        .event_type = gs_slice_make(type, sizeof type - 1), .internal = true, .change_count = 1, .changes = &change};
+    int error = value.failed != 0 ? GS_ENOMEM : gs_write_own(core, &write);
+    gs_buffer_close(&value);
+    return error == GS_EBUSY || error == GS_EINVAL ? 0 : error; /* another time */
+}
+
+/* Declares the set that we see under the greatest number that somebody has given it; one that nobody has, or whose
+ * numbers are not above ours, under a new one. */
+static int declare_unless_current(struct gs_core *core, const struct gs_keepers_view *view) {
+    struct gs_keepers_declaration ours = gs_keepers_find_declared(core, &core->config.keys.public_key);
+    uint64_t greatest = ours.number;
+    uint64_t same = 0;
+    for (uint32_t i = 0; i < view->count; i++) {
+        struct gs_keepers_declaration declared = gs_keepers_find_declared(core, &view->members[i]->key);
+        bool is_same = view->members[i] != core->self && strcmp(declared.set, view->set) == 0;
+        greatest = declared.number > greatest ? declared.number : greatest;
+        same = is_same && declared.number > same ? declared.number : same;
+    }
+    if (same > ours.number) {
+        return declare(core, view, same);
+    }
+    return ours.number > 0 && strcmp(ours.set, view->set) == 0 ? 0 : declare(core, view, greatest + 1);
+}
+
+/* A node that joins, or has begun with kept states, has not seen the grants, but that others have declared. */
+static bool has_anybody_declared(const struct gs_core *core) {
+    bool any = false;
+    for (uint32_t i = 0; i < core->config.trust->count && !any; i++) {
+        any = gs_keepers_find_declared(core, &core->config.trust->entries[i].key).number > 0;
+    }
+    return any;
+}
+
+int gs_keepers_tick(struct gs_core *core) {
+    struct gs_keepers *keepers = &core->keepers;
+    struct gs_keeper keeper = {.soon = true};
+    struct gs_keepers_view view;
+    if (core->mono_ms < keepers->look_mono_ms || core->self == NULL || core->waiting_for_peers || core->store_away ||
+        core->closings.self_ended || core->retired || core->must_reload || core->halted || core->bootstrap.active) {
+        return 0;
+    }
+    keepers->look_mono_ms = core->mono_ms + GS_KEEPERS_LOOK_MS;
+    keepers->wanted = keepers->wanted || has_anybody_declared(core);
+    if (!keepers->wanted || !gs_forms_may_write(core, GS_FORM_GRANTS) || !gs_keepers_read_view(core, &view, &keeper)) {
+        return 0;
+    }
+    bool closed = gs_keepers_all_closed(core, &view, &keeper);
+    /* A new declaration is of no use before the closing, and would end the agreement that a confirmed one keeps. */
+    int error = closed || gs_closing_find_unlinked(core) == NULL ? declare_unless_current(core, &view) : 0;
+    bool all = error == 0 && closed && gs_keepers_all_declared(core, &view, &keeper);
+    uint64_t agreed = all ? gs_keepers_find_declared(core, &core->config.keys.public_key).number : 0;
+    if (agreed > 0 && agreed != keepers->agreed) {
+        core->spend_again = core->spend_again || keepers->left; /* it may be ours to draw now */
+        keepers->left = false;
+        core->waits.news = true;
+    }
+    keepers->agreed = agreed;
+    return error;
+}

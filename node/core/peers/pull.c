@@ -1,0 +1,76 @@
+/* Requests missing batches from a peer by sending it this node's version vector. */
+#include "node/core/closing/closing.h"
+#include "node/core/exchange/update.h"
+#include "node/core/origins/registry.h"
+#include "node/core/peers/peer.h"
+#include "node/core/peers/sync.h"
+#include "node/core/receive/held.h"
+#include "node/core/replica.h"
+
+#include <stdlib.h>
+
+enum {
+    PULL_TIMEOUT_MS = 5000, /* an unanswered pull may be asked again after this … */
+    GONE_PAUSE_MS = 250     /* … and one of what the peer no longer has */
+};
+
+bool gs_sync_is_spared(const struct gs_core *core, const struct gs_origin_state *origin) {
+    return origin != NULL && (origin->forked || gs_held_find(core, &origin->origin) != NULL ||
+                              (core->closings.proposal_count > 0 && !gs_closing_wants(core, &origin->origin)));
+}
+
+/* Origins of which we take nothing for now. `ret_spared` is NULL if there are none, else the caller's to free. */
+static int list_spared(const struct gs_core *core, struct gs_spared **ret_spared, uint32_t *ret_count) {
+    if (core->stats.held == 0 && core->stats.forks == 0 && core->closings.proposal_count == 0) {
+        return 0;
+    }
+    struct gs_spared *spared = calloc(core->origin_count + 1, sizeof *spared);
+    if (spared == NULL) {
+        return GS_ENOMEM;
+    }
+    for (uint32_t i = 0; i < core->origin_count; i++) { /* sorted, as the message wants them */
+        const struct gs_origin_state *origin = core->origins[i];
+        if (gs_sync_is_spared(core, origin)) {
+            spared[(*ret_count)++] = (struct gs_spared){.origin = origin->origin, .forked = origin->forked};
+        }
+    }
+    *ret_spared = spared;
+    return 0;
+}
+
+int gs_sync_send_vector(struct gs_core *core, struct gs_peer_state *peer, enum gs_vector_want want,
+                        struct gs_update *update) {
+    struct gs_buffer message = {0};
+    struct gs_spared *spared = NULL;
+    uint32_t spared_count = 0;
+    if (list_spared(core, &spared, &spared_count) != 0) {
+        return GS_ENOMEM;
+    }
+    gs_message_write_vector_sparing(&core->stored, want, spared, spared_count, &message);
+    free(spared);
+    peer->vector_group = core->stored_group;
+    if (want != GS_VECTOR_TELL) {
+        peer->pulling = true;
+        peer->owed = 0;
+        peer->pull_mono_ms = core->mono_ms;
+    }
+    return gs_update_send(update, peer->id, &message);
+}
+
+bool gs_sync_is_paced(const struct gs_core *core) {
+    return core->jobs.rate > 0 && core->mono_ms < core->pull_not_before_mono_ms;
+}
+
+int gs_sync_pull(struct gs_core *core, struct gs_peer_state *peer, bool urgent, struct gs_update *update) {
+    if (core->bootstrap.active) {
+        return 0; /* the log comes after the snapshot */
+    }
+    if (gs_sync_is_paced(core)) {
+        return 0; /* a sync job asks again */
+    }
+    uint64_t pause = peer->pulling ? PULL_TIMEOUT_MS : peer->has_lost ? GONE_PAUSE_MS : 0;
+    if (core->mono_ms - peer->pull_mono_ms < pause) {
+        return 0;
+    }
+    return gs_sync_send_vector(core, peer, urgent ? GS_VECTOR_URGENT : GS_VECTOR_WANT, update);
+}

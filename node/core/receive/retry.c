@@ -1,0 +1,117 @@
+/* Applies batches from the causal queue and the quarantine once nothing blocks them any more. */
+#include "node/core/origins/registry.h"
+#include "node/core/peers/clocks.h"
+#include "node/core/receive/causal.h"
+#include "node/core/receive/held.h"
+#include "node/core/receive/remote.h"
+#include "node/core/replica.h"
+
+/* True if the first waiting batch of an origin may be applied now. This is asked after every batch that is applied, and
+ * to parse one is to hash it: so what was missing last time is looked at first. */
+static bool is_ready(const struct gs_core *core, const struct gs_origin_state *origin) {
+    struct gs_waiting *first = origin->waiting;
+    uint64_t seq = gs_vector_seq(&core->applied, &origin->origin);
+    if (first->is_cold && first->arrivals == core->cold.arrivals) {
+        return false;
+    }
+    if (first->first_seq > seq + 1 || gs_vector_seq(&core->applied, &first->blocker.origin) < first->blocker.seq) {
+        return false;
+    }
+    struct gs_record record;
+    struct gs_batch_head head;
+    bool parsed = gs_record_parse(gs_slice_make(first->record, first->length), &record) == 0 &&
+                  gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) == 0;
+    return !parsed || first->last_seq <= seq || gs_causal_unblocked(core, &head, &first->blocker);
+}
+
+/* Applies the first waiting batches of one origin as far as they go; `*ret_moved` if any was. */
+static int drain_origin(struct gs_core *core, struct gs_origin_state *origin, bool *ret_moved) {
+    while (origin->waiting != NULL && is_ready(core, origin)) {
+        struct gs_waiting *first = origin->waiting;
+        int error = gs_remote_apply_waiting(core, origin, gs_slice_make(first->record, first->length));
+        if (error == GS_ENOMEM) {
+            return error;
+        }
+        if (error == GS_EGAP) {
+            first->is_cold = true;
+            first->arrivals = core->cold.arrivals;
+            return 0;
+        }
+        gs_causal_pop(core, origin);
+        if (error != 0) {
+            gs_causal_clear(core, origin); /* what follows cannot continue a chain that is broken here */
+            return 0;
+        }
+        *ret_moved = true;
+    }
+    return 0;
+}
+
+int gs_causal_drain(struct gs_core *core) {
+    bool moved = core->stats.causal_bytes > 0;
+    while (moved) {
+        moved = false;
+        for (uint32_t i = 0; i < core->origin_count; i++) {
+            int error = drain_origin(core, core->origins[i], &moved);
+            if (error != 0) {
+                return error;
+            }
+        }
+    }
+    return 0;
+}
+
+int gs_causal_look_again(struct gs_core *core) {
+    core->cold.batches_wait = false;
+    return gs_causal_drain(core);
+}
+
+/* Its time has come, or its region stands by it. */
+static bool is_due(const struct gs_core *core, const struct gs_held *held) {
+    const struct gs_origin_state *origin = held->reason == GS_ESKEW ? gs_registry_find(core, &held->origin) : NULL;
+    return origin != NULL && (gs_hlc_ms(held->clock_last) <= gs_clocks_now(core) + core->config.max_skew_ms ||
+                              gs_clocks_are_stood_by(core, origin, held->last_seq));
+}
+
+/* True if another attempt may end otherwise than the last one. */
+static bool is_worth_trying(const struct gs_core *core, const struct gs_held *held) {
+    struct gs_batch_head head;
+    if (is_due(core, held) || held->reason == GS_ECLOSING ||
+        (held->reason == GS_EOVERSPENT && held->rights_moves != core->rights_moves)) {
+        return true;
+    }
+    return core->look_at_releases && gs_held_releasable(held->reason) &&
+           gs_held_read_head(gs_slice_make(held->record, held->length), &head) && gs_held_is_released(core, &head.hash);
+}
+
+int gs_held_retry(struct gs_core *core) {
+    bool moved = false;
+    bool waits = false; /* for a state that is on its way into memory */
+    struct gs_held **link = &core->held;
+    while (*link != NULL) {
+        struct gs_held *held = *link;
+        struct gs_origin_state *origin = gs_registry_find(core, &held->origin);
+        bool gone = origin == NULL || origin->forked || !gs_held_is_next(core, held);
+        int error = gone ? 0 : GS_EBUSY;
+        if (!gone && is_worth_trying(core, held)) {
+            error = gs_remote_apply_held(core, origin, held);
+            held->rights_moves = error == GS_EGAP ? held->rights_moves : core->rights_moves;
+            waits = waits || error == GS_EGAP;
+            moved = moved || error == 0;
+        }
+        if (error == GS_ENOMEM) {
+            return error;
+        }
+        if (error == 0) {
+            error = gs_held_remove(core, link);
+        } else {
+            link = &held->next;
+            error = 0;
+        }
+        if (error != 0) {
+            return error;
+        }
+    }
+    core->look_at_releases = core->look_at_releases && waits;
+    return moved ? gs_causal_drain(core) : 0;
+}

@@ -1,0 +1,107 @@
+/* Changes the state of a cell, and notifies every module that derives something from it. Those modules only record
+ * the change: any event that they write in response is written later, by their tick or step function. */
+#include "node/base/assertion.h"
+#include "node/base/order.h"
+#include "node/base/table.h"
+#include "node/core/closing/closing.h"
+#include "node/core/core.h"
+#include "node/core/digest/digest.h"
+#include "node/core/exchange/update.h"
+#include "node/core/log/group.h"
+#include "node/core/log/keeping.h"
+#include "node/core/receive/apply.h"
+#include "node/core/replica.h"
+#include "node/core/state/cells.h"
+#include "node/core/state/compact.h"
+#include "node/core/state/expiry.h"
+#include "node/core/write/spend.h"
+
+void gs_cell_discard(struct gs_core *core, struct gs_cell *cell) {
+    GS_ASSERT(cell->aggregate != NULL && cell->version == 0);
+    gs_cell_drop_view(core, cell);
+    if (cell->listed) {
+        gs_order_remove(&core->listed, cell->entry.key);
+    }
+    gs_compact_forget(core, cell);
+    gs_expiry_forget(core, cell);
+    gs_cold_forget(core, cell);
+    core->stats.aggregates--;
+    core->stats.aggregate_bytes -= gs_aggregate_bytes(cell->aggregate);
+    gs_table_remove(&core->cells, &cell->entry);
+    gs_cell_free(cell);
+}
+
+static int follow(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta) {
+    gs_digest_changed(core, cell);
+    gs_compact_changed(core, cell);
+    gs_cold_follow(core, cell);
+    if (gs_rules_follow(core, cell) != 0 || gs_homes_follow(core, cell) != 0 || gs_expiry_follow(core, cell) != 0) {
+        return GS_ENOMEM;
+    }
+    return gs_cell_relist_delta(core, cell, delta);
+}
+
+int gs_cell_changed(struct gs_core *core, struct gs_cell *cell) {
+    GS_ASSERT(cell->aggregate != NULL);
+    return follow(core, cell, NULL);
+}
+
+int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta) {
+    GS_ASSERT(cell->aggregate != NULL);
+    core->stats.aggregate_bytes -= gs_aggregate_bytes(cell->aggregate);
+    int error = gs_aggregate_apply(cell->aggregate, delta);
+    core->stats.aggregate_bytes += gs_aggregate_bytes(cell->aggregate);
+    if (error != 0) {
+        return error;
+    }
+    core->rights_moves += gs_rights_move(delta);
+    cell->moves += gs_rights_only_move(delta);
+    gs_waits_notice(core, delta);
+    gs_takeover_notice(core, delta);
+    gs_keepers_notice(core, cell, delta);
+    if (gs_spend_notice(core, cell, delta) != 0 || gs_rules_count(core, cell, delta) != 0 ||
+        gs_homes_notice(core, cell, delta) != 0) {
+        return GS_ENOMEM;
+    }
+    if (gs_homes_look_at(core, cell) != 0) {
+        return GS_ENOMEM;
+    }
+    cell->version++;
+    cell->warm->loaded_mono_ms = 0;
+    gs_keep_touch(core, cell);
+    cell->updated = gs_hlc_observe(cell->updated, delta->clock);
+    gs_cell_drop_view(core, cell);
+    bool was_listed = cell->listed;
+    error = follow(core, cell, delta);
+    if (error != 0 || core->recovering) {
+        return error;
+    }
+    error = gs_group_touch(core, cell);
+    gs_indexes_touch(core, cell->last_group);
+    if (was_listed && !cell->listed) {
+        core->unlisted_group = cell->last_group;
+    }
+    return error;
+}
+
+int gs_cell_replace(struct gs_core *core, struct gs_cell *cell, struct gs_aggregate *aggregate, uint64_t version,
+                    struct gs_update *update) {
+    if (cell->aggregate == NULL) {
+        core->stats.cold--;
+        if (gs_cell_warm_up(cell, aggregate) != 0) {
+            return GS_ENOMEM;
+        }
+    } else {
+        core->stats.aggregate_bytes -= gs_aggregate_bytes(cell->aggregate);
+        gs_aggregate_free(cell->aggregate);
+        cell->aggregate = aggregate;
+    }
+    cell->version = version;
+    core->stats.aggregate_bytes += gs_aggregate_bytes(aggregate);
+    gs_cell_drop_view(core, cell);
+    if (gs_cell_changed(core, cell) != 0) {
+        return GS_ENOMEM;
+    }
+    gs_keep_touch(core, cell); /* what the store keeps of it may be where the damage came from */
+    return gs_update_publish(update, NULL, cell->entry.key);
+}

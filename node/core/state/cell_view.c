@@ -1,0 +1,128 @@
+/* Renders the state document of a cell as a view, and caches the most recently rendered views. */
+#include "node/base/assertion.h"
+#include "node/core/exchange/view.h"
+#include "node/core/origins/registry.h"
+#include "node/core/replica.h"
+#include "node/core/state/cells.h"
+#include "node/core/state/document.h"
+#include "node/core/state/expiry.h"
+
+#include <globalstate/fields.h>
+
+enum {
+    VIEW_BYTES_MAX = 32 * 1024 * 1024 /* views kept here, the oldest go first; request threads have their own cache */
+};
+
+/* Takes the view. */
+static void keep_view(struct gs_core *core, struct gs_cell *cell, struct gs_view *view) {
+    cell->warm->view = view;
+    cell->warm->shown_older = core->shown_newest;
+    cell->warm->shown_newer = NULL;
+    *(core->shown_newest != NULL ? &core->shown_newest->warm->shown_newer : &core->shown_oldest) = cell;
+    core->shown_newest = cell;
+    core->shown_bytes += sizeof *view + view->key.length + view->json.length;
+    while (core->shown_bytes > VIEW_BYTES_MAX && core->shown_oldest != cell) {
+        gs_cell_drop_view(core, core->shown_oldest);
+    }
+}
+
+void gs_cell_etag(const struct gs_cell *cell, char ret_etag[GS_ETAG_SIZE]) {
+    GS_ASSERT(cell->aggregate != NULL);
+    gs_document_etag(cell->entry.key, gs_aggregate_context(cell->aggregate), ret_etag);
+}
+
+/* The `state` document of the API; `shown` as in gs_document. */
+static int write_document(struct gs_core *core, const struct gs_cell *cell, const struct gs_aggregate *shown,
+                          struct gs_buffer *out) {
+    const struct gs_rules *rules = gs_rules_find(core, gs_cell_type(cell));
+    const struct gs_document document = {
+        .type = gs_cell_type(cell),
+        .id = gs_cell_id(cell),
+        .version = cell->version,
+        .updated = cell->updated,
+        .region = core->self->region,
+        .home = gs_home_region(core, gs_cell_type(cell), gs_cell_id(cell)),
+        .aggregate = cell->aggregate,
+        .shown = cell->expired ? core->empty : shown,
+        .is_expired = cell->expired,
+        .schema = rules != NULL ? &rules->schema : NULL,
+    };
+    return gs_document_write(&document, gs_registry_namer(core), out);
+}
+
+/* `json` empty: a view without its document. */
+static struct gs_view *new_view(const struct gs_cell *cell, const struct gs_buffer *json) {
+    struct gs_buffer tag = {0};
+    int error = gs_document_tag(cell->entry.key, gs_aggregate_context(cell->aggregate), &tag);
+    struct gs_view *view = error == 0 ? gs_view_new(cell->entry.key, gs_slice_make(json->bytes, json->length),
+                                                    gs_slice_make(tag.bytes, tag.length))
+                                      : NULL;
+    gs_buffer_close(&tag);
+    if (view != NULL) {
+        view->exists = !cell->expired && gs_aggregate_exists(cell->aggregate);
+        view->is_expired = cell->expired;
+        view->expires_ms = view->exists && cell->expiry != 0 ? gs_expiry_at(cell) : 0;
+        view->version = cell->version;
+        gs_cell_etag(cell, view->etag);
+    }
+    return view;
+}
+
+struct gs_view *gs_cell_tag(const struct gs_cell *cell) {
+    static const struct gs_buffer none;
+    return new_view(cell, &none);
+}
+
+struct gs_view *gs_cell_view(struct gs_core *core, struct gs_cell *cell, struct gs_slice type, struct gs_slice id) {
+    GS_ASSERT(cell == NULL || cell->aggregate != NULL);
+    if (cell == NULL) {
+        uint8_t bytes[GS_CELL_KEY_MAX];
+        if (!gs_id_valid(type) || !gs_id_valid(id)) {
+            return NULL;
+        }
+        return gs_view_new(gs_cell_key(type, id, bytes), (struct gs_slice){0}, (struct gs_slice){0});
+    }
+    cell->warm->loaded_mono_ms = 0;
+    if (cell->warm->view == NULL) {
+        struct gs_buffer json = {0};
+        struct gs_view *view = write_document(core, cell, NULL, &json) == 0 ? new_view(cell, &json) : NULL;
+        gs_buffer_close(&json);
+        if (view == NULL) {
+            return NULL;
+        }
+        keep_view(core, cell, view);
+    }
+    return gs_view_retain(cell->warm->view);
+}
+
+/* Clients may call a field by its other name, which may be another one's own. */
+static const struct gs_aggregate *pick(const struct gs_core *core, const struct gs_cell *cell,
+                                       const struct gs_view_fields *fields, struct gs_arena *arena) {
+    const struct gs_rules *rules = gs_rules_find(core, gs_cell_type(cell));
+    struct gs_path *paths = gs_arena_alloc(arena, 2 * (size_t)fields->count * sizeof *paths);
+    int error = paths != NULL ? 0 : GS_ENOMEM;
+    for (uint32_t i = 0; i < fields->count && error == 0; i++) {
+        paths[2 * i] = paths[2 * i + 1] = fields->paths[i];
+        error = gs_schema_resolve_path(rules != NULL ? &rules->schema : NULL, cell->aggregate, arena, &paths[2 * i]);
+    }
+    return error == 0 ? gs_aggregate_pick(cell->aggregate, paths, 2 * fields->count, arena) : NULL;
+}
+
+struct gs_view *gs_cell_show(struct gs_core *core, struct gs_cell *cell, struct gs_slice type, struct gs_slice id,
+                             const struct gs_view_fields *fields) {
+    if (cell == NULL || fields->count == 0 || gs_aggregate_bytes(cell->aggregate) < GS_VIEW_LARGE) {
+        return gs_cell_view(core, cell, type, id);
+    }
+    struct gs_arena arena = {0};
+    struct gs_buffer json = {0};
+    const struct gs_aggregate *shown = pick(core, cell, fields, &arena);
+    struct gs_view *view =
+        shown != NULL && write_document(core, cell, shown, &json) == 0 ? new_view(cell, &json) : NULL;
+    cell->warm->loaded_mono_ms = 0;
+    if (view != NULL) {
+        view->is_part = true;
+    }
+    gs_buffer_close(&json);
+    gs_arena_close(&arena);
+    return view;
+}

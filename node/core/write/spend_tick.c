@@ -1,0 +1,87 @@
+/* Writes the events that spend this region's remaining rights of dropped bounded counters. */
+#include "node/base/table.h"
+#include "node/core/replica.h"
+#include "node/core/state/cells.h"
+#include "node/core/write/spend.h"
+#include "node/core/write/write.h"
+
+#include <stdlib.h>
+
+enum { READS_PER_TICK = 16 /* of states that are not in memory: everything else waits for them */ };
+
+static int spend_of(struct gs_core *core, const struct gs_cell *cell) {
+    static const char type[] = GS_SPENT_EVENT_TYPE;
+    struct gs_arena arena = {0};
+    const struct gs_op *ops = NULL;
+    uint32_t count = 0;
+    int error = gs_spend_leftover_ops(core, cell, &arena, &ops, &count);
+    if (error == 0 && count > 0) {
+        struct gs_write_change change = {.aggregate_type = gs_cell_type(cell),
+                                         .aggregate_id = gs_cell_id(cell),
+                                         .kind = GS_WRITE_BACK,
+                                         .ops = ops,
+                                         .op_count = count};
+        struct gs_write write = {.event_type = gs_slice_make(type, sizeof type - 1),
+                                 .internal = true,
+                                 .change_count = 1,
+                                 .changes = &change};
+        error = gs_write_own(core, &write);
+    }
+    gs_arena_close(&arena);
+    return error;
+}
+
+/* 0, GS_EBUSY, or a failure of the core. */
+static int spend_if_left(struct gs_core *core, struct gs_cell *cell) {
+    if (cell->aggregate == NULL && !cell->leaves_rights) {
+        return 0;
+    }
+    int error = gs_cold_fetch(core, cell);
+    if (error != 0) {
+        return error == GS_ENOMEM ? error : error == GS_ESTORE ? GS_EBUSY : 0; /* a damaged one holds nobody up */
+    }
+    error = spend_of(core, cell);
+    return error == GS_EINVAL ? 0 : error;
+}
+
+static int look_everywhere(struct gs_core *core) {
+    int error = 0;
+    for (struct gs_table_entry *entry = gs_table_next(&core->cells, NULL); entry != NULL && error == 0;
+         entry = gs_table_next(&core->cells, entry)) {
+        error = gs_spend_restored(core, (struct gs_cell *)entry);
+    }
+    core->spend_again = error != 0;
+    return error;
+}
+
+/* Frees the notes before `kept`. */
+static void drop_notes(struct gs_core *core, const struct gs_spend_note *kept) {
+    while (core->spend_notes != kept) {
+        struct gs_spend_note *note = core->spend_notes;
+        core->spend_notes = note->next;
+        free(note);
+    }
+}
+
+int gs_spend_tick(struct gs_core *core) {
+    if (core->self == NULL || core->waiting_for_peers || core->store_away || core->closings.self_ended ||
+        core->retired || core->must_reload || core->halted) {
+        return 0;
+    }
+    int error = core->spend_again ? look_everywhere(core) : 0;
+    for (int reads = 0; error == 0 && core->spend_notes != NULL && reads < READS_PER_TICK;) {
+        struct gs_spend_note *note = core->spend_notes;
+        struct gs_cell *cell = gs_cell_find(core, gs_slice_make(note->bytes, note->type_length),
+                                            gs_slice_make(note->bytes + note->type_length, note->id_length));
+        reads += cell != NULL && cell->aggregate == NULL ? 1 : 0;
+        error = cell != NULL ? spend_if_left(core, cell) : 0;
+        if (error == 0) {
+            drop_notes(core, note->next); /* also one that the spending event itself has caused */
+        }
+    }
+    return error == GS_EBUSY ? 0 : error; /* the next time */
+}
+
+void gs_spend_close(struct gs_core *core) {
+    drop_notes(core, NULL);
+}
