@@ -4,50 +4,52 @@
 #include <string.h>
 
 static bool commits_follow(const struct gs_core *core) {
-    uint64_t next = core->stored_group + 1;
-    return core->open.number == next + (core->in_flight ? 1 : 0) && (!core->in_flight || core->flight.number == next);
+    uint64_t next = core->log.stored_group + 1;
+    return core->log.open.number == next + (core->log.in_flight ? 1 : 0) &&
+           (!core->log.in_flight || core->log.flight.number == next);
 }
 
 static bool numbers_follow(const struct gs_core *core) {
-    return core->self == NULL || core->writer.first_seq == gs_vector_seq(&core->applied, &core->self->origin) + 1;
+    return core->origins.self == NULL ||
+           core->log.writer.first_seq == gs_vector_seq(&core->origins.applied, &core->origins.self->origin) + 1;
 }
 
 static bool history_goes_on(const struct gs_core *core) {
-    bool ours = core->in_flight && core->flight.own_count > 0 && core->self != NULL;
-    return !ours || core->flight.own_first_seq == gs_vector_seq(&core->stored, &core->self->origin) + 1;
+    bool ours = core->log.in_flight && core->log.flight.own_count > 0 && core->origins.self != NULL;
+    return !ours || core->log.flight.own_first_seq == gs_vector_seq(&core->log.stored, &core->origins.self->origin) + 1;
 }
 
 static bool waits_in_silence(const struct gs_core *core) {
-    return !core->waiting_for_peers ||
-           (core->writer.count == 0 && core->open.own_count == 0 && (!core->in_flight || core->flight.own_count == 0));
+    return !core->mode.waiting_for_peers || (core->log.writer.count == 0 && core->log.open.own_count == 0 &&
+                                             (!core->log.in_flight || core->log.flight.own_count == 0));
 }
 
 static bool is_bounded(const struct gs_core *core) {
-    return core->backlog_count <= core->backlog_capacity && core->waits.count <= GS_WAITS_MAX &&
-           core->peer_count <= GS_CORE_PEERS_MAX && core->instance_count <= INSTANCES_MAX &&
+    return core->backlog.count <= core->backlog.capacity && core->waits.count <= GS_WAITS_MAX &&
+           core->peers.count <= GS_CORE_PEERS_MAX && core->instances.count <= INSTANCES_MAX &&
            core->stats.held <= GS_CORE_HELD_MAX && core->stats.causal_bytes <= GS_CORE_CAUSAL_BYTES_MAX &&
-           core->ledger.count <= GS_LEDGER_ENTRIES_MAX && core->idempotency.count <= gs_idempotency_most(core) &&
+           core->ledger.count <= GS_LEDGER_ENTRIES_MAX && core->idempotency.table.count <= gs_idempotency_most(core) &&
            core->volatiles.cells.count <= 2 * GS_VOLATILE_AGGREGATES_MAX;
 }
 
 static bool stored_is_applied(const struct gs_core *core) {
-    return gs_vector_covers(&core->applied, &core->stored);
+    return gs_vector_covers(&core->origins.applied, &core->log.stored);
 }
 
 static bool origins_in_order(const struct gs_core *core) {
-    bool ours = core->self == NULL;
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        if (i > 0 && gs_origin_compare(&core->origins[i - 1]->origin, &core->origins[i]->origin) >= 0) {
+    bool ours = core->origins.self == NULL;
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        if (i > 0 && gs_origin_compare(&core->origins.list[i - 1]->origin, &core->origins.list[i]->origin) >= 0) {
             return false;
         }
-        ours = ours || core->origins[i] == core->self;
+        ours = ours || core->origins.list[i] == core->origins.self;
     }
     return ours;
 }
 
 static bool deps_are_applied(const struct gs_core *core) {
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        if (!gs_vector_covers(&core->applied, &core->origins[i]->witnessed)) {
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        if (!gs_vector_covers(&core->origins.applied, &core->origins.list[i]->witnessed)) {
             return false;
         }
     }
@@ -56,8 +58,8 @@ static bool deps_are_applied(const struct gs_core *core) {
 
 static bool queues_in_order(const struct gs_core *core) {
     size_t bytes = 0;
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        for (const struct gs_waiting *it = core->origins[i]->waiting; it != NULL; it = it->next) {
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        for (const struct gs_waiting *it = core->origins.list[i]->waiting; it != NULL; it = it->next) {
             bytes += sizeof *it + it->length;
             if (it->next != NULL && it->next->first_seq <= it->first_seq) {
                 return false;
@@ -70,16 +72,16 @@ static bool queues_in_order(const struct gs_core *core) {
 static bool held_are_counted(const struct gs_core *core) {
     uint64_t count = 0;
     size_t bytes = 0;
-    for (const struct gs_held *it = core->held; it != NULL; it = it->next) {
+    for (const struct gs_held *it = core->quarantine.oldest; it != NULL; it = it->next) {
         count++;
         bytes += sizeof *it + it->length;
-        for (const struct gs_held *other = core->held; other != it; other = other->next) {
+        for (const struct gs_held *other = core->quarantine.oldest; other != it; other = other->next) {
             if (gs_origin_equal(&other->origin, &it->origin) && other->first_seq == it->first_seq) {
                 return false;
             }
         }
     }
-    return count == core->stats.held && bytes == core->held_bytes;
+    return count == core->stats.held && bytes == core->quarantine.bytes;
 }
 
 static bool cells_are_counted(const struct gs_core *core) {
@@ -89,8 +91,8 @@ static bool cells_are_counted(const struct gs_core *core) {
     uint64_t cold = 0;
     uint64_t dirty = 0;
     uint64_t listed = 0;
-    for (struct gs_table_entry *it = gs_table_next(&core->cells, NULL); it != NULL;
-         it = gs_table_next(&core->cells, it)) {
+    for (struct gs_table_entry *it = gs_table_next(&core->cells.table, NULL); it != NULL;
+         it = gs_table_next(&core->cells.table, it)) {
         const struct gs_cell *cell = (const struct gs_cell *)it;
         count++;
         bytes += cell->aggregate != NULL ? gs_aggregate_bytes(cell->aggregate) : 0;
@@ -98,26 +100,26 @@ static bool cells_are_counted(const struct gs_core *core) {
         unclean += cell->unclean ? 1 : 0;
         dirty += cell->dirty ? 1 : 0;
         listed += cell->listed ? 1 : 0;
-        if (cell->last_group > core->open.number ||
+        if (cell->last_group > core->log.open.number ||
             (cell->aggregate != NULL && cell->listed != (!cell->expired && gs_aggregate_exists(cell->aggregate)))) {
             return false;
         }
     }
     return count == core->stats.aggregates && bytes == core->stats.aggregate_bytes && unclean == core->stats.unclean &&
-           cold == core->stats.cold && dirty == core->digest.dirty_count && listed == core->listed.count;
+           cold == core->stats.cold && dirty == core->digest.dirty_count && listed == core->cells.listed.count;
 }
 
 static bool requests_are_chained(const struct gs_core *core) {
     uint64_t count = 0;
     uint64_t number = 0;
-    for (const struct gs_idempotency_entry *it = core->idempotency_oldest; it != NULL; it = it->newer) {
+    for (const struct gs_idempotency_entry *it = core->idempotency.oldest; it != NULL; it = it->newer) {
         count++;
         if (it->number <= number) {
             return false;
         }
         number = it->number;
     }
-    return count == core->idempotency.count;
+    return count == core->idempotency.table.count;
 }
 
 static const struct {
@@ -169,7 +171,7 @@ static const struct {
 };
 
 const struct gs_invariant *gs_core_check(const struct gs_core *core, enum gs_check depth) {
-    if (core->recovering || core->must_reload) {
+    if (core->mode.recovering || core->mode.must_reload) {
         return NULL; /* what was read so far is no whole yet, or goes with this core */
     }
     for (size_t i = 0; i < sizeof invariants / sizeof invariants[0]; i++) {

@@ -66,30 +66,30 @@ int gs_core_new(const struct gs_core_config *config, struct gs_core **ret_core) 
     if (core == NULL) {
         return GS_ENOMEM;
     }
-    core->empty = gs_aggregate_new(NULL);
-    if (core->empty == NULL) {
+    core->cells.empty = gs_aggregate_new(NULL);
+    if (core->cells.empty == NULL) {
         free(core);
         return GS_ENOMEM;
     }
     core->config = *config;
     gs_keep_policy_fill(&core->config.keep);
     core->now_ms = config->now_ms;
-    core->recovering = true;
+    core->mode.recovering = true;
     core->cold.room = core->cold.spare = SIZE_MAX;
-    core->open.number = 1;
+    core->log.open.number = 1;
     gs_rng_init(&core->rng, config->seed);
-    gs_rng_bytes(&core->rng, core->cells.secret, sizeof core->cells.secret);
-    gs_rng_bytes(&core->rng, core->idempotency.secret, sizeof core->idempotency.secret);
-    memcpy(core->rules.types.secret, core->cells.secret, sizeof core->cells.secret);
-    memcpy(core->rules.gains.table.secret, core->cells.secret, sizeof core->cells.secret);
-    memcpy(core->indexes.types.secret, core->cells.secret, sizeof core->cells.secret);
-    memcpy(core->homes.types.secret, core->cells.secret, sizeof core->cells.secret);
-    memcpy(core->homes.asked.table.secret, core->cells.secret, sizeof core->cells.secret);
-    memcpy(core->volatiles.cells.secret, core->cells.secret, sizeof core->cells.secret);
+    gs_rng_bytes(&core->rng, core->cells.table.secret, sizeof core->cells.table.secret);
+    gs_rng_bytes(&core->rng, core->idempotency.table.secret, sizeof core->idempotency.table.secret);
+    memcpy(core->rules.types.secret, core->cells.table.secret, sizeof core->cells.table.secret);
+    memcpy(core->rules.gains.table.secret, core->cells.table.secret, sizeof core->cells.table.secret);
+    memcpy(core->indexes.types.secret, core->cells.table.secret, sizeof core->cells.table.secret);
+    memcpy(core->homes.types.secret, core->cells.table.secret, sizeof core->cells.table.secret);
+    memcpy(core->homes.asked.table.secret, core->cells.table.secret, sizeof core->cells.table.secret);
+    memcpy(core->volatiles.cells.secret, core->cells.table.secret, sizeof core->cells.table.secret);
     gs_instances_open(core);
     gs_digest_open(core);
     memcpy(core->bootstrap.staged.tree.key, core->digest.tree.key, sizeof core->bootstrap.staged.tree.key);
-    memcpy(core->bootstrap.staged.cells.secret, core->cells.secret, sizeof core->cells.secret);
+    memcpy(core->bootstrap.staged.cells.secret, core->cells.table.secret, sizeof core->cells.table.secret);
     core->bootstrap.rate = config->bootstrap_rate;
     *ret_core = core;
     return 0;
@@ -99,12 +99,12 @@ void gs_core_free(struct gs_core *core) {
     if (core == NULL) {
         return;
     }
-    while (core->peer_count > 0) {
-        gs_sync_peer_down(core, core->peers[0].id, false);
+    while (core->peers.count > 0) {
+        gs_sync_peer_down(core, core->peers.list[0].id, false);
     }
-    gs_group_close(&core->open);
-    gs_group_close(&core->flight);
-    gs_batch_writer_close(&core->writer);
+    gs_group_close(&core->log.open);
+    gs_group_close(&core->log.flight);
+    gs_batch_writer_close(&core->log.writer);
     gs_idempotency_close(core);
     gs_fork_search_close(core);
     gs_decisions_close(core);
@@ -116,28 +116,28 @@ void gs_core_free(struct gs_core *core) {
     gs_digest_close(core);
     gs_waits_close(core);
     gs_homes_close(core);
-    gs_order_close(&core->listed);
+    gs_order_close(&core->cells.listed);
     gs_rules_close(core);
     gs_judging_close(&core->rules.judging);
     gs_indexes_close(core);
     gs_volatile_close(core);
     gs_expiry_close(core);
     gs_cold_close(core);
-    gs_cells_free(&core->cells);
-    gs_arena_close(&core->restored_cells);
+    gs_cells_free(&core->cells.table);
+    gs_arena_close(&core->cells.restored);
     gs_ledger_close(&core->ledger);
     gs_held_close(core);
     gs_registry_close(core);
     gs_closing_close(&core->closings);
     gs_spend_close(core);
     gs_update_clear(&core->later);
-    gs_vector_close(&core->applied);
-    gs_vector_close(&core->stored);
-    gs_vector_close(&core->young);
-    gs_vector_close(&core->aged);
-    gs_vector_close(&core->base);
-    gs_aggregate_free(core->empty);
-    free(core->backlog);
+    gs_vector_close(&core->origins.applied);
+    gs_vector_close(&core->log.stored);
+    gs_vector_close(&core->sync.young);
+    gs_vector_close(&core->sync.aged);
+    gs_vector_close(&core->base.vector);
+    gs_aggregate_free(core->cells.empty);
+    free(core->backlog.ring);
     free(core);
 }
 
@@ -148,14 +148,14 @@ static int step_command(struct gs_core *core, struct gs_command *command, struct
         if (gs_volatile_is_all(core, command)) { /* it waits for nothing, and no disk */
             return gs_volatile_command(core, command, update);
         }
-        if (core->store_away) {
+        if (core->mode.store_away) {
             return gs_away_answer(command, update);
         }
-        if (core->backlog_count >= GS_CORE_COMMANDS_MAX) {
+        if (core->backlog.count >= GS_CORE_COMMANDS_MAX) {
             command->error = GS_EOVERLOADED;
             return gs_update_answer(update, command);
         }
-        return core->backlog_count > 0 ? gs_backlog_push(core, command, update)
+        return core->backlog.count > 0 ? gs_backlog_push(core, command, update)
                                        : gs_write_command(core, command, update);
     case GS_COMMAND_READ:
         return gs_read_command(core, command, update);
@@ -199,7 +199,7 @@ static int go_on(struct gs_core *core, struct gs_command *command, struct gs_upd
     if (command->kind != GS_COMMAND_WRITE) {
         return step_command(core, command, update);
     }
-    return core->store_away ? gs_away_answer(command, update) : gs_write_command(core, command, update);
+    return core->mode.store_away ? gs_away_answer(command, update) : gs_write_command(core, command, update);
 }
 
 /* Commands first, so that none of them waits behind what others have written. */
@@ -213,24 +213,25 @@ static int step_loaded(struct gs_core *core, const struct gs_core_event *event, 
 
 /* A node that only receives says so now and then, so that others know what it has applied. */
 static int write_ack(struct gs_core *core) {
-    if (core->is_stale) {
-        core->ack_mono_ms = core->mono_ms + core->config.ack_interval_ms;
+    if (core->left_behind.is_stale) {
+        core->ack.mono_ms = core->mono_ms + core->config.ack_interval_ms;
         return 0;
     }
-    bool due = core->ack_due && core->mono_ms >= core->ack_mono_ms;
-    if (!due || core->retired || gs_clocks_are_off(core) || core->waiting_for_peers || core->writer.count > 0) {
+    bool due = core->ack.due && core->mono_ms >= core->ack.mono_ms;
+    if (!due || core->mode.retired || gs_clocks_are_off(core) || core->mode.waiting_for_peers ||
+        core->log.writer.count > 0) {
         return 0;
     }
     static const char type[] = GS_ACK_EVENT_TYPE;
     struct gs_event event = {
-        .seq = core->writer.first_seq,
-        .clock = gs_hlc_next(core->clock, core->now_ms),
+        .seq = core->log.writer.first_seq,
+        .clock = gs_hlc_next(core->clocks.hlc, core->now_ms),
         .event_type = gs_slice_make(type, sizeof type - 1),
     };
-    int error = gs_batch_writer_add(&core->writer, &event);
+    int error = gs_batch_writer_add(&core->log.writer, &event);
     if (error == 0) {
-        core->clock = event.clock;
-        core->ack_due = false;
+        core->clocks.hlc = event.clock;
+        core->ack.due = false;
     }
     return error;
 }
@@ -249,7 +250,7 @@ static int step_tick(struct gs_core *core, struct gs_update *update) {
         error = gs_forks_read(core, update);
         error = error != 0 ? error : gs_fork_search_tick(core, update);
     }
-    if (error == 0 && core->decision_count > 0) {
+    if (error == 0 && core->decisions.count > 0) {
         error = gs_decisions_tick(core, update);
     }
     if (error == 0) {
@@ -387,19 +388,19 @@ static int dispatch(struct gs_core *core, const struct gs_core_event *event, str
 
 /* The earliest of everything that time brings: pings, vectors, acknowledgements, the end of the wait for peers. */
 static uint64_t next_deadline(const struct gs_core *core) {
-    uint64_t next = core->sync_mono_ms;
-    if (core->ack_due && core->ack_mono_ms < next) {
-        next = core->ack_mono_ms;
+    uint64_t next = core->sync.exchange_mono_ms;
+    if (core->ack.due && core->ack.mono_ms < next) {
+        next = core->ack.mono_ms;
     }
-    if (core->waiting_for_peers && core->start_deadline_mono_ms < next) {
-        next = core->start_deadline_mono_ms;
+    if (core->mode.waiting_for_peers && core->start.deadline_mono_ms < next) {
+        next = core->start.deadline_mono_ms;
     }
-    if (core->waiting_for_peers && core->clocks.wait_until_mono_ms > core->mono_ms &&
+    if (core->mode.waiting_for_peers && core->clocks.wait_until_mono_ms > core->mono_ms &&
         core->clocks.wait_until_mono_ms < next) {
         next = core->clocks.wait_until_mono_ms;
     }
-    if (core->peer_count > 0 && core->ping_mono_ms < next) {
-        next = core->ping_mono_ms;
+    if (core->peers.count > 0 && core->sync.ping_mono_ms < next) {
+        next = core->sync.ping_mono_ms;
     }
     uint64_t waits = gs_waits_deadline(core);
     next = waits < next ? waits : next;
@@ -425,7 +426,8 @@ static uint64_t next_deadline(const struct gs_core *core) {
     next = digest < next ? digest : next;
     uint64_t compaction = gs_compact_deadline(core);
     next = compaction < next ? compaction : next;
-    if (core->spend_notes != NULL && !core->store_away && !core->retired && next > core->mono_ms + SPEND_LOOK_MS) {
+    if (core->spend.notes != NULL && !core->mode.store_away && !core->mode.retired &&
+        next > core->mono_ms + SPEND_LOOK_MS) {
         next = core->mono_ms + SPEND_LOOK_MS;
     }
     if (core->bootstrap.active && next > core->mono_ms + 50) {
@@ -463,7 +465,7 @@ static void withhold(struct gs_core *core, struct gs_update *update) {
         .answer_capacity = capacity,
         .next_mono_ms = UINT64_MAX,
         .halt = true,
-        .broken = core->broken,
+        .broken = core->mode.broken,
     };
     for (uint32_t i = 0; i < count; i++) {
         answers[i]->error = GS_ESHUTDOWN;
@@ -487,7 +489,7 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
     if (error == 0) {
         error = gs_closing_end_self(core);
     }
-    if (error == 0 && !core->recovering && !update->reload && !core->must_reload && !core->halted) {
+    if (error == 0 && !core->mode.recovering && !update->reload && !core->mode.must_reload && !core->mode.halted) {
         error = gs_tombstones_step(core);
         error = error != 0 ? error : gs_members_step(core, update);
         error = error != 0 ? error : gs_jobs_step(core, update);
@@ -496,36 +498,36 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
         error = error != 0 ? error : gs_volatile_step(core, update);
         error = error != 0 ? error : gs_indexes_step(core, update);
     }
-    if (error == 0 && !core->recovering && !update->reload && !core->must_reload && !core->must_cut &&
-        !core->must_set_aside && !core->halted) {
+    if (error == 0 && !core->mode.recovering && !update->reload && !core->mode.must_reload &&
+        !core->decisions.must_cut && !core->left_behind.must_set_aside && !core->mode.halted) {
         error = gs_group_seal(core, update);
         error = error != 0 ? error : gs_keep_consider(core, update);
         error = error != 0 ? error : gs_truncate_consider(core, update);
         error = error != 0 ? error : gs_compact_consider(core);
         error = error != 0 ? error : gs_cold_step(core, update);
     }
-    if (error == 0 && !core->recovering) {
+    if (error == 0 && !core->mode.recovering) {
         error = hand_out_notes(core, update);
     }
     error = error != 0 ? error : gs_idempotency_hand_out(core, update);
     gs_sync_count_sends(core, update);
-    if (core->halted) {
+    if (core->mode.halted) {
         gs_group_fail_all(core, GS_ESHUTDOWN, update);
         update->halt = true;
     }
-    if (core->names_changed) {
-        core->names_changed = false;
+    if (core->cells.names_changed) {
+        core->cells.names_changed = false;
         gs_cells_forget_views(core);
         update->forget_views = true;
     }
-    bool cuts = core->must_cut && !core->in_flight;
-    bool set_aside = error == 0 && core->must_set_aside && !core->in_flight && !cuts;
-    if (error != 0 || core->must_reload || cuts || set_aside) {
+    bool cuts = core->decisions.must_cut && !core->log.in_flight;
+    bool set_aside = error == 0 && core->left_behind.must_set_aside && !core->log.in_flight && !cuts;
+    if (error != 0 || core->mode.must_reload || cuts || set_aside) {
         gs_group_fail_all(core, error != 0 ? error : GS_ESTORE, update);
         update->has_commit = false;
         update->reload = true;
         update->has_cut = cuts;
-        update->cut = core->cut;
+        update->cut = core->decisions.cut;
         update->set_aside = set_aside;
     }
     if (cuts && error == 0) {
@@ -534,11 +536,11 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
     int failed = gs_import_answered(core, update);
     error = error != 0 ? error : failed;
     update->next_mono_ms = next_deadline(core);
-    core->members.due_mono_ms = core->recovering ? 0 : update->next_mono_ms;
-    if (core->broken == NULL && error == 0 && !core->recovering && !update->reload) {
-        core->broken = gs_core_check(core, GS_CHECK_STEP);
+    core->members.due_mono_ms = core->mode.recovering ? 0 : update->next_mono_ms;
+    if (core->mode.broken == NULL && error == 0 && !core->mode.recovering && !update->reload) {
+        core->mode.broken = gs_core_check(core, GS_CHECK_STEP);
     }
-    if (core->broken != NULL) {
+    if (core->mode.broken != NULL) {
         withhold(core, update);
     }
     return error;
@@ -556,11 +558,11 @@ void gs_core_set_trust(struct gs_core *core, const struct gs_trust *trust) {
 }
 
 const struct gs_vector *gs_core_applied(const struct gs_core *core) {
-    return &core->applied;
+    return &core->origins.applied;
 }
 
 const struct gs_vector *gs_core_stored(const struct gs_core *core) {
-    return &core->stored;
+    return &core->log.stored;
 }
 
 bool gs_core_origin_key(const struct gs_core *core, const gs_origin *origin, gs_public_key *ret_key) {
@@ -584,5 +586,5 @@ int gs_core_stable(const struct gs_core *core, struct gs_vector *ret_vector) {
 }
 
 gs_origin gs_core_origin(const struct gs_core *core) {
-    return core->self->origin;
+    return core->origins.self->origin;
 }

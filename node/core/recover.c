@@ -71,7 +71,7 @@ static int apply_recovered(struct gs_core *core, struct gs_origin_state *origin,
 static int recover_states(struct gs_core *core, const struct gs_batch_head *head) {
     struct gs_arena arena = {0};
     struct gs_event *events = NULL;
-    const struct gs_head *last = gs_vector_find(&core->applied, &head->origin);
+    const struct gs_head *last = gs_vector_find(&core->origins.applied, &head->origin);
     uint64_t seq = gs_batch_last_seq(head);
     if (last == NULL || seq > last->seq || (seq == last->seq && memcmp(&last->hash, &head->hash, GS_HASH_SIZE) != 0)) {
         return GS_ECORRUPT;
@@ -81,7 +81,7 @@ static int recover_states(struct gs_core *core, const struct gs_batch_head *head
         for (uint32_t j = 0; error == 0 && j < events[i].change_count; j++) {
             const struct gs_event_change *change = &events[i].changes[j];
             struct gs_cell *cell = gs_cell_get(core, change->aggregate_type, change->aggregate_id);
-            if (cell == NULL || cell->kept_position > core->position) {
+            if (cell == NULL || cell->kept_position > core->log.position) {
                 error = cell == NULL ? GS_ENOMEM : 0;
                 continue;
             }
@@ -103,7 +103,7 @@ static int recover_record(struct gs_core *core, struct gs_slice bytes) {
         memcmp(head.cluster.bytes, core->config.cluster.bytes, GS_CLUSTER_SIZE) != 0) {
         return GS_ECORRUPT;
     }
-    if (core->position < core->checkpoint_position) {
+    if (core->log.position < core->keep.checkpoint_position) {
         return recover_states(core, &head);
     }
     int error = gs_registry_resolve(core, &head, &origin);
@@ -111,7 +111,7 @@ static int recover_record(struct gs_core *core, struct gs_slice bytes) {
         return error == GS_ESIGNATURE ? GS_ECORRUPT : error;
     }
     static const gs_hash none;
-    const struct gs_head *last = gs_vector_find(&core->applied, &head.origin);
+    const struct gs_head *last = gs_vector_find(&core->origins.applied, &head.origin);
     const gs_hash *expected = last != NULL ? &last->hash : &none;
     uint64_t seq = last != NULL ? last->seq : 0;
     if (head.first_seq != seq + 1 || memcmp(expected->bytes, head.prev_hash.bytes, GS_HASH_SIZE) != 0 ||
@@ -123,20 +123,20 @@ static int recover_record(struct gs_core *core, struct gs_slice bytes) {
 }
 
 int gs_core_recover(struct gs_core *core, struct gs_slice bytes) {
-    int error = core->checkpoint_position < core->base_position ? GS_ECORRUPT : 0; /* nothing to go on from */
-    if (error == 0 && core->position == core->checkpoint_position) {
+    int error = core->keep.checkpoint_position < core->base.position ? GS_ECORRUPT : 0; /* nothing to go on from */
+    if (error == 0 && core->log.position == core->keep.checkpoint_position) {
         error = gs_base_check_root(core);
     }
     error = error == 0 ? recover_record(core, bytes) : error;
-    core->position += error == 0 ? 1 : 0;
+    core->log.position += error == 0 ? 1 : 0;
     return error;
 }
 
 /* The newest signature of each origin vouches for its whole chain. Where a relay had spoilt it, the newest anchor's
  * does: what came after it was vouched for by a batch that was not applied. */
 static int verify_tails(struct gs_core *core) {
-    for (uint32_t i = 0; i < core->applied.count; i++) {
-        const struct gs_head *head = &core->applied.heads[i];
+    for (uint32_t i = 0; i < core->origins.applied.count; i++) {
+        const struct gs_head *head = &core->origins.applied.heads[i];
         struct gs_origin_state *origin = gs_registry_find(core, &head->origin);
         origin->tail_spoilt = gs_batch_verify_hash(&origin->key, &head->hash, origin->tail_signature) != 0;
         if (origin->tail_spoilt &&
@@ -150,8 +150,8 @@ static int verify_tails(struct gs_core *core) {
 /* The newest incarnation of our own key that the log knows, or NULL. */
 static struct gs_origin_state *find_self(const struct gs_core *core) {
     struct gs_origin_state *self = NULL;
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        struct gs_origin_state *origin = core->origins[i];
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        struct gs_origin_state *origin = core->origins.list[i];
         bool ours = memcmp(&origin->key, &core->config.keys.public_key, sizeof origin->key) == 0;
         if (ours &&
             (self == NULL || memcmp(origin->incarnation.bytes, self->incarnation.bytes, GS_INCARNATION_SIZE) > 0)) {
@@ -164,15 +164,16 @@ static struct gs_origin_state *find_self(const struct gs_core *core) {
 int gs_core_note(struct gs_core *core, const char *name, struct gs_slice bytes) {
     bool has_machine = bytes.length == GS_INCARNATION_SIZE + GS_INSTANCE_SIZE;
     if (strcmp(name, GS_NOTE_SELF) == 0 && (bytes.length == GS_INCARNATION_SIZE || has_machine)) {
-        memcpy(core->noted_self.bytes, bytes.bytes, GS_INCARNATION_SIZE);
-        memcpy(core->noted_machine.bytes, bytes.bytes + GS_INCARNATION_SIZE, bytes.length - GS_INCARNATION_SIZE);
-        core->has_noted_self = true;
+        memcpy(core->incarnation.noted.bytes, bytes.bytes, GS_INCARNATION_SIZE);
+        memcpy(core->incarnation.noted_machine.bytes, bytes.bytes + GS_INCARNATION_SIZE,
+               bytes.length - GS_INCARNATION_SIZE);
+        core->incarnation.has_noted = true;
     }
     if (strcmp(name, GS_NOTE_UNCONFIRMED) == 0) {
         gs_confirm_recover(core, bytes);
     }
     if (strcmp(name, GS_NOTE_STALE) == 0) {
-        core->is_stale = core->rejoin.active = true;
+        core->left_behind.is_stale = core->left_behind.rejoin.active = true;
     }
     if (strcmp(name, GS_NOTE_MEMBERS) == 0) {
         return gs_members_note(core, bytes);
@@ -194,11 +195,11 @@ static bool is_named(const gs_instance *machine) {
 
 int gs_core_note_self(struct gs_core *core, struct gs_update *update) {
     struct gs_buffer bytes = {0};
-    if (!core->note_self) {
+    if (!core->incarnation.must_note) {
         return 0;
     }
-    core->note_self = false;
-    gs_buffer_append(&bytes, core->self->incarnation.bytes, GS_INCARNATION_SIZE);
+    core->incarnation.must_note = false;
+    gs_buffer_append(&bytes, core->origins.self->incarnation.bytes, GS_INCARNATION_SIZE);
     gs_buffer_append(&bytes, core->config.machine.bytes, is_named(&core->config.machine) ? GS_INSTANCE_SIZE : 0);
     return gs_update_note(update, GS_NOTE_SELF, &bytes);
 }
@@ -207,24 +208,24 @@ int gs_core_note_self(struct gs_core *core, struct gs_update *update) {
  * life of a clone, or of a disk that was lost, and numbers of it may be where we cannot look. What this machine has
  * noted of an earlier run says as much. */
 static bool may_go_on(const struct gs_core *core) {
-    bool moved = is_named(&core->noted_machine) && is_named(&core->config.machine) &&
-                 !gs_instance_equal(&core->noted_machine, &core->config.machine);
-    bool ours =
-        core->is_witnessed || (!moved && core->has_noted_self && core->self != NULL &&
-                               memcmp(&core->noted_self, &core->self->incarnation, sizeof core->noted_self) == 0);
-    return ours && !core->self->forked && gs_decision_find(core, &core->self->origin) == NULL &&
-           !gs_closing_begun(core, &core->self->origin);
+    bool moved = is_named(&core->incarnation.noted_machine) && is_named(&core->config.machine) &&
+                 !gs_instance_equal(&core->incarnation.noted_machine, &core->config.machine);
+    bool ours = core->start.is_witnessed || (!moved && core->incarnation.has_noted && core->origins.self != NULL &&
+                                             memcmp(&core->incarnation.noted, &core->origins.self->incarnation,
+                                                    sizeof core->incarnation.noted) == 0);
+    return ours && !core->origins.self->forked && gs_decision_find(core, &core->origins.self->origin) == NULL &&
+           !gs_closing_begun(core, &core->origins.self->origin);
 }
 
 int gs_core_start(struct gs_core *core) {
-    core->recovering = false;
-    int error = core->position < core->checkpoint_position ? GS_ECORRUPT : verify_tails(core);
-    if (error == 0 && core->position == core->checkpoint_position) {
+    core->mode.recovering = false;
+    int error = core->log.position < core->keep.checkpoint_position ? GS_ECORRUPT : verify_tails(core);
+    if (error == 0 && core->log.position == core->keep.checkpoint_position) {
         error = gs_base_check_root(core);
     }
     error = error == 0 ? gs_base_check_heads(core) : error;
     if (error == 0) {
-        error = gs_vector_copy(&core->stored, &core->applied);
+        error = gs_vector_copy(&core->log.stored, &core->origins.applied);
     }
     if (error == 0) {
         error = gs_digest_start(core);
@@ -238,30 +239,30 @@ int gs_core_start(struct gs_core *core) {
     if (error != 0) {
         return error;
     }
-    core->self = find_self(core);
-    core->is_witnessed = core->config.has_numbered && gs_numbered_vouches(core, &core->config.numbered);
+    core->origins.self = find_self(core);
+    core->start.is_witnessed = core->config.has_numbered && gs_numbered_vouches(core, &core->config.numbered);
     /* An empty disk waits its moment for a first word on any machine: that says which types have homes, too. */
     core->clocks.right_step_ms =
-        core->config.has_numbered && core->applied.count > 0 ? core->config.numbered.right_step_ms : 0;
-    core->retired = gs_closing_is_retired(core, &core->config.keys.public_key) || gs_closing_is_handed_on(core);
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        core->origins[i]->moved_mono_ms = core->mono_ms;
+        core->config.has_numbered && core->origins.applied.count > 0 ? core->config.numbered.right_step_ms : 0;
+    core->mode.retired = gs_closing_is_retired(core, &core->config.keys.public_key) || gs_closing_is_handed_on(core);
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        core->origins.list[i]->moved_mono_ms = core->mono_ms;
     }
     bool lost = core->config.lost.seq > 0;
     if (lost || !may_go_on(core)) {
-        core->self = NULL;
-        core->waiting_for_peers = lost;
-        core->start_deadline_mono_ms = core->mono_ms + GS_CORE_LOST_WAIT_MS;
+        core->origins.self = NULL;
+        core->mode.waiting_for_peers = lost;
+        core->start.deadline_mono_ms = core->mono_ms + GS_CORE_LOST_WAIT_MS;
         if (!lost) {
             gs_start_ask_clocks(core);
         }
         return gs_core_reincarnate(core);
     }
-    core->note_self = core->has_noted_self && is_named(&core->config.machine) &&
-                      !gs_instance_equal(&core->noted_machine, &core->config.machine);
+    core->incarnation.must_note = core->incarnation.has_noted && is_named(&core->config.machine) &&
+                                  !gs_instance_equal(&core->incarnation.noted_machine, &core->config.machine);
     gs_clocks_settle(core);
-    uint64_t seq = gs_vector_seq(&core->applied, &core->self->origin);
-    gs_batch_writer_begin(&core->writer, &core->self->origin, seq + 1);
+    uint64_t seq = gs_vector_seq(&core->origins.applied, &core->origins.self->origin);
+    gs_batch_writer_begin(&core->log.writer, &core->origins.self->origin, seq + 1);
     gs_start_begin(core);
     return 0;
 }

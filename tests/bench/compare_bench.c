@@ -250,7 +250,7 @@ int main(int argc, char **argv) {
     }
     for (int side = 0; side < 2; side++) { /* what the first side said found no link yet */
         struct gs_buffer message = {0};
-        gs_message_write_vector(&bench.cores[1 - side]->stored, GS_VECTOR_TELL, &message);
+        gs_message_write_vector(&bench.cores[1 - side]->log.stored, GS_VECTOR_TELL, &message);
         step(side,
              (struct gs_core_event){.type = GS_CORE_MESSAGE,
                                     .peer = {.peer = 1, .message = gs_slice_make(message.bytes, message.length)}});

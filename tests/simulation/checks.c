@@ -419,7 +419,8 @@ static const char *why_waiting(const struct sim_world *world, const struct gs_co
         memcmp(&origin->key, &world->nodes[world->plan.nodes].keys.public_key, sizeof origin->key) == 0) {
         return "signed by the Byzantine member";
     }
-    struct gs_head missing = {.origin = origin->origin, .seq = gs_vector_seq(&core->applied, &origin->origin) + 1};
+    struct gs_head missing = {.origin = origin->origin,
+                              .seq = gs_vector_seq(&core->origins.applied, &origin->origin) + 1};
     struct gs_batch_head head;
     if (gs_causal_peek(core, origin, &head) && gs_causal_unblocked(core, &head, &missing) &&
         !origin->waiting->is_cold) {
@@ -430,8 +431,8 @@ static const char *why_waiting(const struct sim_world *world, const struct gs_co
 
 static void check_queue(struct sim_world *world, const struct sim_node *node) {
     bool any = false;
-    for (uint32_t i = 0; i < node->core->origin_count; i++) {
-        const struct gs_origin_state *origin = node->core->origins[i];
+    for (uint32_t i = 0; i < node->core->origins.count; i++) {
+        const struct gs_origin_state *origin = node->core->origins.list[i];
         bool waits = origin->waiting != NULL;
         any = any || waits;
         if (sim_judges(world, SIM_CHECK_BOUNDED, waits ? why_waiting(world, node->core, origin) : NULL) && waits) {

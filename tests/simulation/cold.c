@@ -53,8 +53,8 @@ void sim_cold_end(struct sim_world *world, struct sim_node *node) {
         return;
     }
     gs_core_set_room(core, SIZE_MAX, SIZE_MAX);
-    for (struct gs_table_entry *entry = gs_table_next(&core->cells, NULL); entry != NULL;
-         entry = gs_table_next(&core->cells, entry)) {
+    for (struct gs_table_entry *entry = gs_table_next(&core->cells.table, NULL); entry != NULL;
+         entry = gs_table_next(&core->cells.table, entry)) {
         if (gs_cold_fetch(core, (struct gs_cell *)entry) != 0) {
             sim_fail(world, "cold: node %u cannot read a state again", node->index);
         }

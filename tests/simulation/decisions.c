@@ -94,9 +94,9 @@ void sim_decide(struct sim_world *world, const gs_origin *origin) {
 
 void sim_decide_any(struct sim_world *world) {
     const struct gs_core *core = world->nodes[sim_below(&world->rng, world->plan.nodes)].core;
-    for (uint32_t i = 0; core != NULL && i < core->origin_count; i++) {
-        if (core->origins[i]->forked) {
-            const gs_origin origin = core->origins[i]->origin; /* the core may end over it */
+    for (uint32_t i = 0; core != NULL && i < core->origins.count; i++) {
+        if (core->origins.list[i]->forked) {
+            const gs_origin origin = core->origins.list[i]->origin; /* the core may end over it */
             sim_decide(world, &origin);
             return;
         }

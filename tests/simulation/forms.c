@@ -47,7 +47,7 @@ void sim_forms_look(struct sim_world *world) {
 
 /* A cluster that has lost all that it ever wrote has declared nothing: that comes with the next write. */
 static bool is_open(const struct gs_core *core) {
-    return core->stored.count == 0 || gs_forms_may_write(core, FORM);
+    return core->log.stored.count == 0 || gs_forms_may_write(core, FORM);
 }
 
 bool sim_forms_open(const struct sim_world *world) {

@@ -43,15 +43,16 @@ static int read_counter(void *context, const struct gs_rights *rights) {
  */
 static bool can_take_rights(const struct sim_world *world, const struct gs_core *core, struct gs_slice region) {
     bool known = false;
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        const struct gs_origin_state *life = core->origins[i];
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        const struct gs_origin_state *life = core->origins.list[i];
         if (!gs_slice_is(region, life->region)) {
             continue;
         }
         uint32_t last = world->plan.nodes - 1;
         bool out =
             sim_is_out(world, last) && memcmp(&life->key, &world->nodes[last].keys.public_key, sizeof life->key) == 0;
-        if (life == core->self || life->forked || out || gs_vector_seq(&core->applied, &life->origin) == 0) {
+        if (life == core->origins.self || life->forked || out ||
+            gs_vector_seq(&core->origins.applied, &life->origin) == 0) {
             return false;
         }
         known = true;

@@ -18,11 +18,11 @@ void sim_tell(const struct sim_world *world, uint32_t node, const char *format, 
 }
 
 void sim_tell_start(const struct sim_world *world, const struct sim_node *node) {
-    if (node->core != NULL && node->core->self != NULL) {
-        const gs_origin *self = &node->core->self->origin;
+    if (node->core != NULL && node->core->origins.self != NULL) {
+        const gs_origin *self = &node->core->origins.self->origin;
         sim_tell(world, node->index, "starts as %02x%02x at %llu%s", self->bytes[0], self->bytes[1],
-                 (unsigned long long)gs_vector_seq(&node->core->applied, self),
-                 node->core->is_witnessed ? ", as its machine has noted" : "");
+                 (unsigned long long)gs_vector_seq(&node->core->origins.applied, self),
+                 node->core->start.is_witnessed ? ", as its machine has noted" : "");
     }
 }
 

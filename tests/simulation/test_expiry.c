@@ -140,7 +140,7 @@ static void test_the_writer_deletes_its_own_late_writes(void **state) {
     sim_node_start(world, &world->nodes[B]);
     sim_set_links(world, &world->nodes[B], 1U << A, false);
     sim_run(world, 1000);
-    assert_true(world->nodes[B].core->waiting_for_peers);
+    assert_true(world->nodes[B].core->mode.waiting_for_peers);
     assert_settles_to(world, "");
 }
 

@@ -326,7 +326,7 @@ static void test_a_batch_keeps_its_turn_until_there_is_room(void **state) {
     }
     node->slow_disk_ms = 0;
     sim_run(world, 15);
-    assert_int_equal(node->core->backlog_count, 1);
+    assert_int_equal(node->core->backlog.count, 1);
     finish(world, older, SIM_HOME_WRITTEN);
     finish(world, younger, SIM_HOME_WRITTEN);
     assert_in_range(younger->ended_ms, older->ended_ms, older->ended_ms + 20);
@@ -553,7 +553,7 @@ static void test_expiry_does_not_block_on_the_home(void **state) {
 static void declare_step(struct gs_core *core, enum gs_home_step step) {
     char key[2 * GS_PUBLIC_KEY_SIZE + 1];
     const uint8_t value[] = {0x92, 1, (uint8_t)step}; /* [round, step] */
-    sodium_bin2hex(key, sizeof key, core->self->key.bytes, GS_PUBLIC_KEY_SIZE);
+    sodium_bin2hex(key, sizeof key, core->origins.self->key.bytes, GS_PUBLIC_KEY_SIZE);
     const struct gs_slice name = gs_slice_make(key, sizeof key - 1);
     const struct gs_op op = {.kind = GS_OP_SET, .path = {.depth = 1, .names = &name}, .value = {value, sizeof value}};
     const struct gs_write_change change = {.aggregate_type = gs_slice_make(GS_HOMES_TYPE, sizeof GS_HOMES_TYPE - 1),
@@ -577,7 +577,7 @@ static void test_a_retired_region_rests(void **state) {
     struct sim_world *world = *state;
     sim_order_retirement(world, &world->nodes[0]);
     sim_run(world, 2000);
-    assert_true(world->nodes[2].core->retired);
+    assert_true(world->nodes[2].core->mode.retired);
     assert_true(gs_homes_deadline(world->nodes[2].core) > world->now_ms);
 }
 

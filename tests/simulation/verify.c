@@ -170,9 +170,9 @@ static void expect(struct sim_world *world, const char *text, const char *part) 
 void sim_check_repair(struct sim_world *world) {
     struct sim_node *damaged = &world->nodes[sim_below(&world->rng, world->plan.nodes)];
     struct sim_node *asker = &world->nodes[sim_below(&world->rng, world->plan.nodes)];
-    struct gs_cell *cell = (struct gs_cell *)gs_table_next(&damaged->core->cells, NULL);
+    struct gs_cell *cell = (struct gs_cell *)gs_table_next(&damaged->core->cells.table, NULL);
     while (cell != NULL && sim_is_internal(gs_cell_type(cell))) {
-        cell = (struct gs_cell *)gs_table_next(&damaged->core->cells, &cell->entry);
+        cell = (struct gs_cell *)gs_table_next(&damaged->core->cells.table, &cell->entry);
     }
     char name[64];
     if (cell == NULL || !sim_all_linked(world)) {

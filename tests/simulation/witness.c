@@ -25,7 +25,7 @@ void sim_witness_configure(const struct sim_world *world, const struct sim_node 
 void sim_witness_note(struct sim_node *node, bool commits) {
     struct gs_numbered numbered;
     /* As in node/serve: batches that are sealed behind a commit on its way are noted with their own. */
-    if ((commits || !node->core->in_flight) && gs_core_get_numbered(node->core, &numbered)) {
+    if ((commits || !node->core->log.in_flight) && gs_core_get_numbered(node->core, &numbered)) {
         node->numbered = numbered;
         node->has_numbered = true;
     }
@@ -33,10 +33,10 @@ void sim_witness_note(struct sim_node *node, bool commits) {
 
 /* There is a life of its key that seems later, since its clock was behind when this one began: it gives way. */
 static bool is_overtaken(const struct gs_core *core) {
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        const struct gs_origin_state *other = core->origins[i];
-        if (memcmp(&other->key, &core->self->key, sizeof other->key) == 0 &&
-            memcmp(other->incarnation.bytes, core->self->incarnation.bytes, GS_INCARNATION_SIZE) > 0) {
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        const struct gs_origin_state *other = core->origins.list[i];
+        if (memcmp(&other->key, &core->origins.self->key, sizeof other->key) == 0 &&
+            memcmp(other->incarnation.bytes, core->origins.self->incarnation.bytes, GS_INCARNATION_SIZE) > 0) {
             return true;
         }
     }
@@ -47,10 +47,10 @@ static bool is_overtaken(const struct gs_core *core) {
 static bool is_sound(const struct sim_world *world, const struct gs_core *core) {
     struct gs_numbered numbered;
     return !sim_has_guest(world) && !world->plan.clones && !world->plan.wiped_disks && !world->plan.asides &&
-           !world->plan.wrong_clocks && !core->waiting_for_peers && !core->must_cut && !core->must_set_aside &&
-           !core->retired && core->decision_count == 0 && !is_overtaken(core) && !core->self->forked &&
-           !gs_closing_begun(core, &core->self->origin) && gs_core_get_numbered(core, &numbered) &&
-           numbered.stored.seq > 0;
+           !world->plan.wrong_clocks && !core->mode.waiting_for_peers && !core->decisions.must_cut &&
+           !core->left_behind.must_set_aside && !core->mode.retired && core->decisions.count == 0 &&
+           !is_overtaken(core) && !core->origins.self->forked && !gs_closing_begun(core, &core->origins.self->origin) &&
+           gs_core_get_numbered(core, &numbered) && numbered.stored.seq > 0;
 }
 
 void sim_witness_die(struct sim_world *world, struct sim_node *node, bool with_machine) {

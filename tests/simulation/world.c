@@ -348,8 +348,8 @@ static void print_vectors(const struct sim_world *world) {
                core != NULL ? gs_core_stored(core)->count : 0, (unsigned long long)stats.causal_bytes,
                (unsigned long long)stats.held, (unsigned long long)stats.forks,
                (unsigned long long)stats.batches_refused);
-        for (uint32_t j = 0; core != NULL && j < core->origin_count; j++) {
-            const struct gs_origin_state *of = core->origins[j];
+        for (uint32_t j = 0; core != NULL && j < core->origins.count; j++) {
+            const struct gs_origin_state *of = core->origins.list[j];
             const struct gs_decision *decision = gs_decision_find(core, &of->origin);
             if (of->waiting != NULL)
                 printf("  W %02x%02x:%d for %02x%02x:%d\n", of->origin.bytes[0], of->origin.bytes[1],
@@ -360,13 +360,14 @@ static void print_vectors(const struct sim_world *world) {
                 continue;
             }
             printf("  %02x%02x %s%s%s%s%s%s%s, decision %d at %d\n", of->origin.bytes[0], of->origin.bytes[1],
-                   of->region, of == core->self ? " self" : "", of->forked ? " forked" : "",
+                   of->region, of == core->origins.self ? " self" : "", of->forked ? " forked" : "",
                    of->proof.length > 0 ? " proved" : "", of->located ? " located" : "",
                    gs_closing_begun(core, &of->origin) ? " ending" : "",
                    gs_closing_find(core, &of->origin) != NULL ? " closed" : "",
                    decision != NULL ? (int)decision->state : -1, decision != NULL ? (int)decision->seq : -1);
         }
-        for (const struct gs_held *held = core != NULL ? core->held : NULL; held != NULL; held = held->next) {
+        for (const struct gs_held *held = core != NULL ? core->quarantine.oldest : NULL; held != NULL;
+             held = held->next) {
             printf("  holds %02x%02x:%llu: %s\n", held->origin.bytes[0], held->origin.bytes[1],
                    (unsigned long long)held->first_seq, gs_error_name(held->reason));
         }

@@ -67,8 +67,8 @@ static void make_snapshot(struct world *world, uint32_t leaves) {
         gs_hash hash;
         int length = snprintf(name, sizeof world->names[i], "t/%u", i);
         struct gs_slice text = gs_slice_make(name, (size_t)length);
-        assert_int_equal(gs_aggregate_encode(world->fixture.core->empty, GS_ENCODE_FULL, &full), 0);
-        assert_int_equal(gs_digest_leaf_of(&world->tree, text, world->fixture.core->empty, &hash), 0);
+        assert_int_equal(gs_aggregate_encode(world->fixture.core->cells.empty, GS_ENCODE_FULL, &full), 0);
+        assert_int_equal(gs_digest_leaf_of(&world->tree, text, world->fixture.core->cells.empty, &hash), 0);
         gs_digest_path path = gs_digest_path_of(world->tree.key, text);
         assert_int_equal(gs_digest_tree_set(&world->tree, &path, text, &hash), 0);
         gs_snapshot_write_leaf(text, 1, 7, gs_slice_make(full.bytes, full.length), &world->chunk);

@@ -63,23 +63,23 @@ static void test_each_is_named(void **state) {
     struct gs_core *core = fixture->core;
     take_event(fixture);
     assert_null(gs_core_check(core, GS_CHECK_ALL));
-    BREAK(core->open.number, core->open.number + 1, "commits-follow");
-    BREAK(core->writer.first_seq, core->writer.first_seq + 1, "numbers-follow");
+    BREAK(core->log.open.number, core->log.open.number + 1, "commits-follow");
+    BREAK(core->log.writer.first_seq, core->log.writer.first_seq + 1, "numbers-follow");
     BREAK(core->stats.causal_bytes, GS_CORE_CAUSAL_BYTES_MAX + 1, "bounded");
     BREAK(core->stats.causal_bytes, 1, "queues-in-order");
     BREAK(core->stats.held, 1, "held-are-counted");
     BREAK(core->stats.aggregates, 0, "cells-are-counted");
     BREAK(core->stats.aggregate_bytes, 0, "cells-are-counted");
-    BREAK(core->idempotency.count, core->idempotency.count + 1, "requests-are-chained");
-    BREAK(core->stored.heads[0].seq, UINT64_MAX, "stored-is-applied");
-    BREAK(core->applied.heads[0].seq, 0, "stored-is-applied");
+    BREAK(core->idempotency.table.count, core->idempotency.table.count + 1, "requests-are-chained");
+    BREAK(core->log.stored.heads[0].seq, UINT64_MAX, "stored-is-applied");
+    BREAK(core->origins.applied.heads[0].seq, 0, "stored-is-applied");
 }
 
 static void test_a_broken_core_hands_out_nothing(void **state) {
     struct core_fixture *fixture = *state;
     core_tick(fixture, 1);
     assert_null(fixture->update.broken);
-    fixture->core->writer.first_seq += 7;
+    fixture->core->log.writer.first_seq += 7;
     int answered = 0;
     struct gs_command *command = gs_command_new(GS_COMMAND_STATUS);
     assert_non_null(command);
@@ -93,7 +93,7 @@ static void test_a_broken_core_hands_out_nothing(void **state) {
     assert_int_equal(fixture->update.send_count, 0);
     assert_int_equal(fixture->update.note_count, 0);
     gs_command_free(command);
-    fixture->core->writer.first_seq -= 7; /* once broken, always broken */
+    fixture->core->log.writer.first_seq -= 7; /* once broken, always broken */
     core_tick(fixture, 5000);
     assert_true(fixture->update.halt);
     assert_int_equal(fixture->update.send_count, 0);

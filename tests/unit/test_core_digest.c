@@ -232,7 +232,7 @@ static void test_cut_finds_what_waited_for_its_batch(void **state) {
     gs_buffer_close(&record);
     core_settle(fixture);
     assert_int_equal(gs_vector_copy(&cut, gs_core_stored(fixture->core)), 0);
-    struct gs_head *own = (struct gs_head *)gs_vector_find(&cut, &fixture->core->self->origin);
+    struct gs_head *own = (struct gs_head *)gs_vector_find(&cut, &fixture->core->origins.self->origin);
     assert_int_equal(own->seq, 2);
     own->seq = 1;
     assert_int_equal(gs_digest_visit_beyond(fixture->core, &cut, note_cell, &found), 0);
@@ -248,7 +248,7 @@ static void test_cut_of_long_ago(void **state) {
     struct gs_vector none = {0};
     struct found found = {0};
     core_write(fixture, "a", "[{'op':'increment','path':'/n','by':1}]");
-    struct gs_head head = *gs_vector_find(gs_core_stored(fixture->core), &fixture->core->self->origin);
+    struct gs_head head = *gs_vector_find(gs_core_stored(fixture->core), &fixture->core->origins.self->origin);
     for (uint32_t i = 0; i < GS_DIGEST_BATCHES + 2; i++) {
         assert_int_equal(gs_digest_advanced(fixture->core, &head, false), 0);
     }

@@ -217,7 +217,7 @@ static void test_what_an_older_version_attested_opens(void **state) {
     gs_digest_tree_close(&tree);
     core_keep(fixture);
     core_restart(fixture);
-    assert_true(fixture->core->attested);
+    assert_true(fixture->core->base.attested);
 }
 
 /* A board that is emptied by more than one event can hold lets others write in between. */

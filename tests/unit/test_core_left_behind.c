@@ -199,8 +199,8 @@ static void test_a_stale_node_writes_nothing_of_its_own(void **state) {
     struct core_fixture *fixture = *state;
     become_stale(fixture);
     uint64_t seq = our_head(fixture).seq;
-    fixture->core->ack_due = true;
-    fixture->core->ack_mono_ms = 0;
+    fixture->core->ack.due = true;
+    fixture->core->ack.mono_ms = 0;
     assert_int_equal(gs_write_own(fixture->core, &(struct gs_write){.internal = true}), GS_EBUSY);
     assert_int_equal(write_after_gone(fixture, our_head(fixture)), GS_EBUSY);
     core_settle(fixture);
@@ -231,7 +231,7 @@ static void test_two_regions_that_each_lack_something_go_on(void **state) {
     struct core_fixture *fixture = *state;
     struct gs_head theirs = our_head(fixture);
     assert_int_equal(try_write(fixture), 0);
-    assert_int_equal(gs_vector_copy(&fixture->core->base, gs_core_stored(fixture->core)), 0);
+    assert_int_equal(gs_vector_copy(&fixture->core->base.vector, gs_core_stored(fixture->core)), 0);
     for (int i = 0; i < 20; i++) {
         assert_int_equal(write_after_gone(fixture, theirs), 0);
         core_settle(fixture);

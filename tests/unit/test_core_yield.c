@@ -89,7 +89,7 @@ static void test_a_begun_batch_is_uncertain_when_a_later_commit_fails(void **sta
         struct gs_command *in_flight = ask_atomic(&fixture, 1, &answered[1]);
         struct gs_command *filler = ask_atomic(&fixture, is_full ? GS_BATCH_EVENTS_MAX - 1 : 1, &answered[2]);
         core_tick(&fixture, 1);
-        assert_int_equal(fixture.core->backlog_count, is_full);
+        assert_int_equal(fixture.core->backlog.count, is_full);
         core_store(&fixture, GS_EIO);
         assert_int_equal(answered[0] + answered[1] + answered[2], 3);
         assert_int_equal(batch->error, GS_EUNCERTAIN);

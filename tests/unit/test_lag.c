@@ -36,7 +36,7 @@ static void test_never_too_little(void **state) {
     (void)state;
     for (uint32_t commits = 1; commits <= COMMITS; commits = commits * 3 + 1) {
         struct gs_core *core = with_commits(commits);
-        assert_true(core->commit_count < COMMITS_KEPT / 2);
+        assert_true(core->lag.count < COMMITS_KEPT / 2);
         for (uint64_t seq = 0; seq < (uint64_t)commits * EVENTS_EACH; seq++) {
             check(core, commits, seq);
         }

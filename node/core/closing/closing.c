@@ -128,9 +128,9 @@ bool gs_closing_is_retired(const struct gs_core *core, const gs_public_key *key)
 
 bool gs_closing_is_succeeded(const struct gs_core *core, const gs_public_key *key) {
     const struct gs_trust_entry *successor = gs_trust_find_successor(core->config.trust, key);
-    for (uint32_t i = 0; successor != NULL && i < core->origin_count; i++) {
-        if (memcmp(&core->origins[i]->key, &successor->key, sizeof successor->key) == 0 &&
-            gs_vector_seq(&core->applied, &core->origins[i]->origin) > 0) {
+    for (uint32_t i = 0; successor != NULL && i < core->origins.count; i++) {
+        if (memcmp(&core->origins.list[i]->key, &successor->key, sizeof successor->key) == 0 &&
+            gs_vector_seq(&core->origins.applied, &core->origins.list[i]->origin) > 0) {
             return true;
         }
     }
@@ -155,9 +155,10 @@ bool gs_closing_is_handed_on(const struct gs_core *core) {
 
 bool gs_closing_is_over(const struct gs_core *core, const gs_public_key *key) {
     bool over = gs_closing_is_ended(core, key);
-    for (uint32_t i = 0; over && i < core->origin_count; i++) {
-        const struct gs_origin_state *origin = core->origins[i];
-        over = memcmp(&origin->key, key, sizeof *key) != 0 || gs_vector_seq(&core->applied, &origin->origin) == 0 ||
+    for (uint32_t i = 0; over && i < core->origins.count; i++) {
+        const struct gs_origin_state *origin = core->origins.list[i];
+        over = memcmp(&origin->key, key, sizeof *key) != 0 ||
+               gs_vector_seq(&core->origins.applied, &origin->origin) == 0 ||
                gs_closing_find(core, &origin->origin) != NULL;
     }
     return over;
@@ -219,8 +220,8 @@ static bool may_ask_for(const struct gs_core *core, const struct gs_origin_state
 /* How far batches that wait here depend on the origin. */
 static uint64_t find_limit(const struct gs_core *core, const struct gs_origin_state *of) {
     uint64_t limit = 0;
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        const struct gs_origin_state *other = core->origins[i];
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        const struct gs_origin_state *other = core->origins.list[i];
         struct gs_batch_head head;
         if (!may_ask_for(core, other, of) || !gs_causal_peek(core, other, &head)) {
             continue;
@@ -271,10 +272,10 @@ int gs_closing_takes(const struct gs_core *core, const struct gs_batch_head *hea
 /* True if a batch waits for an event of the origin whose number is here, in another batch: what follows there proves a
  * fork, which nobody would notice if it were not asked for. */
 static bool is_contradicted(const struct gs_core *core, const gs_origin *origin, uint64_t seq) {
-    for (uint32_t i = 0; i < core->origin_count; i++) {
+    for (uint32_t i = 0; i < core->origins.count; i++) {
         struct gs_batch_head head;
         struct gs_head blocker;
-        if (gs_causal_peek(core, core->origins[i], &head) && !gs_causal_unblocked(core, &head, &blocker) &&
+        if (gs_causal_peek(core, core->origins.list[i], &head) && !gs_causal_unblocked(core, &head, &blocker) &&
             gs_origin_equal(&blocker.origin, origin) && blocker.seq <= seq) {
             return true;
         }
@@ -284,7 +285,7 @@ static bool is_contradicted(const struct gs_core *core, const gs_origin *origin,
 
 bool gs_closing_wants(const struct gs_core *core, const gs_origin *origin) {
     const struct gs_closed *closed = gs_closing_find(core, origin);
-    uint64_t seq = gs_vector_seq(&core->applied, origin);
+    uint64_t seq = gs_vector_seq(&core->origins.applied, origin);
     if (has_left(core)) {
         return false;
     }
@@ -302,12 +303,12 @@ static bool waits_beyond(const struct gs_core *core, const struct gs_origin_stat
 }
 
 void gs_closing_abandon(struct gs_core *core, const gs_origin *origin, uint64_t seq) {
-    if (core->base_position > 0) {
+    if (core->base.position > 0) {
         return; /* a log that does not begin at its beginning cannot be cut: the region stays as it is, for people */
     }
-    core->must_cut = true;
-    core->cut = (struct gs_cut){.origin = *origin, .seq = seq, .found = true};
-    memcpy(core->cut.importer, core->self->region, sizeof core->cut.importer);
+    core->decisions.must_cut = true;
+    core->decisions.cut = (struct gs_cut){.origin = *origin, .seq = seq, .found = true};
+    memcpy(core->decisions.cut.importer, core->origins.self->region, sizeof core->decisions.cut.importer);
 }
 
 static int add_proposal(struct gs_core *core, const gs_origin *by, const struct gs_event *event, const gs_origin *of) {
@@ -326,7 +327,7 @@ static int add_proposal(struct gs_core *core, const gs_origin *by, const struct 
         origin->closing = true;
         gs_causal_clear(core, origin); /* from now on only what others depend on */
     }
-    closings->self_ended = closings->self_ended || (origin != NULL && origin == core->self);
+    closings->self_ended = closings->self_ended || (origin != NULL && origin == core->origins.self);
     closings->key_ended = closings->key_ended || gs_closing_is_handed_on(core);
     return 0;
 }
@@ -349,9 +350,9 @@ static int add_closed(struct gs_core *core, const gs_origin *by, const struct gs
         of->closed = closings->closed_count;
     }
     settle_proposals(core, &closings->closed[closings->closed_count - 1]);
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        if (waits_beyond(core, core->origins[i])) {
-            gs_causal_clear(core, core->origins[i]); /* it is held when it comes again */
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        if (waits_beyond(core, core->origins.list[i])) {
+            gs_causal_clear(core, core->origins.list[i]); /* it is held when it comes again */
         }
     }
     return 0;

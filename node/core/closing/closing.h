@@ -79,7 +79,7 @@ struct gs_closings {
     uint64_t rival_mono_ms; /* when a peer has last said that another run with our key lives; 0: never */
     bool look_for_rights;   /* an origin that has been closed may hold some */
     bool is_looking;        /* … and somebody is on the way through all aggregates */
-    size_t looked;          /* … so many buckets of core->cells */
+    size_t looked;          /* … so many buckets of core->cells.table */
     bool self_ended;        /* our own origin is to be closed: it writes nothing more */
     bool key_ended;         /* another key closes what ours has written: ours has given way to it, or is retired */
 };

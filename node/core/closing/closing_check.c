@@ -35,13 +35,13 @@ static bool is_borne_out(const struct gs_core *core, const struct gs_past *past,
         return true;
     }
     return (is_proved(core, past, decision) || is_confirmed(core, past, decision)) &&
-           gs_vector_seq(&core->applied, &decision->of) <= decision->final;
+           gs_vector_seq(&core->origins.applied, &decision->of) <= decision->final;
 }
 
 int gs_closing_check(const struct gs_core *core, const struct gs_origin_state *origin, const struct gs_batch_head *head,
                      const struct gs_event *events) {
     struct gs_past past = {.origin = origin, .head = head};
-    for (uint32_t i = 0; i < head->count && !core->recovering; i++) { /* what the log has was found in order */
+    for (uint32_t i = 0; i < head->count && !core->mode.recovering; i++) { /* what the log has was found in order */
         for (uint32_t j = 0; j < events[i].change_count; j++) {
             struct gs_closing_decision decision = gs_closing_read_change(&events[i].changes[j]);
             if (decision.kind != GS_DECIDES_NOTHING && !is_borne_out(core, &past, &decision)) {
@@ -55,11 +55,11 @@ int gs_closing_check(const struct gs_core *core, const struct gs_origin_state *o
 void gs_closing_overtaken(struct gs_core *core, const struct gs_origin_state *origin, const struct gs_batch_head *head,
                           const struct gs_event *events) {
     struct gs_past past = {.origin = origin, .head = head};
-    for (uint32_t i = 0; i < head->count && !core->must_cut; i++) {
-        for (uint32_t j = 0; j < events[i].change_count && !core->must_cut; j++) {
+    for (uint32_t i = 0; i < head->count && !core->decisions.must_cut; i++) {
+        for (uint32_t j = 0; j < events[i].change_count && !core->decisions.must_cut; j++) {
             struct gs_closing_decision decision = gs_closing_read_change(&events[i].changes[j]);
             if (decision.kind == GS_DECIDES_CLOSING && is_proved(core, &past, &decision) &&
-                gs_vector_seq(&core->applied, &decision.of) > decision.final) {
+                gs_vector_seq(&core->origins.applied, &decision.of) > decision.final) {
                 gs_closing_abandon(core, &decision.of, decision.final);
             }
         }

@@ -55,7 +55,7 @@ static int write_decision(struct gs_core *core, const gs_origin *of, const char 
 static const struct gs_proposal *find_own(const struct gs_core *core, const gs_origin *of) {
     for (uint32_t i = 0; i < core->closings.proposal_count; i++) {
         const struct gs_proposal *proposal = &core->closings.proposals[i];
-        if (gs_origin_equal(&proposal->of, of) && gs_origin_equal(&proposal->by, &core->self->origin)) {
+        if (gs_origin_equal(&proposal->of, of) && gs_origin_equal(&proposal->by, &core->origins.self->origin)) {
             return proposal;
         }
     }
@@ -79,7 +79,7 @@ static bool nobody_has(const struct gs_core *core, const gs_origin *origin, uint
 
 /* What waits may go on waiting for batches that were on a disk which is lost: then nobody tells of them. */
 static bool may_still_move(const struct gs_core *core, const struct gs_origin_state *of) {
-    uint64_t seq = gs_vector_seq(&core->applied, &of->origin);
+    uint64_t seq = gs_vector_seq(&core->origins.applied, &of->origin);
     return of->forked || core->mono_ms - of->moved_mono_ms < core->config.close_after_ms ||
            gs_closing_may_be_a_rival(core, of) || (of->waiting != NULL && !nobody_has(core, &of->origin, seq));
 }
@@ -87,10 +87,10 @@ static bool may_still_move(const struct gs_core *core, const struct gs_origin_st
 /* A life that began with a key after ours had taken its place: somebody has a copy of that key. Nothing of it is worth
  * waiting for, and it could go on for ever. */
 static bool is_stolen(const struct gs_core *core, const struct gs_origin_state *of) {
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        const struct gs_origin_state *other = core->origins[i];
-        if (gs_trust_follows(core->config.trust, &core->self->key, &of->key) &&
-            memcmp(&other->key, &core->self->key, sizeof other->key) == 0 &&
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        const struct gs_origin_state *other = core->origins.list[i];
+        if (gs_trust_follows(core->config.trust, &core->origins.self->key, &of->key) &&
+            memcmp(&other->key, &core->origins.self->key, sizeof other->key) == 0 &&
             memcmp(other->incarnation.bytes, of->incarnation.bytes, GS_INCARNATION_SIZE) < 0) {
             return true;
         }
@@ -100,8 +100,8 @@ static bool is_stolen(const struct gs_core *core, const struct gs_origin_state *
 
 /* A region that has the proposal takes no more of the origin, and has told what it had of it until then. */
 static bool all_linked_have(const struct gs_core *core, const struct gs_proposal *proposal) {
-    for (uint32_t i = 0; i < core->peer_count; i++) {
-        if (gs_vector_seq(&core->peers[i].told, &proposal->by) < proposal->seq) {
+    for (uint32_t i = 0; i < core->peers.count; i++) {
+        if (gs_vector_seq(&core->peers.list[i].told, &proposal->by) < proposal->seq) {
             return false;
         }
     }
@@ -110,16 +110,17 @@ static bool all_linked_have(const struct gs_core *core, const struct gs_proposal
 
 /* Each step goes into a batch of its own, so that the next one's depends on it. */
 static int drive(struct gs_core *core, const struct gs_origin_state *of) {
-    const struct gs_past here = {.origin = core->self};
-    uint64_t stored = gs_vector_seq(&core->stored, &core->self->origin);
-    uint64_t final = gs_vector_seq(&core->applied, &of->origin);
-    if (core->writer.count > 0 || of == core->self || final == 0 || gs_closing_find(core, &of->origin) != NULL) {
+    const struct gs_past here = {.origin = core->origins.self};
+    uint64_t stored = gs_vector_seq(&core->log.stored, &core->origins.self->origin);
+    uint64_t final = gs_vector_seq(&core->origins.applied, &of->origin);
+    if (core->log.writer.count > 0 || of == core->origins.self || final == 0 ||
+        gs_closing_find(core, &of->origin) != NULL) {
         return 0;
     }
     const struct gs_proposal *own = find_own(core, &of->origin);
     bool confirmed = gs_confirm_covers(core, of);
     if (own == NULL) {
-        bool mine = gs_proof_may_propose(core, &here, core->self, of);
+        bool mine = gs_proof_may_propose(core, &here, core->origins.self, of);
         return mine && (confirmed || !may_still_move(core, of) || is_stolen(core, of))
                    ? write_decision(core, &of->origin, "gs.origin.closing", "closing", final, false)
                    : 0;
@@ -132,10 +133,10 @@ static int drive(struct gs_core *core, const struct gs_origin_state *of) {
 /* A life of our key that is over and yet later than ours: our clock was behind when ours began, and the log was not
  * there to tell. Only a later one may close it. */
 static bool is_overtaken(const struct gs_core *core) {
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        const struct gs_origin_state *other = core->origins[i];
-        if (memcmp(&other->key, &core->self->key, sizeof other->key) == 0 &&
-            memcmp(other->incarnation.bytes, core->self->incarnation.bytes, GS_INCARNATION_SIZE) > 0 &&
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        const struct gs_origin_state *other = core->origins.list[i];
+        if (memcmp(&other->key, &core->origins.self->key, sizeof other->key) == 0 &&
+            memcmp(other->incarnation.bytes, core->origins.self->incarnation.bytes, GS_INCARNATION_SIZE) > 0 &&
             !may_still_move(core, other)) {
             return true;
         }
@@ -149,11 +150,11 @@ static bool owes_vote(const struct gs_core *core) {
     for (uint32_t i = 0; i < core->closings.proposal_count; i++) {
         const struct gs_proposal *proposal = &core->closings.proposals[i];
         const struct gs_origin_state *by = gs_registry_find(core, &proposal->by);
-        bool voted = proposal->over || by == NULL || memcmp(&by->key, &core->self->key, sizeof by->key) == 0 ||
+        bool voted = proposal->over || by == NULL || memcmp(&by->key, &core->origins.self->key, sizeof by->key) == 0 ||
                      gs_closing_find(core, &proposal->of) != NULL;
         for (uint32_t j = 0; !voted && j < proposal->vote_count; j++) {
             const struct gs_origin_state *voter = gs_registry_find(core, &proposal->votes[j].by);
-            voted = voter != NULL && memcmp(&voter->key, &core->self->key, sizeof voter->key) == 0;
+            voted = voter != NULL && memcmp(&voter->key, &core->origins.self->key, sizeof voter->key) == 0;
         }
         if (!voted) {
             return true;
@@ -188,7 +189,7 @@ static int fold(struct gs_core *core) {
 static void abandon_orphans(struct gs_core *core) {
     uint64_t since = core->closings.orphan_mono_ms;
     core->closings.orphan_mono_ms = 0;
-    for (uint32_t i = 0; i < core->closings.proposal_count && !core->must_cut; i++) {
+    for (uint32_t i = 0; i < core->closings.proposal_count && !core->decisions.must_cut; i++) {
         const struct gs_proposal *proposal = &core->closings.proposals[i];
         uint64_t seq = 0;
         if (gs_closing_find(core, &proposal->of) != NULL || !gs_proof_is_orphaned(core, proposal, &seq) ||
@@ -203,37 +204,37 @@ static void abandon_orphans(struct gs_core *core) {
 }
 
 int gs_closing_tick(struct gs_core *core) {
-    if (core->waiting_for_peers || core->store_away || core->closings.self_ended || core->retired ||
-        core->must_reload || core->halted) {
+    if (core->mode.waiting_for_peers || core->mode.store_away || core->closings.self_ended || core->mode.retired ||
+        core->mode.must_reload || core->mode.halted) {
         return 0;
     }
     if (fold(core) != 0) {
         return GS_ENOMEM;
     }
-    if (!core->ack_due && owes_vote(core)) {
-        core->ack_due = true;
-        core->ack_mono_ms = core->mono_ms + core->config.ack_interval_ms;
+    if (!core->ack.due && owes_vote(core)) {
+        core->ack.due = true;
+        core->ack.mono_ms = core->mono_ms + core->config.ack_interval_ms;
     }
     if (core->config.close_after_ms == 0) {
         return 0;
     }
     abandon_orphans(core);
     int error = is_overtaken(core) ? gs_core_reincarnate(core) : 0;
-    for (uint32_t i = 0; error == 0 && !core->must_reload && i < core->origin_count; i++) {
-        error = drive(core, core->origins[i]);
+    for (uint32_t i = 0; error == 0 && !core->mode.must_reload && i < core->origins.count; i++) {
+        error = drive(core, core->origins.list[i]);
     }
-    return error != 0 || core->must_reload ? error : gs_takeover_tick(core);
+    return error != 0 || core->mode.must_reload ? error : gs_takeover_tick(core);
 }
 
 int gs_closing_end_self(struct gs_core *core) {
-    if (core->self == NULL || core->recovering) {
+    if (core->origins.self == NULL || core->mode.recovering) {
         return 0;
     }
-    core->retired =
-        core->retired || gs_closing_is_retired(core, &core->config.keys.public_key) || core->closings.key_ended;
+    core->mode.retired =
+        core->mode.retired || gs_closing_is_retired(core, &core->config.keys.public_key) || core->closings.key_ended;
     if (!core->closings.self_ended) {
         return 0;
     }
     core->closings.self_ended = false;
-    return core->retired ? 0 : gs_core_reincarnate(core);
+    return core->mode.retired ? 0 : gs_core_reincarnate(core);
 }

@@ -14,7 +14,7 @@ static bool same_key(const gs_public_key *a, const gs_public_key *b) {
 
 uint64_t gs_past_seq(const struct gs_core *core, const struct gs_past *past, const gs_origin *origin) {
     if (past->head == NULL) {
-        return gs_vector_seq(&core->applied, origin);
+        return gs_vector_seq(&core->origins.applied, origin);
     }
     if (gs_origin_equal(origin, &past->head->origin)) {
         return gs_batch_last_seq(past->head);
@@ -44,8 +44,8 @@ static const struct gs_retired *find_retired(const struct gs_core *core, const s
 }
 
 static bool has_written(const struct gs_core *core, const struct gs_past *past, const gs_public_key *key) {
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        const struct gs_origin_state *origin = core->origins[i];
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        const struct gs_origin_state *origin = core->origins.list[i];
         if (same_key(&origin->key, key) && gs_past_seq(core, past, &origin->origin) > 0) {
             return true;
         }
@@ -77,8 +77,8 @@ static bool is_live(const struct gs_core *core, const struct gs_past *past, cons
 static bool has_voted_late(const struct gs_core *core, const struct gs_past *past, const struct gs_proposal *proposal,
                            const gs_public_key *key) {
     bool counts = proposal->over && (past->head != NULL || gs_forms_may_write(core, GS_FORM_VOTES));
-    for (uint32_t i = 0; counts && i < core->origin_count; i++) {
-        const struct gs_origin_state *voter = core->origins[i];
+    for (uint32_t i = 0; counts && i < core->origins.count; i++) {
+        const struct gs_origin_state *voter = core->origins.list[i];
         uint64_t seq = same_key(&voter->key, key) ? gs_past_seq(core, past, &voter->origin) : 0;
         uint64_t known = 0;
         if (seq > 0 && gs_witness_at(core, voter, seq, &proposal->by, &known) && known >= proposal->seq) {
@@ -130,8 +130,8 @@ static bool is_settled(const struct gs_core *core, const struct gs_past *past, c
 static bool others_settled(const struct gs_core *core, const struct gs_past *past, const struct gs_proposal *proposal) {
     const struct gs_origin_state *of = gs_registry_find(core, &proposal->of);
     const struct gs_origin_state *by = gs_registry_find(core, &proposal->by);
-    for (uint32_t i = 0; of != NULL && by != NULL && i < core->origin_count; i++) {
-        const struct gs_origin_state *other = core->origins[i];
+    for (uint32_t i = 0; of != NULL && by != NULL && i < core->origins.count; i++) {
+        const struct gs_origin_state *other = core->origins.list[i];
         bool concerned = !same_key(&other->key, &of->key) && !same_key(&other->key, &by->key) &&
                          is_ended(core, past, &other->key) && gs_past_seq(core, past, &other->origin) > 0 &&
                          !has_voted(core, past, proposal, &other->key);
@@ -148,7 +148,7 @@ static bool own_vote(const struct gs_core *core, const struct gs_proposal *propo
     for (uint32_t i = 0; i < proposal->vote_count; i++) {
         const struct gs_origin_state *voter = gs_registry_find(core, &proposal->votes[i].by);
         uint64_t seq = 0;
-        if (voter == NULL || !same_key(&voter->key, &core->self->key)) {
+        if (voter == NULL || !same_key(&voter->key, &core->origins.self->key)) {
             continue;
         }
         if (!gs_witness_at(core, voter, proposal->votes[i].seq, &proposal->of, &seq)) {
@@ -160,22 +160,24 @@ static bool own_vote(const struct gs_core *core, const struct gs_proposal *propo
 }
 
 bool gs_proof_is_orphaned(const struct gs_core *core, const struct gs_proposal *proposal, uint64_t *ret_seq) {
-    const struct gs_past here = {.origin = core->self};
+    const struct gs_past here = {.origin = core->origins.self};
     const struct gs_origin_state *by = gs_registry_find(core, &proposal->by);
     uint64_t known = 0;
-    if (by == NULL || by == core->self || !all_voted(core, &here, proposal) || !others_settled(core, &here, proposal)) {
+    if (by == NULL || by == core->origins.self || !all_voted(core, &here, proposal) ||
+        !others_settled(core, &here, proposal)) {
         return false;
     }
-    if (!same_key(&by->key, &core->self->key) && !own_vote(core, proposal, &known)) {
+    if (!same_key(&by->key, &core->origins.self->key) && !own_vote(core, proposal, &known)) {
         return false;
     }
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        const struct gs_origin_state *other = core->origins[i];
-        uint64_t seq = same_key(&other->key, &core->self->key) ? 0 : gs_vector_seq(&other->witnessed, &proposal->of);
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        const struct gs_origin_state *other = core->origins.list[i];
+        uint64_t seq =
+            same_key(&other->key, &core->origins.self->key) ? 0 : gs_vector_seq(&other->witnessed, &proposal->of);
         known = seq > known ? seq : known;
     }
     *ret_seq = known;
-    return known > 0 && known < gs_vector_seq(&core->applied, &proposal->of);
+    return known > 0 && known < gs_vector_seq(&core->origins.applied, &proposal->of);
 }
 
 /* True if `other`, which wants to close the same origin, can not end in a closing any more, or gives way. */

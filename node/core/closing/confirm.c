@@ -22,13 +22,14 @@ int gs_confirm_remember(struct gs_core *core) {
     uint32_t count = 0;
     for (uint32_t i = 0; i < unconfirmed->count; i++) {
         const gs_origin *origin = &unconfirmed->origins[i].origin;
-        if (gs_closing_find(core, origin) == NULL && !gs_origin_equal(origin, &core->self->origin)) {
+        if (gs_closing_find(core, origin) == NULL && !gs_origin_equal(origin, &core->origins.self->origin)) {
             unconfirmed->origins[count++] = unconfirmed->origins[i];
         }
     }
     if (count < GS_UNCONFIRMED_MAX) {
-        unconfirmed->origins[count++] = (struct gs_unconfirmed_origin){
-            .origin = core->self->origin, .seq = gs_vector_seq(&core->applied, &core->self->origin)};
+        unconfirmed->origins[count++] =
+            (struct gs_unconfirmed_origin){.origin = core->origins.self->origin,
+                                           .seq = gs_vector_seq(&core->origins.applied, &core->origins.self->origin)};
     }
     unconfirmed->count = count;
     gs_write_array(&note, 2 * count);
@@ -54,8 +55,8 @@ void gs_confirm_recover(struct gs_core *core, struct gs_slice note) {
 }
 
 static bool is_contradicted(const struct gs_core *core, const struct gs_head *ours) {
-    for (uint32_t i = 0; i < core->peer_count; i++) {
-        const struct gs_head *told = gs_vector_find(&core->peers[i].told, &ours->origin);
+    for (uint32_t i = 0; i < core->peers.count; i++) {
+        const struct gs_head *told = gs_vector_find(&core->peers.list[i].told, &ours->origin);
         if (told != NULL && (told->seq > ours->seq ||
                              (told->seq == ours->seq && memcmp(&told->hash, &ours->hash, sizeof ours->hash) != 0))) {
             return true;
@@ -76,7 +77,7 @@ static bool is_listed(const struct gs_core *core, const gs_origin *origin) {
 static bool is_left_to_another(const struct gs_core *core, const gs_origin *origin) {
     for (uint32_t i = 0; i < core->closings.proposal_count; i++) {
         const struct gs_proposal *proposal = &core->closings.proposals[i];
-        if (gs_origin_equal(&proposal->of, origin) && !gs_origin_equal(&proposal->by, &core->self->origin) &&
+        if (gs_origin_equal(&proposal->of, origin) && !gs_origin_equal(&proposal->by, &core->origins.self->origin) &&
             gs_closing_find(core, &proposal->by) == NULL && !is_listed(core, &proposal->by)) {
             return true;
         }
@@ -87,17 +88,17 @@ static bool is_left_to_another(const struct gs_core *core, const gs_origin *orig
 /* True if the incarnation is still to be closed by this one, and nothing says that this disk lacks some of it. */
 static bool is_confirmable(const struct gs_core *core, const struct gs_unconfirmed_origin *entry) {
     const struct gs_origin_state *origin = gs_registry_find(core, &entry->origin);
-    const struct gs_head *ours = gs_vector_find(&core->applied, &entry->origin);
+    const struct gs_head *ours = gs_vector_find(&core->origins.applied, &entry->origin);
     return origin != NULL && ours != NULL && ours->seq == entry->seq && origin->closed == 0 && !origin->forked &&
            origin->waiting == NULL && core->config.close_after_ms > 0 &&
-           memcmp(&origin->key, &core->self->key, sizeof origin->key) == 0 &&
-           memcmp(origin->incarnation.bytes, core->self->incarnation.bytes, GS_INCARNATION_SIZE) < 0 &&
+           memcmp(&origin->key, &core->origins.self->key, sizeof origin->key) == 0 &&
+           memcmp(origin->incarnation.bytes, core->origins.self->incarnation.bytes, GS_INCARNATION_SIZE) < 0 &&
            !gs_closing_may_be_a_rival(core, origin) && !is_contradicted(core, ours) &&
            !is_left_to_another(core, &entry->origin);
 }
 
 const char *gs_confirm_awaited(const struct gs_core *core) {
-    for (uint32_t i = 0; i < core->unconfirmed.count && !core->retired; i++) {
+    for (uint32_t i = 0; i < core->unconfirmed.count && !core->mode.retired; i++) {
         if (is_confirmable(core, &core->unconfirmed.origins[i])) {
             return gs_closing_find_unlinked(core);
         }
@@ -116,10 +117,10 @@ bool gs_confirm_covers(const struct gs_core *core, const struct gs_origin_state 
 }
 
 int gs_confirm_disk(struct gs_core *core, bool *ret_done, struct gs_problem *problem) {
-    if (core->retired) {
+    if (core->mode.retired) {
         return gs_problem_set(problem, GS_ERETIRED, NULL, "%s", gs_error_message(GS_ERETIRED));
     }
-    if (core->self == NULL || core->waiting_for_peers || core->is_stale) {
+    if (core->origins.self == NULL || core->mode.waiting_for_peers || core->left_behind.is_stale) {
         return gs_problem_set(problem, GS_EBUSY, NULL, "the node does not accept writes yet");
     }
     bool open = false;
@@ -134,7 +135,7 @@ int gs_confirm_disk(struct gs_core *core, bool *ret_done, struct gs_problem *pro
             const char *region = gs_forms_who_lacks(core, GS_FORM_CONFIRMATIONS);
             return gs_problem_set(problem, GS_EOLDREGION, NULL,
                                   "region %s has not declared a version that supports disk confirmation",
-                                  region != NULL ? region : core->self->region);
+                                  region != NULL ? region : core->origins.self->region);
         }
     }
     if (!open && !closed) {
@@ -148,7 +149,7 @@ int gs_confirm_disk(struct gs_core *core, bool *ret_done, struct gs_problem *pro
 
 int gs_confirm_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     bool done = false;
-    if (core->store_away) {
+    if (core->mode.store_away) {
         return gs_away_answer(command, update);
     }
     command->error = gs_confirm_disk(core, &done, &command->problem);
@@ -195,7 +196,7 @@ const struct gs_origin_state *gs_confirm_first_of(const struct gs_core *core, co
 bool gs_closing_may_be_a_rival(const struct gs_core *core, const struct gs_origin_state *of) {
     uint64_t told = core->closings.rival_mono_ms;
     return told != 0 && core->mono_ms - told < core->config.close_after_ms &&
-           memcmp(&of->key, &core->self->key, sizeof of->key) == 0;
+           memcmp(&of->key, &core->origins.self->key, sizeof of->key) == 0;
 }
 
 const char *gs_closing_find_unlinked(const struct gs_core *core) {

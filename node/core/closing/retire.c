@@ -121,11 +121,11 @@ static int write_retirement(struct gs_core *core, const struct gs_command *comma
 
 int gs_retire_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     const struct gs_trust_entry *heir = NULL;
-    if (core->store_away) {
+    if (core->mode.store_away) {
         return gs_away_answer(command, update);
     }
-    if (core->waiting_for_peers || core->retired) {
-        command->error = core->retired ? GS_ERETIRED : GS_EBUSY;
+    if (core->mode.waiting_for_peers || core->mode.retired) {
+        command->error = core->mode.retired ? GS_ERETIRED : GS_EBUSY;
         return gs_update_answer(update, command);
     }
     if (check(core, command, &heir) != 0) {
@@ -147,5 +147,5 @@ int gs_retire_command(struct gs_core *core, struct gs_command *command, struct g
     gs_json_text(&command->json, "rightsTo", heir->region);
     gs_json_end_object(&command->json);
     command->error = command->json.failed;
-    return gs_group_answer(core, command, core->open.number, update);
+    return gs_group_answer(core, command, core->log.open.number, update);
 }

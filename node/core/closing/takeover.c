@@ -38,7 +38,7 @@ static int add_op(struct taking *taking, const struct gs_path *path, const struc
 
 static int look_at_counter(void *context, const struct gs_rights *rights) {
     struct taking *taking = context;
-    const gs_origin *self = &taking->core->self->origin;
+    const gs_origin *self = &taking->core->origins.self->origin;
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < rights->count; i++) {
         const struct gs_rights_holder *holder = &rights->holders[i];
@@ -79,10 +79,10 @@ static int take_from(struct gs_core *core, const struct gs_cell *cell) {
 
 /* The events that take over stand behind the batch with the closing. */
 static bool are_closings_stored(const struct gs_core *core) {
-    uint64_t stored = gs_vector_seq(&core->stored, &core->self->origin);
+    uint64_t stored = gs_vector_seq(&core->log.stored, &core->origins.self->origin);
     for (uint32_t i = 0; i < core->closings.closed_count; i++) {
         const struct gs_closed *closed = &core->closings.closed[i];
-        if (gs_origin_equal(&closed->by, &core->self->origin) && closed->seq > stored) {
+        if (gs_origin_equal(&closed->by, &core->origins.self->origin) && closed->seq > stored) {
             return false;
         }
     }
@@ -97,9 +97,10 @@ static bool is_to_come(const struct gs_cell *cell) {
 static int ask_ahead(struct gs_core *core) {
     size_t end = core->closings.looked + BUCKETS_AHEAD;
     int error = 0;
-    end = end < core->cells.bucket_count ? end : core->cells.bucket_count;
+    end = end < core->cells.table.bucket_count ? end : core->cells.table.bucket_count;
     for (size_t i = core->closings.looked, asked = 0; error == 0 && i < end && asked < AHEAD; i++) {
-        for (struct gs_table_entry *it = gs_table_bucket(&core->cells, i); error == 0 && it != NULL; it = it->next) {
+        for (struct gs_table_entry *it = gs_table_bucket(&core->cells.table, i); error == 0 && it != NULL;
+             it = it->next) {
             if (is_to_come((struct gs_cell *)it)) {
                 error = gs_cold_ask(core, (struct gs_cell *)it);
                 asked++;
@@ -112,9 +113,9 @@ static int ask_ahead(struct gs_core *core) {
 /* Looks into the next bucket. `ret_waits`: something of it has to be loaded first. */
 static int look(struct gs_core *core, bool *ret_waits) {
     struct gs_closings *closings = &core->closings;
-    size_t names = core->cells.count;
-    struct gs_table_entry *it = gs_table_bucket(&core->cells, closings->looked);
-    for (; it != NULL && names == core->cells.count; it = it->next) {
+    size_t names = core->cells.table.count;
+    struct gs_table_entry *it = gs_table_bucket(&core->cells.table, closings->looked);
+    for (; it != NULL && names == core->cells.table.count; it = it->next) {
         struct gs_cell *cell = (struct gs_cell *)it;
         if (is_to_come(cell)) {
             *ret_waits = true;
@@ -126,7 +127,8 @@ static int look(struct gs_core *core, bool *ret_waits) {
         }
         closings->look_for_rights = closings->look_for_rights || error == GS_EBUSY;
     }
-    closings->looked += names == core->cells.count ? 1 : 0; /* else what is written there has made a new one: again */
+    closings->looked +=
+        names == core->cells.table.count ? 1 : 0; /* else what is written there has made a new one: again */
     return 0;
 }
 
@@ -142,9 +144,10 @@ int gs_takeover_tick(struct gs_core *core) {
         closings->look_for_rights = false;
         closings->is_looking = true;
     }
-    for (int i = 0; error == 0 && !waits && i < BUCKETS_PER_TICK && closings->looked < core->cells.bucket_count; i++) {
+    for (int i = 0; error == 0 && !waits && i < BUCKETS_PER_TICK && closings->looked < core->cells.table.bucket_count;
+         i++) {
         error = look(core, &waits);
     }
-    closings->is_looking = closings->looked < core->cells.bucket_count;
+    closings->is_looking = closings->looked < core->cells.table.bucket_count;
     return error;
 }

@@ -72,12 +72,12 @@ void gs_cold_forget(struct gs_core *core, struct gs_cell *cell) {
 /* All of it is on the disk, and who waited for it has had his turn. */
 static bool may_leave(const struct gs_core *core, const struct gs_cell *cell) {
     const struct gs_cold *cold = &core->cold;
-    bool others = cold->wait_count > 0 || cold->batches_wait || core->backlog_count > 0;
+    bool others = cold->wait_count > 0 || cold->batches_wait || core->backlog.count > 0;
     uint64_t stay = others ? GS_COLD_WAITED_MS : GS_COLD_STAY_MS;
     bool awaited = cell->warm->loaded_mono_ms != 0 && core->mono_ms - cell->warm->loaded_mono_ms < stay;
     /* What was asked for and then fetched: the answer to come is of the state as it was. */
     return !cell->asked && !cell->behind && !cell->dirty && cell->warm->kept_version == cell->version &&
-           cell->version > 0 && cell->warm->kept_in <= cold->written && cell->last_group <= core->stored_group &&
+           cell->version > 0 && cell->warm->kept_in <= cold->written && cell->last_group <= core->log.stored_group &&
            !awaited;
 }
 
@@ -169,7 +169,7 @@ int gs_cold_restore(struct gs_core *core, struct gs_cell *cell, const struct gs_
     int error = gs_digest_restored(core, cell, &marks->leaf);
     error = error == 0 && marks->has_fingerprint ? gs_fingerprinted_add(core, cell) : error;
     if (error == 0 && marks->exists) {
-        error = gs_order_insert(&core->listed, &cell->entry);
+        error = gs_order_insert(&core->cells.listed, &cell->entry);
         cell->listed = true;
     }
     return error == 0 && marks->ends_ms > 0 ? gs_expiry_put(core, cell, marks->ends_ms) : error;

@@ -226,7 +226,7 @@ bool gs_cold_holds_page(struct gs_core *core, struct gs_command *command, struct
     const struct gs_cell *missing = NULL;
     struct gs_order_place place;
     *ret_error = 0;
-    struct gs_table_entry *entry = core->stats.cold > 0 ? gs_order_after(&core->listed, after, &place) : NULL;
+    struct gs_table_entry *entry = core->stats.cold > 0 ? gs_order_after(&core->cells.listed, after, &place) : NULL;
     for (uint32_t i = 0; entry != NULL && i < limit && *ret_error == 0; i++) {
         struct gs_cell *cell = (struct gs_cell *)entry;
         struct gs_slice prefix = command->list_prefix;
@@ -236,7 +236,7 @@ bool gs_cold_holds_page(struct gs_core *core, struct gs_command *command, struct
             break;
         }
         *ret_error = look_with_home(core, cell, home_of(core, gs_cell_type(cell), id), &missing);
-        entry = gs_order_next(&core->listed, &place);
+        entry = gs_order_next(&core->cells.listed, &place);
     }
     return hold(core, command, missing, update);
 }
@@ -332,8 +332,8 @@ void gs_cold_close(struct gs_core *core) {
 
 int gs_core_visit(const struct gs_core *core, gs_core_aggregate_fn visit, void *context) {
     int result = 0;
-    for (struct gs_table_entry *entry = gs_table_next(&core->cells, NULL); entry != NULL && result == 0;
-         entry = gs_table_next(&core->cells, entry)) {
+    for (struct gs_table_entry *entry = gs_table_next(&core->cells.table, NULL); entry != NULL && result == 0;
+         entry = gs_table_next(&core->cells.table, entry)) {
         struct gs_cell *cell = (struct gs_cell *)entry;
         struct gs_aggregate *read = NULL;
         result = cell->aggregate == NULL ? gs_cold_read(core, cell, &read) : 0;

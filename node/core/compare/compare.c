@@ -323,7 +323,7 @@ static int got_tree(struct gs_core *core, struct gs_comparison *c, const struct 
         return 0; /* it came after that tree was sealed: the next one is its */
     }
     gs_digest_tree_share(&c->tree, tree);
-    int error = gs_vector_copy(&c->vector, &core->stored);
+    int error = gs_vector_copy(&c->vector, &core->log.stored);
     if (error != 0) {
         return error;
     }

@@ -115,7 +115,7 @@ bool gs_compares_want_whole(const struct gs_core *core);
 /* The one that the session takes; NULL if it is not among them. */
 const struct gs_digest_tree *gs_comparison_choose(const struct gs_comparison *comparison,
                                                   const struct gs_digest_trees *trees);
-/* Trees were taken at core->stored. */
+/* Trees were taken at core->log.stored. */
 int gs_compares_take(struct gs_core *core, const struct gs_digest_trees *trees, struct gs_update *update);
 
 /* For verify.c. A session that asks `peer`; it goes on at the next tick. NULL: GS_COMPARES_MAX, or no memory. */

@@ -283,7 +283,7 @@ void gs_digest_trees_close(struct gs_digest_trees *trees) {
 /* The first change that may belong to a batch beyond the cut; what came before lies within it. */
 static uint64_t first_beyond(const struct gs_core *core, const struct gs_vector *cut) {
     const struct gs_digest *digest = &core->digest;
-    uint64_t first = core->writer.count > 0 ? digest->changes_own : digest->changes;
+    uint64_t first = core->log.writer.count > 0 ? digest->changes_own : digest->changes;
     uint64_t kept = digest->batch_count < GS_DIGEST_BATCHES ? digest->batch_count : GS_DIGEST_BATCHES;
     if (!gs_vector_covers(cut, &digest->forgot)) {
         return 0;
@@ -334,8 +334,8 @@ static int visit_gone(const struct gs_core *core, uint64_t first, const struct g
     if (core->stats.cold > GS_DIGEST_GONE) {
         return GS_EOVERLOADED;
     }
-    for (struct gs_table_entry *it = gs_table_next(&core->cells, NULL); result == 0 && it != NULL;
-         it = gs_table_next(&core->cells, it)) {
+    for (struct gs_table_entry *it = gs_table_next(&core->cells.table, NULL); result == 0 && it != NULL;
+         it = gs_table_next(&core->cells.table, it)) {
         struct gs_cell *cell = (struct gs_cell *)it;
         result = !is_listed(cell, first) && is_beyond(cell, cut) ? visit(context, cell) : 0;
     }

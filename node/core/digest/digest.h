@@ -120,13 +120,13 @@ void gs_scrub_tick(struct gs_core *core);
 int gs_scrub_step(struct gs_core *core);
 bool gs_scrub_busy(const struct gs_core *core);
 
-/* The trees at core->stored, to be closed. GS_EBUSY: memory is ahead of what is stored; then gs_digest_stored is
+/* The trees at core->log.stored, to be closed. GS_EBUSY: memory is ahead of what is stored; then gs_digest_stored is
  * going to hand one out. GS_ENOMEM. */
 int gs_digest_take(struct gs_core *core, struct gs_digest_trees *ret_trees);
 void gs_digest_trees_close(struct gs_digest_trees *trees);
 /* A group is sealed: memory is what its heads say. */
 int gs_digest_sealed(struct gs_core *core);
-/* The flying group is stored, core->stored says what it says: those who wait for a tree get it. */
+/* The flying group is stored, core->log.stored says what it says: those who wait for a tree get it. */
 int gs_digest_stored(struct gs_core *core, struct gs_update *update);
 void gs_digest_fail_all(struct gs_core *core, int error, struct gs_update *update);
 

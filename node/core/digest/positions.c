@@ -27,7 +27,7 @@ static int take_trees(struct gs_core *core, struct gs_digest_trees *ret_trees) {
 }
 
 int gs_digest_take(struct gs_core *core, struct gs_digest_trees *ret_trees) {
-    if (core->in_flight || !gs_group_is_empty(core)) {
+    if (core->log.in_flight || !gs_group_is_empty(core)) {
         core->digest.wanted = true;
         return GS_EBUSY;
     }
@@ -55,12 +55,12 @@ static int answer(struct gs_core *core, struct gs_command *command, const struct
     const struct gs_digest_tree *tree = trees->whole.is_whole && gs_whole_is_common(core) ? &trees->whole : &trees->own;
     struct gs_attestation attestation;
     struct gs_buffer *out = &command->json;
-    command->error = gs_digest_attest(core, tree, &core->stored, &attestation);
+    command->error = gs_digest_attest(core, tree, &core->log.stored, &attestation);
     if (command->error == 0) {
         gs_json_object(out, NULL);
-        gs_json_text(out, "region", core->self->region);
+        gs_json_text(out, "region", core->origins.self->region);
         gs_json_name(out, "vector");
-        gs_registry_write_vector(core, &core->stored, out);
+        gs_registry_write_vector(core, &core->log.stored, out);
         gs_json_hex(out, "root", attestation.root.bytes, GS_HASH_SIZE);
         gs_json_uint(out, "aggregates", attestation.count);
         gs_json_name(out, "statement");

@@ -176,4 +176,11 @@ struct gs_import {
     uint32_t untried; /* items that are neither done nor refused */
 };
 
+struct gs_forks {
+    bool reading; /* this node's branch of the fork of `read_origin` is being read from the log */
+    gs_origin read_origin;
+    struct gs_fork_read log_read;
+    struct gs_fork_search search;
+};
+
 #endif

@@ -67,9 +67,9 @@ void gs_fork_verdict_write(const struct gs_fork_verdict *verdict, struct gs_buff
 }
 
 struct gs_decision *gs_decision_find(const struct gs_core *core, const gs_origin *origin) {
-    for (uint32_t i = 0; i < core->decision_count; i++) {
-        if (gs_origin_equal(&core->decisions[i].origin, origin)) {
-            return &core->decisions[i];
+    for (uint32_t i = 0; i < core->decisions.count; i++) {
+        if (gs_origin_equal(&core->decisions.list[i].origin, origin)) {
+            return &core->decisions.list[i];
         }
     }
     return NULL;
@@ -97,8 +97,8 @@ static int keep_note(const gs_origin *origin, const struct gs_decided *decided, 
 
 int gs_decisions_keep(const struct gs_core *core, struct gs_update *update) {
     int error = 0;
-    for (uint32_t i = 0; error == 0 && i < core->decision_count; i++) {
-        const struct gs_decision *decision = &core->decisions[i];
+    for (uint32_t i = 0; error == 0 && i < core->decisions.count; i++) {
+        const struct gs_decision *decision = &core->decisions.list[i];
         for (uint32_t j = 0; error == 0 && j < decision->count; j++) {
             const struct gs_decided *decided = &decision->decided[j];
             error = decided->record.length > 0 ? keep_note(&decision->origin, decided, true, update) : 0;
@@ -138,10 +138,10 @@ static struct gs_decided *find_place(struct gs_decision *decision, const struct 
 
 static struct gs_decision *find_or_add(struct gs_core *core, const gs_origin *origin) {
     struct gs_decision *decision = gs_decision_find(core, origin);
-    if (decision == NULL && core->decision_count < GS_DECISIONS_MAX &&
-        gs_array_reserve((void **)&core->decisions, &core->decision_capacity, core->decision_count,
-                         sizeof *core->decisions) == 0) {
-        decision = &core->decisions[core->decision_count++];
+    if (decision == NULL && core->decisions.count < GS_DECISIONS_MAX &&
+        gs_array_reserve((void **)&core->decisions.list, &core->decisions.capacity, core->decisions.count,
+                         sizeof *core->decisions.list) == 0) {
+        decision = &core->decisions.list[core->decisions.count++];
         *decision = (struct gs_decision){.origin = *origin};
         core->stats.decisions++;
     }
@@ -168,10 +168,10 @@ static int adopt(struct gs_core *core, const gs_origin *of, struct gs_decided *d
         gs_forks_freeze(core, origin);
         gs_causal_clear(core, origin);
     }
-    for (uint32_t i = 0; i < core->peer_count; i++) {
-        core->peers[i].decisions_mono_ms = 0;
+    for (uint32_t i = 0; i < core->peers.count; i++) {
+        core->peers.list[i].decisions_mono_ms = 0;
     }
-    return place->record.length > 0 && !core->recovering ? keep_note(of, place, false, &core->later) : 0;
+    return place->record.length > 0 && !core->mode.recovering ? keep_note(of, place, false, &core->later) : 0;
 }
 
 static bool read_id(struct gs_slice id, gs_origin *ret_origin) {
@@ -283,7 +283,7 @@ int gs_decision_message(struct gs_core *core, struct gs_peer_state *peer, const 
         core->stats.batches_refused++;
         return gs_update_drop(update, peer->id);
     }
-    return core->self->forked ? gs_core_reincarnate(core) : 0;
+    return core->origins.self->forked ? gs_core_reincarnate(core) : 0;
 }
 
 int gs_decision_recover(struct gs_core *core, const char *name, struct gs_slice bytes) {
@@ -317,14 +317,15 @@ static int find_in_state(struct gs_core *core, const struct gs_cell *cell) {
 int gs_decisions_start(struct gs_core *core) {
     static const char before[] = GS_FORK_TYPE "/";
     struct gs_order_place place;
-    struct gs_table_entry *entry = gs_order_after(&core->listed, gs_slice_make(before, sizeof before - 1), &place);
+    struct gs_table_entry *entry =
+        gs_order_after(&core->cells.listed, gs_slice_make(before, sizeof before - 1), &place);
     int error = 0;
     for (; error == 0 && entry != NULL && is_on_fork(gs_cell_type((struct gs_cell *)entry));
-         entry = gs_order_next(&core->listed, &place)) {
+         entry = gs_order_next(&core->cells.listed, &place)) {
         error = find_in_state(core, (struct gs_cell *)entry);
     }
-    for (uint32_t i = 0; i < core->decision_count; i++) {
-        struct gs_origin_state *origin = gs_registry_find(core, &core->decisions[i].origin);
+    for (uint32_t i = 0; i < core->decisions.count; i++) {
+        struct gs_origin_state *origin = gs_registry_find(core, &core->decisions.list[i].origin);
         if (origin != NULL) { /* until it is known which branch is ours */
             gs_forks_freeze(core, origin);
         }
@@ -334,12 +335,12 @@ int gs_decisions_start(struct gs_core *core) {
 
 int gs_decisions_tell(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
     bool first = peer->decisions_mono_ms == 0;
-    if (core->decision_count == 0 || (!first && core->mono_ms - peer->decisions_mono_ms < TELL_AGAIN_MS)) {
+    if (core->decisions.count == 0 || (!first && core->mono_ms - peer->decisions_mono_ms < TELL_AGAIN_MS)) {
         return 0;
     }
     peer->decisions_mono_ms = core->mono_ms;
-    for (uint32_t i = 0; i < core->decision_count; i++) {
-        const struct gs_decision *decision = &core->decisions[i];
+    for (uint32_t i = 0; i < core->decisions.count; i++) {
+        const struct gs_decision *decision = &core->decisions.list[i];
         bool wanted = first || gs_forks_known_by(peer, &decision->origin);
         for (uint32_t j = 0; wanted && j < decision->count; j++) {
             const struct gs_buffer *record = &decision->decided[j].record;
@@ -419,8 +420,8 @@ static void follow(struct gs_core *core, struct gs_decision *decision, struct gs
         gs_forks_thaw(core, origin);
     }
     /* What waits for a branch that nobody takes any more is asked for again if it is of use. */
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        gs_causal_clear(core, core->origins[i]);
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        gs_causal_clear(core, core->origins.list[i]);
     }
 }
 
@@ -449,7 +450,7 @@ static const char *importer_of(const struct gs_decision *decision, const gs_hash
 
 static int consider(struct gs_core *core, struct gs_decision *decision, struct gs_update *update) {
     struct gs_origin_state *origin = gs_registry_find(core, &decision->origin);
-    const struct gs_head *head = gs_vector_find(&core->applied, &decision->origin);
+    const struct gs_head *head = gs_vector_find(&core->origins.applied, &decision->origin);
     uint64_t seq = head != NULL ? head->seq : 0;
     uint64_t point = decision->seq;
     if (seq > point) {
@@ -477,10 +478,10 @@ int gs_decision_read(struct gs_core *core, const gs_origin *of, uint64_t seq, st
         follow(core, decision, gs_registry_find(core, of));
     } else {
         decision->state = GS_DECISION_CUT;
-        core->must_cut = true;
-        core->cut = (struct gs_cut){.origin = *of, .seq = decision->seq};
+        core->decisions.must_cut = true;
+        core->decisions.cut = (struct gs_cut){.origin = *of, .seq = decision->seq};
         const char *importer = importer_of(decision, &head.hash);
-        memcpy(core->cut.importer, importer, strlen(importer) + 1);
+        memcpy(core->decisions.cut.importer, importer, strlen(importer) + 1);
     }
     return 0;
 }
@@ -488,12 +489,12 @@ int gs_decision_read(struct gs_core *core, const gs_origin *of, uint64_t seq, st
 /* What has waited without moving may wait for batches that were taken out of every log: it is let go, and asked for
  * again if anybody still has it. */
 static void drop_stuck(struct gs_core *core) {
-    if (core->mono_ms < core->stuck_mono_ms) {
+    if (core->mono_ms < core->decisions.stuck_mono_ms) {
         return;
     }
-    core->stuck_mono_ms = core->mono_ms + STUCK_MS;
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        struct gs_origin_state *origin = core->origins[i];
+    core->decisions.stuck_mono_ms = core->mono_ms + STUCK_MS;
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        struct gs_origin_state *origin = core->origins.list[i];
         if (origin->waiting != NULL && origin->waiting->first_seq == origin->stuck_seq) {
             gs_causal_clear(core, origin);
         }
@@ -504,22 +505,22 @@ static void drop_stuck(struct gs_core *core) {
 int gs_decisions_tick(struct gs_core *core, struct gs_update *update) {
     int error = 0;
     drop_stuck(core);
-    for (uint32_t i = 0; error == 0 && i < core->decision_count && !core->must_cut; i++) {
-        if (core->decisions[i].state == GS_DECISION_OPEN) {
-            error = consider(core, &core->decisions[i], update);
+    for (uint32_t i = 0; error == 0 && i < core->decisions.count && !core->decisions.must_cut; i++) {
+        if (core->decisions.list[i].state == GS_DECISION_OPEN) {
+            error = consider(core, &core->decisions.list[i], update);
         }
     }
-    for (uint32_t i = 0; error == 0 && i < core->peer_count; i++) {
-        if (core->peers[i].heard) {
-            error = gs_decisions_tell(core, &core->peers[i], update);
+    for (uint32_t i = 0; error == 0 && i < core->peers.count; i++) {
+        if (core->peers.list[i].heard) {
+            error = gs_decisions_tell(core, &core->peers.list[i], update);
         }
     }
     return error;
 }
 
 bool gs_decisions_pending(const struct gs_core *core) {
-    for (uint32_t i = 0; i < core->decision_count; i++) {
-        enum gs_decision_state state = core->decisions[i].state;
+    for (uint32_t i = 0; i < core->decisions.count; i++) {
+        enum gs_decision_state state = core->decisions.list[i].state;
         if (state == GS_DECISION_OPEN || state == GS_DECISION_CUT) {
             return true;
         }
@@ -528,10 +529,10 @@ bool gs_decisions_pending(const struct gs_core *core) {
 }
 
 void gs_decisions_close(struct gs_core *core) {
-    for (uint32_t i = 0; i < core->decision_count; i++) {
-        for (uint32_t j = 0; j < core->decisions[i].count; j++) {
-            gs_buffer_close(&core->decisions[i].decided[j].record);
+    for (uint32_t i = 0; i < core->decisions.count; i++) {
+        for (uint32_t j = 0; j < core->decisions.list[i].count; j++) {
+            gs_buffer_close(&core->decisions.list[i].decided[j].record);
         }
     }
-    free(core->decisions);
+    free(core->decisions.list);
 }

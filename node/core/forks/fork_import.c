@@ -505,8 +505,9 @@ static int write_some(struct gs_core *core, uint32_t first, bool again, struct g
 
 int gs_import_tick(struct gs_core *core, struct gs_update *update) {
     struct gs_import *import = &core->import;
-    bool quiet = !core->waiting_for_peers && !core->store_away && !gs_clocks_are_off(core) && !core->must_cut &&
-                 core->backlog_count == 0 && core->stats.started && !core->is_stale && !gs_decisions_pending(core);
+    bool quiet = !core->mode.waiting_for_peers && !core->mode.store_away && !gs_clocks_are_off(core) &&
+                 !core->decisions.must_cut && core->backlog.count == 0 && core->stats.started &&
+                 !core->left_behind.is_stale && !gs_decisions_pending(core);
     if (!quiet || import->count > 0 || import->note_count == 0) {
         return 0;
     }

@@ -29,14 +29,14 @@ static bool holds(const struct gs_batch_head *head, const gs_origin *origin, uin
 
 int gs_fork_read_begin(struct gs_core *core, enum gs_fork_reader reader, const gs_origin *origin, uint64_t seq,
                        gs_peer peer, struct gs_update *update) {
-    struct gs_fork_read *read = &core->fork_log_read;
+    struct gs_fork_read *read = &core->forks.log_read;
     bool busy = read->reader != GS_FORK_READS_NOT && core->mono_ms < read->until_mono_ms;
-    if (busy || seq < 1 || seq > gs_vector_seq(&core->stored, origin)) {
+    if (busy || seq < 1 || seq > gs_vector_seq(&core->log.stored, origin)) {
         return GS_EBUSY;
     }
     struct gs_vector have = {0};
     struct gs_head before = {.origin = *origin, .seq = seq - 1};
-    int error = gs_vector_copy(&have, &core->stored);
+    int error = gs_vector_copy(&have, &core->log.stored);
     if (error == 0 && before.seq > 0) {
         error = gs_vector_set(&have, &before);
     } else if (error == 0) {
@@ -57,12 +57,12 @@ int gs_fork_read_begin(struct gs_core *core, enum gs_fork_reader reader, const g
 }
 
 static void end_search(struct gs_core *core) {
-    gs_buffer_close(&core->fork_search.theirs);
-    core->fork_search.active = false;
+    gs_buffer_close(&core->forks.search.theirs);
+    core->forks.search.active = false;
 }
 
 static int ask(struct gs_core *core, uint64_t seq, struct gs_update *update) {
-    struct gs_fork_search *search = &core->fork_search;
+    struct gs_fork_search *search = &core->forks.search;
     struct gs_buffer message = {0};
     gs_buffer_close(&search->theirs);
     search->asked = seq;
@@ -73,7 +73,7 @@ static int ask(struct gs_core *core, uint64_t seq, struct gs_update *update) {
 
 /* Half of what is left. Nothing left: the peer has the history that we have, as far as both go. */
 static int ask_next(struct gs_core *core, struct gs_update *update) {
-    struct gs_fork_search *search = &core->fork_search;
+    struct gs_fork_search *search = &core->forks.search;
     if (search->low >= search->high) {
         struct gs_peer_state *peer = gs_peer_find(core, search->peer);
         if (peer != NULL) {
@@ -88,8 +88,8 @@ static int ask_next(struct gs_core *core, struct gs_update *update) {
 
 static int found(struct gs_core *core, const struct gs_record *ours, const struct gs_record *theirs,
                  struct gs_update *update) {
-    struct gs_origin_state *origin = gs_registry_find(core, &core->fork_search.origin);
-    const struct gs_peer_state *peer = gs_peer_find(core, core->fork_search.peer);
+    struct gs_origin_state *origin = gs_registry_find(core, &core->forks.search.origin);
+    const struct gs_peer_state *peer = gs_peer_find(core, core->forks.search.peer);
     struct gs_batch_head a, b;
     bool proves = origin != NULL && gs_batch_parse_head(ours->batch.bytes, ours->batch.length, &a) == 0 &&
                   gs_batch_parse_head(theirs->batch.bytes, theirs->batch.length, &b) == 0 &&
@@ -104,7 +104,7 @@ static int found(struct gs_core *core, const struct gs_record *ours, const struc
 
 /* Both records hold the event that was asked for. */
 static int compare(struct gs_core *core, struct gs_slice bytes, struct gs_update *update) {
-    struct gs_fork_search *search = &core->fork_search;
+    struct gs_fork_search *search = &core->forks.search;
     struct gs_record ours, theirs;
     struct gs_batch_head a, b;
     if (parse(bytes, &ours, &a) != 0 || !holds(&a, &search->origin, search->asked) ||
@@ -157,7 +157,7 @@ static uint64_t telling_seq(const struct gs_core *core, const struct gs_origin_s
         return 0;
     }
     gs_message_close(&message);
-    uint64_t stored = gs_vector_seq(&core->stored, &origin->origin);
+    uint64_t stored = gs_vector_seq(&core->log.stored, &origin->origin);
     int later = heads[1].first_seq > heads[0].first_seq ? 1 : 0;
     uint64_t seq = heads[later].first_seq < stored ? heads[later].first_seq : stored;
     return seq >= heads[1 - later].first_seq ? seq : 0;
@@ -181,8 +181,8 @@ static void note_branch(struct gs_core *core, const struct gs_fork_read *read, s
 }
 
 static int learn_branches(struct gs_core *core, struct gs_update *update) {
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        const struct gs_origin_state *origin = core->origins[i];
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        const struct gs_origin_state *origin = core->origins.list[i];
         if (origin->has_here || !origin->forked) {
             continue;
         }
@@ -196,11 +196,11 @@ static int learn_branches(struct gs_core *core, struct gs_update *update) {
 }
 
 int gs_fork_read_done(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
-    struct gs_fork_read read = core->fork_log_read;
+    struct gs_fork_read read = core->forks.log_read;
     struct gs_reader reader;
     struct gs_record record;
     struct gs_slice bytes = {0};
-    core->fork_log_read.reader = GS_FORK_READS_NOT;
+    core->forks.log_read.reader = GS_FORK_READS_NOT;
     gs_reader_init(&reader, event->log_read.records.bytes, event->log_read.records.length);
     const uint8_t *start = reader.at;
     if (event->log_read.error == 0 && event->log_read.count > 0 && gs_record_read(&reader, &record) == 0) {
@@ -210,8 +210,8 @@ int gs_fork_read_done(struct gs_core *core, const struct gs_core_event *event, s
     case GS_FORK_READS_FOR_PEER:
         return answer_peer(core, &read, bytes, update);
     case GS_FORK_READS_FOR_SEARCH:
-        return core->fork_search.active && gs_origin_equal(&core->fork_search.origin, &read.origin) &&
-                       core->fork_search.asked == read.seq && core->fork_search.theirs.length > 0
+        return core->forks.search.active && gs_origin_equal(&core->forks.search.origin, &read.origin) &&
+                       core->forks.search.asked == read.seq && core->forks.search.theirs.length > 0
                    ? compare(core, bytes, update)
                    : 0;
     case GS_FORK_READS_FOR_BRANCH:
@@ -228,7 +228,7 @@ int gs_fork_read_done(struct gs_core *core, const struct gs_core_event *event, s
 /* A peer asks for our batch: read from the log, one at a time; who gets no answer asks again. */
 int gs_fork_asked(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_message *message,
                   struct gs_update *update) {
-    uint64_t stored = gs_vector_seq(&core->stored, &message->origin);
+    uint64_t stored = gs_vector_seq(&core->log.stored, &message->origin);
     if (message->seq > stored) {
         struct gs_buffer none = {0};
         gs_message_write_fork_say(&message->origin, message->seq, (struct gs_slice){0}, &none);
@@ -240,7 +240,7 @@ int gs_fork_asked(struct gs_core *core, const struct gs_peer_state *peer, const 
 
 int gs_fork_told(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_message *message,
                  struct gs_update *update) {
-    struct gs_fork_search *search = &core->fork_search;
+    struct gs_fork_search *search = &core->forks.search;
     struct gs_record record;
     struct gs_batch_head head;
     if (!search->active || search->peer != peer->id || !gs_origin_equal(&search->origin, &message->origin) ||
@@ -274,8 +274,8 @@ static bool may_differ(const struct gs_peer_state *peer, const struct gs_head *o
 }
 
 static const struct gs_peer_state *choose_peer(struct gs_core *core, const struct gs_head *ours) {
-    for (uint32_t i = 0; i < core->peer_count; i++) {
-        const struct gs_peer_state *peer = &core->peers[core->fork_search.turn++ % core->peer_count];
+    for (uint32_t i = 0; i < core->peers.count; i++) {
+        const struct gs_peer_state *peer = &core->peers.list[core->forks.search.turn++ % core->peers.count];
         if (may_differ(peer, ours)) {
             return peer;
         }
@@ -290,7 +290,7 @@ static bool has_our_history(const struct gs_peer_state *peer, const struct gs_he
 }
 
 bool gs_fork_has_one_history(const struct gs_core *core, const struct gs_origin_state *origin) {
-    const struct gs_head *ours = gs_vector_find(&core->stored, &origin->origin);
+    const struct gs_head *ours = gs_vector_find(&core->log.stored, &origin->origin);
     bool one = ours != NULL && origin->forked && !origin->located;
     for (uint32_t i = 0; one && i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
@@ -301,7 +301,7 @@ bool gs_fork_has_one_history(const struct gs_core *core, const struct gs_origin_
 }
 
 int gs_fork_search_tick(struct gs_core *core, struct gs_update *update) {
-    struct gs_fork_search *search = &core->fork_search;
+    struct gs_fork_search *search = &core->forks.search;
     int learnt = learn_branches(core, update);
     if (learnt != 0) {
         return learnt;
@@ -309,9 +309,9 @@ int gs_fork_search_tick(struct gs_core *core, struct gs_update *update) {
     if (search->active && core->mono_ms >= search->until_mono_ms) {
         end_search(core);
     }
-    for (uint32_t i = 0; i < core->origin_count && !search->active; i++) {
-        const struct gs_origin_state *origin = core->origins[i];
-        const struct gs_head *ours = gs_vector_find(&core->stored, &origin->origin);
+    for (uint32_t i = 0; i < core->origins.count && !search->active; i++) {
+        const struct gs_origin_state *origin = core->origins.list[i];
+        const struct gs_head *ours = gs_vector_find(&core->log.stored, &origin->origin);
         if (!origin->forked || origin->located || origin->evidence.length > 0 || ours == NULL ||
             gs_decision_find(core, &origin->origin) != NULL) {
             continue;

@@ -20,14 +20,14 @@ static void write_region(const struct gs_core *core, const gs_origin *origin, st
 
 static bool is_here(const struct gs_core *core, const struct gs_origin_state *origin,
                     const struct gs_batch_head *branch) {
-    return origin->has_here && gs_vector_seq(&core->stored, &origin->origin) >= branch->first_seq &&
+    return origin->has_here && gs_vector_seq(&core->log.stored, &origin->origin) >= branch->first_seq &&
            memcmp(&origin->here, &branch->hash, sizeof origin->here) == 0;
 }
 
 static void write_branch(const struct gs_core *core, const struct gs_origin_state *origin,
                          const struct gs_batch_head *branch, struct gs_buffer *out) {
     bool here = is_here(core, origin, branch);
-    uint64_t stored = gs_vector_seq(&core->stored, &origin->origin);
+    uint64_t stored = gs_vector_seq(&core->log.stored, &origin->origin);
     gs_json_object(out, NULL);
     gs_json_hex(out, "hash", branch->hash.bytes, GS_HASH_SIZE);
     gs_json_uint(out, "firstSeq", branch->first_seq);
@@ -64,8 +64,8 @@ static void write_branches(const struct gs_core *core, const struct gs_origin_st
 /* Whose batches wait for a part of the origin's history that is not here. */
 static void write_waiting(const struct gs_core *core, const gs_origin *forked, struct gs_buffer *out) {
     gs_json_array(out, "waiting");
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        const struct gs_origin_state *origin = core->origins[i];
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        const struct gs_origin_state *origin = core->origins.list[i];
         if (origin->waiting == NULL || !gs_origin_equal(&origin->waiting->blocker.origin, forked)) {
             continue;
         }
@@ -127,7 +127,7 @@ static void write_fork(const struct gs_core *core, const gs_origin *of, struct g
     gs_json_hex(out, "origin", of->bytes, GS_ORIGIN_SIZE);
     write_region(core, of, out);
     gs_json_text(out, "state", state_of(origin, decision));
-    gs_json_uint(out, "appliedSeq", gs_vector_seq(&core->stored, of));
+    gs_json_uint(out, "appliedSeq", gs_vector_seq(&core->log.stored, of));
     write_branches(core, origin, out);
     write_waiting(core, of, out);
     if (decision != NULL) {
@@ -211,14 +211,14 @@ static int answer_all(const struct gs_core *core, struct gs_command *command) {
     struct gs_buffer *out = &command->json;
     gs_json_object(out, NULL);
     gs_json_array(out, "items");
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        if (is_shown(core, core->origins[i])) {
-            write_fork(core, &core->origins[i]->origin, out);
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        if (is_shown(core, core->origins.list[i])) {
+            write_fork(core, &core->origins.list[i]->origin, out);
         }
     }
-    for (uint32_t i = 0; i < core->decision_count; i++) {
-        if (gs_registry_find(core, &core->decisions[i].origin) == NULL) {
-            write_fork(core, &core->decisions[i].origin, out);
+    for (uint32_t i = 0; i < core->decisions.count; i++) {
+        if (gs_registry_find(core, &core->decisions.list[i].origin) == NULL) {
+            write_fork(core, &core->decisions.list[i].origin, out);
         }
     }
     gs_json_end_array(out);
@@ -260,8 +260,8 @@ static int make_choice(const struct gs_core *core, const struct gs_origin_state 
 }
 
 static int answer_one(const struct gs_core *core, struct gs_command *command) {
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        const struct gs_origin_state *origin = core->origins[i];
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        const struct gs_origin_state *origin = core->origins.list[i];
         char id[2 * GS_ORIGIN_SIZE + 1];
         sodium_bin2hex(id, sizeof id, origin->origin.bytes, GS_ORIGIN_SIZE);
         if (is_shown(core, origin) && gs_slice_compare(command->held_id, gs_slice_make(id, sizeof id - 1)) == 0) {

@@ -93,23 +93,23 @@ static int seq_before(const struct gs_core *core, const struct gs_origin_state *
     if (parse(gs_slice_make(origin->evidence.bytes, origin->evidence.length), &record, &head) != 0) {
         return GS_EFORMAT;
     }
-    uint64_t stored = gs_vector_seq(&core->stored, &origin->origin);
-    uint64_t applied = gs_vector_seq(&core->applied, &origin->origin);
+    uint64_t stored = gs_vector_seq(&core->log.stored, &origin->origin);
+    uint64_t applied = gs_vector_seq(&core->origins.applied, &origin->origin);
     uint64_t at = head.first_seq < applied ? head.first_seq : applied;
     *ret_seq = at - 1;
     return at >= 1 && at <= stored ? 0 : GS_EBUSY; /* on its way to the store */
 }
 
 int gs_forks_read(struct gs_core *core, struct gs_update *update) {
-    for (uint32_t i = 0; i < core->origin_count && !core->reading_fork; i++) {
-        const struct gs_origin_state *origin = core->origins[i];
+    for (uint32_t i = 0; i < core->origins.count && !core->forks.reading; i++) {
+        const struct gs_origin_state *origin = core->origins.list[i];
         uint64_t before = 0;
         if (origin->evidence.length == 0 || seq_before(core, origin, &before) != 0) {
             continue;
         }
         struct gs_vector have = {0};
         struct gs_head head = {.origin = origin->origin, .seq = before > 0 ? before : 1};
-        int error = gs_vector_copy(&have, &core->stored);
+        int error = gs_vector_copy(&have, &core->log.stored);
         if (error == 0 && before > 0) {
             error = gs_vector_set(&have, &head);
         } else if (error == 0) {
@@ -122,8 +122,8 @@ int gs_forks_read(struct gs_core *core, struct gs_update *update) {
         if (error != 0) {
             return error;
         }
-        core->reading_fork = true;
-        core->fork_read = origin->origin;
+        core->forks.reading = true;
+        core->forks.read_origin = origin->origin;
     }
     return 0;
 }
@@ -156,16 +156,16 @@ static int keep_proof(struct gs_core *core, struct gs_origin_state *origin, cons
         gs_forks_freeze(core, origin);
         gs_causal_clear(core, origin);
     }
-    if (error == 0 && !core->recovering) {
+    if (error == 0 && !core->mode.recovering) {
         char name[GS_NOTE_NAME_MAX + 1];
         struct gs_buffer note = {0};
         make_note_name(&origin->origin, name);
         gs_buffer_append(&note, origin->proof.bytes, origin->proof.length);
         error = gs_update_note(&core->later, name, &note);
     }
-    for (uint32_t i = 0; error == 0 && update != NULL && i < core->peer_count; i++) {
-        if (core->peers[i].id != source) {
-            error = send_proof(origin, core->peers[i].id, update);
+    for (uint32_t i = 0; error == 0 && update != NULL && i < core->peers.count; i++) {
+        if (core->peers.list[i].id != source) {
+            error = send_proof(origin, core->peers.list[i].id, update);
         }
     }
     return error;
@@ -177,11 +177,11 @@ int gs_forks_prove(struct gs_core *core, struct gs_origin_state *origin, const s
 }
 
 int gs_forks_log_read(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
-    struct gs_origin_state *origin = gs_registry_find(core, &core->fork_read);
+    struct gs_origin_state *origin = gs_registry_find(core, &core->forks.read_origin);
     struct gs_record ours, theirs;
     struct gs_batch_head a, b;
     struct gs_reader reader;
-    core->reading_fork = false;
+    core->forks.reading = false;
     if (event->log_read.error != 0 || origin == NULL || origin->evidence.length == 0) {
         return 0;
     }
@@ -237,7 +237,7 @@ int gs_forks_message(struct gs_core *core, struct gs_peer_state *peer, const str
         core->stats.batches_refused++;
         return gs_update_drop(update, peer->id);
     }
-    return core->self->forked ? gs_core_reincarnate(core) : 0;
+    return core->origins.self->forked ? gs_core_reincarnate(core) : 0;
 }
 
 int gs_forks_recover(struct gs_core *core, const char *name, struct gs_slice bytes) {
@@ -267,7 +267,7 @@ bool gs_forks_part(const struct gs_core *core, const struct gs_vector *vector) {
     for (uint32_t i = 0; i < vector->count; i++) {
         const struct gs_head *theirs = &vector->heads[i];
         const struct gs_origin_state *origin = gs_registry_find(core, &theirs->origin);
-        uint64_t ours = gs_vector_seq(&core->applied, &theirs->origin);
+        uint64_t ours = gs_vector_seq(&core->origins.applied, &theirs->origin);
         if (origin != NULL &&
             ((origin->forked && theirs->seq > ours) ||
              (theirs->seq <= ours && gs_registry_check_end(origin, theirs->seq, &theirs->hash) != 0))) {
@@ -283,8 +283,8 @@ int gs_forks_tell(struct gs_core *core, struct gs_peer_state *peer, struct gs_up
         (peer->forks_mono_ms != 0 && core->mono_ms - peer->forks_mono_ms < TELL_AGAIN_MS)) {
         return told;
     }
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        const struct gs_origin_state *origin = core->origins[i];
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        const struct gs_origin_state *origin = core->origins.list[i];
         if (origin->forked && origin->proof.length > 0 && !gs_forks_known_by(peer, &origin->origin)) {
             int error = send_proof(origin, peer->id, update);
             if (error != 0) {

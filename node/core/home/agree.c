@@ -143,7 +143,8 @@ static int refresh(struct gs_core *core, struct gs_slice type) {
             home->greatest = is_greater(taken, home->greatest) ? taken : home->greatest;
         }
         note_stop(core, home, map);
-        core->names_changed = core->names_changed || shown != (gs_home_step_of(core, type) == GS_HOME_OWNED);
+        core->cells.names_changed =
+            core->cells.names_changed || shown != (gs_home_step_of(core, type) == GS_HOME_OWNED);
         core->homes.look = true;
         core->keepers.wanted = core->keepers.wanted || wanted;
         core->waits.news = true;
@@ -205,8 +206,8 @@ int gs_home_next_step(const struct gs_core *core, const struct gs_home_type *hom
 }
 
 bool gs_homes_may_decide(const struct gs_core *core) {
-    return core->self != NULL && !core->waiting_for_peers && !core->closings.self_ended && !core->retired &&
-           !core->must_reload && !core->halted && !core->bootstrap.active;
+    return core->origins.self != NULL && !core->mode.waiting_for_peers && !core->closings.self_ended &&
+           !core->mode.retired && !core->mode.must_reload && !core->mode.halted && !core->bootstrap.active;
 }
 
 int gs_homes_admit(const struct gs_core *core, struct gs_slice type, bool at_home, struct gs_problem *problem) {

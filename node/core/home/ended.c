@@ -35,7 +35,7 @@ bool gs_home_aggregate_exists(const struct gs_cell *cell) {
 }
 
 int gs_homes_look_at(struct gs_core *core, const struct gs_cell *cell) {
-    bool stays = core->homes.types.count == 0 || core->recovering || gs_home_aggregate_exists(cell);
+    bool stays = core->homes.types.count == 0 || core->mode.recovering || gs_home_aggregate_exists(cell);
     return stays ? 0 : end_soon(core, gs_cell_type(cell), gs_cell_id(cell));
 }
 

@@ -96,9 +96,9 @@ static int look_at_keeper(struct gathering *gathering, struct home *home) {
     if (!keeper.draws) {
         home->away = !keeper.soon;
         snprintf(home->why, sizeof home->why, "%s", keeper.why);
-    } else if (keeper.origin != core->self) {
+    } else if (keeper.origin != core->origins.self) {
         look_at_region(gathering, keeper.origin, home);
-    } else if (core->writer.count + gathering->command->write_count >= GS_BATCH_EVENTS_MAX) {
+    } else if (core->log.writer.count + gathering->command->write_count >= GS_BATCH_EVENTS_MAX) {
         /* To make it is an event, too, and the room that is left in the group is promised to the command. */
         home->patience_mono_ms = core->mono_ms + NEXT_GROUP_MS;
     } else {
@@ -133,7 +133,7 @@ static int look_at(struct gathering *gathering, struct home *home) {
         snprintf(home->why, sizeof home->why, "this region cannot read the record of its home");
         return 0;
     }
-    home->here = holder != NULL && holder == core->self;
+    home->here = holder != NULL && holder == core->origins.self;
     if (holder == NULL) {
         return look_at_keeper(gathering, home);
     }
@@ -204,7 +204,7 @@ static bool is_concerned(const struct gs_core *core, const struct gs_write *writ
 static uint64_t mark_of(const struct gs_core *core, const struct home *home) {
     const struct gs_cell *record = gs_home_record(core, home->type, home->id);
     bool leaving = record != NULL && record->aggregate != NULL &&
-                   record->warm->last_own_seq > gs_vector_seq(&core->stored, &core->self->origin);
+                   record->warm->last_own_seq > gs_vector_seq(&core->log.stored, &core->origins.self->origin);
     return (record != NULL ? record->version : 0) << 2 | (leaving ? 2 : 1);
 }
 
@@ -253,19 +253,19 @@ static int ask(const struct gathering *gathering, const struct home *home, struc
         return 0;
     }
     if (is_large(gathering->command) &&
-        gs_homes_comes_first(core, name, &core->self->origin, gathering->command->waiting.since_ms)) {
+        gs_homes_comes_first(core, name, &core->origins.self->origin, gathering->command->waiting.since_ms)) {
         return 0; /* an older client here asks for it: the questions of many batches would fill the links */
     }
     need->asked = mark;
     need->asked_of = home->holder->origin;
     bool all = gs_home_is_on_the_move(core, name);
-    const struct gs_home_question question = {.asker = core->self->origin,
+    const struct gs_home_question question = {.asker = core->origins.self->origin,
                                               .since_ms = gathering->command->waiting.since_ms,
                                               .type = home->type,
                                               .id = home->id};
     int error = 0;
-    for (uint32_t i = 0; i < core->peer_count && error == 0; i++) {
-        const struct gs_peer_state *peer = &core->peers[i];
+    for (uint32_t i = 0; i < core->peers.count && error == 0; i++) {
+        const struct gs_peer_state *peer = &core->peers.list[i];
         if (peer == holder || (all && gs_forms_may_send(core, &peer->key, GS_FORM_HOMES))) {
             struct gs_buffer message = {0};
             gs_message_write_home(&question, &message);
@@ -292,10 +292,10 @@ static int ask_for_write(struct gathering *gathering, uint32_t index, struct gs_
 /* Who is asked answers the ping, too: so a region that has gone is noticed while its link still stands. */
 static int ping_all(struct gs_core *core, struct gs_update *update) {
     int error = 0;
-    for (uint32_t i = 0; i < core->peer_count && error == 0; i++) {
+    for (uint32_t i = 0; i < core->peers.count && error == 0; i++) {
         struct gs_buffer message = {0};
         gs_message_write_ping(false, gs_clocks_stamp(core), &message);
-        error = gs_update_send(update, core->peers[i].id, &message);
+        error = gs_update_send(update, core->peers.list[i].id, &message);
     }
     return error;
 }

@@ -41,22 +41,22 @@ static int note_move(struct gs_core *core, uint64_t name, const gs_origin *from,
         *moves = (struct gs_home_moves){.name = name};
     }
     moves->moved_mono_ms = core->mono_ms;
-    if (gs_origin_equal(to, &core->self->origin)) {
+    if (gs_origin_equal(to, &core->origins.self->origin)) {
         bool back = is_lately(core, moves->went_mono_ms);
         moves->level = back && moves->level < GS_HOME_STAY_LEVELS ? moves->level + 1 : back ? moves->level : 0;
         moves->came_mono_ms = core->mono_ms;
         core->homes.came++;
-    } else if (gs_origin_equal(from, &core->self->origin)) {
+    } else if (gs_origin_equal(from, &core->origins.self->origin)) {
         moves->went_mono_ms = core->mono_ms;
         core->homes.went++;
-        core->homes.gift_group = core->open.number;
+        core->homes.gift_group = core->log.open.number;
     }
     return 0;
 }
 
 int gs_homes_notice(struct gs_core *core, const struct gs_cell *record, const struct gs_delta *delta) {
     struct gs_slice type;
-    if (core->recovering || !gs_home_names(gs_cell_type(record), &type)) {
+    if (core->mode.recovering || !gs_home_names(gs_cell_type(record), &type)) {
         return 0;
     }
     int error = 0;
@@ -65,7 +65,7 @@ int gs_homes_notice(struct gs_core *core, const struct gs_cell *record, const st
         if (change->kind == GS_OP_TRANSFER) {
             gs_home_changed(core, type, gs_cell_id(record), &change->target);
             error = note_move(core, gs_home_name(type, gs_cell_id(record)), &delta->origin, &change->target);
-        } else if (change->kind == GS_OP_TAKEOVER && gs_origin_equal(&delta->origin, &core->self->origin)) {
+        } else if (change->kind == GS_OP_TAKEOVER && gs_origin_equal(&delta->origin, &core->origins.self->origin)) {
             core->homes.inherited++;
         }
     }

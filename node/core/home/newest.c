@@ -24,7 +24,7 @@ struct gs_home_deferred {
 /* The home said so much: is it here? */
 static bool has_arrived(const struct gs_core *core, const struct gs_command *command) {
     const struct gs_newest *newest = &command->newest;
-    return newest->said.seq > 0 && gs_vector_seq(&core->applied, &newest->said.origin) >= newest->said.seq;
+    return newest->said.seq > 0 && gs_vector_seq(&core->origins.applied, &newest->said.origin) >= newest->said.seq;
 }
 
 /* Who decides about it, or would; NULL: that is not known here. */
@@ -44,12 +44,12 @@ static const struct gs_origin_state *find_home(struct gs_core *core, const struc
 static bool is_newest(const struct gs_core *core, const struct gs_command *command,
                       const struct gs_origin_state *home) {
     const struct gs_head *said = &command->newest.said;
-    if (home == core->self) {
+    if (home == core->origins.self) {
         return gs_homes_may_decide(core);
     }
     bool is_known = home != NULL && gs_origin_equal(&home->origin, &said->origin);
     return command->newest.is_home && has_arrived(core, command) &&
-           (is_known || gs_vector_seq(&core->applied, &said->origin) > said->seq);
+           (is_known || gs_vector_seq(&core->origins.applied, &said->origin) > said->seq);
 }
 
 static int refuse(struct gs_core *core, struct gs_command *command, const struct gs_origin_state *home,
@@ -58,7 +58,7 @@ static int refuse(struct gs_core *core, struct gs_command *command, const struct
     command->error = GS_EHOME;
     command->newest.home = home != NULL ? gs_home_show_away(core, home) : (struct gs_home_shown){0};
     const char *why = "does not respond";
-    if (home != NULL && (home == core->self || !gs_registry_is_present(core, home))) {
+    if (home != NULL && (home == core->origins.self || !gs_registry_is_present(core, home))) {
         why = "is retired or has a new incarnation, and has not transferred ownership yet";
     } else if (!gs_homes_have_room(core, command)) {
         why = "was not contacted, because too many requests are already waiting for homes";
@@ -110,7 +110,8 @@ bool gs_home_holds_read(struct gs_core *core, struct gs_command *command, struct
     }
     uint64_t heard = able && peer->heard_mono_ms > newest->since_mono_ms ? peer->heard_mono_ms : newest->since_mono_ms;
     const struct gs_wait wait = {.command = command, .reads = true, .look_mono_ms = heard + GS_HOME_SILENCE_MS};
-    bool gone = home != NULL && home != core->self && !gs_detector_hears(core, peer) && gs_home_is_gone(core, home);
+    bool gone =
+        home != NULL && home != core->origins.self && !gs_detector_hears(core, peer) && gs_home_is_gone(core, home);
     if (gone || core->mono_ms >= newest->until_mono_ms || core->mono_ms >= wait.look_mono_ms ||
         !gs_homes_have_room(core, command)) {
         *ret_error = refuse(core, command, home, update);
@@ -125,7 +126,7 @@ bool gs_home_holds_read(struct gs_core *core, struct gs_command *command, struct
 
 /* What is in no batch yet included: one of these events may have made the home. */
 static uint64_t last_written(const struct gs_core *core) {
-    return core->writer.first_seq + core->writer.count - 1;
+    return core->log.writer.first_seq + core->log.writer.count - 1;
 }
 
 /* A query that finds no room is dropped: the peer repeats it. */
@@ -157,7 +158,7 @@ static int answer(struct gs_core *core, const struct gs_peer_state *peer, const 
     const struct gs_head_word word = {.number = question->number,
                                       .is_home = gs_home_step_of(core, question->type) == GS_HOME_OWNED &&
                                                  gs_home_is_here(core, question->type, question->id),
-                                      .origin = core->self->origin,
+                                      .origin = core->origins.self->origin,
                                       .seq = last_written(core)};
     gs_message_write_head(&word, &message);
     return gs_update_send(update, peer->id, &message);

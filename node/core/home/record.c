@@ -88,7 +88,7 @@ bool gs_home_is_here(struct gs_core *core, struct gs_slice type, struct gs_slice
     if (gs_home_holder(core, type, id, &holder) != 0) {
         return false;
     }
-    return holder != NULL ? holder == core->self : gs_keeper_is_self(core, type, id);
+    return holder != NULL ? holder == core->origins.self : gs_keeper_is_self(core, type, id);
 }
 
 const char *gs_home_region(struct gs_core *core, struct gs_slice type, struct gs_slice id) {

@@ -57,7 +57,7 @@ static int find_holder(struct gs_core *core, const struct gs_home_wanted *wanted
     error = error != 0 ? error : gs_home_holder(core, type_of(wanted), id_of(wanted), ret_holder);
     if (error == 0 && *ret_holder == NULL && gs_keeper_is_self(core, type_of(wanted), id_of(wanted))) {
         error = gs_home_begin(core, type_of(wanted), id_of(wanted));
-        *ret_holder = core->self;
+        *ret_holder = core->origins.self;
     }
     return error;
 }
@@ -71,7 +71,7 @@ static int serve(struct gs_core *core, struct gs_home_wanted *wanted) {
     const struct gs_origin_state *holder = NULL;
     int error = find_holder(core, wanted, &holder);
     const struct gs_home_ask *first = error == 0 ? find_first(core, wanted, holder) : NULL;
-    if (first == NULL || holder != core->self) { /* it may come here next */
+    if (first == NULL || holder != core->origins.self) { /* it may come here next */
         return error;
     }
     uint64_t free_mono_ms = gs_home_stays_until(core, wanted->name);
@@ -106,7 +106,7 @@ static void find_due(struct gs_core *core) {
 
 int gs_homes_serve(struct gs_core *core) {
     struct gs_homes_asked *asked = &core->homes.asked;
-    if (asked->count == 0 || core->store_away || !gs_homes_may_decide(core)) {
+    if (asked->count == 0 || core->mode.store_away || !gs_homes_may_decide(core)) {
         return 0;
     }
     if (asked->line_moved || core->mono_ms >= asked->look_mono_ms) {

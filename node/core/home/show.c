@@ -38,23 +38,23 @@ static void write_home(struct gs_core *core, struct gs_slice type, struct gs_sli
 /* A home that is given to a region that is away stays there until that comes back, or is retired. This is asked
  * before the home is fetched, so that a refusal moves nothing. 0, GS_EHOME or GS_EINVAL. */
 static int admit_move(const struct gs_core *core, struct gs_command *command) {
-    const char *missing = core->self != NULL ? core->self->region : "";
+    const char *missing = core->origins.self != NULL ? core->origins.self->region : "";
     if (gs_home_step_of(core, command->list_type) != GS_HOME_OWNED) {
         (void)gs_homes_missing(core, command->list_type, 1, &missing);
         return gs_problem_set(&command->problem, GS_EHOME, "",
                               "the home was not moved: region %s has not yet confirmed that the type has homes",
                               missing);
     }
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        const struct gs_origin_state *to = core->origins[i];
-        if (to != core->self && gs_slice_is(command->home_to, to->region) && gs_registry_is_present(core, to) &&
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        const struct gs_origin_state *to = core->origins.list[i];
+        if (to != core->origins.self && gs_slice_is(command->home_to, to->region) && gs_registry_is_present(core, to) &&
             !gs_closing_is_retired(core, &to->key) && !gs_detector_hears(core, gs_members_link(core, &to->key))) {
             command->newest.home = gs_home_show_away(core, to);
             return gs_problem_set(&command->problem, GS_EHOME, "/region",
                                   "the home was not moved: %s is unreachable from this region", to->region);
         }
     }
-    bool leaves = core->self != NULL && !gs_slice_is(command->home_to, core->self->region);
+    bool leaves = core->origins.self != NULL && !gs_slice_is(command->home_to, core->origins.self->region);
     return leaves ? gs_transfer_admit(core, command->home_to, "/region", &command->problem) : 0;
 }
 

@@ -53,7 +53,7 @@ static int end(struct gs_core *core, const struct gs_home_ended *ended) {
         return 0;
     }
     int error = gs_home_load(core, type, id);
-    if (error != 0 || gs_home_holder(core, type, id, &holder) != 0 || holder != core->self) {
+    if (error != 0 || gs_home_holder(core, type, id, &holder) != 0 || holder != core->origins.self) {
         return error;
     }
     error = gs_home_end(core, type, id);
@@ -82,7 +82,7 @@ int gs_homes_tick(struct gs_core *core) {
     struct gs_homes *homes = &core->homes;
     bool due = homes->look || core->mono_ms >= homes->look_mono_ms;
     int error = 0;
-    if (homes->types.count == 0 || !due || core->store_away || !gs_homes_may_decide(core)) {
+    if (homes->types.count == 0 || !due || core->mode.store_away || !gs_homes_may_decide(core)) {
         return 0;
     }
     homes->look = false;
@@ -97,7 +97,7 @@ int gs_homes_tick(struct gs_core *core) {
 
 uint64_t gs_homes_deadline(const struct gs_core *core) {
     const struct gs_homes *homes = &core->homes;
-    if (homes->types.count == 0 || core->store_away || !gs_homes_may_decide(core)) {
+    if (homes->types.count == 0 || core->mode.store_away || !gs_homes_may_decide(core)) {
         return UINT64_MAX; /* what is due stays so, and is no reason to be called */
     }
     uint64_t look = homes->look ? core->mono_ms : homes->look_mono_ms;

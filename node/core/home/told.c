@@ -18,9 +18,9 @@ bool gs_home_is_only_told(const struct gs_home_type *home) {
 
 /* A region that is new has declared nothing yet, and needs it most. */
 static bool may_hear(const struct gs_core *core, const gs_public_key *key) {
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        const struct gs_origin_state *origin = core->origins[i];
-        if (memcmp(&origin->key, key, sizeof *key) == 0 && gs_vector_seq(&core->applied, &origin->origin) > 0) {
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        const struct gs_origin_state *origin = core->origins.list[i];
+        if (memcmp(&origin->key, key, sizeof *key) == 0 && gs_vector_seq(&core->origins.applied, &origin->origin) > 0) {
             return gs_forms_may_send(core, key, GS_FORM_HOMES);
         }
     }

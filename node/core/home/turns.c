@@ -77,7 +77,7 @@ struct gs_home_need *gs_home_need_find(const struct gs_command *command, uint64_
 static bool comes_before(const struct gs_core *core, const struct gs_command *ours, const gs_origin *asker,
                          uint64_t since_ms) {
     uint64_t since = ours->waiting.since_ms;
-    return since != since_ms ? since < since_ms : gs_origin_compare(&core->self->origin, asker) < 0;
+    return since != since_ms ? since < since_ms : gs_origin_compare(&core->origins.self->origin, asker) < 0;
 }
 
 /* What is written in parts, and has begun, cannot be refused any more: it is before all. */
@@ -97,8 +97,8 @@ bool gs_homes_comes_first(const struct gs_core *core, uint64_t name, const gs_or
     for (uint32_t i = 0; i < core->cold.wait_count && !first; i++) {
         first = stands_before(core, core->cold.waits[i].command, name, asker, since_ms);
     }
-    for (uint32_t i = 0; i < core->backlog_count && !first; i++) {
-        const struct gs_command *command = core->backlog[(core->backlog_head + i) % core->backlog_capacity];
+    for (uint32_t i = 0; i < core->backlog.count && !first; i++) {
+        const struct gs_command *command = core->backlog.ring[(core->backlog.head + i) % core->backlog.capacity];
         first = stands_before(core, command, name, asker, since_ms);
     }
     return first;

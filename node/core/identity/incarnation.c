@@ -16,21 +16,22 @@ static uint64_t incarnation_ms(const gs_incarnation *incarnation) {
 }
 
 int gs_core_reincarnate(struct gs_core *core) {
-    if (core->self != NULL && (core->writer.count > 0 || core->flight.own_count > 0 || core->open.own_count > 0)) {
-        core->must_reload = true; /* events numbered by the old life are on their way: start over without them */
+    if (core->origins.self != NULL &&
+        (core->log.writer.count > 0 || core->log.flight.own_count > 0 || core->log.open.own_count > 0)) {
+        core->mode.must_reload = true; /* events numbered by the old life are on their way: start over without them */
         return 0;
     }
     uint64_t ms = gs_clocks_now(core);
-    for (uint32_t i = 0; i < core->origin_count; i++) { /* later than all of ours, under this key or those before it */
-        const struct gs_origin_state *other = core->origins[i];
+    for (uint32_t i = 0; i < core->origins.count; i++) { /* later than all of ours, under this key or those before it */
+        const struct gs_origin_state *other = core->origins.list[i];
         bool ours = memcmp(&other->key, &core->config.keys.public_key, sizeof other->key) == 0 ||
                     gs_trust_follows(core->config.trust, &core->config.keys.public_key, &other->key);
         if (ours && ms <= incarnation_ms(&other->incarnation)) {
             ms = incarnation_ms(&other->incarnation) + 1;
         }
     }
-    if (ms <= incarnation_ms(&core->latest_told)) {
-        ms = incarnation_ms(&core->latest_told) + 1;
+    if (ms <= incarnation_ms(&core->incarnation.latest_told)) {
+        ms = incarnation_ms(&core->incarnation.latest_told) + 1;
     }
     uint8_t random[6];
     gs_rng_bytes(&core->rng, random, sizeof random);
@@ -44,11 +45,11 @@ int gs_core_reincarnate(struct gs_core *core) {
     if (self == NULL) {
         return GS_ENOMEM;
     }
-    core->self = self;
-    core->note_self = true;
-    core->commit_count = 0; /* what is remembered has the old life's numbers */
+    core->origins.self = self;
+    core->incarnation.must_note = true;
+    core->lag.count = 0; /* what is remembered has the old life's numbers */
     gs_clocks_settle(core);
     core->stats.incarnations++;
-    gs_batch_writer_begin(&core->writer, &self->origin, 1);
+    gs_batch_writer_begin(&core->log.writer, &self->origin, 1);
     return 0;
 }

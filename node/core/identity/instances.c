@@ -20,7 +20,7 @@ enum {
 };
 
 void gs_instances_open(struct gs_core *core) {
-    struct gs_statement *statement = &core->statement;
+    struct gs_statement *statement = &core->instances.statement;
     *statement = (struct gs_statement){.key = core->config.keys.public_key, .started_ms = core->config.now_ms};
     gs_rng_bytes(&core->rng, statement->instance.bytes, GS_INSTANCE_SIZE);
     gs_statement_sign(statement, &core->config.cluster, &core->config.keys);
@@ -33,7 +33,7 @@ static int send_statement(const struct gs_statement *statement, gs_peer peer, st
 }
 
 int gs_instances_tell(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
-    return send_statement(&core->statement, peer->id, update);
+    return send_statement(&core->instances.statement, peer->id, update);
 }
 
 static bool same_key(const gs_public_key *a, const gs_public_key *b) {
@@ -41,8 +41,8 @@ static bool same_key(const gs_public_key *a, const gs_public_key *b) {
 }
 
 static struct gs_instance_seen *find(struct gs_core *core, const struct gs_statement *statement) {
-    for (uint32_t i = 0; i < core->instance_count; i++) {
-        struct gs_instance_seen *seen = &core->instances[i];
+    for (uint32_t i = 0; i < core->instances.count; i++) {
+        struct gs_instance_seen *seen = &core->instances.seen[i];
         if (same_key(&seen->statement.key, &statement->key) &&
             gs_instance_equal(&seen->statement.instance, &statement->instance)) {
             return seen;
@@ -53,12 +53,12 @@ static struct gs_instance_seen *find(struct gs_core *core, const struct gs_state
 
 /* Room for another run: the last free place, or the run without a link that has been silent for longest. */
 static struct gs_instance_seen *make_room(struct gs_core *core) {
-    if (core->instance_count < INSTANCES_MAX) {
-        return &core->instances[core->instance_count++];
+    if (core->instances.count < INSTANCES_MAX) {
+        return &core->instances.seen[core->instances.count++];
     }
     struct gs_instance_seen *oldest = NULL;
     for (uint32_t i = 0; i < INSTANCES_MAX; i++) {
-        struct gs_instance_seen *seen = &core->instances[i];
+        struct gs_instance_seen *seen = &core->instances.seen[i];
         if (seen->link == 0 && (oldest == NULL || seen->news_mono_ms < oldest->news_mono_ms)) {
             oldest = seen;
         }
@@ -67,8 +67,8 @@ static struct gs_instance_seen *make_room(struct gs_core *core) {
 }
 
 static bool told_lately(const struct gs_core *core, const gs_public_key *key) {
-    for (uint32_t i = 0; i < core->instance_count; i++) {
-        const struct gs_instance_seen *seen = &core->instances[i];
+    for (uint32_t i = 0; i < core->instances.count; i++) {
+        const struct gs_instance_seen *seen = &core->instances.seen[i];
         if (same_key(&seen->statement.key, key) && seen->news_mono_ms != 0 &&
             core->mono_ms - seen->news_mono_ms < NEWS_PER_KEY_MS) {
             return true;
@@ -81,11 +81,11 @@ static bool told_lately(const struct gs_core *core, const gs_public_key *key) {
  * all would say a thing n² times. */
 static int pass_on(struct gs_core *core, const struct gs_statement *statement, gs_peer source,
                    struct gs_update *update) {
-    uint32_t step = core->peer_count / TELL_PEERS_MAX > 0 ? core->peer_count / TELL_PEERS_MAX : 1;
+    uint32_t step = core->peers.count / TELL_PEERS_MAX > 0 ? core->peers.count / TELL_PEERS_MAX : 1;
     uint32_t first = step > 1 ? (uint32_t)gs_rng_below(&core->rng, step) : 0;
-    for (uint32_t i = first; i < core->peer_count; i += step) {
-        if (core->peers[i].id != source) {
-            int error = send_statement(statement, core->peers[i].id, update);
+    for (uint32_t i = first; i < core->peers.count; i += step) {
+        if (core->peers.list[i].id != source) {
+            int error = send_statement(statement, core->peers.list[i].id, update);
             if (error != 0) {
                 return error;
             }
@@ -96,7 +96,7 @@ static int pass_on(struct gs_core *core, const struct gs_statement *statement, g
 
 /* A statement with our own key that is not ours: somebody else runs with it, or we did, before. */
 static int meet_rival(struct gs_core *core, const struct gs_statement *statement, struct gs_update *update) {
-    const struct gs_statement *ours = &core->statement;
+    const struct gs_statement *ours = &core->instances.statement;
     if (gs_instance_equal(&statement->instance, &ours->instance)) {
         return 0;
     }
@@ -104,14 +104,14 @@ static int meet_rival(struct gs_core *core, const struct gs_statement *statement
     if (earlier && gs_instance_equal(&statement->rival, &ours->instance)) {
         struct gs_buffer proof = {0};
         gs_message_write_statement(statement, &proof);
-        core->halted = true;
+        core->mode.halted = true;
         return gs_update_note(update, GS_NOTE_RIVAL, &proof);
     }
-    bool lately = core->counter_mono_ms != 0 && core->mono_ms - core->counter_mono_ms < COUNTER_MS;
+    bool lately = core->instances.counter_mono_ms != 0 && core->mono_ms - core->instances.counter_mono_ms < COUNTER_MS;
     if (earlier || lately) {
         return 0;
     }
-    core->counter_mono_ms = core->mono_ms;
+    core->instances.counter_mono_ms = core->mono_ms;
     struct gs_statement counter = *ours;
     counter.rival = statement->instance;
     gs_statement_sign(&counter, &core->config.cluster, &core->config.keys);
@@ -122,8 +122,8 @@ static int meet_rival(struct gs_core *core, const struct gs_statement *statement
 static int tell_of_rivals(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_statement *statement,
                           struct gs_update *update) {
     int error = 0;
-    for (uint32_t i = 0; error == 0 && i < core->instance_count; i++) {
-        const struct gs_statement *other = &core->instances[i].statement;
+    for (uint32_t i = 0; error == 0 && i < core->instances.count; i++) {
+        const struct gs_statement *other = &core->instances.seen[i].statement;
         if (same_key(&other->key, &statement->key) && !gs_instance_equal(&other->instance, &statement->instance)) {
             error = send_statement(other, peer->id, update);
         }
@@ -193,17 +193,17 @@ int gs_instances_statement(struct gs_core *core, struct gs_peer_state *peer, con
 }
 
 void gs_instances_link_down(struct gs_core *core, gs_peer link, bool replaced) {
-    for (uint32_t i = 0; i < core->instance_count; i++) {
-        if (core->instances[i].link == link) {
-            core->instances[i].link = 0;
-            core->instances[i].replaced_mono_ms = replaced ? core->mono_ms : 0;
+    for (uint32_t i = 0; i < core->instances.count; i++) {
+        if (core->instances.seen[i].link == link) {
+            core->instances.seen[i].link = 0;
+            core->instances.seen[i].replaced_mono_ms = replaced ? core->mono_ms : 0;
         }
     }
 }
 
 bool gs_instances_rival_alive(const struct gs_core *core, const gs_public_key *key, const gs_instance *asker) {
-    for (uint32_t i = 0; i < core->instance_count; i++) {
-        const struct gs_instance_seen *seen = &core->instances[i];
+    for (uint32_t i = 0; i < core->instances.count; i++) {
+        const struct gs_instance_seen *seen = &core->instances.seen[i];
         bool other = same_key(&seen->statement.key, key) && !gs_instance_equal(&seen->statement.instance, asker);
         bool replaced = seen->replaced_mono_ms != 0 && core->mono_ms - seen->replaced_mono_ms < RIVAL_ALIVE_MS;
         if (other && (seen->link != 0 || replaced)) {

@@ -7,14 +7,15 @@
 #include <string.h>
 
 bool gs_core_get_numbered(const struct gs_core *core, struct gs_numbered *ret_numbered) {
-    bool decided = core->self != NULL && !core->recovering && !core->waiting_for_peers;
-    const struct gs_head *sealed = decided ? gs_vector_find(&core->applied, &core->self->origin) : NULL;
-    const struct gs_head *stored = sealed != NULL ? gs_vector_find(&core->stored, &core->self->origin) : NULL;
+    bool decided = core->origins.self != NULL && !core->mode.recovering && !core->mode.waiting_for_peers;
+    const struct gs_head *sealed = decided ? gs_vector_find(&core->origins.applied, &core->origins.self->origin) : NULL;
+    const struct gs_head *stored =
+        sealed != NULL ? gs_vector_find(&core->log.stored, &core->origins.self->origin) : NULL;
     if (sealed == NULL) {
         return false;
     }
-    *ret_numbered =
-        (struct gs_numbered){.incarnation = core->self->incarnation, .right_step_ms = core->clocks.right_step_ms};
+    *ret_numbered = (struct gs_numbered){.incarnation = core->origins.self->incarnation,
+                                         .right_step_ms = core->clocks.right_step_ms};
     ret_numbered->sealed.seq = sealed->seq;
     ret_numbered->sealed.hash = sealed->hash;
     if (stored != NULL) {
@@ -25,8 +26,10 @@ bool gs_core_get_numbered(const struct gs_core *core, struct gs_numbered *ret_nu
 }
 
 bool gs_numbered_vouches(const struct gs_core *core, const struct gs_numbered *numbered) {
-    const struct gs_head *last = core->self != NULL ? gs_vector_find(&core->applied, &core->self->origin) : NULL;
-    if (last == NULL || memcmp(&core->self->incarnation, &numbered->incarnation, sizeof numbered->incarnation) != 0) {
+    const struct gs_head *last =
+        core->origins.self != NULL ? gs_vector_find(&core->origins.applied, &core->origins.self->origin) : NULL;
+    if (last == NULL ||
+        memcmp(&core->origins.self->incarnation, &numbered->incarnation, sizeof numbered->incarnation) != 0) {
         return false;
     }
     return (last->seq == numbered->stored.seq && memcmp(&last->hash, &numbered->stored.hash, sizeof last->hash) == 0) ||

@@ -28,8 +28,8 @@ static bool is_ours(const struct gs_core *core, const gs_public_key *key) {
 }
 
 static bool has_vouched(const struct gs_core *core, const gs_public_key *key) {
-    for (uint32_t i = 0; i < core->peer_count; i++) {
-        if (core->peers[i].vouched && memcmp(&core->peers[i].key, key, sizeof *key) == 0) {
+    for (uint32_t i = 0; i < core->peers.count; i++) {
+        if (core->peers.list[i].vouched && memcmp(&core->peers.list[i].key, key, sizeof *key) == 0) {
             return true;
         }
     }
@@ -54,24 +54,24 @@ static bool all_vouched(const struct gs_core *core) {
 }
 
 void gs_start_begin(struct gs_core *core) {
-    core->start_deadline_mono_ms = core->mono_ms + core->config.start_wait_ms;
+    core->start.deadline_mono_ms = core->mono_ms + core->config.start_wait_ms;
     core->clocks.wait_until_mono_ms = core->mono_ms + GS_CLOCK_WAIT_MS;
-    bool knows = core->is_witnessed && gs_clocks_are_known(core);
-    core->waiting_for_peers = core->config.start_wait_ms > 0 && !all_vouched(core) && !knows;
-    core->stats.started = !core->waiting_for_peers;
+    bool knows = core->start.is_witnessed && gs_clocks_are_known(core);
+    core->mode.waiting_for_peers = core->config.start_wait_ms > 0 && !all_vouched(core) && !knows;
+    core->stats.started = !core->mode.waiting_for_peers;
 }
 
 void gs_start_ask_clocks(struct gs_core *core) {
     uint64_t wait_ms = core->config.start_wait_ms < GS_CLOCK_WAIT_MS ? core->config.start_wait_ms : GS_CLOCK_WAIT_MS;
-    core->clocks.wait_until_mono_ms = core->start_deadline_mono_ms = core->mono_ms + wait_ms;
-    core->clocks.asking = core->waiting_for_peers = !gs_clocks_are_known(core);
-    core->stats.started = !core->waiting_for_peers;
+    core->clocks.wait_until_mono_ms = core->start.deadline_mono_ms = core->mono_ms + wait_ms;
+    core->clocks.asking = core->mode.waiting_for_peers = !gs_clocks_are_known(core);
+    core->stats.started = !core->mode.waiting_for_peers;
 }
 
 /* All of `origin` that is here: applied, waiting for its turn, or held. */
 static struct gs_holding holding_of(const struct gs_core *core, const struct gs_origin_state *origin) {
     struct gs_holding holding = {.incarnation = origin->incarnation};
-    const struct gs_head *applied = gs_vector_find(&core->applied, &origin->origin);
+    const struct gs_head *applied = gs_vector_find(&core->origins.applied, &origin->origin);
     if (applied != NULL) {
         holding.seq = applied->seq;
         holding.hash = applied->hash;
@@ -92,14 +92,14 @@ static struct gs_holding holding_of(const struct gs_core *core, const struct gs_
 
 int gs_start_answer(struct gs_core *core, struct gs_peer_state *peer, const gs_instance *asker,
                     struct gs_update *update) {
-    struct gs_holding *holdings = calloc(core->origin_count + 1, sizeof *holdings);
+    struct gs_holding *holdings = calloc(core->origins.count + 1, sizeof *holdings);
     if (holdings == NULL) {
         return GS_ENOMEM;
     }
     uint32_t count = 0;
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        if (memcmp(&core->origins[i]->key, &peer->key, sizeof peer->key) == 0) {
-            struct gs_holding holding = holding_of(core, core->origins[i]);
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        if (memcmp(&core->origins.list[i]->key, &peer->key, sizeof peer->key) == 0) {
+            struct gs_holding holding = holding_of(core, core->origins.list[i]);
             if (holding.seq > 0) {
                 holdings[count++] = holding;
             }
@@ -116,7 +116,7 @@ int gs_start_answer(struct gs_core *core, struct gs_peer_state *peer, const gs_i
 static bool is_more(const struct gs_core *core, const struct gs_holding *holding) {
     static const gs_hash unknown;
     gs_origin origin = gs_origin_derive(&core->config.keys.public_key, &holding->incarnation);
-    const struct gs_head *ours = gs_vector_find(&core->applied, &origin);
+    const struct gs_head *ours = gs_vector_find(&core->origins.applied, &origin);
     if (ours == NULL || holding->seq > ours->seq) {
         return true;
     }
@@ -128,8 +128,8 @@ static bool is_more(const struct gs_core *core, const struct gs_holding *holding
  * are given out in this life alone, where they end as this machine has noted; the rest comes back like any region's. A
  * later life is one: somebody has gone on with our key elsewhere. */
 static bool ends_life(const struct gs_core *core, const struct gs_holding *holding) {
-    bool earlier = memcmp(&holding->incarnation, &core->self->incarnation, sizeof holding->incarnation) < 0;
-    return !(earlier && core->is_witnessed) && is_more(core, holding);
+    bool earlier = memcmp(&holding->incarnation, &core->origins.self->incarnation, sizeof holding->incarnation) < 0;
+    return !(earlier && core->start.is_witnessed) && is_more(core, holding);
 }
 
 /* Remembers the latest of our incarnations, so that the next one is later; one of the far future is a lie. */
@@ -139,25 +139,25 @@ static void note_incarnation(struct gs_core *core, const gs_incarnation *incarna
         ms = ms << 8 | incarnation->bytes[i];
     }
     if (ms <= gs_clocks_now(core) + core->config.max_skew_ms &&
-        memcmp(incarnation->bytes, core->latest_told.bytes, GS_INCARNATION_SIZE) > 0) {
-        core->latest_told = *incarnation;
+        memcmp(incarnation->bytes, core->incarnation.latest_told.bytes, GS_INCARNATION_SIZE) > 0) {
+        core->incarnation.latest_told = *incarnation;
     }
 }
 
 int gs_start_holdings(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
                       struct gs_update *update) {
-    if (!gs_instance_equal(&message->asker, &core->statement.instance)) {
+    if (!gs_instance_equal(&message->asker, &core->instances.statement.instance)) {
         return 0;
     }
     core->closings.rival_mono_ms = message->rival_alive ? core->mono_ms : core->closings.rival_mono_ms;
-    if (!core->waiting_for_peers) {
+    if (!core->mode.waiting_for_peers) {
         return 0;
     }
     peer->vouched = true;
     /* The run that this machine has noted is over, or it would hold the note; others may not have noticed yet. */
-    core->begin_anew = core->begin_anew || (message->rival_alive && !core->is_witnessed);
+    core->start.begin_anew = core->start.begin_anew || (message->rival_alive && !core->start.is_witnessed);
     for (uint32_t i = 0; i < message->holding_count; i++) {
-        core->begin_anew = core->begin_anew || ends_life(core, &message->holdings[i]);
+        core->start.begin_anew = core->start.begin_anew || ends_life(core, &message->holdings[i]);
         note_incarnation(core, &message->holdings[i].incarnation);
     }
     return gs_start_consider(core, update);
@@ -165,31 +165,31 @@ int gs_start_holdings(struct gs_core *core, struct gs_peer_state *peer, const st
 
 /* The new incarnation has begun; it takes writes when the events that the store has lost are back. */
 static int consider_lost(struct gs_core *core, struct gs_update *update) {
-    bool back = gs_vector_seq(&core->applied, &core->config.lost.origin) >= core->config.lost.seq;
-    if (!back && core->mono_ms < core->start_deadline_mono_ms) {
+    bool back = gs_vector_seq(&core->origins.applied, &core->config.lost.origin) >= core->config.lost.seq;
+    if (!back && core->mono_ms < core->start.deadline_mono_ms) {
         return 0;
     }
-    core->waiting_for_peers = false;
+    core->mode.waiting_for_peers = false;
     core->stats.started = true;
     return gs_backlog_drain(core, update);
 }
 
 int gs_start_consider(struct gs_core *core, struct gs_update *update) {
-    if (!core->waiting_for_peers || core->bootstrap.active) {
+    if (!core->mode.waiting_for_peers || core->bootstrap.active) {
         return 0;
     }
     if (core->config.lost.seq > 0) {
         return consider_lost(core, update);
     }
-    bool all = all_vouched(core) || core->clocks.asking || core->is_witnessed;
-    bool timed_out = core->mono_ms >= core->start_deadline_mono_ms;
-    if ((!core->begin_anew && !all && !timed_out) || !gs_clocks_are_known(core)) {
+    bool all = all_vouched(core) || core->clocks.asking || core->start.is_witnessed;
+    bool timed_out = core->mono_ms >= core->start.deadline_mono_ms;
+    if ((!core->start.begin_anew && !all && !timed_out) || !gs_clocks_are_known(core)) {
         return 0;
     }
-    bool anew = (core->begin_anew || !all) && !core->clocks.asking;
-    core->waiting_for_peers = core->clocks.asking = false;
+    bool anew = (core->start.begin_anew || !all) && !core->clocks.asking;
+    core->mode.waiting_for_peers = core->clocks.asking = false;
     core->stats.started = true;
-    int error = anew && !core->begin_anew ? gs_confirm_remember(core) : 0;
+    int error = anew && !core->start.begin_anew ? gs_confirm_remember(core) : 0;
     if (error == 0) {
         error = anew ? gs_core_reincarnate(core) : gs_clocks_tick(core);
     }

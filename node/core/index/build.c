@@ -170,7 +170,7 @@ static bool has_room_for_loads(const struct gs_core *core) {
 
 /* The next part of a type. `*ret_end`: all of it was looked at. */
 static int build_some(struct gs_core *core, struct gs_type_index *all, bool *ret_end) {
-    const struct gs_order *listed = all->next->is_volatile ? &core->volatiles.listed : &core->listed;
+    const struct gs_order *listed = all->next->is_volatile ? &core->volatiles.listed : &core->cells.listed;
     struct gs_order_place place;
     struct gs_slice type = all->entry.key;
     int error = 0;

@@ -40,8 +40,8 @@ static int begin_compare(struct gs_core *core, const struct gs_job *job, struct 
 static struct gs_peer_state *next_region(struct gs_core *core, const char *region) {
     struct gs_peer_state *next = NULL;
     struct gs_peer_state *first = NULL;
-    for (uint32_t i = 0; i < core->peer_count; i++) {
-        struct gs_peer_state *peer = &core->peers[i];
+    for (uint32_t i = 0; i < core->peers.count; i++) {
+        struct gs_peer_state *peer = &core->peers.list[i];
         bool later = strcmp(peer->region, region) > 0;
         next = peer->heard && later && (next == NULL || strcmp(peer->region, next->region) < 0) ? peer : next;
         first = peer->heard && (first == NULL || strcmp(peer->region, first->region) < 0) ? peer : first;
@@ -58,9 +58,9 @@ static struct gs_peer_state *log_of_another(struct gs_core *core, const struct g
 
 static int begin(struct gs_core *core, const struct gs_job *job, struct gs_sync_peer *peer, struct gs_update *update) {
     struct gs_peer_state *link = NULL;
-    for (uint32_t i = 0; i < core->peer_count; i++) {
-        bool fits = strcmp(core->peers[i].region, peer->region) == 0 && core->peers[i].heard;
-        link = fits ? &core->peers[i] : link;
+    for (uint32_t i = 0; i < core->peers.count; i++) {
+        bool fits = strcmp(core->peers.list[i].region, peer->region) == 0 && core->peers.list[i].heard;
+        link = fits ? &core->peers.list[i] : link;
     }
     if (link == NULL && job->mode == GS_SYNC_HISTORY) {
         link = log_of_another(core, peer);
@@ -82,7 +82,7 @@ static int begin(struct gs_core *core, const struct gs_job *job, struct gs_sync_
         return gs_behind_begin(core, &peer->behind);
     }
     int error = gs_vector_copy(&peer->want_here, &link->told);
-    error = error != 0 ? error : gs_vector_copy(&peer->want_there, &core->stored);
+    error = error != 0 ? error : gs_vector_copy(&peer->want_there, &core->log.stored);
     if (error == 0 && job->mode != GS_SYNC_DELTA && job->mode != GS_SYNC_BOOTSTRAP) {
         return begin_compare(core, job, peer, link, update);
     }
@@ -94,7 +94,7 @@ static int begin(struct gs_core *core, const struct gs_job *job, struct gs_sync_
 
 /* How many events of those that were there when this began one of the two sides lacks. */
 static uint64_t count_missing(const struct gs_core *core, struct gs_sync_peer *peer, const struct gs_peer_state *link) {
-    peer->lacking_here = gs_vector_lacking(&core->stored, &peer->want_here);
+    peer->lacking_here = gs_vector_lacking(&core->log.stored, &peer->want_here);
     peer->lacking_there = gs_vector_lacking(&link->told, &peer->want_there);
     uint64_t missing = peer->lacking_here + peer->lacking_there;
     if (missing != peer->missing_last) {
@@ -165,7 +165,7 @@ static int compare(struct gs_core *core, const struct gs_job *job, struct gs_syn
         return 0;
     }
     peer->converged = has_converged(job, verify);
-    if (job->mode == GS_SYNC_BOOTSTRAP && peer->converged && core->base_position > 0) {
+    if (job->mode == GS_SYNC_BOOTSTRAP && peer->converged && core->base.position > 0) {
         memcpy(core->jobs.history_of, peer->region, sizeof core->jobs.history_of);
     }
     if (peer->stage == GS_SYNC_COMPARE && !peer->converged && job->mode == GS_SYNC_FULL) {
@@ -225,7 +225,7 @@ static int look_behind(struct gs_core *core, struct gs_sync_peer *peer, struct g
 static uint32_t percent_of(const struct gs_core *core, const struct gs_job *job, const struct gs_sync_peer *peer) {
     uint32_t found = gs_verify_percent(&peer->found);
     uint64_t first = peer->missing_first;
-    uint32_t before = job->mode == GS_SYNC_BOOTSTRAP && core->base_position > 0 ? 80 : 0;
+    uint32_t before = job->mode == GS_SYNC_BOOTSTRAP && core->base.position > 0 ? 80 : 0;
     switch (peer->stage) {
     case GS_SYNC_SNAPSHOT:
         return gs_bootstrap_percent(core);

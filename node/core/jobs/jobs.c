@@ -137,9 +137,9 @@ static bool has_peer(const struct gs_job *job, const char *region) {
 }
 
 static struct gs_peer_state *linked(struct gs_core *core, const char *region) {
-    for (uint32_t i = 0; i < core->peer_count; i++) {
-        if (strcmp(core->peers[i].region, region) == 0) {
-            return &core->peers[i];
+    for (uint32_t i = 0; i < core->peers.count; i++) {
+        if (strcmp(core->peers.list[i].region, region) == 0) {
+            return &core->peers.list[i];
         }
     }
     return NULL;
@@ -163,7 +163,7 @@ static int add_peers(struct gs_core *core, const struct gs_sync_request *request
     }
     for (uint32_t i = 0; i < trust->count; i++) {
         const struct gs_trust_entry *entry = &trust->entries[i];
-        bool ours = strcmp(entry->region, core->self->region) == 0;
+        bool ours = strcmp(entry->region, core->origins.self->region) == 0;
         bool absent = job->scheduled && linked(core, entry->region) == NULL;
         /* Who is retired never comes back: without a name it is not meant. */
         bool gone = request->region_count == 0 &&
@@ -246,8 +246,8 @@ static void plan(struct gs_core *core, struct gs_job *job) {
     for (uint32_t i = 0; i < job->peer_count; i++) {
         struct gs_sync_peer *peer = &job->peers[i];
         const struct gs_peer_state *link = linked(core, peer->region);
-        uint64_t own = gs_vector_seq(&core->stored, &core->self->origin);
-        uint64_t event_bytes = core->own_bytes > 0 && own > 0 ? core->own_bytes / own + 1 : EVENT_BYTES_GUESS;
+        uint64_t own = gs_vector_seq(&core->log.stored, &core->origins.self->origin);
+        uint64_t event_bytes = core->lag.own_bytes > 0 && own > 0 ? core->lag.own_bytes / own + 1 : EVENT_BYTES_GUESS;
         peer->status = link != NULL && link->heard ? GS_SYNC_COMPLETED : GS_SYNC_FAILED;
         peer->stage = GS_SYNC_OVER;
         peer->plan_method = "none";
@@ -256,8 +256,8 @@ static void plan(struct gs_core *core, struct gs_job *job) {
             continue;
         }
         peer->percent = 100;
-        peer->lacking_here = gs_vector_lacking(&core->stored, &link->told);
-        peer->lacking_there = gs_vector_lacking(&link->told, &core->stored);
+        peer->lacking_here = gs_vector_lacking(&core->log.stored, &link->told);
+        peer->lacking_there = gs_vector_lacking(&link->told, &core->log.stored);
         if (job->mode == GS_SYNC_DELTA) {
             plan_delta(core, peer, link, event_bytes);
         } else {
@@ -494,7 +494,7 @@ static int schedule(struct gs_core *core) {
     struct gs_sync_request request = {.mode = GS_SYNC_VERIFY};
     struct gs_job *job = NULL;
     uint64_t interval = core->config.verify_interval_ms;
-    if (interval == 0 || core->peer_count == 0 || core->mono_ms < core->jobs.next_verify_mono_ms) {
+    if (interval == 0 || core->peers.count == 0 || core->mono_ms < core->jobs.next_verify_mono_ms) {
         return 0;
     }
     bool first = core->jobs.next_verify_mono_ms == 0;

@@ -14,14 +14,14 @@ static int add_command(struct gs_group *group, struct gs_command *command) {
 }
 
 int gs_group_answer(struct gs_core *core, struct gs_command *command, uint64_t group, struct gs_update *update) {
-    if (group <= core->stored_group) {
+    if (group <= core->log.stored_group) {
         return gs_elsewhere_answer(core, command, update);
     }
-    if (core->store_away) {
+    if (core->mode.store_away) {
         return gs_away_answer(command, update);
     }
-    bool flying = core->in_flight && group <= core->flight.number;
-    int error = add_command(flying ? &core->flight : &core->open, command);
+    bool flying = core->log.in_flight && group <= core->log.flight.number;
+    int error = add_command(flying ? &core->log.flight : &core->log.open, command);
     if (error != 0) {
         command->error = error;
         (void)gs_update_answer(update, command);

@@ -17,17 +17,17 @@ static void fail_group(struct gs_group *group, struct gs_update *update) {
 }
 
 void gs_away_begin(struct gs_core *core, struct gs_update *update) {
-    core->store_away = true;
-    fail_group(&core->flight, update);
-    fail_group(&core->open, update);
+    core->mode.store_away = true;
+    fail_group(&core->log.flight, update);
+    fail_group(&core->log.open, update);
     gs_waits_fail(core, GS_ESTORE, false, update);
-    while (core->backlog_count > 0) {
+    while (core->backlog.count > 0) {
         (void)gs_away_answer(gs_backlog_pop(core), update);
     }
 }
 
 void gs_away_end(struct gs_core *core) {
-    core->store_away = false;
+    core->mode.store_away = false;
 }
 
 int gs_away_answer(struct gs_command *command, struct gs_update *update) {

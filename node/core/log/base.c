@@ -13,12 +13,12 @@
 #include <string.h>
 
 int gs_base_restore(struct gs_core *core, const struct gs_vector *heads, uint64_t position) {
-    core->base_position = position;
-    return gs_vector_copy(&core->base, heads);
+    core->base.position = position;
+    return gs_vector_copy(&core->base.vector, heads);
 }
 
 bool gs_base_matters(const struct gs_core *core) {
-    return core->base_position > 0 || core->config.attest_keeps ||
+    return core->base.position > 0 || core->config.attest_keeps ||
            (core->config.retention != NULL && gs_retention_is_bounded(core->config.retention));
 }
 
@@ -28,7 +28,7 @@ int gs_base_write_attestation(const struct gs_core *core, const struct gs_digest
         gs_write_nil(out);
         return out->failed;
     }
-    int error = gs_digest_attest(core, tree, &core->applied, &attestation);
+    int error = gs_digest_attest(core, tree, &core->origins.applied, &attestation);
     if (error != 0) {
         return error;
     }
@@ -41,7 +41,7 @@ int gs_base_write_attestation(const struct gs_core *core, const struct gs_digest
 }
 
 int gs_base_read_attestation(struct gs_core *core, struct gs_reader *reader) {
-    struct gs_attestation attestation = {.vector = &core->applied};
+    struct gs_attestation attestation = {.vector = &core->origins.applied};
     if (gs_peek_kind(reader) == GS_KIND_NIL) {
         gs_read_nil(reader);
         return reader->error;
@@ -58,9 +58,9 @@ int gs_base_read_attestation(struct gs_core *core, struct gs_reader *reader) {
         return GS_EUNTRUSTED;
     }
     int error = gs_attestation_verify(&attestation, &core->config.cluster);
-    core->attested = error == 0;
-    core->attested_root = attestation.root;
-    core->attested_count = attestation.count;
+    core->base.attested = error == 0;
+    core->base.attested_root = attestation.root;
+    core->base.attested_count = attestation.count;
     return error == GS_ESIGNATURE ? GS_ECORRUPT : error;
 }
 
@@ -68,13 +68,13 @@ static bool is_attested(const struct gs_core *core, const struct gs_digest_tree 
     gs_hash root;
     uint64_t count = 0;
     gs_digest_tree_root(tree, &root, &count);
-    return count == core->attested_count && memcmp(&root, &core->attested_root, sizeof root) == 0;
+    return count == core->base.attested_count && memcmp(&root, &core->base.attested_root, sizeof root) == 0;
 }
 
 int gs_base_check_root(struct gs_core *core) {
     struct gs_digest_tree whole; /* what an earlier version attests */
-    if (!core->attested) {
-        return core->base_position > 0 ? GS_ECORRUPT : 0;
+    if (!core->base.attested) {
+        return core->base.position > 0 ? GS_ECORRUPT : 0;
     }
     int error = gs_digest_flush(core);
     if (error != 0 || is_attested(core, &core->digest.tree)) {
@@ -90,12 +90,12 @@ int gs_base_check_root(struct gs_core *core) {
 }
 
 int gs_base_check_heads(const struct gs_core *core) {
-    if (core->checkpoint_position < core->base_position) {
+    if (core->keep.checkpoint_position < core->base.position) {
         return GS_ECORRUPT;
     }
-    for (uint32_t i = 0; i < core->base.count; i++) {
-        const struct gs_head *head = &core->base.heads[i];
-        const struct gs_head *now = gs_vector_find(&core->applied, &head->origin);
+    for (uint32_t i = 0; i < core->base.vector.count; i++) {
+        const struct gs_head *head = &core->base.vector.heads[i];
+        const struct gs_head *now = gs_vector_find(&core->origins.applied, &head->origin);
         if (now == NULL || now->seq < head->seq ||
             (now->seq == head->seq && memcmp(&now->hash, &head->hash, GS_HASH_SIZE) != 0)) {
             return GS_ECORRUPT;

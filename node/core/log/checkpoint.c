@@ -34,7 +34,7 @@ static void write_bin(struct gs_buffer *out, const void *bytes, size_t size) {
 
 static void write_origin(const struct gs_core *core, const struct gs_origin_state *origin, struct gs_buffer *out) {
     static const struct gs_head none;
-    const struct gs_head *found = gs_vector_find(&core->applied, &origin->origin);
+    const struct gs_head *found = gs_vector_find(&core->origins.applied, &origin->origin);
     const struct gs_head *head = found != NULL ? found : &none;
     gs_write_array(out, 12);
     write_bin(out, origin->origin.bytes, GS_ORIGIN_SIZE);
@@ -63,28 +63,28 @@ static void write_origin(const struct gs_core *core, const struct gs_origin_stat
 
 static void write_idempotency(struct gs_core *core, struct gs_keep_entries *journal) {
     struct gs_buffer *out = &journal->entries;
-    journal->first = core->kept_idempotency + 1;
+    journal->first = core->keep.idempotency + 1;
     journal->oldest =
-        core->idempotency_oldest != NULL ? core->idempotency_oldest->number : core->idempotency_number + 1;
-    const struct gs_idempotency_entry *entry = core->idempotency_unkept;
+        core->idempotency.oldest != NULL ? core->idempotency.oldest->number : core->idempotency.number + 1;
+    const struct gs_idempotency_entry *entry = core->idempotency.unkept;
     if (entry != NULL && entry->number > journal->first) {
         journal->first = entry->number; /* some were forgotten before they were kept */
     }
     for (; entry != NULL; entry = entry->newer) {
         gs_idempotency_write(entry, out);
     }
-    journal->last = core->idempotency_number;
-    core->kept_idempotency = core->idempotency_number;
-    core->idempotency_unkept = NULL;
+    journal->last = core->idempotency.number;
+    core->keep.idempotency = core->idempotency.number;
+    core->idempotency.unkept = NULL;
 }
 
 static void write_ledger(struct gs_core *core, struct gs_keep_entries *journal) {
     struct gs_buffer *out = &journal->entries;
     const struct gs_ledger_entry *entry = core->ledger.newest;
-    while (entry != NULL && entry->older != NULL && entry->older->number > core->kept_ledger) {
+    while (entry != NULL && entry->older != NULL && entry->older->number > core->keep.ledger) {
         entry = entry->older;
     }
-    bool any = entry != NULL && entry->number > core->kept_ledger;
+    bool any = entry != NULL && entry->number > core->keep.ledger;
     journal->first = any ? entry->number : core->ledger.recorded + 1;
     journal->last = core->ledger.recorded;
     journal->oldest = core->ledger.oldest != NULL ? core->ledger.oldest->number : core->ledger.recorded + 1;
@@ -95,7 +95,7 @@ static void write_ledger(struct gs_core *core, struct gs_keep_entries *journal) 
         gs_write_uint(out, entry->id.length);
         write_bin(out, entry->bytes, entry->length);
     }
-    core->kept_ledger = core->ledger.recorded;
+    core->keep.ledger = core->ledger.recorded;
 }
 
 int gs_checkpoint_write(struct gs_core *core, const struct gs_digest_tree *attested, struct gs_keep *keep) {
@@ -103,11 +103,11 @@ int gs_checkpoint_write(struct gs_core *core, const struct gs_digest_tree *attes
     gs_write_array(out, 6);
     gs_write_uint(out, CHECKPOINT_VERSION);
     write_bin(out, core->config.cluster.bytes, GS_CLUSTER_SIZE);
-    gs_write_uint(out, core->clock);
+    gs_write_uint(out, core->clocks.hlc);
     gs_write_array(out, gs_witness_number(core)); /* those without a batch are not in the log yet */
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        if (gs_vector_seq(&core->applied, &core->origins[i]->origin) > 0) {
-            write_origin(core, core->origins[i], out);
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        if (gs_vector_seq(&core->origins.applied, &core->origins.list[i]->origin) > 0) {
+            write_origin(core, core->origins.list[i], out);
         }
     }
     int error = gs_base_write_attestation(core, attested, out);
@@ -179,7 +179,7 @@ static int read_origin(struct gs_core *core, struct gs_reader *reader) {
         read_ends(reader, state);
     }
     if (error == 0 && reader->error == 0) {
-        error = gs_vector_set(&core->applied, &head);
+        error = gs_vector_set(&core->origins.applied, &head);
     }
     return error != 0 ? error : reader->error;
 }
@@ -198,7 +198,7 @@ int gs_checkpoint_read(struct gs_core *core, uint64_t low, uint64_t position, st
         return GS_ECORRUPT;
     }
     gs_read_bin_exact(&reader, cluster, sizeof cluster);
-    core->clock = gs_read_uint(&reader);
+    core->clocks.hlc = gs_read_uint(&reader);
     if (reader.error == 0 && memcmp(cluster, core->config.cluster.bytes, sizeof cluster) != 0) {
         return GS_ECORRUPT;
     }
@@ -218,12 +218,12 @@ int gs_checkpoint_read(struct gs_core *core, uint64_t low, uint64_t position, st
         error = gs_witness_resolve(core);
     }
     if (error == 0) { /* which batch changed what is not remembered */
-        error = gs_vector_copy(&core->digest.forgot, &core->applied);
+        error = gs_vector_copy(&core->digest.forgot, &core->origins.applied);
     }
-    core->position = low;
-    core->checkpoint_position = position;
-    core->truncate_low = core->attested ? low : 0;
-    if (error == 0 && low < core->base_position) {
+    core->log.position = low;
+    core->keep.checkpoint_position = position;
+    core->truncation.low = core->base.attested ? low : 0;
+    if (error == 0 && low < core->base.position) {
         error = GS_ECORRUPT; /* what lies between is gone */
     }
     return error == 0 || error == GS_ENOMEM || error == GS_EUNTRUSTED ? error : GS_ECORRUPT;
@@ -260,7 +260,7 @@ int gs_checkpoint_read_journal(struct gs_core *core, enum gs_keep_journal journa
                                struct gs_slice entries) {
     struct gs_reader reader;
     /* A keep that failed may be there all the same: the one after it has its entries once more. */
-    uint64_t known = journal == GS_KEEP_IDEMPOTENCY ? core->kept_idempotency : core->kept_ledger;
+    uint64_t known = journal == GS_KEEP_IDEMPOTENCY ? core->keep.idempotency : core->keep.ledger;
     gs_reader_init(&reader, entries.bytes, entries.length);
     reader.nodes_left = UINT32_MAX;
     int error = 0;
@@ -269,9 +269,9 @@ int gs_checkpoint_read_journal(struct gs_core *core, enum gs_keep_journal journa
             pass_over(&reader, journal);
             error = reader.error;
         } else if (journal == GS_KEEP_IDEMPOTENCY) {
-            core->idempotency_number = number - 1;
+            core->idempotency.number = number - 1;
             error = gs_idempotency_restore(core, &reader);
-            core->idempotency_number = number;
+            core->idempotency.number = number;
         } else {
             error = read_ledger(core, &reader, number);
         }
@@ -280,10 +280,10 @@ int gs_checkpoint_read_journal(struct gs_core *core, enum gs_keep_journal journa
         return error != 0 ? GS_ECORRUPT : gs_reader_finish(&reader);
     }
     if (error == 0 && journal == GS_KEEP_IDEMPOTENCY) {
-        core->kept_idempotency = last;
-        core->idempotency_unkept = NULL;
+        core->keep.idempotency = last;
+        core->idempotency.unkept = NULL;
     } else if (error == 0) {
-        core->kept_ledger = last;
+        core->keep.ledger = last;
     }
     error = error != 0 ? error : gs_reader_finish(&reader);
     return error == 0 || error == GS_ENOMEM ? error : GS_ECORRUPT;

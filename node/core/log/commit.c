@@ -19,14 +19,14 @@
 #include <string.h>
 
 int gs_group_seal(struct gs_core *core, struct gs_update *update) {
-    if (core->in_flight || gs_group_is_empty(core)) {
+    if (core->log.in_flight || gs_group_is_empty(core)) {
         return 0;
     }
-    struct gs_group *group = &core->open;
+    struct gs_group *group = &core->log.open;
     gs_vouch_seal(core);
-    int error = core->writer.count > 0 ? gs_group_seal_own(core, group) : 0;
+    int error = core->log.writer.count > 0 ? gs_group_seal_own(core, group) : 0;
     if (error == 0) {
-        error = gs_vector_copy(&group->heads, &core->applied);
+        error = gs_vector_copy(&group->heads, &core->origins.applied);
     }
     if (error == 0) {
         error = gs_digest_sealed(core);
@@ -40,12 +40,12 @@ int gs_group_seal(struct gs_core *core, struct gs_update *update) {
     commit->records = group->records;
     group->records = (struct gs_buffer){0};
     update->has_commit = true;
-    core->flight = *group;
-    core->in_flight = true;
-    core->open = (struct gs_group){.number = core->flight.number + 1};
-    core->position += core->flight.record_count;
-    for (uint32_t i = 0; i < core->flight.touched_count; i++) {
-        gs_keep_note_far(core, core->flight.touched[i]);
+    core->log.flight = *group;
+    core->log.in_flight = true;
+    core->log.open = (struct gs_group){.number = core->log.flight.number + 1};
+    core->log.position += core->log.flight.record_count;
+    for (uint32_t i = 0; i < core->log.flight.touched_count; i++) {
+        gs_keep_note_far(core, core->log.flight.touched[i]);
     }
     return commit->records.failed;
 }
@@ -95,7 +95,7 @@ static int note_own_decisions(struct gs_core *core, const struct gs_group *group
 }
 
 int gs_group_stored(struct gs_core *core, uint64_t commit, int error, struct gs_update *update) {
-    if (!core->in_flight || commit != core->flight.number) {
+    if (!core->log.in_flight || commit != core->log.flight.number) {
         return GS_EINVAL;
     }
     if (error != 0) {
@@ -103,14 +103,14 @@ int gs_group_stored(struct gs_core *core, uint64_t commit, int error, struct gs_
         update->reload = true;
         return 0;
     }
-    struct gs_group group = core->flight;
-    core->flight = (struct gs_group){0};
-    core->in_flight = false;
-    core->stored_group = commit;
+    struct gs_group group = core->log.flight;
+    core->log.flight = (struct gs_group){0};
+    core->log.in_flight = false;
+    core->log.stored_group = commit;
     core->waits.news = core->waits.news || commit <= core->homes.gift_group;
     core->stats.commits++;
-    int failed = gs_vector_copy(&core->stored, &group.heads);
-    core->look_at_releases = core->stats.held > 0 && touches(&group, GS_QUARANTINE_TYPE);
+    int failed = gs_vector_copy(&core->log.stored, &group.heads);
+    core->quarantine.look_at_releases = core->stats.held > 0 && touches(&group, GS_QUARANTINE_TYPE);
     if (failed == 0 && group.own_count > 0 && touches(&group, GS_FORK_TYPE)) {
         failed = note_own_decisions(core, &group);
     }
@@ -140,7 +140,7 @@ int gs_group_stored(struct gs_core *core, uint64_t commit, int error, struct gs_
     if (failed == 0 && core->stats.forks > 0) {
         failed = gs_forks_read(core, update);
     }
-    if (failed == 0 && core->look_at_releases) {
+    if (failed == 0 && core->quarantine.look_at_releases) {
         failed = gs_held_retry(core);
     }
     return failed != 0 ? failed : gs_backlog_drain(core, update);
@@ -160,13 +160,13 @@ static void fail_commands(struct gs_group *group, int error, struct gs_update *u
 }
 
 void gs_group_fail_all(struct gs_core *core, int error, struct gs_update *update) {
-    fail_commands(&core->flight, error, update);
-    fail_commands(&core->open, error, update);
+    fail_commands(&core->log.flight, error, update);
+    fail_commands(&core->log.open, error, update);
     gs_digest_fail_all(core, error, update);
     gs_waits_fail(core, error, true, update);
     gs_cold_fail_all(core, error, update);
     gs_indexes_fail_all(core, error, update);
-    while (core->backlog_count > 0) {
+    while (core->backlog.count > 0) {
         fail_command(gs_backlog_pop(core), error, update);
     }
 }

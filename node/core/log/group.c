@@ -10,10 +10,10 @@
 #include <stdlib.h>
 
 int gs_group_touch(struct gs_core *core, struct gs_cell *cell) {
-    if (cell->last_group == core->open.number) {
+    if (cell->last_group == core->log.open.number) {
         return 0;
     }
-    struct gs_group *group = &core->open;
+    struct gs_group *group = &core->log.open;
     if (gs_array_reserve((void **)&group->touched, &group->touched_capacity, group->touched_count,
                          sizeof *group->touched) != 0) {
         return GS_ENOMEM;
@@ -24,13 +24,13 @@ int gs_group_touch(struct gs_core *core, struct gs_cell *cell) {
 }
 
 int gs_group_add_remote(struct gs_core *core, struct gs_slice record) {
-    gs_buffer_append(&core->open.records, record.bytes, record.length);
-    core->open.record_count++;
-    return core->open.records.failed;
+    gs_buffer_append(&core->log.open.records, record.bytes, record.length);
+    core->log.open.record_count++;
+    return core->log.open.records.failed;
 }
 
 bool gs_group_is_empty(const struct gs_core *core) {
-    return core->writer.count == 0 && core->open.record_count == 0;
+    return core->log.writer.count == 0 && core->log.open.record_count == 0;
 }
 
 void gs_group_close(struct gs_group *group) {

@@ -2,6 +2,7 @@
 #ifndef GS_NODE_CORE_LOG_GROUP_H
 #define GS_NODE_CORE_LOG_GROUP_H
 
+#include "gossip/batch.h"
 #include "gossip/vector.h"
 #include "node/core/exchange/command.h"
 
@@ -27,6 +28,17 @@ struct gs_group {
     struct gs_buffer own_records; /* our own batches, as they are in `records`; nearly always one */
     uint32_t own_count;
     uint64_t own_first_seq, own_last_seq;
+};
+
+/* The end of the log: the group that collects records, and the group that is being stored. */
+struct gs_groups {
+    struct gs_batch_writer writer; /* this node's events of the open group */
+    struct gs_group open;
+    struct gs_group flight;
+    bool in_flight;
+    uint64_t stored_group;   /* the number of the newest stored group */
+    struct gs_vector stored; /* the heads that the store has confirmed */
+    uint64_t position;       /* the log position of the last sealed or recovered record */
 };
 
 /* Answers the command once everything up to `group` is stored: at once if it is. Out of memory, it is answered so. */

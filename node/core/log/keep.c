@@ -28,9 +28,9 @@ static void unlink_cell(struct gs_core *core, struct gs_cell *cell) {
     if (!cell->behind) {
         return;
     }
-    *(cell->warm->behind_older != NULL ? &cell->warm->behind_older->warm->behind_newer : &core->behind_oldest) =
+    *(cell->warm->behind_older != NULL ? &cell->warm->behind_older->warm->behind_newer : &core->keep.behind_oldest) =
         cell->warm->behind_newer;
-    *(cell->warm->behind_newer != NULL ? &cell->warm->behind_newer->warm->behind_older : &core->behind_newest) =
+    *(cell->warm->behind_newer != NULL ? &cell->warm->behind_newer->warm->behind_older : &core->keep.behind_newest) =
         cell->warm->behind_older;
     cell->behind = false;
 }
@@ -46,13 +46,13 @@ static bool is_far(const struct gs_core *core, const struct gs_cell *cell) {
  * would not leave, however often it were kept. */
 static bool waits(const struct gs_core *core, const struct gs_cell *cell) {
     uint64_t own_ms = cell->warm->behind_mono_ms + gs_aggregate_bytes(cell->aggregate) / GS_LARGE_BYTES_A_MS / PRESSED;
-    bool is_sooner = core->cold.is_pressed && own_ms < core->keep_large_mono_ms;
-    return gs_cell_waits(core, cell, is_sooner ? own_ms : core->keep_large_mono_ms);
+    bool is_sooner = core->cold.is_pressed && own_ms < core->keep.next_large_mono_ms;
+    return gs_cell_waits(core, cell, is_sooner ? own_ms : core->keep.next_large_mono_ms);
 }
 
 /* The first of those that are behind and do not wait. */
 static struct gs_cell *first_behind(const struct gs_core *core) {
-    struct gs_cell *cell = core->behind_oldest;
+    struct gs_cell *cell = core->keep.behind_oldest;
     while (cell != NULL && waits(core, cell)) {
         cell = cell->warm->behind_newer;
     }
@@ -61,23 +61,23 @@ static struct gs_cell *first_behind(const struct gs_core *core) {
 
 static bool is_late(const struct gs_core *core) {
     const struct gs_cell *first = first_behind(core);
-    return first != NULL &&
-           (core->cold.is_pressed || core->changes - first->warm->behind_changes >= core->config.keep.behind_events ||
-            core->mono_ms - first->warm->behind_mono_ms >= core->config.keep.behind_ms);
+    return first != NULL && (core->cold.is_pressed ||
+                             core->keep.changes - first->warm->behind_changes >= core->config.keep.behind_events ||
+                             core->mono_ms - first->warm->behind_mono_ms >= core->config.keep.behind_ms);
 }
 
 /* How many states go into the next keep. */
 static uint32_t states_at_once(const struct gs_core *core) {
     const struct gs_cell *first = first_behind(core);
-    uint64_t behind = first != NULL ? core->changes - first->warm->behind_changes : 0;
+    uint64_t behind = first != NULL ? core->keep.changes - first->warm->behind_changes : 0;
     uint64_t count = GS_KEEP_STATES * behind / core->config.keep.behind_events;
     return count < GS_KEEP_STATES ? GS_KEEP_STATES : count < GS_KEEP_STATES_MAX ? (uint32_t)count : GS_KEEP_STATES_MAX;
 }
 
 /* If the keep fails, the cell is behind again, as far as it was. */
 static void note_undo(struct gs_core *core, struct gs_cell *cell) {
-    struct gs_keep_undo *undo = &core->undo;
-    uint64_t position = cell->behind ? cell->warm->behind_position : core->position;
+    struct gs_keep_undo *undo = &core->keep.undo;
+    uint64_t position = cell->behind ? cell->warm->behind_position : core->log.position;
     undo->position = undo->count == 0 || position < undo->position ? position : undo->position;
     undo->cells[undo->count++] = cell;
 }
@@ -90,7 +90,7 @@ static int add_state(struct gs_core *core, struct gs_keep *keep, struct gs_cell 
         .id = gs_slice_make(gs_arena_copy(&keep->arena, gs_cell_id(cell).bytes, gs_cell_id(cell).length),
                             gs_cell_id(cell).length),
         .version = cell->version,
-        .position = core->position,
+        .position = core->log.position,
         .updated = cell->updated,
     };
     if (state->type.bytes == NULL || state->id.bytes == NULL) {
@@ -104,7 +104,7 @@ static int add_state(struct gs_core *core, struct gs_keep *keep, struct gs_cell 
     }
     *bytes += state->state.length;
     cell->warm->kept_version = cell->version;
-    cell->kept_position = core->position;
+    cell->kept_position = core->log.position;
     cell->warm->kept_in = core->cold.keeps + 1;
     note_undo(core, cell);
     cell->warm->kept_bytes = (uint32_t)state->state.length;
@@ -114,9 +114,9 @@ static int add_state(struct gs_core *core, struct gs_keep *keep, struct gs_cell 
     memcpy(cell->kept_hash, state->hash, sizeof cell->kept_hash);
     unlink_cell(core, cell);
     if (!gs_aggregate_has_parts(cell->aggregate)) {
-        gs_cell_looked(core, cell, &core->keep_large_mono_ms);
+        gs_cell_looked(core, cell, &core->keep.next_large_mono_ms);
     } else if (gs_aggregate_bytes(cell->aggregate) >= GS_LARGE_BYTES) { /* its bytes were only copied */
-        core->keep_large_mono_ms = core->mono_ms + state->state.length / GS_LARGE_BYTES_A_MS;
+        core->keep.next_large_mono_ms = core->mono_ms + state->state.length / GS_LARGE_BYTES_A_MS;
     }
     return gs_cold_mark(core, cell, &state->marks);
 }
@@ -124,12 +124,12 @@ static int add_state(struct gs_core *core, struct gs_keep *keep, struct gs_cell 
 static int add_states(struct gs_core *core, struct gs_keep *keep, uint32_t most) {
     size_t bytes = 0;
     int error = 0;
-    for (uint32_t i = 0; error == 0 && i < core->far_count && keep->count < most; i++) {
-        if (is_far(core, core->far[i])) {
-            error = add_state(core, keep, core->far[i], &bytes);
+    for (uint32_t i = 0; error == 0 && i < core->keep.far_count && keep->count < most; i++) {
+        if (is_far(core, core->keep.far[i])) {
+            error = add_state(core, keep, core->keep.far[i], &bytes);
         }
     }
-    core->far_count = 0;
+    core->keep.far_count = 0;
     while (error == 0 && is_late(core) && keep->count < most && bytes < GS_KEEP_BYTES_MAX) {
         error = add_state(core, keep, first_behind(core), &bytes);
     }
@@ -138,47 +138,47 @@ static int add_states(struct gs_core *core, struct gs_keep *keep, uint32_t most)
 
 void gs_keep_note_far(struct gs_core *core, struct gs_cell *cell) {
     /* A group touches one that is out of memory, too, when its home moves. */
-    if (cell->warm != NULL && is_far(core, cell) && !waits(core, cell) && core->far_count < GS_KEEP_STATES) {
-        for (uint32_t i = core->far_count; i-- > 0;) {
-            if (core->far[i] == cell) {
+    if (cell->warm != NULL && is_far(core, cell) && !waits(core, cell) && core->keep.far_count < GS_KEEP_STATES) {
+        for (uint32_t i = core->keep.far_count; i-- > 0;) {
+            if (core->keep.far[i] == cell) {
                 return;
             }
         }
-        core->far[core->far_count++] = cell;
+        core->keep.far[core->keep.far_count++] = cell;
     }
 }
 
 /* Something to keep, and neither an earlier keep under way nor one a moment ago? */
 static bool is_due(const struct gs_core *core) {
-    return !core->keeping && !core->waiting_for_peers && core->mono_ms >= core->keep_mono_ms &&
-           (core->far_count > 0 || is_late(core));
+    return !core->keep.under_way && !core->mode.waiting_for_peers && core->mono_ms >= core->keep.next_mono_ms &&
+           (core->keep.far_count > 0 || is_late(core));
 }
 
 uint64_t gs_keep_deadline(const struct gs_core *core) {
-    if (core->keeping || core->behind_oldest == NULL) {
+    if (core->keep.under_way || core->keep.behind_oldest == NULL) {
         return UINT64_MAX;
     }
     const struct gs_cell *first = first_behind(core);
     uint64_t late =
-        first != NULL ? first->warm->behind_mono_ms + core->config.keep.behind_ms : core->keep_large_mono_ms;
-    bool now = core->far_count > 0 || is_late(core);
-    return now || late < core->keep_mono_ms ? core->keep_mono_ms : late;
+        first != NULL ? first->warm->behind_mono_ms + core->config.keep.behind_ms : core->keep.next_large_mono_ms;
+    bool now = core->keep.far_count > 0 || is_late(core);
+    return now || late < core->keep.next_mono_ms ? core->keep.next_mono_ms : late;
 }
 
 int gs_keep_consider(struct gs_core *core, struct gs_update *update) {
-    if (!is_due(core) || !gs_group_is_empty(core) || core->recovering || !gs_vouch_whole(core)) {
+    if (!is_due(core) || !gs_group_is_empty(core) || core->mode.recovering || !gs_vouch_whole(core)) {
         return 0;
     }
     struct gs_keep *keep = calloc(1, sizeof *keep);
     if (keep == NULL) {
         return GS_ENOMEM;
     }
-    core->undo = (struct gs_keep_undo){.idempotency = core->kept_idempotency, .ledger = core->kept_ledger};
+    core->keep.undo = (struct gs_keep_undo){.idempotency = core->keep.idempotency, .ledger = core->keep.ledger};
     uint32_t most = states_at_once(core);
     keep->states = gs_arena_alloc(&keep->arena, most * sizeof *keep->states);
     int error = keep->states == NULL ? GS_ENOMEM : add_states(core, keep, most);
-    keep->position = core->position;
-    keep->low = core->behind_oldest != NULL ? core->behind_oldest->warm->behind_position : core->position;
+    keep->position = core->log.position;
+    keep->low = core->keep.behind_oldest != NULL ? core->keep.behind_oldest->warm->behind_position : core->log.position;
     const struct gs_digest_tree *attested = gs_base_matters(core) ? &core->digest.tree : NULL;
     error = error == 0 && attested != NULL ? gs_digest_flush(core) : error;
     if (error == 0) {
@@ -188,11 +188,11 @@ int gs_keep_consider(struct gs_core *core, struct gs_update *update) {
         gs_keep_free(keep);
         return error;
     }
-    core->keeping = true;
+    core->keep.under_way = true;
     core->cold.keeps++;
-    core->keeping_low = gs_base_matters(core) ? keep->low : 0;
+    core->keep.low = gs_base_matters(core) ? keep->low : 0;
     /* Nothing leaves memory before it is kept: that is worth more of the store's time. */
-    core->keep_mono_ms = core->mono_ms + core->config.keep.interval_ms / (core->cold.is_pressed ? PRESSED : 1);
+    core->keep.next_mono_ms = core->mono_ms + core->config.keep.interval_ms / (core->cold.is_pressed ? PRESSED : 1);
     update->keep = keep;
     return 0;
 }
@@ -200,7 +200,7 @@ int gs_keep_consider(struct gs_core *core, struct gs_update *update) {
 /* What was not kept is still in the log, and is kept with the next one. All of its cells are behind as far as the one
  * that was the farthest: those that are behind stand in the order of their positions. */
 static void undo(struct gs_core *core) {
-    const struct gs_keep_undo *undo = &core->undo;
+    const struct gs_keep_undo *undo = &core->keep.undo;
     for (uint32_t i = 0; i < undo->count; i++) {
         struct gs_cell *cell = undo->cells[i];
         unlink_cell(core, cell);
@@ -208,24 +208,25 @@ static void undo(struct gs_core *core) {
         cell->warm->behind_position = undo->position;
         cell->warm->behind_changes = cell->warm->behind_mono_ms = 0;
         cell->warm->behind_older = NULL;
-        cell->warm->behind_newer = core->behind_oldest;
-        *(core->behind_oldest != NULL ? &core->behind_oldest->warm->behind_older : &core->behind_newest) = cell;
-        core->behind_oldest = cell;
+        cell->warm->behind_newer = core->keep.behind_oldest;
+        *(core->keep.behind_oldest != NULL ? &core->keep.behind_oldest->warm->behind_older
+                                           : &core->keep.behind_newest) = cell;
+        core->keep.behind_oldest = cell;
     }
-    core->kept_idempotency = undo->idempotency;
-    core->kept_ledger = undo->ledger;
-    core->idempotency_unkept = core->idempotency_oldest;
-    while (core->idempotency_unkept != NULL && core->idempotency_unkept->number <= undo->idempotency) {
-        core->idempotency_unkept = core->idempotency_unkept->newer;
+    core->keep.idempotency = undo->idempotency;
+    core->keep.ledger = undo->ledger;
+    core->idempotency.unkept = core->idempotency.oldest;
+    while (core->idempotency.unkept != NULL && core->idempotency.unkept->number <= undo->idempotency) {
+        core->idempotency.unkept = core->idempotency.unkept->newer;
     }
-    core->keep_mono_ms = core->mono_ms + RETRY_MS;
+    core->keep.next_mono_ms = core->mono_ms + RETRY_MS;
 }
 
 void gs_keep_done(struct gs_core *core, int error) {
-    core->keeping = false;
+    core->keep.under_way = false;
     if (error != 0) {
         undo(core);
     }
     core->cold.written = error == 0 ? core->cold.keeps : core->cold.written;
-    core->truncate_low = error == 0 && core->keeping_low > 0 ? core->keeping_low : core->truncate_low;
+    core->truncation.low = error == 0 && core->keep.low > 0 ? core->keep.low : core->truncation.low;
 }

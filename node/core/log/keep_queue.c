@@ -5,16 +5,17 @@
 
 void gs_keep_touch(struct gs_core *core, struct gs_cell *cell) {
     GS_ASSERT(cell->warm != NULL);
-    core->changes++;
+    core->keep.changes++;
     if (cell->behind) {
         return;
     }
     cell->behind = true;
-    cell->warm->behind_position = core->position;
-    cell->warm->behind_changes = core->changes;
+    cell->warm->behind_position = core->log.position;
+    cell->warm->behind_changes = core->keep.changes;
     cell->warm->behind_mono_ms = core->mono_ms;
-    cell->warm->behind_older = core->behind_newest;
+    cell->warm->behind_older = core->keep.behind_newest;
     cell->warm->behind_newer = NULL;
-    *(core->behind_newest != NULL ? &core->behind_newest->warm->behind_newer : &core->behind_oldest) = cell;
-    core->behind_newest = cell;
+    *(core->keep.behind_newest != NULL ? &core->keep.behind_newest->warm->behind_newer : &core->keep.behind_oldest) =
+        cell;
+    core->keep.behind_newest = cell;
 }

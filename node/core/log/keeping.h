@@ -8,6 +8,30 @@ struct gs_cell;
 struct gs_core;
 struct gs_update;
 
+/* Restores the queue if the checkpoint that is being stored fails. */
+struct gs_keep_undo {
+    struct gs_cell *cells[GS_KEEP_STATES_MAX];
+    uint32_t count;
+    uint64_t position; /* before the first event that is then in no checkpoint */
+    uint64_t idempotency, ledger;
+};
+
+struct gs_keeping {
+    uint64_t checkpoint_position;  /* the log position of the checkpoint that the start loaded */
+    uint64_t changes;              /* counts all changes applied to aggregates */
+    struct gs_cell *behind_oldest; /* the queue of cells that have changed since their checkpoint */
+    struct gs_cell *behind_newest;
+    struct gs_cell *far[GS_KEEP_STATES]; /* cells with many events since their checkpoint */
+    uint32_t far_count;
+    uint64_t idempotency; /* the number of the last idempotency entry in a checkpoint */
+    uint64_t ledger;      /* the same for the conflict ledger */
+    bool under_way;       /* a checkpoint is being stored */
+    uint64_t low;         /* `low` of that checkpoint; 0: it is not attested */
+    struct gs_keep_undo undo;
+    uint64_t next_mono_ms;       /* the earliest time of the next checkpoint */
+    uint64_t next_large_mono_ms; /* the same for a checkpoint with a large aggregate */
+};
+
 void gs_keep_policy_fill(struct gs_keep_policy *policy);
 /* An event was applied to the cell. */
 void gs_keep_touch(struct gs_core *core, struct gs_cell *cell);

@@ -11,15 +11,15 @@
 
 /* deps: the heads of other origins that moved since our last batch. */
 static int collect_deps(const struct gs_core *core, struct gs_head **ret_deps, uint32_t *ret_count) {
-    struct gs_head *deps = calloc(core->applied.count + 1, sizeof *deps);
+    struct gs_head *deps = calloc(core->origins.applied.count + 1, sizeof *deps);
     if (deps == NULL) {
         return GS_ENOMEM;
     }
     uint32_t count = 0;
-    for (uint32_t i = 0; i < core->applied.count; i++) {
-        const struct gs_head *head = &core->applied.heads[i];
-        if (!gs_origin_equal(&head->origin, &core->self->origin) &&
-            gs_vector_seq(&core->self->witnessed, &head->origin) < head->seq) {
+    for (uint32_t i = 0; i < core->origins.applied.count; i++) {
+        const struct gs_head *head = &core->origins.applied.heads[i];
+        if (!gs_origin_equal(&head->origin, &core->origins.self->origin) &&
+            gs_vector_seq(&core->origins.self->witnessed, &head->origin) < head->seq) {
             deps[count++] = *head;
         }
     }
@@ -37,10 +37,10 @@ static int take_own(struct gs_core *core, struct gs_group *group, struct gs_slic
         error = gs_batch_parse_head(record.batch.bytes, record.batch.length, &head);
     }
     if (error == 0) {
-        error = gs_witness_note(core, core->self, &head);
+        error = gs_witness_note(core, core->origins.self, &head);
     }
     if (error == 0) {
-        error = gs_registry_advance(core, core->self, &head);
+        error = gs_registry_advance(core, core->origins.self, &head);
     }
     if (error != 0) {
         return error;
@@ -51,18 +51,18 @@ static int take_own(struct gs_core *core, struct gs_group *group, struct gs_slic
     group->record_count++;
     gs_buffer_append(&group->own_records, bytes.bytes, bytes.length);
     gs_buffer_append(&group->records, bytes.bytes, bytes.length);
-    core->ack_due = false;
+    core->ack.due = false;
     gs_lag_remember(core, group->own_last_seq, bytes.length);
-    gs_batch_writer_begin(&core->writer, &core->self->origin, group->own_last_seq + 1);
+    gs_batch_writer_begin(&core->log.writer, &core->origins.self->origin, group->own_last_seq + 1);
     return group->own_records.failed != 0 ? group->own_records.failed : group->records.failed;
 }
 
 int gs_group_seal_own(struct gs_core *core, struct gs_group *group) {
-    GS_ASSERT(core->writer.count > 0);
-    const struct gs_head *last = gs_vector_find(&core->applied, &core->self->origin);
+    GS_ASSERT(core->log.writer.count > 0);
+    const struct gs_head *last = gs_vector_find(&core->origins.applied, &core->origins.self->origin);
     struct gs_batch_seal_input input = {
         .cluster = core->config.cluster,
-        .incarnation = core->self->incarnation,
+        .incarnation = core->origins.self->incarnation,
         .keys = &core->config.keys,
     };
     if (last != NULL) {
@@ -74,7 +74,7 @@ int gs_group_seal_own(struct gs_core *core, struct gs_group *group) {
     gs_hash hash;
     struct gs_buffer bytes = {0};
     if (error == 0) {
-        error = gs_batch_seal(&core->writer, &input, &bytes, &hash);
+        error = gs_batch_seal(&core->log.writer, &input, &bytes, &hash);
     }
     free(deps);
     if (error == 0) {
@@ -86,12 +86,12 @@ int gs_group_seal_own(struct gs_core *core, struct gs_group *group) {
 
 int gs_group_keep_order(struct gs_core *core, const struct gs_event *events, uint32_t count) {
     bool ours = false;
-    for (uint32_t i = 0; core->writer.count > 0 && !ours && i < count; i++) {
+    for (uint32_t i = 0; core->log.writer.count > 0 && !ours && i < count; i++) {
         for (uint32_t j = 0; !ours && j < events[i].change_count; j++) {
             const struct gs_event_change *change = &events[i].changes[j];
             const struct gs_cell *cell = gs_cell_find(core, change->aggregate_type, change->aggregate_id);
-            ours = cell != NULL && cell->warm->last_own_seq >= core->writer.first_seq;
+            ours = cell != NULL && cell->warm->last_own_seq >= core->log.writer.first_seq;
         }
     }
-    return ours ? gs_group_seal_own(core, &core->open) : 0;
+    return ours ? gs_group_seal_own(core, &core->log.open) : 0;
 }

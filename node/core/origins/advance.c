@@ -18,7 +18,7 @@ int gs_registry_advance(struct gs_core *core, struct gs_origin_state *state, con
         }
     }
     struct gs_head now = {.origin = head->origin, .seq = gs_batch_last_seq(head), .hash = head->hash};
-    if (gs_vector_set(&core->applied, &now) != 0) {
+    if (gs_vector_set(&core->origins.applied, &now) != 0) {
         return GS_ENOMEM;
     }
     state->moved_mono_ms = core->mono_ms;
@@ -29,5 +29,5 @@ int gs_registry_advance(struct gs_core *core, struct gs_origin_state *state, con
     if (gs_closing_vote(core, state, head) != 0) {
         return GS_ENOMEM;
     }
-    return gs_digest_advanced(core, &now, state == core->self);
+    return gs_digest_advanced(core, &now, state == core->origins.self);
 }

@@ -15,10 +15,10 @@
 /* Index of the first origin that is not less. */
 static uint32_t lower_bound(const struct gs_core *core, const gs_origin *origin) {
     uint32_t low = 0;
-    uint32_t high = core->origin_count;
+    uint32_t high = core->origins.count;
     while (low < high) {
         uint32_t middle = low + (high - low) / 2;
-        if (gs_origin_compare(&core->origins[middle]->origin, origin) < 0) {
+        if (gs_origin_compare(&core->origins.list[middle]->origin, origin) < 0) {
             low = middle + 1;
         } else {
             high = middle;
@@ -29,21 +29,21 @@ static uint32_t lower_bound(const struct gs_core *core, const gs_origin *origin)
 
 struct gs_origin_state *gs_registry_find(const struct gs_core *core, const gs_origin *origin) {
     uint32_t at = lower_bound(core, origin);
-    bool found = at < core->origin_count && gs_origin_equal(&core->origins[at]->origin, origin);
-    return found ? core->origins[at] : NULL;
+    bool found = at < core->origins.count && gs_origin_equal(&core->origins.list[at]->origin, origin);
+    return found ? core->origins.list[at] : NULL;
 }
 
 /* The newest incarnation of a key goes by the region's plain name; adding one may take the name from another. */
 static void settle_latest(struct gs_core *core, struct gs_origin_state *added) {
     added->is_latest = true;
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        struct gs_origin_state *other = core->origins[i];
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        struct gs_origin_state *other = core->origins.list[i];
         if (other == added || !other->is_latest || strcmp(other->region, added->region) != 0) {
             continue;
         }
         if (memcmp(other->incarnation.bytes, added->incarnation.bytes, GS_INCARNATION_SIZE) < 0) {
             other->is_latest = false;
-            core->names_changed = true;
+            core->cells.names_changed = true;
         } else {
             added->is_latest = false;
         }
@@ -51,20 +51,21 @@ static void settle_latest(struct gs_core *core, struct gs_origin_state *added) {
 }
 
 bool gs_registry_is_present(const struct gs_core *core, const struct gs_origin_state *state) {
-    bool present = gs_vector_seq(&core->applied, &state->origin) > 0;
-    for (uint32_t i = 0; present && !state->is_latest && i < core->origin_count; i++) {
-        const struct gs_origin_state *other = core->origins[i];
+    bool present = gs_vector_seq(&core->origins.applied, &state->origin) > 0;
+    for (uint32_t i = 0; present && !state->is_latest && i < core->origins.count; i++) {
+        const struct gs_origin_state *other = core->origins.list[i];
         present = strcmp(other->region, state->region) != 0 ||
                   memcmp(other->incarnation.bytes, state->incarnation.bytes, GS_INCARNATION_SIZE) <= 0 ||
-                  (other != core->self && gs_vector_seq(&core->applied, &other->origin) == 0);
+                  (other != core->origins.self && gs_vector_seq(&core->origins.applied, &other->origin) == 0);
     }
     return present;
 }
 
 struct gs_origin_state *gs_registry_add(struct gs_core *core, const gs_origin *origin,
                                         const gs_incarnation *incarnation, const struct gs_trust_entry *trusted) {
-    if (core->origin_count >= GS_VECTOR_MAX || gs_array_reserve((void **)&core->origins, &core->origin_capacity,
-                                                                core->origin_count, sizeof *core->origins) != 0) {
+    if (core->origins.count >= GS_VECTOR_MAX ||
+        gs_array_reserve((void **)&core->origins.list, &core->origins.capacity, core->origins.count,
+                         sizeof *core->origins.list) != 0) {
         return NULL;
     }
     struct gs_origin_state *state = calloc(1, sizeof *state);
@@ -76,9 +77,10 @@ struct gs_origin_state *gs_registry_add(struct gs_core *core, const gs_origin *o
     state->key = trusted->key;
     memcpy(state->region, trusted->region, sizeof state->region);
     uint32_t at = lower_bound(core, origin);
-    memmove(core->origins + at + 1, core->origins + at, (core->origin_count - at) * sizeof *core->origins);
-    core->origins[at] = state;
-    core->origin_count++;
+    memmove(core->origins.list + at + 1, core->origins.list + at,
+            (core->origins.count - at) * sizeof *core->origins.list);
+    core->origins.list[at] = state;
+    core->origins.count++;
     settle_latest(core, state);
     return state;
 }
@@ -90,7 +92,8 @@ int gs_registry_resolve(struct gs_core *core, const struct gs_batch_head *head, 
                       : gs_trust_find_origin(core->config.trust, &head->origin, &head->incarnation);
     /* What a key wrote before it was revoked stays in the log that is being recovered; of what is new, only what lies
      * before a cut-off is taken. */
-    if (trusted == NULL || (!core->recovering && !gs_trust_takes(trusted, &head->origin, gs_batch_last_seq(head)))) {
+    if (trusted == NULL ||
+        (!core->mode.recovering && !gs_trust_takes(trusted, &head->origin, gs_batch_last_seq(head)))) {
         return GS_EUNTRUSTED;
     }
     if (state == NULL) {
@@ -174,17 +177,17 @@ void gs_registry_write_context(const struct gs_core *core, const struct gs_conte
 }
 
 void gs_registry_close(struct gs_core *core) {
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        gs_causal_clear(core, core->origins[i]);
-        gs_vector_close(&core->origins[i]->witnessed);
-        gs_witness_close(&core->origins[i]->witness);
-        gs_buffer_close(&core->origins[i]->evidence);
-        gs_buffer_close(&core->origins[i]->proof);
-        free(core->origins[i]);
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        gs_causal_clear(core, core->origins.list[i]);
+        gs_vector_close(&core->origins.list[i]->witnessed);
+        gs_witness_close(&core->origins.list[i]->witness);
+        gs_buffer_close(&core->origins.list[i]->evidence);
+        gs_buffer_close(&core->origins.list[i]->proof);
+        free(core->origins.list[i]);
     }
-    free(core->origins);
-    core->origins = NULL;
-    core->origin_count = 0;
+    free(core->origins.list);
+    core->origins.list = NULL;
+    core->origins.count = 0;
 }
 
 /* What the batch's origin had applied of `origin` when it sealed the batch: a function of its own log, the same at

@@ -1,10 +1,11 @@
 /* What is known of each origin: its key and name, its newest batches, what it had applied of others. The applied head
- * is in core->applied. */
+ * is in core->origins.applied. */
 #ifndef GS_NODE_CORE_ORIGINS_REGISTRY_H
 #define GS_NODE_CORE_ORIGINS_REGISTRY_H
 
 #include "gossip/batch.h"
 #include "gossip/trust.h"
+#include "gossip/vector.h"
 #include "node/core/origins/witness.h"
 #include "node/core/state/document.h"
 
@@ -21,7 +22,7 @@ struct gs_end {
     gs_hash hash;
 };
 
-/* What is known of one origin. The applied head is in core->applied. */
+/* What is known of one origin. The applied head is in core->origins.applied. */
 struct gs_origin_state {
     gs_origin origin;
     gs_incarnation incarnation;
@@ -56,6 +57,14 @@ struct gs_origin_state {
     bool tail_unchecked, tail_spoilt;
     gs_hash anchor_hash;
     uint8_t anchor_signature[GS_SIGNATURE_SIZE];
+};
+
+struct gs_registry {
+    struct gs_origin_state **list; /* sorted by origin; owned */
+    uint32_t count;
+    uint32_t capacity;
+    struct gs_origin_state *self; /* this node's current origin */
+    struct gs_vector applied;     /* the heads that memory reflects */
 };
 
 struct gs_origin_state *gs_registry_find(const struct gs_core *core, const gs_origin *origin);

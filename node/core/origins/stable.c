@@ -13,12 +13,12 @@
 
 int gs_stable_known(const struct gs_core *core, const gs_public_key *key, struct gs_vector *ret_vector) {
     int error = 0;
-    for (uint32_t i = 0; error == 0 && i < core->stored.count; i++) {
-        const struct gs_origin_state *origin = gs_registry_find(core, &core->stored.heads[i].origin);
+    for (uint32_t i = 0; error == 0 && i < core->log.stored.count; i++) {
+        const struct gs_origin_state *origin = gs_registry_find(core, &core->log.stored.heads[i].origin);
         if (memcmp(&origin->key, key, sizeof *key) != 0) {
             continue;
         }
-        error = gs_vector_set(ret_vector, &core->stored.heads[i]);
+        error = gs_vector_set(ret_vector, &core->log.stored.heads[i]);
         for (uint32_t j = 0; error == 0 && j < origin->witnessed.count; j++) {
             const struct gs_head *head = &origin->witnessed.heads[j];
             if (gs_vector_seq(ret_vector, &head->origin) < head->seq) {
@@ -35,10 +35,10 @@ bool gs_stable_counts(const struct gs_core *core, const struct gs_trust_entry *t
 }
 
 int gs_stable_vector(const struct gs_core *core, struct gs_vector *ret_vector) {
-    int error = gs_vector_copy(ret_vector, &core->stored);
-    for (uint32_t i = 0; error == 0 && i < core->origin_count; i++) {
-        if (core->origins[i]->forked) { /* others may have something else under the same numbers */
-            gs_vector_remove(ret_vector, &core->origins[i]->origin);
+    int error = gs_vector_copy(ret_vector, &core->log.stored);
+    for (uint32_t i = 0; error == 0 && i < core->origins.count; i++) {
+        if (core->origins.list[i]->forked) { /* others may have something else under the same numbers */
+            gs_vector_remove(ret_vector, &core->origins.list[i]->origin);
         }
     }
     for (uint32_t i = 0; error == 0 && i < core->config.trust->count; i++) {
@@ -57,8 +57,8 @@ int gs_stable_vector(const struct gs_core *core, struct gs_vector *ret_vector) {
 }
 
 bool gs_stable_is_heard(const struct gs_core *core, const struct gs_trust_entry *trusted) {
-    for (uint32_t i = 0; i < core->stored.count; i++) {
-        const struct gs_origin_state *origin = gs_registry_find(core, &core->stored.heads[i].origin);
+    for (uint32_t i = 0; i < core->log.stored.count; i++) {
+        const struct gs_origin_state *origin = gs_registry_find(core, &core->log.stored.heads[i].origin);
         if (memcmp(&origin->key, &trusted->key, sizeof origin->key) == 0) {
             return true;
         }
@@ -67,17 +67,17 @@ bool gs_stable_is_heard(const struct gs_core *core, const struct gs_trust_entry 
 }
 
 bool gs_stable_may_write(const struct gs_core *core, const struct gs_origin_state *origin) {
-    uint64_t stored = gs_vector_seq(&core->stored, &origin->origin);
+    uint64_t stored = gs_vector_seq(&core->log.stored, &origin->origin);
     const struct gs_closed *closed = gs_closing_find(core, &origin->origin);
     const struct gs_trust_entry *entry = gs_trust_find_key(core->config.trust, &origin->key);
     if (closed != NULL) {
         return stored < closed->final;
     }
-    return origin != core->self && entry != NULL && gs_trust_takes(entry, &origin->origin, stored + 1);
+    return origin != core->origins.self && entry != NULL && gs_trust_takes(entry, &origin->origin, stored + 1);
 }
 
 int gs_stable_shown(const struct gs_core *core, const struct gs_origin_state *origin, struct gs_vector *ret_vector) {
-    const struct gs_head *own = gs_vector_find(&core->stored, &origin->origin);
+    const struct gs_head *own = gs_vector_find(&core->log.stored, &origin->origin);
     int error = gs_vector_copy(ret_vector, &origin->witnessed);
     return error == 0 && own != NULL ? gs_vector_set(ret_vector, own) : error;
 }
@@ -89,8 +89,8 @@ int gs_stable_everywhere(const struct gs_core *core, struct gs_vector *ret_vecto
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
         known = known && (!gs_stable_counts(core, trusted) || gs_stable_is_heard(core, trusted));
     }
-    for (uint32_t i = 0; error == 0 && i < core->stored.count; i++) {
-        const struct gs_origin_state *origin = gs_registry_find(core, &core->stored.heads[i].origin);
+    for (uint32_t i = 0; error == 0 && i < core->log.stored.count; i++) {
+        const struct gs_origin_state *origin = gs_registry_find(core, &core->log.stored.heads[i].origin);
         struct gs_vector applied = {0};
         if (!gs_stable_may_write(core, origin)) {
             continue;

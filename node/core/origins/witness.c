@@ -75,8 +75,8 @@ bool gs_witness_at(const struct gs_core *core, const struct gs_origin_state *ori
                    uint64_t *ret_seq) {
     const struct gs_witness *witness = &origin->witness;
     const struct gs_origin_state *other = gs_registry_find(core, of);
-    if (origin == core->self && !core->recovering && seq >= core->writer.first_seq) {
-        *ret_seq = gs_vector_seq(&core->applied, of); /* not sealed yet: its batch will say so */
+    if (origin == core->origins.self && !core->mode.recovering && seq >= core->log.writer.first_seq) {
+        *ret_seq = gs_vector_seq(&core->origins.applied, of); /* not sealed yet: its batch will say so */
         return true;
     }
     if (seq < witness->known_from) {
@@ -120,22 +120,23 @@ int gs_witness_read(struct gs_reader *reader, struct gs_witness *witness) {
 
 uint32_t gs_witness_number(struct gs_core *core) {
     uint32_t count = 0;
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        core->origins[i]->number = count;
-        count += gs_vector_seq(&core->applied, &core->origins[i]->origin) > 0 ? 1 : 0;
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        core->origins.list[i]->number = count;
+        count += gs_vector_seq(&core->origins.applied, &core->origins.list[i]->origin) > 0 ? 1 : 0;
     }
     return count;
 }
 
 int gs_witness_resolve(struct gs_core *core) {
-    const struct gs_origin_state **numbered = malloc((core->origin_count + 1) * sizeof(struct gs_origin_state *));
+    const struct gs_origin_state **numbered = malloc((core->origins.count + 1) * sizeof(struct gs_origin_state *));
     int error = numbered == NULL ? GS_ENOMEM : 0;
     uint32_t count = error == 0 ? gs_witness_number(core) : 0;
-    for (uint32_t i = 0; i < core->origin_count && error == 0; i++) {
-        numbered[core->origins[i]->number] = core->origins[i]; /* of equal numbers, the last one has a batch */
+    for (uint32_t i = 0; i < core->origins.count && error == 0; i++) {
+        numbered[core->origins.list[i]->number] =
+            core->origins.list[i]; /* of equal numbers, the last one has a batch */
     }
-    for (uint32_t i = 0; i < core->origin_count && error == 0; i++) {
-        struct gs_witness *witness = &core->origins[i]->witness;
+    for (uint32_t i = 0; i < core->origins.count && error == 0; i++) {
+        struct gs_witness *witness = &core->origins.list[i]->witness;
         for (uint32_t j = 0; j < witness->count && error == 0; j++) {
             uint32_t number = witness->steps[j].number;
             error = number < count ? 0 : GS_ECORRUPT;

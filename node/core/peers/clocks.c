@@ -42,9 +42,9 @@ void gs_clocks_hear(struct gs_core *core, struct gs_peer_state *peer, uint64_t s
     }
     uint64_t wall = (stamp & ~STAMP_MARK) >> STAMP_MONO_BITS << STAMP_WALL_UNIT_BITS;
     /* A region has one vote, also while its last link is not known to be down yet. */
-    for (uint32_t i = 0; heard->count == 0 && i < core->peer_count; i++) {
-        if (memcmp(&core->peers[i].key, &peer->key, sizeof peer->key) == 0) {
-            core->peers[i].clock.count = 0;
+    for (uint32_t i = 0; heard->count == 0 && i < core->peers.count; i++) {
+        if (memcmp(&core->peers.list[i].key, &peer->key, sizeof peer->key) == 0) {
+            core->peers.list[i].clock.count = 0;
         }
     }
     heard->ms[heard->count++ % GS_CLOCK_SAMPLES] = (int64_t)wall - (int64_t)core->mono_ms;
@@ -103,9 +103,9 @@ int64_t gs_clocks_ahead_ms(const struct gs_core *core) {
 static uint32_t count_heard(const struct gs_core *core, uint32_t *ret_near) {
     uint32_t heard = 0;
     *ret_near = 0;
-    for (uint32_t i = 0; i < core->peer_count; i++) {
+    for (uint32_t i = 0; i < core->peers.count; i++) {
         int64_t offset;
-        if (find_offset(core, &core->peers[i], &offset)) {
+        if (find_offset(core, &core->peers.list[i], &offset)) {
             heard++;
             *ret_near += is_far(core, offset) ? 0 : 1;
         }
@@ -122,8 +122,8 @@ static void compare_clocks(struct gs_core *core) {
     }
     int64_t offsets[GS_CORE_PEERS_MAX + 1] = {0}; /* the first is ours */
     uint32_t count = 1;
-    for (uint32_t i = 0; i < core->peer_count; i++) {
-        count += find_offset(core, &core->peers[i], &offsets[count]) ? 1 : 0;
+    for (uint32_t i = 0; i < core->peers.count; i++) {
+        count += find_offset(core, &core->peers.list[i], &offsets[count]) ? 1 : 0;
     }
     clocks->news = false;
     uint32_t near = 0;
@@ -156,8 +156,8 @@ bool gs_clocks_are_known(const struct gs_core *core) {
     uint32_t heard = count_heard(core, &near);
     uint32_t others = 0;
     uint32_t answered = 0; /* who vouches has told its clock before, unless it is of a version that does not */
-    for (uint32_t i = 0; i < core->peer_count; i++) {
-        answered += core->peers[i].vouched || core->peers[i].clock.count > 0 ? 1 : 0;
+    for (uint32_t i = 0; i < core->peers.count; i++) {
+        answered += core->peers.list[i].vouched || core->peers.list[i].clock.count > 0 ? 1 : 0;
     }
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *entry = &core->config.trust->entries[i];
@@ -179,11 +179,11 @@ static bool was_let_pass(const struct gs_core *core, const struct gs_origin_stat
 
 void gs_clocks_observe(struct gs_core *core, struct gs_origin_state *origin) {
     uint64_t now_ms = gs_clocks_now(core);
-    if (core->recovering) {
+    if (core->mode.recovering) {
         return; /* then it is settled */
     }
-    if (!is_ahead(now_ms, core, origin->clock_last) || origin == core->self) {
-        core->clock = gs_hlc_observe(core->clock, origin->clock_last);
+    if (!is_ahead(now_ms, core, origin->clock_last) || origin == core->origins.self) {
+        core->clocks.hlc = gs_hlc_observe(core->clocks.hlc, origin->clock_last);
     } else if (!was_let_pass(core, origin, origin->clock_last)) {
         origin->ahead_ms = gs_hlc_ms(origin->clock_last) - now_ms;
     }
@@ -202,8 +202,8 @@ uint64_t gs_clocks_reached(const struct gs_core *core) {
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         regions += core->config.trust->entries[i].revoked ? 0 : 1;
     }
-    for (uint32_t i = 0; i < core->origin_count && count <= GS_CORE_PEERS_MAX; i++) {
-        const struct gs_origin_state *origin = core->origins[i];
+    for (uint32_t i = 0; i < core->origins.count && count <= GS_CORE_PEERS_MAX; i++) {
+        const struct gs_origin_state *origin = core->origins.list[i];
         if (origin->is_latest && origin->clock_last > 0) {
             latest[count++] = origin->clock_last;
         }
@@ -225,13 +225,14 @@ void gs_clocks_settle(struct gs_core *core) {
     uint32_t near = 0;
     uint64_t now_ms = gs_clocks_now(core);
     uint64_t reached_ms = count_heard(core, &near) == 0 ? gs_clocks_reached(core) : 0;
-    core->clock = core->self != NULL ? core->self->clock_last : 0; /* what we write next is later, whatever it is */
+    core->clocks.hlc = core->origins.self != NULL ? core->origins.self->clock_last
+                                                  : 0; /* what we write next is later, whatever it is */
     now_ms = reached_ms > now_ms ? reached_ms : now_ms;
-    now_ms = gs_hlc_ms(core->clock) > now_ms ? gs_hlc_ms(core->clock) : now_ms;
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        struct gs_origin_state *origin = core->origins[i];
+    now_ms = gs_hlc_ms(core->clocks.hlc) > now_ms ? gs_hlc_ms(core->clocks.hlc) : now_ms;
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        struct gs_origin_state *origin = core->origins.list[i];
         if (!is_ahead(now_ms, core, origin->clock_last)) {
-            core->clock = gs_hlc_observe(core->clock, origin->clock_last);
+            core->clocks.hlc = gs_hlc_observe(core->clocks.hlc, origin->clock_last);
         } else if (origin->ahead_ms == 0) {
             origin->ahead_ms = gs_hlc_ms(origin->clock_last) - now_ms;
         }
@@ -240,29 +241,29 @@ void gs_clocks_settle(struct gs_core *core) {
 
 bool gs_clocks_life_is_ahead(const struct gs_core *core) {
     uint32_t near = 0;
-    return !gs_clocks_are_off(core) && is_ahead(core->now_ms, core, core->clock) && count_heard(core, &near) > 0 &&
+    return !gs_clocks_are_off(core) && is_ahead(core->now_ms, core, core->clocks.hlc) && count_heard(core, &near) > 0 &&
            near > 0;
 }
 
 int gs_clocks_tick(struct gs_core *core) {
-    if (core->waiting_for_peers || core->store_away || core->retired || core->must_reload || core->halted ||
-        core->writer.count > 0 || core->open.own_count > 0 || core->flight.own_count > 0 ||
-        !gs_clocks_life_is_ahead(core)) {
+    if (core->mode.waiting_for_peers || core->mode.store_away || core->mode.retired || core->mode.must_reload ||
+        core->mode.halted || core->log.writer.count > 0 || core->log.open.own_count > 0 ||
+        core->log.flight.own_count > 0 || !gs_clocks_life_is_ahead(core)) {
         return 0;
     }
     gs_clocks_settle(core);
     if (!gs_clocks_life_is_ahead(core)) {
         return 0; /* nothing was signed with it */
     }
-    core->ack_due = true; /* the new life's first batch is what others wait for */
-    core->ack_mono_ms = core->mono_ms;
+    core->ack.due = true; /* the new life's first batch is what others wait for */
+    core->ack.mono_ms = core->mono_ms;
     return gs_core_reincarnate(core);
 }
 
 bool gs_clocks_are_stood_by(const struct gs_core *core, const struct gs_origin_state *origin, uint64_t seq) {
-    for (uint32_t i = 0; i < core->origin_count; i++) {
+    for (uint32_t i = 0; i < core->origins.count; i++) {
         struct gs_batch_head head;
-        if (core->origins[i] == origin || !gs_causal_peek(core, core->origins[i], &head) ||
+        if (core->origins.list[i] == origin || !gs_causal_peek(core, core->origins.list[i], &head) ||
             is_ahead(gs_clocks_now(core), core, head.clock_last)) {
             continue;
         }

@@ -48,6 +48,7 @@ struct gs_removal_time {
 };
 
 struct gs_clocks {
+    gs_hlc hlc;            /* the hybrid logical clock: no event that this node has written or observed is later */
     int64_t error_ms;      /* how far the time that counts is ahead of our clock */
     int64_t step_ms;       /* our wall clock less our monotonic one, when that was found */
     int64_t right_step_ms; /* the same, when somebody last agreed with our clock; 0: nobody has, in this boot */

@@ -32,8 +32,8 @@ int gs_credit_pay(struct gs_core *core, struct gs_update *update) {
     if (gs_sync_is_paced(core)) {
         return 0; /* it stays owed */
     }
-    for (uint32_t i = 0; error == 0 && i < core->peer_count; i++) {
-        struct gs_peer_state *peer = &core->peers[i];
+    for (uint32_t i = 0; error == 0 && i < core->peers.count; i++) {
+        struct gs_peer_state *peer = &core->peers.list[i];
         if (peer->owed > 0) {
             struct gs_buffer message = {0};
             gs_message_write_credit(peer->owed, &message);
@@ -46,6 +46,6 @@ int gs_credit_pay(struct gs_core *core, struct gs_update *update) {
 }
 
 int gs_credit_tick(struct gs_core *core, struct gs_update *update) {
-    bool stored = gs_group_is_empty(core) && !core->in_flight;
+    bool stored = gs_group_is_empty(core) && !core->log.in_flight;
     return stored ? gs_credit_pay(core, update) : 0;
 }

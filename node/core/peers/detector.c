@@ -34,8 +34,8 @@ uint64_t gs_detector_patience(const struct gs_core *core, uint64_t ms) {
 
 uint64_t gs_detector_detour(const struct gs_core *core) {
     uint64_t longest = 0;
-    for (uint32_t i = 0; i < core->peer_count; i++) {
-        longest = core->peers[i].round_trip_ms > longest ? core->peers[i].round_trip_ms : longest;
+    for (uint32_t i = 0; i < core->peers.count; i++) {
+        longest = core->peers.list[i].round_trip_ms > longest ? core->peers.list[i].round_trip_ms : longest;
     }
     return longest < ROUND_TRIP_MAX_MS ? 2 * longest : 2 * ROUND_TRIP_MAX_MS;
 }
@@ -58,9 +58,9 @@ void gs_detector_wake(struct gs_core *core) {
         return;
     }
     uint64_t lag = core->mono_ms - members->due_mono_ms;
-    for (uint32_t i = 0; i < core->peer_count; i++) {
-        postpone(&core->peers[i].heard_mono_ms, lag, core->mono_ms);
-        postpone(&core->peers[i].acked_mono_ms, lag, core->mono_ms);
+    for (uint32_t i = 0; i < core->peers.count; i++) {
+        postpone(&core->peers.list[i].heard_mono_ms, lag, core->mono_ms);
+        postpone(&core->peers.list[i].acked_mono_ms, lag, core->mono_ms);
     }
     for (uint32_t i = 0; i < members->count; i++) {
         struct gs_member_entry *entry = members->entries[i];
@@ -85,11 +85,11 @@ void gs_detector_examine(struct gs_core *core) {
         return;
     }
     members->health_mono_ms = core->mono_ms + EXAMINE_MS;
-    for (uint32_t i = 0; i < core->peer_count; i++) {
-        const struct gs_peer_state *peer = &core->peers[i];
+    for (uint32_t i = 0; i < core->peers.count; i++) {
+        const struct gs_peer_state *peer = &core->peers.list[i];
         late += core->mono_ms - peer->acked_mono_ms > ACK_LATE_MS + 2 * peer->round_trip_ms ? 1 : 0;
     }
-    if (late > 1 && 2 * late > core->peer_count && members->distress < UNANSWERED_DISTRESS_MAX) {
+    if (late > 1 && 2 * late > core->peers.count && members->distress < UNANSWERED_DISTRESS_MAX) {
         gs_detector_distress(core, 1);
     } else if (late == 0 && members->distress > 0) {
         members->distress--;

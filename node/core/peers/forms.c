@@ -96,9 +96,9 @@ const char *gs_forms_who_lacks(const struct gs_core *core, uint32_t form) {
 }
 
 static bool has_written(const struct gs_core *core, const gs_public_key *key) {
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        const struct gs_origin_state *origin = core->origins[i];
-        if (memcmp(&origin->key, key, sizeof *key) == 0 && gs_vector_seq(&core->applied, &origin->origin) > 0) {
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        const struct gs_origin_state *origin = core->origins.list[i];
+        if (memcmp(&origin->key, key, sizeof *key) == 0 && gs_vector_seq(&core->origins.applied, &origin->origin) > 0) {
             return true;
         }
     }
@@ -151,7 +151,7 @@ bool gs_forms_are_declared(const struct gs_core *core, const char *location, boo
 }
 
 bool gs_forms_are_too_new(const struct gs_core *core, const struct gs_trust_entry *trusted) {
-    for (const struct gs_held *held = core->held; held != NULL; held = held->next) {
+    for (const struct gs_held *held = core->quarantine.oldest; held != NULL; held = held->next) {
         const struct gs_origin_state *origin = gs_registry_find(core, &held->origin);
         if (origin != NULL && gs_held_is_unreadable(held->reason) &&
             memcmp(&origin->key, &trusted->key, sizeof origin->key) == 0) {

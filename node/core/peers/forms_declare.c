@@ -47,17 +47,17 @@ static int declare(struct gs_core *core, bool moved) {
 
 static int declare_unless_current(struct gs_core *core) {
     bool moved = false;
-    core->declared = gs_forms_are_declared(core, own_location(core), &moved);
-    return core->declared ? 0 : declare(core, moved);
+    core->forms.declared = gs_forms_are_declared(core, own_location(core), &moved);
+    return core->forms.declared ? 0 : declare(core, moved);
 }
 
 int gs_forms_join(struct gs_core *core) {
-    return core->declared || core->config.version == NULL ? 0 : declare_unless_current(core);
+    return core->forms.declared || core->config.version == NULL ? 0 : declare_unless_current(core);
 }
 
 int gs_forms_tick(struct gs_core *core) {
-    if (core->config.version == NULL || core->waiting_for_peers || core->store_away || core->retired ||
-        core->must_reload || core->halted || core->bootstrap.active || core->stored.count == 0) {
+    if (core->config.version == NULL || core->mode.waiting_for_peers || core->mode.store_away || core->mode.retired ||
+        core->mode.must_reload || core->mode.halted || core->bootstrap.active || core->log.stored.count == 0) {
         return 0;
     }
     return declare_unless_current(core);

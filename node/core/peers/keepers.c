@@ -50,8 +50,8 @@ struct gs_keepers_declaration gs_keepers_find_declared(const struct gs_core *cor
 /* The present origin of a key, of which something is applied here; NULL: none is. */
 static const struct gs_origin_state *find_present(const struct gs_core *core, const gs_public_key *key) {
     const struct gs_origin_state *present = NULL;
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        const struct gs_origin_state *origin = core->origins[i];
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        const struct gs_origin_state *origin = core->origins.list[i];
         bool same = memcmp(&origin->key, key, sizeof *key) == 0;
         present = same && gs_registry_is_present(core, origin) ? origin : present;
     }
@@ -74,9 +74,9 @@ static bool name_set(const struct gs_core *core, struct gs_keepers_view *view) {
     for (uint32_t i = 0; i < view->count; i++) {
         named.members[i] = gs_confirm_first_of(core, view->members[i]);
     }
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        if (is_member(&named, core->origins[i])) {
-            gs_buffer_append(&all, core->origins[i]->origin.bytes, GS_ORIGIN_SIZE);
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        if (is_member(&named, core->origins.list[i])) {
+            gs_buffer_append(&all, core->origins.list[i]->origin.bytes, GS_ORIGIN_SIZE);
         }
     }
     gs_hash16("gs-members-v1", all.bytes, all.length, "", 0, hash);
@@ -94,7 +94,7 @@ bool gs_keepers_read_view(const struct gs_core *core, struct gs_keepers_view *vi
         if (!ours && !gs_stable_counts(core, trusted)) {
             continue;
         }
-        const struct gs_origin_state *origin = ours ? core->self : find_present(core, &trusted->key);
+        const struct gs_origin_state *origin = ours ? core->origins.self : find_present(core, &trusted->key);
         if (origin == NULL || view->count == GS_MEMBERS_MAX) {
             keeper->soon = gs_detector_hears(core, gs_members_link(core, &trusted->key));
             snprintf(keeper->why, sizeof keeper->why, "region %s has not written any event yet", trusted->region);
@@ -115,7 +115,7 @@ bool gs_keepers_all_declared(const struct gs_core *core, const struct gs_keepers
             continue;
         }
         all = false;
-        if (member != core->self && !gs_detector_hears(core, gs_members_link(core, &member->key))) {
+        if (member != core->origins.self && !gs_detector_hears(core, gs_members_link(core, &member->key))) {
             keeper->soon = false;
         }
         snprintf(keeper->why, sizeof keeper->why, "region %s has not yet confirmed the cluster membership",
@@ -125,9 +125,10 @@ bool gs_keepers_all_declared(const struct gs_core *core, const struct gs_keepers
 }
 
 bool gs_keepers_all_closed(const struct gs_core *core, const struct gs_keepers_view *view, struct gs_keeper *keeper) {
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        const struct gs_origin_state *origin = core->origins[i];
-        if (gs_vector_seq(&core->applied, &origin->origin) > 0 && origin->closed == 0 && !is_member(view, origin)) {
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        const struct gs_origin_state *origin = core->origins.list[i];
+        if (gs_vector_seq(&core->origins.applied, &origin->origin) > 0 && origin->closed == 0 &&
+            !is_member(view, origin)) {
             snprintf(keeper->why, sizeof keeper->why, "an earlier incarnation of region %s is not closed yet",
                      origin->region);
             keeper->soon = false;
@@ -187,11 +188,11 @@ bool gs_keeper_is_self(const struct gs_core *core, struct gs_slice type, struct 
     if (gs_volatile_ttl_ms(core, type) > 0) {
         return true; /* whoever writes has all that there is */
     }
-    if (core->self == NULL || core->closings.self_ended || core->retired) {
+    if (core->origins.self == NULL || core->closings.self_ended || core->mode.retired) {
         return false;
     }
     gs_keeper_find(core, type, id, &keeper);
-    return keeper.draws && keeper.origin == core->self;
+    return keeper.draws && keeper.origin == core->origins.self;
 }
 
 void gs_keepers_notice(struct gs_core *core, const struct gs_cell *cell, const struct gs_delta *delta) {

@@ -39,7 +39,7 @@ static int declare_unless_current(struct gs_core *core, const struct gs_keepers_
     uint64_t same = 0;
     for (uint32_t i = 0; i < view->count; i++) {
         struct gs_keepers_declaration declared = gs_keepers_find_declared(core, &view->members[i]->key);
-        bool is_same = view->members[i] != core->self && strcmp(declared.set, view->set) == 0;
+        bool is_same = view->members[i] != core->origins.self && strcmp(declared.set, view->set) == 0;
         greatest = declared.number > greatest ? declared.number : greatest;
         same = is_same && declared.number > same ? declared.number : same;
     }
@@ -62,8 +62,9 @@ int gs_keepers_tick(struct gs_core *core) {
     struct gs_keepers *keepers = &core->keepers;
     struct gs_keeper keeper = {.soon = true};
     struct gs_keepers_view view;
-    if (core->mono_ms < keepers->look_mono_ms || core->self == NULL || core->waiting_for_peers || core->store_away ||
-        core->closings.self_ended || core->retired || core->must_reload || core->halted || core->bootstrap.active) {
+    if (core->mono_ms < keepers->look_mono_ms || core->origins.self == NULL || core->mode.waiting_for_peers ||
+        core->mode.store_away || core->closings.self_ended || core->mode.retired || core->mode.must_reload ||
+        core->mode.halted || core->bootstrap.active) {
         return 0;
     }
     keepers->look_mono_ms = core->mono_ms + GS_KEEPERS_LOOK_MS;
@@ -77,7 +78,7 @@ int gs_keepers_tick(struct gs_core *core) {
     bool all = error == 0 && closed && gs_keepers_all_declared(core, &view, &keeper);
     uint64_t agreed = all ? gs_keepers_find_declared(core, &core->config.keys.public_key).number : 0;
     if (agreed > 0 && agreed != keepers->agreed) {
-        core->spend_again = core->spend_again || keepers->left; /* it may be ours to draw now */
+        core->spend.again = core->spend.again || keepers->left; /* it may be ours to draw now */
         keepers->left = false;
         core->waits.news = true;
     }

@@ -52,9 +52,9 @@ struct gs_member_entry *gs_members_find(const struct gs_core *core, const gs_pub
 }
 
 struct gs_peer_state *gs_members_link(const struct gs_core *core, const gs_public_key *key) {
-    for (uint32_t i = 0; i < core->peer_count; i++) {
-        if (memcmp(&core->peers[i].key, key, sizeof *key) == 0) {
-            return (struct gs_peer_state *)&core->peers[i];
+    for (uint32_t i = 0; i < core->peers.count; i++) {
+        if (memcmp(&core->peers.list[i].key, key, sizeof *key) == 0) {
+            return (struct gs_peer_state *)&core->peers.list[i];
         }
     }
     return NULL;
@@ -148,12 +148,12 @@ int gs_members_start(struct gs_core *core) {
 
 /* Sends one record to peers, but not to `source`: to all of few, to some of many. */
 static int tell(struct gs_core *core, struct gs_slice record, gs_peer source, bool all, struct gs_update *update) {
-    uint32_t left = all || core->peer_count <= TELL_MAX ? core->peer_count : TELL_MAX;
-    uint32_t first = core->peer_count > 0 ? (uint32_t)gs_rng_below(&core->rng, core->peer_count) : 0;
-    uint32_t step = left == core->peer_count ? 1 : core->peer_count / left;
+    uint32_t left = all || core->peers.count <= TELL_MAX ? core->peers.count : TELL_MAX;
+    uint32_t first = core->peers.count > 0 ? (uint32_t)gs_rng_below(&core->rng, core->peers.count) : 0;
+    uint32_t step = left == core->peers.count ? 1 : core->peers.count / left;
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < left; i++) {
-        const struct gs_peer_state *peer = &core->peers[(first + i * step) % core->peer_count];
+        const struct gs_peer_state *peer = &core->peers.list[(first + i * step) % core->peers.count];
         if (peer->id != source) {
             struct gs_buffer message = {0};
             gs_message_write_members(&record, 1, NULL, 0, &message);
@@ -401,7 +401,7 @@ int gs_members_note(struct gs_core *core, struct gs_slice bytes) {
 
 int gs_members_leave(struct gs_core *core, struct gs_update *update) {
     struct gs_members *members = &core->members;
-    if (core->halted || core->recovering) {
+    if (core->mode.halted || core->mode.recovering) {
         return 0; /* another run of this key lives on */
     }
     members->own.head.intent = GS_MEMBER_LEAVING;
@@ -417,7 +417,9 @@ int gs_members_step(struct gs_core *core, struct gs_update *update) {
     error = error != 0 ? error : hand_out_addresses(core, update);
     if (error == 0 && core->mono_ms >= members->exchange_mono_ms) {
         members->exchange_mono_ms = core->mono_ms + EXCHANGE_MS / 2 + gs_rng_below(&core->rng, EXCHANGE_MS);
-        error = core->peer_count > 0 ? ask(core, &core->peers[gs_rng_below(&core->rng, core->peer_count)], update) : 0;
+        error = core->peers.count > 0
+                    ? ask(core, &core->peers.list[gs_rng_below(&core->rng, core->peers.count)], update)
+                    : 0;
     }
     return error == 0 && members->note_due && core->mono_ms >= members->note_mono_ms ? write_note(core, update) : error;
 }
@@ -425,7 +427,7 @@ int gs_members_step(struct gs_core *core, struct gs_update *update) {
 uint64_t gs_members_deadline(const struct gs_core *core) {
     const struct gs_members *members = &core->members;
     uint64_t next = members->count > 0 ? members->look_mono_ms : UINT64_MAX;
-    if (core->peer_count > 0 && members->exchange_mono_ms < next) {
+    if (core->peers.count > 0 && members->exchange_mono_ms < next) {
         next = members->exchange_mono_ms;
     }
     return members->note_due && members->note_mono_ms < next ? members->note_mono_ms : next;

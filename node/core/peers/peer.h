@@ -82,6 +82,12 @@ struct gs_peer_state {
     struct gs_vector base_stored; /* what we had then */
 };
 
+/* The peers that have a link to this node. */
+struct gs_peers {
+    struct gs_peer_state list[GS_CORE_PEERS_MAX];
+    uint32_t count;
+};
+
 struct gs_peer_state *gs_peer_find(struct gs_core *core, gs_peer id);
 
 #endif

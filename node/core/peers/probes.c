@@ -34,13 +34,13 @@ static bool is_helper(const struct gs_core *core, const struct gs_peer_state *pe
 static uint32_t draw_helpers(struct gs_core *core, const struct gs_member_entry *entry,
                              gs_peer ret_helpers[GS_PROBE_HELPERS]) {
     uint32_t met = 0;
-    for (uint32_t i = 0; i < core->peer_count; i++) {
-        if (!is_helper(core, &core->peers[i], entry)) {
+    for (uint32_t i = 0; i < core->peers.count; i++) {
+        if (!is_helper(core, &core->peers.list[i], entry)) {
             continue;
         }
         uint64_t place = met < GS_PROBE_HELPERS ? met : gs_rng_below(&core->rng, met + 1);
         if (place < GS_PROBE_HELPERS) {
-            ret_helpers[place] = core->peers[i].id;
+            ret_helpers[place] = core->peers.list[i].id;
         }
         met++;
     }

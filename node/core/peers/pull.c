@@ -24,12 +24,12 @@ static int list_spared(const struct gs_core *core, struct gs_spared **ret_spared
     if (core->stats.held == 0 && core->stats.forks == 0 && core->closings.proposal_count == 0) {
         return 0;
     }
-    struct gs_spared *spared = calloc(core->origin_count + 1, sizeof *spared);
+    struct gs_spared *spared = calloc(core->origins.count + 1, sizeof *spared);
     if (spared == NULL) {
         return GS_ENOMEM;
     }
-    for (uint32_t i = 0; i < core->origin_count; i++) { /* sorted, as the message wants them */
-        const struct gs_origin_state *origin = core->origins[i];
+    for (uint32_t i = 0; i < core->origins.count; i++) { /* sorted, as the message wants them */
+        const struct gs_origin_state *origin = core->origins.list[i];
         if (gs_sync_is_spared(core, origin)) {
             spared[(*ret_count)++] = (struct gs_spared){.origin = origin->origin, .forked = origin->forked};
         }
@@ -46,9 +46,9 @@ int gs_sync_send_vector(struct gs_core *core, struct gs_peer_state *peer, enum g
     if (list_spared(core, &spared, &spared_count) != 0) {
         return GS_ENOMEM;
     }
-    gs_message_write_vector_sparing(&core->stored, want, spared, spared_count, &message);
+    gs_message_write_vector_sparing(&core->log.stored, want, spared, spared_count, &message);
     free(spared);
-    peer->vector_group = core->stored_group;
+    peer->vector_group = core->log.stored_group;
     if (want != GS_VECTOR_TELL) {
         peer->pulling = true;
         peer->owed = 0;
@@ -58,7 +58,7 @@ int gs_sync_send_vector(struct gs_core *core, struct gs_peer_state *peer, enum g
 }
 
 bool gs_sync_is_paced(const struct gs_core *core) {
-    return core->jobs.rate > 0 && core->mono_ms < core->pull_not_before_mono_ms;
+    return core->jobs.rate > 0 && core->mono_ms < core->sync.pull_not_before_mono_ms;
 }
 
 int gs_sync_pull(struct gs_core *core, struct gs_peer_state *peer, bool urgent, struct gs_update *update) {

@@ -71,7 +71,7 @@ static void review_step(struct gs_core *core, bool paused) {
         removal->is_confirmed = removal->is_confirmed && gs_removal_time_jump_ms(core) == 0;
         removal->accepted_step_ms = step_ms;
     }
-    if (removal->is_single && core->peer_count == 0) { /* for the next run in this boot */
+    if (removal->is_single && core->peers.count == 0) { /* for the next run in this boot */
         clocks->right_step_ms = removal->accepted_step_ms;
     }
 }

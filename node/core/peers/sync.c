@@ -44,10 +44,10 @@ static int send_ping(struct gs_core *core, struct gs_peer_state *peer, struct gs
 
 int gs_sync_peer_up(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
     const struct gs_trust_entry *trusted = gs_trust_find_key(core->config.trust, &event->peer.key);
-    if (trusted == NULL || core->peer_count == GS_CORE_PEERS_MAX) {
+    if (trusted == NULL || core->peers.count == GS_CORE_PEERS_MAX) {
         return gs_update_drop(update, event->peer.peer);
     }
-    struct gs_peer_state *peer = &core->peers[core->peer_count++];
+    struct gs_peer_state *peer = &core->peers.list[core->peers.count++];
     *peer = (struct gs_peer_state){
         .up_mono_ms = core->mono_ms,
         .id = event->peer.peer,
@@ -84,8 +84,8 @@ void gs_sync_peer_down(struct gs_core *core, gs_peer id, bool replaced) {
         free(peer->spared);
         core->members.look_mono_ms = 0;
         core->clocks.news = true;
-        core->peer_count--;
-        *peer = core->peers[core->peer_count];
+        core->peers.count--;
+        *peer = core->peers.list[core->peers.count];
     }
 }
 
@@ -107,7 +107,7 @@ static int update_known(const struct gs_core *core, struct gs_peer_state *peer, 
         const struct gs_head *head = &peer->known.heads[i];
         uint64_t now = gs_vector_seq(told, &head->origin);
         bool stalled = old && now == gs_vector_seq(&peer->base_told, &head->origin);
-        bool young = !asks && gs_origin_equal(&head->origin, &core->self->origin) &&
+        bool young = !asks && gs_origin_equal(&head->origin, &core->origins.self->origin) &&
                      now >= gs_vector_seq(&peer->base_stored, &head->origin);
         if (head->seq > now && (!stalled || young)) {
             error = gs_vector_set(&known, head);
@@ -132,7 +132,7 @@ static int renew_base(const struct gs_core *core, struct gs_peer_state *peer) {
     peer->heard = true;
     peer->base_mono_ms = core->mono_ms;
     int error = gs_vector_copy(&peer->base_told, &peer->told);
-    return error != 0 ? error : gs_vector_copy(&peer->base_stored, &core->stored);
+    return error != 0 ? error : gs_vector_copy(&peer->base_stored, &core->log.stored);
 }
 
 /* What to leave out of an answer: what the peer has, what is on its way to it, and, in a routine answer, third-party
@@ -142,16 +142,16 @@ static int leave_out(const struct gs_core *core, const struct gs_peer_state *pee
     uint64_t interval = core->config.sync_interval_ms;
     int error = gs_vector_copy(ret_have, &peer->known);
     for (uint32_t i = 0; error == 0 && i < peer->spared_count; i++) {
-        const struct gs_head *head = gs_vector_find(&core->stored, &peer->spared[i].origin);
+        const struct gs_head *head = gs_vector_find(&core->log.stored, &peer->spared[i].origin);
         error = head != NULL ? gs_vector_set(ret_have, head) : 0;
     }
-    for (uint32_t i = 0; error == 0 && !urgent && i < core->stored.count; i++) {
-        const struct gs_head *head = &core->stored.heads[i];
+    for (uint32_t i = 0; error == 0 && !urgent && i < core->log.stored.count; i++) {
+        const struct gs_head *head = &core->log.stored.heads[i];
         uint64_t told = gs_vector_seq(&peer->told, &head->origin);
         bool long_missing =
-            (told < gs_vector_seq(&core->aged, &head->origin) && 2 * peer->round_trip_ms < interval / 2) ||
+            (told < gs_vector_seq(&core->sync.aged, &head->origin) && 2 * peer->round_trip_ms < interval / 2) ||
             (told < gs_vector_seq(&peer->base_stored, &head->origin) && base_is_old(core, peer));
-        if (!long_missing && !gs_origin_equal(&head->origin, &core->self->origin)) {
+        if (!long_missing && !gs_origin_equal(&head->origin, &core->origins.self->origin)) {
             error = gs_vector_set(ret_have, head);
         }
     }
@@ -163,7 +163,7 @@ static int read_log_for(struct gs_core *core, struct gs_peer_state *peer, bool u
                         struct gs_update *update) {
     struct gs_vector have = {0};
     int error = leave_out(core, peer, urgent, &have);
-    if (error == 0 && !peer->reading && !gs_vector_covers(&have, &core->stored)) {
+    if (error == 0 && !peer->reading && !gs_vector_covers(&have, &core->log.stored)) {
         peer->reading = true;
         peer->reading_urgent = urgent;
         error = gs_update_log_read(update, peer->id, &have);
@@ -176,8 +176,8 @@ static int read_log_for(struct gs_core *core, struct gs_peer_state *peer, bool u
 /* Does the peer lack what is gone here? Of origins that it spares it would take nothing anyway. */
 static int lacks_what_is_gone(const struct gs_core *core, const struct gs_peer_state *peer, bool *ret_lacks) {
     struct gs_vector have = {0};
-    int error = core->base_position > 0 ? leave_out(core, peer, true, &have) : 0;
-    *ret_lacks = core->base_position > 0 && error == 0 && !gs_vector_covers(&have, &core->base);
+    int error = core->base.position > 0 ? leave_out(core, peer, true, &have) : 0;
+    *ret_lacks = core->base.position > 0 && error == 0 && !gs_vector_covers(&have, &core->base.vector);
     gs_vector_close(&have);
     return error;
 }
@@ -200,7 +200,7 @@ static int answer_pull(struct gs_core *core, struct gs_peer_state *peer, bool ur
 /* True if a peer has something that we would take. */
 static bool has_news(const struct gs_core *core, const struct gs_vector *told) {
     for (uint32_t i = 0; i < told->count; i++) {
-        if (told->heads[i].seq > gs_vector_seq(&core->applied, &told->heads[i].origin) &&
+        if (told->heads[i].seq > gs_vector_seq(&core->origins.applied, &told->heads[i].origin) &&
             !gs_sync_is_spared(core, gs_registry_find(core, &told->heads[i].origin))) {
             return true;
         }
@@ -211,7 +211,7 @@ static bool has_news(const struct gs_core *core, const struct gs_vector *told) {
 /* The peer's end of an origin is none of ours, and it will not ask for what proves that: it has as many events, or
  * takes no more of them. */
 static bool ends_elsewhere(const struct gs_core *core, const struct gs_peer_state *peer, const struct gs_head *told) {
-    const struct gs_head *ours = gs_vector_find(&core->stored, &told->origin);
+    const struct gs_head *ours = gs_vector_find(&core->log.stored, &told->origin);
     const struct gs_origin_state *origin = gs_registry_find(core, &told->origin);
     if (ours == NULL || origin->forked || ours->seq < told->seq) {
         return false;
@@ -236,7 +236,7 @@ static int show_other_end(struct gs_core *core, struct gs_peer_state *peer, stru
         }
         struct gs_vector have = {0};
         struct gs_head before = {.origin = told->origin, .seq = told->seq - 1};
-        int error = gs_vector_copy(&have, &core->stored);
+        int error = gs_vector_copy(&have, &core->log.stored);
         if (error == 0 && before.seq > 0) {
             error = gs_vector_set(&have, &before);
         } else if (error == 0) {
@@ -308,8 +308,9 @@ static void pace(struct gs_core *core, const struct gs_message *message) {
         bytes += message->records[i].length;
     }
     if (core->jobs.rate > 0) {
-        uint64_t from = core->pull_not_before_mono_ms > core->mono_ms ? core->pull_not_before_mono_ms : core->mono_ms;
-        core->pull_not_before_mono_ms = from + bytes * 1000 / core->jobs.rate;
+        uint64_t from =
+            core->sync.pull_not_before_mono_ms > core->mono_ms ? core->sync.pull_not_before_mono_ms : core->mono_ms;
+        core->sync.pull_not_before_mono_ms = from + bytes * 1000 / core->jobs.rate;
     }
 }
 
@@ -340,7 +341,7 @@ static int receive_batches(struct gs_core *core, struct gs_peer_state *peer, con
         }
     }
     free(arrivals);
-    bool stored = gs_group_is_empty(core) && !core->in_flight; /* there was nothing new in it */
+    bool stored = gs_group_is_empty(core) && !core->log.in_flight; /* there was nothing new in it */
     return error == 0 && stored ? gs_credit_pay(core, update) : error;
 }
 
@@ -462,7 +463,8 @@ int gs_sync_log_read(struct gs_core *core, const struct gs_core_event *event, st
                              gs_slice_make(records.bytes, records.length), &message);
     for (uint32_t i = 0; error == 0 && i < count; i++) {
         error = note_sender(peer, &sent[i].head, &peer->traffic.events_out);
-        own = gs_origin_equal(&sent[i].head.origin, &core->self->origin) ? gs_batch_last_seq(&sent[i].head) : own;
+        own =
+            gs_origin_equal(&sent[i].head.origin, &core->origins.self->origin) ? gs_batch_last_seq(&sent[i].head) : own;
     }
     free(sent);
     gs_buffer_close(&records);
@@ -475,7 +477,8 @@ int gs_sync_log_read(struct gs_core *core, const struct gs_core_event *event, st
     error = gs_update_send_in(update, peer->id, GS_LANE_BULK, &message);
     peer->bulk_own_seq = own > peer->bulk_own_seq ? own : peer->bulk_own_seq;
     /* What was committed meanwhile follows at once, until pushes can take over where the log ends. */
-    bool behind = gs_vector_seq(&peer->known, &core->self->origin) < gs_vector_seq(&core->stored, &core->self->origin);
+    bool behind = gs_vector_seq(&peer->known, &core->origins.self->origin) <
+                  gs_vector_seq(&core->log.stored, &core->origins.self->origin);
     if (error == 0 && more) {
         return gs_credit_spend(peer) ? answer_pull(core, peer, true, update) : 0;
     }
@@ -497,7 +500,7 @@ static bool spares(const struct gs_peer_state *peer, const gs_origin *origin) {
 
 /* A fresh batch passes the history that waits on the link, but not our own: it would come before what it continues. */
 static enum gs_lane push_lane(const struct gs_core *core, struct gs_peer_state *peer, uint64_t seq) {
-    if (gs_vector_seq(&peer->told, &core->self->origin) >= peer->bulk_own_seq) {
+    if (gs_vector_seq(&peer->told, &core->origins.self->origin) >= peer->bulk_own_seq) {
         return GS_LANE_FRESH;
     }
     peer->bulk_own_seq = seq;
@@ -505,14 +508,14 @@ static enum gs_lane push_lane(const struct gs_core *core, struct gs_peer_state *
 }
 
 int gs_sync_push(struct gs_core *core, const struct gs_group *group, struct gs_update *update) {
-    const struct gs_head *head = gs_vector_find(&group->heads, &core->self->origin);
+    const struct gs_head *head = gs_vector_find(&group->heads, &core->origins.self->origin);
     if (group->own_records.length > GS_RECORD_BYTES_MAX) {
         return 0; /* several batches, more than a message holds: peers ask for them */
     }
-    for (uint32_t i = 0; i < core->peer_count; i++) {
-        struct gs_peer_state *peer = &core->peers[i];
-        if (!peer->heard || spares(peer, &core->self->origin) ||
-            gs_vector_seq(&peer->known, &core->self->origin) + 1 != group->own_first_seq) {
+    for (uint32_t i = 0; i < core->peers.count; i++) {
+        struct gs_peer_state *peer = &core->peers.list[i];
+        if (!peer->heard || spares(peer, &core->origins.self->origin) ||
+            gs_vector_seq(&peer->known, &core->origins.self->origin) + 1 != group->own_first_seq) {
             continue;
         }
         struct gs_buffer message = {0};
@@ -538,42 +541,42 @@ static int tick_peer(struct gs_core *core, struct gs_peer_state *peer, struct gs
     if (core->mono_ms - peer->ping_mono_ms < PING_INTERVAL_MS) {
         return 0;
     }
-    int error = core->waiting_for_peers && !peer->vouched ? gs_instances_tell(core, peer, update) : 0;
+    int error = core->mode.waiting_for_peers && !peer->vouched ? gs_instances_tell(core, peer, update) : 0;
     return error != 0 ? error : send_ping(core, peer, update);
 }
 
 static int age_vectors(struct gs_core *core) {
-    struct gs_vector oldest = core->aged;
-    core->aged = core->young;
-    core->young = oldest;
-    return gs_vector_copy(&core->young, &core->stored);
+    struct gs_vector oldest = core->sync.aged;
+    core->sync.aged = core->sync.young;
+    core->sync.young = oldest;
+    return gs_vector_copy(&core->sync.young, &core->log.stored);
 }
 
 int gs_sync_tick(struct gs_core *core, struct gs_update *update) {
     int error = 0;
-    core->ping_mono_ms = core->mono_ms + PING_INTERVAL_MS;
-    for (uint32_t i = 0; error == 0 && i < core->peer_count; i++) {
-        error = tick_peer(core, &core->peers[i], update);
+    core->sync.ping_mono_ms = core->mono_ms + PING_INTERVAL_MS;
+    for (uint32_t i = 0; error == 0 && i < core->peers.count; i++) {
+        error = tick_peer(core, &core->peers.list[i], update);
     }
     error = error != 0 ? error : gs_late_tick(core, update);
-    if (error != 0 || core->mono_ms < core->sync_mono_ms) {
+    if (error != 0 || core->mono_ms < core->sync.exchange_mono_ms) {
         return error;
     }
     /* Jitter, so that nodes started together do not keep in step. */
     uint64_t interval = core->config.sync_interval_ms;
-    core->sync_mono_ms = core->mono_ms + interval - interval / 4 + gs_rng_below(&core->rng, interval / 2 + 1);
-    if (core->peer_count == 0) {
+    core->sync.exchange_mono_ms = core->mono_ms + interval - interval / 4 + gs_rng_below(&core->rng, interval / 2 + 1);
+    if (core->peers.count == 0) {
         return 0;
     }
     error = age_vectors(core);
     /* The more peers there are, the more of them are asked: any two meet every few intervals. */
-    for (uint32_t i = 0; error == 0 && i <= core->peer_count / PEERS_PER_EXCHANGE; i++) {
-        error = gs_sync_pull(core, &core->peers[gs_rng_below(&core->rng, core->peer_count)], false, update);
+    for (uint32_t i = 0; error == 0 && i <= core->peers.count / PEERS_PER_EXCHANGE; i++) {
+        error = gs_sync_pull(core, &core->peers.list[gs_rng_below(&core->rng, core->peers.count)], false, update);
     }
     /* The others hear what we have, if it is news: that is what their view of our lag rests on. */
-    for (uint32_t i = 0; error == 0 && i < core->peer_count && core->peer_count <= TELL_PEERS_MAX; i++) {
-        if (core->peers[i].vector_group != core->stored_group) {
-            error = gs_sync_send_vector(core, &core->peers[i], GS_VECTOR_TELL, update);
+    for (uint32_t i = 0; error == 0 && i < core->peers.count && core->peers.count <= TELL_PEERS_MAX; i++) {
+        if (core->peers.list[i].vector_group != core->log.stored_group) {
+            error = gs_sync_send_vector(core, &core->peers.list[i], GS_VECTOR_TELL, update);
         }
     }
     return error;

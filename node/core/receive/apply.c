@@ -36,8 +36,8 @@ static int check_change(struct gs_core *core, struct claims *claims, const struc
     if (cell == NULL) {
         return GS_ENOMEM;
     }
-    if (cell->warm->check_round != core->check_round) {
-        cell->warm->check_round = core->check_round;
+    if (cell->warm->check_round != core->validation.round) {
+        cell->warm->check_round = core->validation.round;
         cell->warm->check_seq = gs_context_seq(gs_aggregate_context(cell->aggregate), &claims->head->origin);
     }
     if (change->delta.previous != cell->warm->check_seq) {
@@ -67,7 +67,7 @@ int gs_events_check(struct gs_core *core, const struct gs_origin_state *origin, 
     if (head->clock_first <= origin->clock_last) {
         return GS_EFORMAT; /* last writers win by clock: an origin must not write before what it wrote */
     }
-    core->check_round++;
+    core->validation.round++;
     for (uint32_t i = 0; i < head->count; i++) {
         for (uint32_t j = 0; j < events[i].change_count; j++) {
             int error = check_change(core, &claims, &events[i].changes[j], events[i].seq);

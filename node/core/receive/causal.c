@@ -14,7 +14,7 @@ bool gs_causal_unblocked(const struct gs_core *core, const struct gs_batch_head 
         struct gs_head dep;
         gs_batch_dep(head, i, &dep);
         const struct gs_origin_state *origin = gs_registry_find(core, &dep.origin);
-        if (gs_vector_seq(&core->applied, &dep.origin) < dep.seq ||
+        if (gs_vector_seq(&core->origins.applied, &dep.origin) < dep.seq ||
             gs_registry_check_end(origin, dep.seq, &dep.hash) != 0) {
             *ret_blocker = dep;
             return false;
@@ -83,7 +83,7 @@ void gs_causal_clear(struct gs_core *core, struct gs_origin_state *origin) {
 bool gs_causal_peek(const struct gs_core *core, const struct gs_origin_state *origin, struct gs_batch_head *ret_head) {
     const struct gs_waiting *first = origin->waiting;
     struct gs_record record;
-    return first != NULL && first->first_seq <= gs_vector_seq(&core->applied, &origin->origin) + 1 &&
+    return first != NULL && first->first_seq <= gs_vector_seq(&core->origins.applied, &origin->origin) + 1 &&
            gs_record_parse(gs_slice_make(first->record, first->length), &record) == 0 &&
            gs_batch_parse_head(record.batch.bytes, record.batch.length, ret_head) == 0;
 }

@@ -48,7 +48,7 @@ bool gs_held_is_released(const struct gs_core *core, const gs_hash *hash) {
     make_id(hash, id);
     const struct gs_cell *cell =
         gs_cell_find(core, gs_slice_make(type, sizeof type - 1), gs_slice_make(id, sizeof id - 1));
-    if (cell == NULL || (!core->recovering && cell->last_group > core->stored_group)) {
+    if (cell == NULL || (!core->mode.recovering && cell->last_group > core->log.stored_group)) {
         return false;
     }
     struct gs_buffer value = {0};
@@ -64,11 +64,11 @@ bool gs_held_is_released(const struct gs_core *core, const gs_hash *hash) {
 }
 
 bool gs_held_is_next(const struct gs_core *core, const struct gs_held *held) {
-    return held->first_seq == gs_vector_seq(&core->applied, &held->origin) + 1;
+    return held->first_seq == gs_vector_seq(&core->origins.applied, &held->origin) + 1;
 }
 
 const struct gs_held *gs_held_find(const struct gs_core *core, const gs_origin *origin) {
-    for (const struct gs_held *held = core->held; held != NULL; held = held->next) {
+    for (const struct gs_held *held = core->quarantine.oldest; held != NULL; held = held->next) {
         if (gs_origin_equal(&held->origin, origin) && gs_held_is_next(core, held)) {
             return held;
         }
@@ -96,13 +96,13 @@ static struct gs_held *new_held(const struct gs_batch_head *head, struct gs_slic
 }
 
 static void add(struct gs_core *core, struct gs_held *held) {
-    struct gs_held **link = &core->held;
+    struct gs_held **link = &core->quarantine.oldest;
     while (*link != NULL) {
         link = &(*link)->next;
     }
     *link = held;
     core->stats.held++;
-    core->held_bytes += sizeof *held + held->length;
+    core->quarantine.bytes += sizeof *held + held->length;
 }
 
 /* [version, reason, held, record] */
@@ -126,14 +126,14 @@ int gs_held_put(struct gs_core *core, const struct gs_batch_head *head, struct g
     }
     core->stats.batches_held++;
     if (core->stats.held >= GS_CORE_HELD_MAX ||
-        core->held_bytes + sizeof *known + record.length > GS_CORE_HELD_BYTES_MAX) {
+        core->quarantine.bytes + sizeof *known + record.length > GS_CORE_HELD_BYTES_MAX) {
         return 0; /* it is met again when there is room */
     }
     struct gs_held *held = new_held(head, record, reason, core->now_ms);
     if (held == NULL) {
         return 0;
     }
-    held->rights_moves = core->rights_moves;
+    held->rights_moves = core->quarantine.rights_moves;
     add(core, held);
     return keep_note(core, held);
 }
@@ -146,7 +146,7 @@ int gs_held_remove(struct gs_core *core, struct gs_held **link) {
     make_note_name(held, name);
     *link = held->next;
     core->stats.held--;
-    core->held_bytes -= sizeof *held + held->length;
+    core->quarantine.bytes -= sizeof *held + held->length;
     free(held);
     return gs_update_note(&core->later, name, &nothing);
 }
@@ -202,7 +202,7 @@ static bool has_ended(const struct gs_core *core, const struct gs_held *held) {
 
 int gs_held_start(struct gs_core *core) {
     int error = 0;
-    for (struct gs_held **link = &core->held; *link != NULL && error == 0;) {
+    for (struct gs_held **link = &core->quarantine.oldest; *link != NULL && error == 0;) {
         if ((*link)->reason == GS_EENDED && !has_ended(core, *link)) {
             error = gs_held_remove(core, link); /* whoever has the batch sends it again */
         } else {
@@ -213,9 +213,9 @@ int gs_held_start(struct gs_core *core) {
 }
 
 void gs_held_close(struct gs_core *core) {
-    while (core->held != NULL) {
-        struct gs_held *held = core->held;
-        core->held = held->next;
+    while (core->quarantine.oldest != NULL) {
+        struct gs_held *held = core->quarantine.oldest;
+        core->quarantine.oldest = held->next;
         free(held);
     }
 }

@@ -13,23 +13,23 @@ enum { AGAIN_MS = 50, WALK_MAX = 64 };
 /* The link on which the origin pushes to us, or NULL. */
 static const struct gs_peer_state *link_of(const struct gs_core *core, const gs_origin *origin) {
     const struct gs_origin_state *state = gs_registry_find(core, origin);
-    for (uint32_t i = 0; state != NULL && state->is_latest && i < core->peer_count; i++) {
-        if (memcmp(&core->peers[i].key, &state->key, sizeof state->key) == 0) {
-            return &core->peers[i];
+    for (uint32_t i = 0; state != NULL && state->is_latest && i < core->peers.count; i++) {
+        if (memcmp(&core->peers.list[i].key, &state->key, sizeof state->key) == 0) {
+            return &core->peers.list[i];
         }
     }
     return NULL;
 }
 
 static bool has_come(const struct gs_core *core, const struct gs_late *late) {
-    return gs_vector_seq(&core->applied, &late->origin) >= late->seq;
+    return gs_vector_seq(&core->origins.applied, &late->origin) >= late->seq;
 }
 
 /* True if all between what is applied and the batch waits in the queue, too: then the first of that lacks something,
  * and has said so when it came. */
 static bool follows_waiting(const struct gs_core *core, const struct gs_batch_head *head) {
     const struct gs_origin_state *state = gs_registry_find(core, &head->origin);
-    uint64_t next = gs_vector_seq(&core->applied, &head->origin) + 1;
+    uint64_t next = gs_vector_seq(&core->origins.applied, &head->origin) + 1;
     const struct gs_waiting *waiting = state != NULL ? state->waiting : NULL;
     uint32_t steps = 0;
     while (waiting != NULL && waiting->first_seq <= next && next < head->first_seq && steps++ < WALK_MAX) {
@@ -62,25 +62,25 @@ int gs_late_wait(struct gs_core *core, struct gs_peer_state *peer, const struct 
 
 int gs_late_tick(struct gs_core *core, struct gs_update *update) {
     int error = 0;
-    for (uint32_t i = 0; error == 0 && i < core->peer_count; i++) {
-        struct gs_late *late = &core->peers[i].late;
+    for (uint32_t i = 0; error == 0 && i < core->peers.count; i++) {
+        struct gs_late *late = &core->peers.list[i].late;
         if (late->due_mono_ms == 0 || late->due_mono_ms > core->mono_ms) {
             continue;
         }
-        if (!has_come(core, late) && core->peers[i].pulling) {
+        if (!has_come(core, late) && core->peers.list[i].pulling) {
             late->due_mono_ms = core->mono_ms + AGAIN_MS; /* what was asked before is not answered yet */
             continue;
         }
         late->due_mono_ms = 0;
-        error = has_come(core, late) ? 0 : gs_sync_pull(core, &core->peers[i], true, update);
+        error = has_come(core, late) ? 0 : gs_sync_pull(core, &core->peers.list[i], true, update);
     }
     return error;
 }
 
 uint64_t gs_late_deadline(const struct gs_core *core) {
     uint64_t next = UINT64_MAX;
-    for (uint32_t i = 0; i < core->peer_count; i++) {
-        uint64_t due = core->peers[i].late.due_mono_ms;
+    for (uint32_t i = 0; i < core->peers.count; i++) {
+        uint64_t due = core->peers.list[i].late.due_mono_ms;
         next = due != 0 && due < next ? due : next;
     }
     return next;

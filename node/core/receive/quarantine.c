@@ -101,7 +101,7 @@ static void write_fork(const struct gs_core *core, const struct gs_origin_state 
     gs_json_text(out, "detail", gs_error_message(GS_EFORK));
     gs_json_bool(out, "releasable", false);
     write_origin(core, &origin->origin, out);
-    gs_json_uint(out, "appliedSeq", gs_vector_seq(&core->stored, &origin->origin));
+    gs_json_uint(out, "appliedSeq", gs_vector_seq(&core->log.stored, &origin->origin));
     gs_json_uint(out, "bytes", origin->proof.length);
     write_sides(origin, out);
     if (with_record) {
@@ -111,7 +111,7 @@ static void write_fork(const struct gs_core *core, const struct gs_origin_state 
 }
 
 static int answer_one(const struct gs_core *core, struct gs_command *command) {
-    for (const struct gs_held *held = core->held; held != NULL; held = held->next) {
+    for (const struct gs_held *held = core->quarantine.oldest; held != NULL; held = held->next) {
         if (gs_slice_compare(command->held_id, gs_slice_make(held->id, strlen(held->id))) == 0) {
             command->held_reason = held->reason;
             command->held_releasable = gs_held_releasable(held->reason);
@@ -119,8 +119,8 @@ static int answer_one(const struct gs_core *core, struct gs_command *command) {
             return command->json.failed;
         }
     }
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        const struct gs_origin_state *origin = core->origins[i];
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        const struct gs_origin_state *origin = core->origins.list[i];
         char id[2 * GS_ORIGIN_SIZE + 1];
         sodium_bin2hex(id, sizeof id, origin->origin.bytes, GS_ORIGIN_SIZE);
         if (origin->forked && gs_slice_compare(command->held_id, gs_slice_make(id, sizeof id - 1)) == 0) {
@@ -136,12 +136,12 @@ static int answer_all(const struct gs_core *core, struct gs_command *command) {
     struct gs_buffer *out = &command->json;
     gs_json_object(out, NULL);
     gs_json_array(out, "items");
-    for (const struct gs_held *held = core->held; held != NULL; held = held->next) {
+    for (const struct gs_held *held = core->quarantine.oldest; held != NULL; held = held->next) {
         write_held(core, held, false, out);
     }
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        if (core->origins[i]->forked) {
-            write_fork(core, core->origins[i], false, out);
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        if (core->origins.list[i]->forked) {
+            write_fork(core, core->origins.list[i], false, out);
         }
     }
     gs_json_end_array(out);

@@ -31,7 +31,7 @@ static int place_in_chain(const struct gs_core *core, const struct gs_origin_sta
     if (gs_decision_forbids(core, head)) {
         return GS_EBUSY;
     }
-    const struct gs_head *last = gs_vector_find(&core->applied, &head->origin);
+    const struct gs_head *last = gs_vector_find(&core->origins.applied, &head->origin);
     uint64_t seq = last != NULL ? last->seq : 0;
     if (gs_batch_last_seq(head) <= seq) {
         return gs_registry_check_end(origin, gs_batch_last_seq(head), &head->hash) == 0 ? GS_EBUSY : GS_ECHAIN;
@@ -73,9 +73,9 @@ static int apply_record(struct gs_core *core, struct gs_origin_state *origin, co
         error = error == 0 ? gs_decisions_note(core, head, events) : error;
         core->stats.events_remote += head->count;
         bool only_ack = head->count == 1 && events[0].change_count == 0;
-        if (!only_ack && !core->ack_due) {
-            core->ack_due = true;
-            core->ack_mono_ms = core->mono_ms + core->config.ack_interval_ms;
+        if (!only_ack && !core->ack.due) {
+            core->ack.due = true;
+            core->ack.mono_ms = core->mono_ms + core->config.ack_interval_ms;
         }
     }
     gs_arena_close(&arena);
@@ -85,8 +85,8 @@ static int apply_record(struct gs_core *core, struct gs_origin_state *origin, co
 /* Our own origin's batches come back when our store has lost them: a new incarnation goes on, the old one's batches are
  * taken like anyone's. `place` GS_ECHAIN: their numbers were given out again meanwhile. */
 static int meet_own_past(struct gs_core *core, const struct gs_batch_head *head, int place) {
-    bool ours = gs_origin_equal(&head->origin, &core->self->origin);
-    bool unknown = place == GS_ECHAIN || gs_batch_last_seq(head) > gs_vector_seq(&core->applied, &head->origin);
+    bool ours = gs_origin_equal(&head->origin, &core->origins.self->origin);
+    bool unknown = place == GS_ECHAIN || gs_batch_last_seq(head) > gs_vector_seq(&core->origins.applied, &head->origin);
     return ours && unknown ? gs_core_reincarnate(core) : 0;
 }
 
@@ -192,7 +192,7 @@ int gs_remote_record(struct gs_core *core, struct gs_peer_state *peer, const str
         return refuse(core, peer, update);
     }
     int failed = meet_own_past(core, &arrival->head, error);
-    if (failed != 0 || core->must_reload) { /* judged by events that are given up, it could be held for good */
+    if (failed != 0 || core->mode.must_reload) { /* judged by events that are given up, it could be held for good */
         return failed;
     }
     if (error == GS_ECHAIN) {
@@ -205,7 +205,7 @@ int gs_remote_record(struct gs_core *core, struct gs_peer_state *peer, const str
     if (closing != 0) {
         return closing == GS_EENDED && error == 0 ? gs_held_put(core, &arrival->head, arrival->bytes, closing) : 0;
     }
-    if (core->open.records.length > OPEN_BYTES_MAX) {
+    if (core->log.open.records.length > OPEN_BYTES_MAX) {
         return 0; /* as if it were still on its way */
     }
     if (error == GS_EGAP || !gs_causal_ready(core, &arrival->head)) {

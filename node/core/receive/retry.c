@@ -10,11 +10,12 @@
  * to parse one is to hash it: so what was missing last time is looked at first. */
 static bool is_ready(const struct gs_core *core, const struct gs_origin_state *origin) {
     struct gs_waiting *first = origin->waiting;
-    uint64_t seq = gs_vector_seq(&core->applied, &origin->origin);
+    uint64_t seq = gs_vector_seq(&core->origins.applied, &origin->origin);
     if (first->is_cold && first->arrivals == core->cold.arrivals) {
         return false;
     }
-    if (first->first_seq > seq + 1 || gs_vector_seq(&core->applied, &first->blocker.origin) < first->blocker.seq) {
+    if (first->first_seq > seq + 1 ||
+        gs_vector_seq(&core->origins.applied, &first->blocker.origin) < first->blocker.seq) {
         return false;
     }
     struct gs_record record;
@@ -51,8 +52,8 @@ int gs_causal_drain(struct gs_core *core) {
     bool moved = core->stats.causal_bytes > 0;
     while (moved) {
         moved = false;
-        for (uint32_t i = 0; i < core->origin_count; i++) {
-            int error = drain_origin(core, core->origins[i], &moved);
+        for (uint32_t i = 0; i < core->origins.count; i++) {
+            int error = drain_origin(core, core->origins.list[i], &moved);
             if (error != 0) {
                 return error;
             }
@@ -77,17 +78,17 @@ static bool is_due(const struct gs_core *core, const struct gs_held *held) {
 static bool is_worth_trying(const struct gs_core *core, const struct gs_held *held) {
     struct gs_batch_head head;
     if (is_due(core, held) || held->reason == GS_ECLOSING ||
-        (held->reason == GS_EOVERSPENT && held->rights_moves != core->rights_moves)) {
+        (held->reason == GS_EOVERSPENT && held->rights_moves != core->quarantine.rights_moves)) {
         return true;
     }
-    return core->look_at_releases && gs_held_releasable(held->reason) &&
+    return core->quarantine.look_at_releases && gs_held_releasable(held->reason) &&
            gs_held_read_head(gs_slice_make(held->record, held->length), &head) && gs_held_is_released(core, &head.hash);
 }
 
 int gs_held_retry(struct gs_core *core) {
     bool moved = false;
     bool waits = false; /* for a state that is on its way into memory */
-    struct gs_held **link = &core->held;
+    struct gs_held **link = &core->quarantine.oldest;
     while (*link != NULL) {
         struct gs_held *held = *link;
         struct gs_origin_state *origin = gs_registry_find(core, &held->origin);
@@ -95,7 +96,7 @@ int gs_held_retry(struct gs_core *core) {
         int error = gone ? 0 : GS_EBUSY;
         if (!gone && is_worth_trying(core, held)) {
             error = gs_remote_apply_held(core, origin, held);
-            held->rights_moves = error == GS_EGAP ? held->rights_moves : core->rights_moves;
+            held->rights_moves = error == GS_EGAP ? held->rights_moves : core->quarantine.rights_moves;
             waits = waits || error == GS_EGAP;
             moved = moved || error == 0;
         }
@@ -112,6 +113,6 @@ int gs_held_retry(struct gs_core *core) {
             return error;
         }
     }
-    core->look_at_releases = core->look_at_releases && waits;
+    core->quarantine.look_at_releases = core->quarantine.look_at_releases && waits;
     return moved ? gs_causal_drain(core) : 0;
 }

@@ -43,7 +43,7 @@ static int check(const struct gs_core *core, const struct gs_batch_head *head) {
 static bool is_there(const struct gs_core *core, const struct gs_batch_head *head) {
     const struct gs_origin_state *origin = gs_registry_find(core, &head->origin);
     uint64_t last = gs_batch_last_seq(head);
-    return origin != NULL && last <= gs_vector_seq(&core->applied, &head->origin) &&
+    return origin != NULL && last <= gs_vector_seq(&core->origins.applied, &head->origin) &&
            gs_registry_check_end(origin, last, &head->hash) == 0;
 }
 
@@ -110,15 +110,15 @@ int gs_vouch(const struct gs_core *core, const struct gs_slice *records, uint32_
 }
 
 void gs_vouch_applied(struct gs_core *core, struct gs_origin_state *origin, bool checked) {
-    core->tails_unchecked += (checked ? 0u : 1u) - (origin->tail_unchecked ? 1u : 0u);
+    core->validation.tails_unchecked += (checked ? 0u : 1u) - (origin->tail_unchecked ? 1u : 0u);
     origin->tail_unchecked = !checked;
     origin->tail_spoilt = false;
 }
 
 void gs_vouch_seal(struct gs_core *core) {
-    for (uint32_t i = 0; i < core->origin_count && core->tails_unchecked > 0; i++) {
-        struct gs_origin_state *origin = core->origins[i];
-        const struct gs_head *head = gs_vector_find(&core->applied, &origin->origin);
+    for (uint32_t i = 0; i < core->origins.count && core->validation.tails_unchecked > 0; i++) {
+        struct gs_origin_state *origin = core->origins.list[i];
+        const struct gs_head *head = gs_vector_find(&core->origins.applied, &origin->origin);
         if (origin->tail_unchecked && head != NULL) {
             bool good = gs_batch_verify_hash(&origin->key, &head->hash, origin->tail_signature) == 0;
             gs_vouch_applied(core, origin, true);
@@ -128,8 +128,8 @@ void gs_vouch_seal(struct gs_core *core) {
 }
 
 bool gs_vouch_whole(const struct gs_core *core) {
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        if (core->origins[i]->tail_spoilt) {
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        if (core->origins.list[i]->tail_spoilt) {
             return false;
         }
     }
@@ -139,7 +139,7 @@ bool gs_vouch_whole(const struct gs_core *core) {
 /* True if a receiver will find the batch's own signature good. */
 static bool may_end(const struct gs_core *core, const struct gs_batch_head *head) {
     const struct gs_origin_state *origin = gs_registry_find(core, &head->origin);
-    const struct gs_head *newest = gs_vector_find(&core->stored, &head->origin);
+    const struct gs_head *newest = gs_vector_find(&core->log.stored, &head->origin);
     bool is_newest = newest != NULL && newest->seq == gs_batch_last_seq(head);
     return gs_run_is_anchor(head) || (is_newest && (origin == NULL || !origin->tail_spoilt));
 }

@@ -224,7 +224,7 @@ int gs_check_judge(struct gs_core *core, const struct gs_write_change *change, c
     }
     struct gs_buffer region = {0};
     struct gs_problem cause = {0};
-    gs_registry_write_name(core, &core->self->origin, &region);
+    gs_registry_write_name(core, &core->origins.self->origin, &region);
     const struct gs_check_case judged = {.aggregate = target->aggregate,
                                          .schema = &rules->schema,
                                          .delta = delta,

@@ -81,7 +81,7 @@ static int look(struct gs_core *core, struct gs_command *command, struct gs_slic
     struct gs_order_place place;
     struct gs_slice type = command->list_type;
     bool is_volatile = gs_volatile_ttl_ms(core, type) > 0;
-    const struct gs_order *listed = is_volatile ? &core->volatiles.listed : &core->listed;
+    const struct gs_order *listed = is_volatile ? &core->volatiles.listed : &core->cells.listed;
     const struct gs_table_entry *entry = gs_order_after(listed, key, &place);
     struct gs_slice id = id_of(entry, type);
     struct gs_slice last = {0};

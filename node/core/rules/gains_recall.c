@@ -18,7 +18,7 @@ struct gs_gains_recall gs_gains_recall_range(const struct gs_core *core) {
         uint64_t of_type = rules != NULL ? gs_gains_span_ms(&rules->schema) : 0;
         span_ms = of_type > span_ms ? of_type : span_ms;
     }
-    return (struct gs_gains_recall){.last = span_ms > 0 ? core->checkpoint_position : 0,
+    return (struct gs_gains_recall){.last = span_ms > 0 ? core->keep.checkpoint_position : 0,
                                     .since_ms = core->now_ms > span_ms ? core->now_ms - span_ms : 0};
 }
 

@@ -18,8 +18,8 @@ static bool has_all_of_ours(const struct gs_core *core, const struct gs_peer_sta
     for (uint32_t i = 0; i < peer->told.count; i++) {
         const struct gs_head *head = &peer->told.heads[i];
         const struct gs_origin_state *origin = gs_registry_find(core, &head->origin);
-        bool may_be_ours = origin == NULL || same_key(&origin->key, &core->self->key);
-        if (may_be_ours && gs_vector_seq(&core->applied, &head->origin) < head->seq) {
+        bool may_be_ours = origin == NULL || same_key(&origin->key, &core->origins.self->key);
+        if (may_be_ours && gs_vector_seq(&core->origins.applied, &head->origin) < head->seq) {
             return false;
         }
     }
@@ -30,17 +30,18 @@ static bool has_all_of_ours(const struct gs_core *core, const struct gs_peer_sta
  * that by its vector, or by a batch that depends on this incarnation. This is evidence and no proof: the region may
  * apply more later, from its causal queue. */
 static bool has_earlier_incarnations(const struct gs_core *core) {
-    for (uint32_t i = 0; i < core->peer_count; i++) {
-        if (core->peers[i].heard && !has_all_of_ours(core, &core->peers[i])) {
+    for (uint32_t i = 0; i < core->peers.count; i++) {
+        if (core->peers.list[i].heard && !has_all_of_ours(core, &core->peers.list[i])) {
             return false;
         }
     }
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        const struct gs_origin_state *origin = core->origins[i];
-        bool shown = same_key(&origin->key, &core->self->key) || !origin->is_latest ||
-                     gs_origins_is_complete(core, origin) || gs_vector_seq(&origin->witnessed, &core->self->origin) > 0;
-        for (uint32_t j = 0; !shown && j < core->peer_count; j++) {
-            shown = same_key(&core->peers[j].key, &origin->key) && has_all_of_ours(core, &core->peers[j]);
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        const struct gs_origin_state *origin = core->origins.list[i];
+        bool shown = same_key(&origin->key, &core->origins.self->key) || !origin->is_latest ||
+                     gs_origins_is_complete(core, origin) ||
+                     gs_vector_seq(&origin->witnessed, &core->origins.self->origin) > 0;
+        for (uint32_t j = 0; !shown && j < core->peers.count; j++) {
+            shown = same_key(&core->peers.list[j].key, &origin->key) && has_all_of_ours(core, &core->peers.list[j]);
         }
         if (!shown) {
             return false;
@@ -54,37 +55,37 @@ static bool has_earlier_incarnations(const struct gs_core *core) {
 static void limit_by(const struct gs_core *core, const struct gs_origin_state *writer,
                      struct gs_verdict_origin *origins, gs_hlc *final_clock) {
     *final_clock = writer->clock_last < *final_clock ? writer->clock_last : *final_clock;
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        uint64_t seq = gs_vector_seq(&writer->witnessed, &core->origins[i]->origin);
-        if (core->origins[i] != writer && seq < origins[i].acknowledged) {
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        uint64_t seq = gs_vector_seq(&writer->witnessed, &core->origins.list[i]->origin);
+        if (core->origins.list[i] != writer && seq < origins[i].acknowledged) {
             origins[i].acknowledged = seq;
         }
     }
 }
 
 static void describe(const struct gs_core *core, const struct gs_command *command, struct gs_verdict_origin *origins) {
-    bool known = gs_origins_are_known(core) && !core->waiting_for_peers;
+    bool known = gs_origins_are_known(core) && !core->mode.waiting_for_peers;
     /* An earlier incarnation may have written a verdict that has not arrived yet. Only its closing excludes that
      * (gossip/CLOSING.md), and makes it inherited. The weaker evidence is used where closing is switched off. */
     bool caught_up = core->config.close_after_ms == 0 && has_earlier_incarnations(core);
     /* A compensation may need the rights of bounded counters that are being taken over. */
-    bool may_write = known && !core->retired && !core->closings.look_for_rights && !core->closings.is_looking;
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        const struct gs_origin_state *origin = core->origins[i];
-        uint64_t seq = gs_vector_seq(&core->applied, &origin->origin);
-        seq += origin == core->self ? core->writer.count : 0;
-        bool owned = origin == core->self || command->origins[i].is_inherited;
-        bool earlier = same_key(&origin->key, &core->self->key) && core->self->is_latest;
+    bool may_write = known && !core->mode.retired && !core->closings.look_for_rights && !core->closings.is_looking;
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        const struct gs_origin_state *origin = core->origins.list[i];
+        uint64_t seq = gs_vector_seq(&core->origins.applied, &origin->origin);
+        seq += origin == core->origins.self ? core->log.writer.count : 0;
+        bool owned = origin == core->origins.self || command->origins[i].is_inherited;
+        bool earlier = same_key(&origin->key, &core->origins.self->key) && core->origins.self->is_latest;
         origins[i] = (struct gs_verdict_origin){.seq = seq,
                                                 .acknowledged = known ? seq : 0,
                                                 .is_complete = gs_origins_is_complete(core, origin),
                                                 .is_ours = owned || earlier,
                                                 .may_write = may_write && (owned || (earlier && caught_up))};
     }
-    command->verdicts->final_clock = known ? core->clock : 0;
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        if (core->origins[i] != core->self && !origins[i].is_complete) {
-            limit_by(core, core->origins[i], origins, &command->verdicts->final_clock);
+    command->verdicts->final_clock = known ? core->clocks.hlc : 0;
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        if (core->origins.list[i] != core->origins.self && !origins[i].is_complete) {
+            limit_by(core, core->origins.list[i], origins, &command->verdicts->final_clock);
         }
     }
 }
@@ -93,13 +94,14 @@ static void describe(const struct gs_core *core, const struct gs_command *comman
  * restart has forgotten that one was due, or an earlier incarnation's last batch is itself an acknowledgement. */
 static void acknowledge(struct gs_core *core) {
     struct gs_judging *judging = &core->rules.judging;
-    for (uint32_t i = 0; i < core->origin_count && !core->ack_due; i++) {
-        const struct gs_origin_state *origin = core->origins[i];
+    for (uint32_t i = 0; i < core->origins.count && !core->ack.due; i++) {
+        const struct gs_origin_state *origin = core->origins.list[i];
         bool awaited = !judging->has_acknowledged || (!origin->is_latest && origin->closed == 0);
-        if (awaited && origin != core->self &&
-            gs_vector_seq(&core->self->witnessed, &origin->origin) < gs_vector_seq(&core->applied, &origin->origin)) {
-            core->ack_due = true;
-            core->ack_mono_ms = core->mono_ms;
+        if (awaited && origin != core->origins.self &&
+            gs_vector_seq(&core->origins.self->witnessed, &origin->origin) <
+                gs_vector_seq(&core->origins.applied, &origin->origin)) {
+            core->ack.due = true;
+            core->ack.mono_ms = core->mono_ms;
         }
     }
     judging->has_acknowledged = true;
@@ -133,7 +135,7 @@ static int exchange_progress(struct gs_core *core, struct gs_verdict_exchange *e
 
 int gs_judging_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     struct gs_verdict_exchange *exchange = command->verdicts;
-    struct gs_verdict_origin *origins = gs_arena_alloc(&command->arena, core->origin_count * sizeof *origins + 1);
+    struct gs_verdict_origin *origins = gs_arena_alloc(&command->arena, core->origins.count * sizeof *origins + 1);
     command->error = origins == NULL ? GS_ENOMEM : exchange_progress(core, exchange, update);
     if (origins == NULL || command->error != 0) {
         return gs_update_answer(update, command);
@@ -142,12 +144,14 @@ int gs_judging_command(struct gs_core *core, struct gs_command *command, struct 
     exchange->origins = origins;
     exchange->has_schemas = core->rules.judging.has_schemas;
     exchange->now_ms = core->now_ms;
-    exchange->stored_position = core->position;
+    exchange->stored_position = core->log.position;
     if (!exchange->has_schemas) {
         return gs_update_answer(update, command);
     }
     acknowledge(core);
-    uint64_t group = !gs_group_is_empty(core) ? core->open.number : core->in_flight ? core->flight.number : 0;
+    uint64_t group = !gs_group_is_empty(core) ? core->log.open.number
+                     : core->log.in_flight    ? core->log.flight.number
+                                              : 0;
     return gs_group_answer(core, command, group, update);
 }
 
@@ -156,16 +160,16 @@ int gs_judging_command(struct gs_core *core, struct gs_command *command, struct 
 uint64_t gs_judging_truncation_limit(struct gs_core *core) {
     struct gs_judging *judging = &core->rules.judging;
     if (!core->config.judges || !judging->has_schemas) {
-        return core->truncate_low;
+        return core->truncation.low;
     }
-    if (judging->next_position == 0 || judging->position >= core->position) {
-        judging->next_limit = core->truncate_low;
-        judging->next_position = core->position;
+    if (judging->next_position == 0 || judging->position >= core->log.position) {
+        judging->next_limit = core->truncation.low;
+        judging->next_position = core->log.position;
     }
     if (judging->position >= judging->next_position) {
         judging->limit = judging->next_limit;
-        judging->next_limit = core->truncate_low;
-        judging->next_position = core->position;
+        judging->next_limit = core->truncation.low;
+        judging->next_position = core->log.position;
     }
     return judging->limit;
 }

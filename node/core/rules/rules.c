@@ -251,7 +251,7 @@ int gs_rules_follow(struct gs_core *core, const struct gs_cell *cell) {
     struct page *old = (struct page *)gs_table_find(&core->rules.types, gs_cell_id(cell));
     core->indexes.look = true;
     if (old != NULL) {
-        core->names_changed = core->names_changed || old->rules.schema.rename_count > 0;
+        core->cells.names_changed = core->cells.names_changed || old->rules.schema.rename_count > 0;
         gs_table_remove(&core->rules.types, &old->entry);
         free_page(core, old);
     }
@@ -263,7 +263,7 @@ int gs_rules_follow(struct gs_core *core, const struct gs_cell *cell) {
     }
     page->entry.key = gs_cell_id(cell);
     page->version = cell->version;
-    core->names_changed = core->names_changed || (page->readable && page->rules.schema.rename_count > 0);
+    core->cells.names_changed = core->cells.names_changed || (page->readable && page->rules.schema.rename_count > 0);
     if (error == 0 && page->rules.check.length > 0) {
         /* It compiled when it was written. Where it does not now, writes are refused: gs_check_judge. */
         error = gs_check_compile(core, page->rules.check, &page->rules.script, &problem) == GS_ENOMEM ? GS_ENOMEM : 0;
@@ -277,8 +277,8 @@ int gs_rules_follow(struct gs_core *core, const struct gs_cell *cell) {
 
 bool gs_rules_are_current(const struct gs_core *core) {
     size_t count = 0;
-    for (struct gs_table_entry *it = gs_table_next(&core->cells, NULL); it != NULL;
-         it = gs_table_next(&core->cells, it)) {
+    for (struct gs_table_entry *it = gs_table_next(&core->cells.table, NULL); it != NULL;
+         it = gs_table_next(&core->cells.table, it)) {
         const struct gs_cell *cell = (const struct gs_cell *)it;
         if (cell->listed && gs_slice_is(gs_cell_type(cell), GS_SCHEMA_TYPE)) {
             const struct page *page = (const struct page *)gs_table_find(&core->rules.types, gs_cell_id(cell));

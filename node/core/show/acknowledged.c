@@ -13,9 +13,9 @@
 /* Events stored here that `known` does not have. */
 static uint64_t count_lacking(const struct gs_core *core, const struct gs_vector *known) {
     uint64_t events = 0;
-    for (uint32_t i = 0; i < core->stored.count; i++) {
-        uint64_t has = gs_vector_seq(known, &core->stored.heads[i].origin);
-        events += core->stored.heads[i].seq > has ? core->stored.heads[i].seq - has : 0;
+    for (uint32_t i = 0; i < core->log.stored.count; i++) {
+        uint64_t has = gs_vector_seq(known, &core->log.stored.heads[i].origin);
+        events += core->log.stored.heads[i].seq > has ? core->log.stored.heads[i].seq - has : 0;
     }
     return events;
 }
@@ -37,7 +37,7 @@ static void write_region(const struct gs_core *core, const struct gs_trust_entry
 
 void gs_status_write_log(const struct gs_core *core, struct gs_buffer *out) {
     gs_json_object(out, NULL);
-    gs_json_uint(out, "gone", core->base_position);
+    gs_json_uint(out, "gone", core->base.position);
     gs_json_array(out, "acknowledged");
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         if (gs_stable_counts(core, &core->config.trust->entries[i])) {

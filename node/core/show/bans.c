@@ -10,7 +10,7 @@
 static int visit_cell(const struct gs_core *core, const struct gs_cell *cell, gs_ban_fn visit, void *context) {
     struct gs_buffer state = {0};
     struct gs_ban ban = {0};
-    if (cell->last_group > core->stored_group) {
+    if (cell->last_group > core->log.stored_group) {
         return 0;
     }
     int error = gs_aggregate_write_value(cell->aggregate, &state);
@@ -32,10 +32,10 @@ int gs_core_visit_bans(const struct gs_core *core, struct gs_slice id, gs_ban_fn
     struct gs_order_place place;
     int result = 0;
     const struct gs_table_entry *entry =
-        gs_order_after(&core->listed, gs_slice_make(before, sizeof before - 1), &place);
+        gs_order_after(&core->cells.listed, gs_slice_make(before, sizeof before - 1), &place);
     while (entry != NULL && result == 0 && gs_slice_compare(gs_cell_type((const struct gs_cell *)entry), type) == 0) {
         result = visit_cell(core, (const struct gs_cell *)entry, visit, context);
-        entry = gs_order_next(&core->listed, &place);
+        entry = gs_order_next(&core->cells.listed, &place);
     }
     return result;
 }

@@ -22,7 +22,7 @@ int gs_core_write_conflicts(const struct gs_core *core, uint64_t after, uint32_t
         entry = entry->older;
     }
     gs_json_array(out, NULL);
-    for (; entry != NULL && entry->number > after && entry->group <= core->stored_group && count < max;
+    for (; entry != NULL && entry->number > after && entry->group <= core->log.stored_group && count < max;
          entry = entry->newer) {
         count++;
         gs_ledger_write_entry(core, entry, out);
@@ -34,12 +34,12 @@ int gs_core_write_conflicts(const struct gs_core *core, uint64_t after, uint32_t
 }
 
 static void write_head(const struct gs_core *core, const gs_public_key *key, struct gs_buffer *out) {
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        const struct gs_origin_state *origin = core->origins[i];
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        const struct gs_origin_state *origin = core->origins.list[i];
         if (origin->is_latest && memcmp(&origin->key, key, sizeof *key) == 0) {
             gs_json_object(out, "head");
             gs_json_hex(out, "origin", origin->origin.bytes, GS_ORIGIN_SIZE);
-            gs_json_uint(out, "seq", gs_vector_seq(&core->stored, &origin->origin));
+            gs_json_uint(out, "seq", gs_vector_seq(&core->log.stored, &origin->origin));
             gs_json_end_object(out);
             return;
         }
@@ -48,8 +48,8 @@ static void write_head(const struct gs_core *core, const gs_public_key *key, str
 }
 
 static void write_last_seen(const struct gs_core *core, const gs_public_key *key, struct gs_buffer *out) {
-    for (uint32_t i = 0; i < core->peer_count; i++) {
-        const struct gs_peer_state *peer = &core->peers[i];
+    for (uint32_t i = 0; i < core->peers.count; i++) {
+        const struct gs_peer_state *peer = &core->peers.list[i];
         if (memcmp(&peer->key, key, sizeof *key) == 0) {
             uint64_t ago = core->mono_ms - peer->heard_mono_ms;
             gs_json_uint(out, "lastSeenMs", core->now_ms > ago ? core->now_ms - ago : 0);

@@ -15,10 +15,11 @@
 
 /* Have all origins that go by a region's plain name applied as much of `ended` as we have? */
 static bool is_agreed(const struct gs_core *core, const struct gs_origin_state *ended) {
-    uint64_t seq = gs_vector_seq(&core->stored, &ended->origin);
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        const struct gs_origin_state *origin = core->origins[i];
-        if (origin->is_latest && origin != core->self && gs_vector_seq(&origin->witnessed, &ended->origin) < seq) {
+    uint64_t seq = gs_vector_seq(&core->log.stored, &ended->origin);
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        const struct gs_origin_state *origin = core->origins.list[i];
+        if (origin->is_latest && origin != core->origins.self &&
+            gs_vector_seq(&origin->witnessed, &ended->origin) < seq) {
             return false;
         }
     }
@@ -26,8 +27,8 @@ static bool is_agreed(const struct gs_core *core, const struct gs_origin_state *
 }
 
 static bool has_origin(const struct gs_core *core, const gs_public_key *key) {
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        if (memcmp(&core->origins[i]->key, key, sizeof *key) == 0) {
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        if (memcmp(&core->origins.list[i]->key, key, sizeof *key) == 0) {
             return true;
         }
     }
@@ -55,11 +56,11 @@ static uint64_t final_ms(const struct gs_core *core) {
         return 0;
     }
     /* Ours: the next event is stamped now at the earliest, and after all that was seen. */
-    uint64_t least = gs_hlc_ms(core->clock) > core->now_ms ? gs_hlc_ms(core->clock) : core->now_ms;
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        const struct gs_origin_state *origin = core->origins[i];
+    uint64_t least = gs_hlc_ms(core->clocks.hlc) > core->now_ms ? gs_hlc_ms(core->clocks.hlc) : core->now_ms;
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        const struct gs_origin_state *origin = core->origins.list[i];
         uint64_t last = gs_hlc_ms(origin->clock_last);
-        if (origin != core->self && !gs_origins_is_complete(core, origin) && last < least) {
+        if (origin != core->origins.self && !gs_origins_is_complete(core, origin) && last < least) {
             least = last;
         }
     }
@@ -69,10 +70,11 @@ static uint64_t final_ms(const struct gs_core *core) {
 static int copy_origin(const struct gs_core *core, const struct gs_origin_state *state, struct gs_origin_name *ret) {
     struct gs_buffer name = {0};
     gs_registry_write_name(core, &state->origin, &name);
-    *ret = (struct gs_origin_name){.origin = state->origin,
-                                   .key = state->key,
-                                   .is_latest = state->is_latest,
-                                   .is_inherited = gs_closing_inherits(core, &state->origin, &core->self->origin)};
+    *ret =
+        (struct gs_origin_name){.origin = state->origin,
+                                .key = state->key,
+                                .is_latest = state->is_latest,
+                                .is_inherited = gs_closing_inherits(core, &state->origin, &core->origins.self->origin)};
     memcpy(ret->region, state->region, sizeof ret->region);
     int error = name.failed;
     if (error == 0 && name.length < sizeof ret->name) {
@@ -83,13 +85,13 @@ static int copy_origin(const struct gs_core *core, const struct gs_origin_state 
 }
 
 int gs_origins_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
-    struct gs_origin_name *origins = gs_arena_alloc(&command->arena, core->origin_count * sizeof *origins + 1);
+    struct gs_origin_name *origins = gs_arena_alloc(&command->arena, core->origins.count * sizeof *origins + 1);
     command->error = origins == NULL ? GS_ENOMEM : 0;
-    for (uint32_t i = 0; command->error == 0 && i < core->origin_count; i++) {
-        command->error = copy_origin(core, core->origins[i], &origins[i]);
+    for (uint32_t i = 0; command->error == 0 && i < core->origins.count; i++) {
+        command->error = copy_origin(core, core->origins.list[i], &origins[i]);
     }
     command->origins = origins;
-    command->origin_count = command->error == 0 ? core->origin_count : 0;
+    command->origin_count = command->error == 0 ? core->origins.count : 0;
     command->final_ms = final_ms(core);
     return command->verdicts != NULL && command->error == 0 ? gs_judging_command(core, command, update)
                                                             : gs_update_answer(update, command);

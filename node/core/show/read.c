@@ -43,7 +43,7 @@ static const struct gs_table_entry *publishable(struct gs_core *core, const stru
         return cell != NULL ? &cell->entry : NULL;
     }
     struct gs_cell *cell = gs_cell_find(core, key->aggregate_type, key->aggregate_id);
-    return cell != NULL && cell->last_group <= core->stored_group ? &cell->entry : NULL;
+    return cell != NULL && cell->last_group <= core->log.stored_group ? &cell->entry : NULL;
 }
 
 /* What is stored already may be kept by the request threads for the next reader. */
@@ -103,7 +103,7 @@ static int read_earlier(struct gs_core *core, struct gs_command *command, struct
     const struct gs_rules *rules = gs_rules_find(core, document.type);
     struct gs_buffer json = {0};
     uint8_t key[GS_CELL_KEY_MAX];
-    document.region = core->self->region;
+    document.region = core->origins.self->region;
     document.home = gs_home_region(core, document.type, document.id);
     document.schema = rules != NULL ? &rules->schema : NULL;
     if (gs_document_write(&document, gs_registry_namer(core), &json) == 0) {
@@ -236,7 +236,7 @@ static int write_items(struct gs_core *core, struct gs_command *command, uint64_
     struct gs_order_place place;
     struct gs_slice last = {0};
     const struct gs_order *listed =
-        gs_volatile_ttl_ms(core, command->list_type) > 0 ? &core->volatiles.listed : &core->listed;
+        gs_volatile_ttl_ms(core, command->list_type) > 0 ? &core->volatiles.listed : &core->cells.listed;
     struct gs_slice id = id_in(command, gs_order_after(listed, gs_slice_make(key, length), &place));
     struct gs_buffer *out = &command->json;
     gs_json_object(out, NULL);
@@ -265,7 +265,7 @@ int gs_list_count(const struct gs_core *core, struct gs_command *command) {
     struct gs_slice type = command->list_type;
     struct gs_slice prefix = command->list_prefix;
     bool is_volatile = type.length > 0 && gs_volatile_ttl_ms(core, type) > 0;
-    const struct gs_order *listed = is_volatile ? &core->volatiles.listed : &core->listed;
+    const struct gs_order *listed = is_volatile ? &core->volatiles.listed : &core->cells.listed;
     if (type.length == 0) {
         command->list_count = listed->count - gs_order_count(listed, own[0], own[1]);
         return 0;
@@ -318,7 +318,7 @@ static int list_types(const struct gs_core *core, struct gs_command *command) {
     if (command->types == NULL) {
         return GS_ENOMEM;
     }
-    int error = add_types(command, &core->listed, false);
+    int error = add_types(command, &core->cells.listed, false);
     return error != 0 ? error : add_types(command, &core->volatiles.listed, true);
 }
 
@@ -338,7 +338,7 @@ int gs_list_command(struct gs_core *core, struct gs_command *command, struct gs_
          lost != 0)) {
         return lost;
     }
-    uint64_t group = gs_volatile_ttl_ms(core, command->list_type) > 0 ? 0 : core->unlisted_group;
+    uint64_t group = gs_volatile_ttl_ms(core, command->list_type) > 0 ? 0 : core->cells.unlisted_group;
     command->error = write_items(core, command, &group);
     return gs_group_answer(core, command, command->error == 0 ? group : 0, update);
 }

@@ -60,8 +60,8 @@ static int look_at(struct explanation *all, const struct gs_vector *applied, con
 static int look_at_origins(struct explanation *all) {
     const struct gs_core *core = all->core;
     int error = 0;
-    for (uint32_t i = 0; error == 0 && i < core->stored.count; i++) {
-        const struct gs_origin_state *origin = gs_registry_find(core, &core->stored.heads[i].origin);
+    for (uint32_t i = 0; error == 0 && i < core->log.stored.count; i++) {
+        const struct gs_origin_state *origin = gs_registry_find(core, &core->log.stored.heads[i].origin);
         struct gs_vector applied = {0};
         if (!gs_stable_may_write(core, origin)) {
             continue;
@@ -74,8 +74,8 @@ static int look_at_origins(struct explanation *all) {
 }
 
 static bool may_write(const struct gs_core *core, const gs_public_key *key) {
-    for (uint32_t i = 0; i < core->stored.count; i++) {
-        const struct gs_origin_state *origin = gs_registry_find(core, &core->stored.heads[i].origin);
+    for (uint32_t i = 0; i < core->log.stored.count; i++) {
+        const struct gs_origin_state *origin = gs_registry_find(core, &core->log.stored.heads[i].origin);
         if (memcmp(&origin->key, key, sizeof *key) == 0 && gs_stable_may_write(core, origin)) {
             return true;
         }

@@ -8,14 +8,14 @@
 
 void gs_core_get_stats(const struct gs_core *core, struct gs_core_stats *ret_stats) {
     *ret_stats = core->stats;
-    ret_stats->peers = core->peer_count;
+    ret_stats->peers = core->peers.count;
     ret_stats->clock_wrong = gs_clocks_are_off(core);
     ret_stats->clock_ahead_ms = gs_clocks_ahead_ms(core);
-    for (uint32_t i = 0; i < core->peer_count; i++) {
-        ret_stats->behind_base += core->peers[i].has_lost ? 1 : 0;
+    for (uint32_t i = 0; i < core->peers.count; i++) {
+        ret_stats->behind_base += core->peers.list[i].has_lost ? 1 : 0;
     }
     ret_stats->conflicts = core->ledger.recorded;
-    ret_stats->open_events = core->writer.count;
+    ret_stats->open_events = core->log.writer.count;
     ret_stats->index_bytes = gs_indexes_bytes(core);
     ret_stats->volatiles = core->volatiles.cells.count;
     ret_stats->volatile_bytes = core->volatiles.bytes;
@@ -31,8 +31,8 @@ void gs_core_get_stats(const struct gs_core *core, struct gs_core_stats *ret_sta
     ret_stats->imported = core->import.done;
     ret_stats->import_refused = core->import.refused;
     ret_stats->import_waiting = gs_import_waiting(&core->import);
-    ret_stats->requests_known = core->idempotency.count;
+    ret_stats->requests_known = core->idempotency.table.count;
     ret_stats->conflicts_known = core->ledger.count;
     ret_stats->keep_behind =
-        core->behind_oldest != NULL ? core->changes - core->behind_oldest->warm->behind_changes + 1 : 0;
+        core->keep.behind_oldest != NULL ? core->keep.changes - core->keep.behind_oldest->warm->behind_changes + 1 : 0;
 }

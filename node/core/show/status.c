@@ -31,9 +31,9 @@ static const char *reach_of(enum gs_peer_reach reach) {
 /* Events that we have stored and the peer has not. */
 static uint64_t lag_events(const struct gs_core *core, const struct gs_vector *told) {
     uint64_t events = 0;
-    for (uint32_t i = 0; i < core->stored.count; i++) {
-        uint64_t has = gs_vector_seq(told, &core->stored.heads[i].origin);
-        events += core->stored.heads[i].seq > has ? core->stored.heads[i].seq - has : 0;
+    for (uint32_t i = 0; i < core->log.stored.count; i++) {
+        uint64_t has = gs_vector_seq(told, &core->log.stored.heads[i].origin);
+        events += core->log.stored.heads[i].seq > has ? core->log.stored.heads[i].seq - has : 0;
     }
     return events;
 }
@@ -41,7 +41,7 @@ static uint64_t lag_events(const struct gs_core *core, const struct gs_vector *t
 static void write_lag(const struct gs_core *core, const struct gs_vector *told, struct gs_buffer *out) {
     uint64_t bytes = 0;
     uint64_t age_ms = 0;
-    gs_lag_own(core, gs_vector_seq(told, &core->self->origin), &bytes, &age_ms);
+    gs_lag_own(core, gs_vector_seq(told, &core->origins.self->origin), &bytes, &age_ms);
     gs_json_object(out, "lag");
     gs_json_uint(out, "events", lag_events(core, told));
     gs_json_uint(out, "bytes", bytes);
@@ -121,7 +121,7 @@ uint32_t gs_core_peer_lags(const struct gs_core *core, struct gs_peer_lag *ret_l
             lag->round_trip_ms = peer != NULL ? peer->round_trip_ms : 0;
             memcpy(lag->region, trusted->region, sizeof lag->region);
             gs_core_peer_life(core, &trusted->key, &lag->life, &reach);
-            gs_lag_own(core, gs_vector_seq(told, &core->self->origin), &lag->bytes, &lag->age_ms);
+            gs_lag_own(core, gs_vector_seq(told, &core->origins.self->origin), &lag->bytes, &lag->age_ms);
             count++;
         }
         gs_vector_close(&past);
@@ -158,7 +158,7 @@ static void write_counters(const struct gs_core *core, struct gs_buffer *out) {
         {"causalBytes", stats->causal_bytes},
         {"pushBytes", stats->push_bytes},
         {"pullBytes", stats->pull_bytes},
-        {"logBytes", core->own_bytes},
+        {"logBytes", core->lag.own_bytes},
         {"probes", stats->probes},
         {"suspicions", stats->suspicions},
         {"refutations", stats->refutations},
@@ -175,19 +175,19 @@ static void write_counters(const struct gs_core *core, struct gs_buffer *out) {
  * others have. Closed ones are in no vector, as everybody has all of them. */
 static void write_origins(const struct gs_core *core, struct gs_buffer *out) {
     gs_json_object(out, "origins");
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        if (!core->origins[i]->folded) {
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        if (!core->origins.list[i]->folded) {
             gs_json_open_text(out, NULL);
-            gs_registry_write_name(core, &core->origins[i]->origin, out);
+            gs_registry_write_name(core, &core->origins.list[i]->origin, out);
             gs_json_close_key(out);
-            gs_json_hex(out, NULL, core->origins[i]->origin.bytes, GS_ORIGIN_SIZE);
+            gs_json_hex(out, NULL, core->origins.list[i]->origin.bytes, GS_ORIGIN_SIZE);
         }
     }
     gs_json_end_object(out);
     gs_json_array(out, "closed");
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        if (core->origins[i]->folded) {
-            gs_json_hex(out, NULL, core->origins[i]->origin.bytes, GS_ORIGIN_SIZE);
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        if (core->origins.list[i]->folded) {
+            gs_json_hex(out, NULL, core->origins.list[i]->origin.bytes, GS_ORIGIN_SIZE);
         }
     }
     gs_json_end_array(out);
@@ -207,14 +207,14 @@ int gs_status_command(struct gs_core *core, struct gs_command *command, struct g
     struct gs_buffer *out = &command->json;
     (void)gs_detector_judge(core);
     gs_json_object(out, NULL);
-    gs_json_text(out, "region", core->self->region);
-    gs_json_hex(out, "origin", core->self->origin.bytes, GS_ORIGIN_SIZE);
+    gs_json_text(out, "region", core->origins.self->region);
+    gs_json_hex(out, "origin", core->origins.self->origin.bytes, GS_ORIGIN_SIZE);
     gs_json_bool(out, "started", core->stats.started);
-    gs_json_bool(out, "retired", core->retired);
+    gs_json_bool(out, "retired", core->mode.retired);
     bool located = core->config.location != NULL && core->config.location[0] != '\0';
     gs_json_text(out, "location", located ? core->config.location : NULL);
     gs_json_name(out, "vector");
-    gs_registry_write_vector(core, &core->stored, out);
+    gs_registry_write_vector(core, &core->log.stored, out);
     write_origins(core, out);
     gs_json_name(out, "stable");
     write_stable(core, out);

@@ -54,7 +54,7 @@ static void say(char *text, size_t size, const char *format, ...) {
 #define REMEDY(trouble, ...) say((trouble)->remedy, sizeof(trouble)->remedy, __VA_ARGS__)
 
 static void add_retired(struct list *list) {
-    struct gs_trouble *trouble = list->core->retired ? add(list, "retired", "") : NULL;
+    struct gs_trouble *trouble = list->core->mode.retired ? add(list, "retired", "") : NULL;
     if (trouble != NULL) {
         trouble->unready = true;
         DETAIL(trouble, "this region was permanently retired, or its key was replaced: it does not accept writes");
@@ -75,7 +75,7 @@ static void add_clock(struct list *list) {
 }
 
 static void add_left_behind(struct list *list) {
-    struct gs_trouble *trouble = list->core->is_stale ? add(list, "left_behind", "") : NULL;
+    struct gs_trouble *trouble = list->core->left_behind.is_stale ? add(list, "left_behind", "") : NULL;
     if (trouble == NULL) {
         return;
     }
@@ -83,7 +83,7 @@ static void add_left_behind(struct list *list) {
     trouble->unready = true;
     DETAIL(trouble, "this region is missing events that are no longer in any log: its data is incomplete, and it does "
                     "not accept writes");
-    if (list->core->rejoin.active && list->core->gone_mono_ms == 0) {
+    if (list->core->left_behind.rejoin.active && list->core->left_behind.gone_mono_ms == 0) {
         REMEDY(trouble,
                "wait: the region becomes ready once it has installed a snapshot and caught up with another region");
     } else if (awaited == NULL) {
@@ -152,7 +152,7 @@ static void add_version(struct list *list, const struct gs_trust_entry *peer) {
 }
 
 static void add_held(struct list *list) {
-    for (const struct gs_held *held = list->core->held; held != NULL; held = held->next) {
+    for (const struct gs_held *held = list->core->quarantine.oldest; held != NULL; held = held->next) {
         const struct gs_origin_state *origin = gs_registry_find(list->core, &held->origin);
         const char *region = origin != NULL ? origin->region : "unknown";
         struct gs_trouble *trouble = add(list, "held", region);
@@ -175,8 +175,8 @@ static void add_held(struct list *list) {
 }
 
 static void add_forks(struct list *list) {
-    for (uint32_t i = 0; i < list->core->origin_count; i++) {
-        const struct gs_origin_state *origin = list->core->origins[i];
+    for (uint32_t i = 0; i < list->core->origins.count; i++) {
+        const struct gs_origin_state *origin = list->core->origins.list[i];
         struct gs_trouble *trouble = origin->forked ? add(list, "fork", origin->region) : NULL;
         if (trouble != NULL) {
             DETAIL(trouble, "%s has signed two different histories: no further events of either history are applied",
@@ -208,7 +208,7 @@ static void add_peer(struct list *list, const struct gs_trust_entry *peer) {
     if (link == NULL || !link->heard) {
         return;
     }
-    uint64_t lacking = gs_vector_lacking(&list->core->stored, &link->told);
+    uint64_t lacking = gs_vector_lacking(&list->core->log.stored, &link->told);
     struct gs_trouble *trouble = lacking > 0 ? add(list, "behind", peer->region) : NULL;
     if (trouble != NULL) {
         trouble->patience_ms = BEHIND_MS;
@@ -226,7 +226,7 @@ static void add_peer(struct list *list, const struct gs_trust_entry *peer) {
 uint32_t gs_core_troubles(const struct gs_core *core, struct gs_trouble *ret_troubles, uint32_t max) {
     struct list list = {.core = core, .troubles = ret_troubles, .max = max};
     add_left_behind(&list);
-    if (core->self == NULL || !core->stats.started) {
+    if (core->origins.self == NULL || !core->stats.started) {
         return list.count;
     }
     add_retired(&list);
@@ -249,15 +249,15 @@ uint32_t gs_core_troubles(const struct gs_core *core, struct gs_trouble *ret_tro
 
 bool gs_core_has_joined(const struct gs_core *core, struct gs_vector *aim) {
     const struct gs_vector *theirs = NULL;
-    bool attainable = false, unheard = core->peer_count == 0;
-    for (uint32_t i = 0; i < core->peer_count; i++) {
-        const struct gs_vector *told = &core->peers[i].told;
-        unheard = unheard || !core->peers[i].heard;
+    bool attainable = false, unheard = core->peers.count == 0;
+    for (uint32_t i = 0; i < core->peers.count; i++) {
+        const struct gs_vector *told = &core->peers.list[i].told;
+        unheard = unheard || !core->peers.list[i].heard;
         theirs = theirs == NULL && told->count > 0 ? told : theirs;
         attainable = attainable || gs_vector_covers(told, aim);
     }
     if (theirs != NULL && (aim->count == 0 || !attainable) && gs_vector_copy(aim, theirs) != 0) {
         return false;
     }
-    return aim->count > 0 ? gs_vector_covers(&core->stored, aim) : !unheard;
+    return aim->count > 0 ? gs_vector_covers(&core->log.stored, aim) : !unheard;
 }

@@ -10,7 +10,7 @@
 int gs_behind_begin(struct gs_core *core, struct gs_behind *behind) {
     gs_behind_close(behind);
     gs_rng_bytes(&core->rng, &behind->session, sizeof behind->session);
-    int error = gs_vector_copy(&behind->heads, &core->base);
+    int error = gs_vector_copy(&behind->heads, &core->base.vector);
     for (uint32_t i = 0; error == 0 && i < behind->heads.count; i++) {
         behind->total += behind->heads.heads[i].seq;
     }

@@ -37,8 +37,8 @@ static bool is_avoided(const struct gs_bootstrap *bootstrap, const gs_public_key
 }
 
 static bool is_empty(const struct gs_core *core) {
-    return core->stored.count == 0 && core->applied.count == 0 && core->base_position == 0 && gs_group_is_empty(core) &&
-           !core->in_flight && core->writer.count == 0;
+    return core->log.stored.count == 0 && core->origins.applied.count == 0 && core->base.position == 0 &&
+           gs_group_is_empty(core) && !core->log.in_flight && core->log.writer.count == 0;
 }
 
 static uint64_t threshold(const struct gs_core *core) {
@@ -71,11 +71,11 @@ static int give_up(struct gs_core *core, const char *why, struct gs_update *upda
     snprintf(bootstrap->trouble, sizeof bootstrap->trouble, "%s", why);
     bootstrap->active = false;
     bootstrap->over = true;
-    core->waiting_for_peers = false;
+    core->mode.waiting_for_peers = false;
     core->stats.started = true;
     int error = gs_backlog_drain(core, update);
-    for (uint32_t i = 0; error == 0 && i < core->peer_count; i++) {
-        error = gs_sync_pull(core, &core->peers[i], true, update);
+    for (uint32_t i = 0; error == 0 && i < core->peers.count; i++) {
+        error = gs_sync_pull(core, &core->peers.list[i], true, update);
     }
     return error;
 }
@@ -128,25 +128,25 @@ static int begin_with(struct gs_core *core, const struct gs_peer_state *peer, st
 /* A peer whose log no longer has what we lack can help with a snapshot only, however little it is. */
 static bool is_useful(const struct gs_core *core, const struct gs_peer_state *peer) {
     uint64_t least = peer->has_lost ? 1 : threshold(core);
-    return !is_avoided(&core->bootstrap, &peer->key) && gs_vector_lacking(&core->stored, &peer->told) >= least;
+    return !is_avoided(&core->bootstrap, &peer->key) && gs_vector_lacking(&core->log.stored, &peer->told) >= least;
 }
 
 int gs_bootstrap_consider(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
     struct gs_bootstrap *bootstrap = &core->bootstrap;
-    if (bootstrap->active || bootstrap->over || core->recovering) {
+    if (bootstrap->active || bootstrap->over || core->mode.recovering) {
         return 0;
     }
     if (!is_empty(core)) {
         bootstrap->over = true;
         return 0;
     }
-    if ((core->waiting_for_peers && !core->clocks.asking) || core->backlog_count > 0 || !is_useful(core, peer)) {
+    if ((core->mode.waiting_for_peers && !core->clocks.asking) || core->backlog.count > 0 || !is_useful(core, peer)) {
         return 0;
     }
     bootstrap->active = true;
     bootstrap->began_mono_ms = core->mono_ms;
-    core->waiting_for_peers = true;
-    core->start_deadline_mono_ms = UINT64_MAX;
+    core->mode.waiting_for_peers = true;
+    core->start.deadline_mono_ms = UINT64_MAX;
     core->stats.started = false;
     int error = gs_jobs_begin_bootstrap(core, peer->region);
     return error != 0 ? error : begin_with(core, peer, update);
@@ -161,7 +161,7 @@ static struct gs_compare_prefix wire_prefix(const struct gs_digest_prefix *prefi
 static int take_root(struct gs_core *core, const struct gs_peer_state *peer, struct gs_snapshot *answer,
                      struct gs_update *update) {
     struct gs_bootstrap *bootstrap = &core->bootstrap;
-    uint64_t events = gs_vector_lacking(&core->stored, &answer->vector);
+    uint64_t events = gs_vector_lacking(&core->log.stored, &answer->vector);
     if (gs_snapshot_verify(answer, &core->config.cluster, &peer->key, &bootstrap->root_hash) != 0) {
         return lies(core, "the signature of the peer's snapshot is invalid", update);
     }
@@ -389,8 +389,8 @@ static int ask_second(struct gs_core *core, struct gs_update *update) {
     if (bootstrap->confirmed || core->mono_ms - bootstrap->second_mono_ms < patience) {
         return 0;
     }
-    for (uint32_t i = 0; i < core->peer_count; i++) {
-        const struct gs_peer_state *peer = &core->peers[i];
+    for (uint32_t i = 0; i < core->peers.count; i++) {
+        const struct gs_peer_state *peer = &core->peers.list[i];
         if (peer->id == bootstrap->link || !peer->heard || is_avoided(bootstrap, &peer->key) ||
             memcmp(&peer->key, &bootstrap->key, sizeof peer->key) == 0) {
             continue;
@@ -501,10 +501,10 @@ static int look_for_sender(struct gs_core *core, struct gs_update *update) {
     if (core->mono_ms < bootstrap->retry_mono_ms) {
         return 0;
     }
-    for (uint32_t i = 0; i < core->peer_count; i++) {
-        heard += core->peers[i].heard ? 1 : 0;
-        if (is_useful(core, &core->peers[i])) {
-            return begin_with(core, &core->peers[i], update);
+    for (uint32_t i = 0; i < core->peers.count; i++) {
+        heard += core->peers.list[i].heard ? 1 : 0;
+        if (is_useful(core, &core->peers.list[i])) {
+            return begin_with(core, &core->peers.list[i], update);
         }
     }
     return heard > 0 ? give_up(core, "no remaining peer can provide a snapshot", update) : 0;
@@ -556,7 +556,7 @@ void gs_core_take_staged(struct gs_core *core, struct gs_staged *ret_staged) {
 
 int gs_bootstrap_installed(struct gs_core *core, int error, struct gs_update *update) {
     if (error == 0) {
-        core->must_reload = true; /* a start from what the store has now */
+        core->mode.must_reload = true; /* a start from what the store has now */
         return 0;
     }
     return give_up(core, "the store rejected the snapshot", update);

@@ -220,8 +220,8 @@ int gs_bootstrap_staged(struct gs_core *core, struct gs_slice chunk) {
 }
 
 static int verify_tails(const struct gs_core *scratch) {
-    for (uint32_t i = 0; i < scratch->applied.count; i++) {
-        const struct gs_head *head = &scratch->applied.heads[i];
+    for (uint32_t i = 0; i < scratch->origins.applied.count; i++) {
+        const struct gs_head *head = &scratch->origins.applied.heads[i];
         const struct gs_origin_state *origin = gs_registry_find(scratch, &head->origin);
         if (origin == NULL || gs_batch_verify_hash(&origin->key, &head->hash, origin->tail_signature) != 0) {
             return GS_ESIGNATURE;
@@ -250,11 +250,11 @@ int gs_bootstrap_try(struct gs_core *core, const struct gs_bootstrap *bootstrap,
         error = restore(scratch, gs_slice_make(bootstrap->besides.bytes, bootstrap->besides.length));
     }
     if (error == 0) {
-        bool fits = gs_vector_equal(&scratch->applied, &bootstrap->root.vector) && scratch->attested &&
-                    scratch->attested_count == bootstrap->root.leaves &&
-                    memcmp(&scratch->attested_root, &bootstrap->root.root, GS_HASH_SIZE) == 0;
+        bool fits = gs_vector_equal(&scratch->origins.applied, &bootstrap->root.vector) && scratch->base.attested &&
+                    scratch->base.attested_count == bootstrap->root.leaves &&
+                    memcmp(&scratch->base.attested_root, &bootstrap->root.root, GS_HASH_SIZE) == 0;
         error = fits ? verify_tails(scratch) : GS_EFORMAT;
-        *ret_clock = scratch->clock;
+        *ret_clock = scratch->clocks.hlc;
     }
     gs_core_free(scratch);
     return error;

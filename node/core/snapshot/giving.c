@@ -358,18 +358,18 @@ int gs_giving_question(struct gs_core *core, struct gs_peer_state *peer, const s
 /* Everything, not only what no keep has yet; and attested, whether our own log needs that or not. */
 int gs_giving_write(struct gs_core *core, const struct gs_digest_tree *tree, struct gs_buffer *out) {
     struct gs_keep keep = {0};
-    uint64_t kept_idempotency = core->kept_idempotency;
-    uint64_t kept_ledger = core->kept_ledger;
-    struct gs_idempotency_entry *unkept = core->idempotency_unkept;
-    core->kept_idempotency = core->kept_ledger = 0;
-    core->idempotency_unkept = core->idempotency_oldest;
-    for (uint32_t skip = GS_GIVING_KEYS_MAX; skip < core->idempotency.count; skip++) {
-        core->idempotency_unkept = core->idempotency_unkept->newer;
+    uint64_t kept_idempotency = core->keep.idempotency;
+    uint64_t kept_ledger = core->keep.ledger;
+    struct gs_idempotency_entry *unkept = core->idempotency.unkept;
+    core->keep.idempotency = core->keep.ledger = 0;
+    core->idempotency.unkept = core->idempotency.oldest;
+    for (uint32_t skip = GS_GIVING_KEYS_MAX; skip < core->idempotency.table.count; skip++) {
+        core->idempotency.unkept = core->idempotency.unkept->newer;
     }
     int error = gs_checkpoint_write(core, tree, &keep);
-    core->kept_idempotency = kept_idempotency;
-    core->kept_ledger = kept_ledger;
-    core->idempotency_unkept = unkept;
+    core->keep.idempotency = kept_idempotency;
+    core->keep.ledger = kept_ledger;
+    core->idempotency.unkept = unkept;
     gs_write_array(out, 1 + 3 * GS_KEEP_JOURNALS);
     gs_write_bin(out, keep.core.bytes, keep.core.length);
     for (int i = 0; i < GS_KEEP_JOURNALS; i++) {

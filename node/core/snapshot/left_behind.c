@@ -24,11 +24,11 @@ enum {
 
 /* Under the same number it may have something else: a fork that nobody has found yet. */
 static bool has_all_of_ours(const struct gs_core *core, const struct gs_peer_state *peer) {
-    if (!gs_vector_covers(&peer->told, &core->stored)) {
+    if (!gs_vector_covers(&peer->told, &core->log.stored)) {
         return false;
     }
-    for (uint32_t i = 0; i < core->stored.count; i++) {
-        const struct gs_head *ours = &core->stored.heads[i];
+    for (uint32_t i = 0; i < core->log.stored.count; i++) {
+        const struct gs_head *ours = &core->log.stored.heads[i];
         const struct gs_head *told = gs_vector_find(&peer->told, &ours->origin);
         if (told->seq == ours->seq && memcmp(&told->hash, &ours->hash, sizeof ours->hash) != 0) {
             return false;
@@ -41,9 +41,9 @@ static bool has_all_of_ours(const struct gs_core *core, const struct gs_peer_sta
  * only says so would not be believed by itself. */
 static bool is_left_behind(const struct gs_core *core) {
     bool found = false;
-    for (uint32_t i = 0; i < core->peer_count; i++) {
-        const struct gs_peer_state *peer = &core->peers[i];
-        bool has_more = gs_vector_lacking(&core->stored, &peer->told) > 0;
+    for (uint32_t i = 0; i < core->peers.count; i++) {
+        const struct gs_peer_state *peer = &core->peers.list[i];
+        bool has_more = gs_vector_lacking(&core->log.stored, &peer->told) > 0;
         if (!peer->heard) {
             continue;
         }
@@ -57,7 +57,7 @@ static bool is_left_behind(const struct gs_core *core) {
 
 /* Nothing is under way that somebody waits for, or that may change what this is about. */
 static bool is_at_rest(const struct gs_core *core) {
-    return !core->in_flight && gs_group_is_empty(core) && core->writer.count == 0 && core->backlog_count == 0 &&
+    return !core->log.in_flight && gs_group_is_empty(core) && core->log.writer.count == 0 && core->backlog.count == 0 &&
            core->stats.forks == 0 && core->stats.held == 0;
 }
 
@@ -65,8 +65,8 @@ static bool is_at_rest(const struct gs_core *core) {
  * lacks. The second condition is the negation of the first as the peer sees it, so two regions never stop each other.
  */
 static bool supersedes_us(const struct gs_core *core, const struct gs_peer_state *peer) {
-    return peer->heard && peer->has_lost && gs_vector_lacking(&core->stored, &peer->told) > 0 &&
-           gs_vector_covers(&peer->told, &core->base) && !gs_closing_is_ended(core, &peer->key);
+    return peer->heard && peer->has_lost && gs_vector_lacking(&core->log.stored, &peer->told) > 0 &&
+           gs_vector_covers(&peer->told, &core->base.vector) && !gs_closing_is_ended(core, &peer->key);
 }
 
 /* A peer that may still have the events in its log keeps the region from becoming stale. It does not end that state:
@@ -75,55 +75,55 @@ static bool is_superseded(struct gs_core *core) {
     bool superseded = false;
     bool confirmed = false;
     bool may_catch_up = false;
-    uint64_t since_ms = core->gone_mono_ms != 0 ? core->gone_mono_ms : core->mono_ms;
-    for (uint32_t i = 0; i < core->peer_count; i++) {
-        const struct gs_peer_state *peer = &core->peers[i];
+    uint64_t since_ms = core->left_behind.gone_mono_ms != 0 ? core->left_behind.gone_mono_ms : core->mono_ms;
+    for (uint32_t i = 0; i < core->peers.count; i++) {
+        const struct gs_peer_state *peer = &core->peers.list[i];
         if (supersedes_us(core, peer)) {
             superseded = true;
             confirmed = confirmed || (!peer->pulling && peer->pull_mono_ms >= since_ms + CONFIRM_MS);
-        } else if (peer->heard && !peer->has_lost && gs_vector_lacking(&core->stored, &peer->told) > 0) {
+        } else if (peer->heard && !peer->has_lost && gs_vector_lacking(&core->log.stored, &peer->told) > 0) {
             may_catch_up = true;
         }
     }
-    core->gone_mono_ms = superseded ? since_ms : 0;
-    return superseded && (core->is_stale || (confirmed && !may_catch_up));
+    core->left_behind.gone_mono_ms = superseded ? since_ms : 0;
+    return superseded && (core->left_behind.is_stale || (confirmed && !may_catch_up));
 }
 
 /* A write before the region has caught up would prevent the snapshot, or repeat a request whose key was in the old log.
  * After LEFT_BEHIND_MS without progress the region stops waiting: its peers are unreachable, or cannot help. */
 static bool is_rejoining(struct gs_core *core) {
-    struct gs_rejoin *rejoin = &core->rejoin;
-    if (rejoin->progress_mono_ms == 0 || rejoin->position != core->position || core->bootstrap.active) {
-        rejoin->position = core->position;
+    struct gs_rejoin *rejoin = &core->left_behind.rejoin;
+    if (rejoin->progress_mono_ms == 0 || rejoin->position != core->log.position || core->bootstrap.active) {
+        rejoin->position = core->log.position;
         rejoin->progress_mono_ms = core->mono_ms;
     }
     bool caught_up = false;
-    for (uint32_t i = 0; i < core->peer_count; i++) {
-        const struct gs_peer_state *peer = &core->peers[i];
-        caught_up = caught_up || (peer->told.count > 0 && gs_vector_covers(&core->stored, &peer->told));
+    for (uint32_t i = 0; i < core->peers.count; i++) {
+        const struct gs_peer_state *peer = &core->peers.list[i];
+        caught_up = caught_up || (peer->told.count > 0 && gs_vector_covers(&core->log.stored, &peer->told));
     }
     return !caught_up && core->mono_ms - rejoin->progress_mono_ms < LEFT_BEHIND_MS;
 }
 
 static int update_staleness(struct gs_core *core, bool possible) {
-    core->rejoin.active = core->rejoin.active && is_rejoining(core);
-    core->gone_mono_ms = possible ? core->gone_mono_ms : 0;
-    bool stale = (possible && is_superseded(core)) || core->rejoin.active;
-    if (stale == core->is_stale) {
+    core->left_behind.rejoin.active = core->left_behind.rejoin.active && is_rejoining(core);
+    core->left_behind.gone_mono_ms = possible ? core->left_behind.gone_mono_ms : 0;
+    bool stale = (possible && is_superseded(core)) || core->left_behind.rejoin.active;
+    if (stale == core->left_behind.is_stale) {
         return 0;
     }
     struct gs_buffer note = {0};
     if (stale) {
         gs_buffer_byte(&note, 1);
     }
-    core->is_stale = stale;
+    core->left_behind.is_stale = stale;
     return gs_update_note(&core->later, GS_NOTE_STALE, &note);
 }
 
 const struct gs_peer_state *gs_left_behind_awaited(const struct gs_core *core) {
-    for (uint32_t i = 0; i < core->peer_count; i++) {
-        if (core->peers[i].heard && !has_all_of_ours(core, &core->peers[i])) {
-            return &core->peers[i];
+    for (uint32_t i = 0; i < core->peers.count; i++) {
+        if (core->peers.list[i].heard && !has_all_of_ours(core, &core->peers.list[i])) {
+            return &core->peers.list[i];
         }
     }
     return NULL;
@@ -136,14 +136,15 @@ int gs_left_behind_refuse(struct gs_command *command) {
 }
 
 int gs_left_behind_consider(struct gs_core *core) {
-    bool possible = core->config.sets_log_aside && core->stored.count > 0 && !core->recovering && !core->store_away &&
-                    !core->waiting_for_peers && !core->bootstrap.active && !core->retired && !core->must_cut;
+    bool possible = core->config.sets_log_aside && core->log.stored.count > 0 && !core->mode.recovering &&
+                    !core->mode.store_away && !core->mode.waiting_for_peers && !core->bootstrap.active &&
+                    !core->mode.retired && !core->decisions.must_cut;
     if (!possible || !is_left_behind(core)) {
-        core->left_behind_mono_ms = 0;
-    } else if (core->left_behind_mono_ms == 0) {
-        core->left_behind_mono_ms = core->mono_ms;
-    } else if (core->mono_ms - core->left_behind_mono_ms >= LEFT_BEHIND_MS && is_at_rest(core)) {
-        core->must_set_aside = true;
+        core->left_behind.since_mono_ms = 0;
+    } else if (core->left_behind.since_mono_ms == 0) {
+        core->left_behind.since_mono_ms = core->mono_ms;
+    } else if (core->mono_ms - core->left_behind.since_mono_ms >= LEFT_BEHIND_MS && is_at_rest(core)) {
+        core->left_behind.must_set_aside = true;
     }
     return update_staleness(core, possible);
 }

@@ -42,7 +42,7 @@ static int send_records(const struct gs_peer_state *peer, struct gs_slice *recor
 /* All of ours but what comes after `after` of one origin. */
 static int all_but(const struct gs_core *core, const gs_origin *origin, uint64_t after, struct gs_vector *ret_have) {
     const struct gs_head head = {.origin = *origin, .seq = after};
-    int error = gs_vector_copy(ret_have, &core->stored);
+    int error = gs_vector_copy(ret_have, &core->log.stored);
     if (error == 0 && after > 0) {
         error = gs_vector_set(ret_have, &head);
     } else if (error == 0) {
@@ -61,7 +61,7 @@ int gs_ranges_ask(struct gs_core *core, struct gs_peer_state *peer, const struct
     peer->range.origin = ask->origin;
     peer->range.after = ask->after;
     peer->range.until = ask->until != 0 ? ask->until : UINT64_MAX;
-    if (gs_vector_seq(&core->stored, &ask->origin) <= ask->after) {
+    if (gs_vector_seq(&core->log.stored, &ask->origin) <= ask->after) {
         return send_records(peer, NULL, 0, update);
     }
     int error = all_but(core, &ask->origin, ask->after, &have);

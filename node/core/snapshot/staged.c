@@ -73,15 +73,15 @@ int gs_staged_merge(struct gs_staged *staged, struct gs_staged *from) {
 }
 
 int gs_staged_restore(struct gs_core *core, struct gs_staged *staged, uint64_t position) {
-    if (core->cells.count > 0) {
+    if (core->cells.table.count > 0) {
         return GS_EINVAL;
     }
-    gs_table_close(&core->cells);
-    core->cells = staged->cells;
+    gs_table_close(&core->cells.table);
+    core->cells.table = staged->cells;
     staged->cells.buckets = NULL;
     gs_table_close(&staged->cells);
-    for (struct gs_table_entry *entry = gs_table_next(&core->cells, NULL); entry != NULL;
-         entry = gs_table_next(&core->cells, entry)) {
+    for (struct gs_table_entry *entry = gs_table_next(&core->cells.table, NULL); entry != NULL;
+         entry = gs_table_next(&core->cells.table, entry)) {
         struct gs_cell *cell = (struct gs_cell *)entry;
         cell->warm->kept_version = cell->version;
         cell->kept_position = position;

@@ -20,14 +20,14 @@ void gs_cell_discard(struct gs_core *core, struct gs_cell *cell) {
     GS_ASSERT(cell->aggregate != NULL && cell->version == 0);
     gs_cell_drop_view(core, cell);
     if (cell->listed) {
-        gs_order_remove(&core->listed, cell->entry.key);
+        gs_order_remove(&core->cells.listed, cell->entry.key);
     }
     gs_compact_forget(core, cell);
     gs_expiry_forget(core, cell);
     gs_cold_forget(core, cell);
     core->stats.aggregates--;
     core->stats.aggregate_bytes -= gs_aggregate_bytes(cell->aggregate);
-    gs_table_remove(&core->cells, &cell->entry);
+    gs_table_remove(&core->cells.table, &cell->entry);
     gs_cell_free(cell);
 }
 
@@ -54,7 +54,7 @@ int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_de
     if (error != 0) {
         return error;
     }
-    core->rights_moves += gs_rights_move(delta);
+    core->quarantine.rights_moves += gs_rights_move(delta);
     cell->moves += gs_rights_only_move(delta);
     gs_waits_notice(core, delta);
     gs_takeover_notice(core, delta);
@@ -73,13 +73,13 @@ int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_de
     gs_cell_drop_view(core, cell);
     bool was_listed = cell->listed;
     error = follow(core, cell, delta);
-    if (error != 0 || core->recovering) {
+    if (error != 0 || core->mode.recovering) {
         return error;
     }
     error = gs_group_touch(core, cell);
     gs_indexes_touch(core, cell->last_group);
     if (was_listed && !cell->listed) {
-        core->unlisted_group = cell->last_group;
+        core->cells.unlisted_group = cell->last_group;
     }
     return error;
 }

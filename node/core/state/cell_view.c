@@ -16,13 +16,14 @@ enum {
 /* Takes the view. */
 static void keep_view(struct gs_core *core, struct gs_cell *cell, struct gs_view *view) {
     cell->warm->view = view;
-    cell->warm->shown_older = core->shown_newest;
+    cell->warm->shown_older = core->cells.shown_newest;
     cell->warm->shown_newer = NULL;
-    *(core->shown_newest != NULL ? &core->shown_newest->warm->shown_newer : &core->shown_oldest) = cell;
-    core->shown_newest = cell;
-    core->shown_bytes += sizeof *view + view->key.length + view->json.length;
-    while (core->shown_bytes > VIEW_BYTES_MAX && core->shown_oldest != cell) {
-        gs_cell_drop_view(core, core->shown_oldest);
+    *(core->cells.shown_newest != NULL ? &core->cells.shown_newest->warm->shown_newer : &core->cells.shown_oldest) =
+        cell;
+    core->cells.shown_newest = cell;
+    core->cells.shown_bytes += sizeof *view + view->key.length + view->json.length;
+    while (core->cells.shown_bytes > VIEW_BYTES_MAX && core->cells.shown_oldest != cell) {
+        gs_cell_drop_view(core, core->cells.shown_oldest);
     }
 }
 
@@ -40,10 +41,10 @@ static int write_document(struct gs_core *core, const struct gs_cell *cell, cons
         .id = gs_cell_id(cell),
         .version = cell->version,
         .updated = cell->updated,
-        .region = core->self->region,
+        .region = core->origins.self->region,
         .home = gs_home_region(core, gs_cell_type(cell), gs_cell_id(cell)),
         .aggregate = cell->aggregate,
-        .shown = cell->expired ? core->empty : shown,
+        .shown = cell->expired ? core->cells.empty : shown,
         .is_expired = cell->expired,
         .schema = rules != NULL ? &rules->schema : NULL,
     };

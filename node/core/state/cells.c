@@ -22,7 +22,7 @@ struct gs_cell *gs_cell_find(const struct gs_core *core, struct gs_slice type, s
     if (!gs_id_valid(type) || !gs_id_valid(id)) {
         return NULL;
     }
-    return (struct gs_cell *)gs_table_find(&core->cells, gs_cell_key(type, id, bytes));
+    return (struct gs_cell *)gs_table_find(&core->cells.table, gs_cell_key(type, id, bytes));
 }
 
 /* `room` NULL: the cell has memory of its own. */
@@ -73,13 +73,13 @@ struct gs_cell *gs_cell_new(struct gs_slice type, struct gs_slice id, struct gs_
 int gs_cells_add_cold(struct gs_core *core, const struct gs_keep_state *states, uint32_t count,
                       struct gs_cell **ret_cells) {
     for (uint32_t i = 0; i < count; i++) {
-        ret_cells[i] = new_cell(states[i].type, states[i].id, &core->restored_cells);
+        ret_cells[i] = new_cell(states[i].type, states[i].id, &core->cells.restored);
         if (ret_cells[i] == NULL) {
             return GS_ENOMEM;
         }
     }
     core->stats.aggregates += count;
-    return gs_table_insert_all(&core->cells, (struct gs_table_entry *const *)ret_cells, count);
+    return gs_table_insert_all(&core->cells.table, (struct gs_table_entry *const *)ret_cells, count);
 }
 
 void gs_cell_free(struct gs_cell *cell) {
@@ -96,7 +96,7 @@ struct gs_cell *gs_cell_get(struct gs_core *core, struct gs_slice type, struct g
         return cell;
     }
     cell = gs_cell_new(type, id, gs_aggregate_new(NULL));
-    if (cell == NULL || gs_table_insert(&core->cells, &cell->entry) != 0) {
+    if (cell == NULL || gs_table_insert(&core->cells.table, &cell->entry) != 0) {
         if (cell != NULL) {
             gs_cell_free(cell);
         }
@@ -127,18 +127,18 @@ void gs_cell_drop_view(struct gs_core *core, struct gs_cell *cell) {
     if (cell->warm == NULL || cell->warm->view == NULL) {
         return;
     }
-    *(cell->warm->shown_older != NULL ? &cell->warm->shown_older->warm->shown_newer : &core->shown_oldest) =
+    *(cell->warm->shown_older != NULL ? &cell->warm->shown_older->warm->shown_newer : &core->cells.shown_oldest) =
         cell->warm->shown_newer;
-    *(cell->warm->shown_newer != NULL ? &cell->warm->shown_newer->warm->shown_older : &core->shown_newest) =
+    *(cell->warm->shown_newer != NULL ? &cell->warm->shown_newer->warm->shown_older : &core->cells.shown_newest) =
         cell->warm->shown_older;
-    core->shown_bytes -= sizeof *cell->warm->view + cell->warm->view->key.length + cell->warm->view->json.length;
+    core->cells.shown_bytes -= sizeof *cell->warm->view + cell->warm->view->key.length + cell->warm->view->json.length;
     gs_view_release(cell->warm->view);
     cell->warm->view = NULL;
 }
 
 void gs_cells_forget_views(struct gs_core *core) {
-    while (core->shown_oldest != NULL) {
-        gs_cell_drop_view(core, core->shown_oldest);
+    while (core->cells.shown_oldest != NULL) {
+        gs_cell_drop_view(core, core->cells.shown_oldest);
     }
 }
 
@@ -151,11 +151,11 @@ int gs_cell_relist_delta(struct gs_core *core, struct gs_cell *cell, const struc
     if (exists == cell->listed) {
         return 0;
     }
-    if (exists && gs_order_insert(&core->listed, &cell->entry) != 0) {
+    if (exists && gs_order_insert(&core->cells.listed, &cell->entry) != 0) {
         return GS_ENOMEM;
     }
     if (!exists) {
-        gs_order_remove(&core->listed, cell->entry.key);
+        gs_order_remove(&core->cells.listed, cell->entry.key);
     }
     cell->listed = exists;
     return 0;

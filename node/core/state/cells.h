@@ -4,6 +4,7 @@
 
 #include "gossip/batch.h"
 #include "node/base/evict.h"
+#include "node/base/order.h"
 #include "node/base/table.h"
 #include "node/core/exchange/keep.h"
 #include "node/core/exchange/view.h"
@@ -53,7 +54,7 @@ struct gs_cell {
     uint32_t expiry;                      /* expiry.c: its place among those that end, from 1 on; 0: none */
     uint32_t moves;                       /* events, since this core began, that did nothing but transfer rights */
     uint8_t type_length;
-    bool listed : 1;                         /* in core->listed */
+    bool listed : 1;                         /* in core->cells.listed */
     bool behind : 1, dirty : 1, unclean : 1; /* it is in the list of that */
     bool has_rights : 1, leaves_rights : 1;  /* gs_keep_marks, as of when it became cold; `leaves_rights` of a cell in
                                                 memory: it may be so */
@@ -61,7 +62,7 @@ struct gs_cell {
     bool asked : 1;                          /* its state is to be loaded … */
     bool asked_by_index : 1;                 /* … to be indexed, and for nobody else */
     bool unreadable : 1;                     /* it is not there, or damaged: whoever can goes on without it */
-    bool is_restored : 1;                    /* its memory is core->restored_cells' */
+    bool is_restored : 1;                    /* its memory is core->cells.restored' */
     bool has_fingerprint : 1;                /* in digest.fingerprinted */
     bool expired : 1;                        /* expiry.h: it is hidden from readers and writers */
     bool expiry_came_late : 1;               /* its expiry time had passed when it arrived here */
@@ -94,6 +95,19 @@ static inline struct gs_slice gs_cell_id(const struct gs_cell *cell) {
 }
 
 enum { GS_CELL_KEY_MAX = 2 * GS_ID_BYTES_MAX + 1 };
+
+/* All aggregates of the replica. */
+struct gs_cells {
+    struct gs_table table;
+    struct gs_arena restored;     /* the cells that a start has loaded: there may be millions, and none is freed */
+    struct gs_order listed;       /* the cells whose aggregates exist, by name */
+    uint64_t unlisted_group;      /* the group of the newest deletion; a list is returned once that is stored */
+    struct gs_cell *shown_oldest; /* the list of cells that cache a view */
+    struct gs_cell *shown_newest;
+    size_t shown_bytes;
+    bool names_changed;         /* cached views contain outdated names of origins, fields or owner regions */
+    struct gs_aggregate *empty; /* stands for any aggregate that was never written */
+};
 
 /* "type/id" of two valid names, which never hold a slash, in `ret_key`: it has room for that. */
 struct gs_slice gs_cell_key(struct gs_slice type, struct gs_slice id, uint8_t *ret_key);

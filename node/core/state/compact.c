@@ -52,7 +52,8 @@ void gs_compact_changed(struct gs_core *core, struct gs_cell *cell) {
 
 /* An undecided fork may end with a history in which its origin has not seen what it says now. */
 static bool is_possible(const struct gs_core *core) {
-    return core->compaction.oldest != NULL && core->stats.started && core->stats.forks == 0 && !core->waiting_for_peers;
+    return core->compaction.oldest != NULL && core->stats.started && core->stats.forks == 0 &&
+           !core->mode.waiting_for_peers;
 }
 
 uint64_t gs_compact_deadline(const struct gs_core *core) {

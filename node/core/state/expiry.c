@@ -35,7 +35,7 @@ void gs_expiry_start(struct gs_core *core) {
 
 static bool has_applied(const struct gs_core *core, const struct gs_vector *vector) {
     for (uint32_t i = 0; i < vector->count; i++) {
-        if (gs_vector_seq(&core->applied, &vector->heads[i].origin) < vector->heads[i].seq) {
+        if (gs_vector_seq(&core->origins.applied, &vector->heads[i].origin) < vector->heads[i].seq) {
             return false;
         }
     }
@@ -46,17 +46,17 @@ bool gs_expiry_awaits_peers(const struct gs_core *core) {
     if (core->mono_ms >= core->expiries.started_mono_ms + START_MS) {
         return false;
     }
-    bool awaits = core->peer_count == 0 && gs_elsewhere_regions(core) > 1;
-    for (uint32_t i = 0; i < core->peer_count && !awaits; i++) {
-        awaits = !core->peers[i].heard || !has_applied(core, &core->peers[i].told);
+    bool awaits = core->peers.count == 0 && gs_elsewhere_regions(core) > 1;
+    for (uint32_t i = 0; i < core->peers.count && !awaits; i++) {
+        awaits = !core->peers.list[i].heard || !has_applied(core, &core->peers.list[i].told);
     }
     return awaits;
 }
 
 bool gs_expiry_may_delete(const struct gs_core *core) {
-    return core->self != NULL && !core->waiting_for_peers && !core->store_away && !core->closings.self_ended &&
-           !core->retired && !core->must_reload && !core->halted && !core->bootstrap.active && !core->is_stale &&
-           !gs_clocks_are_off(core);
+    return core->origins.self != NULL && !core->mode.waiting_for_peers && !core->mode.store_away &&
+           !core->closings.self_ended && !core->mode.retired && !core->mode.must_reload && !core->mode.halted &&
+           !core->bootstrap.active && !core->left_behind.is_stale && !gs_clocks_are_off(core);
 }
 
 /* How long we leave it to others: the region that set the moment does not wait, the rest take turns by their keys. */
@@ -125,7 +125,7 @@ int gs_expiry_delete(struct gs_core *core, struct gs_cell *cell, struct gs_aggre
         return failed != 0 ? failed : error;
     }
     if (error == 0 && buries) {
-        error = gs_tombstone_add(core, cell, &expiry, &core->self->origin, cell->warm->last_own_seq);
+        error = gs_tombstone_add(core, cell, &expiry, &core->origins.self->origin, cell->warm->last_own_seq);
     }
     return error != 0 ? error : gs_expiry_hide_rights(core, cell);
 }
@@ -174,13 +174,13 @@ static int take_turn(struct gs_core *core, struct gs_cell *cell) {
 int gs_expiry_tick(struct gs_core *core) {
     struct gs_expiries *expiries = &core->expiries;
     const struct gs_expiry_heap *overdue = &expiries->overdue;
-    expiries->started_mono_ms = core->waiting_for_peers ? core->mono_ms : expiries->started_mono_ms;
+    expiries->started_mono_ms = core->mode.waiting_for_peers ? core->mono_ms : expiries->started_mono_ms;
     if (overdue->count == 0 || overdue->items[0].ms > gs_removal_time_ms(core) ||
         core->mono_ms < expiries->not_before_mono_ms) {
         return 0;
     }
     if (!gs_expiry_may_delete(core)) {
-        expiries->not_before_mono_ms = core->mono_ms + (core->waiting_for_peers ? START_MS : BUSY_MS);
+        expiries->not_before_mono_ms = core->mono_ms + (core->mode.waiting_for_peers ? START_MS : BUSY_MS);
         return 0;
     }
     int error = ask_for_due(core);

@@ -102,7 +102,8 @@ struct rights_search {
 static int can_spend(void *context, const struct gs_rights *rights) {
     const struct rights_search *search = context;
     for (uint32_t i = 0; i < rights->count; i++) {
-        if (rights->holders[i].rights > 0 && gs_origin_equal(&rights->holders[i].origin, &search->core->self->origin)) {
+        if (rights->holders[i].rights > 0 &&
+            gs_origin_equal(&rights->holders[i].origin, &search->core->origins.self->origin)) {
             return 1;
         }
     }
@@ -125,7 +126,7 @@ static bool must_precede(const struct gs_core *core, const struct gs_cell *cell,
 /* 0, GS_EBUSY, or a failure of the core. A node that will not write again soon holds no batch up. */
 static int precede(struct gs_core *core, struct gs_cell *cell) {
     if (!gs_expiry_may_delete(core)) {
-        return (core->waiting_for_peers || core->store_away) && !core->bootstrap.active ? GS_EBUSY : 0;
+        return (core->mode.waiting_for_peers || core->mode.store_away) && !core->bootstrap.active ? GS_EBUSY : 0;
     }
     int error = gs_expiry_delete(core, cell, NULL);
     return error == GS_EINVAL ? 0 : error;
@@ -178,7 +179,7 @@ static struct gs_tombstone *new_tombstone(struct gs_core *core, struct gs_cell *
     }
     tombstone->entry.key = cell->entry.key;
     tombstone->cell = cell;
-    memcpy(all->table.secret, core->cells.secret, sizeof all->table.secret);
+    memcpy(all->table.secret, core->cells.table.secret, sizeof all->table.secret);
     if (gs_table_insert(&all->table, &tombstone->entry) != 0) {
         free(tombstone);
         return NULL;

@@ -12,7 +12,7 @@
 #include <string.h>
 
 bool gs_expiry_has_passed(const struct gs_core *core, uint64_t at_ms) {
-    return at_ms <= gs_removal_time_ms(core) && !core->recovering;
+    return at_ms <= gs_removal_time_ms(core) && !core->mode.recovering;
 }
 
 static struct gs_expiry_heap *heap_of(struct gs_core *core, const struct gs_cell *cell) {
@@ -122,7 +122,8 @@ int gs_expiry_follow(struct gs_core *core, struct gs_cell *cell) {
 static int relist(struct gs_core *core, struct gs_cell *cell) {
     int error = gs_cell_relist(core, cell);
     gs_indexes_touch(core, cell->last_group);
-    core->unlisted_group = cell->last_group > core->unlisted_group ? cell->last_group : core->unlisted_group;
+    core->cells.unlisted_group =
+        cell->last_group > core->cells.unlisted_group ? cell->last_group : core->cells.unlisted_group;
     return error;
 }
 

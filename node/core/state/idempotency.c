@@ -22,12 +22,12 @@ void gs_idempotency_name(const struct gs_idempotency *key, uint8_t ret_name[20])
 struct gs_idempotency_entry *gs_idempotency_find(const struct gs_core *core, const struct gs_idempotency *key) {
     uint8_t name[20];
     gs_idempotency_name(key, name);
-    return (struct gs_idempotency_entry *)gs_table_find(&core->idempotency, gs_slice_make(name, sizeof name));
+    return (struct gs_idempotency_entry *)gs_table_find(&core->idempotency.table, gs_slice_make(name, sizeof name));
 }
 
 /* What the shell has kept may be of a log that has gone back since, or older than it says. */
 static bool still_counts(const struct gs_core *core, const struct gs_idempotency_entry *entry) {
-    return gs_vector_seq(&core->applied, &entry->origin) >= entry->seq &&
+    return gs_vector_seq(&core->origins.applied, &entry->origin) >= entry->seq &&
            !gs_clocks_have_passed(core, gs_hlc_ms(entry->clock) + core->config.idempotency_ms);
 }
 
@@ -61,28 +61,28 @@ static bool names_answer(const struct gs_event *event, uint64_t *ret_version) {
 }
 
 static void drop_oldest(struct gs_core *core) {
-    struct gs_idempotency_entry *oldest = core->idempotency_oldest;
-    core->idempotency_oldest = oldest->newer;
+    struct gs_idempotency_entry *oldest = core->idempotency.oldest;
+    core->idempotency.oldest = oldest->newer;
     if (oldest->newer == NULL) {
-        core->idempotency_newest = NULL;
+        core->idempotency.newest = NULL;
     }
-    if (core->idempotency_unkept == oldest) {
-        core->idempotency_unkept = oldest->newer;
+    if (core->idempotency.unkept == oldest) {
+        core->idempotency.unkept = oldest->newer;
     }
-    if (core->leaving.next == oldest) {
-        core->leaving.next = oldest->newer;
+    if (core->idempotency.leaving.next == oldest) {
+        core->idempotency.leaving.next = oldest->newer;
     }
-    gs_table_remove(&core->idempotency, &oldest->entry);
+    gs_table_remove(&core->idempotency.table, &oldest->entry);
     free(oldest);
 }
 
 /* Puts the oldest entry that is not there yet into the run that is to leave. False: there is none, or it may not. */
 static bool gather(struct gs_core *core) {
-    struct gs_leaving_requests *leaving = &core->leaving;
-    const struct gs_idempotency_entry *entry = leaving->next != NULL ? leaving->next : core->idempotency_oldest;
+    struct gs_leaving_requests *leaving = &core->idempotency.leaving;
+    const struct gs_idempotency_entry *entry = leaving->next != NULL ? leaving->next : core->idempotency.oldest;
     if (entry == NULL || leaving->count >= core->config.idempotency_run ||
-        core->idempotency_number - entry->number < core->config.idempotency_max ||
-        (!core->recovering && gs_vector_seq(&core->stored, &entry->origin) < entry->seq)) {
+        core->idempotency.number - entry->number < core->config.idempotency_max ||
+        (!core->mode.recovering && gs_vector_seq(&core->log.stored, &entry->origin) < entry->seq)) {
         return false;
     }
     gs_idempotency_write(entry, &leaving->entries);
@@ -101,10 +101,10 @@ uint64_t gs_idempotency_most(const struct gs_core *core) {
 /* There are more than should be here. */
 static void make_room(struct gs_core *core) {
     uint64_t most = gs_idempotency_most(core);
-    for (int i = 0; i < ROOM_STEPS && core->idempotency.count > core->config.idempotency_max; i++) {
-        bool elsewhere = core->idempotency_oldest->number <= core->leaving.elsewhere &&
-                         (core->recovering || core->mono_ms >= core->leaving.sure_mono_ms);
-        if (elsewhere || core->idempotency.count > most) {
+    for (int i = 0; i < ROOM_STEPS && core->idempotency.table.count > core->config.idempotency_max; i++) {
+        bool elsewhere = core->idempotency.oldest->number <= core->idempotency.leaving.elsewhere &&
+                         (core->mode.recovering || core->mono_ms >= core->idempotency.leaving.sure_mono_ms);
+        if (elsewhere || core->idempotency.table.count > most) {
             drop_oldest(core);
         } else if (!gather(core)) {
             break;
@@ -113,7 +113,7 @@ static void make_room(struct gs_core *core) {
 }
 
 int gs_idempotency_hand_out(struct gs_core *core, struct gs_update *update) {
-    struct gs_leaving_requests *leaving = &core->leaving;
+    struct gs_leaving_requests *leaving = &core->idempotency.leaving;
     if (leaving->under_way || leaving->count == 0 || leaving->count < core->config.idempotency_run) {
         return 0;
     }
@@ -126,11 +126,11 @@ int gs_idempotency_hand_out(struct gs_core *core, struct gs_update *update) {
 }
 
 void gs_idempotency_handed_out(struct gs_core *core, int error) {
-    struct gs_leaving_requests *leaving = &core->leaving;
+    struct gs_leaving_requests *leaving = &core->idempotency.leaving;
     leaving->under_way = false;
     if (error == 0) {
         leaving->elsewhere = leaving->handed_out;
-        leaving->sure_mono_ms = core->recovering ? 0 : core->mono_ms + SURE_MS;
+        leaving->sure_mono_ms = core->mode.recovering ? 0 : core->mono_ms + SURE_MS;
         return;
     }
     leaving->entries.length = 0; /* all of them once more */
@@ -147,7 +147,7 @@ static int remember(struct gs_core *core, const struct gs_idempotency_entry *wan
      * regions: both were carried out, the first one known here answers for both (and the ledger tells:
      * gs_ledger_duplicate). */
     if (gs_clocks_have_passed(core, gs_hlc_ms(wanted->clock) + core->config.idempotency_ms) ||
-        gs_table_find(&core->idempotency, name) != NULL) {
+        gs_table_find(&core->idempotency.table, name) != NULL) {
         return 0;
     }
     struct gs_idempotency_entry *entry = calloc(1, sizeof *entry + size);
@@ -157,18 +157,18 @@ static int remember(struct gs_core *core, const struct gs_idempotency_entry *wan
     *entry = *wanted;
     memcpy(entry->versions, versions, size);
     entry->entry.key = gs_slice_make(entry->name, sizeof entry->name);
-    if (gs_table_insert(&core->idempotency, &entry->entry) != 0) {
+    if (gs_table_insert(&core->idempotency.table, &entry->entry) != 0) {
         free(entry);
         return GS_ENOMEM;
     }
-    if (core->idempotency_newest != NULL) {
-        core->idempotency_newest->newer = entry;
+    if (core->idempotency.newest != NULL) {
+        core->idempotency.newest->newer = entry;
     } else {
-        core->idempotency_oldest = entry;
+        core->idempotency.oldest = entry;
     }
-    core->idempotency_newest = entry;
-    entry->number = ++core->idempotency_number;
-    core->idempotency_unkept = core->idempotency_unkept != NULL ? core->idempotency_unkept : entry;
+    core->idempotency.newest = entry;
+    entry->number = ++core->idempotency.number;
+    core->idempotency.unkept = core->idempotency.unkept != NULL ? core->idempotency.unkept : entry;
     make_room(core);
     return 0;
 }
@@ -184,8 +184,8 @@ int gs_idempotency_add(struct gs_core *core, const struct gs_event *event, const
 }
 
 void gs_idempotency_expire(struct gs_core *core) {
-    while (core->idempotency_oldest != NULL &&
-           gs_clocks_have_passed(core, gs_hlc_ms(core->idempotency_oldest->clock) + core->config.idempotency_ms)) {
+    while (core->idempotency.oldest != NULL &&
+           gs_clocks_have_passed(core, gs_hlc_ms(core->idempotency.oldest->clock) + core->config.idempotency_ms)) {
         drop_oldest(core);
     }
 }
@@ -242,9 +242,9 @@ struct gs_idempotency_entry *gs_idempotency_read(struct gs_reader *reader, struc
 }
 
 void gs_idempotency_close(struct gs_core *core) {
-    while (core->idempotency_oldest != NULL) {
+    while (core->idempotency.oldest != NULL) {
         drop_oldest(core);
     }
-    gs_table_close(&core->idempotency);
-    gs_buffer_close(&core->leaving.entries);
+    gs_table_close(&core->idempotency.table);
+    gs_buffer_close(&core->idempotency.leaving.entries);
 }

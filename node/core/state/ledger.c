@@ -216,7 +216,7 @@ static int add(const struct meeting *meeting, uint64_t fingerprint, const struct
     int error = gs_ledger_restore(ledger, fingerprint, gs_cell_type(meeting->cell).length,
                                   gs_cell_id(meeting->cell).length, gs_slice_make(bytes->bytes, bytes->length));
     if (error == 0) {
-        ledger->newest->group = meeting->core->recovering ? 0 : meeting->core->open.number;
+        ledger->newest->group = meeting->core->mode.recovering ? 0 : meeting->core->log.open.number;
     }
     return error;
 }

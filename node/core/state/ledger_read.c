@@ -97,7 +97,7 @@ void gs_ledger_write_entry(const struct gs_core *core, const struct gs_ledger_en
     gs_json_clock(out, "to", window.to);
     gs_json_end_object(out);
     gs_json_uint(out, "number", entry->number);
-    gs_json_text(out, "recordedBy", core->self->region);
+    gs_json_text(out, "recordedBy", core->origins.self->region);
     gs_json_end_object(out);
 }
 

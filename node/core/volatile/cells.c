@@ -166,7 +166,7 @@ int gs_volatile_put(struct gs_core *core, struct gs_volatile_state *state, struc
         cell->due_mono_ms = until_mono_ms;
         rise(all, cell);
     }
-    if (state->from == 0 && core->peer_count > 0) {
+    if (state->from == 0 && core->peers.count > 0) {
         gs_volatile_send_soon(core);
     }
     int error = list(all, cell, was_listed);
@@ -245,7 +245,7 @@ static int write_document(const struct gs_core *core, const struct gs_volatile_c
         .id = cell->id,
         .version = cell->version,
         .updated = cell->clock,
-        .region = core->self->region,
+        .region = core->origins.self->region,
         .aggregate = cell->aggregate,
         .schema = rules != NULL ? &rules->schema : NULL,
         .is_volatile = true,

@@ -146,10 +146,10 @@ static bool lacks_link(const struct gs_core *core) {
 /* Now and then: links that are new, or can read more than before, and those that are gone. */
 static void look(struct gs_core *core) {
     struct gs_volatile *all = &core->volatiles;
-    bool lacks = core->peer_count > 0 && lacks_link(core);
+    bool lacks = core->peers.count > 0 && lacks_link(core);
     all->look_mono_ms = core->mono_ms + LOOK_INTERVAL_MS;
-    for (uint32_t i = 0; i < core->peer_count; i++) {
-        struct gs_volatile_link *link = &core->peers[i].volatiles;
+    for (uint32_t i = 0; i < core->peers.count; i++) {
+        struct gs_volatile_link *link = &core->peers.list[i].volatiles;
         if (is_lost(core, link)) {
             say_again(link);
             link->heard = link->sent;
@@ -165,15 +165,15 @@ static void look(struct gs_core *core) {
 int gs_volatile_step(struct gs_core *core, struct gs_update *update) {
     struct gs_volatile *all = &core->volatiles;
     int error = 0;
-    if (core->peer_count > 0 && core->mono_ms >= all->look_mono_ms) {
+    if (core->peers.count > 0 && core->mono_ms >= all->look_mono_ms) {
         look(core);
     }
     if (all->send_mono_ms == 0 || core->mono_ms < all->send_mono_ms) {
         return 0;
     }
     all->send_mono_ms = 0;
-    for (uint32_t i = 0; i < core->peer_count && error == 0; i++) {
-        error = send_to(core, &core->peers[i], update);
+    for (uint32_t i = 0; i < core->peers.count && error == 0; i++) {
+        error = send_to(core, &core->peers.list[i], update);
     }
     return error;
 }
@@ -279,8 +279,8 @@ int gs_volatile_message(struct gs_core *core, struct gs_peer_state *peer, const 
             error = 0;
         }
     }
-    for (uint32_t i = 0; i < core->peer_count; i++) {
-        relays = relays || core->peers[i].volatiles.relays;
+    for (uint32_t i = 0; i < core->peers.count; i++) {
+        relays = relays || core->peers.list[i].volatiles.relays;
     }
     if (relays && news->count > 0) {
         gs_volatile_send_soon(core);

@@ -44,13 +44,13 @@ static int refuse(struct gs_write_result *result, int error) {
 /* What there is to write on, and the stamp that the write must exceed. */
 static struct gs_write_target find_target(const struct gs_core *core, const struct staging *staging,
                                           const struct gs_write_change *change, gs_hlc *ret_clock) {
-    struct gs_write_target target = {.aggregate = core->empty};
+    struct gs_write_target target = {.aggregate = core->cells.empty};
     *ret_clock = core->volatiles.clock;
     for (uint32_t i = staging->count; i > 0; i--) {
         const struct gs_volatile_state *state = &staging->items[i - 1].state;
         if (gs_slice_compare(state->type, change->aggregate_type) == 0 &&
             gs_slice_compare(state->id, change->aggregate_id) == 0) {
-            target.aggregate = state->aggregate != NULL ? state->aggregate : core->empty;
+            target.aggregate = state->aggregate != NULL ? state->aggregate : core->cells.empty;
             target.version = state->version;
             *ret_clock = state->clock;
             return target;
@@ -58,7 +58,7 @@ static struct gs_write_target find_target(const struct gs_core *core, const stru
     }
     const struct gs_volatile_cell *cell = gs_volatile_find(core, change->aggregate_type, change->aggregate_id);
     if (cell != NULL) {
-        target.aggregate = cell->aggregate != NULL ? cell->aggregate : core->empty;
+        target.aggregate = cell->aggregate != NULL ? cell->aggregate : core->cells.empty;
         target.version = cell->version;
         *ret_clock = cell->clock > *ret_clock ? cell->clock : *ret_clock;
         if (gs_write_wants_etag(change) && gs_aggregate_exists(target.aggregate)) {
@@ -152,8 +152,9 @@ static int prepare_empty(struct gs_core *core, const struct gs_write_change *cha
     struct gs_write_result result = {0};
     bare.precondition = (struct gs_precondition){0};
     judged.internal = true;
-    target->aggregate = core->empty;
-    const struct gs_write_target on_nothing = {.aggregate = core->empty, .write = &judged, .version = target->version};
+    target->aggregate = core->cells.empty;
+    const struct gs_write_target on_nothing = {
+        .aggregate = core->cells.empty, .write = &judged, .version = target->version};
     return gs_write_prepare_change(core, &bare, &on_nothing, stamp, &none, ret_delta, &result);
 }
 
@@ -185,7 +186,7 @@ static int stage_change(struct gs_core *core, struct staging *staging, const str
                                       .id = change->aggregate_id,
                                       .version = target.version + 1,
                                       .clock = stamp.clock,
-                                      .origin = core->self->origin,
+                                      .origin = core->origins.self->origin,
                                       .left_ms = gs_volatile_ttl_ms(core, change->aggregate_type)}};
     if (change->kind != GS_WRITE_DELETE) {
         error = apply_copy(core, change, target.aggregate, &delta, &staged.state);
@@ -231,7 +232,7 @@ static int stage(struct gs_core *core, struct staging *staging, const struct gs_
     error = error == 0 && violations.count > 0 ? gs_rules_refuse(&violations, result) : error;
     result->is_volatile = true;
     result->unchanged = error == 0 && staging->count == before && write->change_count > 0;
-    result->origin = core->self->origin;
+    result->origin = core->origins.self->origin;
     result->clock = staging->count > before ? staging->items[staging->count - 1].state.clock : 0;
     return error != 0 ? refuse(result, error) : 0;
 }
@@ -268,7 +269,7 @@ static int put_all(struct gs_core *core, struct staging *staging, struct gs_upda
 static int fill_result(struct gs_core *core, struct gs_command *command, uint32_t index) {
     const struct gs_write *write = &command->writes[index];
     struct gs_write_result *result = &command->results[index];
-    result->region = gs_arena_copy(&command->arena, core->self->region, strlen(core->self->region) + 1);
+    result->region = gs_arena_copy(&command->arena, core->origins.self->region, strlen(core->origins.self->region) + 1);
     for (uint32_t i = 0; i < write->change_count && result->region != NULL; i++) {
         const struct gs_write_change *change = &write->changes[i];
         if (command->want_views || command->want_tags) {
@@ -362,10 +363,10 @@ static int check_command(const struct gs_core *core, struct gs_command *command)
         return gs_problem_set(&command->problem, GS_EVOLATILE, "Stored-In",
                               "the aggregate is volatile: no region stores it on disk");
     }
-    if (core->is_stale && !core->retired) {
+    if (core->left_behind.is_stale && !core->mode.retired) {
         return gs_left_behind_refuse(command);
     }
-    return core->retired ? GS_ERETIRED : gs_clocks_are_off(core) ? GS_ECLOCK : 0;
+    return core->mode.retired ? GS_ERETIRED : gs_clocks_are_off(core) ? GS_ECLOCK : 0;
 }
 
 int gs_volatile_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
@@ -400,7 +401,7 @@ static int has_any(const struct gs_order *order, struct gs_slice type, bool *ret
 int gs_volatile_admit(const struct gs_core *core, struct gs_slice type, uint32_t ttl_ms, struct gs_problem *problem) {
     bool was = gs_volatile_ttl_ms(core, type) > 0;
     bool has = false;
-    int error = was != (ttl_ms > 0) ? has_any(was ? &core->volatiles.listed : &core->listed, type, &has) : 0;
+    int error = was != (ttl_ms > 0) ? has_any(was ? &core->volatiles.listed : &core->cells.listed, type, &has) : 0;
     const char *region = ttl_ms > 0 ? gs_forms_who_is_too_old(core, GS_FORM_VOLATILE) : NULL;
     if (error != 0) {
         return gs_problem_set(problem, error, "", "out of memory");

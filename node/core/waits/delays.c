@@ -77,7 +77,7 @@ struct dropped {
 };
 
 static bool is_reachable(const struct gs_core *core, const struct gs_origin_state *origin) {
-    return origin != NULL && (origin == core->self ||
+    return origin != NULL && (origin == core->origins.self ||
                               (origin->is_latest && gs_detector_hears(core, gs_members_link(core, &origin->key))));
 }
 

@@ -24,7 +24,7 @@ static int need_shown(struct gs_core *core, const struct gs_write *write, struct
     for (uint32_t i = 0; i < write->change_count; i++) {
         struct gs_cell *cell = gs_cell_find(core, write->changes[i].aggregate_type, write->changes[i].aggregate_id);
         if (cell != NULL && gs_cold_fetch(core, cell) != 0) {
-            return gs_vector_copy(needed, &core->stored); /* what it shows is among that */
+            return gs_vector_copy(needed, &core->log.stored); /* what it shows is among that */
         }
         const struct gs_context *context = cell != NULL ? gs_aggregate_context(cell->aggregate) : NULL;
         for (uint32_t j = 0; context != NULL && error == 0 && j < context->count; j++) {
@@ -58,8 +58,8 @@ static bool link_reports_all(const struct gs_peer_state *peer, const struct gs_v
 }
 
 static bool log_shows_all(const struct gs_core *core, const gs_public_key *key, const struct gs_vector *needed) {
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        const struct gs_origin_state *origin = core->origins[i];
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        const struct gs_origin_state *origin = core->origins.list[i];
         if (origin->is_latest && memcmp(&origin->key, key, sizeof *key) == 0) {
             struct gs_vector shown = {0};
             bool all = gs_stable_shown(core, origin, &shown) == 0 && gs_vector_covers(&shown, needed);
@@ -92,11 +92,11 @@ uint32_t gs_elsewhere_regions(const struct gs_core *core) {
 }
 
 static int ask(struct gs_core *core, const struct gs_vector *needed, struct gs_update *update) {
-    const gs_origin *self = &core->self->origin;
-    struct gs_stored_word word = {.asks = true, .origin = *self, .seq = gs_vector_seq(&core->stored, self)};
+    const gs_origin *self = &core->origins.self->origin;
+    struct gs_stored_word word = {.asks = true, .origin = *self, .seq = gs_vector_seq(&core->log.stored, self)};
     int error = 0;
-    for (uint32_t i = 0; gs_vector_find(needed, self) != NULL && error == 0 && i < core->peer_count; i++) {
-        struct gs_peer_state *peer = &core->peers[i];
+    for (uint32_t i = 0; gs_vector_find(needed, self) != NULL && error == 0 && i < core->peers.count; i++) {
+        struct gs_peer_state *peer = &core->peers.list[i];
         if (peer->asked_seq < word.seq && gs_forms_may_send(core, &peer->key, GS_FORM_ASKS)) {
             struct gs_buffer message = {0};
             gs_message_write_stored(&word, &message);
@@ -139,7 +139,7 @@ int gs_elsewhere_answer(struct gs_core *core, struct gs_command *command, struct
 
 static int tell(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
     struct gs_stored_word word = {.origin = peer->wants.origin,
-                                  .seq = gs_vector_seq(&core->stored, &peer->wants.origin)};
+                                  .seq = gs_vector_seq(&core->log.stored, &peer->wants.origin)};
     if (peer->wants.seq == 0 || word.seq <= peer->wants.told) {
         return 0;
     }
@@ -166,8 +166,8 @@ int gs_elsewhere_message(struct gs_core *core, struct gs_peer_state *peer, const
 
 int gs_elsewhere_tell(struct gs_core *core, struct gs_update *update) {
     int error = 0;
-    for (uint32_t i = 0; error == 0 && i < core->peer_count; i++) {
-        error = tell(core, &core->peers[i], update);
+    for (uint32_t i = 0; error == 0 && i < core->peers.count; i++) {
+        error = tell(core, &core->peers.list[i], update);
     }
     return error;
 }

@@ -25,7 +25,7 @@ static int find_held(void *context, const struct gs_rights *rights) {
         same = gs_slice_compare(rights->path.names[i], holding->path->names[i]) == 0;
     }
     for (uint32_t i = 0; same && i < rights->count; i++) {
-        if (gs_origin_equal(&rights->holders[i].origin, &holding->core->self->origin)) {
+        if (gs_origin_equal(&rights->holders[i].origin, &holding->core->origins.self->origin)) {
             holding->held = rights->holders[i].rights;
         }
     }
@@ -38,7 +38,7 @@ static bool comes_before(const struct gs_core *core, const struct gs_command *ou
                          const struct gs_rights_question *question) {
     uint64_t since_ms = ours->waiting.since_ms;
     return since_ms != question->since_ms ? since_ms < question->since_ms
-                                          : gs_origin_compare(&core->self->origin, &question->asker) < 0;
+                                          : gs_origin_compare(&core->origins.self->origin, &question->asker) < 0;
 }
 
 /* Does a client of ours wait for the same rights? `*ret_first`: it comes before the other region's. */
@@ -73,9 +73,10 @@ static int64_t count_gift(const struct gs_core *core, const struct gs_rights_que
         return 0;
     }
     int64_t under_way =
-        gs_aggregate_rights_given(cell->aggregate, path, &core->self->origin, &question->asker) - question->given;
+        gs_aggregate_rights_given(cell->aggregate, path, &core->origins.self->origin, &question->asker) -
+        question->given;
     int64_t gift = under_way > 0 ? question->by - under_way : question->by;
-    int64_t share = wanted ? 0 : holding.held / ((int64_t)core->peer_count + 1);
+    int64_t share = wanted ? 0 : holding.held / ((int64_t)core->peers.count + 1);
     gift = gift > 0 && gift < share ? share : gift;
     return gift < holding.held ? gift : holding.held;
 }
@@ -112,7 +113,8 @@ int gs_rights_asked(struct gs_core *core, struct gs_peer_state *peer, const stru
     const struct gs_origin_state *asker = gs_registry_find(core, &question->asker);
     struct gs_cell *cell = gs_cell_find(core, question->type, question->id);
     const struct gs_path path = {.depth = question->depth, .names = question->names};
-    bool writes = !core->store_away && !core->waiting_for_peers && !core->retired && !core->bootstrap.active;
+    bool writes =
+        !core->mode.store_away && !core->mode.waiting_for_peers && !core->mode.retired && !core->bootstrap.active;
     bool known = asker != NULL && asker->is_latest && memcmp(&asker->key, &peer->key, sizeof peer->key) == 0;
     if (!writes || !known || cell == NULL || !may_give(core, peer)) {
         return 0;

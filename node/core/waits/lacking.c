@@ -85,10 +85,10 @@ static int compare_sources(const void *a, const void *b) {
 static void add_pool(struct search *search, struct counter *counter) {
     struct gs_keeper *keeper = &counter->keeper;
     gs_keeper_find(search->core, gs_cell_type(search->cell), gs_cell_id(search->cell), keeper);
-    if (keeper->origin == search->core->self) {
+    if (keeper->origin == search->core->origins.self) {
         counter->held = add(counter->held, keeper->draws ? counter->pool : 0);
     }
-    if (keeper->origin == NULL || keeper->origin == search->core->self || !(keeper->draws || keeper->soon)) {
+    if (keeper->origin == NULL || keeper->origin == search->core->origins.self || !(keeper->draws || keeper->soon)) {
         return;
     }
     for (uint32_t i = 0; i < counter->other_count; i++) {
@@ -108,7 +108,7 @@ static int add_sources(struct search *search, const struct gs_rights *rights, st
     for (uint32_t i = 0; i < rights->count; i++) {
         const struct gs_rights_holder *holder = &rights->holders[i];
         const struct gs_origin_state *origin = gs_registry_find(search->core, &holder->origin);
-        if (origin == search->core->self) {
+        if (origin == search->core->origins.self) {
             counter->held = holder->rights;
         } else if (origin != NULL && holder->rights > 0) {
             counter->others[counter->other_count++] = (struct source){.origin = origin, .rights = holder->rights};
@@ -266,7 +266,7 @@ static struct gs_peer_state *find_peer(const struct gs_core *core, const struct 
 /* True if those who can be asked hold what is missing. */
 static bool can_come(const struct gs_core *core, const struct counter *counter) {
     int64_t missing = counter->lacking.needed - counter->held;
-    bool soon_ours = counter->keeper.origin == core->self && !counter->keeper.draws && counter->keeper.soon;
+    bool soon_ours = counter->keeper.origin == core->origins.self && !counter->keeper.draws && counter->keeper.soon;
     missing -= soon_ours && counter->pool > 0 ? counter->pool : 0;
     for (uint32_t i = 0; missing > 0 && i < counter->other_count; i++) {
         if (find_peer(core, &counter->others[i]) != NULL) {
@@ -293,7 +293,7 @@ static int64_t count_missing(const struct gs_core *core, const struct counter *c
 
 static int ask(struct gs_core *core, const struct gs_command *command, const struct counter *counter,
                struct gs_update *update) {
-    struct gs_rights_question question = {.asker = core->self->origin,
+    struct gs_rights_question question = {.asker = core->origins.self->origin,
                                           .type = gs_cell_type(counter->cell),
                                           .id = gs_cell_id(counter->cell),
                                           .depth = counter->path.depth,
@@ -320,9 +320,10 @@ static int ask(struct gs_core *core, const struct gs_command *command, const str
 
 /* Whoever gives rights must have heard of us. */
 static void be_known(struct gs_core *core) {
-    if (gs_vector_seq(&core->stored, &core->self->origin) == 0 && core->writer.count == 0 && !core->in_flight) {
-        core->ack_due = true;
-        core->ack_mono_ms = core->mono_ms;
+    if (gs_vector_seq(&core->log.stored, &core->origins.self->origin) == 0 && core->log.writer.count == 0 &&
+        !core->log.in_flight) {
+        core->ack.due = true;
+        core->ack.mono_ms = core->mono_ms;
     }
 }
 

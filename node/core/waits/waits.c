@@ -37,7 +37,7 @@ void gs_waits_notice(struct gs_core *core, const struct gs_delta *delta) {
         return;
     }
     core->waits.news = core->waits.news || core->waits.any_reads;
-    bool ours = gs_origin_equal(&delta->origin, &core->self->origin);
+    bool ours = gs_origin_equal(&delta->origin, &core->origins.self->origin);
     for (uint32_t i = 0; !core->waits.news && i < delta->count; i++) {
         const struct gs_change *change = &delta->changes[i];
         bool bounded = change->kind == GS_OP_GRANT || change->kind == GS_OP_INCREMENT_BC ||

@@ -29,7 +29,7 @@ int gs_write_allocate_results(struct gs_command *command) {
 }
 
 int gs_write_own(struct gs_core *core, const struct gs_write *write) {
-    if (core->is_stale) {
+    if (core->left_behind.is_stale) {
         return GS_EBUSY;
     }
     if (gs_clocks_are_off(core)) {
@@ -46,7 +46,7 @@ int gs_write_own(struct gs_core *core, const struct gs_write *write) {
     struct gs_prepared prepared = {0};
     struct gs_write_result result = {0};
     int refused = gs_write_prepare(core, NULL, write, &arena, &prepared, &result);
-    int error = refused != 0 ? refused : gs_batch_writer_add(&core->writer, &prepared.event);
+    int error = refused != 0 ? refused : gs_batch_writer_add(&core->log.writer, &prepared.event);
     if (error != 0) {
         gs_arena_close(&arena);
         return error == GS_ENOMEM ? error : refused != 0 ? GS_EINVAL : GS_EBUSY;
@@ -58,7 +58,7 @@ int gs_write_own(struct gs_core *core, const struct gs_write *write) {
 
 int gs_write_apply(struct gs_core *core, const struct gs_event *event) {
     int error = 0;
-    core->clock = event->clock;
+    core->clocks.hlc = event->clock;
     for (uint32_t i = 0; error == 0 && i < event->change_count; i++) {
         struct gs_cell *cell = gs_cell_get(core, event->changes[i].aggregate_type, event->changes[i].aggregate_id);
         error = cell == NULL ? GS_ENOMEM : gs_cell_apply(core, cell, &event->changes[i].delta);
@@ -66,5 +66,5 @@ int gs_write_apply(struct gs_core *core, const struct gs_event *event) {
             cell->warm->last_own_seq = event->seq;
         }
     }
-    return error != 0 ? error : gs_closing_apply(core, &core->self->origin, event);
+    return error != 0 ? error : gs_closing_apply(core, &core->origins.self->origin, event);
 }

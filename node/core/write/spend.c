@@ -48,7 +48,7 @@ static int64_t find_share(struct spending *spending, const struct gs_rights *rig
     int64_t held = 0;
     for (uint32_t i = 0; i < rights->count; i++) {
         const struct gs_rights_holder *holder = &rights->holders[i];
-        bool ours = gs_origin_equal(&holder->origin, &spending->core->self->origin) ||
+        bool ours = gs_origin_equal(&holder->origin, &spending->core->origins.self->origin) ||
                     gs_origin_equal(&holder->origin, &gs_volatile_writer);
         held = ours && holder->rights > 0 ? holder->rights : held;
     }
@@ -234,10 +234,10 @@ static int note(struct gs_core *core, struct gs_cell *cell) {
         return GS_ENOMEM;
     }
     *note = (struct gs_spend_note){
-        .next = core->spend_notes, .type_length = gs_cell_type(cell).length, .id_length = gs_cell_id(cell).length};
+        .next = core->spend.notes, .type_length = gs_cell_type(cell).length, .id_length = gs_cell_id(cell).length};
     memcpy(note->bytes, gs_cell_type(cell).bytes, gs_cell_type(cell).length);
     memcpy(note->bytes + gs_cell_type(cell).length, gs_cell_id(cell).bytes, gs_cell_id(cell).length);
-    core->spend_notes = note;
+    core->spend.notes = note;
     return 0;
 }
 

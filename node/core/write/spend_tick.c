@@ -46,31 +46,31 @@ static int spend_if_left(struct gs_core *core, struct gs_cell *cell) {
 
 static int look_everywhere(struct gs_core *core) {
     int error = 0;
-    for (struct gs_table_entry *entry = gs_table_next(&core->cells, NULL); entry != NULL && error == 0;
-         entry = gs_table_next(&core->cells, entry)) {
+    for (struct gs_table_entry *entry = gs_table_next(&core->cells.table, NULL); entry != NULL && error == 0;
+         entry = gs_table_next(&core->cells.table, entry)) {
         error = gs_spend_restored(core, (struct gs_cell *)entry);
     }
-    core->spend_again = error != 0;
+    core->spend.again = error != 0;
     return error;
 }
 
 /* Frees the notes before `kept`. */
 static void drop_notes(struct gs_core *core, const struct gs_spend_note *kept) {
-    while (core->spend_notes != kept) {
-        struct gs_spend_note *note = core->spend_notes;
-        core->spend_notes = note->next;
+    while (core->spend.notes != kept) {
+        struct gs_spend_note *note = core->spend.notes;
+        core->spend.notes = note->next;
         free(note);
     }
 }
 
 int gs_spend_tick(struct gs_core *core) {
-    if (core->self == NULL || core->waiting_for_peers || core->store_away || core->closings.self_ended ||
-        core->retired || core->must_reload || core->halted) {
+    if (core->origins.self == NULL || core->mode.waiting_for_peers || core->mode.store_away ||
+        core->closings.self_ended || core->mode.retired || core->mode.must_reload || core->mode.halted) {
         return 0;
     }
-    int error = core->spend_again ? look_everywhere(core) : 0;
-    for (int reads = 0; error == 0 && core->spend_notes != NULL && reads < READS_PER_TICK;) {
-        struct gs_spend_note *note = core->spend_notes;
+    int error = core->spend.again ? look_everywhere(core) : 0;
+    for (int reads = 0; error == 0 && core->spend.notes != NULL && reads < READS_PER_TICK;) {
+        struct gs_spend_note *note = core->spend.notes;
         struct gs_cell *cell = gs_cell_find(core, gs_slice_make(note->bytes, note->type_length),
                                             gs_slice_make(note->bytes + note->type_length, note->id_length));
         reads += cell != NULL && cell->aggregate == NULL ? 1 : 0;

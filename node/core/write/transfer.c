@@ -9,8 +9,8 @@
 
 /* The origin under which the region of this name writes now, or NULL. */
 static const struct gs_origin_state *find_region(const struct gs_core *core, struct gs_slice name) {
-    for (uint32_t i = 0; i < core->origin_count; i++) {
-        const struct gs_origin_state *state = core->origins[i];
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        const struct gs_origin_state *state = core->origins.list[i];
         if (state->is_latest && strlen(state->region) == name.length &&
             memcmp(state->region, name.bytes, name.length) == 0) {
             return state;
@@ -22,7 +22,7 @@ static const struct gs_origin_state *find_region(const struct gs_core *core, str
 /* NULL if the region may get the rights; else why not. */
 static const char *why_not(const struct gs_core *core, const struct gs_origin_state *state) {
     /* A life whose first batch has only been heard of may be lost before anybody has it, and the rights with it. */
-    if (state == NULL || gs_vector_seq(&core->applied, &state->origin) == 0) {
+    if (state == NULL || gs_vector_seq(&core->origins.applied, &state->origin) == 0) {
         return "is not a region from which this region has received any event";
     }
     if (!gs_registry_is_present(core, state)) {

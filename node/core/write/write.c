@@ -164,7 +164,7 @@ static int replay_write(struct gs_core *core, const struct gs_idempotency_entry 
         result->changes[i].version = known->versions[i];
         result->changes[i].vector_json = vector.failed == 0 ? gs_arena_copy(arena, vector.bytes, vector.length) : NULL;
         gs_buffer_close(&vector);
-        const struct gs_aggregate *aggregate = cell != NULL ? cell->aggregate : core->empty;
+        const struct gs_aggregate *aggregate = cell != NULL ? cell->aggregate : core->cells.empty;
         if (result->changes[i].vector_json == NULL ||
             gs_counted_report(core, &write->changes[i], aggregate, NULL, arena, &result->changes[i]) != 0) {
             return fail_write(result, GS_ENOMEM);
@@ -179,7 +179,7 @@ static int accept_write(struct gs_core *core, struct gs_command *command, const 
                         const struct gs_prepared *prepared, struct gs_write_result *result) {
     const struct gs_event *event = &prepared->event;
     uint64_t versions[GS_EVENT_AGGREGATES_MAX];
-    core->clock = event->clock;
+    core->clocks.hlc = event->clock;
     core->stats.events_local++;
     for (uint32_t i = 0; i < write->change_count; i++) {
         const struct gs_write_change *change = &write->changes[i];
@@ -203,17 +203,17 @@ static int accept_write(struct gs_core *core, struct gs_command *command, const 
         cell->warm->last_own_seq = event->seq;
         versions[i] = cell->version;
     }
-    result->origin = core->self->origin;
+    result->origin = core->origins.self->origin;
     result->seq = event->seq;
     result->clock = event->clock;
-    result->region = name_region(core, &core->self->origin, &command->arena);
+    result->region = name_region(core, &core->origins.self->origin, &command->arena);
     if (result->region == NULL) {
         return GS_ENOMEM;
     }
-    if (gs_closing_apply(core, &core->self->origin, event) != 0) {
+    if (gs_closing_apply(core, &core->origins.self->origin, event) != 0) {
         return GS_ENOMEM;
     }
-    return event->idempotency.present ? gs_idempotency_add(core, event, &core->self->origin, versions) : 0;
+    return event->idempotency.present ? gs_idempotency_add(core, event, &core->origins.self->origin, versions) : 0;
 }
 
 /* Remembers how a request was answered that has no event: `error`, or 0 if there was nothing to do. 0 or a failure of
@@ -233,11 +233,12 @@ static int remember_answer(struct gs_core *core, const struct gs_write *write, i
     struct gs_write_result result = {0};
     const uint64_t version = 0;
     int failed = gs_write_prepare(core, NULL, &record, &arena, &prepared, &result);
-    failed = failed != 0 ? failed : gs_batch_writer_add(&core->writer, &prepared.event);
+    failed = failed != 0 ? failed : gs_batch_writer_add(&core->log.writer, &prepared.event);
     if (failed == 0) {
-        *group = core->open.number;
+        *group = core->log.open.number;
         failed = gs_write_apply(core, &prepared.event);
-        failed = failed != 0 ? failed : gs_idempotency_add(core, &prepared.event, &core->self->origin, &version);
+        failed =
+            failed != 0 ? failed : gs_idempotency_add(core, &prepared.event, &core->origins.self->origin, &version);
     }
     gs_arena_close(&arena);
     return failed == GS_EBUSY ? 0 : failed;
@@ -336,13 +337,13 @@ static int carry_out(struct gs_core *core, struct gs_command *command, uint32_t 
         error = leave_unchanged(core, command, write, result, group);
         fatal = error == 0 && write->idempotency.present ? remember_answer(core, write, 0, group) : 0;
     } else if (error == 0) {
-        error = gs_batch_writer_add(&core->writer, &prepared.event);
+        error = gs_batch_writer_add(&core->log.writer, &prepared.event);
         if (error == GS_ETOOBIG && !write->undivided && gs_write_has_parts(&prepared.event)) {
             gs_arena_close(&arena);
             return carry_out_parts(core, command, index, group);
         }
         if (error == 0) {
-            *group = core->open.number;
+            *group = core->log.open.number;
             fatal = accept_write(core, command, write, &prepared, result);
         }
     }
@@ -383,7 +384,7 @@ static int rehearse(struct gs_core *core, struct gs_command *command, uint32_t *
     struct gs_arena arena = {0};
     int error = gs_write_rehearse(core, command, &arena, &failed);
     gs_arena_close(&arena);
-    bool alone = core->writer.count == 0;
+    bool alone = core->log.writer.count == 0;
     if (error == GS_EBUSY && !alone) {
         return GS_EBUSY;
     }
@@ -537,8 +538,8 @@ static int leave_homes(struct gs_core *core, const struct gs_command *command) {
 
 /* True if the open group has no room for so many writes. */
 static bool is_full(const struct gs_core *core, uint32_t writes) {
-    return core->writer.count + writes > WRITES_PER_COMMIT_MAX || core->writer.events.length > GROUP_BYTES_FULL ||
-           core->writer.detached.length > GROUP_DETACHED_FULL;
+    return core->log.writer.count + writes > WRITES_PER_COMMIT_MAX ||
+           core->log.writer.events.length > GROUP_BYTES_FULL || core->log.writer.detached.length > GROUP_DETACHED_FULL;
 }
 
 /* Takes the command, which goes on shortly with the write `next`. */
@@ -554,9 +555,9 @@ static void defer(struct gs_core *core, struct gs_command *command, uint32_t nex
  * `first`. 0 or a failure of the core. */
 static int delete_expired(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end,
                           bool *ret_waits, struct gs_update *update) {
-    uint32_t events = core->writer.count;
+    uint32_t events = core->log.writer.count;
     int error = gs_write_delete_expired(core, command, first, end);
-    bool took_room = error == 0 && core->writer.count > events && is_full(core, command->write_count - first);
+    bool took_room = error == 0 && core->log.writer.count > events && is_full(core, command->write_count - first);
     *ret_waits = error == GS_EBUSY || took_room;
     if (!*ret_waits) {
         return error;
@@ -658,22 +659,22 @@ static int go_on(struct gs_core *core, struct gs_command *command, struct gs_upd
     if (command->write_count == 0 || command->write_count > WRITES_PER_COMMIT_MAX || !can_be_stored(core, command)) {
         return refuse(command, GS_EINVAL, update);
     }
-    if (core->retired) {
+    if (core->mode.retired) {
         return refuse(command, GS_ERETIRED, update);
     }
-    if (core->is_stale) {
+    if (core->left_behind.is_stale) {
         return refuse(command, gs_left_behind_refuse(command), update);
     }
-    if (gs_clocks_are_off(core) && !core->waiting_for_peers) {
+    if (gs_clocks_are_off(core) && !core->mode.waiting_for_peers) {
         return refuse(command, GS_ECLOCK, update);
     }
-    if (!core->waiting_for_peers && gs_clocks_life_is_ahead(core)) {
+    if (!core->mode.waiting_for_peers && gs_clocks_life_is_ahead(core)) {
         int failed = gs_clocks_tick(core);
         if (failed != 0 || gs_clocks_life_is_ahead(core)) { /* once what is on its way is stored */
             return failed != 0 ? failed : gs_backlog_push(core, command, update);
         }
     }
-    if (core->waiting_for_peers || (is_full(core, command->write_count) && core->writer.count > 0)) {
+    if (core->mode.waiting_for_peers || (is_full(core, command->write_count) && core->log.writer.count > 0)) {
         return gs_backlog_push(core, command, update);
     }
     if (command->results == NULL && gs_import_is_pending(core, command)) {
@@ -752,15 +753,15 @@ int gs_write_command(struct gs_core *core, struct gs_command *command, struct gs
 }
 
 int gs_backlog_drain(struct gs_core *core, struct gs_update *update) {
-    uint32_t count = core->backlog_count;
+    uint32_t count = core->backlog.count;
     while (count-- > 0) {
-        uint32_t before = core->backlog_count;
+        uint32_t before = core->backlog.count;
         struct gs_command *command = gs_backlog_pop(core);
         int error = gs_write_command(core, command, update);
         if (error != 0) {
             return error;
         }
-        if (core->backlog_count == before && !command->in_parts) {
+        if (core->backlog.count == before && !command->in_parts) {
             /* No room again: it went to the back; keep the order. */
             gs_backlog_unpop(core, command);
             return 0;

@@ -80,7 +80,7 @@ static int add_copies(struct gs_write_scratch *scratch, const struct gs_write *w
             return GS_ENOMEM;
         }
         const struct gs_cell *cell = gs_cell_find(scratch->core, change->aggregate_type, change->aggregate_id);
-        *copy = (struct copy){.real = cell != NULL ? cell->aggregate : scratch->core->empty,
+        *copy = (struct copy){.real = cell != NULL ? cell->aggregate : scratch->core->cells.empty,
                               .version = cell != NULL ? cell->version : 0};
         copy->entry.key = make_key(change, copy->key);
         if (gs_table_insert(&scratch->copies, &copy->entry) != 0) {
@@ -114,7 +114,7 @@ static int rehearse_one(struct gs_core *core, struct gs_write_scratch *scratch, 
         }
     }
     if (error == 0) {
-        core->clock = prepared.event.clock;
+        core->clocks.hlc = prepared.event.clock;
     }
     return error;
 }
@@ -122,19 +122,19 @@ static int rehearse_one(struct gs_core *core, struct gs_write_scratch *scratch, 
 int gs_write_rehearse(struct gs_core *core, struct gs_command *command, struct gs_arena *arena, uint32_t *ret_failed) {
     struct gs_write_scratch scratch = {.core = core};
     struct gs_batch_writer writer = {0};
-    struct gs_batch_writer real = core->writer;
-    gs_hlc clock = core->clock;
-    memcpy(scratch.copies.secret, core->cells.secret, sizeof scratch.copies.secret);
-    memcpy(scratch.gains.table.secret, core->cells.secret, sizeof scratch.gains.table.secret);
-    gs_batch_writer_begin(&writer, &core->self->origin, real.first_seq + real.count);
+    struct gs_batch_writer real = core->log.writer;
+    gs_hlc clock = core->clocks.hlc;
+    memcpy(scratch.copies.secret, core->cells.table.secret, sizeof scratch.copies.secret);
+    memcpy(scratch.gains.table.secret, core->cells.table.secret, sizeof scratch.gains.table.secret);
+    gs_batch_writer_begin(&writer, &core->origins.self->origin, real.first_seq + real.count);
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < command->write_count; i++) {
-        core->writer.count = real.count + i;
+        core->log.writer.count = real.count + i;
         error = rehearse_one(core, &scratch, &command->writes[i], arena, &writer, &command->results[i]);
         *ret_failed = i;
     }
-    core->writer = real;
-    core->clock = clock;
+    core->log.writer = real;
+    core->clocks.hlc = clock;
     bool fits = real.events.length + writer.events.length <= GS_BATCH_BYTES_MAX / 2 &&
                 real.detached.length + writer.detached.length <= GROUP_DETACHED_MAX;
     if (error == 0 && !fits) {

@@ -81,7 +81,7 @@ int gs_write_after_expiry(const struct gs_core *core, const struct gs_aggregate 
         return gs_problem_set(problem, GS_EOVERLOADED, "",
                               "the aggregate has expired, and this region cannot delete it now");
     }
-    struct spending spending = {.self = &core->self->origin, .state = gs_aggregate_clone(aggregate, NULL)};
+    struct spending spending = {.self = &core->origins.self->origin, .state = gs_aggregate_clone(aggregate, NULL)};
     if (spending.state == NULL || gs_aggregate_visit_rights(aggregate, spend_others, &spending) != 0) {
         gs_aggregate_free(spending.state);
         return GS_ENOMEM;

@@ -27,7 +27,7 @@ static struct gs_write_target target_of(struct gs_core *core, const struct gs_wr
     target.rehearsed = scratch != NULL ? gs_scratch_gains(scratch) : NULL;
     target.aggregate = scratch != NULL ? gs_scratch_aggregate(scratch, change, &target.version)
                        : cell != NULL  ? cell->aggregate
-                                       : core->empty;
+                                       : core->cells.empty;
     /* A state in a rehearsal that has gone on from there has none. */
     if (gs_write_wants_etag(change) && cell != NULL && cell->version == target.version) {
         gs_cell_etag(cell, target.etag);
@@ -356,9 +356,9 @@ int gs_write_prepare_part(struct gs_core *core, const struct gs_write *write, si
                           struct gs_event *ret_event) {
     struct gs_event_change *changes = gs_arena_alloc(arena, (write->change_count + 1) * sizeof *changes);
     struct gs_stamp stamp = {
-        .origin = core->self->origin,
-        .seq = core->writer.first_seq + core->writer.count,
-        .clock = gs_hlc_next(core->clock, core->now_ms),
+        .origin = core->origins.self->origin,
+        .seq = core->log.writer.first_seq + core->log.writer.count,
+        .clock = gs_hlc_next(core->clocks.hlc, core->now_ms),
     };
     struct gs_problem problem;
     uint32_t count = 0;
@@ -403,9 +403,9 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
         return gs_problem_set(&result->problem, GS_ENOMEM, "", "out of memory");
     }
     struct gs_stamp stamp = {
-        .origin = core->self->origin,
-        .seq = core->writer.first_seq + core->writer.count,
-        .clock = gs_hlc_next(core->clock, core->now_ms),
+        .origin = core->origins.self->origin,
+        .seq = core->log.writer.first_seq + core->log.writer.count,
+        .clock = gs_hlc_next(core->clocks.hlc, core->now_ms),
     };
     bool has_changes = false;
     struct gs_violations violations = {.arena = arena};

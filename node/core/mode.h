@@ -1,0 +1,19 @@
+/* The conditions that restrict what the whole replica may do. Every module may read them. */
+#ifndef GS_NODE_CORE_MODE_H
+#define GS_NODE_CORE_MODE_H
+
+#include <stdbool.h>
+
+struct gs_invariant;
+
+struct gs_mode {
+    bool recovering;                   /* the log is being replayed; ends with GS_CORE_START */
+    bool waiting_for_peers;            /* writes wait for the check of the start (identity/start.h) */
+    bool store_away;                   /* the store is unavailable (log/away.h) */
+    bool must_reload;                  /* memory holds events that must not be stored: see gs_core_reincarnate */
+    bool retired;                      /* this node's key is retired: no write is ever accepted again */
+    bool halted;                       /* another process with this key started earlier and is running */
+    const struct gs_invariant *broken; /* the invariant that failed; the core then produces no more output */
+};
+
+#endif

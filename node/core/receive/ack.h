@@ -1,0 +1,14 @@
+/* Acknowledgments. A node that only receives writes an empty event now and then, so that the other regions learn
+ * what it has applied. */
+#ifndef GS_NODE_CORE_RECEIVE_ACK_H
+#define GS_NODE_CORE_RECEIVE_ACK_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct gs_ack {
+    bool due;         /* a batch was received that no batch of this node acknowledges yet */
+    uint64_t mono_ms; /* when the acknowledgment is written */
+};
+
+#endif
