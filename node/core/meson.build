@@ -3,7 +3,9 @@ core_lib = static_library(
   'gs_core',
   files(
     'check.c',
+    'commands.c',
     'core.c',
+    'modules.c',
     'recover.c',
     'closing/closing.c',
     'closing/closing_check.c',
@@ -96,6 +98,7 @@ core_lib = static_library(
     'peers/pull.c',
     'peers/removal_time.c',
     'peers/sync.c',
+    'receive/ack.c',
     'receive/apply.c',
     'receive/causal.c',
     'receive/held.c',

@@ -416,7 +416,8 @@ int gs_closing_vote(struct gs_core *core, const struct gs_origin_state *origin, 
     return error;
 }
 
-void gs_closing_close(struct gs_closings *closings) {
+void gs_closing_close(struct gs_core *core) {
+    struct gs_closings *closings = &core->closings;
     for (uint32_t i = 0; i < closings->proposal_count; i++) {
         free(closings->proposals[i].votes);
     }

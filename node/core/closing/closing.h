@@ -34,6 +34,7 @@
 struct gs_core;
 struct gs_origin_state;
 struct gs_peer_state;
+struct gs_update;
 
 /* The first batch of `by` that depends on the proposal ends at `seq`. */
 struct gs_vote {
@@ -129,7 +130,7 @@ bool gs_closing_is_over(const struct gs_core *core, const gs_public_key *key);
 bool gs_closing_ends_link(const struct gs_core *core, const struct gs_peer_state *peer);
 /* True if the origin `heir` may take over what `origin` held: it has closed it, or has closed who did, and so on. */
 bool gs_closing_inherits(const struct gs_core *core, const gs_origin *origin, const gs_origin *heir);
-void gs_closing_close(struct gs_closings *closings);
+void gs_closing_close(struct gs_core *core);
 
 /* closing_proof.c: the conditions of a closing, for who checks one and for who writes one. */
 /* The seq of `origin` that a past has. */
@@ -159,7 +160,8 @@ int gs_takeover_tick(struct gs_core *core);
 
 /* closing_drive.c: proposes and closes what is this node's to close. Called as time passes. 0, or a failure of the
  * core. */
-int gs_closing_tick(struct gs_core *core);
+int gs_closing_tick(struct gs_core *core, struct gs_update *update);
+uint64_t gs_closing_deadline(const struct gs_core *core);
 /* True if `of` has our key, and a peer has lately reported another process with that key. */
 bool gs_closing_may_be_a_rival(const struct gs_core *core, const struct gs_origin_state *of);
 /* The region of another live member that is not linked, so that a closing may wait long for its vote; or NULL. */

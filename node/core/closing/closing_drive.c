@@ -203,7 +203,8 @@ static void abandon_orphans(struct gs_core *core) {
     }
 }
 
-int gs_closing_tick(struct gs_core *core) {
+int gs_closing_tick(struct gs_core *core, struct gs_update *update) {
+    (void)update;
     if (core->mode.waiting_for_peers || core->mode.store_away || core->closings.self_ended || core->mode.retired ||
         core->mode.must_reload || core->mode.halted) {
         return 0;
@@ -237,4 +238,8 @@ int gs_closing_end_self(struct gs_core *core) {
     }
     core->closings.self_ended = false;
     return core->mode.retired ? 0 : gs_core_reincarnate(core);
+}
+
+uint64_t gs_closing_deadline(const struct gs_core *core) {
+    return core->closings.is_looking ? core->mono_ms + 1 : UINT64_MAX;
 }

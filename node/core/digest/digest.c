@@ -208,7 +208,8 @@ static int take_turn(struct gs_core *core, struct gs_cell *cell, size_t *spent) 
     return waits ? GS_EBUSY : 0;
 }
 
-int gs_digest_tick(struct gs_core *core) {
+int gs_digest_tick(struct gs_core *core, struct gs_update *update) {
+    (void)update;
     struct gs_digest *digest = &core->digest;
     struct gs_cell *waiting = NULL;
     uint32_t hashed = 0;

@@ -96,7 +96,7 @@ int gs_digest_advanced(struct gs_core *core, const struct gs_head *head, bool ow
 int gs_digest_flush(struct gs_core *core);
 /* Hashes some of them, so that few are left when a tree is wanted; large ones by parts, or rarely (cells.h). 0 or
  * GS_ENOMEM. */
-int gs_digest_tick(struct gs_core *core);
+int gs_digest_tick(struct gs_core *core, struct gs_update *update);
 /* Hashes this one, which has changed. 0 or GS_ENOMEM. */
 int gs_digest_refresh(struct gs_core *core, struct gs_cell *cell);
 /* Takes a tree, of either form, whose leaves are exactly what the core's cells hash to. */
@@ -115,7 +115,8 @@ int gs_fingerprinted_add(struct gs_core *core, struct gs_cell *cell);
  * (gs_digest.scrub_passes); none if the last one began not longer ago than that. */
 uint64_t gs_scrub_begin(struct gs_core *core);
 /* As time passes. */
-void gs_scrub_tick(struct gs_core *core);
+int gs_scrub_tick(struct gs_core *core, struct gs_update *update);
+uint64_t gs_scrub_deadline(const struct gs_core *core);
 /* Goes on with the pass. 0 or GS_ENOMEM. */
 int gs_scrub_step(struct gs_core *core);
 bool gs_scrub_busy(const struct gs_core *core);

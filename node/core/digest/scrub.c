@@ -14,13 +14,15 @@ bool gs_scrub_busy(const struct gs_core *core) {
     return core->digest.scrub_last != 0;
 }
 
-void gs_scrub_tick(struct gs_core *core) {
+int gs_scrub_tick(struct gs_core *core, struct gs_update *update) {
+    (void)update;
     struct gs_digest *digest = &core->digest;
     if (core->mono_ms - digest->looked[1].mono_ms >= GS_SCRUB_FRESH_MS / 2) {
         digest->looked[0] = digest->looked[1];
         digest->looked[1].mono_ms = core->mono_ms;
         digest->looked[1].changes = digest->changes;
     }
+    return 0;
 }
 
 uint64_t gs_scrub_begin(struct gs_core *core) {
@@ -80,4 +82,8 @@ int gs_scrub_step(struct gs_core *core) {
         digest->scrub_passes++;
     }
     return 0;
+}
+
+uint64_t gs_scrub_deadline(const struct gs_core *core) {
+    return gs_scrub_busy(core) ? core->mono_ms + 1 : UINT64_MAX;
 }

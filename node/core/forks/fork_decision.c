@@ -503,6 +503,9 @@ static void drop_stuck(struct gs_core *core) {
 }
 
 int gs_decisions_tick(struct gs_core *core, struct gs_update *update) {
+    if (core->decisions.count == 0) {
+        return 0;
+    }
     int error = 0;
     drop_stuck(core);
     for (uint32_t i = 0; error == 0 && i < core->decisions.count && !core->decisions.must_cut; i++) {

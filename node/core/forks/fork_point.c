@@ -338,3 +338,11 @@ int gs_fork_search_tick(struct gs_core *core, struct gs_update *update) {
 void gs_fork_search_close(struct gs_core *core) {
     end_search(core);
 }
+
+int gs_forks_tick(struct gs_core *core, struct gs_update *update) {
+    if (core->stats.forks == 0) {
+        return 0;
+    }
+    int error = gs_forks_read(core, update);
+    return error != 0 ? error : gs_fork_search_tick(core, update);
+}

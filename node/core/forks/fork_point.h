@@ -19,6 +19,8 @@ int gs_fork_asked(struct gs_core *core, const struct gs_peer_state *peer, const 
 int gs_fork_told(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_message *message,
                  struct gs_update *update);
 int gs_fork_search_tick(struct gs_core *core, struct gs_update *update);
+/* Reads evidence from the log and searches for the fork point, while any origin is forked. */
+int gs_forks_tick(struct gs_core *core, struct gs_update *update);
 /* True if there is no point to be found: every live member is linked, takes no more of the origin, and has our history
  * of it as far as both go. */
 bool gs_fork_has_one_history(const struct gs_core *core, const struct gs_origin_state *origin);

@@ -259,7 +259,7 @@ int gs_homes_serve(struct gs_core *core);
 
 /* tick.c */
 /* Takes the next step of each type. 0 or a failure of the core. */
-int gs_homes_tick(struct gs_core *core);
+int gs_homes_tick(struct gs_core *core, struct gs_update *update);
 uint64_t gs_homes_deadline(const struct gs_core *core);
 
 #endif

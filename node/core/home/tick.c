@@ -78,7 +78,8 @@ static int end_some(struct gs_core *core) {
     return error == GS_EBUSY ? 0 : error;
 }
 
-int gs_homes_tick(struct gs_core *core) {
+int gs_homes_tick(struct gs_core *core, struct gs_update *update) {
+    (void)update;
     struct gs_homes *homes = &core->homes;
     bool due = homes->look || core->mono_ms >= homes->look_mono_ms;
     int error = 0;

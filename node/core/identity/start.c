@@ -191,7 +191,15 @@ int gs_start_consider(struct gs_core *core, struct gs_update *update) {
     core->stats.started = true;
     int error = anew && !core->start.begin_anew ? gs_confirm_remember(core) : 0;
     if (error == 0) {
-        error = anew ? gs_core_reincarnate(core) : gs_clocks_tick(core);
+        error = anew ? gs_core_reincarnate(core) : gs_clocks_tick(core, update);
     }
     return error != 0 ? error : gs_backlog_drain(core, update);
+}
+
+uint64_t gs_start_deadline(const struct gs_core *core) {
+    if (!core->mode.waiting_for_peers) {
+        return UINT64_MAX;
+    }
+    uint64_t clocks = core->clocks.wait_until_mono_ms;
+    return clocks > core->mono_ms && clocks < core->start.deadline_mono_ms ? clocks : core->start.deadline_mono_ms;
 }

@@ -26,5 +26,6 @@ int gs_start_holdings(struct gs_core *core, struct gs_peer_state *peer, const st
                       struct gs_update *update);
 /* A peer answered, or time passed: may the wait end? */
 int gs_start_consider(struct gs_core *core, struct gs_update *update);
+uint64_t gs_start_deadline(const struct gs_core *core);
 
 #endif

@@ -13,6 +13,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum { TICK_MS = 250 /* the tick interval while a job is running */ };
+
 static void close_peers(struct gs_job *job) {
     for (uint32_t i = 0; i < job->peer_count; i++) {
         gs_vector_close(&job->peers[i].want_here);
@@ -548,4 +550,8 @@ int gs_jobs_step(struct gs_core *core, struct gs_update *update) {
     }
     forget_quiet(core);
     return error != 0 ? error : begin_history(core);
+}
+
+uint64_t gs_jobs_deadline(const struct gs_core *core) {
+    return core->jobs.active > 0 ? core->mono_ms + TICK_MS : UINT64_MAX;
 }

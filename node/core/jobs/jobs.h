@@ -120,6 +120,7 @@ int gs_jobs_note(struct gs_core *core, const char *name, struct gs_slice bytes);
 int gs_jobs_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 /* Goes on with what is under way: after every step. */
 int gs_jobs_step(struct gs_core *core, struct gs_update *update);
+uint64_t gs_jobs_deadline(const struct gs_core *core);
 
 /* The log was looked through: what was damaged, and what still is; or it could not be (`refused`). */
 void gs_jobs_scanned(struct gs_core *core, uint32_t healed, uint32_t left, bool refused);

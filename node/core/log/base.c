@@ -103,3 +103,7 @@ int gs_base_check_heads(const struct gs_core *core) {
     }
     return 0;
 }
+
+void gs_base_state_close(struct gs_core *core) {
+    gs_vector_close(&core->base.vector);
+}

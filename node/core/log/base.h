@@ -33,5 +33,6 @@ int gs_base_read_attestation(struct gs_core *core, struct gs_reader *reader);
 int gs_base_check_root(struct gs_core *core);
 /* At START: does what was recovered go on from the base? GS_ECORRUPT. */
 int gs_base_check_heads(const struct gs_core *core);
+void gs_base_state_close(struct gs_core *core);
 
 #endif

@@ -41,3 +41,10 @@ void gs_group_close(struct gs_group *group) {
     free(group->touched);
     *group = (struct gs_group){0};
 }
+
+void gs_groups_close(struct gs_core *core) {
+    gs_group_close(&core->log.open);
+    gs_group_close(&core->log.flight);
+    gs_batch_writer_close(&core->log.writer);
+    gs_vector_close(&core->log.stored);
+}

@@ -57,5 +57,6 @@ int gs_group_stored(struct gs_core *core, uint64_t commit, int error, struct gs_
 /* Fails every command that waits for anything. */
 void gs_group_fail_all(struct gs_core *core, int error, struct gs_update *update);
 void gs_group_close(struct gs_group *group);
+void gs_groups_close(struct gs_core *core);
 
 #endif

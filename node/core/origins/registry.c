@@ -185,6 +185,7 @@ void gs_registry_close(struct gs_core *core) {
         gs_buffer_close(&core->origins.list[i]->proof);
         free(core->origins.list[i]);
     }
+    gs_vector_close(&core->origins.applied);
     free(core->origins.list);
     core->origins.list = NULL;
     core->origins.count = 0;

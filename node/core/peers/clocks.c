@@ -245,7 +245,8 @@ bool gs_clocks_life_is_ahead(const struct gs_core *core) {
            near > 0;
 }
 
-int gs_clocks_tick(struct gs_core *core) {
+int gs_clocks_tick(struct gs_core *core, struct gs_update *update) {
+    (void)update;
     if (core->mode.waiting_for_peers || core->mode.store_away || core->mode.retired || core->mode.must_reload ||
         core->mode.halted || core->log.writer.count > 0 || core->log.open.own_count > 0 ||
         core->log.flight.own_count > 0 || !gs_clocks_life_is_ahead(core)) {

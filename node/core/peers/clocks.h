@@ -89,7 +89,7 @@ void gs_clocks_settle(struct gs_core *core);
 /* True if others would hold what our present life writes next, and somebody agrees with us about the time. */
 bool gs_clocks_life_is_ahead(const struct gs_core *core);
 /* Begins a new life if so, and nothing of ours is on its way to the store. 0, or a failure of the core. */
-int gs_clocks_tick(struct gs_core *core);
+int gs_clocks_tick(struct gs_core *core, struct gs_update *update);
 
 /* Is a batch not ahead of its time, or is it to be taken all the same: an operator has released it, its region stands
  * by it (see above), or what was taken of its origin before was as far ahead? */

@@ -35,6 +35,7 @@ enum gs_form {
 
 struct gs_core;
 struct gs_buffer;
+struct gs_update;
 
 struct gs_forms {
     bool declared; /* the log has this node's current feature level */
@@ -66,7 +67,7 @@ bool gs_forms_are_declared(const struct gs_core *core, const char *location, boo
 /* Declares what this node can read: of a new region before its first write, … */
 int gs_forms_join(struct gs_core *core);
 /* … otherwise once there is a log to do so in. 0, or a failure of the core. */
-int gs_forms_tick(struct gs_core *core);
+int gs_forms_tick(struct gs_core *core, struct gs_update *update);
 /* What stands between a member's version and ours, in a sentence (static storage), or NULL. */
 const char *gs_forms_notice(const struct gs_core *core, const struct gs_trust_entry *trusted);
 /* True if a batch of the member is held because this version cannot read it. */

@@ -55,7 +55,8 @@ int gs_forms_join(struct gs_core *core) {
     return core->forms.declared || core->config.version == NULL ? 0 : declare_unless_current(core);
 }
 
-int gs_forms_tick(struct gs_core *core) {
+int gs_forms_tick(struct gs_core *core, struct gs_update *update) {
+    (void)update;
     if (core->config.version == NULL || core->mode.waiting_for_peers || core->mode.store_away || core->mode.retired ||
         core->mode.must_reload || core->mode.halted || core->bootstrap.active || core->log.stored.count == 0) {
         return 0;

@@ -38,6 +38,7 @@
 struct gs_cell;
 struct gs_core;
 struct gs_origin_state;
+struct gs_update;
 
 enum { GS_KEEPERS_LOOK_MS = 500 };
 
@@ -65,6 +66,6 @@ bool gs_keeper_is_self(const struct gs_core *core, struct gs_slice type, struct 
 /* An aggregate has changed. */
 void gs_keepers_notice(struct gs_core *core, const struct gs_cell *cell, const struct gs_delta *delta);
 /* Declares what we see, if it is another set. 0, or a failure of the core. */
-int gs_keepers_tick(struct gs_core *core);
+int gs_keepers_tick(struct gs_core *core, struct gs_update *update);
 
 #endif

@@ -58,7 +58,8 @@ static bool has_anybody_declared(const struct gs_core *core) {
     return any;
 }
 
-int gs_keepers_tick(struct gs_core *core) {
+int gs_keepers_tick(struct gs_core *core, struct gs_update *update) {
+    (void)update;
     struct gs_keepers *keepers = &core->keepers;
     struct gs_keeper keeper = {.soon = true};
     struct gs_keepers_view view;

@@ -145,8 +145,7 @@ int gs_probes_answered(struct gs_core *core, struct gs_peer_state *peer, const s
 
 enum { GS_MEMBER_ID_SIZE = 2 * GS_PUBLIC_KEY_SIZE + 1 };
 
-/* Writes the key in hexadecimal, which identifies a member in the node's own aggregates. Returns a slice of `ret_id`.
- */
+/* A member's id in the node's own aggregates: its key in hexadecimal. Returns a slice of `ret_id`. */
 struct gs_slice gs_member_id(const gs_public_key *key, char ret_id[GS_MEMBER_ID_SIZE]);
 
 #endif

@@ -581,3 +581,17 @@ int gs_sync_tick(struct gs_core *core, struct gs_update *update) {
     }
     return error;
 }
+
+uint64_t gs_sync_deadline(const struct gs_core *core) {
+    const struct gs_sync *sync = &core->sync;
+    return core->peers.count > 0 && sync->ping_mono_ms < sync->exchange_mono_ms ? sync->ping_mono_ms
+                                                                                : sync->exchange_mono_ms;
+}
+
+void gs_sync_close(struct gs_core *core) {
+    while (core->peers.count > 0) {
+        gs_sync_peer_down(core, core->peers.list[0].id, false);
+    }
+    gs_vector_close(&core->sync.young);
+    gs_vector_close(&core->sync.aged);
+}

@@ -24,6 +24,7 @@ void gs_sync_peer_down(struct gs_core *core, gs_peer id, bool replaced);
 int gs_sync_message(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update);
 int gs_sync_log_read(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update);
 int gs_sync_tick(struct gs_core *core, struct gs_update *update);
+uint64_t gs_sync_deadline(const struct gs_core *core);
 /* Counts what a step sends, for the traffic of peers. */
 void gs_sync_count_sends(struct gs_core *core, const struct gs_update *update);
 /* Pushes our own batch of a stored commit to every peer that has what comes before it. */
@@ -35,8 +36,9 @@ int gs_sync_pull(struct gs_core *core, struct gs_peer_state *peer, bool urgent, 
 /* Sends the stored version vector to a peer; `want` says whether it requests the missing batches. */
 int gs_sync_send_vector(struct gs_core *core, struct gs_peer_state *peer, enum gs_vector_want want,
                         struct gs_update *update);
-/* True if no batch of the origin is accepted for now: it is forked, quarantined or being closed. `origin` may be NULL.
- */
+/* True if the origin is forked, quarantined or being closed, so that no batch of it is requested. NULL: false. */
 bool gs_sync_is_spared(const struct gs_core *core, const struct gs_origin_state *origin);
+/* Takes every peer down first. */
+void gs_sync_close(struct gs_core *core);
 
 #endif

@@ -50,6 +50,7 @@ int gs_held_remove(struct gs_core *core, struct gs_held **link);
 bool gs_held_read_head(struct gs_slice encoded, struct gs_batch_head *ret_head);
 /* Applies what is due or released, forgets what is there already. */
 int gs_held_retry(struct gs_core *core);
+int gs_held_tick(struct gs_core *core, struct gs_update *update);
 bool gs_held_releasable(int reason);
 /* True if it may be that a newer version can read the batch. */
 bool gs_held_is_unreadable(int reason);

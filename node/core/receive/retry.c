@@ -116,3 +116,8 @@ int gs_held_retry(struct gs_core *core) {
     core->quarantine.look_at_releases = core->quarantine.look_at_releases && waits;
     return moved ? gs_causal_drain(core) : 0;
 }
+
+int gs_held_tick(struct gs_core *core, struct gs_update *update) {
+    (void)update;
+    return core->stats.held > 0 ? gs_held_retry(core) : 0;
+}

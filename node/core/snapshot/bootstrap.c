@@ -19,6 +19,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum { TICK_MS = 50 /* the tick interval while a snapshot is being loaded */ };
+
 void gs_bootstrap_close(struct gs_core *core) {
     gs_snapshot_close(&core->bootstrap.root);
     gs_staged_close(&core->bootstrap.staged);
@@ -579,4 +581,8 @@ const char *gs_bootstrap_stage(const struct gs_core *core) {
                                         [GS_BOOTSTRAP_CONFIRMING] = "waiting for a second region's word",
                                         [GS_BOOTSTRAP_INSTALLING] = "installing"};
     return names[core->bootstrap.phase];
+}
+
+uint64_t gs_bootstrap_deadline(const struct gs_core *core) {
+    return core->bootstrap.active ? core->mono_ms + TICK_MS : UINT64_MAX;
 }

@@ -120,6 +120,7 @@ int gs_bootstrap_answer(struct gs_core *core, struct gs_peer_state *peer, struct
 int gs_bootstrap_second(struct gs_core *core, struct gs_peer_state *peer, struct gs_compare *answer,
                         struct gs_update *update);
 int gs_bootstrap_tick(struct gs_core *core, struct gs_update *update);
+uint64_t gs_bootstrap_deadline(const struct gs_core *core);
 void gs_bootstrap_peer_down(struct gs_core *core, uint64_t link);
 /* GS_CORE_STAGED and GS_CORE_INSTALLED. */
 int gs_bootstrap_staged(struct gs_core *core, struct gs_slice chunk);

@@ -135,7 +135,8 @@ int gs_left_behind_refuse(struct gs_command *command) {
                           "until it has installed a snapshot: use another region, or retry later");
 }
 
-int gs_left_behind_consider(struct gs_core *core) {
+int gs_left_behind_consider(struct gs_core *core, struct gs_update *update) {
+    (void)update;
     bool possible = core->config.sets_log_aside && core->log.stored.count > 0 && !core->mode.recovering &&
                     !core->mode.store_away && !core->mode.waiting_for_peers && !core->bootstrap.active &&
                     !core->mode.retired && !core->decisions.must_cut;

@@ -16,6 +16,7 @@
 struct gs_command;
 struct gs_core;
 struct gs_peer_state;
+struct gs_update;
 
 /* A core that starts with the note stays stale until it has caught up with a peer. */
 struct gs_rejoin {
@@ -33,7 +34,7 @@ struct gs_left_behind {
 };
 
 /* Decides whether this region is stale, and whether its log is to be put aside now (must_set_aside). 0 or GS_ENOMEM. */
-int gs_left_behind_consider(struct gs_core *core);
+int gs_left_behind_consider(struct gs_core *core, struct gs_update *update);
 /* A linked region that lacks some of this region's log, and so delays the snapshot; or NULL. Borrowed. */
 const struct gs_peer_state *gs_left_behind_awaited(const struct gs_core *core);
 /* Gives a stale region's reason for refusing the command, and returns its code, GS_EBUSY. */

@@ -174,3 +174,10 @@ void gs_cells_free(struct gs_table *cells) {
     }
     gs_table_close(cells);
 }
+
+void gs_cells_close(struct gs_core *core) {
+    gs_order_close(&core->cells.listed);
+    gs_cells_free(&core->cells.table);
+    gs_arena_close(&core->cells.restored);
+    gs_aggregate_free(core->cells.empty);
+}

@@ -62,7 +62,7 @@ struct gs_cell {
     bool asked : 1;                          /* its state is to be loaded … */
     bool asked_by_index : 1;                 /* … to be indexed, and for nobody else */
     bool unreadable : 1;                     /* it is not there, or damaged: whoever can goes on without it */
-    bool is_restored : 1;                    /* its memory is core->cells.restored' */
+    bool is_restored : 1;                    /* allocated in core->cells.restored */
     bool has_fingerprint : 1;                /* in digest.fingerprinted */
     bool expired : 1;                        /* expiry.h: it is hidden from readers and writers */
     bool expiry_came_late : 1;               /* its expiry time had passed when it arrived here */
@@ -156,5 +156,6 @@ void gs_cells_forget_views(struct gs_core *core);
 void gs_cell_discard(struct gs_core *core, struct gs_cell *cell);
 /* Frees a table with the cells in it. */
 void gs_cells_free(struct gs_table *cells);
+void gs_cells_close(struct gs_core *core);
 
 #endif

@@ -171,7 +171,8 @@ static int take_turn(struct gs_core *core, struct gs_cell *cell) {
     return cell->expiry != 0 ? gs_expiry_put(core, cell, gs_removal_time_ms(core) + REFUSED_MS) : 0;
 }
 
-int gs_expiry_tick(struct gs_core *core) {
+int gs_expiry_tick(struct gs_core *core, struct gs_update *update) {
+    (void)update;
     struct gs_expiries *expiries = &core->expiries;
     const struct gs_expiry_heap *overdue = &expiries->overdue;
     expiries->started_mono_ms = core->mode.waiting_for_peers ? core->mono_ms : expiries->started_mono_ms;

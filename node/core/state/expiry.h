@@ -28,6 +28,7 @@ struct gs_cell;
 struct gs_core;
 struct gs_expiry;
 struct gs_tombstone;
+struct gs_update;
 
 enum {
     GS_EXPIRY_TURN_MS = 2000,      /* that the next region waits; less where clocks may differ by less than 32 s */
@@ -99,7 +100,7 @@ bool gs_expiry_may_delete(const struct gs_core *core);
  * failure of the core. */
 int gs_expiry_delete(struct gs_core *core, struct gs_cell *cell, struct gs_aggregate *base);
 /* Deletes what is due. 0 or a failure of the core. */
-int gs_expiry_tick(struct gs_core *core);
+int gs_expiry_tick(struct gs_core *core, struct gs_update *update);
 /* When something is due, monotonic; UINT64_MAX: nothing is. */
 uint64_t gs_expiry_deadline(const struct gs_core *core);
 void gs_expiry_close(struct gs_core *core);

@@ -183,11 +183,13 @@ int gs_idempotency_add(struct gs_core *core, const struct gs_event *event, const
     return remember(core, &entry, names_answer(event, &answer) ? &answer : versions);
 }
 
-void gs_idempotency_expire(struct gs_core *core) {
+int gs_idempotency_tick(struct gs_core *core, struct gs_update *update) {
+    (void)update;
     while (core->idempotency.oldest != NULL &&
            gs_clocks_have_passed(core, gs_hlc_ms(core->idempotency.oldest->clock) + core->config.idempotency_ms)) {
         drop_oldest(core);
     }
+    return 0;
 }
 
 void gs_idempotency_write(const struct gs_idempotency_entry *entry, struct gs_buffer *out) {

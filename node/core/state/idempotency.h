@@ -64,7 +64,7 @@ int gs_idempotency_add(struct gs_core *core, const struct gs_event *event, const
                        const uint64_t *versions);
 /* More than so many are never here. */
 uint64_t gs_idempotency_most(const struct gs_core *core);
-void gs_idempotency_expire(struct gs_core *core);
+int gs_idempotency_tick(struct gs_core *core, struct gs_update *update);
 /* Hands out a run of old entries that is complete, if the last one is kept. 0 or GS_ENOMEM. */
 int gs_idempotency_hand_out(struct gs_core *core, struct gs_update *update);
 /* The shell keeps the run that was handed out, or cannot. */

@@ -47,3 +47,7 @@ void gs_backlog_unpop(struct gs_core *core, struct gs_command *command) {
     core->backlog.head = (core->backlog.head + core->backlog.capacity - 1) % core->backlog.capacity;
     core->backlog.ring[core->backlog.head] = command;
 }
+
+void gs_backlog_close(struct gs_core *core) {
+    free(core->backlog.ring);
+}

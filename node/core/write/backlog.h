@@ -18,5 +18,6 @@ struct gs_backlog {
 int gs_backlog_push(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 struct gs_command *gs_backlog_pop(struct gs_core *core);
 void gs_backlog_unpop(struct gs_core *core, struct gs_command *command);
+void gs_backlog_close(struct gs_core *core);
 
 #endif

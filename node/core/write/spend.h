@@ -16,6 +16,7 @@
 
 struct gs_cell;
 struct gs_core;
+struct gs_update;
 
 /* An aggregate in which this region may still hold rights of a dropped counter. */
 struct gs_spend_note {
@@ -56,7 +57,8 @@ int gs_spend_notice(struct gs_core *core, struct gs_cell *cell, const struct gs_
 /* The same of a cell that a start has found. */
 int gs_spend_restored(struct gs_core *core, struct gs_cell *cell);
 /* Spends what is left of those that were noted. 0 or a failure of the core. */
-int gs_spend_tick(struct gs_core *core);
+int gs_spend_tick(struct gs_core *core, struct gs_update *update);
+uint64_t gs_spend_deadline(const struct gs_core *core);
 void gs_spend_close(struct gs_core *core);
 
 #endif

@@ -7,6 +7,8 @@
 
 #include <stdlib.h>
 
+enum { TICK_MS = 20 /* the tick interval while rights are left to spend */ };
+
 enum { READS_PER_TICK = 16 /* of states that are not in memory: everything else waits for them */ };
 
 static int spend_of(struct gs_core *core, const struct gs_cell *cell) {
@@ -63,7 +65,8 @@ static void drop_notes(struct gs_core *core, const struct gs_spend_note *kept) {
     }
 }
 
-int gs_spend_tick(struct gs_core *core) {
+int gs_spend_tick(struct gs_core *core, struct gs_update *update) {
+    (void)update;
     if (core->origins.self == NULL || core->mode.waiting_for_peers || core->mode.store_away ||
         core->closings.self_ended || core->mode.retired || core->mode.must_reload || core->mode.halted) {
         return 0;
@@ -84,4 +87,9 @@ int gs_spend_tick(struct gs_core *core) {
 
 void gs_spend_close(struct gs_core *core) {
     drop_notes(core, NULL);
+}
+
+uint64_t gs_spend_deadline(const struct gs_core *core) {
+    bool has_work = core->spend.notes != NULL && !core->mode.store_away && !core->mode.retired;
+    return has_work ? core->mono_ms + TICK_MS : UINT64_MAX;
 }

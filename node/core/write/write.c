@@ -669,7 +669,7 @@ static int go_on(struct gs_core *core, struct gs_command *command, struct gs_upd
         return refuse(command, GS_ECLOCK, update);
     }
     if (!core->mode.waiting_for_peers && gs_clocks_life_is_ahead(core)) {
-        int failed = gs_clocks_tick(core);
+        int failed = gs_clocks_tick(core, update);
         if (failed != 0 || gs_clocks_life_is_ahead(core)) { /* once what is on its way is stored */
             return failed != 0 ? failed : gs_backlog_push(core, command, update);
         }

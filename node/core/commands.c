@@ -1,0 +1,101 @@
+#include "node/core/commands.h"
+#include "node/core/closing/confirm.h"
+#include "node/core/closing/retire.h"
+#include "node/core/cold/cold.h"
+#include "node/core/core.h"
+#include "node/core/digest/digest.h"
+#include "node/core/exchange/update.h"
+#include "node/core/forks/forks.h"
+#include "node/core/home/home.h"
+#include "node/core/index/indexes.h"
+#include "node/core/jobs/jobs.h"
+#include "node/core/log/away.h"
+#include "node/core/receive/causal.h"
+#include "node/core/receive/held.h"
+#include "node/core/replica.h"
+#include "node/core/rules/rules.h"
+#include "node/core/show/show.h"
+#include "node/core/state/ledger.h"
+#include "node/core/volatile/volatile.h"
+#include "node/core/write/backlog.h"
+#include "node/core/write/write.h"
+
+int gs_commands_run(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    switch (command->kind) {
+    case GS_COMMAND_WRITE:
+        gs_write_begin(core, command);
+        if (gs_volatile_is_all(core, command)) { /* it waits for nothing, and no disk */
+            return gs_volatile_command(core, command, update);
+        }
+        if (core->mode.store_away) {
+            return gs_away_answer(command, update);
+        }
+        if (core->backlog.count >= GS_CORE_COMMANDS_MAX) {
+            command->error = GS_EOVERLOADED;
+            return gs_update_answer(update, command);
+        }
+        return core->backlog.count > 0 ? gs_backlog_push(core, command, update)
+                                       : gs_write_command(core, command, update);
+    case GS_COMMAND_READ:
+        return gs_read_command(core, command, update);
+    case GS_COMMAND_STATUS:
+        return gs_status_command(core, command, update);
+    case GS_COMMAND_RETIRE:
+        return gs_retire_command(core, command, update);
+    case GS_COMMAND_CONFIRM_DISK:
+        return gs_confirm_command(core, command, update);
+    case GS_COMMAND_QUARANTINE:
+        return gs_quarantine_command(core, command, update);
+    case GS_COMMAND_LIST:
+        return gs_list_command(core, command, update);
+    case GS_COMMAND_SYNC:
+        return gs_jobs_command(core, command, update);
+    case GS_COMMAND_STABILITY:
+        return gs_stability_command(core, command, update);
+    case GS_COMMAND_DIGEST:
+        return gs_digest_command(core, command, update);
+    case GS_COMMAND_ORIGINS:
+        return gs_origins_command(core, command, update);
+    case GS_COMMAND_HOME:
+        return gs_home_command(core, command, update);
+    case GS_COMMAND_FORKS:
+        return gs_forks_command(core, command, update);
+    case GS_COMMAND_CONTRADICTIONS:
+        return gs_contradictions_command(core, command, update);
+    case GS_COMMAND_INDEXES:
+        return gs_indexes_command(core, command, update);
+    case GS_COMMAND_CONFLICTS:
+        return gs_ledger_command(core, command, update);
+    case GS_COMMAND_REWRITE:
+        break;
+    }
+    command->error = GS_EUNSUPPORTED;
+    return gs_update_answer(update, command);
+}
+
+/* A command that has waited for states which were not in memory. */
+static int go_on(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    if (command->kind != GS_COMMAND_WRITE) {
+        return gs_commands_run(core, command, update);
+    }
+    return core->mode.store_away ? gs_away_answer(command, update) : gs_write_command(core, command, update);
+}
+
+/* Commands first, so that none of them waits behind what others have written. */
+int gs_commands_loaded(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
+    int error = gs_cold_loaded(core, event, update);
+    error = error != 0 ? error : gs_cold_go_on(core, go_on, update);
+    error = error != 0 ? error : gs_homes_loaded(core, update);
+    error = error == 0 && core->stats.held > 0 ? gs_held_retry(core) : error;
+    return error == 0 && core->cold.batches_wait ? gs_causal_look_again(core) : error;
+}
+
+int gs_commands_tick(struct gs_core *core, struct gs_update *update) {
+    if (core->cold.retry_mono_ms == 0 || core->mono_ms < core->cold.retry_mono_ms) {
+        return 0;
+    }
+    core->cold.retry_mono_ms = 0;
+    core->cold.arrivals++;
+    int error = gs_cold_go_on(core, go_on, update);
+    return error != 0 ? error : gs_causal_look_again(core);
+}
