@@ -281,5 +281,34 @@ class Arrows(Sample):
         self.assertNotEqual(run(os.path.join(HERE, "arrows.py"), os.path.join(self.root, "none.a")).returncode, 0)
 
 
+class Cycles(Sample):
+    def check(self, calls, size, flags="rcs"):
+        """Runs cycles.py on a library with one file for each key of `calls`."""
+        for name, callees in calls.items():
+            declared = "".join(f"void {callee}(void);\n" for callee in callees)
+            body = "".join(f"{callee}();" for callee in callees)
+            self.write({f"{name}.c": f"{declared}void {name}(void) {{ {body} }}\n"})
+        subprocess.run(["cc", "-c", *(f"{name}.c" for name in calls)], cwd=self.root, check=True)
+        subprocess.run(["ar", flags, f"{flags}.a", *(f"{name}.o" for name in calls)], cwd=self.root, check=True)
+        return run(os.path.join(HERE, "cycles.py"), os.path.join(self.root, f"{flags}.a"), str(size))
+
+    calls = {"top": ["a"], "a": ["b"], "b": ["c", "outside"], "c": ["a", "x"], "x": ["y"], "y": ["x"]}
+
+    def test_the_recorded_size_passes(self):
+        for flags in ("rcs", "rcsT"):  # meson builds thin archives
+            done = self.check(self.calls, 3, flags)
+            self.assertEqual((done.returncode, done.stdout), (0, "cycles: the largest call cycle has 3 of 6 files\n"))
+
+    def test_a_larger_cycle_is_listed(self):
+        done = self.check(self.calls, 2)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("  a.o -> b.o\n  b.o -> c.o\n  c.o -> a.o\n", done.stdout)
+
+    def test_a_smaller_cycle_must_be_recorded(self):
+        done = self.check(self.calls, 4)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("from 4 to 3", done.stdout)
+
+
 if __name__ == "__main__":
     unittest.main(verbosity=2)
