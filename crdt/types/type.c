@@ -69,14 +69,12 @@ int gs_kind_on_type(int kind, int type) {
 /* Several kinds may share an op: the ones that ask for it by one name follow each other. What makes a field says
  * nothing to one that is there. */
 void gs_type_list_ops(int type, char *ret_text, size_t size) {
-    const char *last = "create";
     size_t length = 0;
     ret_text[0] = '\0';
     for (int i = 0; i < GS_OP_KIND_COUNT && length < size; i++) {
         bool asked = kinds[i] && kinds[i]->type == type && !(kinds[i]->traits & GS_KIND_OWN);
-        if (asked && strcmp(kinds[i]->op, last) != 0) {
-            last = kinds[i]->op;
-            length += (size_t)snprintf(ret_text + length, size - length, "%s%s", length > 0 ? ", " : "", last);
+        if (asked && strcmp(kinds[i]->op, "create") != 0 && strstr(ret_text, kinds[i]->op) == NULL) {
+            length += (size_t)snprintf(ret_text + length, size - length, "%s%s", length > 0 ? ", " : "", kinds[i]->op);
         }
     }
 }

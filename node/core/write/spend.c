@@ -140,7 +140,8 @@ static bool follow_earlier(const struct dropping *dropping, const struct gs_path
 static bool is_written_again(const struct dropping *dropping, const struct gs_path *path) {
     for (uint32_t i = dropping->index + 1; i < dropping->count; i++) {
         const struct gs_op *op = &dropping->ops[i];
-        if (op->kind != GS_OP_UNSET && op->kind != GS_OP_REQUIRE && gs_spend_is_touched(op, 1, path)) {
+        if (op->kind != GS_OP_UNSET && op->kind != GS_OP_REQUIRE && !gs_op_is_marker(op) &&
+            gs_spend_is_touched(op, 1, path)) {
             return true;
         }
     }
@@ -184,8 +185,9 @@ int gs_spend_unset_ops(const struct gs_core *core, const struct gs_write_change 
         struct gs_op op = (*ops)[i];
         int error = 0;
         if (takes_away(change, &op)) {
+            bool forced = op.leaves_rights || change->kind == GS_WRITE_BACK;
             struct dropping dropping = {
-                .spending = &spending, .ops = *ops, .count = *count, .index = i, .forced = op.leaves_rights};
+                .spending = &spending, .ops = *ops, .count = *count, .index = i, .forced = forced};
             op.leaves_rights = true;
             error = gs_aggregate_visit_rights_below(aggregate, &op.path, drop_counter, &dropping);
         }
