@@ -7,7 +7,7 @@
 #include "node/cli/files.h"
 #include "node/cli/options.h"
 #include "node/history/past.h"
-#include "node/serve/terminal.h"
+#include "node/runtime/logging/terminal.h"
 
 #include <globalstate/json_document.h>
 

@@ -6,7 +6,7 @@
 #include "node/cli/progress.h"
 #include "node/cli/regions.h"
 #include "node/cli/subject_path.h"
-#include "node/serve/terminal.h"
+#include "node/runtime/logging/terminal.h"
 
 #include <globalstate/json_document.h>
 

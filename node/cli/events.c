@@ -3,7 +3,7 @@
 #include "node/cli/command_line.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
-#include "node/serve/terminal.h"
+#include "node/runtime/logging/terminal.h"
 
 #include <stdio.h>
 #include <stdlib.h>

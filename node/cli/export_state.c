@@ -6,8 +6,8 @@
 #include "node/cli/import_fields.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
-#include "node/http/json_walk.h"
-#include "node/serve/terminal.h"
+#include "node/runtime/logging/terminal.h"
+#include "node/service/request/json_walk.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>

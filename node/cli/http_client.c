@@ -1,6 +1,6 @@
 #include "node/cli/http_client.h"
 
-#include "node/serve/url.h"
+#include "node/runtime/config/url.h"
 
 #include <globalstate/json.h>
 

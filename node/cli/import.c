@@ -9,7 +9,7 @@
 #include "node/cli/options.h"
 #include "node/cli/progress.h"
 #include "node/cli/regions.h"
-#include "node/serve/terminal.h"
+#include "node/runtime/logging/terminal.h"
 #include "node/sheet/ids.h"
 #include "node/sheet/spelled.h"
 

@@ -3,7 +3,7 @@
 #include "node/cli/files.h"
 #include "node/cli/options.h"
 #include "node/core/write/dot_names.h"
-#include "node/serve/terminal.h"
+#include "node/runtime/logging/terminal.h"
 
 #include <sodium.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
 
 #include "node/base/clock.h"
 #include "node/cli/command_line.h"
-#include "node/serve/terminal.h"
+#include "node/runtime/logging/terminal.h"
 
 #include <globalstate/json_document.h>
 

@@ -3,8 +3,8 @@
 #include "node/cli/command_line.h"
 #include "node/cli/files.h"
 #include "node/cli/progress.h"
-#include "node/serve/recovery.h"
-#include "node/serve/terminal.h"
+#include "node/runtime/logging/terminal.h"
+#include "node/runtime/recovery/recovery.h"
 
 #include <globalstate/json_document.h>
 

@@ -2,7 +2,7 @@
 #include "node/cli/convergence.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
-#include "node/serve/terminal.h"
+#include "node/runtime/logging/terminal.h"
 
 #include <globalstate/json_document.h>
 

@@ -5,7 +5,7 @@
 #include "node/cli/regions.h"
 #include "node/cli/sync_check.h"
 #include "node/cli/sync_show.h"
-#include "node/serve/terminal.h"
+#include "node/runtime/logging/terminal.h"
 
 #include <globalstate/json_document.h>
 

@@ -5,7 +5,7 @@
 #include "node/cli/command_line.h"
 #include "node/cli/files.h"
 #include "node/cli/sync_show.h"
-#include "node/serve/terminal.h"
+#include "node/runtime/logging/terminal.h"
 
 #include <globalstate/text.h>
 

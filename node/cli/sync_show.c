@@ -1,6 +1,6 @@
 #include "node/cli/sync_show.h"
 
-#include "node/serve/terminal.h"
+#include "node/runtime/logging/terminal.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -4,7 +4,7 @@
 #include "node/cli/files.h"
 #include "node/cli/options.h"
 #include "node/cli/token_revoke.h"
-#include "node/serve/terminal.h"
+#include "node/runtime/logging/terminal.h"
 
 #include <sodium.h>
 #include <stdio.h>

@@ -4,7 +4,7 @@
 #include "node/auth/key_file.h"
 #include "node/base/clock.h"
 #include "node/cli/files.h"
-#include "node/serve/log.h"
+#include "node/runtime/logging/log.h"
 
 #include <globalstate/text.h>
 

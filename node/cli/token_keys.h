@@ -4,7 +4,7 @@
 #define GS_NODE_CLI_TOKEN_KEYS_H
 
 #include "node/auth/auth.h"
-#include "node/serve/config.h"
+#include "node/runtime/config/config.h"
 
 struct gs_token_keys {
     struct gs_arena arena; /* holds what `auth` points to */

@@ -5,7 +5,7 @@
 #include "node/cli/files.h"
 #include "node/cli/options.h"
 #include "node/core/write/dot_names.h"
-#include "node/serve/terminal.h"
+#include "node/runtime/logging/terminal.h"
 
 #include <globalstate/text.h>
 

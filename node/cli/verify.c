@@ -5,7 +5,7 @@
 #include "node/cli/files.h"
 #include "node/cli/options.h"
 #include "node/cli/progress.h"
-#include "node/serve/terminal.h"
+#include "node/runtime/logging/terminal.h"
 #include "node/store/store.h"
 
 #include <globalstate/json_document.h>

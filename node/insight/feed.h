@@ -6,9 +6,9 @@
  *
  * Each event counts once: of every origin it is known up to which event it was counted. What is missing in between —
  * what a start has found in the log, and what the queue had no room for — is remembered by its numbers and read from
- * the log in the background (node/serve/insight_keeper.h). The sketches themselves are not kept over a restart: the log
- * has all that they are made of, so there is no second truth that could be damaged, go stale, or need another form in
- * the next release; and a week of it is read in seconds. */
+ * the log in the background (node/runtime/jobs/insight_keeper.h). The sketches themselves are not kept over a restart:
+ * the log has all that they are made of, so there is no second truth that could be damaged, go stale, or need another
+ * form in the next release; and a week of it is read in seconds. */
 #ifndef GS_NODE_INSIGHT_FEED_H
 #define GS_NODE_INSIGHT_FEED_H
 

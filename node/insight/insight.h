@@ -72,7 +72,7 @@ struct gs_insight_question {
 };
 
 /* Appends the answer to GET /analytics/state, and to GET /analytics/events. Their members are described with the routes
- * (node/http/routes/analytics.yaml). GS_ENOMEM. */
+ * (node/service/admin/analytics.yaml). GS_ENOMEM. */
 int gs_insight_write_state(struct gs_insight *insight, const struct gs_insight_question *question,
                            struct gs_buffer *out);
 int gs_insight_write_events(struct gs_insight *insight, const struct gs_insight_question *question,

@@ -3,10 +3,10 @@
  * usage: cache_bench [NAMES [ROOM_PERCENT [REQUESTS]]]       100000 names, room for 10 % of them, 2000000 requests
  *
  * Requests follow Zipf(1.0): the name of rank n is asked for n times less often than the first. The same requests go
- * through node/serve/view_cache.h, a list by last use (LRU), and Belady's optimum, which knows what will be asked for
- * and keeps what is needed again soonest. The first half fills the caches, the second one counts. Then everything is
- * read once, in order, and the next requests tell what that has pushed out. */
-#include "node/serve/view_cache.h"
+ * through node/runtime/gateway/view_cache.h, a list by last use (LRU), and Belady's optimum, which knows what will be
+ * asked for and keeps what is needed again soonest. The first half fills the caches, the second one counts. Then
+ * everything is read once, in order, and the next requests tell what that has pushed out. */
+#include "node/runtime/gateway/view_cache.h"
 
 #include <stdint.h>
 #include <stdio.h>

@@ -10,8 +10,8 @@
 #include "node/core/exchange/command.h"
 #include "node/core/recover.h"
 #include "node/core/replica.h"
-#include "node/serve/book_keeper.h"
-#include "node/serve/recovery.h"
+#include "node/runtime/jobs/book_keeper.h"
+#include "node/runtime/recovery/recovery.h"
 
 #include <stdio.h>
 

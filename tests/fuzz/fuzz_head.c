@@ -2,8 +2,8 @@
  * a head that no other reader can take in another way. The oracle reads the bytes as they came, line by line. */
 #include "tests/fuzz/fuzz.h"
 
-#include "node/http/server/framing.h"
-#include "node/http/server/target.h"
+#include "node/front/http/framing.h"
+#include "node/front/http/target.h"
 
 #include <ctype.h>
 #include <string.h>

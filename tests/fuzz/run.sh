@@ -19,7 +19,7 @@ build_library() {
     local objects=$out/objects
     exec 9>"$out/lock"
     flock 9
-    local http=$root/node/http/server
+    local http=$root/node/front/http
     local -a sources=("$root/crdt" "$root/gossip" "$root/node/auth" "$root/node/sheet"
         "$http/framing.c" "$http/target.c" "$http/fault.c")
     local -a inputs=("${sources[@]}" "$root/include" "$root/tests/fuzz/run.sh")

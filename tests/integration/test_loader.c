@@ -1,6 +1,6 @@
 /* States that are asked for while one core lives are not given to the next one, which may know others by that name.
  * Nobody waits for a store that says nothing. */
-#include "node/serve/loader.h"
+#include "node/runtime/loading/loader.h"
 #include "tests/integration/redis_server.h"
 
 #include <signal.h>

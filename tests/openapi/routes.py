@@ -7,7 +7,7 @@ from contract import Contract
 PROGRAM, DOCUMENT = sys.argv[1:3]
 del sys.argv[1:3]
 METHOD_BITS = ("get", "head", "post", "put", "patch", "delete")
-ADVICE = "; see node/http/openapi/README.md"
+ADVICE = "; see node/service/openapi/README.md"
 
 
 class Agreement(unittest.TestCase):

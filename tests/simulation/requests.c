@@ -1,5 +1,6 @@
-/* Nodes whose memory holds few requests: older ones are kept by the shell, as node/serve/old_requests.h does, and come
- * back with the command that repeats them. The end of each world repeats all calls: none may count again. */
+/* Nodes whose memory holds few requests: older ones are kept by the shell, as node/runtime/idempotency/old_requests.h
+ * does, and come back with the command that repeats them. The end of each world repeats all calls: none may count
+ * again. */
 #include "node/core/state/idempotency.h"
 #include "tests/simulation/world.h"
 

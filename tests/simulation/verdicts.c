@@ -143,7 +143,7 @@ static void write_one(struct sim_world *world, struct sim_node *node, uint64_t a
     sim_node_step(world, node, &(struct gs_core_event){.type = GS_CORE_COMMAND, .command = command});
 }
 
-/* One step of what node/serve/verdicts.c does. Now and then a round is abandoned, or gets no reader. */
+/* One step of what node/runtime/jobs/verdicts.c does. Now and then a round is abandoned, or gets no reader. */
 static void run_judge(struct sim_world *world, struct sim_node *node) {
     struct actor *actor = &world->verdicts->actors[node->index];
     if (actor->judge == NULL) {

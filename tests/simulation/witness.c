@@ -24,7 +24,7 @@ void sim_witness_configure(const struct sim_world *world, const struct sim_node 
 
 void sim_witness_note(struct sim_node *node, bool commits) {
     struct gs_numbered numbered;
-    /* As in node/serve: batches that are sealed behind a commit on its way are noted with their own. */
+    /* As in node/runtime: batches that are sealed behind a commit on its way are noted with their own. */
     if ((commits || !node->core->log.in_flight) && gs_core_get_numbered(node->core, &numbered)) {
         node->numbered = numbered;
         node->has_numbered = true;

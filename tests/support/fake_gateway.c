@@ -4,10 +4,10 @@
 
 #include "node/core/home/home.h"
 #include "node/insight/feed.h"
+#include "node/runtime/gateway/bans.h"
+#include "node/runtime/gateway/news.h"
+#include "node/runtime/gateway/public_types.h"
 #include "node/script/script.h"
-#include "node/serve/bans.h"
-#include "node/serve/news.h"
-#include "node/serve/public_types.h"
 #include "node/store/log/rewrite.h"
 
 #include <pthread.h>

@@ -8,7 +8,7 @@
 #ifndef GS_TESTS_SUPPORT_FAKE_GATEWAY_H
 #define GS_TESTS_SUPPORT_FAKE_GATEWAY_H
 
-#include "node/serve/gateway.h"
+#include "node/runtime/gateway/gateway.h"
 
 /* A gateway to a new, empty node of the region `region`, in a cluster of its own. NULL: it could not be made. */
 struct gs_gateway *fake_gateway_new(const char *region);

@@ -7,9 +7,9 @@
  *
  * Prints "port N" once it listens, and serves until its standard input ends. Exit status 3 and a line on standard error
  * if it cannot start. */
+#include "node/front/http/server.h"
 #include "node/history/finding.h"
-#include "node/http/route.h"
-#include "node/http/server/server.h"
+#include "node/service/route.h"
 #include "tests/support/fake_gateway.h"
 
 #include <sodium.h>

@@ -109,8 +109,8 @@ class Includes(Sample):
             ("node/core/bad.c", "gossip/transport_uv.h"),
             ("node/core/bad.c", "node/script/room.h"),
             ("node/script/bad.c", "node/core/core.h"),
-            ("node/store/bad.c", "node/http/server/server.h"),
-            ("node/serve/bad.c", "tests/unit/fixture.h"),
+            ("node/store/bad.c", "node/front/http/server.h"),
+            ("node/runtime/bad.c", "tests/unit/fixture.h"),
             ("include/globalstate/bad.c", "crdt/private.h"),
         ):
             with self.subTest(path=path, target=target):
@@ -129,7 +129,7 @@ class Includes(Sample):
     def test_adapter_elsewhere(self):
         for header in ("sqlite3.h", "lua.h"):
             self.setUp()
-            self.expect_source("node/serve/bad.c", f"#include <{header}>\n", "node/serve/bad.c:1: include")
+            self.expect_source("node/runtime/bad.c", f"#include <{header}>\n", "node/runtime/bad.c:1: include")
 
     def test_commented_out(self):
         self.expect_source("crdt/good.c", '/*\n#include <time.h>\n*/\n// #include <uv.h>\nint x;\n')
@@ -148,7 +148,7 @@ class Calls(Sample):
     def test_banned_everywhere(self):
         for call in ("strcpy(a, b)", "strcat(a, b)", "sprintf(a, b)", "vsprintf(a, b, c)", "gets(a)", "strtok(a, b)",
                      "atoi(a)", "atol(a)", "alloca(1)", "rand()"):
-            for path in ("crdt/bad.c", "node/serve/bad.c", "tests/unit/bad.c"):
+            for path in ("crdt/bad.c", "node/runtime/bad.c", "tests/unit/bad.c"):
                 with self.subTest(call=call, path=path):
                     self.setUp()
                     self.expect_source(path, self.in_function(call), f"{path}:2: banned-call")
@@ -168,7 +168,7 @@ class Calls(Sample):
             self.expect_source("gossip/transport_uv.c", self.in_function(call))
 
     def test_assert(self):
-        self.expect_source("node/serve/bad.c", self.in_function("assert(a)"), "node/serve/bad.c:2: banned-call")
+        self.expect_source("node/runtime/bad.c", self.in_function("assert(a)"), "node/runtime/bad.c:2: banned-call")
         self.setUp()
         self.expect_source("tests/unit/good.c", self.in_function("assert(a)"))
 

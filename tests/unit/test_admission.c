@@ -1,6 +1,6 @@
 /* Admission by queue time. */
-#include "node/serve/admission.h"
-#include "node/serve/pulse.h"
+#include "node/runtime/gateway/admission.h"
+#include "node/runtime/loop/pulse.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* Bans: how a decision is written, and the table that requests are checked against. */
-#include "node/serve/bans.h"
+#include "node/runtime/gateway/bans.h"
 #include "tests/unit/core_fixture.h"
 
 #include <stdio.h>

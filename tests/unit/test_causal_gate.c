@@ -1,5 +1,5 @@
 /* The causal gate: what tokens say, who is let in, and how waits end. */
-#include "node/serve/causal_gate.h"
+#include "node/runtime/gateway/causal_gate.h"
 
 #include <pthread.h>
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* Cursors as text: what a node writes it reads again, and nothing else. */
-#include "node/serve/cursor.h"
+#include "node/runtime/gateway/cursor.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

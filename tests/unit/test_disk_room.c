@@ -1,5 +1,5 @@
 /* The room on a disk, asked off the loop. */
-#include "node/serve/disk_room.h"
+#include "node/runtime/health/disk_room.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

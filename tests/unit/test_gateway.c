@@ -1,5 +1,5 @@
 /* Commands between request threads and the loop: each answered once, with what the loop said. */
-#include "node/serve/gateway_loop.h"
+#include "node/runtime/gateway/gateway_loop.h"
 
 #include <globalstate/error.h>
 

@@ -1,5 +1,5 @@
 /* Walking through documents: the parts put together again are the whole. */
-#include "node/http/json_walk.h"
+#include "node/service/request/json_walk.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 /* What a store has kept comes to its taker in order and whole, however much there is; who wants no more gets no more.
  */
-#include "node/serve/kept_reader.h"
+#include "node/runtime/recovery/kept_reader.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

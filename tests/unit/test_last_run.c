@@ -1,5 +1,5 @@
 /* The file that remembers what was numbered last: for whom it counts, and when it does not. */
-#include "node/serve/last_run.h"
+#include "node/runtime/recovery/last_run.h"
 
 #include <dirent.h>
 #include <fcntl.h>

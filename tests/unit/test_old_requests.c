@@ -1,6 +1,6 @@
 /* Requests in files: found by their keys, also by the next process, until they are too old. */
 #include "node/core/state/idempotency.h"
-#include "node/serve/old_requests.h"
+#include "node/runtime/idempotency/old_requests.h"
 
 #include <dirent.h>
 #include <setjmp.h>

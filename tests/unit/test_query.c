@@ -1,6 +1,6 @@
 /* Query parameters against a route's table: every form, what is missing, unknown, and there twice. */
-#include "node/http/query.h"
-#include "node/http/server/text.h"
+#include "node/front/http/text.h"
+#include "node/service/request/query.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* Token buckets: what they let through, what they say, and that their memory is bounded. */
-#include "node/http/access/rate_limit.h"
+#include "node/service/access/rate_limit.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

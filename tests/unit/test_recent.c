@@ -1,5 +1,5 @@
 /* What has changed lately: against a plain list of all changes, over random ones. */
-#include "node/stream/recent.h"
+#include "node/service/live/recent.h"
 #include "tests/unit/random.h"
 
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* A backlog of any length says exactly how many of its events were never met. */
-#include "node/subscriptions/backlog.h"
+#include "node/service/subscriptions/backlog.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* Who gets which event of a subscription, and what becomes of those that fail. */
-#include "node/subscriptions/statement.h"
+#include "node/service/subscriptions/statement.h"
 
 #include <globalstate/codec.h>
 

@@ -1,6 +1,6 @@
 /* Rules tried on a past that the test writes: where a span begins, what the state of a moment was, what had been gained
  * before; and the jobs that trials are. */
-#include "node/http/routes/trial_jobs.h"
+#include "node/service/rules/trial_jobs.h"
 #include "tests/support/batches.h"
 
 #include <globalstate/json.h>

@@ -1,6 +1,6 @@
 /* The cache of views against a plain map, over random programs: it may forget, but what it shows is always the newest,
  * and it never takes more than its room. */
-#include "node/serve/view_cache.h"
+#include "node/runtime/gateway/view_cache.h"
 #include "tests/unit/random.h"
 
 #include <setjmp.h>

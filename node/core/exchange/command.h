@@ -70,9 +70,9 @@ struct gs_write_change {
     bool leaves_pool; /* DELETE: the core's own mark that another region is to spend what nobody has drawn */
 };
 
-/* Aggregates in which regions say that they are about to change another one: node/http/routes/rollback_turn.h. */
+/* Aggregates in which regions say that they are about to change another one: node/service/history/rollback_turn.h. */
 #define GS_TURN_TYPE "gs.turn"
-/* Where named subscriptions stand: node/subscriptions/queues.h. */
+/* Where named subscriptions stand: node/service/subscriptions/queues.h. */
 #define GS_SUBSCRIPTION_TYPE "gs.subscription"
 
 /* One event to be. */

@@ -40,8 +40,8 @@ void gs_document_write_vector(const struct gs_context *context, struct gs_namer 
 /* The causal context names the state exactly: equal contexts, equal states (G2). `key` is "type/id". */
 void gs_document_etag(struct gs_slice key, const struct gs_context *context, char ret_etag[GS_ETAG_SIZE]);
 /* Appends the ETag that clients get: the same name, a dot, and the context as a causal token has it
- * (node/serve/causal_gate.h), quotes included. So every region can tell what its reader had seen. Contexts of more than
- * GS_TAG_ORIGINS_MAX origins have the name alone. GS_ENOMEM. */
+ * (node/runtime/gateway/causal_gate.h), quotes included. So every region can tell what its reader had seen. Contexts of
+ * more than GS_TAG_ORIGINS_MAX origins have the name alone. GS_ENOMEM. */
 int gs_document_tag(struct gs_slice key, const struct gs_context *context, struct gs_buffer *out);
 
 #endif

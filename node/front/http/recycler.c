@@ -1,0 +1,75 @@
+#include "node/front/http/recycler.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* Stands before each block. */
+struct gs_recycled {
+    size_t size;
+    _Alignas(max_align_t) uint8_t bytes[];
+};
+
+static struct gs_recycled *of(void *pointer) {
+    return (struct gs_recycled *)((uint8_t *)pointer - offsetof(struct gs_recycled, bytes));
+}
+
+static void *take(struct gs_recycler *recycler, size_t size) {
+    struct gs_recycled **best = NULL;
+    for (int i = 0; i < GS_RECYCLER_BLOCKS; i++) {
+        struct gs_recycled **kept = &recycler->kept[i];
+        if (*kept != NULL && (*kept)->size >= size && (best == NULL || (*kept)->size < (*best)->size)) {
+            best = kept;
+        }
+    }
+    struct gs_recycled *block = best != NULL ? *best : malloc(sizeof *block + size);
+    if (best != NULL) {
+        *best = NULL;
+    } else if (block != NULL) {
+        block->size = size;
+    }
+    return block != NULL ? block->bytes : NULL;
+}
+
+/* The smallest of those that are kept, and this one, goes. */
+static void give_back(struct gs_recycler *recycler, struct gs_recycled *block) {
+    struct gs_recycled **least = &recycler->kept[0];
+    for (int i = 0; i < GS_RECYCLER_BLOCKS && *least != NULL; i++) {
+        struct gs_recycled **kept = &recycler->kept[i];
+        least = *kept == NULL || (*kept)->size < (*least)->size ? kept : least;
+    }
+    if (block->size > GS_RECYCLER_BYTES_MAX || (*least != NULL && (*least)->size >= block->size)) {
+        free(block);
+        return;
+    }
+    free(*least);
+    *least = block;
+}
+
+static void *resize(void *context, void *pointer, size_t size) {
+    struct gs_recycler *recycler = context;
+    struct gs_recycled *block = pointer != NULL ? of(pointer) : NULL;
+    if (block != NULL && size > 0 && size <= block->size) {
+        return pointer;
+    }
+    void *fresh = size > 0 ? take(recycler, size) : NULL;
+    if (block != NULL && fresh != NULL) {
+        memcpy(fresh, block->bytes, block->size);
+    }
+    if (block != NULL && (fresh != NULL || size == 0)) {
+        give_back(recycler, block);
+    }
+    return fresh;
+}
+
+struct gs_memory *gs_recycler_memory(struct gs_recycler *recycler) {
+    recycler->memory.resize = resize;
+    recycler->memory.context = recycler;
+    return &recycler->memory;
+}
+
+void gs_recycler_close(struct gs_recycler *recycler) {
+    for (int i = 0; i < GS_RECYCLER_BLOCKS; i++) {
+        free(recycler->kept[i]);
+        recycler->kept[i] = NULL;
+    }
+}

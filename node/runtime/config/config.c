@@ -1,0 +1,573 @@
+#include "node/runtime/config/config.h"
+
+#include "node/cache/redis_url.h"
+#include "node/runtime/config/url.h"
+#include "node/runtime/health/process.h"
+#include "node/store/breaker.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum setting {
+    SERVER_ADDR,
+    STREAM_ADDR,
+    GOSSIP_ADDR,
+    ADVERTISE_ADDR,
+    LOCATION,
+    REGION,
+    CLUSTER,
+    TIMELINE,
+    SEEDS,
+    KEY_FILE,
+    TRUST_FILE,
+    DATA_DIR,
+    DATABASE_URL,
+    WITNESS_DIR,
+    JWT_SECRET,
+    JWT_SECRET_FILE,
+    JWT_PUBLIC_KEY_FILE,
+    JWT_KEYS_FILE,
+    JWT_DENY_FILE,
+    JWT_ISSUER,
+    JWT_AUDIENCE,
+    AUTH,
+    HTTP_THREADS,
+    STREAM_CLIENTS,
+    RATE_ADDRESS,
+    RATE_SUBJECT,
+    TRUSTED_PROXIES,
+    CORS_ORIGINS,
+    PURGE_URL,
+    PURGE_HEADER,
+    HTTP_LOG,
+    QUEUE_TARGET,
+    SCHEDULING,
+    L1_BYTES,
+    INDEX_BYTES,
+    REDIS_URL,
+    REDIS_TIMEOUT,
+    REQUESTS_IN_MEMORY,
+    BREAKER_THRESHOLD,
+    TLS,
+    AUDIT_DAYS,
+    RETENTION,
+    MAX_SKEW,
+    SYNC_INTERVAL,
+    VERIFY_INTERVAL,
+    BOOTSTRAP_EVENTS,
+    BOOTSTRAP_RATE,
+    ACK_INTERVAL,
+    START_WAIT,
+    CLOSE_AFTER,
+    SETTING_COUNT
+};
+
+static const struct {
+    const char *name;     /* environment variable */
+    const char *flag;     /* --flag VALUE */
+    const char *fallback; /* NULL: none */
+    const char *help;
+    uint64_t least, most; /* of a number; most 0: not one */
+    const char *section;  /* begins with this row; NULL: goes on */
+} settings[SETTING_COUNT] = {
+    [SERVER_ADDR] =
+        {"SERVER_ADDR", "server-addr", ":8087",
+         "HTTP address: HOST:PORT, [IPV6]:PORT, or :PORT for all interfaces; localhost means 127.0.0.1 and ::1",
+         .section = "Addresses and identity"},
+    [STREAM_ADDR] = {"STREAM_ADDR", "stream-addr", "",
+                     "WebSocket address, or off (default: port 8088 on the host of SERVER_ADDR, if free)"},
+    [GOSSIP_ADDR] = {"GOSSIP_ADDR", "gossip-addr", ":8089", "address for peer connections"},
+    [ADVERTISE_ADDR] = {"GS_ADVERTISE_ADDR", "advertise-addr", "",
+                        "HOST:PORT list at which peers can reach GOSSIP_ADDR, or off (default: its host, or this "
+                        "machine's first address)"},
+    [LOCATION] = {"GS_LOCATION", "location", "",
+                  "latitude, longitude and place for the dashboard's map: `53.3,-6.3 Dublin`"},
+    [REGION] = {"GS_REGION", "region", NULL, "region name, as in the trust file (required)"},
+    [CLUSTER] = {"GS_CLUSTER", "cluster", "globalstate", "cluster name; peers with another name are rejected"},
+    [TIMELINE] =
+        {"GS_TIMELINE", "timeline", "",
+         "timeline printed by `globalstate restore --at`; for empty regions that join after a point-in-time recovery"},
+    [SEEDS] = {"GS_SEEDS", "seeds", "", "peers to connect to: HOST:PORT,HOST:PORT,…"},
+    [KEY_FILE] = {"GS_KEY_FILE", "key-file", NULL, "the region's secret key, from `globalstate keygen` (required)"},
+    [TRUST_FILE] = {"GS_TRUST_FILE", "trust-file", NULL,
+                    "public keys of all regions, one per line; reloaded on SIGHUP (required)"},
+    [DATA_DIR] = {"GS_DATA_DIR", "data-dir", "data", "directory for the SQLite store and the node's other files",
+                  .section = "Storage"},
+    [DATABASE_URL] = {"DATABASE_URL", "database-url", NULL,
+                      "sqlite:PATH or postgres://… (default: SQLite in the data directory)"},
+    [WITNESS_DIR] = {"GS_WITNESS_DIR", "witness-dir", "/dev/shm",
+                     "tmpfs directory that records the last write until the next reboot, so that a restarted node "
+                     "resumes immediately; off: always consult the other regions first"},
+    [JWT_SECRET] = {"JWT_SECRET", "jwt-secret", NULL, "HS256 key of at least 32 bytes", .section = "Authentication"},
+    [JWT_SECRET_FILE] = {"JWT_SECRET_FILE", "jwt-secret-file", NULL,
+                         "file containing the HS256 key; reloaded on SIGHUP"},
+    [JWT_PUBLIC_KEY_FILE] = {"JWT_PUBLIC_KEY_FILE", "jwt-public-key-file", NULL,
+                             "file containing a base64 Ed25519 public key"},
+    [JWT_KEYS_FILE] = {"JWT_KEYS_FILE", "jwt-keys-file", NULL,
+                       "token keys, one `KID HS256|EdDSA BASE64` per line; reloaded on SIGHUP"},
+    [JWT_DENY_FILE] = {"JWT_DENY_FILE", "jwt-deny-file", NULL,
+                       "revoked tokens (`globalstate token revoke`), one `JTI [EXPIRES]` per line; reloaded on SIGHUP"},
+    [JWT_ISSUER] = {"GS_JWT_ISSUER", "jwt-issuer", NULL, "required `iss` claim"},
+    [JWT_AUDIENCE] = {"GS_JWT_AUDIENCE", "jwt-audience", NULL, "required `aud` claim"},
+    [AUTH] = {"GS_AUTH", "auth", "on", "off disables authentication and allows only loopback addresses"},
+    [HTTP_THREADS] = {"GS_HTTP_THREADS", "http-threads", "256",
+                      "maximum number of HTTP keep-alive connections served at the same time", .least = 4,
+                      .most = 16384, .section = "HTTP and load"},
+    [STREAM_CLIENTS] = {"GS_STREAM_CLIENTS", "stream-clients", "16384", "maximum number of WebSocket clients",
+                        .least = 1, .most = 1000000},
+    [RATE_ADDRESS] = {"GS_RATE_ADDRESS", "rate-address", "100000",
+                      "requests per second per client address; 0: unlimited", .least = 0, .most = 10000000},
+    [RATE_SUBJECT] = {"GS_RATE_SUBJECT", "rate-subject", "100000",
+                      "requests per second per token subject; 0: unlimited", .least = 0, .most = 10000000},
+    [TRUSTED_PROXIES] = {"GS_TRUSTED_PROXIES", "trusted-proxies", "",
+                         "IP addresses of proxies whose X-Forwarded-For is trusted"},
+    [CORS_ORIGINS] = {"GS_CORS_ORIGINS", "cors-origins", "",
+                      "web origins that may call this node from a browser: https://play.example …"},
+    [PURGE_URL] = {"GS_PURGE_URL", "purge-url", NULL,
+                   "URL of the HTTP cache to notify when public aggregates change: http://127.0.0.1:6083/purge"},
+    [PURGE_HEADER] = {"GS_PURGE_HEADER", "purge-header", NULL,
+                      "header for purge requests, such as a CDN's API key: NAME: VALUE"},
+    [HTTP_LOG] = {"GS_HTTP_LOG", "http-log", "errors",
+                  "requests to log: off, errors (5xx), refusals (4xx and 5xx) or all"},
+    [QUEUE_TARGET] = {"GS_QUEUE_TARGET", "queue-target", "10",
+                      "milliseconds that a request may wait, in addition to the store's commit time, before new "
+                      "requests are rejected; 0: unlimited",
+                      .least = 0, .most = 60000},
+    [SCHEDULING] =
+        {"GS_SCHEDULING", "scheduling", "shared",
+         "shared (normal Linux scheduling) or realtime (requests run in arrival order, ahead of other programs)"},
+    [L1_BYTES] = {"GS_L1_BYTES", "l1-bytes", NULL,
+                  "memory budget in bytes for states and cached responses (default: a quarter of the machine's memory)",
+                  .least = UINT64_C(1) << 20, .most = UINT64_C(1) << 40},
+    [INDEX_BYTES] = {"GS_INDEX_BYTES", "index-bytes", NULL,
+                     "memory budget in bytes for indexes (default: an eighth of the machine's memory)",
+                     .least = UINT64_C(1) << 16, .most = UINT64_C(1) << 40},
+    [REDIS_URL] = {"REDIS_URL", "redis-url", NULL,
+                   "Redis server that caches states evicted from memory: "
+                   "redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE] or unix://… (default: none)"},
+    [REDIS_TIMEOUT] = {"GS_REDIS_TIMEOUT", "redis-timeout", "50",
+                       "milliseconds before a Redis read falls back to the store", .least = 1, .most = 10000},
+    [REQUESTS_IN_MEMORY] =
+        {"GS_REQUESTS_IN_MEMORY", "requests-in-memory", "1000000",
+         "number of recent idempotency keys held in memory; older keys are stored in files until they are 24 hours old",
+         .least = 1000, .most = 100000000},
+    [BREAKER_THRESHOLD] = {"CIRCUIT_BREAKER_THRESHOLD", "circuit-breaker-threshold", "5",
+                           "consecutive store failures after which requests fail immediately instead of waiting",
+                           .least = 1, .most = GS_BREAKER_THRESHOLD_MAX},
+    [TLS] = {"GS_TLS", "tls", "off", "must be off; terminate TLS in a proxy (deploy/up.sh --tls)"},
+    [AUDIT_DAYS] = {"GS_AUDIT_DAYS", "audit-days", "365", "audit log retention in days; 0: forever", .least = 0,
+                    .most = 36500, .section = "Retention"},
+    [RETENTION] = {"GS_RETENTION", "retention", "forever",
+                   "event retention by aggregate type: combat=30d,*=365d (s, m, h, d or forever)"},
+    [MAX_SKEW] = {"GS_MAX_SKEW", "max-skew", "60000",
+                  "milliseconds that a peer's clock may be ahead of this node's clock", .least = 1,
+                  .most = UINT64_C(86400000), .section = "Replication"},
+    [VERIFY_INTERVAL] = {"GS_VERIFY_INTERVAL", "verify-interval", "300000",
+                         "milliseconds between digest comparisons with all peers; 0: never", .least = 0,
+                         .most = UINT64_C(86400000)},
+    [BOOTSTRAP_EVENTS] =
+        {"GS_BOOTSTRAP_EVENTS", "bootstrap-events", "10000",
+         "minimum number of missing events for which an empty node loads a snapshot instead of the log", .least = 1,
+         .most = UINT64_C(1) << 62},
+    [BOOTSTRAP_RATE] = {"GS_BOOTSTRAP_RATE", "bootstrap-rate", "0",
+                        "snapshot transfer limit in bytes per second; 0: unlimited", .least = 0,
+                        .most = UINT64_C(1) << 40},
+    [SYNC_INTERVAL] = {"GS_SYNC_INTERVAL", "sync-interval", "500",
+                       "milliseconds between anti-entropy rounds with a random peer", .least = 10, .most = 3600000},
+    [ACK_INTERVAL] = {"GS_ACK_INTERVAL", "ack-interval", "5000",
+                      "milliseconds between acknowledgments from a node that only receives writes from peers",
+                      .least = 10, .most = 3600000},
+    [START_WAIT] = {"GS_START_WAIT", "start-wait", "1500",
+                    "milliseconds to wait for peers before the first write after a restart", .least = 0,
+                    .most = 600000},
+    [CLOSE_AFTER] =
+        {"GS_CLOSE_AFTER", "close-after", "30000",
+         "milliseconds without new events after which an earlier incarnation of this region is closed; 0: never",
+         .least = 0, .most = UINT64_C(86400000)},
+};
+
+static void print_help(void) {
+    printf("usage: globalstate serve [--FLAG VALUE]…\n\nRuns the node of one region until SIGINT or SIGTERM.\n");
+    for (int i = 0; i < SETTING_COUNT; i++) {
+        if (settings[i].section != NULL) {
+            printf("\n%s\n", settings[i].section);
+        }
+        printf("  %-22s --%-20s %s", settings[i].name, settings[i].flag, settings[i].help);
+        const char *fallback = settings[i].fallback;
+        bool has_default = fallback != NULL && fallback[0] != '\0';
+        if (settings[i].most != 0) {
+            printf(" (%" PRIu64 " to %" PRIu64 "%s%s)", settings[i].least, settings[i].most,
+                   has_default ? ", default " : "", has_default ? fallback : "");
+        } else if (has_default) {
+            printf(" (default %s)", fallback);
+        }
+        printf("\n");
+    }
+}
+
+extern char **environ;
+
+/* A misspelt GS_ variable would otherwise be a setting that silently does nothing. */
+static int check_environment(struct gs_problem *problem) {
+    for (char **entry = environ; *entry != NULL; entry++) {
+        const char *equals = strchr(*entry, '=');
+        if (equals == NULL || strncmp(*entry, "GS_", 3) != 0) {
+            continue;
+        }
+        size_t length = (size_t)(equals - *entry);
+        bool known = false;
+        for (int i = 0; i < SETTING_COUNT; i++) {
+            known = known || (strlen(settings[i].name) == length && strncmp(*entry, settings[i].name, length) == 0);
+        }
+        if (!known) {
+            char name[64];
+            snprintf(name, sizeof name, "%.*s", (int)(length < 63 ? length : 63), *entry);
+            return gs_problem_set(problem, GS_EINVAL, name,
+                                  "unknown setting; `globalstate serve --help` lists the settings");
+        }
+    }
+    return 0;
+}
+
+static int read_flags(int argc, char **argv, const char *values[SETTING_COUNT], struct gs_problem *problem) {
+    for (int i = 0; i < argc; i++) {
+        if (strcmp(argv[i], "--help") == 0 || strcmp(argv[i], "-h") == 0) {
+            print_help();
+            return 1;
+        }
+        int found = -1;
+        for (int j = 0; j < SETTING_COUNT; j++) {
+            if (strncmp(argv[i], "--", 2) == 0 && strcmp(argv[i] + 2, settings[j].flag) == 0) {
+                found = j;
+            }
+        }
+        if (found < 0) {
+            return gs_problem_set(problem, GS_EINVAL, argv[i],
+                                  "unknown flag; `globalstate serve --help` lists the flags");
+        }
+        if (++i == argc) {
+            return gs_problem_set(problem, GS_EINVAL, argv[i - 1], "the flag needs a value");
+        }
+        values[found] = argv[i];
+    }
+    return 0;
+}
+
+static int read_number(const char *values[SETTING_COUNT], enum setting setting, uint64_t *ret_number,
+                       struct gs_problem *problem) {
+    const char *text = values[setting];
+    uint64_t least = settings[setting].least;
+    uint64_t most = settings[setting].most;
+    char *end = NULL;
+    errno = 0;
+    unsigned long long number = strtoull(text, &end, 10);
+    if (text[0] < '0' || text[0] > '9' || *end != '\0' || errno != 0 || number < least || number > most) {
+        return gs_problem_set(problem, GS_EINVAL, settings[setting].name, "\"%s\" is not a number from %llu to %llu",
+                              text, (unsigned long long)least, (unsigned long long)most);
+    }
+    *ret_number = number;
+    return 0;
+}
+
+static int read_numbers(const char *values[SETTING_COUNT], struct gs_serve_config *config, struct gs_problem *problem) {
+    uint64_t threads = 0;
+    uint64_t clients = 0;
+    uint64_t failures = 0;
+    int error = read_number(values, HTTP_THREADS, &threads, problem);
+    config->http_threads = (uint32_t)threads;
+    if (error == 0) {
+        error = read_number(values, STREAM_CLIENTS, &clients, problem);
+        config->stream_clients = (uint32_t)clients;
+    }
+    if (error == 0) {
+        error = read_number(values, BREAKER_THRESHOLD, &failures, problem);
+        config->breaker_threshold = (uint32_t)failures;
+    }
+    config->l1_bytes = gs_memory_bytes() / 4;
+    if (error == 0 && values[L1_BYTES] != NULL && values[L1_BYTES][0] != '\0') {
+        error = read_number(values, L1_BYTES, &config->l1_bytes, problem);
+    }
+    config->index_bytes = gs_memory_bytes() / 8;
+    if (error == 0 && values[INDEX_BYTES] != NULL && values[INDEX_BYTES][0] != '\0') {
+        error = read_number(values, INDEX_BYTES, &config->index_bytes, problem);
+    }
+    if (error == 0) {
+        error = read_number(values, REDIS_TIMEOUT, &config->redis_timeout_ms, problem);
+    }
+    if (error == 0) {
+        error = read_number(values, REQUESTS_IN_MEMORY, &config->requests_in_memory, problem);
+    }
+    if (error == 0) {
+        error = read_number(values, AUDIT_DAYS, &config->audit_days, problem);
+    }
+    if (error == 0) {
+        error = read_number(values, MAX_SKEW, &config->max_skew_ms, problem);
+    }
+    if (error == 0) {
+        error = read_number(values, VERIFY_INTERVAL, &config->verify_interval_ms, problem);
+    }
+    if (error == 0) {
+        error = read_number(values, BOOTSTRAP_EVENTS, &config->bootstrap_events, problem);
+    }
+    if (error == 0) {
+        error = read_number(values, BOOTSTRAP_RATE, &config->bootstrap_rate, problem);
+    }
+    if (error == 0) {
+        error = read_number(values, SYNC_INTERVAL, &config->sync_interval_ms, problem);
+    }
+    if (error == 0) {
+        error = read_number(values, ACK_INTERVAL, &config->ack_interval_ms, problem);
+    }
+    if (error == 0) {
+        error = read_number(values, START_WAIT, &config->start_wait_ms, problem);
+    }
+    if (error == 0) {
+        error = read_number(values, CLOSE_AFTER, &config->close_after_ms, problem);
+    }
+    return error;
+}
+
+/* *ret_choice: which of `choices`, a list that ends with NULL. `choices_text` names them for whoever chose another. */
+static int read_choice(const char *values[SETTING_COUNT], enum setting setting, const char *const *choices,
+                       const char *choices_text, uint32_t *ret_choice, struct gs_problem *problem) {
+    for (uint32_t i = 0; choices[i] != NULL; i++) {
+        if (strcmp(choices[i], values[setting]) == 0) {
+            *ret_choice = i;
+            return 0;
+        }
+    }
+    return gs_problem_set(problem, GS_EINVAL, settings[setting].name, "\"%s\" is not one of %s", values[setting],
+                          choices_text);
+}
+
+static bool is_header_line(const char *text) {
+    const char *colon = text + strcspn(text, ": \t");
+    return colon > text && *colon == ':' && colon[1 + strspn(colon + 1, " ")] != '\0' && strpbrk(text, "\r\n") == NULL;
+}
+
+static int read_http(const char *values[SETTING_COUNT], struct gs_serve_config *config, struct gs_problem *problem) {
+    static const char *const levels[] = {"off", "errors", "refusals", "all", NULL};
+    static const char *const schedulings[] = {"shared", "realtime", NULL};
+    uint32_t scheduling = 0;
+    uint64_t address = 0;
+    uint64_t subject = 0;
+    uint64_t queue_target = 0;
+    if (strcmp(values[TLS], "off") != 0) {
+        return gs_problem_set(
+            problem, GS_EINVAL, settings[TLS].name,
+            "the node does not support TLS; terminate TLS in a proxy, as deploy/up.sh --tls does with HAProxy");
+    }
+    int error = read_number(values, RATE_ADDRESS, &address, problem);
+    if (error == 0) {
+        error = read_number(values, RATE_SUBJECT, &subject, problem);
+    }
+    if (error == 0) {
+        error = read_number(values, QUEUE_TARGET, &queue_target, problem);
+    }
+    config->queue_target_ms = (uint32_t)queue_target;
+    config->rate_address = (uint32_t)address;
+    config->rate_subject = (uint32_t)subject;
+    config->trusted_proxies = values[TRUSTED_PROXIES];
+    config->cors_origins = values[CORS_ORIGINS];
+    config->purge_url = values[PURGE_URL];
+    if (error == 0 && config->purge_url != NULL && !gs_url_is_http(config->purge_url)) { /* it may hold a password */
+        error = gs_problem_set(problem, GS_EINVAL, settings[PURGE_URL].name,
+                               "must be a URL such as http://127.0.0.1:6083/purge");
+    }
+    config->purge_header = values[PURGE_HEADER];
+    if (error == 0 && config->purge_header != NULL && !is_header_line(config->purge_header)) { /* it may be a secret */
+        error = gs_problem_set(problem, GS_EINVAL, settings[PURGE_HEADER].name, "must be one line, NAME: VALUE");
+    }
+    if (error == 0) {
+        error = read_choice(values, HTTP_LOG, levels, "off, errors, refusals and all", &config->http_log, problem);
+    }
+    if (error == 0) {
+        error = read_choice(values, SCHEDULING, schedulings, "shared and realtime", &scheduling, problem);
+    }
+    config->realtime = scheduling == 1;
+    return error;
+}
+
+static int read_seeds(const char *text, struct gs_serve_config *config, struct gs_problem *problem) {
+    char *list = gs_arena_copy(&config->arena, text, strlen(text) + 1);
+    if (list == NULL) {
+        return gs_problem_set(problem, GS_ENOMEM, settings[SEEDS].name, "out of memory");
+    }
+    char *rest = NULL;
+    for (char *seed = strtok_r(list, ", ", &rest); seed != NULL; seed = strtok_r(NULL, ", ", &rest)) {
+        if (config->seed_count == GS_SEEDS_MAX) {
+            return gs_problem_set(problem, GS_EINVAL, settings[SEEDS].name, "more than %d peers", GS_SEEDS_MAX);
+        }
+        if (strchr(seed, ':') == NULL) {
+            return gs_problem_set(problem, GS_EINVAL, settings[SEEDS].name, "\"%s\" is not HOST:PORT", seed);
+        }
+        config->seeds[config->seed_count++] = seed;
+    }
+    return 0;
+}
+
+/* "53.3,-6.3 Dublin": the place is for people, and may be left out. */
+static int check_location(const char *text, struct gs_problem *problem) {
+    double degrees[2];
+    const char *at = text;
+    bool valid = strlen(text) <= 64;
+    for (int i = 0; i < 2 && valid && text[0] != '\0'; i++) {
+        char *end = NULL;
+        degrees[i] = strtod(at, &end);
+        valid = end != at && degrees[i] >= (i == 0 ? -90 : -180) && degrees[i] <= (i == 0 ? 90 : 180) &&
+                (i == 0 ? *end == ',' : *end == '\0' || *end == ' ');
+        at = end + 1;
+    }
+    for (const char *c = text; *c != '\0'; c++) {
+        valid = valid && (unsigned char)*c >= ' ' && *c != 0x7f;
+    }
+    return valid ? 0
+                 : gs_problem_set(
+                       problem, GS_EINVAL, settings[LOCATION].name,
+                       "must be LATITUDE,LONGITUDE in degrees and a place name, at most 64 bytes: 53.3,-6.3 Dublin");
+}
+
+static int read_retention(const char *value, struct gs_serve_config *config, struct gs_problem *problem) {
+    struct gs_problem cause = {0};
+    int error = gs_retention_parse(value, &config->retention, &cause);
+    return error == 0 ? 0 : gs_problem_set(problem, error, settings[RETENTION].name, "%s", cause.detail);
+}
+
+/* Only looked at: who connects reads it again. */
+static int read_redis(const char *value, struct gs_serve_config *config, struct gs_problem *problem) {
+    struct gs_redis_url url;
+    struct gs_problem cause = {0};
+    int error = value != NULL ? gs_redis_url_parse(value, &url, &cause) : 0;
+    config->redis_url = value;
+    return error == 0 ? 0 : gs_problem_set(problem, error, settings[REDIS_URL].name, "%s", cause.detail);
+}
+
+static int require(const char *values[SETTING_COUNT], enum setting setting, const char **ret_value,
+                   struct gs_problem *problem) {
+    if (values[setting] == NULL || values[setting][0] == '\0') {
+        return gs_problem_set(problem, GS_EINVAL, settings[setting].name, "is required (or --%s)",
+                              settings[setting].flag);
+    }
+    *ret_value = values[setting];
+    return 0;
+}
+
+static int read_identity(const char *values[SETTING_COUNT], struct gs_serve_config *config,
+                         struct gs_problem *problem) {
+    int error = require(values, REGION, &config->region, problem);
+    if (error == 0 && !gs_region_name_valid(config->region, strlen(config->region))) {
+        error =
+            gs_problem_set(problem, GS_EINVAL, settings[REGION].name, "\"%s\" is not a region name", config->region);
+    }
+    if (error == 0) {
+        error = require(values, KEY_FILE, &config->key_file, problem);
+    }
+    if (error == 0) {
+        error = require(values, TRUST_FILE, &config->trust_file, problem);
+    }
+    if (error == 0) {
+        error = require(values, CLUSTER, &config->cluster, problem);
+    }
+    return error;
+}
+
+static int read_auth(const char *values[SETTING_COUNT], struct gs_serve_config *config, struct gs_problem *problem) {
+    const char *mode = values[AUTH];
+    if (strcmp(mode, "on") != 0 && strcmp(mode, "off") != 0) {
+        return gs_problem_set(problem, GS_EINVAL, settings[AUTH].name, "\"%s\" is neither on nor off", mode);
+    }
+    config->auth_off = strcmp(mode, "off") == 0;
+    config->jwt_secret = values[JWT_SECRET];
+    config->jwt_secret_file = values[JWT_SECRET] == NULL ? values[JWT_SECRET_FILE] : NULL;
+    config->two_secrets = values[JWT_SECRET] != NULL && values[JWT_SECRET_FILE] != NULL;
+    config->jwt_public_key_file = values[JWT_PUBLIC_KEY_FILE];
+    config->jwt_keys_file = values[JWT_KEYS_FILE];
+    config->jwt_deny_file = values[JWT_DENY_FILE];
+    config->jwt_issuer = values[JWT_ISSUER];
+    config->jwt_audience = values[JWT_AUDIENCE];
+    bool none = config->jwt_secret == NULL && config->jwt_secret_file == NULL && config->jwt_public_key_file == NULL &&
+                config->jwt_keys_file == NULL;
+    if (!config->auth_off && none) {
+        return gs_problem_set(problem, GS_EINVAL, settings[JWT_SECRET].name,
+                              "no JWT_SECRET, JWT_SECRET_FILE, JWT_PUBLIC_KEY_FILE or JWT_KEYS_FILE is set, so no "
+                              "token can be verified (GS_AUTH=off serves loopback addresses without tokens)");
+    }
+    return 0;
+}
+
+/* BEFORE ‖ data directory ‖ AFTER */
+static int in_data_dir(struct gs_serve_config *config, const char *before, const char *after, const char **ret_text) {
+    size_t size = strlen(before) + strlen(config->data_dir) + strlen(after) + 1;
+    char *text = gs_arena_alloc(&config->arena, size);
+    if (text == NULL) {
+        return GS_ENOMEM;
+    }
+    snprintf(text, size, "%s%s%s", before, config->data_dir, after);
+    *ret_text = text;
+    return 0;
+}
+
+int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_config, struct gs_problem *problem) {
+    const char *values[SETTING_COUNT];
+    for (int i = 0; i < SETTING_COUNT; i++) {
+        const char *value = getenv(settings[i].name);
+        values[i] = value != NULL && value[0] != '\0' ? value : settings[i].fallback;
+    }
+    struct gs_serve_config config = {0};
+    int error = read_flags(argc, argv, values, problem);
+    if (error == 0) {
+        error = check_environment(problem);
+    }
+    if (error == 0) {
+        error = read_identity(values, &config, problem);
+    }
+    if (error == 0) {
+        error = read_auth(values, &config, problem);
+    }
+    if (error == 0) {
+        error = read_numbers(values, &config, problem);
+    }
+    if (error == 0) {
+        error = read_retention(values[RETENTION], &config, problem);
+    }
+    if (error == 0) {
+        error = read_redis(values[REDIS_URL], &config, problem);
+    }
+    if (error == 0) {
+        error = read_http(values, &config, problem);
+    }
+    if (error == 0) {
+        error = read_seeds(values[SEEDS], &config, problem);
+    }
+    if (error == 0) {
+        error = check_location(values[LOCATION], problem);
+    }
+    config.server_addr = values[SERVER_ADDR];
+    config.stream_addr = values[STREAM_ADDR];
+    config.gossip_addr = values[GOSSIP_ADDR];
+    config.advertise_addr = values[ADVERTISE_ADDR];
+    config.location = values[LOCATION];
+    config.timeline = values[TIMELINE];
+    config.data_dir = values[DATA_DIR];
+    config.witness_dir = values[WITNESS_DIR];
+    config.database_url = values[DATABASE_URL];
+    if (error == 0 && config.database_url == NULL) {
+        error = in_data_dir(&config, "sqlite:", "/globalstate.db", &config.database_url);
+    }
+    if (error == 0) {
+        error = in_data_dir(&config, "", "/notes", &config.notes_directory);
+    }
+    if (error != 0) {
+        gs_arena_close(&config.arena);
+        return error;
+    }
+    *ret_config = config;
+    return 0;
+}
+
+void gs_serve_config_close(struct gs_serve_config *config) {
+    gs_arena_close(&config->arena);
+}

@@ -1,0 +1,36 @@
+#include "node/runtime/config/url.h"
+
+#include <arpa/inet.h>
+#include <curl/curl.h>
+#include <string.h>
+#include <strings.h>
+
+/* A part of the URL, which is curl's to free; NULL if there is none. `flags`: CURLU_… */
+static char *part_of(const char *url, CURLUPart part, unsigned flags) {
+    CURLU *parts = curl_url();
+    char *text = NULL;
+    if (parts == NULL || curl_url_set(parts, CURLUPART_URL, url, flags) != CURLUE_OK ||
+        curl_url_get(parts, part, &text, 0) != CURLUE_OK) {
+        text = NULL;
+    }
+    curl_url_cleanup(parts);
+    return text;
+}
+
+bool gs_url_is_http(const char *url) {
+    char *scheme = part_of(url, CURLUPART_SCHEME, 0);
+    char *host = part_of(url, CURLUPART_HOST, 0);
+    bool is = scheme != NULL && host != NULL && (strcasecmp(scheme, "http") == 0 || strcasecmp(scheme, "https") == 0);
+    curl_free(scheme);
+    curl_free(host);
+    return is;
+}
+
+bool gs_url_is_loopback(const char *url) {
+    char *host = part_of(url, CURLUPART_HOST, CURLU_DEFAULT_SCHEME);
+    struct in_addr address;
+    bool is = host != NULL && (strcasecmp(host, "localhost") == 0 || strcmp(host, "[::1]") == 0 ||
+                               (inet_pton(AF_INET, host, &address) == 1 && ntohl(address.s_addr) >> 24 == 127));
+    curl_free(host);
+    return is;
+}

@@ -1,0 +1,306 @@
+#include "node/runtime/gateway/cursor.h"
+
+#include "node/core/closing/closing.h"
+#include "node/core/exchange/command.h"
+#include "node/runtime/gateway/gateway.h"
+
+#include <globalstate/json.h>
+
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* The origin of an annex entry is its index, then the number of bytes that it holds, then these. */
+enum { CHUNK_BYTES = GS_ORIGIN_SIZE - 2, ENTRIES_MAX = 230 /* that surely fit the text of a token */ };
+
+struct gs_cursor_log gs_cursor_log_of(const char *region, const struct gs_origin_name *origins, uint32_t count) {
+    struct gs_cursor_log log = {.origins = origins, .origin_count = count};
+    for (uint32_t i = 0; i < count; i++) {
+        if (origins[i].is_latest && strcmp(origins[i].region, region) == 0) {
+            memcpy(log.id, origins[i].origin.bytes, sizeof log.id);
+        }
+    }
+    return log;
+}
+
+/* The text before the next point; false: there is none. */
+static bool cut_part(struct gs_slice *rest, struct gs_slice *ret_part) {
+    const uint8_t *point = rest->length == 0 ? NULL : memchr(rest->bytes, '.', rest->length);
+    size_t length = point == NULL ? rest->length : (size_t)(point - rest->bytes);
+    *ret_part = gs_slice_make(rest->bytes, length);
+    *rest = point == NULL ? (struct gs_slice){0} : gs_slice_make(point + 1, rest->length - length - 1);
+    return length > 0;
+}
+
+static bool read_number(struct gs_slice text, uint64_t *ret_number) {
+    uint64_t number = 0;
+    for (size_t i = 0; i < text.length; i++) {
+        if (text.bytes[i] < '0' || text.bytes[i] > '9') {
+            return false;
+        }
+        number = number * 10 + (uint64_t)(text.bytes[i] - '0');
+    }
+    *ret_number = number;
+    return text.length >= 1 && text.length <= 18;
+}
+
+static bool read_log(struct gs_slice text, uint8_t ret_log[GS_CURSOR_LOG_SIZE]) {
+    static const char digits[] = "0123456789abcdef";
+    for (size_t i = 0; i < 2 * GS_CURSOR_LOG_SIZE && text.length == 2 * GS_CURSOR_LOG_SIZE; i++) {
+        const char *digit = text.bytes[i] == 0 ? NULL : strchr(digits, text.bytes[i]);
+        if (digit == NULL) {
+            return false;
+        }
+        ret_log[i / 2] = (uint8_t)(ret_log[i / 2] << 4 | (digit - digits));
+    }
+    return text.length == 2 * GS_CURSOR_LOG_SIZE;
+}
+
+int gs_cursor_add_annex(struct gs_causal_token *token, struct gs_slice annex) {
+    if (annex.length > GS_CURSOR_ANNEX_MAX) {
+        return GS_ETOOBIG;
+    }
+    uint32_t chunks = (uint32_t)((annex.length + CHUNK_BYTES - 1) / CHUNK_BYTES);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < token->count && count + chunks < ENTRIES_MAX; i++) {
+        if (token->heads[i].seq > 0) {
+            token->heads[count++] = token->heads[i];
+        }
+    }
+    token->count = count;
+    for (size_t at = 0; at < annex.length; at += CHUNK_BYTES) {
+        size_t length = annex.length - at < CHUNK_BYTES ? annex.length - at : CHUNK_BYTES;
+        gs_origin chunk = {.bytes = {(uint8_t)(at / CHUNK_BYTES), (uint8_t)length}};
+        memcpy(chunk.bytes + 2, annex.bytes + at, length);
+        gs_causal_token_raise(token, &chunk, 0);
+    }
+    return 0;
+}
+
+static void take_annex(struct gs_cursor *cursor) {
+    struct gs_causal_token *token = &cursor->cut;
+    uint32_t count = 0;
+    cursor->annex_length = 0;
+    for (uint32_t i = 0; cursor->has_cut && i < token->count; i++) {
+        const uint8_t *chunk = token->heads[i].origin.bytes;
+        if (token->heads[i].seq > 0) {
+            token->heads[count++] = token->heads[i];
+        } else if ((uint32_t)chunk[0] * CHUNK_BYTES == cursor->annex_length && chunk[1] <= CHUNK_BYTES &&
+                   cursor->annex_length + chunk[1] <= GS_CURSOR_ANNEX_MAX) {
+            memcpy(cursor->annex + cursor->annex_length, chunk + 2, chunk[1]);
+            cursor->annex_length += chunk[1];
+        }
+    }
+    token->count = count;
+}
+
+bool gs_cursor_parse(struct gs_slice text, struct gs_cursor *ret_cursor) {
+    struct gs_slice part;
+    uint64_t position = 0;
+    uint64_t event = 0;
+    if (!cut_part(&text, &part) || !read_number(part, &position) || position == 0 || !cut_part(&text, &part) ||
+        !read_number(part, &event)) {
+        return false;
+    }
+    memset(ret_cursor->log, 0, sizeof ret_cursor->log);
+    ret_cursor->has_cut = text.bytes != NULL;
+    if (ret_cursor->has_cut && (!cut_part(&text, &part) || !read_log(part, ret_cursor->log) ||
+                                gs_causal_token_parse(text, &ret_cursor->cut) != 0)) {
+        return false;
+    }
+    take_annex(ret_cursor);
+    ret_cursor->position = position;
+    ret_cursor->event = event;
+    return true;
+}
+
+void gs_cursor_write(uint64_t position, uint64_t event, const struct gs_cursor_log *log, struct gs_slice token,
+                     struct gs_buffer *out) {
+    gs_buffer_number(out, position);
+    gs_buffer_byte(out, '.');
+    gs_buffer_number(out, event);
+    if (token.length > 0) {
+        gs_buffer_byte(out, '.');
+        gs_buffer_hex(out, log->id, sizeof log->id);
+        gs_buffer_byte(out, '.');
+        gs_buffer_append(out, token.bytes, token.length);
+    }
+}
+
+bool gs_cursor_is_of(const struct gs_cursor *cursor, const struct gs_cursor_log *log) {
+    return !cursor->has_cut || memcmp(cursor->log, log->id, sizeof log->id) == 0;
+}
+
+static bool is_closed_before(struct gs_gateway *gateway, const gs_origin *origin, uint64_t seq) {
+    char id[2 * GS_ORIGIN_SIZE + 1];
+    struct gs_buffer document = {0};
+    struct gs_problem problem;
+    struct gs_reader reader;
+    int error = 0;
+    sodium_bin2hex(id, sizeof id, origin->bytes, GS_ORIGIN_SIZE);
+    struct gs_view *view = gs_gateway_view(gateway, gs_slice_make(GS_ORIGIN_TYPE, sizeof GS_ORIGIN_TYPE - 1),
+                                           gs_slice_make(id, sizeof id - 1), &error);
+    bool known =
+        view != NULL && view->exists &&
+        gs_json_parse((const char *)view->json.bytes, view->json.length, GS_VALUE_DEPTH_MAX, &document, &problem) == 0;
+    struct gs_slice state = gs_map_get(gs_slice_make(document.bytes, known ? document.length : 0), "state");
+    struct gs_slice closed = gs_map_get(state, "closed");
+    gs_reader_init(&reader, closed.bytes, closed.length);
+    bool before = gs_read_uint(&reader) < seq && reader.error == 0;
+    gs_buffer_close(&document);
+    gs_view_release(view);
+    return before;
+}
+
+/* True if the node has no peers, is not told to find any, and does not write under this origin itself. */
+static bool has_no_source(struct gs_gateway *gateway, const gs_origin *origin) {
+    struct gs_node_status *status = malloc(sizeof *status);
+    if (status != NULL) {
+        gs_gateway_status(gateway, status);
+    }
+    bool alone =
+        status != NULL && status->loop_mono_ms != 0 && status->peers_configured == 0 && status->peer_count == 0;
+    free(status);
+    struct gs_command *names = alone ? gs_command_new(GS_COMMAND_ORIGINS) : NULL;
+    if (names == NULL) {
+        return false;
+    }
+    gs_gateway_call(gateway, names);
+    bool none = names->error == 0;
+    for (uint32_t i = 0; none && i < names->origin_count; i++) {
+        none = !names->origins[i].is_latest || !gs_origin_equal(&names->origins[i].origin, origin);
+    }
+    gs_command_free(names);
+    return none;
+}
+
+bool gs_cursor_is_lost(const struct gs_cursor *cursor, struct gs_gateway *gateway) {
+    struct gs_causal_token *one = cursor->has_cut ? malloc(sizeof *one) : NULL;
+    struct gs_causal_lag lag;
+    bool lost = false;
+    for (uint32_t i = 0; one != NULL && i < cursor->cut.count && !lost; i++) {
+        one->count = 1;
+        one->heads[0] = cursor->cut.heads[i];
+        lost = gs_causal_gate_await(gs_gateway_causal_gate(gateway), one, 0, 0, &lag) == GS_EBUSY &&
+               (is_closed_before(gateway, &one->heads[0].origin, one->heads[0].seq) ||
+                has_no_source(gateway, &one->heads[0].origin));
+    }
+    free(one);
+    return lost;
+}
+
+uint64_t gs_causal_token_seq(const struct gs_causal_token *token, const gs_origin *origin) {
+    for (uint32_t i = 0; i < token->count; i++) {
+        if (gs_origin_equal(&token->heads[i].origin, origin)) {
+            return token->heads[i].seq;
+        }
+    }
+    return 0;
+}
+
+void gs_causal_token_raise(struct gs_causal_token *token, const gs_origin *origin, uint64_t seq) {
+    uint32_t at = 0;
+    while (at < token->count && gs_origin_compare(&token->heads[at].origin, origin) < 0) {
+        at++;
+    }
+    if (at < token->count && gs_origin_equal(&token->heads[at].origin, origin)) {
+        token->heads[at].seq = token->heads[at].seq < seq ? seq : token->heads[at].seq;
+    } else if (token->count < GS_CAUSAL_ORIGINS_MAX) {
+        memmove(&token->heads[at + 1], &token->heads[at], (token->count - at) * sizeof token->heads[0]);
+        token->heads[at].origin = *origin;
+        token->heads[at].seq = seq;
+        token->count++;
+    }
+}
+
+void gs_causal_token_text(const struct gs_causal_token *token, char ret_text[GS_CAUSAL_TOKEN_MAX + 1]) {
+    struct gs_causal_head heads[GS_CAUSAL_ORIGINS_MAX];
+    for (uint32_t i = 0; i < token->count; i++) {
+        heads[i].origin = token->heads[i].origin;
+        heads[i].seq = token->heads[i].seq;
+    }
+    gs_causal_token_write(heads, token->count, ret_text);
+}
+
+/* Where the event after `seq` of the origin is, if that comes before what was found. */
+static int look_for(struct gs_history_reader *reader, const gs_origin *origin, uint64_t seq, uint64_t *position,
+                    uint64_t *event) {
+    struct gs_buffer bytes = {0};
+    struct gs_record parts;
+    struct gs_batch_head head;
+    uint64_t found = 0;
+    int error = reader->methods->origin_record(reader, origin, seq + 1, &bytes, &found);
+    if (error == 0 && found < *position) {
+        error = gs_record_parse(gs_slice_make(bytes.bytes, bytes.length), &parts);
+        error = error == 0 ? gs_batch_parse_head(parts.batch.bytes, parts.batch.length, &head) : error;
+        if (error == 0) {
+            *position = found;
+            *event = seq + 1 > head.first_seq ? seq + 1 - head.first_seq : 0;
+        }
+    }
+    gs_buffer_close(&bytes);
+    return error == GS_ENOTFOUND ? 0 : error;
+}
+
+/* GS_EGONE unless the origin's events after `seq` all lie after the record at `floor`. */
+static int check_floor(struct gs_history_reader *reader, const gs_origin *origin, uint64_t seq, uint64_t floor) {
+    struct gs_buffer bytes = {0};
+    struct gs_record parts;
+    struct gs_batch_head head;
+    uint64_t found = 0;
+    int error = reader->methods->origin_record(reader, origin, seq + 1, &bytes, &found);
+    error = error == 0 ? gs_record_parse(gs_slice_make(bytes.bytes, bytes.length), &parts) : error;
+    error = error == 0 ? gs_batch_parse_head(parts.batch.bytes, parts.batch.length, &head) : error;
+    bool gone = error == GS_ENOTFOUND || (error == 0 && (found <= floor || head.first_seq > seq + 1));
+    gs_buffer_close(&bytes);
+    return gone ? GS_EGONE : error;
+}
+
+static int find_by_cut(const struct gs_cursor *cursor, const struct gs_cursor_log *log, const struct gs_base *base,
+                       uint64_t floor, struct gs_history_reader *reader, uint64_t *position, uint64_t *event) {
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && floor > 0 && i < base->heads.count; i++) {
+        const gs_origin *origin = &base->heads.heads[i].origin;
+        uint64_t seq = gs_causal_token_seq(&cursor->cut, origin);
+        if (seq < base->heads.heads[i].seq) {
+            error = floor < base->position ? check_floor(reader, origin, seq, floor) : GS_EGONE;
+        }
+    }
+    for (uint32_t i = 0; error == 0 && i < log->origin_count; i++) {
+        const gs_origin *origin = &log->origins[i].origin;
+        error = look_for(reader, origin, gs_causal_token_seq(&cursor->cut, origin), position, event);
+    }
+    return error;
+}
+
+int gs_cursor_find(const struct gs_cursor *cursor, const struct gs_cursor_log *log, struct gs_history_reader *reader,
+                   uint64_t *ret_position, uint64_t *ret_event) {
+    return gs_cursor_find_above(cursor, log, reader, UINT64_MAX, ret_position, ret_event);
+}
+
+int gs_cursor_find_above(const struct gs_cursor *cursor, const struct gs_cursor_log *log,
+                         struct gs_history_reader *reader, uint64_t floor, uint64_t *ret_position,
+                         uint64_t *ret_event) {
+    uint64_t last = 0;
+    uint64_t indexed = 0;
+    struct gs_base base = {0};
+    int error = reader->methods->extent(reader, &last, &indexed);
+    error = error == 0 ? reader->methods->base(reader, &base) : error;
+    uint64_t position = last + 1;
+    uint64_t event = 0;
+    floor = floor < base.position ? floor : base.position;
+    if (error == 0 && gs_cursor_is_of(cursor, log)) {
+        error = cursor->position <= floor ? GS_EGONE : cursor->position > last + 1 ? GS_EINVAL : 0;
+        position = cursor->position;
+        event = cursor->event;
+    } else if (error == 0) {
+        error = find_by_cut(cursor, log, &base, floor, reader, &position, &event);
+    }
+    gs_base_close(&base);
+    if (error == 0) {
+        *ret_position = position;
+        *ret_event = event;
+    }
+    return error;
+}

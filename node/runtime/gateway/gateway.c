@@ -1,0 +1,314 @@
+#include "node/runtime/gateway/gateway.h"
+
+#include "node/base/clock.h"
+#include "node/insight/feed.h"
+#include "node/runtime/gateway/admission.h"
+#include "node/runtime/gateway/bans.h"
+#include "node/runtime/gateway/gateway_loop.h"
+#include "node/runtime/gateway/news.h"
+#include "node/runtime/gateway/public_types.h"
+#include "node/runtime/loop/pulse.h"
+
+#include <pthread.h>
+#include <semaphore.h>
+#include <stdlib.h>
+#include <string.h>
+
+struct gs_gateway {
+    pthread_mutex_t lock;
+    struct gs_command **queue; /* a ring of GS_CORE_COMMANDS_MAX */
+    uint32_t head, count;
+    bool shut;
+    struct gs_admission admission;
+    struct gs_pulse pulse;
+    struct gs_node_status status;
+    struct gs_view_cache *cache;
+    _Atomic uint64_t reads_from[4]; /* aggregates that commands have read, by level */
+    struct gs_causal_gate *causal_gate;
+    struct gs_bans *bans;
+    struct gs_public_types *public_types;
+    struct gs_news *news;
+    struct gs_history_pool *history;
+    struct gs_old_requests *old_requests; /* NULL: nothing is kept */
+    struct gs_insight_feed *insight;
+    void (*wake)(void *context);
+    void *context;
+};
+
+/* A command on its way to the loop and back; on the stack of the thread that waits for it. */
+struct call {
+    struct gs_admission_call waiting;
+    bool left; /* it waits for other regions, and counts no more */
+    sem_t answered;
+};
+
+struct gs_gateway *gs_gateway_new(size_t cache_bytes_max, const uint8_t secret[16], void (*wake)(void *context),
+                                  void *context) {
+    struct gs_gateway *gateway = calloc(1, sizeof *gateway);
+    if (gateway == NULL) {
+        return NULL;
+    }
+    gateway->queue = calloc(GS_CORE_COMMANDS_MAX, sizeof *gateway->queue);
+    gateway->cache = gs_view_cache_new(cache_bytes_max, secret);
+    gateway->causal_gate = gs_causal_gate_new();
+    gateway->bans = gs_bans_new();
+    gateway->public_types = gs_public_types_new();
+    gateway->news = gs_news_new();
+    gateway->history = gs_history_pool_new();
+    if (gateway->queue == NULL || gateway->cache == NULL || gateway->causal_gate == NULL || gateway->bans == NULL ||
+        gateway->public_types == NULL || gateway->history == NULL || gateway->news == NULL) {
+        gs_news_free(gateway->news);
+        gs_public_types_free(gateway->public_types);
+        gs_bans_free(gateway->bans);
+        gs_causal_gate_free(gateway->causal_gate);
+        gs_history_pool_free(gateway->history);
+        gs_view_cache_free(gateway->cache);
+        free(gateway->queue);
+        free(gateway);
+        return NULL;
+    }
+    pthread_mutex_init(&gateway->lock, NULL);
+    gs_admission_init(&gateway->admission);
+    gateway->wake = wake;
+    gateway->context = context;
+    return gateway;
+}
+
+void gs_gateway_free(struct gs_gateway *gateway) {
+    if (gateway == NULL) {
+        return;
+    }
+    gs_pulse_stop(&gateway->pulse);
+    gs_history_pool_free(gateway->history);
+    gs_old_requests_close(gateway->old_requests);
+    gs_insight_feed_free(gateway->insight);
+    gs_view_cache_free(gateway->cache);
+    gs_public_types_free(gateway->public_types);
+    gs_news_free(gateway->news);
+    gs_bans_free(gateway->bans);
+    gs_causal_gate_free(gateway->causal_gate);
+    pthread_mutex_destroy(&gateway->lock);
+    free(gateway->queue);
+    free(gateway);
+}
+
+/* 0, or why the command is not taken. */
+static int enqueue(struct gs_gateway *gateway, struct gs_command *command, bool *ret_first) {
+    struct call *call = command->owner;
+    int64_t now_ms = (int64_t)gs_mono_ms();
+    int error = 0;
+    pthread_mutex_lock(&gateway->lock);
+    if (gateway->shut) {
+        error = GS_ESHUTDOWN;
+    } else if (gateway->count == GS_CORE_COMMANDS_MAX ||
+               !gs_admission_enter(&gateway->admission, &call->waiting, command->kind == GS_COMMAND_STATUS,
+                                   gs_pulse_delay_ms(&gateway->pulse, now_ms), now_ms)) {
+        error = GS_EOVERLOADED;
+    } else {
+        gateway->queue[(gateway->head + gateway->count) % GS_CORE_COMMANDS_MAX] = command;
+        *ret_first = gateway->count++ == 0;
+    }
+    pthread_mutex_unlock(&gateway->lock);
+    return error;
+}
+
+void gs_gateway_call(struct gs_gateway *gateway, struct gs_command *command) {
+    struct call call = {0};
+    bool first = false;
+    sem_init(&call.answered, 0, 0);
+    command->owner = &call;
+    command->error = 0;
+    if (command->kind == GS_COMMAND_WRITE && gateway->old_requests != NULL) {
+        gs_old_requests_recall(gateway->old_requests, command);
+    }
+    int error = enqueue(gateway, command, &first);
+    if (error != 0) {
+        command->error = error;
+    } else {
+        /* From here until the answer the command is the loop's: not even its error may be touched. */
+        /* The loop takes all there is whenever it is woken: only the first command of a run has to wake it. */
+        if (first) {
+            gateway->wake(gateway->context);
+        }
+        while (sem_wait(&call.answered) != 0) {
+        }
+    }
+    sem_destroy(&call.answered);
+}
+
+int gs_gateway_start_pulse(struct gs_gateway *gateway, const struct gs_priority *priority) {
+    return gs_pulse_start(&gateway->pulse, priority);
+}
+
+bool gs_gateway_is_overloaded(struct gs_gateway *gateway) {
+    int64_t now_ms = (int64_t)gs_mono_ms();
+    pthread_mutex_lock(&gateway->lock);
+    bool full = gs_admission_is_full(&gateway->admission, gs_pulse_delay_ms(&gateway->pulse, now_ms), now_ms);
+    gateway->admission.refused += full ? 1 : 0;
+    pthread_mutex_unlock(&gateway->lock);
+    return full;
+}
+
+void gs_gateway_set_target(struct gs_gateway *gateway, uint32_t target_ms) {
+    gateway->admission.target_ms = target_ms;
+}
+
+void gs_gateway_set_old_requests(struct gs_gateway *gateway, struct gs_old_requests *requests) {
+    gateway->old_requests = requests;
+}
+
+struct gs_old_requests *gs_gateway_old_requests(struct gs_gateway *gateway) {
+    return gateway->old_requests;
+}
+
+void gs_gateway_set_insight(struct gs_gateway *gateway, struct gs_insight_feed *insight) {
+    gateway->insight = insight;
+}
+
+struct gs_insight_feed *gs_gateway_insight(struct gs_gateway *gateway) {
+    return gateway->insight;
+}
+
+void gs_gateway_committed(struct gs_gateway *gateway, size_t bytes, uint64_t took_ms) {
+    pthread_mutex_lock(&gateway->lock);
+    gs_admission_committed(&gateway->admission, bytes, took_ms, (int64_t)gs_mono_ms());
+    pthread_mutex_unlock(&gateway->lock);
+}
+
+struct gs_command *gs_gateway_take(struct gs_gateway *gateway) {
+    struct gs_command *command = NULL;
+    pthread_mutex_lock(&gateway->lock);
+    if (gateway->count > 0) {
+        command = gateway->queue[gateway->head];
+        gateway->head = (gateway->head + 1) % GS_CORE_COMMANDS_MAX;
+        gateway->count--;
+    }
+    pthread_mutex_unlock(&gateway->lock);
+    return command;
+}
+
+void gs_gateway_leave(struct gs_gateway *gateway, struct gs_command *command) {
+    struct call *call = command->owner;
+    if (!call->left) {
+        pthread_mutex_lock(&gateway->lock);
+        gs_admission_leave(&gateway->admission, &call->waiting);
+        pthread_mutex_unlock(&gateway->lock);
+        call->left = true;
+    }
+}
+
+void gs_gateway_answer(struct gs_gateway *gateway, struct gs_command *command) {
+    struct call *call = command->owner;
+    if (command->kind == GS_COMMAND_READ && command->error == 0) {
+        atomic_fetch_add(&gateway->reads_from[command->level & 3], command->key_count);
+    }
+    gs_gateway_leave(gateway, command);
+    sem_post(&call->answered);
+}
+
+void gs_gateway_shut(struct gs_gateway *gateway) {
+    pthread_mutex_lock(&gateway->lock);
+    gateway->shut = true;
+    pthread_mutex_unlock(&gateway->lock);
+    gs_causal_gate_shut(gateway->causal_gate);
+    gs_news_shut(gateway->news);
+    struct gs_command *command;
+    while ((command = gs_gateway_take(gateway)) != NULL) {
+        command->error = GS_ESHUTDOWN;
+        gs_gateway_answer(gateway, command);
+    }
+}
+
+struct gs_view *gs_gateway_view(struct gs_gateway *gateway, struct gs_slice type, struct gs_slice id, int *ret_error) {
+    static const struct gs_view_fields all;
+    uint8_t level = 0;
+    return gs_gateway_view_from(gateway, type, id, &all, &level, ret_error);
+}
+
+/* The core decides whether an aggregate has expired: no event invalidates its cached view at that time. */
+static bool is_current(const struct gs_view *view) {
+    return !view->is_expired && (view->expires_ms == 0 || gs_wall_ms() < view->expires_ms);
+}
+
+struct gs_view *gs_gateway_view_from(struct gs_gateway *gateway, struct gs_slice type, struct gs_slice id,
+                                     const struct gs_view_fields *fields, uint8_t *ret_level, int *ret_error) {
+    uint8_t key[2 * GS_ID_BYTES_MAX + 1];
+    memcpy(key, type.bytes, type.length);
+    key[type.length] = '/';
+    memcpy(key + type.length + 1, id.bytes, id.length);
+    struct gs_view *view = gs_view_cache_get(gateway->cache, gs_slice_make(key, type.length + 1 + id.length));
+    *ret_level = 1;
+    if (view != NULL && is_current(view) && (fields->count == 0 || view->json.length < GS_VIEW_LARGE)) {
+        return view;
+    }
+    gs_view_release(view);
+    view = NULL;
+    struct gs_command *command = gs_command_new(GS_COMMAND_READ);
+    if (command == NULL) {
+        *ret_error = GS_ENOMEM;
+        return NULL;
+    }
+    struct gs_read_key wanted = {.aggregate_type = type, .aggregate_id = id};
+    command->keys = &wanted;
+    command->key_count = 1;
+    command->fields = *fields;
+    gs_gateway_call(gateway, command);
+    if (command->error == 0) {
+        view = gs_view_retain(command->views[0]);
+        *ret_level = command->level;
+    } else {
+        *ret_error = command->error;
+    }
+    gs_command_free(command);
+    return view;
+}
+
+struct gs_causal_gate *gs_gateway_causal_gate(struct gs_gateway *gateway) {
+    return gateway->causal_gate;
+}
+
+struct gs_news *gs_gateway_news(struct gs_gateway *gateway) {
+    return gateway->news;
+}
+
+struct gs_bans *gs_gateway_bans(struct gs_gateway *gateway) {
+    return gateway->bans;
+}
+
+struct gs_public_types *gs_gateway_public_types(struct gs_gateway *gateway) {
+    return gateway->public_types;
+}
+
+struct gs_view_cache *gs_gateway_cache(struct gs_gateway *gateway) {
+    return gateway->cache;
+}
+
+struct gs_history_pool *gs_gateway_history(struct gs_gateway *gateway) {
+    return gateway->history;
+}
+
+void gs_gateway_set_status(struct gs_gateway *gateway, const struct gs_node_status *status) {
+    pthread_mutex_lock(&gateway->lock);
+    gateway->status = *status;
+    pthread_mutex_unlock(&gateway->lock);
+}
+
+void gs_gateway_status(struct gs_gateway *gateway, struct gs_node_status *ret_status) {
+    struct gs_view_cache_stats cache = {0};
+    int64_t now_ms = (int64_t)gs_mono_ms();
+    gs_view_cache_get_stats(gateway->cache, &cache);
+    pthread_mutex_lock(&gateway->lock);
+    *ret_status = gateway->status;
+    ret_status->calls_waiting = gateway->admission.waiting;
+    ret_status->calls_refused = gateway->admission.refused;
+    ret_status->oldest_call_ms = gs_admission_oldest_ms(&gateway->admission, now_ms);
+    ret_status->processor_wait_ms = gs_pulse_delay_ms(&gateway->pulse, now_ms);
+    pthread_mutex_unlock(&gateway->lock);
+    ret_status->cache_hits = cache.hits;
+    ret_status->cache_misses = cache.misses;
+    ret_status->cache_bytes = cache.bytes;
+    ret_status->views_evicted = cache.evictions;
+    for (int i = 0; i < 4; i++) {
+        ret_status->reads_from[i] = atomic_load(&gateway->reads_from[i]);
+    }
+}

@@ -1,0 +1,276 @@
+#include "node/runtime/health/troubles.h"
+
+#include "node/base/clock.h"
+#include "node/runtime/logging/log.h"
+#include "node/runtime/loop/node_impl.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+enum { SEED_MS = 3000, JOIN_MS = 5000, REDIS_MS = 1000 };
+
+/* Little room: less than this share of the disk, and less than so much. */
+enum { DISK_SHARE = 20 };
+#define DISK_BYTES (UINT64_C(4) << 30)
+
+/* What is damaged. */
+enum { DAMAGED_RECORDS, DAMAGED_DATABASE, DAMAGED_HISTORY };
+
+struct looking {
+    struct gs_node *node;
+    struct gs_trouble now[GS_TROUBLES_MAX];
+    uint32_t count;
+};
+
+static void say(char *text, size_t size, const char *format, ...) __attribute__((format(printf, 3, 4)));
+
+static void say(char *text, size_t size, const char *format, ...) {
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(text, size, format, arguments);
+    va_end(arguments);
+}
+
+#define DETAIL(trouble, ...) say((trouble)->detail, sizeof(trouble)->detail, __VA_ARGS__)
+#define REMEDY(trouble, ...) say((trouble)->remedy, sizeof(trouble)->remedy, __VA_ARGS__)
+
+/* What it says may change while it lasts. */
+static bool is_same(const struct gs_trouble *a, const struct gs_trouble *b) {
+    return strcmp(a->code, b->code) == 0 && strcmp(a->region, b->region) == 0 &&
+           (a->region[0] != '\0' || a->number == b->number);
+}
+
+/* A place for the next one; when there is none, the last one gives way. */
+static struct gs_trouble *add(struct looking *looking, const char *code, const char *region) {
+    looking->count += looking->count < GS_TROUBLES_MAX ? 1 : 0;
+    struct gs_trouble *trouble = &looking->now[looking->count - 1];
+    *trouble = (struct gs_trouble){0};
+    say(trouble->code, sizeof trouble->code, "%s", code);
+    say(trouble->region, sizeof trouble->region, "%s", region);
+    return trouble;
+}
+
+static void add_store(struct looking *looking, const struct gs_node_status *status) {
+    if (!status->store_ok) {
+        struct gs_trouble *trouble = add(looking, "store_away", "");
+        trouble->unready = true;
+        DETAIL(trouble, "the store is not writable: reads continue, and writes are rejected");
+        REMEDY(trouble, "restore access to the database or free disk space; the node then recovers automatically");
+    }
+    static const char anew[] =
+        "stop this node and run globalstate verify to list the damage. To rebuild the region, move its database aside "
+        "and start the node: it fetches the data that other regions have. Any other data is only in your backups";
+    if (status->log_unreadable) {
+        struct gs_trouble *trouble = add(looking, "damaged", "");
+        trouble->number = DAMAGED_DATABASE;
+        DETAIL(trouble, "the structure of this region's database is damaged: part of the log cannot be read");
+        REMEDY(trouble, "%s", anew);
+    } else if (status->log_damaged > 0) {
+        struct gs_trouble *trouble = add(looking, "damaged", "");
+        trouble->number = DAMAGED_RECORDS;
+        DETAIL(trouble, "%" PRIu64 " records on this region's disk are damaged", status->log_damaged);
+        REMEDY(trouble, "run globalstate sync --mode full --watch to fetch them from other regions; if no region has "
+                        "them, use globalstate salvage");
+    }
+    if (status->history_damaged) {
+        struct gs_trouble *trouble = add(looking, "damaged", "");
+        trouble->number = DAMAGED_HISTORY;
+        DETAIL(trouble, "the log is intact, but data derived from it in this region's database is damaged: part of the "
+                        "event history cannot be read");
+        REMEDY(trouble, "%s",
+               strcmp(status->store_name, "postgres") == 0
+                   ? "rebuild the derived tables: see docs/postgresql.md, \"Rebuild the tables\""
+                   : anew);
+    }
+}
+
+static void add_redis(struct looking *looking, const struct gs_redis_stats *redis) {
+    if (!redis->connected && redis->reason[0] != '\0') {
+        struct gs_trouble *trouble = add(looking, "redis_unavailable", "");
+        trouble->patience_ms = REDIS_MS;
+        DETAIL(trouble, "%s", redis->reason);
+        REMEDY(trouble, "check the Redis server and REDIS_URL; reads use the store in the meantime");
+    }
+    if (redis->refusal[0] != '\0') {
+        struct gs_trouble *trouble = add(looking, "redis_refuses_writes", "");
+        DETAIL(trouble, "%s", redis->refusal);
+        REMEDY(
+            trouble,
+            "point REDIS_URL at the primary, with a user that may run SET; no new states are cached in the meantime");
+    }
+}
+
+static bool was_there(const struct gs_troubles *troubles, const char *code) {
+    bool there = false;
+    for (uint32_t i = 0; i < troubles->count; i++) {
+        there = there || strcmp(troubles->seen[i].code, code) == 0;
+    }
+    return there;
+}
+
+/* Before there is none. It is over when there is half as much again, so that it does not come and go. */
+static void add_disk(struct looking *looking, const struct gs_node_status *status) {
+    uint64_t share = status->disk_size / DISK_SHARE;
+    uint64_t least = share < DISK_BYTES ? share : DISK_BYTES;
+    if (status->disk_free < least + (was_there(&looking->node->troubles, "disk_low") ? least / 2 : 0)) {
+        struct gs_trouble *trouble = add(looking, "disk_low", "");
+        DETAIL(trouble, "%" PRIu64 " MB are free on this region's disk; writes are rejected when the disk is full",
+               status->disk_free / 1000000);
+        REMEDY(trouble, "free disk space or enlarge the disk; set GS_RETENTION to limit the growth of the log");
+    }
+}
+
+void gs_troubles_close(struct gs_troubles *troubles) {
+    gs_vector_close(&troubles->aim);
+}
+
+/* Nobody should be sent to a region that has nothing yet of what the others have. */
+static void add_joining(struct looking *looking, const struct gs_node_status *status) {
+    struct gs_node *node = looking->node;
+    struct gs_troubles *troubles = &node->troubles;
+    if (node->core != NULL && !troubles->joined) {
+        bool alone = status->peer_count == 0; /* there is nobody else */
+        /* Something from before, at the first look, or written here since. */
+        bool begun = status->core.peers == 0 && troubles->aim.count == 0 && gs_core_stored(node->core)->count > 0;
+        troubles->joined = alone || begun || gs_core_has_joined(node->core, &troubles->aim);
+    }
+    if (node->core != NULL && !node->troubles.joined) {
+        struct gs_trouble *trouble = add(looking, "not_joined", "");
+        trouble->unready = true;
+        trouble->patience_ms = JOIN_MS;
+        DETAIL(trouble, "this region is empty and has not joined the cluster yet");
+        REMEDY(trouble, "the region becomes ready when it has caught up with its peers; if no peer connects, check "
+                        "GS_SEEDS, the trust files and the network. To start a new cluster, write to this region");
+    }
+}
+
+static const char *region_of(const struct looking *looking, const struct gs_seed_view *seed) {
+    const struct gs_trust_entry *entry =
+        seed->key_known ? gs_trust_find_key(looking->node->config.core.trust, &seed->key) : NULL;
+    return entry != NULL ? entry->region : "";
+}
+
+static void add_refused(struct looking *looking, const struct gs_seed_view *seed, uint32_t number, bool alone) {
+    const char *region = region_of(looking, seed);
+    struct gs_trouble *trouble = add(looking, "refused", region);
+    trouble->number = number;
+    trouble->patience_ms = SEED_MS;
+    trouble->unready = alone;
+    DETAIL(trouble, "%s at %s closes every connection immediately: it does not trust this region's key",
+           region[0] != '\0' ? region : "a region", seed->address);
+    REMEDY(trouble, "add this region's key to that region's trust file and send its node SIGHUP; after a key rotation, "
+                    "every region needs the new trust file");
+}
+
+/* The operator's own addresses: what is wrong with them is a mistake in a file, and is said in one line. */
+static void add_seed(struct looking *looking, const struct gs_seed_view *seed, uint32_t number) {
+    static const struct {
+        const char *code, *detail, *remedy;
+    } texts[] = {
+        [GS_SEED_UNRESOLVED] = {"seed_unresolved", "the name of the seed %s cannot be resolved",
+                                "correct GS_SEEDS or this machine's DNS configuration"},
+        [GS_SEED_HTTP] = {"seed_http", "the seed %s is an HTTP port",
+                          "set GS_SEEDS to the other region's GOSSIP_ADDR (port 8089 by default)"},
+        [GS_SEED_ITSELF] = {"seed_itself", "the seed %s is this region's own address",
+                            "this is harmless; you can remove the address from GS_SEEDS"},
+        [GS_SEED_STRANGER] = {"untrusted", "the region at %s has a key that this region's trust file does not list",
+                              "add its key to the trust file (globalstate trust add) and send this node SIGHUP"},
+        [GS_SEED_FOREIGN] = {"seed_foreign", "the server at the seed %s is not a region of this cluster",
+                             "if the seed is a proxy or tunnel, the region behind it may be down; otherwise compare "
+                             "GS_CLUSTER on both sides. After a point-in-time recovery, move this region to the "
+                             "cluster's timeline with globalstate restore --at"},
+    };
+    if (seed->trouble >= sizeof texts / sizeof texts[0] || texts[seed->trouble].code == NULL) {
+        return;
+    }
+    struct gs_trouble *trouble = add(looking, texts[seed->trouble].code, "");
+    trouble->number = number;
+    trouble->patience_ms = SEED_MS;
+    trouble->harmless = seed->trouble == GS_SEED_ITSELF;
+    say(trouble->remedy, sizeof trouble->remedy, "%s", texts[seed->trouble].remedy);
+    const char *place = strstr(texts[seed->trouble].detail, "%s");
+    say(trouble->detail, sizeof trouble->detail, "%.*s%s%s", (int)(place - texts[seed->trouble].detail),
+        texts[seed->trouble].detail, seed->address, place + 2);
+}
+
+static void add_seeds(struct looking *looking, const struct gs_node_status *status) {
+    struct gs_seed_view seed;
+    for (uint32_t i = 0; gs_transport_seed(looking->node->transport, i, &seed); i++) {
+        if (seed.trouble == GS_SEED_REFUSES) {
+            add_refused(looking, &seed, i, status->core.peers == 0);
+        } else if (!seed.learned) {
+            add_seed(looking, &seed, i);
+        }
+    }
+}
+
+/* One line for each that begins or is over. */
+static void log_changes(const struct gs_troubles *before, const bool *said, const struct gs_trouble *now,
+                        uint32_t count) {
+    for (uint32_t i = 0; i < count; i++) {
+        bool new = said[i];
+        for (uint32_t j = 0; new &&j < before->count; j++) {
+            new = !(before->said[j] && is_same(&before->seen[j], &now[i]));
+        }
+        if (new) {
+            gs_log(now[i].harmless ? GS_LOG_INFO : GS_LOG_WARNING, now[i].code, "%s; %s", now[i].detail, now[i].remedy);
+        }
+    }
+    for (uint32_t j = 0; j < before->count; j++) {
+        bool over = before->said[j];
+        for (uint32_t i = 0; over && i < count; i++) {
+            over = !is_same(&before->seen[j], &now[i]);
+        }
+        if (over) {
+            gs_log(GS_LOG_INFO, "over", "%s%s%s: resolved", before->seen[j].code,
+                   before->seen[j].region[0] != '\0' ? " " : "", before->seen[j].region);
+        }
+    }
+}
+
+static void log_incarnation(struct gs_node *node, const struct gs_node_status *status) {
+    if (status->core.incarnations > node->troubles.incarnations) {
+        bool empty = gs_core_stored(node->core)->count == 0;
+        gs_log(GS_LOG_INFO, "new_life", "%s",
+               empty ? "this region starts with an empty disk, as a new incarnation"
+                     : "this region continues as a new incarnation: its disk was out of date or came from another "
+                       "machine, or not every region could be reached");
+    }
+    node->troubles.incarnations = status->core.incarnations;
+}
+
+void gs_troubles_look(struct gs_node *node, struct gs_node_status *status) {
+    struct gs_troubles *troubles = &node->troubles;
+    struct looking looking = {.node = node};
+    uint64_t now_ms = gs_wall_ms();
+    bool said[GS_TROUBLES_MAX] = {false};
+    if (node->core != NULL) {
+        looking.count = gs_core_troubles(node->core, looking.now, GS_TROUBLES_MAX);
+        log_incarnation(node, status);
+    }
+    add_store(&looking, status);
+    add_disk(&looking, status);
+    add_joining(&looking, status);
+    add_seeds(&looking, status);
+    add_redis(&looking, &status->redis);
+    status->trouble_count = 0;
+    for (uint32_t i = 0; i < looking.count; i++) {
+        struct gs_trouble *trouble = &looking.now[i];
+        trouble->since_ms = now_ms;
+        for (uint32_t j = 0; j < troubles->count; j++) {
+            if (is_same(&troubles->seen[j], trouble)) {
+                trouble->since_ms = troubles->seen[j].since_ms;
+            }
+        }
+        said[i] = now_ms - trouble->since_ms >= trouble->patience_ms;
+        if ((said[i] || trouble->unready) && (!trouble->harmless || trouble->region[0] != '\0')) {
+            status->troubles[status->trouble_count++] = *trouble;
+        }
+    }
+    log_changes(troubles, said, looking.now, looking.count);
+    memcpy(troubles->seen, looking.now, sizeof troubles->seen);
+    memcpy(troubles->said, said, sizeof troubles->said);
+    troubles->count = looking.count;
+}

@@ -1,0 +1,230 @@
+#include "node/runtime/idempotency/old_requests.h"
+
+#include "node/core/state/idempotency.h"
+#include "node/runtime/idempotency/request_run.h"
+#include "node/store/removal_clock.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* Of a file: CLOCK-NUMBER, hexadecimal; CLOCK: milliseconds of its newest request. */
+enum { NAME_SIZE = 40 };
+#define NAME_FORMAT "%016" PRIx64 "-%" PRIx64
+
+struct known_run {
+    struct gs_request_run run;
+    uint64_t newest_ms, number;
+};
+
+struct gs_old_requests {
+    char path[PATH_MAX - NAME_SIZE];
+    uint64_t keep_ms;
+    pthread_mutex_t adding; /* one file after another */
+    pthread_rwlock_t lock;  /* of what follows; the files themselves never change */
+    struct known_run *runs;
+    size_t count, capacity;
+    uint64_t number; /* of the next file */
+};
+
+static void make_path(const struct gs_old_requests *requests, uint64_t newest_ms, uint64_t number,
+                      char ret_path[PATH_MAX]) {
+    snprintf(ret_path, PATH_MAX, "%s/" NAME_FORMAT, requests->path, newest_ms, number);
+}
+
+/* Opens the file and lists it, last. False: it is not whole, or there is no memory. */
+static bool know(struct gs_old_requests *requests, uint64_t newest_ms, uint64_t number) {
+    struct known_run known = {.newest_ms = newest_ms, .number = number};
+    char path[PATH_MAX];
+    make_path(requests, newest_ms, number, path);
+    if (!gs_request_run_open(path, &known.run)) {
+        return false;
+    }
+    pthread_rwlock_wrlock(&requests->lock);
+    if (requests->count == requests->capacity) {
+        size_t capacity = 2 * requests->capacity + 16;
+        struct known_run *runs = realloc(requests->runs, capacity * sizeof *runs);
+        requests->runs = runs != NULL ? runs : requests->runs;
+        requests->capacity = runs != NULL ? capacity : requests->capacity;
+    }
+    bool room = requests->count < requests->capacity;
+    if (room) {
+        requests->runs[requests->count++] = known;
+        requests->number = number >= requests->number ? number + 1 : requests->number;
+    }
+    pthread_rwlock_unlock(&requests->lock);
+    if (!room) {
+        gs_request_run_close(&known.run);
+    }
+    return room;
+}
+
+static bool read_name(const char *name, uint64_t *ret_newest_ms, uint64_t *ret_number) {
+    char *end = NULL;
+    *ret_newest_ms = strtoull(name, &end, 16);
+    bool has_number = *end == '-';
+    *ret_number = has_number ? strtoull(end + 1, &end, 16) : 0;
+    return has_number && *end == '\0';
+}
+
+struct gs_old_requests *gs_old_requests_open(const char *path, uint64_t keep_ms) {
+    struct gs_old_requests *requests = calloc(1, sizeof *requests);
+    if (requests == NULL) {
+        return NULL;
+    }
+    snprintf(requests->path, sizeof requests->path, "%s", path);
+    requests->keep_ms = keep_ms;
+    pthread_mutex_init(&requests->adding, NULL);
+    pthread_rwlock_init(&requests->lock, NULL);
+    DIR *folder = opendir(path);
+    const struct dirent *entry;
+    while (folder != NULL && (entry = readdir(folder)) != NULL) {
+        uint64_t newest_ms = 0;
+        uint64_t number = 0;
+        if (entry->d_name[0] != '.' &&
+            (!read_name(entry->d_name, &newest_ms, &number) || !know(requests, newest_ms, number))) {
+            (void)unlinkat(dirfd(folder), entry->d_name, 0); /* half of one, as a crash leaves it */
+        }
+    }
+    if (folder != NULL) {
+        (void)closedir(folder);
+    }
+    return requests;
+}
+
+void gs_old_requests_close(struct gs_old_requests *requests) {
+    if (requests == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < requests->count; i++) {
+        gs_request_run_close(&requests->runs[i].run);
+    }
+    free(requests->runs);
+    pthread_mutex_destroy(&requests->adding);
+    pthread_rwlock_destroy(&requests->lock);
+    free(requests);
+}
+
+/* What is too old beside a request of that time. */
+static void forget(struct gs_old_requests *requests, uint64_t newest_ms) {
+    pthread_rwlock_wrlock(&requests->lock);
+    size_t kept = 0;
+    for (size_t i = 0; i < requests->count; i++) {
+        struct known_run *known = &requests->runs[i];
+        if (known->newest_ms + requests->keep_ms >= newest_ms) {
+            requests->runs[kept++] = *known;
+            continue;
+        }
+        char path[PATH_MAX];
+        make_path(requests, known->newest_ms, known->number, path);
+        gs_request_run_close(&known->run);
+        (void)unlink(path);
+    }
+    requests->count = kept;
+    pthread_rwlock_unlock(&requests->lock);
+}
+
+static int write_all(int file, const void *bytes, size_t length) {
+    const uint8_t *at = bytes;
+    while (length > 0) {
+        ssize_t written = write(file, at, length);
+        if (written <= 0 && errno != EINTR) {
+            return GS_EIO;
+        }
+        at += written > 0 ? written : 0;
+        length -= written > 0 ? (size_t)written : 0;
+    }
+    return 0;
+}
+
+/* The file is there as a whole, also after a power cut, or not at all. */
+static int write_file(const struct gs_old_requests *requests, const char *path, struct gs_slice index,
+                      struct gs_slice entries) {
+    char new_path[PATH_MAX];
+    snprintf(new_path, sizeof new_path, "%s/new", requests->path);
+    if (mkdir(requests->path, 0700) != 0 && errno != EEXIST) {
+        return GS_EIO;
+    }
+    int file = open(new_path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    if (file < 0) {
+        return GS_EIO;
+    }
+    int error = write_all(file, index.bytes, index.length);
+    error = error != 0 ? error : write_all(file, entries.bytes, entries.length);
+    error = error == 0 && fsync(file) != 0 ? GS_EIO : error;
+    close(file);
+    if (error != 0 || rename(new_path, path) != 0) {
+        (void)unlink(new_path);
+        return GS_EIO;
+    }
+    int folder = open(requests->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    error = folder < 0 || fsync(folder) != 0 ? GS_EIO : 0;
+    if (folder >= 0) {
+        close(folder);
+    }
+    return error;
+}
+
+int gs_old_requests_add(struct gs_old_requests *requests, struct gs_slice entries) {
+    struct gs_buffer index = {0};
+    uint64_t newest_ms = 0;
+    char path[PATH_MAX];
+    pthread_mutex_lock(&requests->adding);
+    int error = gs_request_run_index(entries, &index, &newest_ms);
+    if (error == 0) {
+        make_path(requests, newest_ms, requests->number, path);
+        error = write_file(requests, path, gs_slice_make(index.bytes, index.length), entries);
+    }
+    gs_buffer_close(&index);
+    if (error == 0 && !know(requests, newest_ms, requests->number)) {
+        (void)unlink(path);
+        error = GS_ENOMEM;
+    }
+    if (error == 0) {
+        forget(requests, gs_removal_clock_cap(newest_ms));
+    }
+    pthread_mutex_unlock(&requests->adding);
+    return error;
+}
+
+static const struct gs_idempotency_entry *find(const struct gs_old_requests *requests, const struct gs_idempotency *key,
+                                               struct gs_arena *arena) {
+    const struct gs_idempotency_entry *entry = NULL;
+    uint8_t name[20];
+    gs_idempotency_name(key, name);
+    uint64_t fingerprint = gs_request_fingerprint(name);
+    for (size_t i = requests->count; entry == NULL && i > 0; i--) {
+        entry = gs_request_run_find(&requests->runs[i - 1].run, fingerprint, name, arena);
+    }
+    return entry;
+}
+
+void gs_old_requests_recall(struct gs_old_requests *requests, struct gs_command *command) {
+    const struct gs_idempotency_entry **recalled = NULL;
+    size_t size = command->write_count * sizeof *recalled;
+    pthread_rwlock_rdlock(&requests->lock);
+    for (uint32_t i = 0; requests->count > 0 && i < command->write_count; i++) {
+        const struct gs_idempotency *key = &command->writes[i].idempotency;
+        const struct gs_idempotency_entry *entry = key->present ? find(requests, key, &command->arena) : NULL;
+        if (entry != NULL && recalled == NULL) {
+            recalled = gs_arena_alloc(&command->arena, size);
+            if (recalled == NULL) {
+                break;
+            }
+            memset(recalled, 0, size);
+        }
+        if (entry != NULL) {
+            recalled[i] = entry;
+        }
+    }
+    pthread_rwlock_unlock(&requests->lock);
+    command->recalled = recalled;
+}

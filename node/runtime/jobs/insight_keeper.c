@@ -1,0 +1,192 @@
+#include "node/runtime/jobs/insight_keeper.h"
+
+#include "node/base/clock.h"
+#include "node/runtime/loop/priority.h"
+
+#include <stdlib.h>
+
+#define WEEK_MS (UINT64_C(7) * 24 * 3600 * 1000)
+
+enum { FIRST_AFTER_MS = 50, ROUND_EVERY_MS = 1000, ROUND_MS = 500 };
+
+struct gs_insight_keeper {
+    struct gs_gateway *gateway;
+    uv_timer_t timer;
+    uv_work_t work;
+    bool working, closing;
+    void (*closed)(void *context);
+    void *closed_context;
+    /* The round's: */
+    struct gs_insight_reads reads; /* ever, as last seen */
+    bool filling;
+    uint64_t position, last; /* of the records that are read; of those that were there at the beginning */
+    uint64_t since_ms;       /* nothing older is wanted, or left */
+};
+
+/* The head of a record, without what is in it. */
+static int read_head(struct gs_history_reader *reader, uint64_t position, struct gs_buffer *bytes,
+                     struct gs_batch_head *ret_head) {
+    struct gs_record record;
+    bytes->length = 0;
+    int error = reader->methods->record(reader, position, bytes);
+    error = error == 0 ? gs_record_parse(gs_slice_make(bytes->bytes, bytes->length), &record) : error;
+    return error == 0 ? gs_batch_read_head(record.batch.bytes, record.batch.length, ret_head) : error;
+}
+
+/* The first position from `low` on whose record is stamped `since_ms` or later, less one. Records are in the order of
+ * time, but for stragglers. */
+static int search(struct gs_history_reader *reader, uint64_t low, uint64_t high, uint64_t since_ms, uint64_t *ret) {
+    struct gs_buffer bytes = {0};
+    int error = 0;
+    while (error == 0 && low < high) {
+        uint64_t middle = low + (high - low) / 2;
+        struct gs_batch_head head;
+        error = read_head(reader, middle + 1, &bytes, &head);
+        bool early = error == 0 && gs_hlc_ms(head.clock_last) < since_ms;
+        low = early ? middle + 1 : low;
+        high = early ? high : middle;
+    }
+    gs_buffer_close(&bytes);
+    *ret = low;
+    return error;
+}
+
+/* Where to begin, and since when everything is counted then: as long ago as was asked for, or as the log reaches. */
+static int find_start(struct gs_insight_keeper *keeper, struct gs_history_reader *reader, uint64_t since_ms) {
+    struct gs_buffer bytes = {0};
+    struct gs_base base = {0};
+    struct gs_batch_head head;
+    uint64_t indexed = 0;
+    int error = reader->methods->extent(reader, &keeper->last, &indexed);
+    error = error == 0 ? reader->methods->base(reader, &base) : error;
+    uint64_t first = keeper->last > GS_INSIGHT_RECORDS_MAX ? keeper->last - GS_INSIGHT_RECORDS_MAX : 0;
+    first = base.position > first ? base.position : first;
+    error = error == 0 ? search(reader, first, keeper->last, since_ms, &keeper->position) : error;
+    keeper->since_ms = keeper->position > 0 ? since_ms : 0;
+    if (error == 0 && keeper->position == first && first > 0) {
+        uint64_t gone_ms = gs_hlc_ms(base.clock);
+        if (first > base.position) {
+            error = read_head(reader, first, &bytes, &head);
+            gone_ms = error == 0 ? gs_hlc_ms(head.clock_last) : 0;
+        }
+        keeper->since_ms = gone_ms > since_ms ? gone_ms : since_ms;
+    }
+    gs_buffer_close(&bytes);
+    gs_base_close(&base);
+    return error;
+}
+
+/* A part of what is missing. A record that is damaged or gone is passed over. */
+static void fill(struct gs_insight_keeper *keeper, struct gs_insight_feed *feed, struct gs_history_reader *reader) {
+    struct gs_buffer bytes = {0};
+    uint64_t end_ms = gs_mono_ms() + ROUND_MS;
+    while (keeper->position < keeper->last && gs_mono_ms() < end_ms) {
+        bytes.length = 0;
+        int error = reader->methods->record(reader, keeper->position + 1, &bytes);
+        if (error == GS_ESTORE || error == GS_EIO || error == GS_ENOMEM) {
+            break;
+        }
+        if (error == 0) {
+            (void)gs_insight_feed_fill(feed, gs_slice_make(bytes.bytes, bytes.length));
+        }
+        keeper->position++;
+    }
+    gs_buffer_close(&bytes);
+    if (keeper->position >= keeper->last) {
+        keeper->filling = false;
+        gs_insight_feed_filled(feed, keeper->since_ms);
+    }
+}
+
+static void look_after_log(struct gs_insight_keeper *keeper, struct gs_insight_feed *feed) {
+    struct gs_history_reader *reader = NULL;
+    uint64_t since_ms = 0;
+    uint64_t week_ms = gs_wall_ms() - WEEK_MS;
+    if ((!keeper->filling && !gs_insight_feed_lacks(feed, &since_ms)) ||
+        gs_history_borrow(gs_gateway_history(keeper->gateway), &reader) != 0) {
+        return;
+    }
+    if (!keeper->filling) {
+        keeper->filling = find_start(keeper, reader, since_ms > week_ms ? since_ms : week_ms) == 0;
+    }
+    if (keeper->filling) {
+        fill(keeper, feed, reader);
+    }
+    gs_history_return(gs_gateway_history(keeper->gateway), reader);
+}
+
+static void note_reads(struct gs_insight_keeper *keeper, struct gs_insight_feed *feed) {
+    struct gs_node_status status;
+    gs_gateway_status(keeper->gateway, &status);
+    const struct gs_redis_stats *redis = &status.redis;
+    const struct gs_insight_reads now = {.hits = status.cache_hits + status.reads_from[1],
+                                         .misses = status.reads_from[2] + status.reads_from[3],
+                                         .far_hits = redis->hits,
+                                         .far_misses = redis->misses + redis->away + redis->timed_out};
+    const struct gs_insight_reads since = {.hits = now.hits - keeper->reads.hits,
+                                           .misses = now.misses - keeper->reads.misses,
+                                           .far_hits = now.far_hits - keeper->reads.far_hits,
+                                           .far_misses = now.far_misses - keeper->reads.far_misses};
+    keeper->reads = now;
+    gs_insight_reads(gs_insight_feed_look(feed), gs_wall_ms(), &since);
+    gs_insight_feed_end(feed);
+}
+
+static void on_work(uv_work_t *work) {
+    struct gs_insight_keeper *keeper = work->data;
+    struct gs_insight_feed *feed = gs_gateway_insight(keeper->gateway);
+    const struct gs_priority_before before = gs_priority_background();
+    note_reads(keeper, feed);
+    look_after_log(keeper, feed);
+    gs_priority_resume(&before);
+}
+
+static void on_timer_closed(uv_handle_t *handle) {
+    struct gs_insight_keeper *keeper = handle->data;
+    void (*closed)(void *) = keeper->closed;
+    void *context = keeper->closed_context;
+    free(keeper);
+    closed(context);
+}
+
+static void on_worked(uv_work_t *work, int status) {
+    struct gs_insight_keeper *keeper = work->data;
+    (void)status;
+    keeper->working = false;
+    if (keeper->closing) {
+        uv_close((uv_handle_t *)&keeper->timer, on_timer_closed);
+    }
+}
+
+static void on_timer(uv_timer_t *timer) {
+    struct gs_insight_keeper *keeper = timer->data;
+    if (!keeper->working && !keeper->closing) {
+        keeper->working = uv_queue_work(timer->loop, &keeper->work, on_work, on_worked) == 0;
+    }
+}
+
+struct gs_insight_keeper *gs_insight_keeper_new(uv_loop_t *loop, struct gs_gateway *gateway) {
+    struct gs_insight_keeper *keeper = calloc(1, sizeof *keeper);
+    if (keeper == NULL) {
+        return NULL;
+    }
+    keeper->gateway = gateway;
+    uv_timer_init(loop, &keeper->timer);
+    keeper->timer.data = keeper->work.data = keeper;
+    uv_timer_start(&keeper->timer, on_timer, FIRST_AFTER_MS, ROUND_EVERY_MS);
+    return keeper;
+}
+
+void gs_insight_keeper_close(struct gs_insight_keeper *keeper, void (*closed)(void *context), void *context) {
+    if (keeper == NULL) {
+        closed(context);
+        return;
+    }
+    keeper->closing = true;
+    keeper->closed = closed;
+    keeper->closed_context = context;
+    uv_timer_stop(&keeper->timer);
+    if (!keeper->working) {
+        uv_close((uv_handle_t *)&keeper->timer, on_timer_closed);
+    }
+}

@@ -1,0 +1,310 @@
+#include "node/runtime/jobs/purger.h"
+
+#include "node/base/clock.h"
+#include "node/base/table.h"
+#include "node/runtime/config/url.h"
+#include "node/runtime/logging/log.h"
+
+#include <globalstate/error.h>
+#include <globalstate/json_document.h>
+
+#include <curl/curl.h>
+#include <sodium.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+struct key {
+    struct gs_table_entry entry;
+    struct key *next;   /* that came after it */
+    uint64_t repeat_ms; /* once it has been sent: when to send it again, on the monotonic clock */
+    bool is_repetition; /* the aggregate has not changed since the key was first sent */
+    uint8_t bytes[];
+};
+
+struct gs_purger {
+    pthread_mutex_t lock;
+    pthread_cond_t wake;
+    pthread_t thread;
+    atomic_bool stopping;
+    struct gs_table waiting;
+    struct key *first, *last;
+    /* The rest is the thread's. `sent` holds the keys of the last GS_PURGE_REPEAT_MS, the oldest first. */
+    struct key *sent, **sent_end;
+    uint64_t retry_after_ms; /* of the last answer */
+    CURL *curl;
+    struct curl_slist *headers;
+    char reason[CURL_ERROR_SIZE];
+};
+
+/* What takes the key's place when there are too many: its type, which may be there already. */
+static struct gs_slice type_of(struct gs_slice key) {
+    const uint8_t *slash = memchr(key.bytes, '/', key.length);
+    return gs_slice_make(key.bytes, slash != NULL ? (size_t)(slash - key.bytes) : key.length);
+}
+
+/* Under the lock. True if it is new. */
+static bool put(struct gs_purger *purger, struct gs_slice key, bool is_repetition) {
+    if (purger->waiting.count >= GS_PURGE_KEYS_MAX) {
+        key = type_of(key);
+    }
+    struct key *known = (struct key *)gs_table_find(&purger->waiting, key);
+    if (known != NULL) {
+        known->is_repetition = known->is_repetition && is_repetition;
+    }
+    if (known != NULL || purger->waiting.count >= 2 * GS_PURGE_KEYS_MAX) {
+        return false;
+    }
+    struct key *fresh = malloc(sizeof *fresh + key.length);
+    if (fresh == NULL) {
+        return false;
+    }
+    memcpy(fresh->bytes, key.bytes, key.length);
+    fresh->next = NULL;
+    fresh->is_repetition = is_repetition;
+    fresh->entry.key = gs_slice_make(fresh->bytes, key.length);
+    if (gs_table_insert(&purger->waiting, &fresh->entry) != 0) {
+        free(fresh);
+        return false;
+    }
+    if (purger->last != NULL) {
+        purger->last->next = fresh;
+    } else {
+        purger->first = fresh;
+    }
+    purger->last = fresh;
+    return true;
+}
+
+void gs_purger_put(struct gs_purger *purger, struct gs_slice key) {
+    if (purger == NULL) {
+        return;
+    }
+    pthread_mutex_lock(&purger->lock);
+    if (put(purger, key, false) && purger->waiting.count == 1) {
+        pthread_cond_signal(&purger->wake);
+    }
+    pthread_mutex_unlock(&purger->lock);
+}
+
+/* Under the lock: the keys of the next call, a list. */
+static struct key *take(struct gs_purger *purger) {
+    struct key *taken = purger->first;
+    struct key **end = &purger->first;
+    for (size_t bytes = 0, count = 0;
+         *end != NULL && count < GS_PURGE_CALL_KEYS_MAX && bytes + (*end)->entry.key.length < GS_PURGE_CALL_BYTES_MAX;
+         end = &(*end)->next, count++) {
+        bytes += (*end)->entry.key.length + 1;
+        gs_table_remove(&purger->waiting, &(*end)->entry);
+    }
+    struct key *others = *end;
+    *end = NULL;
+    purger->first = others;
+    purger->last = others != NULL ? purger->last : NULL;
+    return taken;
+}
+
+static void free_keys(struct key *keys) {
+    while (keys != NULL) {
+        struct key *next = keys->next;
+        free(keys);
+        keys = next;
+    }
+}
+
+static size_t on_body(char *bytes, size_t size, size_t count, void *context) {
+    (void)bytes;
+    (void)context;
+    return size * count;
+}
+
+static int on_progress(void *context, curl_off_t a, curl_off_t b, curl_off_t c, curl_off_t d) {
+    struct gs_purger *purger = context;
+    (void)a, (void)b, (void)c, (void)d;
+    return atomic_load(&purger->stopping) ? 1 : 0;
+}
+
+/* True if the cache has answered that it is done. */
+static bool tell(struct gs_purger *purger, const struct key *keys) {
+    struct gs_buffer body = {0};
+    struct gs_buffer header = {0};
+    gs_json_object(&body, NULL);
+    gs_json_array(&body, "keys");
+    gs_buffer_text(&header, "Surrogate-Key:");
+    for (const struct key *key = keys; key != NULL; key = key->next) {
+        gs_json_slice(&body, NULL, key->entry.key);
+        gs_buffer_byte(&header, ' ');
+        gs_buffer_append(&header, key->entry.key.bytes, key->entry.key.length);
+    }
+    gs_json_end_array(&body);
+    gs_json_end_object(&body);
+    gs_buffer_byte(&header, '\0');
+    struct curl_slist first = {.data = (char *)header.bytes, .next = purger->headers};
+    long status = 0;
+    curl_off_t retry_s = 0;
+    CURLcode code = CURLE_OUT_OF_MEMORY;
+    purger->reason[0] = '\0';
+    if (body.failed == 0 && header.failed == 0) {
+        curl_easy_setopt(purger->curl, CURLOPT_POSTFIELDS, body.bytes);
+        curl_easy_setopt(purger->curl, CURLOPT_POSTFIELDSIZE, (long)body.length);
+        curl_easy_setopt(purger->curl, CURLOPT_HTTPHEADER, &first);
+        code = curl_easy_perform(purger->curl);
+        curl_easy_getinfo(purger->curl, CURLINFO_RESPONSE_CODE, &status);
+        curl_easy_getinfo(purger->curl, CURLINFO_RETRY_AFTER, &retry_s);
+    }
+    retry_s = retry_s < GS_PURGE_RETRY_AFTER_MAX_S ? retry_s : GS_PURGE_RETRY_AFTER_MAX_S;
+    purger->retry_after_ms = retry_s > 0 ? 1000 * (uint64_t)retry_s : 0;
+    gs_buffer_close(&body);
+    gs_buffer_close(&header);
+    if (code != CURLE_OK && purger->reason[0] == '\0') {
+        snprintf(purger->reason, sizeof purger->reason, "%s", curl_easy_strerror(code));
+    } else if (code == CURLE_OK) {
+        snprintf(purger->reason, sizeof purger->reason, "it returned %ld", status);
+    }
+    return code == CURLE_OK && status >= 200 && status < 300;
+}
+
+/* Under the lock, which it gives back meanwhile. */
+static void rest(struct gs_purger *purger, uint64_t ms) {
+    struct timespec until = gs_mono_after(ms);
+    while (!atomic_load(&purger->stopping) && pthread_cond_timedwait(&purger->wake, &purger->lock, &until) == 0) {
+    }
+}
+
+/* Under the lock, which it gives back during the call. */
+static bool tell_next(struct gs_purger *purger) {
+    struct key *keys = take(purger);
+    pthread_mutex_unlock(&purger->lock);
+    bool told = tell(purger, keys);
+    pthread_mutex_lock(&purger->lock);
+    uint64_t repeat_ms = gs_mono_ms() + GS_PURGE_REPEAT_MS;
+    while (keys != NULL) {
+        struct key *key = keys;
+        keys = key->next;
+        if (told && !key->is_repetition) {
+            key->next = NULL;
+            key->repeat_ms = repeat_ms;
+            *purger->sent_end = key;
+            purger->sent_end = &key->next;
+            continue;
+        }
+        if (!told) {
+            (void)put(purger, key->entry.key, key->is_repetition);
+        }
+        free(key);
+    }
+    return told;
+}
+
+/* Under the lock: queues the repetitions that are due. False after it has waited because no key is queued. */
+static bool has_work(struct gs_purger *purger) {
+    uint64_t now_ms = gs_mono_ms();
+    while (purger->sent != NULL && purger->sent->repeat_ms <= now_ms) {
+        struct key *key = purger->sent;
+        purger->sent = key->next;
+        (void)put(purger, key->entry.key, true);
+        free(key);
+    }
+    purger->sent_end = purger->sent != NULL ? purger->sent_end : &purger->sent;
+    if (purger->first != NULL) {
+        return true;
+    }
+    if (purger->sent != NULL) {
+        struct timespec until = gs_mono_after(purger->sent->repeat_ms - now_ms);
+        (void)pthread_cond_timedwait(&purger->wake, &purger->lock, &until);
+    } else {
+        pthread_cond_wait(&purger->wake, &purger->lock);
+    }
+    return false;
+}
+
+static void *run(void *argument) {
+    struct gs_purger *purger = argument;
+    uint64_t pause_ms = 0; /* 0: the last call went well */
+    pthread_mutex_lock(&purger->lock);
+    while (!atomic_load(&purger->stopping)) {
+        if (!has_work(purger)) {
+            continue;
+        }
+        rest(purger, pause_ms > 0 ? pause_ms : GS_PURGE_GATHER_MS);
+        if (atomic_load(&purger->stopping)) {
+            break;
+        }
+        bool told = tell_next(purger);
+        if (!told && pause_ms == 0 && !atomic_load(&purger->stopping)) {
+            gs_log(GS_LOG_WARNING, "purge_failed", "cannot notify the cache at GS_PURGE_URL of changes: %s; retrying",
+                   purger->reason);
+        } else if (told && pause_ms > 0) {
+            gs_log(GS_LOG_INFO, "purge_back", "the cache at GS_PURGE_URL accepts change notifications again");
+        }
+        uint64_t longer_ms = pause_ms > 0 ? 2 * pause_ms : GS_PURGE_PAUSE_MS;
+        pause_ms = told ? 0 : longer_ms < GS_PURGE_PAUSE_MAX_MS ? longer_ms : GS_PURGE_PAUSE_MAX_MS;
+        pause_ms = !told && purger->retry_after_ms > pause_ms ? purger->retry_after_ms : pause_ms;
+    }
+    pthread_mutex_unlock(&purger->lock);
+    return NULL;
+}
+
+static bool prepare(struct gs_purger *purger, const char *url, const char *header) {
+    purger->curl = curl_easy_init();
+    purger->headers = curl_slist_append(NULL, "Content-Type: application/json");
+    struct curl_slist *more = curl_slist_append(purger->headers, "Expect:");
+    more = more != NULL && header != NULL ? curl_slist_append(more, header) : more;
+    if (purger->curl == NULL || purger->headers == NULL || more == NULL ||
+        curl_easy_setopt(purger->curl, CURLOPT_URL, url) != CURLE_OK) {
+        return false;
+    }
+    curl_easy_setopt(purger->curl, CURLOPT_NOSIGNAL, 1L);
+    curl_easy_setopt(purger->curl, CURLOPT_PROTOCOLS_STR, "http,https");
+    curl_easy_setopt(purger->curl, CURLOPT_TIMEOUT_MS, (long)GS_PURGE_TIMEOUT_MS);
+    curl_easy_setopt(purger->curl, CURLOPT_WRITEFUNCTION, on_body);
+    curl_easy_setopt(purger->curl, CURLOPT_ERRORBUFFER, purger->reason);
+    curl_easy_setopt(purger->curl, CURLOPT_NOPROGRESS, 0L);
+    curl_easy_setopt(purger->curl, CURLOPT_XFERINFOFUNCTION, on_progress);
+    curl_easy_setopt(purger->curl, CURLOPT_XFERINFODATA, purger);
+    if (gs_url_is_loopback(url)) {
+        curl_easy_setopt(purger->curl, CURLOPT_PROXY, "");
+    }
+    return true;
+}
+
+static void close_parts(struct gs_purger *purger) {
+    curl_easy_cleanup(purger->curl);
+    curl_slist_free_all(purger->headers);
+    free_keys(purger->first);
+    free_keys(purger->sent);
+    gs_table_close(&purger->waiting);
+    pthread_cond_destroy(&purger->wake);
+    pthread_mutex_destroy(&purger->lock);
+    free(purger);
+}
+
+struct gs_purger *gs_purger_new(const char *url, const char *header) {
+    struct gs_purger *purger = calloc(1, sizeof *purger);
+    if (purger == NULL) {
+        return NULL;
+    }
+    purger->sent_end = &purger->sent;
+    curl_global_init(CURL_GLOBAL_DEFAULT);
+    pthread_mutex_init(&purger->lock, NULL);
+    gs_mono_cond_init(&purger->wake);
+    randombytes_buf(purger->waiting.secret, sizeof purger->waiting.secret);
+    if (!prepare(purger, url, header) || pthread_create(&purger->thread, NULL, run, purger) != 0) {
+        close_parts(purger);
+        return NULL;
+    }
+    return purger;
+}
+
+void gs_purger_free(struct gs_purger *purger) {
+    if (purger == NULL) {
+        return;
+    }
+    pthread_mutex_lock(&purger->lock);
+    atomic_store(&purger->stopping, true);
+    pthread_cond_signal(&purger->wake);
+    pthread_mutex_unlock(&purger->lock);
+    pthread_join(purger->thread, NULL);
+    close_parts(purger);
+}

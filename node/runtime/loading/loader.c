@@ -1,0 +1,596 @@
+#include "node/runtime/loading/loader.h"
+
+#include "node/base/clock.h"
+#include "node/history/past.h"
+#include "node/runtime/logging/log.h"
+
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    ROUND_MAX = 256,  /* states that are read in one look at the store */
+    SILENT_MS = 2000, /* nobody waits longer for a store that says nothing */
+    LOOK_MS = 100     /* how often that is looked at, while it matters */
+};
+
+struct job {
+    struct gs_redis_read read; /* first, so that the one is the other */
+    struct gs_loader *loader;
+    struct job *next;
+    struct gs_core_load load; /* its names are `name`'s */
+    struct gs_buffer state;
+    int error;
+    bool is_rebuilt, from_redis;
+    bool given_up;                   /* the loop's: it was answered before the store has */
+    uint32_t store;                  /* as gs_loader.store when it was asked for */
+    char name[GS_CORE_NAME_MAX + 1]; /* "type/id" */
+};
+
+struct queue {
+    struct job *first, **end;
+};
+
+struct gs_loader {
+    uv_loop_t *loop;
+    gs_loader_fn loaded;
+    void *context;
+    struct gs_redis *redis;           /* owned; NULL: there is none */
+    struct gs_history_reader *own;    /* the loop's, for gs_loader_fetch */
+    struct gs_history_reader *reader; /* the thread's, while there is a round */
+    uint64_t redis_reads;             /* jobs that are with Redis */
+    uint32_t store;                   /* counts the detached ones: what was asked of another one is not answered */
+    _Atomic bool silent;              /* the store is: requests fail at once, until it has answered … */
+    struct job *probe;                /* … this question, which nobody waits for; NULL: it has it, or is not silent */
+    struct job *late; /* a state that was made from the log for longer than anybody waits: it is asked for again */
+    uv_timer_t timer;
+    pthread_t thread;
+    _Atomic uint64_t heard_ms; /* the thread's: when it began to read, or the store last gave it something */
+    pthread_mutex_t lock;      /* for all that follows */
+    pthread_cond_t news;
+    struct queue wanted, done;
+    struct job *round; /* what is being read */
+    bool stopping, ended, busy;
+    struct gs_loader_stats stats;
+    uv_async_t wake;
+    void (*closed)(void *context);
+    void *closed_context;
+};
+
+static void queue_init(struct queue *queue) {
+    queue->first = NULL;
+    queue->end = &queue->first;
+}
+
+static void queue_put(struct queue *queue, struct job *job) {
+    job->next = NULL;
+    *queue->end = job;
+    queue->end = &job->next;
+}
+
+static struct job *queue_take(struct queue *queue) {
+    struct job *first = queue->first;
+    queue_init(queue);
+    return first;
+}
+
+static void free_jobs(struct job *job) {
+    while (job != NULL) {
+        struct job *next = job->next;
+        gs_buffer_close(&job->state);
+        free(job);
+        job = next;
+    }
+}
+
+/* The hash that a state with these bytes would have. */
+static void name_state(const struct gs_core_load *load, struct gs_slice bytes, uint8_t ret_hash[GS_KEEP_HASH_SIZE]) {
+    struct gs_keep_state state = {.type = load->type,
+                                  .id = load->id,
+                                  .version = load->version,
+                                  .position = load->position,
+                                  .updated = load->updated,
+                                  .state = {.bytes = (uint8_t *)(uintptr_t)bytes.bytes, .length = bytes.length}};
+    gs_keep_state_hash(&state);
+    memcpy(ret_hash, state.hash, GS_KEEP_HASH_SIZE);
+}
+
+static bool is_named(const struct gs_core_load *load) {
+    static const uint8_t none[GS_KEEP_HASH_SIZE];
+    return memcmp(load->hash, none, sizeof none) != 0;
+}
+
+/* From the log, as of the version that is wanted; the index may have to catch up first. */
+static int rebuild(struct gs_history_reader *reader, const struct gs_core_load *load, struct gs_buffer *ret_state) {
+    const struct gs_past past = {.reader = reader};
+    const struct gs_past_point point = {.kind = GS_POINT_VERSION, .version = load->version};
+    struct gs_past_state state = {0};
+    struct gs_problem problem = {0};
+    int error = gs_past_rebuild(&past, load->type, load->id, &point, &state, &problem);
+    if (error == 0) {
+        error = gs_aggregate_encode(state.aggregate, GS_ENCODE_FULL, ret_state);
+    }
+    gs_past_state_close(&state);
+    return error == GS_ENOTFOUND ? GS_ESTORE : error;
+}
+
+/* Readers say GS_EIO of a store that is away, too (node/store/postgres/history.c). */
+static int told(int error) {
+    return error == GS_EIO ? GS_ESTORE : error;
+}
+
+/* Between begin and end. */
+static int read_state(struct gs_history_reader *reader, const struct gs_core_load *load, struct gs_buffer *ret_state,
+                      bool *ret_is_rebuilt) {
+    struct gs_kept_state kept = {.state = *ret_state};
+    int error = reader->methods->state(reader, load->type, load->id, load->version, &kept);
+    *ret_state = kept.state;
+    *ret_is_rebuilt = false;
+    if (error == 0 && kept.version == load->version) {
+        return 0;
+    }
+    if (error != 0 && error != GS_ENOTFOUND && error != GS_ECORRUPT) {
+        return error;
+    }
+    bool is_damaged = error == GS_ECORRUPT;
+    *ret_is_rebuilt = true;
+    ret_state->length = 0;
+    error = rebuild(reader, load, ret_state);
+    if (is_damaged && error == 0) {
+        gs_log(GS_LOG_WARNING, "damage_forgotten",
+               "the checkpointed state of %.*s/%.*s was damaged and has been rebuilt from the log",
+               (int)load->type.length, (const char *)load->type.bytes, (int)load->id.length,
+               (const char *)load->id.bytes);
+    }
+    return error;
+}
+
+static void work_round(struct gs_loader *loader, struct gs_history_reader *reader, struct job *round) {
+    int error = reader->methods->begin(reader);
+    for (struct job *job = round; job != NULL; job = job->next) {
+        job->error = told(error != 0 ? error : read_state(reader, &job->load, &job->state, &job->is_rebuilt));
+        loader->heard_ms = job->error == 0 ? gs_mono_ms() : loader->heard_ms;
+    }
+    if (error == 0) {
+        reader->methods->end(reader);
+    }
+}
+
+/* Up to ROUND_MAX of what is wanted. */
+static struct job *take_round(struct gs_loader *loader) {
+    struct job *round = loader->wanted.first;
+    struct job **end = &round;
+    for (int i = 0; i < ROUND_MAX && *end != NULL; i++) {
+        end = &(*end)->next;
+    }
+    loader->wanted.first = *end;
+    if (*end == NULL) {
+        queue_init(&loader->wanted);
+    }
+    *end = NULL;
+    return round;
+}
+
+static void *run(void *context) {
+    struct gs_loader *loader = context;
+    pthread_mutex_lock(&loader->lock);
+    while (!loader->stopping) {
+        struct job *round = loader->reader != NULL ? take_round(loader) : NULL;
+        if (round == NULL) {
+            pthread_cond_wait(&loader->news, &loader->lock);
+            continue;
+        }
+        struct gs_history_reader *reader = loader->reader;
+        loader->busy = true;
+        loader->round = round;
+        loader->heard_ms = gs_mono_ms();
+        pthread_mutex_unlock(&loader->lock);
+        work_round(loader, reader, round);
+        pthread_mutex_lock(&loader->lock);
+        if (loader->reader != reader) { /* its store is gone */
+            reader->methods->close(reader);
+        }
+        loader->busy = false;
+        loader->round = NULL;
+        while (round != NULL) {
+            struct job *next = round->next;
+            queue_put(&loader->done, round);
+            round = next;
+        }
+        uv_async_send(&loader->wake);
+    }
+    loader->ended = true;
+    uv_async_send(&loader->wake);
+    pthread_mutex_unlock(&loader->lock);
+    return NULL;
+}
+
+static void count(struct gs_loader *loader, const struct job *job) {
+    loader->stats.waiting--;
+    loader->stats.failed += job->error != 0 ? 1 : 0;
+    loader->stats.rebuilt += job->error == 0 && job->is_rebuilt ? 1 : 0;
+    *(job->from_redis ? &loader->stats.from_redis : &loader->stats.from_store) += job->error == 0 ? 1 : 0;
+}
+
+/* What came from the store is in Redis for the next time. */
+static void fill_redis(struct gs_loader *loader, const struct job *job) {
+    if (loader->redis != NULL && !job->from_redis && job->error == 0 && !job->is_rebuilt && is_named(&job->load) &&
+        job->state.length < GS_KEEP_LARGE) {
+        gs_redis_put(loader->redis, job->read.key, gs_slice_make(job->state.bytes, job->state.length));
+    }
+}
+
+static void ask_thread(struct gs_loader *loader, struct job *job) {
+    pthread_mutex_lock(&loader->lock);
+    queue_put(&loader->wanted, job);
+    pthread_cond_broadcast(&loader->news);
+    pthread_mutex_unlock(&loader->lock);
+}
+
+/* What comes after it was given up tells only whether the store answers again. */
+static struct job *take_late(struct gs_loader *loader, struct job *jobs) {
+    struct queue in_time;
+    queue_init(&in_time);
+    while (jobs != NULL) {
+        struct job *next = jobs->next;
+        jobs->next = NULL;
+        if (jobs->store != loader->store) { /* the thread is free for the store of now */
+            loader->silent = false;
+            free_jobs(jobs);
+        } else if (!jobs->given_up) {
+            queue_put(&in_time, jobs);
+        } else if (jobs->error == GS_ESTORE && loader->silent && loader->probe == NULL) {
+            loader->probe = jobs;
+        } else {
+            bool keeps = jobs->error == 0 && jobs->is_rebuilt;
+            loader->silent = loader->silent && jobs->error == GS_ESTORE;
+            free_jobs(keeps ? loader->late : jobs);
+            loader->late = keeps ? jobs : loader->late;
+        }
+        jobs = next;
+    }
+    return in_time.first;
+}
+
+static void deliver(struct gs_loader *loader, struct job *jobs) {
+    struct gs_core_loaded items[ROUND_MAX];
+    for (struct job *job = jobs; job != NULL && job->store == loader->store;) { /* the core may give up in between */
+        uint32_t filled = 0;
+        for (; job != NULL && filled < ROUND_MAX; job = job->next) {
+            items[filled++] = (struct gs_core_loaded){.type = job->load.type,
+                                                      .id = job->load.id,
+                                                      .error = job->error,
+                                                      .is_rebuilt = job->is_rebuilt,
+                                                      .level = job->from_redis ? 2 : 3,
+                                                      .state = gs_slice_make(job->state.bytes, job->state.length)};
+            fill_redis(loader, job);
+        }
+        loader->loaded(loader->context, items, filled);
+    }
+    free_jobs(jobs);
+}
+
+static void close_redis(struct gs_loader *loader);
+
+static void on_wake(uv_async_t *wake) {
+    struct gs_loader *loader = wake->data;
+    pthread_mutex_lock(&loader->lock);
+    struct job *done = queue_take(&loader->done);
+    for (const struct job *job = done; job != NULL; job = job->next) {
+        if (!job->given_up && job->store == loader->store) {
+            count(loader, job);
+        }
+    }
+    bool ended = loader->ended;
+    loader->ended = false;
+    pthread_mutex_unlock(&loader->lock);
+    deliver(loader, take_late(loader, done));
+    if (ended) {
+        (void)pthread_join(loader->thread, NULL);
+        close_redis(loader);
+    }
+}
+
+/* The store has said nothing for too long: who waits for it hears so. What the thread has stays its own; only names are
+ * taken from there, and they live until it is done. */
+static void give_up(struct gs_loader *loader) {
+    struct gs_core_loaded items[ROUND_MAX];
+    uint32_t count = 0;
+    pthread_mutex_lock(&loader->lock);
+    for (struct job *job = loader->round; job != NULL; job = job->next) {
+        if (!job->given_up && job->store == loader->store) {
+            items[count++] = (struct gs_core_loaded){.type = job->load.type, .id = job->load.id, .error = GS_ESTORE};
+            job->given_up = true;
+        }
+    }
+    if (loader->round == NULL) { /* it has answered just now */
+        pthread_mutex_unlock(&loader->lock);
+        return;
+    }
+    struct job *wanted = queue_take(&loader->wanted);
+    for (struct job *job = wanted; job != NULL; job = job->next) {
+        job->error = GS_ESTORE;
+        loader->stats.waiting--;
+        loader->stats.failed++;
+    }
+    loader->stats.waiting -= count;
+    loader->stats.failed += count;
+    pthread_mutex_unlock(&loader->lock);
+    loader->silent = true;
+    if (count > 0) {
+        loader->loaded(loader->context, items, count);
+    }
+    deliver(loader, wanted);
+}
+
+static void on_timer(uv_timer_t *timer) {
+    struct gs_loader *loader = timer->data;
+    pthread_mutex_lock(&loader->lock);
+    bool is_late = loader->round != NULL && gs_mono_ms() - loader->heard_ms >= SILENT_MS;
+    bool rests = loader->round == NULL && loader->wanted.first == NULL;
+    pthread_mutex_unlock(&loader->lock);
+    if (is_late && !loader->silent) {
+        give_up(loader);
+    } else if (loader->probe != NULL) {
+        struct job *probe = loader->probe;
+        loader->probe = NULL;
+        probe->error = 0;
+        probe->state.length = 0;
+        ask_thread(loader, probe);
+    } else if (rests && !loader->silent) {
+        uv_timer_stop(timer);
+    }
+}
+
+struct gs_loader *gs_loader_new(uv_loop_t *loop, gs_loader_fn loaded, void *context) {
+    struct gs_loader *loader = calloc(1, sizeof *loader);
+    if (loader == NULL) {
+        return NULL;
+    }
+    loader->loop = loop;
+    loader->loaded = loaded;
+    loader->context = context;
+    loader->wake.data = loader;
+    queue_init(&loader->wanted);
+    queue_init(&loader->done);
+    pthread_mutex_init(&loader->lock, NULL);
+    pthread_cond_init(&loader->news, NULL);
+    loader->timer.data = loader;
+    if (uv_async_init(loop, &loader->wake, on_wake) != 0) {
+        free(loader);
+        return NULL;
+    }
+    (void)uv_timer_init(loop, &loader->timer); /* never fails */
+    if (pthread_create(&loader->thread, NULL, run, loader) != 0) {
+        loader->stopping = true; /* gs_loader_close has no thread to end */
+    }
+    return loader;
+}
+
+void gs_loader_set_redis(struct gs_loader *loader, struct gs_redis *redis) {
+    loader->redis = redis;
+}
+
+const struct gs_redis *gs_loader_redis(const struct gs_loader *loader) {
+    return loader->redis;
+}
+
+int gs_loader_attach(struct gs_loader *loader, struct gs_store *store) {
+    struct gs_history_reader *reader = NULL;
+    int error = store->methods->open_history(store, &loader->own);
+    error = error != 0 ? error : store->methods->open_history(store, &reader);
+    pthread_mutex_lock(&loader->lock);
+    loader->reader = reader;
+    pthread_mutex_unlock(&loader->lock);
+    if (error != 0) {
+        gs_loader_detach(loader);
+    }
+    return error;
+}
+
+void gs_loader_forget(struct gs_loader *loader) {
+    pthread_mutex_lock(&loader->lock);
+    struct job *wanted = queue_take(&loader->wanted);
+    struct job *done = queue_take(&loader->done);
+    loader->store++;
+    loader->stats.waiting = loader->redis_reads;
+    pthread_mutex_unlock(&loader->lock);
+    free_jobs(wanted);
+    free_jobs(done);
+    free_jobs(loader->probe);
+    free_jobs(loader->late);
+    loader->probe = loader->late = NULL;
+    loader->silent = false; /* of the next store nothing is known */
+}
+
+void gs_loader_detach(struct gs_loader *loader) {
+    gs_loader_forget(loader);
+    pthread_mutex_lock(&loader->lock);
+    struct gs_history_reader *reader = loader->busy ? NULL : loader->reader; /* else the thread closes it */
+    loader->reader = NULL;
+    pthread_mutex_unlock(&loader->lock);
+    if (reader != NULL) {
+        reader->methods->close(reader);
+    }
+    if (loader->own != NULL) {
+        loader->own->methods->close(loader->own);
+        loader->own = NULL;
+    }
+}
+
+/* The loop's answer, which may not come within the call. */
+static void answer_later(struct gs_loader *loader, struct job *job) {
+    pthread_mutex_lock(&loader->lock);
+    queue_put(&loader->done, job);
+    pthread_mutex_unlock(&loader->lock);
+    uv_async_send(&loader->wake);
+}
+
+/* True: it is what has come late. */
+static bool take_from_late(struct gs_loader *loader, struct job *job) {
+    struct job *late = loader->late;
+    if (late == NULL || strcmp(late->name, job->name) != 0 || late->load.version != job->load.version) {
+        return false;
+    }
+    job->state = late->state;
+    job->is_rebuilt = true;
+    late->state = (struct gs_buffer){0};
+    free_jobs(late);
+    loader->late = NULL;
+    return true;
+}
+
+static void ask_store(struct gs_loader *loader, struct job *job) {
+    if (take_from_late(loader, job)) {
+        answer_later(loader, job);
+        return;
+    }
+    if (loader->silent) {
+        job->error = GS_ESTORE;
+        answer_later(loader, job);
+        return;
+    }
+    ask_thread(loader, job);
+    if (!uv_is_active((const uv_handle_t *)&loader->timer)) {
+        (void)uv_timer_start(&loader->timer, on_timer, LOOK_MS, LOOK_MS);
+    }
+}
+
+static void on_redis(struct gs_redis_read *read, enum gs_redis_outcome outcome, struct gs_slice bytes) {
+    struct job *job = (struct job *)read;
+    struct gs_loader *loader = job->loader;
+    loader->redis_reads--;
+    if (job->store != loader->store) {
+        pthread_mutex_lock(&loader->lock);
+        loader->stats.waiting--;
+        pthread_mutex_unlock(&loader->lock);
+        free_jobs(job);
+        return;
+    }
+    if (outcome != GS_REDIS_HIT) {
+        ask_store(loader, job);
+        return;
+    }
+    gs_buffer_append(&job->state, bytes.bytes, bytes.length);
+    job->error = job->state.failed;
+    job->from_redis = true;
+    answer_later(loader, job);
+}
+
+static bool is_wanted(const struct gs_redis_read *read, struct gs_slice bytes) {
+    const struct job *job = (const struct job *)read;
+    uint8_t hash[GS_KEEP_HASH_SIZE];
+    name_state(&job->load, bytes, hash);
+    return memcmp(hash, job->load.hash, sizeof hash) == 0;
+}
+
+void gs_loader_put(struct gs_loader *loader, const struct gs_core_load *load) {
+    struct job *job = calloc(1, sizeof *job);
+    if (job == NULL) {
+        const struct gs_core_loaded failed = {.type = load->type, .id = load->id, .error = GS_EOVERLOADED};
+        loader->loaded(loader->context, &failed, 1);
+        return;
+    }
+    job->loader = loader;
+    job->store = loader->store;
+    job->load = *load;
+    memcpy(job->name, load->type.bytes, load->type.length);
+    job->name[load->type.length] = '/';
+    memcpy(job->name + load->type.length + 1, load->id.bytes, load->id.length);
+    job->load.type = gs_slice_make(job->name, load->type.length);
+    job->load.id = gs_slice_make(job->name + load->type.length + 1, load->id.length);
+    job->read = (struct gs_redis_read){.key = gs_slice_make(job->name, load->type.length + 1 + load->id.length),
+                                       .is_wanted = is_wanted,
+                                       .done = on_redis};
+    pthread_mutex_lock(&loader->lock);
+    loader->stats.waiting++;
+    pthread_mutex_unlock(&loader->lock);
+    if (loader->redis != NULL && is_named(load)) {
+        loader->redis_reads++;
+        gs_redis_get(loader->redis, &job->read);
+    } else {
+        ask_store(loader, job);
+    }
+}
+
+int gs_loader_fetch(void *context, const struct gs_core_load *load, struct gs_buffer *ret_state, bool *ret_is_rebuilt) {
+    struct gs_loader *loader = context;
+    struct gs_history_reader *reader = loader->own;
+    if (reader == NULL || loader->silent) {
+        return GS_ESTORE; /* the loop must not wait for what does not answer */
+    }
+    int error = reader->methods->begin(reader);
+    if (error == 0) {
+        error = read_state(reader, load, ret_state, ret_is_rebuilt);
+        reader->methods->end(reader);
+    }
+    return told(error);
+}
+
+void gs_loader_kept(struct gs_loader *loader, const struct gs_keep *keep) {
+    for (uint32_t i = 0; loader->redis != NULL && i < keep->count; i++) {
+        const struct gs_keep_state *state = &keep->states[i];
+        struct gs_buffer key = {0};
+        gs_buffer_append(&key, state->type.bytes, state->type.length);
+        gs_buffer_byte(&key, '/');
+        gs_buffer_append(&key, state->id.bytes, state->id.length);
+        if (key.failed == 0 && state->state.length < GS_KEEP_LARGE) {
+            gs_redis_put(loader->redis, gs_slice_make(key.bytes, key.length),
+                         gs_slice_make(state->state.bytes, state->state.length));
+        }
+        gs_buffer_close(&key);
+    }
+}
+
+void gs_loader_get_stats(struct gs_loader *loader, struct gs_loader_stats *ret_stats) {
+    pthread_mutex_lock(&loader->lock);
+    *ret_stats = loader->stats;
+    ret_stats->is_silent = loader->silent;
+    pthread_mutex_unlock(&loader->lock);
+}
+
+static void on_closed(uv_handle_t *handle) {
+    struct gs_loader *loader = handle->data;
+    void (*closed)(void *) = loader->closed;
+    void *context = loader->closed_context;
+    free_jobs(queue_take(&loader->wanted));
+    free_jobs(queue_take(&loader->done));
+    pthread_cond_destroy(&loader->news);
+    pthread_mutex_destroy(&loader->lock);
+    free(loader);
+    closed(context);
+}
+
+static void on_timer_closed(uv_handle_t *timer) {
+    uv_close((uv_handle_t *)&((struct gs_loader *)timer->data)->wake, on_closed);
+}
+
+static void close_handles(void *context) {
+    uv_close((uv_handle_t *)&((struct gs_loader *)context)->timer, on_timer_closed);
+}
+
+/* Redis answers what is still with it first. */
+static void close_redis(struct gs_loader *loader) {
+    if (loader->redis != NULL) {
+        gs_redis_close(loader->redis, close_handles, loader);
+    } else {
+        close_handles(loader);
+    }
+}
+
+void gs_loader_close(struct gs_loader *loader, void (*closed)(void *context), void *context) {
+    if (loader == NULL) {
+        closed(context);
+        return;
+    }
+    pthread_mutex_lock(&loader->lock);
+    bool runs = !loader->stopping;
+    loader->stopping = true;
+    pthread_cond_broadcast(&loader->news);
+    pthread_mutex_unlock(&loader->lock);
+    loader->closed = closed;
+    loader->closed_context = context;
+    if (!runs) {
+        close_redis(loader);
+    } /* else once the thread has ended: the loop does not wait for a store that is silent */
+}

@@ -1,0 +1,61 @@
+#include "node/runtime/logging/log.h"
+
+#include "node/base/clock.h"
+#include "node/runtime/logging/terminal.h"
+
+#include <globalstate/codec.h>
+#include <globalstate/json_document.h>
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { MESSAGE_MAX = 1024 };
+
+void gs_log_begin(enum gs_log_level level, const char *event, struct gs_buffer *line) {
+    static const char *const levels[] = {"info", "warning", "error"};
+    gs_json_object(line, NULL);
+    gs_json_time(line, "time", gs_wall_ms());
+    gs_json_text(line, "level", levels[level]);
+    gs_json_text(line, "event", event);
+}
+
+void gs_log_write(struct gs_buffer *line) {
+    gs_buffer_byte(line, '\n');
+    if (line->failed == 0) {
+        ssize_t written = write(STDERR_FILENO, line->bytes, line->length);
+        (void)written;
+    }
+}
+
+/* A path may hold any bytes, and a message may have been cut in the middle of a character; JSON is UTF-8. */
+static void mend(char *message, size_t length) {
+    bool valid = gs_utf8_valid(message, length);
+    for (size_t i = 0; i < length && !valid; i++) {
+        message[i] = (unsigned char)message[i] < 0x80 ? message[i] : '?';
+    }
+}
+
+void gs_log(enum gs_log_level level, const char *event, const char *format, ...) {
+    char message[MESSAGE_MAX];
+    va_list arguments;
+    va_start(arguments, format);
+    int length = vsnprintf(message, sizeof message, format, arguments);
+    va_end(arguments);
+    struct gs_buffer line = {0};
+    if (length < 0) {
+        return;
+    }
+    if (isatty(STDERR_FILENO)) {
+        gs_buffer_text(&line, "globalstate: ");
+        gs_terminal_escape(gs_slice_make(message, strlen(message)), &line);
+    } else {
+        gs_log_begin(level, event, &line);
+        mend(message, strlen(message));
+        gs_json_text(&line, "message", message);
+        gs_json_end_object(&line);
+    }
+    gs_log_write(&line);
+    gs_buffer_close(&line);
+}

@@ -1,0 +1,45 @@
+/* What the node does so that a region can hold more state than memory: the first cache level is shared between states
+ * and the views that request threads answer with; the others are asked through the loader. */
+#include "node/core/cold/cold.h"
+#include "node/runtime/gateway/view_cache.h"
+#include "node/runtime/loop/node_impl.h"
+
+/* Each of the two is sure of half, and may have what the other one leaves. A state that was only read leaves before any
+ * view does: what the next reader gets is the view. */
+void gs_node_share_room(struct gs_node *node, const struct gs_core_stats *core) {
+    struct gs_view_cache_stats views;
+    struct gs_view_cache *cache = gs_gateway_cache(node->gateway);
+    size_t all = node->config.cache_bytes;
+    gs_view_cache_get_stats(cache, &views);
+    size_t spare = views.bytes < all ? all - views.bytes : 0;
+    size_t room = spare > all / 2 ? spare : all / 2;
+    uint64_t warm = gs_cold_warm_bytes(core);
+    size_t left = warm < all ? all - (size_t)warm : 0;
+    double share = warm > 0 ? (double)core->aggregate_bytes / (double)warm : 1; /* the core counts states alone */
+    gs_core_set_room(node->core, (size_t)(share * (double)room), (size_t)(share * (double)spare));
+    gs_view_cache_set_room(cache, left > all / 2 ? left : all / 2);
+    node->is_crowded = core->cold > 0 || warm + views.bytes > all - all / 4;
+}
+
+void gs_node_on_loaded(void *context, const struct gs_core_loaded *items, uint32_t count) {
+    gs_node_step(context, &(struct gs_core_event){.type = GS_CORE_LOADED, .loaded = {.count = count, .items = items}});
+}
+
+int gs_node_open_redis(struct gs_node *node, struct gs_problem *problem) {
+    const struct gs_node_config *config = &node->config;
+    const struct gs_redis_config wanted = {
+        .loop = config->loop,
+        .url = config->redis_url,
+        .cluster = config->core.cluster,
+        .region = gs_trust_find_key(config->core.trust, &config->core.keys.public_key)->region,
+        .timeout_ms = config->redis_timeout_ms,
+        .breaker_threshold = config->breaker_threshold,
+        .expiry_s = GS_NODE_REDIS_EXPIRY_S,
+    };
+    struct gs_redis *redis = NULL;
+    int error = config->redis_url != NULL ? gs_redis_open(&wanted, &redis, problem) : 0;
+    if (redis != NULL) {
+        gs_loader_set_redis(node->loader, redis);
+    }
+    return error;
+}

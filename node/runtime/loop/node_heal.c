@@ -1,0 +1,121 @@
+/* The node's log when it is damaged: what the healer (healer.h) asks of the node, and when it is asked. */
+#include "node/base/clock.h"
+#include "node/runtime/logging/log.h"
+#include "node/runtime/loop/node_impl.h"
+
+#include <string.h>
+
+enum {
+    LOOK_AGAIN_MS = 60000, /* through a log that was whole, whatever else is damaged */
+    HEALED_MS = 15000      /* a reader may have met a record before it was healed, and say so late */
+};
+
+void gs_node_heal(struct gs_node *node) {
+    gs_healer_begin(node->healer, node->store, node->config.core.trust, node->core == NULL, gs_mono_ms());
+    if (!gs_healer_busy(node->healer) && node->core_waits) {
+        node->heal_refused = true;
+    }
+}
+
+static uint32_t list_links(void *context, uint64_t *ret_links, uint32_t max) {
+    const struct gs_node *node = context;
+    uint32_t count = node->link_count < max ? node->link_count : max;
+    memcpy(ret_links, node->links, count * sizeof *ret_links);
+    return count;
+}
+
+static void send_question(void *context, uint64_t link, struct gs_slice message) {
+    struct gs_node *node = context;
+    (void)gs_transport_send(node->transport, link, GS_LANE_CONTROL, message.bytes,
+                            message.length); /* unanswered, another is asked */
+}
+
+static void on_liar(void *context, uint64_t link) {
+    struct gs_node *node = context;
+    char address[GS_TRANSPORT_ADDRESS_MAX + 1];
+    gs_transport_address(node->transport, link, address);
+    gs_log(GS_LOG_WARNING, "peer_lied", "%s sent records without a valid signature of their origin", address);
+    (void)gs_transport_drop(node->transport, link);
+}
+
+static void on_healed_record(void *context, uint64_t position, const char *text) {
+    struct gs_node *node = context;
+    node->log_healed++;
+    node->config.healed(node->config.context, position, text);
+}
+
+/* Somebody met damage. If the log is whole, it is in what is made of it: the index, or a kept state. */
+static void note_damage(struct gs_node *node, uint32_t healed, uint32_t left, bool unreadable) {
+    uint64_t now_ms = gs_mono_ms();
+    node->log_damaged = left;
+    node->damaged.looked_mono_ms = now_ms;
+    node->damaged.healed_mono_ms = healed > 0 ? now_ms : node->damaged.healed_mono_ms;
+    bool late = node->damaged.healed_mono_ms > 0 && now_ms - node->damaged.healed_mono_ms < HEALED_MS;
+    node->damaged.unreadable = unreadable;
+    node->damaged.links = node->link_count;
+    node->damaged.beside = node->damaged.beside || (node->damaged.met && left == 0 && !late);
+    node->damaged.met = false;
+}
+
+static void on_heal_finished(void *context, uint32_t healed, uint32_t left, bool unreadable, const char *reason) {
+    struct gs_node *node = context;
+    note_damage(node, healed, left, unreadable);
+    if (left > 0) {
+        gs_log(GS_LOG_ERROR, "log_damaged", "%u records of the log are damaged: %s", left, reason);
+    }
+    if (node->stopping) {
+        return;
+    }
+    if (node->core == NULL && node->damage[0] != '\0') {
+        char cause[GS_PROBLEM_DETAIL_MAX];
+        memcpy(cause, node->damage, sizeof cause);
+        node->damage[0] = '\0';
+        if (healed == 0 || left > 0) {
+            gs_node_fail(node, cause);
+        } else {
+            gs_node_reload(node);
+        }
+        return;
+    }
+    node->core_waits = false;
+    gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_HEALED, .healed = {.records = healed, .left = left}});
+}
+
+/* What nobody had, somebody may have who was not there then. */
+static bool has_new_link(struct gs_node *node) {
+    uint32_t asked = node->damaged.links < node->link_count ? node->damaged.links : node->link_count;
+    node->damaged.links = asked;
+    return node->link_count > asked;
+}
+
+void gs_node_look_after_log(struct gs_node *node) {
+    if (node->store == NULL || node->stopping) {
+        return;
+    }
+    if (node->heal_refused) {
+        node->heal_refused = node->core_waits = false;
+        gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_HEALED, .healed = {.refused = true}});
+        return;
+    }
+    bool met = gs_store_thread_met_damage(node->store);
+    met = gs_history_pool_met_damage(gs_gateway_history(node->gateway)) || met;
+    bool known = (node->damaged.beside || node->damaged.unreadable) &&
+                 gs_mono_ms() - node->damaged.looked_mono_ms < LOOK_AGAIN_MS;
+    bool helped = node->log_damaged > 0 && has_new_link(node);
+    if (((met && !known) || helped) && node->core != NULL) {
+        node->damaged.met = node->damaged.met || met;
+        gs_node_heal(node);
+    }
+    gs_healer_tick(node->healer, gs_mono_ms());
+}
+
+struct gs_healer *gs_node_new_healer(struct gs_node *node) {
+    const struct gs_healer_config config = {.cluster = node->config.core.cluster,
+                                            .links = list_links,
+                                            .send = send_question,
+                                            .liar = on_liar,
+                                            .healed = on_healed_record,
+                                            .finished = on_heal_finished,
+                                            .context = node};
+    return gs_healer_new(&config);
+}

@@ -1,0 +1,40 @@
+/* What the insight hears of the loop: names before events, events once they are stored, and before they are answered.
+ */
+#include "node/runtime/loop/node_impl.h"
+
+#include "node/base/clock.h"
+
+int gs_node_open_insight(struct gs_node *node) {
+    const struct gs_trust_entry *ours = gs_trust_find_key(node->config.core.trust, &node->config.core.keys.public_key);
+    struct gs_insight_feed *feed = gs_insight_feed_new(ours != NULL ? ours->region : "");
+    if (feed == NULL) {
+        return GS_ENOMEM;
+    }
+    gs_gateway_set_insight(node->gateway, feed);
+    node->insight = gs_insight_keeper_new(node->config.loop, node->gateway);
+    return node->insight != NULL ? 0 : GS_ENOMEM;
+}
+
+static void tell_names(const struct gs_node *node, struct gs_insight_feed *feed, const struct gs_vector *stored) {
+    char name[GS_FEED_NAME_SIZE];
+    for (uint32_t i = 0; i < stored->count; i++) {
+        gs_core_write_name(node->core, &stored->heads[i].origin, name, sizeof name);
+        gs_insight_feed_name(feed, &stored->heads[i].origin, name);
+    }
+}
+
+void gs_node_tell_insight(struct gs_node *node, const struct gs_core_event *event) {
+    struct gs_insight_feed *feed = gs_gateway_insight(node->gateway);
+    if (event->type != GS_CORE_START && event->type != GS_CORE_STORED) {
+        return;
+    }
+    const struct gs_vector *stored = gs_core_stored(node->core);
+    if (event->type == GS_CORE_START || stored->count > gs_insight_feed_names(feed)) {
+        tell_names(node, feed, stored);
+    }
+    if (event->type == GS_CORE_START) {
+        gs_insight_feed_start(feed, stored, event->now_ms);
+    } else {
+        gs_insight_feed_stored(feed, event->stored.error, event->now_ms);
+    }
+}

@@ -1,0 +1,65 @@
+/* What /health and /metrics show of the node, several times a second. */
+#include "node/base/clock.h"
+#include "node/runtime/health/process.h"
+#include "node/runtime/loop/node_impl.h"
+
+#include <string.h>
+
+/* When the number of comparisons last grew. */
+static void note_verify(struct gs_node *node, uint64_t runs, uint64_t now_ms) {
+    if (runs > node->verify_runs) {
+        node->verify_runs = runs;
+        node->verified_ms = now_ms;
+    }
+}
+
+void gs_node_on_status(uv_timer_t *timer) {
+    struct gs_node *node = timer->data;
+    bool probe_ok = node->store == NULL || gs_store_thread_check(node->store);
+    struct gs_node_status status = {.store_ok = probe_ok && !node->reloading && !node->store_away,
+                                    .loop_mono_ms = gs_mono_ms()};
+    struct gs_transport_stats links = {0};
+    if (node->core != NULL) {
+        gs_core_get_stats(node->core, &status.core);
+        status.peers_alive = status.core.peers;
+        status.peer_count = gs_core_peer_lags(node->core, status.peers, GS_NODE_PEERS_SHOWN);
+        gs_node_share_room(node, &status.core);
+        note_verify(node, status.core.verify_runs, status.loop_mono_ms);
+        gs_book_keeper_look(node->books, node->core);
+    }
+    gs_transport_stats_read(node->transport, &links);
+    status.verified_ago_ms = node->verified_ms > 0 ? status.loop_mono_ms - node->verified_ms : UINT64_MAX;
+    memcpy(status.store_name, node->store_name, sizeof status.store_name);
+    status.store_behind = node->store != NULL ? gs_store_thread_behind(node->store) : 0;
+    gs_history_pool_breaker(gs_gateway_history(node->gateway), &status.history_breaker);
+    if (node->store != NULL) {
+        gs_store_thread_breaker(node->store, &status.store_breaker);
+        status.commits = gs_durations_read(gs_store_thread_commits(node->store));
+    }
+    if (node->reloading && node->damage[0] == '\0') { /* there is none to write to until it is read again */
+        status.store_breaker.state = GS_BREAKER_OPEN;
+    }
+    gs_disk_room_look(node->disk, status.loop_mono_ms, &status.disk_free, &status.disk_size);
+    gs_loader_get_stats(node->loader, &status.loads);
+    status.has_redis = gs_loader_redis(node->loader) != NULL;
+    if (status.has_redis) {
+        gs_redis_get_stats(gs_loader_redis(node->loader), &status.redis);
+    }
+    status.peers_configured = node->config.seed_count;
+    status.bytes_in = links.bytes_in;
+    status.bytes_out = links.bytes_out;
+    status.handshakes_failed = links.handshake_failed;
+    status.links_established = links.established;
+    status.frames_refused = links.closed_bad_frame;
+    status.resident_bytes = gs_resident_bytes();
+    status.store_went_back = node->store_went_back;
+    status.log_healed = node->log_healed;
+    status.log_damaged = node->log_damaged;
+    status.log_unreadable = node->damaged.unreadable;
+    status.history_damaged = node->damaged.beside;
+    status.snapshot_chunks = node->snapshot_chunks + status.core.snapshot_chunks;
+    status.snapshots_refused = node->snapshots_refused + status.core.snapshots_refused;
+    gs_troubles_look(node, &status);
+    gs_gateway_set_status(node->gateway, &status);
+    gs_node_look_after_log(node);
+}

@@ -1,0 +1,184 @@
+#define _GNU_SOURCE /* O_NOFOLLOW and flock */
+#include "node/runtime/recovery/last_run.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/magic.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+enum {
+    MAGIC_SIZE = 8,
+    BOOT_SIZE = 36, /* of /proc/sys/kernel/random/boot_id */
+    HEAD_SIZE = MAGIC_SIZE + BOOT_SIZE + GS_PUBLIC_KEY_SIZE + GS_CLUSTER_SIZE,
+    END_SIZE = 8 + GS_HASH_SIZE, /* seq, in this machine's order of bytes, and hash */
+    SUM_SIZE = 16,               /* of all before it */
+    SUM_AT = HEAD_SIZE + GS_INCARNATION_SIZE + 8 + 2 * END_SIZE,
+    FILE_SIZE = SUM_AT + SUM_SIZE,
+    PATH_SIZE = 4096,
+    NAME_BYTES = 8 /* of the key */
+};
+
+struct gs_last_run {
+    int file; /* -1: it has ended */
+    bool present;
+    struct gs_numbered numbered;
+    uint8_t bytes[FILE_SIZE]; /* its head is what must be found there */
+};
+
+static uint8_t *put(uint8_t *at, const void *bytes, size_t size) {
+    memcpy(at, bytes, size);
+    return at + size;
+}
+
+static const uint8_t *take(const uint8_t *at, void *ret_bytes, size_t size) {
+    memcpy(ret_bytes, at, size);
+    return at + size;
+}
+
+static void sum_up(const uint8_t *bytes, uint8_t ret_sum[SUM_SIZE]) {
+    crypto_generichash(ret_sum, SUM_SIZE, bytes, SUM_AT, NULL, 0);
+}
+
+static bool read_boot(uint8_t *ret_boot) {
+    int file = open("/proc/sys/kernel/random/boot_id", O_RDONLY | O_CLOEXEC);
+    bool whole = file >= 0 && read(file, ret_boot, BOOT_SIZE) == BOOT_SIZE;
+    if (file >= 0) {
+        (void)close(file);
+    }
+    return whole;
+}
+
+/* Why a file that was opened is of no use; NULL: it is. */
+static const char *find_fault(int file) {
+    struct statfs system;
+    struct stat status;
+    if (fstatfs(file, &system) != 0 || system.f_type != TMPFS_MAGIC) {
+        return "it is not on tmpfs";
+    }
+    if (fstat(file, &status) != 0 || !S_ISREG(status.st_mode) || status.st_uid != geteuid()) {
+        return "the file belongs to another user";
+    }
+    return flock(file, LOCK_EX | LOCK_NB) != 0 ? "another running node uses it" : NULL;
+}
+
+static const char *open_file(const char *folder, const gs_public_key *key, int *ret_file) {
+    char path[PATH_SIZE];
+    char name[2 * NAME_BYTES + 1];
+    sodium_bin2hex(name, sizeof name, key->bytes, NAME_BYTES);
+    int length = snprintf(path, sizeof path, "%s/globalstate-%s", folder, name);
+    if (length < 0 || (size_t)length >= sizeof path) {
+        return "its path is too long";
+    }
+    int file = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    if (file < 0) {
+        return errno == ENOENT ? "the directory does not exist" : "it cannot be opened";
+    }
+    const char *fault = find_fault(file);
+    if (fault != NULL) {
+        (void)close(file);
+        return fault;
+    }
+    *ret_file = file;
+    return NULL;
+}
+
+static void look_for_note(struct gs_last_run *last_run) {
+    uint8_t found[FILE_SIZE];
+    uint8_t sum[SUM_SIZE];
+    if (pread(last_run->file, found, sizeof found, 0) != (ssize_t)sizeof found) {
+        return;
+    }
+    sum_up(found, sum);
+    if (memcmp(found, last_run->bytes, HEAD_SIZE) == 0 && memcmp(sum, found + SUM_AT, sizeof sum) == 0) {
+        struct gs_numbered *numbered = &last_run->numbered;
+        const uint8_t *at = take(found + HEAD_SIZE, numbered->incarnation.bytes, GS_INCARNATION_SIZE);
+        at = take(at, &numbered->right_step_ms, sizeof numbered->right_step_ms);
+        at = take(at, &numbered->stored.seq, sizeof numbered->stored.seq);
+        at = take(at, numbered->stored.hash.bytes, GS_HASH_SIZE);
+        at = take(at, &numbered->sealed.seq, sizeof numbered->sealed.seq);
+        (void)take(at, numbered->sealed.hash.bytes, GS_HASH_SIZE);
+        last_run->present = true;
+    }
+}
+
+struct gs_last_run *gs_last_run_open(const char *folder, const gs_public_key *key, const gs_cluster *cluster,
+                                     const char **ret_reason) {
+    static const uint8_t magic[MAGIC_SIZE] = "gs-wit1";
+    struct gs_last_run *last_run = calloc(1, sizeof *last_run);
+    if (last_run == NULL) {
+        *ret_reason = "out of memory";
+        return NULL;
+    }
+    uint8_t *boot = put(last_run->bytes, magic, sizeof magic);
+    uint8_t *at = put(boot + BOOT_SIZE, key->bytes, GS_PUBLIC_KEY_SIZE);
+    (void)put(at, cluster->bytes, GS_CLUSTER_SIZE);
+    const char *fault = read_boot(boot) ? open_file(folder, key, &last_run->file) : "the boot id cannot be read";
+    if (fault != NULL) {
+        free(last_run);
+        *ret_reason = fault;
+        return NULL;
+    }
+    look_for_note(last_run);
+    return last_run;
+}
+
+void gs_last_run_name_machine(gs_instance *machine) {
+    static const char context[] = "gs-machine-v1";
+    char text[64];
+    int file = open("/etc/machine-id", O_RDONLY | O_CLOEXEC);
+    ssize_t length = file >= 0 ? read(file, text, sizeof text) : -1;
+    if (file >= 0) {
+        (void)close(file);
+    }
+    if (length >= 32) { /* the name itself is not to leave the machine */
+        crypto_generichash(machine->bytes, sizeof machine->bytes, (const uint8_t *)text, 32, (const uint8_t *)context,
+                           sizeof context - 1);
+    }
+}
+
+const struct gs_numbered *gs_last_run_read(const struct gs_last_run *last_run) {
+    return last_run != NULL && last_run->file >= 0 && last_run->present ? &last_run->numbered : NULL;
+}
+
+static bool is_noted(const struct gs_last_run *last_run, const struct gs_numbered *numbered) {
+    const struct gs_numbered *noted = &last_run->numbered;
+    return last_run->present && noted->stored.seq == numbered->stored.seq &&
+           noted->sealed.seq == numbered->sealed.seq &&
+           memcmp(noted->incarnation.bytes, numbered->incarnation.bytes, GS_INCARNATION_SIZE) == 0 &&
+           memcmp(noted->sealed.hash.bytes, numbered->sealed.hash.bytes, GS_HASH_SIZE) == 0;
+}
+
+void gs_last_run_write(struct gs_last_run *last_run, const struct gs_numbered *numbered) {
+    if (last_run == NULL || last_run->file < 0 || is_noted(last_run, numbered)) {
+        return;
+    }
+    last_run->numbered = *numbered;
+    last_run->present = true;
+    uint8_t *at = put(last_run->bytes + HEAD_SIZE, numbered->incarnation.bytes, GS_INCARNATION_SIZE);
+    at = put(at, &numbered->right_step_ms, sizeof numbered->right_step_ms);
+    at = put(at, &numbered->stored.seq, sizeof numbered->stored.seq);
+    at = put(at, numbered->stored.hash.bytes, GS_HASH_SIZE);
+    at = put(at, &numbered->sealed.seq, sizeof numbered->sealed.seq);
+    at = put(at, numbered->sealed.hash.bytes, GS_HASH_SIZE);
+    sum_up(last_run->bytes, at);
+    /* One call: of a process that is killed all of it is there, or nothing. */
+    if (pwrite(last_run->file, last_run->bytes, sizeof last_run->bytes, 0) != (ssize_t)sizeof last_run->bytes) {
+        (void)ftruncate(last_run->file, 0);
+        (void)close(last_run->file);
+        last_run->file = -1;
+    }
+}
+
+void gs_last_run_free(struct gs_last_run *last_run) {
+    if (last_run != NULL && last_run->file >= 0) {
+        (void)close(last_run->file);
+    }
+    free(last_run);
+}

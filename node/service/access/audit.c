@@ -1,0 +1,101 @@
+#include "node/service/access/audit.h"
+
+#include "node/base/clock.h"
+#include "node/front/http/address.h"
+#include "node/front/http/text.h"
+#include "node/service/access/audit_reason.h"
+
+#include <globalstate/json.h>
+
+enum { NAMED_MAX = 4 }; /* rules */
+enum { WRITING = GS_SCOPE_STATE_WRITE | GS_SCOPE_EVENTS_WRITE | GS_SCOPE_SYNC_WRITE };
+
+static enum gs_audit_kind kind_of(const struct gs_http_route *route, int status) {
+    if (status >= 400) {
+        return GS_AUDIT_REFUSAL;
+    }
+    if (route->scopes == GS_SCOPE_ADMIN) {
+        return GS_AUDIT_ADMIN;
+    }
+    return (route->scopes & WRITING) != 0 ? GS_AUDIT_WRITE : GS_AUDIT_READ;
+}
+
+/* The rules that a write breaks, each once. Their names are few, whatever the write was: what is summed stays small. */
+static void name_rules(struct gs_slice violations, struct gs_buffer *out) {
+    struct gs_buffer list = {0};
+    struct gs_problem problem;
+    struct gs_reader reader;
+    struct gs_slice named[NAMED_MAX];
+    uint32_t count = 0;
+    int error = gs_json_parse((const char *)violations.bytes, violations.length, 4, &list, &problem);
+    gs_reader_init(&reader, list.bytes, error == 0 ? list.length : 0);
+    for (uint32_t left = error == 0 ? gs_read_array(&reader, UINT32_MAX) : 0; left > 0; left--) {
+        struct gs_slice rule = gs_map_get(gs_read_value(&reader), "rule");
+        struct gs_reader text;
+        gs_reader_init(&text, rule.bytes, rule.length);
+        rule = gs_read_str(&text, SIZE_MAX);
+        bool is_new = count < NAMED_MAX;
+        for (uint32_t i = 0; i < count; i++) {
+            is_new = is_new && gs_slice_compare(named[i], rule) != 0;
+        }
+        if (is_new) {
+            gs_buffer_text(out, count == 0 ? " (" : ", ");
+            gs_buffer_append(out, rule.bytes, rule.length);
+            named[count++] = rule;
+        }
+    }
+    gs_buffer_text(out, count > 0 ? ")" : "");
+    gs_buffer_close(&list);
+}
+
+void gs_http_audit_remark(struct gs_http_request *request, struct gs_slice text) {
+    const void *copy = text.length > 0 ? gs_arena_copy(&request->arena, text.bytes, text.length) : NULL;
+    request->remark = gs_slice_make(copy, copy != NULL ? text.length : 0);
+}
+
+int gs_http_audit_read_reason(struct gs_http_request *request, struct gs_http_fault *fault) {
+    struct gs_slice value = {0};
+    int error = gs_http_header_single(request->info, GS_AUDIT_REASON_HEADER, &value, fault);
+    return error != 0 ? error
+                      : gs_http_audit_reason_accept(request->context, request->principal, value, &request->arena,
+                                                    &request->reason, fault);
+}
+
+void gs_http_audit(const struct gs_http_request *request, int status, const struct gs_http_fault *fault) {
+    const struct gs_http_route *route = request->route;
+    struct gs_audit *audit = request->context->audit;
+    bool exempt = request->leaves_no_trace && status < 400 && request->reason.length == 0;
+    if (audit == NULL || (route != NULL && route->scopes == 0) || exempt) {
+        return; /* Not audited: routes that need no token, and successful volatile writes without a reason. */
+    }
+    const char *method = request->info->request_method != NULL ? request->info->request_method : "?";
+    struct gs_buffer action = {.memory = request->memory};
+    char address[INET6_ADDRSTRLEN];
+    gs_buffer_printf(&action, "%.16s %s", method, route != NULL ? route->path : "?");
+    if (fault != NULL && fault->violations.length > 0) {
+        name_rules(fault->violations, &action);
+    } else if (status < 400 && request->remark.length > 0) {
+        gs_buffer_printf(&action, " (%.*s)", (int)request->remark.length, (const char *)request->remark.bytes);
+    }
+    struct gs_audit_entry entry = {
+        .kind = route != NULL ? kind_of(route, status) : GS_AUDIT_REFUSAL,
+        .time_ms = gs_wall_ms(),
+        .action = gs_slice_make(action.bytes, action.length),
+        .status = status,
+        .request_id = gs_text_slice(request->id),
+        .reason = request->reason,
+    };
+    gs_http_client_text(&request->client, address);
+    entry.address = gs_text_slice(address);
+    if (request->principal != NULL) {
+        entry.subject = request->principal->subject;
+    }
+    if (request->info->local_uri != NULL) {
+        entry.target = gs_text_slice(request->info->local_uri);
+    }
+    if (fault != NULL) {
+        entry.code = gs_text_slice(gs_fault_info(fault->problem.code).name);
+    }
+    gs_audit_add(audit, &entry);
+    gs_buffer_close(&action);
+}

@@ -1,0 +1,53 @@
+/* GET /audit: who did what, newest first. The cursor is the number of the last entry of the page before. */
+#include "node/service/handlers.h"
+#include "node/service/request/query.h"
+
+#include <globalstate/json_document.h>
+
+#include <inttypes.h>
+
+/* A filter has the audit's name for it, or that of history and conflicts. Both at once leave a problem. */
+static const char *either(const struct gs_http_request *request, const char *name, const char *other,
+                          struct gs_problem *problem) {
+    bool has_other = gs_query_text(request, other).bytes != NULL;
+    if (has_other && gs_query_text(request, name).bytes != NULL) {
+        (void)gs_problem_set(problem, GS_EINVAL, other, "is an alias of %s: use only one of the two", name);
+    }
+    return has_other ? other : name;
+}
+
+int gs_handle_list_audit(struct gs_http_request *request, struct gs_http_response *response,
+                         struct gs_http_fault *fault) {
+    struct gs_slice kind = gs_query_text(request, "kind");
+    const struct gs_audit_query query = {
+        .kind = kind.bytes != NULL ? gs_audit_kind_parse(kind) : -1,
+        .subject = gs_query_text(request, either(request, "subject", "actor", &fault->problem)),
+        .target = gs_query_text(request, "target"),
+        .since_ms = gs_query_time(request, either(request, "since", "from", &fault->problem), 0),
+        .until_ms = gs_query_time(request, either(request, "until", "to", &fault->problem), UINT64_MAX),
+        .before = gs_query_uint(request, "cursor"),
+        .limit = (uint32_t)gs_query_uint(request, "limit"),
+    };
+    struct gs_buffer *out = &response->body;
+    uint64_t next = 0;
+    if (fault->problem.code != 0) {
+        return fault->problem.code;
+    }
+    if (request->context->audit == NULL) {
+        return gs_fault_set(fault, GS_EUNSUPPORTED);
+    }
+    gs_json_object(out, NULL);
+    gs_json_name(out, "entries");
+    int error = gs_audit_query(request->context->audit, &query, out, &next);
+    if (error != 0) {
+        return gs_fault_set(fault, error);
+    }
+    if (next != 0) {
+        gs_json_format(out, "next", "%" PRIu64, next);
+    } else {
+        gs_json_null(out, "next");
+    }
+    gs_json_end_object(out);
+    response->status = 200;
+    return 0;
+}

@@ -1,0 +1,200 @@
+/* Bans: a subject whose requests every region refuses (node/core/exchange/ban.h). A decision is an event on gs.ban/ID:
+ * it travels to every region, and stays in the history with who made it. */
+#include "node/front/http/text.h"
+#include "node/service/admin/decision.h"
+#include "node/service/handlers.h"
+#include "node/service/history/subject.h"
+#include "node/service/request/members.h"
+#include "node/service/request/query.h"
+
+#include "node/base/clock.h"
+#include "node/history/past.h"
+#include "node/runtime/gateway/bans.h"
+#include "node/store/removal_clock.h"
+
+#include <globalstate/json.h>
+#include <globalstate/json_document.h>
+
+enum { BODY_DEPTH_MAX = 4 };
+
+enum { REASON, UNTIL, MEMBERS };
+
+static const char *const member_names[MEMBERS] = {"reason", "until"};
+
+static void write_ban(const struct gs_ban *ban, struct gs_buffer *out) {
+    char id[GS_BAN_ID_SIZE];
+    gs_json_object(out, NULL);
+    gs_json_slice(out, "subject", ban->subject);
+    gs_json_slice(out, "reason", ban->reason);
+    if (ban->until_ms == GS_BAN_FOR_EVER) {
+        gs_json_null(out, "until");
+    } else {
+        gs_json_time(out, "until", ban->until_ms);
+    }
+    gs_json_slice(out, "bannedBy", ban->by);
+    gs_json_time(out, "bannedAt", ban->at_ms);
+    gs_json_slice(out, "aggregateId", gs_ban_id(ban->subject, id));
+    gs_json_end_object(out);
+}
+
+static int read_reason(struct gs_slice value, struct gs_slice *ret_reason, struct gs_http_fault *fault) {
+    struct gs_reader reader;
+    gs_reader_init(&reader, value.bytes, value.length);
+    struct gs_slice text =
+        gs_value_kind(value) == GS_KIND_STR ? gs_read_str(&reader, GS_BAN_REASON_MAX) : (struct gs_slice){0};
+    if (reader.error != 0 || text.length == 0) {
+        return gs_problem_set(&fault->problem, GS_EINVAL, "/reason", "must be a string of 1 to %d bytes",
+                              GS_BAN_REASON_MAX);
+    }
+    *ret_reason = text;
+    return 0;
+}
+
+/* Absent or null: for ever. */
+static int read_until(struct gs_slice value, uint64_t now_ms, uint64_t *ret_ms, struct gs_http_fault *fault) {
+    struct gs_reader reader;
+    uint64_t ms = 0;
+    if (value.length == 0 || gs_value_kind(value) == GS_KIND_NIL) {
+        *ret_ms = GS_BAN_FOR_EVER;
+        return 0;
+    }
+    gs_reader_init(&reader, value.bytes, value.length);
+    if (gs_value_kind(value) != GS_KIND_STR || gs_time_parse(gs_read_str(&reader, SIZE_MAX), &ms) != 0) {
+        return gs_problem_set(&fault->problem, GS_EINVAL, "/until", "must be a time like 2026-01-31T12:00:00Z");
+    }
+    if (ms <= now_ms) {
+        return gs_problem_set(&fault->problem, GS_EINVAL, "/until", "must be in the future");
+    }
+    *ret_ms = ms;
+    return 0;
+}
+
+/* A ban needs a reason, and may have an end; a lifting may have a reason. */
+static int read_body(struct gs_http_request *request, bool bans, struct gs_arena *arena, struct gs_ban *ban,
+                     struct gs_http_fault *fault) {
+    struct gs_slice body = {0};
+    struct gs_slice values[MEMBERS] = {{0}};
+    int error = gs_http_request_parse_body(request, BODY_DEPTH_MAX, arena, &body, fault);
+    if (error == 0) {
+        error = gs_members_read(body, "", member_names, bans ? MEMBERS : UNTIL, values, &fault->problem);
+    }
+    if (error == 0 && (bans || values[REASON].length > 0)) {
+        error = read_reason(values[REASON], &ban->reason, fault);
+    }
+    return error != 0 ? error : read_until(values[UNTIL], ban->at_ms, &ban->until_ms, fault);
+}
+
+static int decide(struct gs_http_request *request, const struct gs_ban *ban, struct gs_http_fault *fault) {
+    char id[GS_BAN_ID_SIZE];
+    struct gs_buffer value = {0};
+    gs_ban_write(ban, &value);
+    const struct gs_http_decision decision = {.type = GS_BAN_TYPE,
+                                              .id = gs_ban_id(ban->subject, id),
+                                              .event_type = ban->banned ? "gs.ban" : "gs.unban",
+                                              .member = GS_BAN_MEMBER,
+                                              .value = gs_slice_make(value.bytes, value.length)};
+    int error = value.failed != 0 ? gs_fault_set(fault, GS_ENOMEM) : gs_http_decide(request, &decision, fault);
+    gs_buffer_close(&value);
+    return error;
+}
+
+/* Whoever bans can still lift it: so nobody locks out all who could, alone and by mistake. */
+static int check_bannable(const struct gs_http_request *request, const struct gs_ban *ban,
+                          struct gs_http_fault *fault) {
+    if (gs_slice_compare(ban->subject, ban->by) == 0) {
+        return gs_problem_set(&fault->problem, GS_EINVAL, "subject",
+                              "is the subject of the requesting token: a subject cannot ban itself");
+    }
+    struct gs_bans *bans = gs_gateway_bans(request->context->gateway);
+    if (gs_bans_until(bans, ban->subject) <= ban->at_ms && gs_bans_are_full(bans, ban->at_ms)) {
+        return gs_problem_set(&fault->problem, GS_ETOOBIG, NULL, "%d subjects are already banned: lift some bans first",
+                              GS_BANS_MAX);
+    }
+    return 0;
+}
+
+int gs_handle_ban_subject(struct gs_http_request *request, struct gs_http_response *response,
+                          struct gs_http_fault *fault) {
+    struct gs_ban ban = {.by = request->principal->subject, .at_ms = gs_wall_ms(), .banned = true};
+    struct gs_arena arena = {0};
+    int error = gs_subject_read(request, &ban.subject, fault);
+    error = error != 0 ? error : read_body(request, true, &arena, &ban, fault);
+    error = error != 0 ? error : check_bannable(request, &ban, fault);
+    error = error != 0 ? error : decide(request, &ban, fault);
+    if (error == 0) {
+        response->status = 200;
+        write_ban(&ban, &response->body);
+    }
+    gs_arena_close(&arena);
+    return error;
+}
+
+static int find(struct gs_http_request *request, struct gs_arena *arena, struct gs_ban *ret_ban,
+                struct gs_http_fault *fault) {
+    struct gs_slice subject;
+    int error = gs_subject_read(request, &subject, fault);
+    if (error != 0) {
+        return error;
+    }
+    error = gs_bans_find(gs_gateway_bans(request->context->gateway), subject, gs_removal_clock_ms(), arena, ret_ban);
+    if (error == GS_ENOTFOUND) {
+        return gs_problem_set(&fault->problem, error, NULL, "the subject is not banned");
+    }
+    return error != 0 ? gs_fault_set(fault, error) : 0;
+}
+
+int gs_handle_unban_subject(struct gs_http_request *request, struct gs_http_response *response,
+                            struct gs_http_fault *fault) {
+    struct gs_ban lifting = {.by = request->principal->subject, .at_ms = gs_wall_ms()};
+    struct gs_ban ban = {0};
+    struct gs_arena arena = {0};
+    int error = read_body(request, false, &arena, &lifting, fault);
+    error = error != 0 ? error : find(request, &arena, &ban, fault);
+    lifting.subject = ban.subject;
+    error = error != 0 ? error : decide(request, &lifting, fault);
+    response->status = error == 0 ? 204 : response->status;
+    gs_arena_close(&arena);
+    return error;
+}
+
+int gs_handle_get_ban(struct gs_http_request *request, struct gs_http_response *response, struct gs_http_fault *fault) {
+    struct gs_ban ban = {0};
+    struct gs_arena arena = {0};
+    int error = find(request, &arena, &ban, fault);
+    if (error == 0) {
+        response->status = 200;
+        write_ban(&ban, &response->body);
+    }
+    gs_arena_close(&arena);
+    return error;
+}
+
+int gs_handle_list_bans(struct gs_http_request *request, struct gs_http_response *response,
+                        struct gs_http_fault *fault) {
+    struct gs_buffer *out = &response->body;
+    struct gs_arena arena = {0};
+    struct gs_ban *bans = NULL;
+    char id[GS_BAN_ID_SIZE];
+    uint32_t count = 0;
+    bool more = false;
+    int error =
+        gs_bans_list(gs_gateway_bans(request->context->gateway), gs_query_text(request, "cursor"),
+                     (uint32_t)gs_query_uint(request, "limit"), gs_removal_clock_ms(), &arena, &bans, &count, &more);
+    if (error == 0) {
+        response->status = 200;
+        gs_json_object(out, NULL);
+        gs_json_array(out, "items");
+        for (uint32_t i = 0; i < count; i++) {
+            write_ban(&bans[i], out);
+        }
+        gs_json_end_array(out);
+        if (more) {
+            gs_json_slice(out, "next", gs_ban_id(bans[count - 1].subject, id));
+        } else {
+            gs_json_null(out, "next");
+        }
+        gs_json_end_object(out);
+    }
+    gs_arena_close(&arena);
+    return error != 0 ? gs_fault_set(fault, error) : 0;
+}

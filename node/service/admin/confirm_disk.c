@@ -1,0 +1,10 @@
+/* POST /cluster/confirm-disk: an operator confirms that this region's disk is complete (node/core/closing/confirm.h).
+ */
+#include "node/core/exchange/command.h"
+#include "node/service/handlers.h"
+#include "node/service/state/writing.h"
+
+int gs_handle_confirm_disk(struct gs_http_request *request, struct gs_http_response *response,
+                           struct gs_http_fault *fault) {
+    return gs_http_hand_on(request, gs_command_new(GS_COMMAND_CONFIRM_DISK), response, fault);
+}

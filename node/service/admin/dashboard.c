@@ -1,0 +1,98 @@
+/* The dashboard: a page, and the files that it loads. Anybody gets them; what they show needs a token, or none if the
+ * node wants none. */
+#include "node/dashboard/dashboard.h"
+#include "node/front/http/text.h"
+#include "node/service/handlers.h"
+#include "node/service/state/writing.h"
+
+#include <stdio.h>
+
+enum { POLICY_SIZE = 512 };
+
+/* The name in the Host header without its port; empty if it has what a policy could misread (an IPv6 address, too,
+ * which policies do not know). */
+static struct gs_slice find_host(const struct gs_http_request *request) {
+    struct gs_slice value = {0};
+    struct gs_slice host = {0};
+    struct gs_http_fault ignored = {0};
+    (void)gs_http_header_single(request->info, "Host", &value, &ignored);
+    if (!gs_slice_next(&value, ':', &host) || host.length > 253) {
+        return (struct gs_slice){0};
+    }
+    for (size_t i = 0; i < host.length; i++) {
+        uint8_t c = host.bytes[i];
+        bool known = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' || c == '-';
+        if (!known) {
+            return (struct gs_slice){0};
+        }
+    }
+    return host;
+}
+
+/* Its own scripts and styles, and requests to this node's two ports: nothing else, whatever the state that it shows
+ * may say. */
+static const char *write_policy(struct gs_http_request *request) {
+    char *text = gs_arena_alloc(&request->arena, POLICY_SIZE);
+    struct gs_slice host = find_host(request);
+    unsigned port = atomic_load_explicit(&request->context->stream_port, memory_order_relaxed);
+    if (text == NULL) {
+        return NULL;
+    }
+    int length = snprintf(text, POLICY_SIZE,
+                          "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; base-uri "
+                          "'none'; form-action 'none'; frame-ancestors 'none'; connect-src 'self'");
+    if (host.length > 0 && port != 0) {
+        snprintf(text + length, POLICY_SIZE - (size_t)length, " ws://%.*s:%u wss://%.*s:%u", (int)host.length,
+                 (const char *)host.bytes, port, (int)host.length, (const char *)host.bytes, port);
+    }
+    return text;
+}
+
+static bool takes_gzip(const struct gs_http_request *request) {
+    struct gs_slice list = {0};
+    struct gs_slice part;
+    struct gs_http_fault ignored = {0};
+    (void)gs_http_header_single(request->info, "Accept-Encoding", &list, &ignored);
+    while (gs_slice_next(&list, ',', &part)) {
+        if (part.length > 0 && gs_slice_is_nocase(part, "gzip")) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int answer(struct gs_http_request *request, struct gs_slice name, struct gs_http_response *response,
+                  struct gs_http_fault *fault) {
+    const struct gs_dashboard_file *file = gs_dashboard_file(name);
+    if (file == NULL) {
+        return gs_problem_set(&fault->problem, GS_ENOTFOUND, NULL, "the dashboard has no such file");
+    }
+    response->policy = write_policy(request);
+    if (response->policy == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    response->shared = "no-cache"; /* kept, and asked for again: a node that was upgraded has another page */
+    response->content_type = file->type;
+    response->status = gs_http_none_match(request, file->etag) ? 304 : 200;
+    gs_http_response_header(response, "ETag", file->etag);
+    gs_http_response_header(response, "Vary", "Accept-Encoding");
+    if (response->status == 200) {
+        bool packed = takes_gzip(request);
+        struct gs_slice body = packed ? file->packed : file->text;
+        if (packed) {
+            gs_http_response_header(response, "Content-Encoding", "gzip");
+        }
+        gs_buffer_append(&response->body, body.bytes, body.length);
+    }
+    return 0;
+}
+
+int gs_handle_get_dashboard(struct gs_http_request *request, struct gs_http_response *response,
+                            struct gs_http_fault *fault) {
+    return answer(request, gs_text_slice("index.html"), response, fault);
+}
+
+int gs_handle_get_dashboard_file(struct gs_http_request *request, struct gs_http_response *response,
+                                 struct gs_http_fault *fault) {
+    return answer(request, request->target.segments[1], response, fault);
+}

@@ -1,0 +1,80 @@
+#include "node/service/admin/decision.h"
+
+#include "node/front/http/context.h"
+#include "node/front/http/text.h"
+#include "node/service/state/writing.h"
+
+enum { OPS_MAX = GS_DECISION_BESIDE_MAX + 2 };
+
+static int make_op(struct gs_arena *arena, const char *name, struct gs_slice value, struct gs_op *ret_op) {
+    struct gs_slice *path = gs_arena_alloc(arena, sizeof *path);
+    const uint8_t *copy = gs_arena_copy(arena, value.bytes, value.length);
+    if (path == NULL || copy == NULL) {
+        return GS_ENOMEM;
+    }
+    *path = gs_text_slice(name);
+    *ret_op = (struct gs_op){.kind = value.length > 0 ? GS_OP_SET : GS_OP_UNSET,
+                             .path = {.depth = 1, .names = path},
+                             .value = gs_slice_make(copy, value.length)};
+    return 0;
+}
+
+/* What the event sets, in `ret_ops`, which has room for OPS_MAX. 0 or GS_ENOMEM. */
+static int make_ops(struct gs_arena *arena, const struct gs_http_decision *decision, struct gs_op *ret_ops,
+                    uint32_t *ret_count) {
+    uint32_t count = 1;
+    int error = make_op(arena, decision->member, decision->value, &ret_ops[0]);
+    for (int i = 0; error == 0 && i < GS_DECISION_BESIDE_MAX && decision->beside[i].member != NULL; i++) {
+        error = make_op(arena, decision->beside[i].member, decision->beside[i].value, &ret_ops[count++]);
+    }
+    if (error == 0 && decision->reason.length > 0) {
+        error = make_op(arena, "reason", decision->reason, &ret_ops[count++]);
+    }
+    *ret_count = count;
+    return error;
+}
+
+static int make_write(const struct gs_http_request *request, const struct gs_http_decision *decision,
+                      struct gs_command *command) {
+    struct gs_arena *arena = &command->arena;
+    struct gs_op *ops = gs_arena_alloc(arena, OPS_MAX * sizeof *ops);
+    struct gs_write_change *change = gs_arena_alloc(arena, sizeof *change);
+    struct gs_write *write = gs_arena_alloc(arena, sizeof *write);
+    uint32_t count = 0;
+    if (ops == NULL || change == NULL || write == NULL || make_ops(arena, decision, ops, &count) != 0) {
+        return GS_ENOMEM;
+    }
+    *change = (struct gs_write_change){
+        .aggregate_type = gs_text_slice(decision->type),
+        .aggregate_id = decision->id,
+        .kind = decision->value.length > 0 ? GS_WRITE_OPS : GS_WRITE_DELETE,
+        .ops = ops,
+        .op_count = count,
+        .prefix = "",
+        .precondition = decision->precondition,
+    };
+    *write = (struct gs_write){
+        .event_type = gs_text_slice(decision->event_type),
+        .actor = request->principal->subject,
+        .internal = true,
+        .change_count = 1,
+        .changes = change,
+    };
+    command->writes = write;
+    command->write_count = 1;
+    return 0;
+}
+
+int gs_http_decide(struct gs_http_request *request, const struct gs_http_decision *decision,
+                   struct gs_http_fault *fault) {
+    struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
+    if (command == NULL || make_write(request, decision, command) != 0) {
+        gs_command_free(command);
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    gs_gateway_call(request->context->gateway, command);
+    int error = gs_http_command_fault(command, fault);
+    error = error != 0 ? error : gs_http_result_fault(request, &command->results[0], fault);
+    gs_command_free(command);
+    return error;
+}

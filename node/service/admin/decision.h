@@ -1,0 +1,29 @@
+/* What an operator decides for all regions: an event on one of the nodes' own aggregates, which no client may write. */
+#ifndef GS_NODE_HTTP_DECISION_H
+#define GS_NODE_HTTP_DECISION_H
+
+#include "node/core/exchange/command.h"
+#include "node/front/http/fault.h"
+#include "node/front/http/request.h"
+
+enum { GS_DECISION_BESIDE_MAX = 2 };
+
+struct gs_http_decision {
+    const char *type;   /* of the aggregate */
+    struct gs_slice id; /* of the aggregate; borrowed, as all slices here, during the call */
+    const char *event_type;
+    const char *member;    /* that the event sets … */
+    struct gs_slice value; /* … to this, in canonical encoding; empty: the aggregate is deleted */
+    struct {
+        const char *member;    /* NULL, or another member, … */
+        struct gs_slice value; /* … which the event sets to this; empty: it is taken away */
+    } beside[GS_DECISION_BESIDE_MAX];
+    struct gs_slice reason; /* set as the member `reason`: a text, in canonical encoding; empty: nobody gave one */
+    struct gs_precondition precondition;
+};
+
+/* Writes it in the name of who asks, and waits until it is stored. 0, or the fault of the write. */
+int gs_http_decide(struct gs_http_request *request, const struct gs_http_decision *decision,
+                   struct gs_http_fault *fault);
+
+#endif

@@ -1,0 +1,215 @@
+/* Health: how the node and what it depends on are doing. Never waits for the core; needs no token.
+ *
+ * /health: everything, 503 only when the node is down. /health/live: is it worth keeping this process? /health/ready:
+ * should it get requests? */
+#include "node/service/admin/health.h"
+
+#include "node/base/clock.h"
+#include "node/service/handlers.h"
+
+#include <globalstate/json_document.h>
+
+#include <string.h>
+
+struct health {
+    struct gs_node_status node;
+    uint64_t loop_age_ms;
+    bool live;
+    bool ready;
+    bool degraded;
+    bool few_peers; /* fewer links than addresses, and than regions that are to be linked */
+};
+
+uint64_t gs_health_loop_age_ms(const struct gs_node_status *node) {
+    uint64_t now_ms = gs_mono_ms();
+    return node->loop_mono_ms != 0 && now_ms > node->loop_mono_ms ? now_ms - node->loop_mono_ms : 0;
+}
+
+bool gs_health_is_ready(const struct gs_node_status *node, uint64_t loop_age_ms) {
+    bool ready = loop_age_ms < GS_LOOP_STUCK_MS && node->core.started && node->store_ok;
+    for (uint32_t i = 0; i < node->trouble_count; i++) {
+        ready = ready && !node->troubles[i].unready;
+    }
+    return ready;
+}
+
+static bool lacks_redis(const struct gs_node_status *node) {
+    return node->has_redis && (!node->redis.connected || node->redis.breaker.state != GS_BREAKER_CLOSED);
+}
+
+/* A rolling upgrade is listed as a problem, but whoever waits for "ok" before the next region must get it. */
+static bool has_harmful_problem(const struct gs_node_status *node) {
+    for (uint32_t i = 0; i < node->trouble_count; i++) {
+        if (!node->troubles[i].harmless) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void look(struct gs_http_request *request, struct health *ret_health) {
+    struct health health = {0};
+    gs_gateway_status(request->context->gateway, &health.node);
+    const struct gs_node_status *node = &health.node;
+    health.loop_age_ms = gs_health_loop_age_ms(node);
+    health.live = health.loop_age_ms < GS_LOOP_STUCK_MS;
+    health.ready = gs_health_is_ready(node, health.loop_age_ms);
+    health.few_peers = node->peers_alive < node->peers_configured && node->peers_alive < node->peer_count;
+    health.degraded = !health.ready || lacks_redis(node) || health.few_peers || has_harmful_problem(node) ||
+                      node->loads.is_silent || health.loop_age_ms >= GS_LOOP_SLOW_MS;
+    *ret_health = health;
+}
+
+static const char *level(const struct health *health) {
+    return !health->live ? "down" : health->degraded ? "degraded" : "ok";
+}
+
+static void write_head(const struct gs_http_request *request, const char *status, struct gs_buffer *out) {
+    gs_json_object(out, NULL);
+    gs_json_text(out, "status", status);
+    gs_json_text(out, "region", request->context->region);
+    gs_json_text(out, "version", request->context->version);
+}
+
+static void write_store(const struct gs_node_status *node, struct gs_buffer *out) {
+    gs_json_object(out, "store");
+    gs_json_text(out, "status", node->store_ok ? "ok" : "down");
+    gs_json_slice(out, "engine", gs_slice_make(node->store_name, strnlen(node->store_name, sizeof node->store_name)));
+    gs_json_text(out, "breaker", gs_breaker_name(node->store_breaker.state));
+    gs_json_uint(out, "failures", node->store_breaker.failures);
+    gs_json_text(out, "historyBreaker", gs_breaker_name(node->history_breaker.state));
+    gs_json_text(out, "loadBreaker", gs_breaker_name(node->loads.is_silent ? GS_BREAKER_OPEN : GS_BREAKER_CLOSED));
+    gs_json_end_object(out);
+}
+
+static void write_core(const struct health *health, struct gs_buffer *out) {
+    const struct gs_node_status *node = &health->node;
+    gs_json_object(out, "core");
+    gs_json_text(out, "status", !health->live ? "down" : !node->core.started ? "starting" : "ok");
+    gs_json_uint(out, "lastTurnMs", health->loop_age_ms);
+    gs_json_uint(out, "aggregates", node->core.aggregates);
+    gs_json_uint(out, "residentBytes", node->resident_bytes);
+    gs_json_end_object(out);
+}
+
+static void write_gossip(const struct health *health, struct gs_buffer *out) {
+    const struct gs_node_status *node = &health->node;
+    gs_json_object(out, "gossip");
+    gs_json_text(out, "status", health->few_peers ? "degraded" : "ok");
+    gs_json_uint(out, "peersAlive", node->peers_alive);
+    gs_json_uint(out, "peersConfigured", node->peers_configured);
+    gs_json_uint(out, "handshakesFailed", node->handshakes_failed);
+    gs_json_uint(out, "bytesIn", node->bytes_in);
+    gs_json_uint(out, "bytesOut", node->bytes_out);
+    gs_json_end_object(out);
+}
+
+static void write_clock(const struct gs_node_status *node, struct gs_buffer *out) {
+    const struct gs_core_stats *core = &node->core;
+    bool suspect = core->held > 0;
+    for (uint32_t i = 0; i < node->trouble_count; i++) {
+        suspect = suspect || strncmp(node->troubles[i].code, "clock_", strlen("clock_")) == 0;
+    }
+    gs_json_object(out, "clock");
+    gs_json_text(out, "status", core->clock_wrong ? "wrong" : suspect ? "suspect" : "ok");
+    gs_json_int(out, "aheadMs", core->clock_ahead_ms);
+    gs_json_uint(out, "batchesHeld", core->batches_held);
+    gs_json_end_object(out);
+}
+
+/* Without Redis there is nothing that could be wrong with it: states come from the store. */
+static void write_cache(const struct gs_node_status *node, struct gs_buffer *out) {
+    uint64_t hits = node->cache_hits + node->reads_from[1];
+    uint64_t all = hits + node->reads_from[2] + node->reads_from[3];
+    gs_json_object(out, "cache");
+    gs_json_text(out, "status", !node->has_redis ? "off" : lacks_redis(node) ? "degraded" : "ok");
+    if (node->has_redis) {
+        gs_json_object(out, "redis");
+        gs_json_text(out, "breaker", gs_breaker_name(node->redis.breaker.state));
+        gs_json_decimal(out, "roundTripMs", (double)node->redis.round_trip_us / 1e3, 3);
+        gs_json_text(out, "reason", lacks_redis(node) && node->redis.reason[0] != '\0' ? node->redis.reason : NULL);
+        gs_json_end_object(out);
+    }
+    gs_json_decimal(out, "hitRate", all > 0 ? (double)hits / (double)all : 1, 4);
+    gs_json_end_object(out);
+}
+
+/* Pages ask here where to connect to. */
+static void write_stream(unsigned port, struct gs_buffer *out) {
+    gs_json_object(out, "stream");
+    gs_json_text(out, "status", port == 0 ? "off" : "ok");
+    if (port != 0) {
+        gs_json_uint(out, "port", port);
+    }
+    gs_json_end_object(out);
+}
+
+static void write_checks(const struct health *health, unsigned stream_port, struct gs_buffer *out) {
+    const struct gs_node_status *node = &health->node;
+    gs_json_object(out, "checks");
+    write_store(node, out);
+    write_core(health, out);
+    write_cache(node, out);
+    write_gossip(health, out);
+    write_clock(node, out);
+    write_stream(stream_port, out);
+    gs_json_end_object(out);
+}
+
+/* What is wrong, since when, and the way out. */
+static void write_problems(const struct gs_node_status *node, bool unready_only, struct gs_buffer *out) {
+    gs_json_array(out, "problems");
+    for (uint32_t i = 0; i < node->trouble_count; i++) {
+        const struct gs_trouble *trouble = &node->troubles[i];
+        if (unready_only && !trouble->unready) {
+            continue;
+        }
+        gs_json_object(out, NULL);
+        gs_json_text(out, "code", trouble->code);
+        gs_json_text(out, "region", trouble->region[0] != '\0' ? trouble->region : NULL);
+        gs_json_time(out, "since", trouble->since_ms);
+        gs_json_text(out, "detail", trouble->detail);
+        gs_json_text(out, "remedy", trouble->remedy);
+        gs_json_end_object(out);
+    }
+    gs_json_end_array(out);
+}
+
+int gs_handle_get_health(struct gs_http_request *request, struct gs_http_response *response,
+                         struct gs_http_fault *fault) {
+    struct health health;
+    (void)fault;
+    look(request, &health);
+    write_head(request, level(&health), &response->body);
+    write_checks(&health, atomic_load_explicit(&request->context->stream_port, memory_order_relaxed), &response->body);
+    write_problems(&health.node, false, &response->body);
+    gs_json_end_object(&response->body);
+    response->status = health.live ? 200 : 503;
+    return 0;
+}
+
+int gs_handle_get_health_live(struct gs_http_request *request, struct gs_http_response *response,
+                              struct gs_http_fault *fault) {
+    struct health health;
+    (void)fault;
+    look(request, &health);
+    write_head(request, health.live ? "ok" : "down", &response->body);
+    gs_json_end_object(&response->body);
+    response->status = health.live ? 200 : 503;
+    return 0;
+}
+
+int gs_handle_get_health_ready(struct gs_http_request *request, struct gs_http_response *response,
+                               struct gs_http_fault *fault) {
+    struct health health;
+    (void)fault;
+    look(request, &health);
+    const struct gs_core_stats *core = &health.node.core;
+    const char *waits = !core->started ? "starting" : core->clock_wrong ? "clock_wrong" : "down";
+    const char *status = health.ready ? "ok" : health.live ? waits : "down";
+    write_head(request, status, &response->body);
+    write_problems(&health.node, true, &response->body);
+    gs_json_end_object(&response->body);
+    response->status = health.ready ? 200 : 503;
+    return 0;
+}

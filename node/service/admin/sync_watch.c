@@ -1,0 +1,76 @@
+#include "node/service/admin/sync_watch.h"
+
+#include "node/base/clock.h"
+#include "node/core/exchange/command.h"
+#include "node/front/http/event_stream.h"
+#include "node/service/access/session.h"
+
+#include <time.h>
+
+enum { LOOK_MS = 200, WATCH_MS_MAX = 3600 * 1000 };
+
+static bool write_event(struct gs_http_request *request, const char *name, struct gs_slice json) {
+    struct gs_buffer text = {0};
+    gs_event_stream_add(&text, (struct gs_slice){0}, name, json);
+    bool ok = gs_event_stream_write(request, &text);
+    gs_buffer_close(&text);
+    return ok;
+}
+
+/* The sync as it is now, in `shown` if it has changed. True while there is more to come. */
+static bool look(struct gs_http_request *request, struct gs_buffer *shown, bool *ret_changed, bool *ret_over) {
+    struct gs_command *command = gs_command_new(GS_COMMAND_SYNC);
+    struct gs_http_fault fault = {0};
+    if (command == NULL) {
+        return false;
+    }
+    command->sync.ask = GS_SYNC_GET;
+    command->sync.id = request->target.segments[1];
+    int error = gs_sync_call(request, command, &fault);
+    struct gs_slice json = gs_slice_make(command->json.bytes, command->json.length);
+    *ret_over = command->sync.over;
+    *ret_changed = gs_slice_compare(json, gs_slice_make(shown->bytes, shown->length)) != 0;
+    if (error == 0 && *ret_changed) {
+        shown->length = 0;
+        gs_buffer_append(shown, json.bytes, json.length);
+    }
+    gs_command_free(command);
+    return error == 0 && shown->failed == 0;
+}
+
+static void follow(struct gs_http_request *request, struct gs_http_response *response) {
+    static const struct timespec pause = {.tv_nsec = LOOK_MS * 1000000L};
+    struct gs_buffer *shown = &response->body;
+    uint32_t quiet_ms = 0;
+    bool changed = true;
+    bool over = false;
+    bool ok = gs_event_stream_begin(request, response) && look(request, shown, &changed, &over) &&
+              write_event(request, over ? "done" : "progress", gs_slice_make(shown->bytes, shown->length));
+    for (uint32_t ms = 0; ok && !over && ms < WATCH_MS_MAX; ms += LOOK_MS) {
+        nanosleep(&pause, NULL);
+        if (!gs_http_session_still_good(request)) {
+            gs_event_stream_end(request);
+            break;
+        }
+        ok = look(request, shown, &changed, &over);
+        quiet_ms = changed || over ? 0 : quiet_ms + LOOK_MS;
+        if (ok && (changed || over)) {
+            ok = write_event(request, over ? "done" : "progress", gs_slice_make(shown->bytes, shown->length));
+        } else if (ok && quiet_ms >= GS_EVENT_STREAM_ALIVE_MS) {
+            quiet_ms = 0;
+            ok = gs_event_stream_alive(request);
+        }
+    }
+}
+
+int gs_sync_watch(struct gs_http_request *request, struct gs_http_response *response, struct gs_http_fault *fault) {
+    if (atomic_fetch_add(&request->context->sync_watchers, 1) >= GS_SYNC_WATCHERS_MAX) {
+        atomic_fetch_sub(&request->context->sync_watchers, 1);
+        return gs_problem_set(&fault->problem, GS_EOVERLOADED, NULL, "%d clients are already watching syncs",
+                              GS_SYNC_WATCHERS_MAX);
+    }
+    response->body.length = 0;
+    follow(request, response);
+    atomic_fetch_sub(&request->context->sync_watchers, 1);
+    return 0;
+}

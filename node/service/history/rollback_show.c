@@ -1,0 +1,52 @@
+#include "node/service/history/rollback_show.h"
+
+#include <globalstate/json_document.h>
+
+void gs_rollback_write_ops(const struct gs_rollback_plan *plan, struct gs_buffer *out) {
+    gs_json_array(out, "ops");
+    for (uint32_t i = 0; i < plan->op_count; i++) {
+        if (!gs_op_is_marker(&plan->ops[i])) {
+            gs_json_name(out, NULL);
+            gs_op_write_json(&plan->ops[i], out);
+        }
+    }
+    gs_json_end_array(out);
+}
+
+static void write_others(const struct gs_cancelled *cancelled, const struct gs_past_filter *filter,
+                         struct gs_buffer *out) {
+    gs_json_array(out, "alsoChanged");
+    for (uint32_t i = 0; i < cancelled->other_count; i++) {
+        const struct gs_read_key *other = &cancelled->others[i];
+        if (filter->covers(filter->context, other->aggregate_type, other->aggregate_id)) {
+            gs_json_object(out, NULL);
+            gs_json_slice(out, "aggregateType", other->aggregate_type);
+            gs_json_slice(out, "aggregateId", other->aggregate_id);
+            gs_json_end_object(out);
+        }
+    }
+    gs_json_end_array(out);
+}
+
+void gs_rollback_write_events(const char *name, const struct gs_cancelled *events, uint32_t count,
+                              const struct gs_past *past, const struct gs_past_filter *filter, struct gs_buffer *out) {
+    struct gs_namer namer = gs_past_namer(past);
+    gs_json_array(out, name);
+    for (uint32_t i = 0; i < count; i++) {
+        const struct gs_cancelled *cancelled = &events[i];
+        gs_json_object(out, NULL);
+        gs_json_open_text(out, "eventId");
+        gs_past_event_id_write(&cancelled->origin, cancelled->seq, out);
+        gs_json_close_text(out);
+        gs_json_uint(out, "version", cancelled->version);
+        gs_json_clock(out, "timestamp", cancelled->clock);
+        gs_json_open_text(out, "region");
+        namer.write(namer.context, &cancelled->origin, out);
+        gs_json_close_text(out);
+        gs_json_slice(out, "eventType", cancelled->event_type);
+        gs_json_slice(out, "actor", cancelled->actor);
+        write_others(cancelled, filter, out);
+        gs_json_end_object(out);
+    }
+    gs_json_end_array(out);
+}

@@ -1,0 +1,149 @@
+#include "node/service/history/state_past.h"
+
+#include "node/front/http/text.h"
+#include "node/service/history/look.h"
+#include "node/service/request/outline.h"
+#include "node/service/request/query.h"
+
+#include <globalstate/json_document.h>
+
+#include <string.h>
+
+struct wanted {
+    struct gs_slice type;
+    struct gs_slice id;
+    struct gs_past_point point;
+    struct gs_slice as;   /* a region's name; empty: ours */
+    struct gs_vector cut; /* what `as` had; owned */
+    uint64_t cut_ms;
+    uint64_t outline; /* 0: none is asked for */
+};
+
+bool gs_state_past_wanted(const struct gs_http_request *request) {
+    return gs_query_text(request, "at").bytes != NULL || gs_query_text(request, "atVersion").bytes != NULL ||
+           gs_query_text(request, "as").bytes != NULL;
+}
+
+static int read_wanted(const struct gs_http_request *request, struct wanted *wanted, struct gs_http_fault *fault) {
+    bool by_time = gs_query_text(request, "at").bytes != NULL;
+    bool by_version = gs_query_text(request, "atVersion").bytes != NULL;
+    wanted->as = gs_query_text(request, "as");
+    if (by_time == by_version) {
+        return gs_problem_set(&fault->problem, GS_EINVAL, "at", "one of at and atVersion is required%s",
+                              by_time ? ", not both" : "");
+    }
+    if (by_version && wanted->as.bytes != NULL) {
+        return gs_problem_set(&fault->problem, GS_EINVAL, "as",
+                              "requires at instead of atVersion, because each region numbers versions separately");
+    }
+    wanted->point.kind = by_version ? GS_POINT_VERSION : GS_POINT_TIME;
+    wanted->point.version = gs_query_uint(request, "atVersion");
+    wanted->outline = gs_query_uint(request, "outline");
+    wanted->point.ms = gs_query_time(request, "at", 0);
+    return 0;
+}
+
+/* The origin that goes by a name of the API. */
+static const struct gs_origin_name *find_region(const struct gs_past *past, struct gs_slice name) {
+    for (uint32_t i = 0; i < past->origin_count; i++) {
+        if (gs_slice_is(name, past->origins[i].name)) {
+            return &past->origins[i];
+        }
+    }
+    return NULL;
+}
+
+/* Turns "as REGION at TIME" into a cut. A region that had written nothing by then had the empty cut, as far as anybody
+ * can know. */
+static int resolve_region(const struct gs_look *look, struct wanted *wanted, struct gs_http_fault *fault) {
+    const struct gs_origin_name *origin = find_region(&look->past, wanted->as);
+    if (origin == NULL) {
+        return gs_problem_set(&fault->problem, GS_ENOTFOUND, "as",
+                              "this region has received no events from a region with this name");
+    }
+    int error = gs_past_region_cut(&look->past, &origin->origin, wanted->point.ms, &wanted->cut, &wanted->cut_ms,
+                                   &fault->problem);
+    if (error == GS_EGONE) {
+        return gs_look_gone(look, wanted->type, wanted->id, fault);
+    }
+    if (error != 0 && error != GS_ENOTFOUND) {
+        return fault->problem.code != 0 ? error : gs_fault_set(fault, error);
+    }
+    wanted->point = (struct gs_past_point){.kind = GS_POINT_CUT, .ms = wanted->cut_ms, .cut = &wanted->cut};
+    return 0;
+}
+
+static int write_state(const struct gs_look *look, const struct wanted *wanted, const struct gs_past_state *state,
+                       struct gs_http_response *response) {
+    struct gs_buffer *out = &response->body;
+    const struct gs_document document = {
+        .type = wanted->type,
+        .id = wanted->id,
+        .version = state->version,
+        .updated = state->updated,
+        .region = look->past.region,
+        .aggregate = state->aggregate,
+    };
+    int error = gs_document_write_open(&document, gs_past_namer(&look->past), out);
+    bool final = true;
+    if (wanted->point.kind == GS_POINT_VERSION) {
+        gs_json_uint(out, "atVersion", wanted->point.version);
+    } else {
+        gs_json_time(out, "at", wanted->point.ms);
+        /* A cut is named by a batch that is here, and whose deps are: nothing can be missing from it. */
+        final = wanted->point.kind == GS_POINT_CUT || wanted->point.ms < look->final_ms;
+    }
+    if (wanted->as.bytes != NULL) {
+        gs_json_slice(out, "as", wanted->as);
+    }
+    if (error == 0 && wanted->outline > 0) {
+        error = gs_outline_write_types(state->aggregate, wanted->outline, out);
+    }
+    gs_json_bool(out, "exists", gs_aggregate_exists(state->aggregate));
+    gs_json_bool(out, "final", final);
+    gs_json_uint(out, "currentVersion", state->current);
+    gs_json_end_object(out);
+    response->status = 200;
+    return error != 0 ? error : out->failed;
+}
+
+static int answer(const struct gs_look *look, struct wanted *wanted, struct gs_http_response *response,
+                  struct gs_http_fault *fault) {
+    struct gs_past_state state = {0};
+    int error = wanted->as.bytes != NULL ? resolve_region(look, wanted, fault) : 0;
+    if (error != 0) {
+        return error;
+    }
+    error = gs_past_rebuild(&look->past, wanted->type, wanted->id, &wanted->point, &state, &fault->problem);
+    if (error == GS_ENOTFOUND) {
+        return gs_problem_set(&fault->problem, error, "atVersion", "the aggregate has not reached this version");
+    }
+    if (error == GS_EGONE) {
+        return gs_look_gone(look, wanted->type, wanted->id, fault);
+    }
+    if (error == 0 && state.version == 0) {
+        gs_past_state_close(&state);
+        return gs_problem_set(&fault->problem, GS_ENOTFOUND, NULL, "the aggregate did not exist at that point");
+    }
+    if (error == 0) {
+        error = write_state(look, wanted, &state, response);
+    }
+    gs_past_state_close(&state);
+    return error == 0 || fault->problem.code != 0 ? error : gs_fault_set(fault, error);
+}
+
+int gs_state_past_answer(struct gs_http_request *request, struct gs_slice type, struct gs_slice id,
+                         struct gs_http_response *response, struct gs_http_fault *fault) {
+    struct wanted wanted = {.type = type, .id = id};
+    struct gs_look look = {0};
+    int error = read_wanted(request, &wanted, fault);
+    if (error == 0) {
+        error = gs_look_open(request, &look, fault);
+    }
+    if (error == 0) {
+        error = answer(&look, &wanted, response, fault);
+    }
+    gs_look_close(&look);
+    gs_vector_close(&wanted.cut);
+    return gs_look_volatile(request, type, id, error, fault);
+}

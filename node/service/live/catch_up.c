@@ -1,0 +1,290 @@
+#include "node/service/live/catch_up.h"
+
+#include "node/service/live/resume.h"
+#include "node/service/live/scan.h"
+#include "node/service/live/views.h"
+
+#include <stdlib.h>
+
+/* The results of a step, beside errors. */
+enum { NOTHING = 0, SENT = 1, FILTERED = 2 };
+enum { FILTERED_MAX = 256 /* changes that one call drops before other clients get their turn */ };
+
+void gs_subscription_settle(struct gs_subscription *subscription) {
+    subscription->behind = subscription->resumed = false;
+    gs_place_release(subscription->place);
+    subscription->place = NULL;
+    gs_progress_close(&subscription->progress);
+    gs_shown_close(&subscription->shown);
+    free(subscription->since);
+    subscription->since = NULL;
+    subscription->shown_turn = subscription->shown_end = subscription->round_end = subscription->unlogged_due = 0;
+}
+
+void gs_subscription_reset(struct gs_subscription *subscription, const char *reason) {
+    gs_subscription_settle(subscription);
+    subscription->volatile_is_stale = false;
+    subscription->step = GS_STEP_RESET;
+    subscription->reason = reason;
+}
+
+/* States may have shown what is not read from the log yet: until it is, their versions have to be remembered. */
+static bool is_read(const struct gs_hub *hub, struct gs_subscription *subscription) {
+    if (subscription->shown_end == 0 && hub->turns > subscription->shown_turn) {
+        subscription->shown_end = hub->tail.last + 1;
+    }
+    return subscription->shown_turn == 0 ||
+           (subscription->shown_end != 0 && hub->tail.position + 1 >= subscription->shown_end);
+}
+
+/* The volatile or repaired aggregate that is to be sent next; NULL: there is none. */
+static const struct gs_recent_item *next_unlogged(const struct gs_hub *hub, struct gs_subscription *subscription) {
+    const struct gs_recent *recent = &hub->unlogged;
+    const struct gs_recent_item *first = NULL;
+    uint32_t at = gs_recent_after(recent, subscription->unlogged_tick);
+    bool by_name = !subscription->has_patterns && recent->order_count - at > subscription->selector_count;
+    for (uint32_t i = 0; by_name && i < subscription->selector_count; i++) {
+        const struct gs_selector *selector = &subscription->selectors[i];
+        const struct gs_recent_item *item = gs_recent_find(recent, selector->hash, selector->type, selector->id);
+        if (item != NULL && item->changed > subscription->unlogged_tick &&
+            (first == NULL || item->changed < first->changed)) {
+            first = item;
+        }
+    }
+    for (; !by_name && first == NULL && at < recent->order_count; at++) {
+        const struct gs_recent_item *item = recent->order[at].item;
+        if (item->changed == recent->order[at].tick &&
+            gs_subscription_wants(subscription, item->hash, item->type_hash, gs_recent_type(item),
+                                  gs_recent_id(item))) {
+            first = item;
+        }
+    }
+    subscription->unlogged_tick = first != NULL ? first->changed - 1 : recent->tick;
+    return first;
+}
+
+/* Writes the message up to its cursor. SENT, FILTERED, or an error. */
+static int write_change(struct gs_hub *hub, const struct gs_change_ask *ask, struct gs_buffer *out) {
+    size_t length = out->length;
+    bool wanted = false;
+    gs_buffer_text(out, "{\"change\":{\"id\":\"");
+    gs_buffer_text(out, ask->subscription->id);
+    gs_buffer_text(out, "\",");
+    int error = gs_hub_change_text(hub, ask, out, &wanted);
+    if (error != 0 || !wanted) {
+        out->length = length;
+        return error != 0 ? error : FILTERED;
+    }
+    return SENT;
+}
+
+static bool takes_states(const struct gs_subscription *subscription) {
+    return gs_subscription_takes_states(subscription, &subscription->client->principal);
+}
+
+static int send_unlogged(struct gs_hub *hub, struct gs_subscription *subscription, const struct gs_recent_item *item,
+                         struct gs_buffer *out) {
+    struct gs_change_ask ask = {
+        .hash = item->hash, .type = gs_recent_type(item), .id = gs_recent_id(item), .subscription = subscription};
+    int result = takes_states(subscription) ? gs_hub_current_view(hub, &ask, 0, &ask.view) : 0;
+    result = result == 0 ? write_change(hub, &ask, out) : result;
+    if (result > 0) {
+        subscription->unlogged_tick = item->changed;
+        subscription->has_volatile = subscription->has_volatile || ask.view == NULL || ask.view->is_volatile;
+    }
+    return result;
+}
+
+/* The last version in the run of the aggregate's changes that begins at the scan's; 0 if more than
+ * GS_ORDERED_CHANGES_MAX changes are due, or that cannot be found out quickly. Uses the journal. */
+static uint64_t find_run_end(const struct gs_scan *scan, uint64_t hash) {
+    struct gs_progress copy = {0};
+    struct gs_scan ahead = {.hub = scan->hub, .subscription = scan->subscription, .progress = &copy};
+    uint64_t version = 0;
+    bool in_run = true;
+    int result = gs_progress_copy(scan->progress, &copy);
+    for (uint32_t count = 0; result == 0 && (result = gs_scan_next(&ahead)) == 1 && count < GS_ORDERED_CHANGES_MAX;
+         count++) {
+        in_run = in_run && ahead.change->hash == hash;
+        version = in_run ? ahead.change->version : version;
+        result = gs_progress_pass(&copy, ahead.record, copy.index + 1);
+    }
+    gs_progress_close(&copy);
+    return result == 0 ? version : 0;
+}
+
+/* Everything that the aggregate has come to since `ask->from`, in one change. */
+static int choose_newest(struct gs_hub *hub, struct gs_change_ask *ask, uint64_t newest) {
+    ask->to = newest;
+    int error = takes_states(ask->subscription) ? gs_hub_current_view(hub, ask, newest, &ask->view) : 0;
+    if (error == 0 && ask->view != NULL) { /* if the type has become volatile, only its present state can be sent */
+        ask->to = ask->view->is_volatile ? ask->from : ask->view->version;
+    }
+    return error;
+}
+
+/* Decides which versions the next change stands for, and with which state. */
+static int choose(struct gs_scan *scan, struct gs_change_ask *ask, uint64_t newest) {
+    struct gs_hub *hub = scan->hub;
+    const struct gs_subscription *subscription = scan->subscription;
+    struct gs_progress *progress = scan->progress;
+    bool merges_all = gs_subscription_merges_all(subscription);
+    if (!merges_all && newest - ask->from <= GS_SINGLE_CHANGES_MAX) {
+        ask->to = ask->from + 1;
+        ask->ops = subscription->content == GS_CONTENT_CHANGES;
+        return 0;
+    }
+    bool alone = subscription->selector_count == 1 && !subscription->has_patterns;
+    if (alone || newest == ask->from + 1 || progress->window_end != 0) {
+        return choose_newest(hub, ask, newest);
+    }
+    ask->to = merges_all ? find_run_end(scan, ask->hash) : 0;
+    if (ask->to >= newest) {
+        return choose_newest(hub, ask, newest);
+    }
+    if (ask->to != 0 && (!takes_states(subscription) || (ask->view = gs_hub_earlier_view(hub, ask)) != NULL)) {
+        return 0;
+    }
+    int error = gs_progress_open_window(progress, hub->tail.position + 1, hub->tail.heads, hub->tail.head_count);
+    return error == 0 ? choose_newest(hub, ask, newest) : error;
+}
+
+/* Does the change keep the promise of the open window? A busy aggregate's view may be older than its newest event. The
+ * index is asked only for clients that have resumed before. */
+static bool covers_window(struct gs_hub *hub, const struct gs_change_ask *ask, uint64_t newest) {
+    const struct gs_subscription *subscription = ask->subscription;
+    uint64_t last = 0;
+    return ask->to >= newest ||
+           (subscription->resumed &&
+            gs_tail_version_at(&hub->tail, ask->type, ask->id, subscription->progress.window_end, newest, &last) == 0 &&
+            ask->to >= last);
+}
+
+/* Moves the progress past the change, and remembers the later ones that it stands for. */
+static int pass_change(struct gs_scan *scan, const struct gs_change_ask *ask, uint64_t newest) {
+    struct gs_subscription *subscription = scan->subscription;
+    struct gs_progress *progress = scan->progress;
+    bool is_volatile = ask->to == ask->from;
+    bool is_single = ask->view == NULL && ask->to == ask->from + 1;
+    bool breaks = progress->window_end != 0 && !is_single && !is_volatile && !covers_window(scan->hub, ask, newest);
+    const struct gs_shown_item shown = {.hash = ask->hash,
+                                        .version = is_volatile ? newest : ask->to,
+                                        .window = progress->window_end != 0 && !breaks ? progress->window : 0};
+    int error = gs_scan_reload(scan);
+    if (error == 0 && shown.version > ask->from + 1) {
+        error = gs_shown_put(&subscription->shown, &shown);
+    }
+    if (error != 0) {
+        return error;
+    }
+    uint64_t seq = scan->record->first_seq + scan->change->event;
+    if (seq != subscription->last_seq || !gs_origin_equal(&scan->record->origin, &subscription->last_origin)) {
+        subscription->events_begun++;
+        subscription->last_origin = scan->record->origin;
+        subscription->last_seq = seq;
+    }
+    subscription->has_volatile = subscription->has_volatile || is_volatile;
+    error = gs_progress_pass(progress, scan->record, progress->index + 1);
+    if (breaks) {
+        gs_progress_restart_window(progress);
+    }
+    return error;
+}
+
+static int send_logged(struct gs_scan *scan, struct gs_buffer *out) {
+    struct gs_journal_name name;
+    gs_journal_name_copy(scan->change, &name);
+    struct gs_change_ask ask = {.hash = scan->change->hash,
+                                .type = name.type,
+                                .id = name.id,
+                                .from = scan->change->version - 1,
+                                .subscription = scan->subscription};
+    uint64_t newest = 0;
+    int result = gs_scan_newest(scan, scan->change, &newest);
+    result = result == 0 ? choose(scan, &ask, newest) : result;
+    result = result == 0 ? write_change(scan->hub, &ask, out) : result;
+    int error = result > 0 ? pass_change(scan, &ask, newest) : 0;
+    return error != 0 ? error : result;
+}
+
+/* A round ends when the subscription has passed what the log held at its beginning. Then volatile changes are due even
+ * if the client never reaches the end of the log. True: one has ended. */
+static bool end_round(const struct gs_hub *hub, struct gs_subscription *subscription) {
+    bool ends = subscription->round_end != 0 && subscription->progress.position >= subscription->round_end;
+    if (ends) {
+        subscription->unlogged_due = hub->unlogged.tick;
+    }
+    if (ends || subscription->round_end == 0) {
+        subscription->round_end = hub->tail.position + 1;
+    }
+    return ends;
+}
+
+/* Sends the earlier of the next logged and the next unlogged change. */
+static int step(struct gs_scan *scan, struct gs_buffer *out) {
+    struct gs_hub *hub = scan->hub;
+    struct gs_subscription *subscription = scan->subscription;
+    int found = gs_scan_next(scan);
+    if (found < 0) {
+        return found;
+    }
+    if (subscription->unlogged_tick < hub->unlogged.floor && subscription->has_volatile) {
+        subscription->volatile_is_stale = true;
+    }
+    if ((end_round(hub, subscription) || found == 0) && subscription->volatile_is_stale && is_read(hub, subscription)) {
+        return GS_EGONE; /* only now, so that the durable changes are not lost with it */
+    }
+    const struct gs_recent_item *item = subscription->volatile_is_stale ? NULL : next_unlogged(hub, subscription);
+    if (item != NULL && (found == 0 || item->changed >> GS_TICK_BITS < scan->progress->position ||
+                         item->changed <= subscription->unlogged_due)) {
+        return send_unlogged(hub, subscription, item, out);
+    }
+    return found == 1 ? send_logged(scan, out) : NOTHING;
+}
+
+/* Passes what follows and is not due, so that the cursor says as much as it can. An error will come again. */
+static void end_message(struct gs_scan *scan, struct gs_buffer *out) {
+    struct gs_hub *hub = scan->hub;
+    struct gs_subscription *subscription = scan->subscription;
+    if (gs_scan_next(scan) == 0 && !subscription->volatile_is_stale && next_unlogged(hub, subscription) == NULL &&
+        is_read(hub, subscription)) {
+        gs_subscription_settle(subscription);
+    }
+    gs_buffer_text(out, ",\"cursor\":\"");
+    gs_resume_write_cursor(hub, subscription, out);
+    gs_buffer_text(out, "\"}}");
+}
+
+/* Patterns need a scan of every record that `recent` does not reach. */
+static bool is_too_long_ago(const struct gs_hub *hub, const struct gs_subscription *subscription) {
+    uint64_t position = subscription->progress.position;
+    return subscription->has_patterns && position + GS_PAST_RECORDS_READ <= gs_recent_floor(&hub->recent) &&
+           position > gs_scan_floor(hub, subscription);
+}
+
+int gs_catch_up(struct gs_hub *hub, struct gs_subscription *subscription, struct gs_buffer *out) {
+    struct gs_scan scan = {.hub = hub, .subscription = subscription, .progress = &subscription->progress};
+    int result = gs_resume_from_place(hub, subscription);
+    if (result != 0) {
+        return result;
+    }
+    if (is_too_long_ago(hub, subscription)) {
+        gs_subscription_reset(subscription, "too_long_ago");
+        return GS_EBUSY;
+    }
+    result = FILTERED;
+    for (int i = 0; i < FILTERED_MAX && result == FILTERED; i++) {
+        result = step(&scan, out);
+    }
+    if (result == SENT) {
+        end_message(&scan, out);
+    } else if (result == GS_EGONE) {
+        gs_subscription_reset(subscription, "history_gone");
+        result = GS_EBUSY;
+    } else if (result == NOTHING && is_read(hub, subscription)) {
+        gs_subscription_settle(subscription);
+    } else if (result >= 0) {
+        result = GS_EBUSY;
+    }
+    return result;
+}

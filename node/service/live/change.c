@@ -1,0 +1,186 @@
+#include "node/service/live/change.h"
+
+#include <globalstate/json_document.h>
+
+static const struct gs_slice no_name = {(const uint8_t *)"gs.nothing", sizeof "gs.nothing" - 1};
+static const struct gs_path no_path = {.depth = 1, .names = &no_name};
+const struct gs_view_fields gs_change_no_fields = {.paths = &no_path, .count = 1};
+
+/* Is one path the other, or above it? */
+static bool meet(struct gs_slice a, struct gs_slice b) {
+    struct gs_slice shorter = a.length < b.length ? a : b;
+    struct gs_slice longer = a.length < b.length ? b : a;
+    return gs_slice_compare(shorter, gs_slice_make(longer.bytes, shorter.length)) == 0 &&
+           (shorter.length == longer.length || longer.bytes[shorter.length] == '/');
+}
+
+static bool touches(const struct gs_subscription *subscription, const struct gs_delta *delta) {
+    struct gs_buffer path = {0};
+    bool touched = subscription->field_count == 0;
+    for (uint32_t i = 0; i < delta->count && !touched; i++) {
+        path.length = 0;
+        gs_path_write(&delta->changes[i].path, &path);
+        for (uint32_t j = 0; j < subscription->field_count && !touched; j++) {
+            touched = path.failed != 0 || meet(gs_slice_make(path.bytes, path.length), subscription->fields[j]);
+        }
+    }
+    gs_buffer_close(&path);
+    return touched;
+}
+
+static const struct gs_delta *delta_of(const struct gs_event *event, const struct gs_change_ask *ask) {
+    for (uint32_t i = 0; i < event->change_count; i++) {
+        if (gs_slice_compare(event->changes[i].aggregate_type, ask->type) == 0 &&
+            gs_slice_compare(event->changes[i].aggregate_id, ask->id) == 0) {
+            return &event->changes[i].delta;
+        }
+    }
+    return NULL;
+}
+
+static void write_event(const struct gs_tail *tail, const struct gs_past_record *record, const struct gs_event *event,
+                        struct gs_buffer *out) {
+    struct gs_namer namer = gs_past_namer(&tail->past);
+    gs_json_object(out, NULL);
+    gs_json_open_text(out, "eventId");
+    gs_past_event_id_write(&record->head.origin, event->seq, out);
+    gs_json_close_text(out);
+    gs_json_slice(out, "eventType", event->event_type);
+    gs_json_slice(out, "actor", event->actor);
+    gs_json_open_text(out, "region");
+    namer.write(namer.context, &record->head.origin, out);
+    gs_json_close_text(out);
+    gs_json_end_object(out);
+}
+
+/* What the events of a change say about it. */
+struct said {
+    uint32_t known; /* that the client got in another region */
+    bool touched;   /* a field that is wanted */
+};
+
+/* Names the events, oldest first; leaves the last one's record loaded. */
+static int write_events(struct gs_tail *tail, const struct gs_change_ask *ask, const struct gs_history_entry *entries,
+                        uint32_t count, struct gs_past_record **ret_record, struct said *said, struct gs_buffer *out) {
+    gs_json_array(out, NULL);
+    for (uint32_t i = count; i-- > 0;) {
+        int error = gs_tail_record(tail, entries[i].position, ret_record);
+        const struct gs_past_record *record = *ret_record;
+        if (error != 0) {
+            return error;
+        }
+        const struct gs_event *event = entries[i].event < record->head.count ? &record->events[entries[i].event] : NULL;
+        const struct gs_delta *delta = event != NULL ? delta_of(event, ask) : NULL;
+        if (delta == NULL) {
+            return GS_ECORRUPT;
+        }
+        const struct gs_origin_progress *heard = gs_progress_find(&ask->subscription->progress, &record->head.origin);
+        if (heard != NULL && heard->passed >= event->seq) {
+            said->known++;
+            continue;
+        }
+        said->touched = said->touched || touches(ask->subscription, delta);
+        write_event(tail, record, event, out);
+    }
+    gs_json_end_array(out);
+    return out->failed;
+}
+
+static bool takes_away(const struct gs_delta *delta) {
+    bool found = false;
+    for (uint32_t i = 0; delta != NULL && i < delta->count && !found; i++) {
+        found = delta->changes[i].kind == GS_OP_UNSET;
+    }
+    return found;
+}
+
+/* What the log does not tell: whether anything is left of the aggregate, and of a volatile one its version. If it has
+ * changed again already, the change that follows says so. */
+static int write_outcome(struct gs_tail *tail, const struct gs_change_ask *ask, struct gs_buffer *out) {
+    bool is_volatile = ask->to == ask->from;
+    uint8_t level = 0;
+    int error = 0;
+    struct gs_view *view =
+        gs_gateway_view_from(tail->gateway, ask->type, ask->id, &gs_change_no_fields, &level, &error);
+    if (view == NULL) {
+        return error == GS_ENOMEM ? error : GS_EBUSY;
+    }
+    if (is_volatile) {
+        gs_json_slice(out, "aggregateType", ask->type);
+        gs_json_slice(out, "aggregateId", ask->id);
+        gs_json_uint(out, "version", view->version);
+    }
+    if (!view->exists && (is_volatile || view->version == ask->to)) {
+        gs_json_bool(out, "deleted", true);
+    }
+    error = !view->is_volatile && view->version < ask->to ? GS_EBUSY : 0;
+    gs_view_release(view);
+    return error;
+}
+
+static int write_without_state(struct gs_tail *tail, const struct gs_change_ask *ask,
+                               const struct gs_past_record *record, uint32_t event, struct gs_buffer *out) {
+    const struct gs_past_only only = {.type = ask->type, .id = ask->id};
+    if (record == NULL) {
+        return write_outcome(tail, ask, out);
+    }
+    int error = gs_past_change_write(&tail->past, record, event, &only, ask->ops, out);
+    return error == 0 && takes_away(delta_of(&record->events[event], ask)) ? write_outcome(tail, ask, out) : error;
+}
+
+/* The members of the state's document, without its braces. */
+static void write_state(const struct gs_change_ask *ask, struct gs_buffer *out) {
+    struct gs_slice document = ask->view->json;
+    struct gs_buffer cut = {0};
+    if (ask->subscription->show.count > 0) {
+        gs_fields_write_document(&ask->subscription->show, document, &cut);
+        document = gs_slice_make(cut.bytes, cut.length);
+    }
+    if (cut.failed == 0) {
+        gs_buffer_append(out, document.bytes + 1, document.length - 2);
+    } else {
+        out->failed = cut.failed;
+    }
+    gs_buffer_close(&cut);
+}
+
+/* The members of a state, or of the only event; else names alone. */
+static int write_content(struct gs_tail *tail, const struct gs_change_ask *ask, const struct gs_past_record *record,
+                         uint32_t event, struct gs_buffer *out) {
+    if (ask->view != NULL && ask->view->json.length > 2) {
+        write_state(ask, out);
+    } else if (ask->view != NULL) { /* of a volatile aggregate that is gone nothing is left to show */
+        gs_json_slice(out, "aggregateType", ask->type);
+        gs_json_slice(out, "aggregateId", ask->id);
+    }
+    if (ask->view != NULL && !ask->view->exists) {
+        gs_json_bool(out, "deleted", true);
+    }
+    return ask->view != NULL ? 0 : write_without_state(tail, ask, record, event, out);
+}
+
+int gs_change_write(struct gs_tail *tail, const struct gs_change_ask *ask, struct gs_buffer *out, bool *ret_wanted) {
+    struct gs_history_entry entries[GS_CHANGE_EVENTS_MAX];
+    const struct gs_history_range range = {.first = ask->from + 1, .last = ask->to, .descending = true};
+    struct gs_past_record *record = NULL;
+    struct gs_buffer events = {0};
+    struct said said = {.touched = ask->to == ask->from};
+    uint32_t count = 0;
+    struct gs_history_reader *reader = tail->past.reader;
+    int error = ask->to == ask->from ? 0
+                                     : reader->methods->entries(reader, ask->type, ask->id, &range, entries,
+                                                                GS_CHANGE_EVENTS_MAX, &count);
+    said.touched = said.touched || count < ask->to - ask->from; /* by events that are too many to name, or forgotten */
+    if (error == 0 && count == 0 && ask->view == NULL && ask->to != ask->from) {
+        error = GS_EGONE;
+    }
+    error = error == 0 ? write_events(tail, ask, entries, count, &record, &said, &events) : error;
+    *ret_wanted = error == 0 && said.touched;
+    if (*ret_wanted) {
+        error = write_content(tail, ask, record, count > 0 ? entries[0].event : 0, out);
+        gs_json_raw(out, "events", count == 0 ? gs_slice_make("[]", 2) : gs_slice_make(events.bytes, events.length));
+        gs_json_uint(out, "merged", ask->to == ask->from ? 1 : ask->to - ask->from - said.known);
+    }
+    gs_buffer_close(&events);
+    return error != 0 ? error : out->failed;
+}

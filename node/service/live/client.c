@@ -1,0 +1,198 @@
+/* What a client says, and whose turn it is among its subscriptions. */
+#include "node/service/live/catch_up.h"
+
+#include "node/front/http/problem.h"
+#include "node/service/live/resume.h"
+#include "node/service/request/members.h"
+
+#include <globalstate/json.h>
+#include <globalstate/json_document.h>
+#include <globalstate/text.h>
+
+#include <stdio.h>
+#include <string.h>
+
+enum { DEPTH_MAX = 8 };
+
+/* `{"error":{"id":…, problem}}`. */
+static void refuse(struct gs_client *client, const char *id, const struct gs_problem *problem) {
+    struct gs_http_fault fault = {.problem = *problem};
+    struct gs_buffer text = {0};
+    struct gs_buffer document = {0};
+    gs_http_problem_write(&fault, NULL, &document);
+    gs_buffer_text(&text, "{\"error\":{");
+    if (id[0] != '\0') {
+        gs_json_text(&text, "id", id);
+        gs_buffer_byte(&text, ',');
+    }
+    if (document.length > 1) {
+        gs_buffer_append(&text, document.bytes + 1, document.length - 1);
+    }
+    gs_buffer_byte(&text, '}');
+    gs_client_reply(client, &text);
+    gs_buffer_close(&document);
+    gs_buffer_close(&text);
+}
+
+static struct gs_subscription **find(struct gs_client *client, const char *id) {
+    struct gs_subscription **link = &client->subscriptions;
+    while (*link != NULL && strcmp((*link)->id, id) != 0) {
+        link = &(*link)->next;
+    }
+    return link;
+}
+
+static int subscribe(struct gs_hub *hub, struct gs_client *client, struct gs_slice value, struct gs_problem *problem) {
+    struct gs_subscription *subscription = NULL;
+    int error = gs_subscription_read(value, &client->principal, &subscription, problem);
+    if (error != 0) {
+        return error;
+    }
+    if (*find(client, subscription->id) != NULL) {
+        error = gs_problem_set(problem, GS_EINVAL, "/id", "a live query with this id already exists");
+    } else if (client->subscription_count >= GS_SUBSCRIPTIONS_MAX ||
+               client->selector_count + subscription->selector_count > GS_SUBSCRIPTION_AGGREGATES_MAX) {
+        error = gs_problem_set(problem, GS_ETOOBIG, "/aggregates",
+                               "a connection can have at most %d live queries, with %d aggregates or patterns in total",
+                               GS_SUBSCRIPTIONS_MAX, GS_SUBSCRIPTION_AGGREGATES_MAX);
+    }
+    if (error != 0) {
+        gs_subscription_free(subscription);
+        return error;
+    }
+    subscription->client = client;
+    subscription->next = client->subscriptions;
+    client->subscriptions = subscription;
+    client->subscription_count++;
+    client->selector_count += subscription->selector_count;
+    gs_hub_watch(hub, subscription);
+    return 0;
+}
+
+static int unsubscribe(struct gs_client *client, struct gs_slice id, struct gs_problem *problem) {
+    char name[GS_SUBSCRIPTION_ID_MAX + 1] = "";
+    if (id.length > 0 && id.length < sizeof name) {
+        memcpy(name, id.bytes, id.length);
+        name[id.length] = '\0';
+    }
+    struct gs_subscription **link = find(client, name);
+    struct gs_subscription *subscription = *link;
+    if (subscription == NULL) {
+        return gs_problem_set(problem, GS_ENOTFOUND, "/unsubscribe", "there is no live query with this id");
+    }
+    *link = subscription->next;
+    client->turn = NULL;
+    client->subscription_count--;
+    client->selector_count -= subscription->selector_count;
+    gs_hub_unwatch(subscription);
+    gs_subscription_free(subscription);
+    return 0;
+}
+
+int gs_hub_hear(struct gs_hub *hub, struct gs_client *client, struct gs_slice message) {
+    static const char *const names[] = {"subscribe", "unsubscribe"};
+    struct gs_slice members[2] = {{0}};
+    struct gs_buffer value = {0};
+    struct gs_problem problem = {0};
+    char id[GS_SUBSCRIPTION_ID_MAX + 1] = "";
+    int error = gs_text_parse_json(message, DEPTH_MAX, &value, &problem);
+    if (error == 0) {
+        error = gs_members_read(gs_slice_make(value.bytes, value.length), "", names, 2, members, &problem);
+    }
+    if (error == 0 && (members[0].bytes == NULL) == (members[1].bytes == NULL)) {
+        error = gs_problem_set(&problem, GS_EINVAL, NULL,
+                               "a message requires exactly one of \"subscribe\" and \"unsubscribe\"");
+    } else if (error == 0 && members[0].bytes != NULL) {
+        struct gs_slice name = gs_map_text(members[0], "id");
+        if (gs_id_valid(name) && name.length < sizeof id) {
+            memcpy(id, name.bytes, name.length);
+        }
+        error = subscribe(hub, client, members[0], &problem);
+    } else if (error == 0) {
+        error = unsubscribe(client, gs_map_text(gs_slice_make(value.bytes, value.length), "unsubscribe"), &problem);
+    }
+    if (error != 0) {
+        problem.code = error;
+        refuse(client, id, &problem);
+    }
+    gs_buffer_close(&value);
+    hub->wake(client->owner);
+    return error == GS_ENOMEM || client->replies.failed != 0 ? GS_ENOMEM : 0;
+}
+
+static int write_reset(struct gs_subscription *subscription, struct gs_buffer *out) {
+    gs_json_object(out, NULL);
+    gs_json_object(out, "reset");
+    gs_json_text(out, "id", subscription->id);
+    gs_json_text(out, "reason", subscription->reason);
+    gs_json_end_object(out);
+    gs_json_end_object(out);
+    subscription->step = GS_STEP_SNAPSHOT;
+    return 1;
+}
+
+static int next_of(struct gs_hub *hub, struct gs_subscription *subscription, struct gs_buffer *out) {
+    int error = subscription->step == GS_STEP_WAIT ? gs_resume_from_cursor(hub, subscription) : 0;
+    if (error != 0) {
+        return error;
+    }
+    return subscription->step == GS_STEP_RESET      ? write_reset(subscription, out)
+           : subscription->step == GS_STEP_SNAPSHOT ? gs_snapshot_page(hub, subscription, out)
+                                                    : gs_catch_up(hub, subscription, out);
+}
+
+static int next_reply(struct gs_client *client, struct gs_buffer *out) {
+    const char *reply = (const char *)client->replies.bytes + client->replied;
+    size_t length = strlen(reply);
+    gs_buffer_append(out, reply, length);
+    client->replied += length + 1;
+    if (client->replied == client->replies.length) {
+        gs_buffer_close(&client->replies);
+        client->replied = 0;
+    }
+    return out->failed != 0 ? out->failed : 1;
+}
+
+static int wait_for(struct gs_hub *hub, struct gs_client *client, enum gs_client_wait waits) {
+    gs_hub_wait(hub, client, waits);
+    return 0;
+}
+
+bool gs_client_has_more(const struct gs_client *client) {
+    const struct gs_subscription *one = client->subscriptions;
+    while (one != NULL && one->step == GS_STEP_FOLLOW && !one->behind) {
+        one = one->next;
+    }
+    return one != NULL || client->replies.length > 0;
+}
+
+int gs_hub_next(struct gs_hub *hub, struct gs_client *client, struct gs_buffer *out) {
+    enum gs_client_wait waits = GS_WAITS_NOT;
+    if (client->replies.length > 0) {
+        return next_reply(client, out);
+    }
+    if (hub->tail.past.reader == NULL || hub->head == NULL) {
+        return client->subscription_count > 0 ? wait_for(hub, client, GS_WAITS_A_MOMENT) : 0;
+    }
+    for (uint32_t i = 0; i < client->subscription_count; i++) {
+        struct gs_subscription *subscription = client->turn != NULL ? client->turn : client->subscriptions;
+        client->turn = subscription->next;
+        if (subscription->step == GS_STEP_FOLLOW && !subscription->behind) {
+            continue;
+        }
+        int error = next_of(hub, subscription, out);
+        if (error == 1) {
+            return out->failed != 0 ? out->failed : 1;
+        }
+        if (error == GS_ENOMEM) {
+            return error;
+        }
+        out->length = 0;
+        if (error == GS_HTTP_ENOTCAUGHTUP && waits == GS_WAITS_NOT) {
+            waits = GS_WAITS_FOR_REGIONS;
+        } else if (error != 0 && error != GS_HTTP_ENOTCAUGHTUP) {
+            waits = GS_WAITS_A_MOMENT; /* a store or a core that does not answer will do so again */
+        }
+    }
+    return wait_for(hub, client, waits);
+}

@@ -1,0 +1,335 @@
+#include "node/service/live/hub.h"
+
+#include "node/base/clock.h"
+#include "node/runtime/gateway/news.h"
+#include "node/service/live/catch_up.h"
+#include "node/service/live/views.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    WATCHERS = 16384,
+    SOON_MS = 1,        /* for the index */
+    HURRY_MS = 4,       /* between demands for the index, each of which costs writers some of the disk … */
+    HURRY_MANY_MS = 20, /* … so that they are rarer where more than HURRY_FEW records wait */
+    HURRY_FEW = 2,
+    WAITING_MS = 5,     /* for the core, or other regions */
+    AWAY_MS = 100,      /* for a store that does not answer */
+    DISTANT_MS = 200,   /* between looks at clients that wait for other regions */
+    IDLE_RECORDS = 1024 /* more than these are passed over after a time without clients */
+};
+
+static const struct gs_slice no_id;
+
+int gs_hub_open(struct gs_hub *hub, struct gs_gateway *gateway, const char *region, void (*wake)(void *owner)) {
+    *hub = (struct gs_hub){.tail = {.gateway = gateway, .region = region}, .wake = wake};
+    randombytes_buf(hub->recent.secret, sizeof hub->recent.secret);
+    memcpy(hub->unlogged.secret, hub->recent.secret, sizeof hub->recent.secret);
+    hub->watchers = calloc(WATCHERS, sizeof(struct gs_selector *));
+    hub->watcher_count = WATCHERS;
+    hub->views = gs_hub_views_new();
+    hub->scratch = malloc(sizeof *hub->scratch);
+    if (hub->watchers == NULL || hub->views == NULL || hub->scratch == NULL) {
+        gs_hub_close(hub);
+        return GS_ENOMEM;
+    }
+    return 0;
+}
+
+void gs_hub_close(struct gs_hub *hub) {
+    gs_tail_close(&hub->tail);
+    gs_recent_close(&hub->recent);
+    gs_recent_close(&hub->unlogged);
+    gs_journal_close(&hub->journal);
+    gs_place_release(hub->head);
+    gs_hub_views_free(hub->views);
+    free(hub->scratch);
+    free(hub->watchers);
+    *hub = (struct gs_hub){0};
+}
+
+struct gs_client *gs_hub_join(struct gs_hub *hub, struct gs_principal *principal, void *owner) {
+    struct gs_client *client = calloc(1, sizeof *client);
+    if (client == NULL) {
+        return NULL;
+    }
+    client->principal = *principal;
+    *principal = (struct gs_principal){0};
+    client->owner = owner;
+    client->next = hub->clients;
+    client->link = &hub->clients;
+    if (client->next != NULL) {
+        client->next->link = &client->next;
+    }
+    hub->clients = client;
+    hub->client_count++;
+    return client;
+}
+
+void gs_hub_watch(struct gs_hub *hub, struct gs_subscription *subscription) {
+    for (uint32_t i = 0; i < subscription->selector_count; i++) {
+        struct gs_selector *selector = &subscription->selectors[i];
+        selector->hash = gs_recent_hash(&hub->recent, selector->type, selector->is_prefix ? no_id : selector->id);
+        struct gs_selector **chain = &hub->watchers[selector->hash & (hub->watcher_count - 1)];
+        selector->next = *chain;
+        selector->link = chain;
+        if (selector->next != NULL) {
+            selector->next->link = &selector->next;
+        }
+        *chain = selector;
+    }
+    gs_subscription_sort_selectors(subscription);
+}
+
+void gs_hub_unwatch(struct gs_subscription *subscription) {
+    for (uint32_t i = 0; i < subscription->selector_count; i++) {
+        struct gs_selector *selector = &subscription->selectors[i];
+        *selector->link = selector->next;
+        if (selector->next != NULL) {
+            selector->next->link = selector->link;
+        }
+    }
+}
+
+void gs_hub_leave(struct gs_hub *hub, struct gs_client *client) {
+    *client->link = client->next;
+    if (client->next != NULL) {
+        client->next->link = client->link;
+    }
+    hub->client_count--;
+    gs_hub_wait(hub, client, GS_WAITS_NOT);
+    for (struct gs_subscription *one = client->subscriptions, *next; one != NULL; one = next) {
+        next = one->next;
+        gs_hub_unwatch(one);
+        gs_subscription_free(one);
+    }
+    gs_principal_close(&client->principal);
+    gs_buffer_close(&client->replies);
+    free(client);
+    if (hub->client_count == 0) {
+        hub->idle = true;
+        gs_tail_rest(&hub->tail);
+    }
+}
+
+void gs_client_reply(struct gs_client *client, const struct gs_buffer *message) {
+    gs_buffer_append(&client->replies, message->bytes, message->length);
+    gs_buffer_byte(&client->replies, 0);
+}
+
+/* From here on it has something to hear. */
+static void fall_behind(struct gs_hub *hub, struct gs_subscription *subscription) {
+    if (subscription->step == GS_STEP_FOLLOW && !subscription->behind) {
+        subscription->behind = true;
+        subscription->place = gs_place_retain(hub->head);
+        hub->wake(subscription->client->owner);
+    }
+}
+
+static void mark(struct gs_hub *hub, uint64_t hash, struct gs_slice type, struct gs_slice id) {
+    struct gs_selector *selector = hub->watchers[hash & (hub->watcher_count - 1)];
+    for (; selector != NULL; selector = selector->next) {
+        if (selector->hash == hash && gs_selector_matches(selector, type, id)) {
+            fall_behind(hub, selector->subscription);
+        }
+    }
+}
+
+static int on_record(void *context, const struct gs_past_record *record) {
+    struct gs_hub *hub = context;
+    const struct gs_journal_record *summary = NULL;
+    int error = gs_journal_add(&hub->journal, &hub->recent, record, &summary);
+    for (uint32_t i = 0; error == 0 && i < summary->change_count; i++) {
+        const struct gs_journal_change *change = &summary->changes[i];
+        error =
+            gs_recent_note(&hub->recent, change->hash, change->type, change->id, summary->position, change->version);
+        mark(hub, change->hash, change->type, change->id);
+        mark(hub, change->type_hash, change->type, change->id);
+    }
+    return error;
+}
+
+static int move_head(struct gs_hub *hub) {
+    struct gs_buffer cursor = {0};
+    gs_tail_write_cursor(&hub->tail, &cursor);
+    struct gs_place *head = cursor.failed != 0 ? NULL
+                                               : gs_place_new(hub->unlogged.tick, hub->tail.position + 1,
+                                                              gs_slice_make(cursor.bytes, cursor.length));
+    gs_buffer_close(&cursor);
+    if (head == NULL) {
+        return GS_ENOMEM;
+    }
+    gs_place_release(hub->head);
+    hub->head = head;
+    return 0;
+}
+
+/* Volatile changes may have been missed: subscriptions that may hold such states have to get them anew. */
+static void begin_run(struct gs_hub *hub) {
+    hub->run = (uint64_t)randombytes_random() << 16 | randombytes_uniform(UINT16_MAX) | 1;
+    hub->generation = hub->tail.generation;
+    for (struct gs_client *client = hub->clients; client != NULL; client = client->next) {
+        for (struct gs_subscription *one = client->subscriptions; one != NULL; one = one->next) {
+            if (one->has_volatile && (one->step == GS_STEP_FOLLOW || one->behind)) {
+                one->volatile_is_stale = true;
+                fall_behind(hub, one);
+            }
+        }
+    }
+}
+
+/* Nothing is known of what was before the end of the log. */
+static int begin(struct gs_hub *hub) {
+    gs_journal_close(&hub->journal);
+    gs_recent_begin(&hub->recent, hub->tail.position);
+    gs_recent_begin(&hub->unlogged, hub->tail.position);
+    int error = move_head(hub);
+    if (error == 0) {
+        begin_run(hub);
+    }
+    return error;
+}
+
+/* Places in the log of before mean nothing any more. */
+static void reset_all(struct gs_hub *hub) {
+    for (struct gs_client *client = hub->clients; client != NULL; client = client->next) {
+        for (struct gs_subscription *one = client->subscriptions; one != NULL; one = one->next) {
+            if (one->step == GS_STEP_FOLLOW || one->behind) {
+                gs_subscription_reset(one, "history_gone");
+            }
+        }
+        hub->wake(client->owner);
+    }
+}
+
+/* The volatile aggregates that have changed: the log knows nothing of them. */
+static int take_names(struct gs_hub *hub) {
+    struct gs_buffer names = {0};
+    int error = 0;
+    if (gs_news_take_names(gs_gateway_news(hub->tail.gateway), &names)) {
+        begin_run(hub);
+        reset_all(hub); /* nobody knows which are missing */
+    }
+    for (size_t at = 0; at < names.length && error == 0;) {
+        const char *name = (const char *)names.bytes + at;
+        const char *slash = strchr(name, '/');
+        size_t length = strlen(name);
+        at += length + 1;
+        if (slash != NULL) {
+            struct gs_slice type = gs_slice_make(name, (size_t)(slash - name));
+            struct gs_slice id = gs_slice_make(slash + 1, length - type.length - 1);
+            uint64_t hash = gs_recent_hash(&hub->recent, type, id);
+            error = gs_recent_note(&hub->unlogged, hash, type, id, hub->tail.position, 0);
+            mark(hub, hash, type, id);
+            mark(hub, gs_recent_hash(&hub->recent, type, no_id), type, id);
+        }
+    }
+    gs_buffer_close(&names);
+    return error;
+}
+
+void gs_hub_wait(struct gs_hub *hub, struct gs_client *client, enum gs_client_wait waits) {
+    hub->waiting -= client->waits == GS_WAITS_A_MOMENT ? 1 : 0;
+    hub->distant -= client->waits == GS_WAITS_FOR_REGIONS ? 1 : 0;
+    hub->waiting += waits == GS_WAITS_A_MOMENT ? 1 : 0;
+    hub->distant += waits == GS_WAITS_FOR_REGIONS ? 1 : 0;
+    client->waits = waits;
+}
+
+static void wake_waiting(struct gs_hub *hub, enum gs_client_wait waits) {
+    uint32_t left = waits == GS_WAITS_A_MOMENT ? hub->waiting : hub->distant;
+    for (struct gs_client *client = hub->clients; client != NULL && left > 0; client = client->next) {
+        if (client->waits == waits) {
+            left--;
+            gs_hub_wait(hub, client, GS_WAITS_NOT);
+            hub->wake(client->owner);
+        }
+    }
+}
+
+/* Thousands may come from a region that has fallen, with cursors that this one has not caught up with: each look at
+ * them costs as much as a message to each. True: another one is due in DISTANT_MS. */
+static bool look_after_distant(struct gs_hub *hub, uint64_t now_ms) {
+    uint64_t news = gs_news_count(gs_gateway_news(hub->tail.gateway));
+    if (hub->distant == 0 || news == hub->distant_news) {
+        return false;
+    }
+    if (now_ms - hub->distant_ms < DISTANT_MS) {
+        return true;
+    }
+    hub->distant_ms = now_ms;
+    hub->distant_news = news;
+    wake_waiting(hub, GS_WAITS_FOR_REGIONS);
+    return false;
+}
+
+/* A look at the log of now, which may be another one than before. */
+static int look(struct gs_hub *hub) {
+    int error = gs_tail_look(&hub->tail);
+    if (error == 0 && hub->idle && hub->tail.last - hub->tail.position > IDLE_RECORDS) {
+        hub->tail.begun = false;
+        error = gs_tail_look(&hub->tail);
+        error = error == 0 ? GS_EWENTBACK : error;
+    }
+    if (error == GS_EWENTBACK || (error == 0 && hub->head == NULL)) {
+        error = begin(hub);
+        reset_all(hub);
+    } else if (error == 0 && hub->generation != hub->tail.generation) {
+        gs_journal_close(&hub->journal);
+        begin_run(hub); /* the core was loaded again, without its volatile aggregates */
+    }
+    hub->idle = hub->idle && error != 0;
+    return error;
+}
+
+/* What was written since the last turn. */
+static int read_on(struct gs_hub *hub, bool *ret_more) {
+    uint64_t position = hub->tail.position;
+    int error = gs_tail_read(&hub->tail, on_record, hub, ret_more);
+    error = error == 0 ? take_names(hub) : error;
+    if (hub->tail.position != position || hub->unlogged.tick != hub->head->tick) {
+        int failed = move_head(hub);
+        error = error == 0 ? failed : error;
+    }
+    return error;
+}
+
+/* Has the index written that is waited for. After how many milliseconds it is worth another look. */
+static uint32_t hurry(struct gs_hub *hub, uint64_t now_ms) {
+    uint64_t behind = hub->tail.last - hub->tail.indexed;
+    uint64_t pause_ms = behind > HURRY_FEW ? HURRY_MANY_MS : HURRY_MS;
+    if (now_ms - hub->hurried_ms < pause_ms) {
+        return hub->tail.indexed < hub->hurried_for ? SOON_MS : (uint32_t)(hub->hurried_ms + pause_ms - now_ms);
+    }
+    hub->hurried_ms = now_ms;
+    hub->hurried_for = hub->tail.last;
+    gs_history_hurry(gs_gateway_history(hub->tail.gateway));
+    return SOON_MS;
+}
+
+uint32_t gs_hub_turn(struct gs_hub *hub) {
+    bool more = false;
+    if (hub->client_count == 0) {
+        return 0;
+    }
+    int error = look(hub);
+    uint64_t position = hub->tail.position;
+    uint64_t now_ms = gs_mono_ms();
+    hub->turns += error == 0 ? 1 : 0;
+    error = error == 0 ? read_on(hub, &more) : error;
+    bool waiting = hub->waiting > 0;
+    if (hub->tail.position != position || now_ms - hub->woken_ms >= WAITING_MS) {
+        hub->woken_ms = now_ms;
+        wake_waiting(hub, GS_WAITS_A_MOMENT);
+    }
+    bool distant = look_after_distant(hub, now_ms);
+    if (error != 0) {
+        return AWAY_MS;
+    }
+    if (more && hub->tail.position >= hub->tail.indexed) {
+        return hurry(hub, now_ms);
+    }
+    return more ? SOON_MS : waiting ? WAITING_MS : distant ? DISTANT_MS : 0;
+}

@@ -1,0 +1,107 @@
+#include "node/service/live/journal.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static void evict(struct gs_journal *journal, uint32_t slot) {
+    if (journal->records[slot] != NULL) {
+        journal->bytes -= journal->records[slot]->bytes;
+        free(journal->records[slot]);
+        journal->records[slot] = NULL;
+    }
+}
+
+void gs_journal_close(struct gs_journal *journal) {
+    for (uint32_t slot = 0; journal->bytes > 0; slot++) {
+        evict(journal, slot);
+    }
+    free((void *)journal->records);
+    *journal = (struct gs_journal){0};
+}
+
+const struct gs_journal_record *gs_journal_find(const struct gs_journal *journal, uint64_t position) {
+    const struct gs_journal_record *record =
+        journal->records != NULL ? journal->records[position % GS_JOURNAL_RECORDS_MAX] : NULL;
+    return record != NULL && record->position == position ? record : NULL;
+}
+
+/* A summary with room for the changes and, after them, their names. NULL when out of memory. */
+static struct gs_journal_record *allocate(const struct gs_past_record *record) {
+    uint32_t count = 0;
+    size_t bytes = sizeof(struct gs_journal_record);
+    for (uint32_t i = 0; i < record->head.count; i++) {
+        for (uint32_t j = 0; j < record->events[i].change_count; j++, count++) {
+            const struct gs_event_change *change = &record->events[i].changes[j];
+            bytes += sizeof(struct gs_journal_change) + change->aggregate_type.length + change->aggregate_id.length;
+        }
+    }
+    struct gs_journal_record *summary = malloc(bytes);
+    if (summary != NULL) {
+        *summary = (struct gs_journal_record){.position = record->position,
+                                              .origin = record->head.origin,
+                                              .first_seq = record->head.first_seq,
+                                              .event_count = record->head.count,
+                                              .change_count = count,
+                                              .bytes = bytes};
+    }
+    return summary;
+}
+
+static struct gs_slice copy_name(uint8_t **names, struct gs_slice name) {
+    memcpy(*names, name.bytes, name.length);
+    *names += name.length;
+    return gs_slice_make(*names - name.length, name.length);
+}
+
+void gs_journal_name_copy(const struct gs_journal_change *change, struct gs_journal_name *ret_name) {
+    uint8_t *names = ret_name->bytes;
+    ret_name->type = copy_name(&names, change->type);
+    ret_name->id = copy_name(&names, change->id);
+}
+
+static int fill(struct gs_journal_record *summary, const struct gs_recent *recent,
+                const struct gs_past_record *record) {
+    struct gs_slice versions = gs_slice_make(record->versions.bytes, record->versions.length);
+    struct gs_version_vector vector = {0};
+    struct gs_journal_change *next = summary->changes;
+    uint8_t *names = (uint8_t *)(summary->changes + summary->change_count);
+    int error = 0;
+    for (uint32_t i = 0; i < record->head.count && error == 0; i++) {
+        for (uint32_t j = 0; j < record->events[i].change_count && error == 0; j++, next++) {
+            const struct gs_event_change *change = &record->events[i].changes[j];
+            *next = (struct gs_journal_change){.event = i, .part = j};
+            next->type = copy_name(&names, change->aggregate_type);
+            next->id = copy_name(&names, change->aggregate_id);
+            next->hash = gs_recent_hash(recent, next->type, next->id);
+            next->type_hash = gs_recent_hash(recent, next->type, (struct gs_slice){0});
+            error = gs_version_number_read(&versions, &next->version);
+            error = error == 0 ? gs_version_vector_read(&versions, &vector) : error;
+        }
+    }
+    gs_version_vector_close(&vector);
+    return error;
+}
+
+int gs_journal_add(struct gs_journal *journal, const struct gs_recent *recent, const struct gs_past_record *record,
+                   const struct gs_journal_record **ret_summary) {
+    if (journal->records == NULL) {
+        journal->records =
+            (struct gs_journal_record **)calloc(GS_JOURNAL_RECORDS_MAX, sizeof(struct gs_journal_record *));
+    }
+    struct gs_journal_record *summary = journal->records != NULL ? allocate(record) : NULL;
+    int error = summary != NULL ? fill(summary, recent, record) : GS_ENOMEM;
+    if (error != 0) {
+        free(summary);
+        return error;
+    }
+    uint32_t slot = (uint32_t)(record->position % GS_JOURNAL_RECORDS_MAX);
+    evict(journal, slot);
+    while (journal->bytes > 0 && journal->bytes + summary->bytes > GS_JOURNAL_BYTES_MAX) {
+        evict(journal, journal->hand);
+        journal->hand = (journal->hand + 1) % GS_JOURNAL_RECORDS_MAX;
+    }
+    journal->records[slot] = summary;
+    journal->bytes += summary->bytes;
+    *ret_summary = summary;
+    return 0;
+}

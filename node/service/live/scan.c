@@ -1,0 +1,278 @@
+#include "node/service/live/scan.h"
+
+enum {
+    /* Work is counted in changes of cached summaries that were compared. */
+    WORK_MAX = 262144,
+    RECORD_WORK = 4,    /* a cached summary */
+    STORE_WORK = 256,   /* a record or an index entry that is read from the store */
+    NEAR_RECORDS = 256, /* so few are scanned rather than skipped by the index … */
+    NAME_RECORDS = 8,   /* … and so many more for each aggregate that would have to be looked up */
+    NAMES_MAX = GS_SUBSCRIPTION_AGGREGATES_MAX
+};
+
+uint64_t gs_scan_floor(const struct gs_hub *hub, const struct gs_subscription *subscription) {
+    uint64_t floor = 0;
+    for (uint32_t i = 0; hub->tail.base.position > 0 && i < subscription->selector_count; i++) {
+        uint64_t own = gs_base_floor(&hub->tail.base, subscription->selectors[i].type);
+        floor = own > floor ? own : floor;
+    }
+    return floor;
+}
+
+int gs_scan_newest(struct gs_scan *scan, const struct gs_journal_change *change, uint64_t *ret_version) {
+    struct gs_hub *hub = scan->hub;
+    const struct gs_recent_item *item = gs_recent_find(&hub->recent, change->hash, change->type, change->id);
+    if (item != NULL) {
+        *ret_version = item->version;
+        return 0;
+    }
+    gs_subscription_note_ahead(scan->subscription, hub->turns); /* the index may be ahead of the hub */
+    scan->work += STORE_WORK;
+    struct gs_history_reader *reader = hub->tail.past.reader;
+    int error = reader->methods->version(reader, change->type, change->id, ret_version);
+    return error == 0 && *ret_version < change->version ? GS_EGONE : error;
+}
+
+static int load(struct gs_scan *scan, uint64_t position, const struct gs_journal_record **ret_summary) {
+    struct gs_hub *hub = scan->hub;
+    struct gs_past_record *record = NULL;
+    *ret_summary = gs_journal_find(&hub->journal, position);
+    scan->work += *ret_summary != NULL ? RECORD_WORK : STORE_WORK;
+    if (*ret_summary != NULL) {
+        return 0;
+    }
+    int error = gs_tail_record(&hub->tail, position, &record);
+    error = error == 0 ? gs_journal_add(&hub->journal, &hub->recent, record, ret_summary) : error;
+    scan->work += error == 0 ? (uint64_t)(*ret_summary)->change_count * RECORD_WORK : 0;
+    return error;
+}
+
+int gs_scan_reload(struct gs_scan *scan) {
+    int error = load(scan, scan->progress->position, &scan->record);
+    scan->change = error == 0 ? &scan->record->changes[scan->progress->index] : NULL;
+    return error;
+}
+
+static bool is_in_window(const struct gs_progress *progress, const struct gs_shown_item *shown) {
+    return progress->window_end != 0 && shown->window == progress->window;
+}
+
+/* The aggregates that may have a change for the subscription. */
+struct names {
+    struct name {
+        uint64_t hash;
+        struct gs_slice type, id;
+    } items[NAMES_MAX];
+    uint32_t count;
+    bool complete;
+};
+
+static void add_name(struct names *names, uint64_t hash, struct gs_slice type, struct gs_slice id) {
+    names->complete = names->count < NAMES_MAX;
+    if (names->complete) {
+        names->items[names->count++] = (struct name){.hash = hash, .type = type, .id = id};
+    }
+}
+
+static void find_names(struct gs_scan *scan, struct names *names) {
+    const struct gs_subscription *subscription = scan->subscription;
+    const struct gs_recent *recent = &scan->hub->recent;
+    uint64_t tick = scan->progress->position << GS_TICK_BITS;
+    bool reaches = scan->progress->position > gs_recent_floor(recent);
+    names->count = 0;
+    names->complete = reaches || !subscription->has_patterns;
+    for (uint32_t i = 0; !subscription->has_patterns && i < subscription->selector_count; i++) {
+        const struct gs_selector *selector = &subscription->selectors[i];
+        const struct gs_recent_item *item = gs_recent_find(recent, selector->hash, selector->type, selector->id);
+        if (!reaches || (item != NULL && item->changed > tick)) {
+            add_name(names, selector->hash, selector->type, selector->id);
+        }
+    }
+    for (uint32_t at = gs_recent_after(recent, tick);
+         subscription->has_patterns && names->complete && at < recent->order_count; at++) {
+        const struct gs_recent_item *item = recent->order[at].item;
+        if (item->changed == recent->order[at].tick &&
+            gs_subscription_wants(subscription, item->hash, item->type_hash, gs_recent_type(item),
+                                  gs_recent_id(item))) {
+            add_name(names, item->hash, gs_recent_type(item), gs_recent_id(item));
+        }
+    }
+}
+
+/* Lowers `*position` to the record with the aggregate's next change that has to be examined. */
+static int find_next_change(struct gs_scan *scan, const struct name *name, uint64_t *position) {
+    struct gs_history_reader *reader = scan->hub->tail.past.reader;
+    const struct gs_progress *progress = scan->progress;
+    const struct gs_shown_item *shown = gs_shown_find(&scan->subscription->shown, name->hash);
+    struct gs_history_entry entry;
+    uint64_t newest = 0;
+    uint64_t version = 0;
+    uint32_t count = 0;
+    scan->work += STORE_WORK;
+    int error = reader->methods->version(reader, name->type, name->id, &newest);
+    if (error == 0 && newest > 0) {
+        error = gs_tail_version_at(&scan->hub->tail, name->type, name->id, progress->position, newest, &version);
+    }
+    if (shown != NULL && shown->version > version && (progress->window_end == 0 || is_in_window(progress, shown))) {
+        version = shown->version;
+    }
+    if (error == 0 && version < newest) {
+        const struct gs_history_range range = {.first = version + 1, .last = newest};
+        error = reader->methods->entries(reader, name->type, name->id, &range, &entry, 1, &count);
+        *position = error == 0 && count > 0 && entry.position < *position ? entry.position : *position;
+        error = error == 0 && count == 0 ? GS_EGONE : error;
+    }
+    return error;
+}
+
+/* Where few aggregates have changed in many records, the index says which record comes next. Attempts are spaced so
+ * that they cost no more than the scan between them. */
+static int skip_records(struct gs_scan *scan) {
+    struct gs_progress *progress = scan->progress;
+    uint64_t end = progress->window_end != 0 ? progress->window_end : scan->hub->tail.position + 1;
+    uint64_t left = end - progress->position;
+    struct names names;
+    progress->skip_at = progress->position + NEAR_RECORDS;
+    if (left <= (scan->subscription->has_patterns ? NEAR_RECORDS : scan->subscription->selector_count)) {
+        return 0;
+    }
+    find_names(scan, &names);
+    uint64_t worth = NEAR_RECORDS + ((uint64_t)names.count * NAME_RECORDS);
+    progress->skip_at = progress->position + worth;
+    if (!names.complete || (names.count > 0 && left <= worth)) {
+        return 0;
+    }
+    int error = 0;
+    for (uint32_t i = 0; i < names.count && error == 0 && end > progress->position; i++) {
+        error = find_next_change(scan, &names.items[i], &end);
+    }
+    if (error == 0 && end > progress->position) {
+        gs_progress_skip(progress, end);
+        progress->skip_at = end + 1 + ((uint64_t)names.count * NAME_RECORDS);
+    }
+    return error;
+}
+
+/* Counts the aggregate's events in the window, from one end of `range` on until the first that is outside. Before the
+ * current change (`descending`), only those count that were passed in the window. */
+static int count_in_window(struct gs_scan *scan, const struct name *name, const struct gs_history_range *range,
+                           uint32_t enough, uint32_t *count) {
+    struct gs_history_reader *reader = scan->hub->tail.past.reader;
+    struct gs_history_entry entries[GS_SINGLE_CHANGES_MAX + 1];
+    uint32_t found = 0;
+    scan->work += STORE_WORK;
+    int error = reader->methods->entries(reader, name->type, name->id, range, entries, enough - *count, &found);
+    for (uint32_t i = 0; i < found && error == 0 && entries[i].position <= scan->hub->tail.position; i++) {
+        const struct gs_journal_record *record = NULL;
+        error = load(scan, entries[i].position, &record);
+        const struct gs_origin_progress *entry = error == 0 ? gs_progress_find(scan->progress, &record->origin) : NULL;
+        uint64_t seq = entry != NULL ? record->first_seq + entries[i].event : 0;
+        if (entry == NULL || seq < entry->first || seq > entry->limit ||
+            (range->descending && (entry->first == 0 || seq > entry->passed))) {
+            break;
+        }
+        ++*count;
+    }
+    return error == GS_ENOTFOUND ? 0 : error;
+}
+
+/* Finds out whether an earlier connection has sent the aggregate merged (progress.h), and notes the answer. In doubt it
+ * has not: then a change is repeated, never lost. Uses the journal. */
+static int examine_inherited(struct gs_scan *scan, const struct gs_journal_change *change) {
+    struct gs_subscription *subscription = scan->subscription;
+    struct gs_journal_name copy;
+    gs_journal_name_copy(change, &copy);
+    const struct name name = {.hash = change->hash, .type = copy.type, .id = copy.id};
+    const struct gs_history_range before = {.first = 1, .last = change->version - 1, .descending = true};
+    const struct gs_history_range after = {.first = change->version, .last = change->version + GS_SINGLE_CHANGES_MAX};
+    uint32_t enough = gs_subscription_merges_all(subscription) ? 1 : GS_SINGLE_CHANGES_MAX + 1;
+    uint32_t count = 0;
+    uint64_t newest = 0;
+    int error = gs_scan_newest(scan, change, &newest);
+    if (error == 0 && before.last > 0 && newest >= enough) {
+        error = count_in_window(scan, &name, &before, enough, &count);
+    }
+    if (error == 0 && count > 0 && count < enough) {
+        error = count_in_window(scan, &name, &after, enough, &count);
+    }
+    const struct gs_shown_item shown = {
+        .hash = name.hash, .window = scan->progress->window, .covers_window = count >= enough};
+    return error == 0 ? gs_shown_put(&subscription->shown, &shown) : error;
+}
+
+/* Passes a change that a state or a merged change has covered already. */
+static int pass_shown(struct gs_scan *scan, const struct gs_shown_item *shown, uint32_t index) {
+    uint64_t newest = 0;
+    bool is_older = scan->progress->window_end != 0 && !is_in_window(scan->progress, shown);
+    int error = is_older ? gs_scan_newest(scan, &scan->record->changes[index], &newest) : 0;
+    error = error == 0 ? gs_progress_pass(scan->progress, scan->record, index + 1) : error;
+    if (error == 0 && shown->version < newest) {
+        gs_progress_restart_window(scan->progress); /* the client lacks later events of this aggregate */
+    }
+    return error;
+}
+
+/* Examines the wanted change at `index`. 1: it is due; 0: the scan continues from the progress. */
+static int examine(struct gs_scan *scan, uint32_t index) {
+    const struct gs_journal_record *record = scan->record;
+    const struct gs_journal_change *change = &record->changes[index];
+    struct gs_progress *progress = scan->progress;
+    const struct gs_shown_item *shown = gs_shown_find(&scan->subscription->shown, change->hash);
+    int error = gs_progress_pass(progress, record, index);
+    if (error != 0) {
+        return error;
+    }
+    if (shown != NULL && change->version <= shown->version) {
+        return pass_shown(scan, shown, index);
+    }
+    if (progress->inherited && shown == NULL) {
+        return examine_inherited(scan, change);
+    }
+    if (shown != NULL && shown->covers_window && is_in_window(progress, shown) &&
+        record->first_seq + change->event <= gs_progress_find(progress, &record->origin)->limit) {
+        return gs_progress_pass(progress, record, index + 1);
+    }
+    scan->change = change;
+    return 1;
+}
+
+static int scan_record(struct gs_scan *scan) {
+    struct gs_progress *progress = scan->progress;
+    int error = load(scan, progress->position, &scan->record);
+    if (error == GS_ENOTFOUND && progress->position <= scan->hub->tail.base.position) {
+        gs_progress_skip(progress, progress->position + 1); /* it held only events of other types */
+        return 0;
+    }
+    if (error != 0) {
+        return error;
+    }
+    const struct gs_journal_record *record = scan->record;
+    uint64_t bits = scan->subscription->hash_bits;
+    for (uint32_t index = progress->index; index < record->change_count; index++, scan->work++) {
+        const struct gs_journal_change *change = &record->changes[index];
+        if ((bits & (gs_hash_bit(change->hash) | gs_hash_bit(change->type_hash))) != 0 &&
+            gs_subscription_wants(scan->subscription, change->hash, change->type_hash, change->type, change->id) &&
+            !gs_progress_has(progress, record, change)) {
+            return examine(scan, index);
+        }
+    }
+    return gs_progress_pass(progress, record, record->change_count);
+}
+
+int gs_scan_next(struct gs_scan *scan) {
+    const struct gs_tail *tail = &scan->hub->tail;
+    struct gs_progress *progress = scan->progress;
+    if (progress->position <= tail->base.position &&
+        progress->position <= gs_scan_floor(scan->hub, scan->subscription)) {
+        return GS_EGONE;
+    }
+    int result = 0;
+    while (result == 0 && progress->position <= tail->position) {
+        if (scan->work >= WORK_MAX) {
+            return GS_EBUSY;
+        }
+        bool may_skip = progress->position >= progress->skip_at && progress->index == 0 && progress->event == 0;
+        result = may_skip ? skip_records(scan) : scan_record(scan);
+    }
+    return result;
+}

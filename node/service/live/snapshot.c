@@ -1,0 +1,217 @@
+/* The states that a subscription begins with, page by page, each page at one cut. What changes meanwhile comes after
+ * the last page: the versions that were shown are remembered until then. */
+#include "node/service/live/catch_up.h"
+
+#include "node/core/exchange/command.h"
+#include "node/service/live/change.h"
+#include "node/service/live/resume.h"
+#include "node/service/request/json_walk.h"
+
+#include <globalstate/json_document.h>
+
+#include <string.h>
+
+enum { PAGE = 50 };
+
+static struct gs_slice copy(struct gs_arena *arena, struct gs_slice text) {
+    return gs_slice_make(gs_arena_copy(arena, text.bytes, text.length), text.length);
+}
+
+/* The ids after `after` that begin with the selector's, at most PAGE. A list may end before that, and go on. */
+static int list_ids(struct gs_hub *hub, const struct gs_selector *selector, struct gs_slice after,
+                    struct gs_command *read, bool *ret_more) {
+    struct gs_command *list = gs_command_new(GS_COMMAND_LIST);
+    struct gs_read_key *keys = gs_arena_alloc(&read->arena, PAGE * sizeof *keys);
+    if (list == NULL || keys == NULL) {
+        gs_command_free(list);
+        return GS_ENOMEM;
+    }
+    list->list_type = selector->type;
+    list->list_after = after;
+    list->list_limit = PAGE;
+    list->list_prefix = selector->id;
+    list->fields = gs_change_no_fields;
+    gs_gateway_call(hub->tail.gateway, list);
+    int error = list->error;
+    struct gs_slice page = gs_slice_make(list->json.bytes, error == 0 ? list->json.length : 0);
+    struct gs_json_walk item = gs_json_walk_into(gs_json_member(page, "items"));
+    while (error == 0 && read->key_count < PAGE && gs_json_walk_next(&item)) {
+        struct gs_slice quoted = gs_json_member(item.open, "aggregateId"); /* ids need no escapes */
+        if (quoted.length > 2) {
+            struct gs_slice id = copy(&read->arena, gs_slice_make(quoted.bytes + 1, quoted.length - 2));
+            error = id.bytes == NULL ? GS_ENOMEM : 0;
+            keys[read->key_count++] = (struct gs_read_key){.aggregate_type = selector->type, .aggregate_id = id};
+        }
+    }
+    read->keys = keys;
+    *ret_more = read->key_count > 0 && !gs_slice_is(gs_json_member(page, "next"), "null");
+    gs_command_free(list);
+    return error;
+}
+
+/* The next page of a pattern, or several selectors that each name one aggregate. */
+static int choose_keys(struct gs_hub *hub, struct gs_subscription *subscription, struct gs_command *read) {
+    const struct gs_selector *selector = &subscription->selectors[subscription->page_selector];
+    if (subscription->from_now) {
+        subscription->from_now = false;
+        subscription->page_selector = subscription->selector_count;
+        return 0;
+    }
+    if (selector->is_prefix) {
+        struct gs_slice after = gs_slice_make(subscription->page_after, strlen(subscription->page_after));
+        bool more = false;
+        int error = list_ids(hub, selector, after, read, &more);
+        if (error == 0 && more) {
+            struct gs_slice last = read->keys[read->key_count - 1].aggregate_id;
+            memcpy(subscription->page_after, last.bytes, last.length);
+            subscription->page_after[last.length] = '\0';
+        } else if (error == 0) {
+            subscription->page_after[0] = '\0';
+            subscription->page_selector++;
+        }
+        return error;
+    }
+    struct gs_read_key *keys = gs_arena_alloc(&read->arena, PAGE * sizeof *keys);
+    while (keys != NULL && read->key_count < PAGE && subscription->page_selector < subscription->selector_count &&
+           !subscription->selectors[subscription->page_selector].is_prefix) {
+        selector = &subscription->selectors[subscription->page_selector++];
+        keys[read->key_count++] = (struct gs_read_key){.aggregate_type = selector->type, .aggregate_id = selector->id};
+    }
+    read->keys = keys;
+    return keys == NULL ? GS_ENOMEM : 0;
+}
+
+static bool shows_states(const struct gs_subscription *subscription) {
+    return subscription->content != GS_CONTENT_NONE &&
+           gs_subscription_takes_states(subscription, &subscription->client->principal);
+}
+
+/* Who does not want states, or may not see them, learns which version there is. */
+static void write_item(const struct gs_subscription *subscription, const struct gs_read_key *key,
+                       const struct gs_view *view, struct gs_buffer *out) {
+    if (shows_states(subscription) && subscription->show.count > 0) {
+        gs_json_name(out, NULL);
+        gs_fields_write_document(&subscription->show, view->json, out);
+        return;
+    }
+    if (shows_states(subscription)) {
+        gs_json_raw(out, NULL, view->json);
+        return;
+    }
+    gs_json_object(out, NULL);
+    gs_json_slice(out, "aggregateType", key->aggregate_type);
+    gs_json_slice(out, "aggregateId", key->aggregate_id);
+    gs_json_uint(out, "version", view->version);
+    gs_json_raw(out, "vectorClock", gs_json_member(view->json, "vectorClock"));
+    gs_json_end_object(out);
+}
+
+static int write_items(struct gs_hub *hub, struct gs_subscription *subscription, const struct gs_command *read,
+                       struct gs_buffer *out) {
+    const struct gs_principal *principal = &subscription->client->principal;
+    int error = 0;
+    for (uint32_t i = 0; i < read->key_count && error == 0; i++) {
+        const struct gs_read_key *key = &read->keys[i];
+        const struct gs_view *view = read->views[i];
+        uint64_t hash = gs_recent_hash(&hub->recent, key->aggregate_type, key->aggregate_id);
+        if (view == NULL || gs_shown_find(&subscription->shown, hash) != NULL ||
+            !gs_principal_covers(principal, key->aggregate_type, key->aggregate_id)) {
+            continue; /* two selectors may name it */
+        }
+        if (view->exists) {
+            write_item(subscription, key, view, out);
+        }
+        const struct gs_shown_item shown = {.hash = hash, .version = view->is_volatile ? 0 : view->version};
+        error = gs_shown_put(&subscription->shown, &shown);
+        subscription->has_volatile = subscription->has_volatile || view->is_volatile;
+    }
+    return error;
+}
+
+static int write_page(struct gs_hub *hub, struct gs_subscription *subscription, struct gs_command *read,
+                      struct gs_buffer *out) {
+    read->fields = shows_states(subscription) ? gs_subscription_view_fields(subscription) : gs_change_no_fields;
+    int error = choose_keys(hub, subscription, read);
+    if (error == 0 && read->key_count > 0) {
+        gs_gateway_call(hub->tail.gateway, read);
+        error = read->error;
+        gs_subscription_note_ahead(subscription, hub->turns);
+    }
+    gs_json_object(out, NULL);
+    gs_json_object(out, "snapshot");
+    gs_json_text(out, "id", subscription->id);
+    gs_json_array(out, "items");
+    error = error == 0 ? write_items(hub, subscription, read, out) : error;
+    gs_json_end_array(out);
+    bool more = error != 0 || subscription->page_selector < subscription->selector_count;
+    subscription->step = more ? GS_STEP_SNAPSHOT : GS_STEP_FOLLOW;
+    gs_json_bool(out, "more", more);
+    if (more) {
+        gs_json_bool(out, "resumable", true);
+    }
+    gs_json_open_text(out, "cursor");
+    gs_resume_write_cursor(hub, subscription, out);
+    gs_json_close_text(out);
+    gs_json_end_object(out);
+    gs_json_end_object(out);
+    return error != 0 ? error : out->failed;
+}
+
+int gs_snapshot_find_volatile(struct gs_hub *hub, struct gs_subscription *subscription) {
+    static const char any_id[] = "gs.nothing"; /* a view says how its type is stored, also if it shows nothing */
+    struct gs_command *read = gs_command_new(GS_COMMAND_READ);
+    struct gs_read_key *keys =
+        read != NULL ? gs_arena_alloc(&read->arena, subscription->selector_count * sizeof *keys) : NULL;
+    if (keys == NULL) {
+        gs_command_free(read);
+        return GS_ENOMEM;
+    }
+    for (uint32_t i = 0; i < subscription->selector_count; i++) {
+        struct gs_slice type = subscription->selectors[i].type;
+        if (i == 0 || gs_slice_compare(type, subscription->selectors[i - 1].type) != 0) {
+            keys[read->key_count++] =
+                (struct gs_read_key){.aggregate_type = type, .aggregate_id = gs_slice_make(any_id, sizeof any_id - 1)};
+        }
+    }
+    read->keys = keys;
+    gs_gateway_call(hub->tail.gateway, read);
+    int error = read->error;
+    subscription->has_volatile = false;
+    for (uint32_t i = 0; error == 0 && i < read->key_count; i++) {
+        subscription->has_volatile = subscription->has_volatile || read->views[i]->is_volatile;
+    }
+    gs_command_free(read);
+    return error;
+}
+
+static int begin_snapshot(struct gs_hub *hub, struct gs_subscription *subscription) {
+    int error = gs_snapshot_find_volatile(hub, subscription);
+    if (error != 0) {
+        return error;
+    }
+    subscription->behind = true;
+    subscription->place = gs_place_retain(hub->head);
+    subscription->page_selector = 0;
+    subscription->page_after[0] = '\0';
+    return gs_resume_from_place(hub, subscription);
+}
+
+int gs_snapshot_page(struct gs_hub *hub, struct gs_subscription *subscription, struct gs_buffer *out) {
+    int error = subscription->behind ? 0 : begin_snapshot(hub, subscription);
+    if (error != 0) {
+        return error;
+    }
+    uint32_t selector = subscription->page_selector;
+    char after[GS_ID_BYTES_MAX + 1];
+    memcpy(after, subscription->page_after, sizeof after);
+    struct gs_command *read = gs_command_new(GS_COMMAND_READ);
+    error = read == NULL ? GS_ENOMEM : write_page(hub, subscription, read, out);
+    gs_command_free(read);
+    if (error != 0) { /* the core is busy, or away: the same page again in a moment */
+        subscription->page_selector = selector;
+        memcpy(subscription->page_after, after, sizeof after);
+        out->length = 0;
+        return error == GS_ENOMEM ? error : GS_EBUSY;
+    }
+    return 1;
+}

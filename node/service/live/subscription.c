@@ -1,0 +1,304 @@
+#include "node/service/live/subscription.h"
+
+#include "node/front/http/fault.h"
+#include "node/service/live/hub.h"
+#include "node/service/request/members.h"
+
+#include <globalstate/json.h>
+
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { FIELD_MAX = 512 };
+
+bool gs_selector_matches(const struct gs_selector *selector, struct gs_slice type, struct gs_slice id) {
+    if (gs_slice_compare(selector->type, type) != 0) {
+        return false;
+    }
+    return selector->is_prefix
+               ? id.length >= selector->id.length &&
+                     (selector->id.length == 0 || memcmp(id.bytes, selector->id.bytes, selector->id.length) == 0)
+               : gs_slice_compare(selector->id, id) == 0;
+}
+
+static int compare_hashes(const void *a, const void *b) {
+    uint64_t left = (*(struct gs_selector *const *)a)->hash;
+    uint64_t right = (*(struct gs_selector *const *)b)->hash;
+    return (left > right) - (left < right);
+}
+
+void gs_subscription_sort_selectors(struct gs_subscription *subscription) {
+    qsort(subscription->by_hash, subscription->selector_count, sizeof(struct gs_selector *), compare_hashes);
+    for (uint32_t i = 0; i < subscription->selector_count; i++) {
+        subscription->hash_bits |= gs_hash_bit(subscription->selectors[i].hash);
+    }
+}
+
+static bool has_selector(const struct gs_subscription *subscription, uint64_t hash, struct gs_slice type,
+                         struct gs_slice id) {
+    uint32_t low = 0;
+    for (uint32_t high = subscription->selector_count; low < high;) {
+        uint32_t middle = low + (high - low) / 2;
+        if (subscription->by_hash[middle]->hash < hash) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    for (; low < subscription->selector_count && subscription->by_hash[low]->hash == hash; low++) {
+        if (gs_selector_matches(subscription->by_hash[low], type, id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool gs_subscription_wants(const struct gs_subscription *subscription, uint64_t hash, uint64_t type_hash,
+                           struct gs_slice type, struct gs_slice id) {
+    return (has_selector(subscription, hash, type, id) ||
+            (subscription->has_patterns && has_selector(subscription, type_hash, type, id))) &&
+           gs_principal_covers(&subscription->client->principal, type, id);
+}
+
+bool gs_subscription_takes_states(const struct gs_subscription *subscription, const struct gs_principal *principal) {
+    return subscription->content != GS_CONTENT_VERSIONS && gs_principal_has(principal, GS_SCOPE_STATE_READ);
+}
+
+void gs_subscription_free(struct gs_subscription *subscription) {
+    if (subscription != NULL) {
+        gs_place_release(subscription->place);
+        gs_progress_close(&subscription->progress);
+        gs_shown_close(&subscription->shown);
+        free(subscription->since);
+        gs_arena_close(&subscription->arena);
+        free(subscription);
+    }
+}
+
+/* False: the value is missing, or no text of at most `max` bytes. */
+static bool read_text(struct gs_slice value, size_t max, struct gs_slice *ret_text) {
+    struct gs_reader reader;
+    gs_reader_init(&reader, value.bytes, value.length);
+    *ret_text = value.bytes == NULL ? (struct gs_slice){0} : gs_read_str(&reader, max);
+    return value.bytes != NULL && reader.error == 0;
+}
+
+static int keep(struct gs_subscription *subscription, struct gs_slice text, struct gs_slice *ret_copy) {
+    *ret_copy = gs_slice_make(gs_arena_copy(&subscription->arena, text.bytes, text.length), text.length);
+    return ret_copy->bytes == NULL ? GS_ENOMEM : 0;
+}
+
+/* What follows the name of the type: "id", where "*" is all of them, or "prefix". */
+static int read_id(struct gs_slice id, struct gs_slice prefix, const char *at, struct gs_selector *selector,
+                   struct gs_problem *problem) {
+    struct gs_slice text = {0};
+    if ((id.bytes == NULL) == (prefix.bytes == NULL)) {
+        return gs_problem_set(problem, GS_EINVAL, at, "requires either an id (\"*\" for all) or a prefix");
+    }
+    bool is_text = read_text(id.bytes != NULL ? id : prefix, GS_ID_BYTES_MAX, &text);
+    selector->is_prefix = id.bytes == NULL || gs_slice_is(text, "*");
+    selector->id = id.bytes != NULL && selector->is_prefix ? gs_slice_make(text.bytes, 0) : text;
+    if (!is_text || ((selector->id.length > 0 || !selector->is_prefix) && !gs_id_valid(selector->id))) {
+        return gs_problem_set(problem, GS_EINVAL, at, "must consist of letters, digits and _.:- (or be \"*\")");
+    }
+    return 0;
+}
+
+static bool covers(const struct gs_principal *principal, const struct gs_selector *selector) {
+    return selector->is_prefix || gs_principal_covers(principal, selector->type, selector->id);
+}
+
+static int read_selector(struct gs_slice value, uint32_t index, const struct gs_principal *principal,
+                         struct gs_subscription *subscription, struct gs_problem *problem) {
+    static const char *const names[] = {"type", "id", "prefix"};
+    struct gs_selector *selector = &subscription->selectors[index];
+    struct gs_slice members[3];
+    char prefix[GS_FIELD_SIZE];
+    snprintf(prefix, sizeof prefix, "/aggregates/%u", (unsigned)index);
+    int error = gs_members_read(value, prefix, names, 3, members, problem);
+    error = error == 0 ? gs_member_name(members[0], prefix, names[0], &selector->type, problem) : error;
+    error = error == 0 ? read_id(members[1], members[2], prefix, selector, problem) : error;
+    error = error == 0 ? keep(subscription, selector->type, &selector->type) : error;
+    error = error == 0 ? keep(subscription, selector->id, &selector->id) : error;
+    if (error == 0 && !covers(principal, selector)) {
+        error =
+            gs_problem_set(problem, GS_HTTP_EFORBIDDEN, prefix, "the token's aggregates do not include this aggregate");
+    }
+    selector->subscription = subscription;
+    subscription->by_hash[index] = selector;
+    subscription->has_patterns = subscription->has_patterns || selector->is_prefix;
+    return error;
+}
+
+static int read_aggregates(struct gs_slice value, const struct gs_principal *principal,
+                           struct gs_subscription *subscription, struct gs_problem *problem) {
+    struct gs_reader reader;
+    uint32_t count = 0;
+    int error = gs_member_array(value, "", "aggregates", &reader, &count, problem);
+    if (error == 0 && (count == 0 || count > GS_SUBSCRIPTION_AGGREGATES_MAX)) {
+        error = gs_problem_set(problem, GS_EINVAL, "/aggregates", "must have 1 to %d items",
+                               GS_SUBSCRIPTION_AGGREGATES_MAX);
+    }
+    if (error == 0) {
+        subscription->selectors = gs_arena_alloc(&subscription->arena, count * sizeof *subscription->selectors);
+        subscription->by_hash = gs_arena_alloc(&subscription->arena, count * sizeof(struct gs_selector *));
+        error = subscription->selectors == NULL || subscription->by_hash == NULL ? GS_ENOMEM : 0;
+    }
+    for (uint32_t i = 0; i < count && error == 0; i++) {
+        subscription->selectors[i] = (struct gs_selector){0};
+        error = read_selector(gs_skip_value(&reader), i, principal, subscription, problem);
+        subscription->selector_count = i + 1;
+    }
+    return error;
+}
+
+static int read_fields(struct gs_slice value, struct gs_subscription *subscription, struct gs_problem *problem) {
+    struct gs_reader reader;
+    uint32_t count = 0;
+    int error = gs_member_array(value, "", "fields", &reader, &count, problem);
+    if (error == 0 && (count == 0 || count > GS_SUBSCRIPTION_FIELDS_MAX)) {
+        error = gs_problem_set(problem, GS_EINVAL, "/fields", "must have 1 to %d items", GS_SUBSCRIPTION_FIELDS_MAX);
+    }
+    if (error == 0) {
+        subscription->fields = gs_arena_alloc(&subscription->arena, count * sizeof *subscription->fields);
+        error = subscription->fields == NULL ? GS_ENOMEM : 0;
+    }
+    for (uint32_t i = 0; i < count && error == 0; i++) {
+        struct gs_slice field = {0};
+        if (!read_text(gs_skip_value(&reader), FIELD_MAX, &field) || field.length == 0 || field.bytes[0] != '/') {
+            return gs_problem_set(problem, GS_EINVAL, "/fields", "must be paths like \"/hp\"");
+        }
+        error = keep(subscription, field, &subscription->fields[i]);
+        subscription->field_count = i + 1;
+    }
+    return error;
+}
+
+/* Folds a value into a hash that is the same in every region. */
+static uint64_t mix(uint64_t hash, struct gs_slice value) {
+    uint8_t key[crypto_shorthash_KEYBYTES] = {0};
+    uint8_t result[crypto_shorthash_BYTES];
+    for (size_t i = 0; i < sizeof hash; i++) {
+        key[i] = (uint8_t)(hash >> (8 * i));
+    }
+    crypto_shorthash(result, value.bytes != NULL ? value.bytes : key, value.length, key);
+    for (size_t i = 0; i < sizeof hash; i++) {
+        hash = hash << 8 | result[i];
+    }
+    return hash;
+}
+
+static int read_show(struct gs_slice value, struct gs_subscription *subscription, struct gs_problem *problem) {
+    struct gs_fields *show = &subscription->show;
+    struct gs_arena *arena = &subscription->arena;
+    struct gs_reader reader;
+    uint32_t count = 0;
+    int error = gs_member_array(value, "", "show", &reader, &count, problem);
+    if (error == 0 && (count == 0 || count > GS_FIELDS_MAX)) {
+        error = gs_problem_set(problem, GS_EINVAL, "/show", "must have 1 to %d items", GS_FIELDS_MAX);
+    }
+    if (error == 0) {
+        show->items = gs_arena_alloc(arena, count * sizeof *show->items);
+        show->paths = gs_arena_alloc(arena, count * sizeof *show->paths);
+        error = show->items == NULL || show->paths == NULL ? GS_ENOMEM : 0;
+    }
+    for (uint32_t i = 0; i < count && error == 0; i++) {
+        struct gs_slice text = {0};
+        error = read_text(gs_skip_value(&reader), SIZE_MAX, &text) && text.length > 0 ? 0 : GS_EINVAL;
+        error = error == 0 ? keep(subscription, text, &text) : error;
+        error = error == 0 ? gs_field_parse(text, arena, &show->items[i]) : error;
+        error = error == 0 ? gs_path_parse(text, arena, &show->paths[i]) : error;
+        if (error != 0 && error != GS_ENOMEM) {
+            return gs_problem_set(problem, GS_EINVAL, "/show", "must be JSON Pointers like \"/bag/iron\"");
+        }
+    }
+    show->count = count;
+    subscription->show_hash = mix(0, value);
+    return error;
+}
+
+static int read_content(struct gs_slice value, const struct gs_principal *principal,
+                        struct gs_subscription *subscription, struct gs_problem *problem) {
+    static const char *const names[] = {"state", "changes", "none", "versions"};
+    static const uint32_t scopes[] = {GS_SCOPE_STATE_READ, GS_SCOPE_EVENTS_READ,
+                                      GS_SCOPE_STATE_READ | GS_SCOPE_EVENTS_READ,
+                                      GS_SCOPE_STATE_READ | GS_SCOPE_EVENTS_READ};
+    struct gs_slice text = gs_slice_make("state", 5);
+    if (value.bytes != NULL) {
+        (void)read_text(value, FIELD_MAX, &text);
+    }
+    for (uint32_t i = 0; i < sizeof names / sizeof *names; i++) {
+        if (gs_slice_is(text, names[i])) {
+            subscription->content = (enum gs_subscription_content)i;
+            return gs_principal_has(principal, scopes[i])
+                       ? 0
+                       : gs_problem_set(problem, GS_HTTP_EFORBIDDEN, "/content", "the token does not have the scope %s",
+                                        gs_scope_name(i == 1 ? GS_SCOPE_EVENTS_READ : GS_SCOPE_STATE_READ));
+        }
+    }
+    return gs_problem_set(problem, GS_EINVAL, "/content", "must be \"state\", \"changes\", \"none\" or \"versions\"");
+}
+
+static int read_since(struct gs_slice value, const char *member, struct gs_subscription *subscription,
+                      struct gs_problem *problem) {
+    struct gs_slice text = {0};
+    if (read_text(value, GS_CURSOR_MAX, &text) && gs_slice_is(text, "now")) {
+        subscription->from_now = true;
+        return 0;
+    }
+    subscription->since = malloc(sizeof *subscription->since);
+    if (subscription->since == NULL) {
+        return GS_ENOMEM;
+    }
+    if (!read_text(value, GS_CURSOR_MAX, &text) || !gs_cursor_parse(text, subscription->since)) {
+        return gs_problem_set(problem, GS_EINVAL, member, "is not a cursor issued by a node");
+    }
+    return 0;
+}
+
+static int read_name(struct gs_slice value, struct gs_subscription *subscription, struct gs_problem *problem) {
+    struct gs_slice id = {0};
+    if (!read_text(value, GS_SUBSCRIPTION_ID_MAX, &id) || !gs_id_valid(id)) {
+        return gs_problem_set(problem, GS_EINVAL, "/id", "must be a name of at most %d characters: [A-Za-z0-9_.:-]",
+                              GS_SUBSCRIPTION_ID_MAX);
+    }
+    memcpy(subscription->id, id.bytes, id.length);
+    return 0;
+}
+
+int gs_subscription_read(struct gs_slice value, const struct gs_principal *principal,
+                         struct gs_subscription **ret_subscription, struct gs_problem *problem) {
+    static const char *const names[] = {"id", "aggregates", "content", "fields", "since", "show", "page"};
+    struct gs_slice members[7];
+    struct gs_subscription *subscription = calloc(1, sizeof *subscription);
+    if (subscription == NULL) {
+        return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for a live query");
+    }
+    int error = gs_members_read(value, "", names, 7, members, problem);
+    error = error == 0 ? read_name(members[0], subscription, problem) : error;
+    error = error == 0 ? read_content(members[2], principal, subscription, problem) : error;
+    error = error == 0 ? read_aggregates(members[1], principal, subscription, problem) : error;
+    if (error == 0 && members[3].bytes != NULL) {
+        error = read_fields(members[3], subscription, problem);
+    }
+    if (error == 0 && members[4].bytes != NULL) {
+        error = read_since(members[4], "/since", subscription, problem);
+    }
+    if (error == 0 && members[6].bytes != NULL) {
+        error = members[4].bytes == NULL ? read_since(members[6], "/page", subscription, problem)
+                                         : gs_problem_set(problem, GS_EINVAL, "/page", "cannot be combined with since");
+    }
+    if (error == 0 && members[5].bytes != NULL) {
+        error = read_show(members[5], subscription, problem);
+    }
+    if (error != 0) {
+        gs_subscription_free(subscription);
+        return error == GS_ENOMEM ? gs_problem_set(problem, error, NULL, "out of memory for a live query") : error;
+    }
+    subscription->fingerprint = mix(mix(subscription->show_hash + subscription->content, members[1]), members[3]);
+    subscription->step = subscription->since != NULL ? GS_STEP_WAIT : GS_STEP_SNAPSHOT;
+    *ret_subscription = subscription;
+    return 0;
+}

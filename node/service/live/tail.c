@@ -1,0 +1,222 @@
+#include "node/service/live/tail.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { NEWEST = 8 /* entries that are looked at before the rest is halved */ };
+
+static int load_names(struct gs_tail *tail) {
+    struct gs_command *names = gs_command_new(GS_COMMAND_ORIGINS);
+    if (names == NULL) {
+        return GS_ENOMEM;
+    }
+    gs_gateway_call(tail->gateway, names);
+    if (names->error != 0) {
+        int error = names->error;
+        gs_command_free(names);
+        return error;
+    }
+    gs_command_free(tail->names);
+    tail->names = names;
+    tail->past.origins = names->origins;
+    tail->past.origin_count = names->origin_count;
+    tail->past.region = tail->region;
+    tail->log = gs_cursor_log_of(tail->region, names->origins, names->origin_count);
+    return 0;
+}
+
+static int set_head(struct gs_tail *tail, const gs_origin *origin, uint64_t seq) {
+    uint32_t at = 0;
+    while (at < tail->head_count && gs_origin_compare(&tail->heads[at].origin, origin) < 0) {
+        at++;
+    }
+    if (at < tail->head_count && gs_origin_equal(&tail->heads[at].origin, origin)) {
+        tail->heads[at].seq = seq;
+        return 0;
+    }
+    if (gs_array_grow(NULL, &tail->heads, tail->head_count, &tail->head_capacity, 8, sizeof *tail->heads) != 0) {
+        return GS_ENOMEM;
+    }
+    memmove(tail->heads + at + 1, tail->heads + at, (tail->head_count - at) * sizeof *tail->heads);
+    tail->heads[at] = (struct gs_causal_head){.origin = *origin, .seq = seq};
+    tail->head_count++;
+    return 0;
+}
+
+int gs_tail_record(struct gs_tail *tail, uint64_t position, struct gs_past_record **ret_record) {
+    struct gs_problem problem = {0};
+    int error = gs_past_records_get(&tail->past, &tail->records, position, ret_record, &problem);
+    if (error == GS_ECORRUPT) {
+        gs_history_pool_note_damage(gs_gateway_history(tail->gateway));
+    }
+    return error;
+}
+
+/* What names a record, also of one that is not indexed yet. */
+static int read_hash(const struct gs_tail *tail, uint64_t position, gs_hash *ret_hash) {
+    struct gs_history_reader *reader = tail->past.reader;
+    struct gs_buffer bytes = {0};
+    struct gs_record parts;
+    struct gs_batch_head head;
+    int error = reader->methods->record(reader, position, &bytes);
+    error = error == 0 ? gs_record_parse(gs_slice_make(bytes.bytes, bytes.length), &parts) : error;
+    error = error == 0 ? gs_batch_parse_head(parts.batch.bytes, parts.batch.length, &head) : error;
+    if (error == 0) {
+        *ret_hash = head.hash;
+    }
+    gs_buffer_close(&bytes);
+    return error;
+}
+
+/* At the end of the log. What the gate said before the look is in it: it may be less than all, never more. */
+static int begin(struct gs_tail *tail, const struct gs_causal_token *stored) {
+    int error = load_names(tail);
+    tail->head_count = 0;
+    for (uint32_t i = 0; i < stored->count && error == 0; i++) {
+        error = set_head(tail, &stored->heads[i].origin, stored->heads[i].seq);
+    }
+    gs_past_records_close(&tail->records);
+    tail->hash = (gs_hash){0};
+    if (error == 0 && tail->last > tail->base.position) {
+        error = read_hash(tail, tail->last, &tail->hash);
+    }
+    tail->position = error == 0 ? tail->last : 0;
+    tail->begun = error == 0;
+    return error;
+}
+
+/* Can reading go on? Not if records are gone before they were read. And a store that was opened again may hold another
+ * log: then the last record that was read is not there. */
+static bool is_same_log(struct gs_tail *tail, uint64_t generation) {
+    gs_hash hash = {0};
+    if (!tail->begun || tail->last < tail->position || tail->position < tail->base.position) {
+        return false;
+    }
+    if (tail->generation == generation || tail->position == 0) {
+        return true;
+    }
+    gs_past_records_close(&tail->records);
+    return read_hash(tail, tail->position, &hash) == 0 && memcmp(&hash, &tail->hash, sizeof hash) == 0;
+}
+
+static int look(struct gs_tail *tail, const struct gs_causal_token *stored) {
+    struct gs_history_pool *pool = gs_gateway_history(tail->gateway);
+    uint64_t generation = gs_history_generation(pool);
+    int error = gs_history_follow(pool, &tail->past.reader);
+    if (error != 0) {
+        tail->past.reader = NULL;
+        return error;
+    }
+    struct gs_history_reader *reader = tail->past.reader;
+    error = reader->methods->extent(reader, &tail->last, &tail->indexed);
+    error = error == 0 ? reader->methods->base(reader, &tail->base) : error;
+    if (error == 0 && !is_same_log(tail, generation)) {
+        bool was_another = tail->begun;
+        error = begin(tail, stored);
+        error = error == 0 && was_another ? GS_EWENTBACK : error;
+    }
+    tail->generation = error == 0 || error == GS_EWENTBACK ? generation : tail->generation;
+    return error;
+}
+
+int gs_tail_look(struct gs_tail *tail) {
+    struct gs_buffer text = {0};
+    struct gs_causal_token *stored = malloc(sizeof *stored);
+    gs_tail_rest(tail);
+    gs_causal_gate_write_token(gs_gateway_causal_gate(tail->gateway), &text);
+    int error = stored == NULL || text.failed != 0 ? GS_ENOMEM : 0;
+    error = error == 0 ? gs_causal_token_parse(gs_slice_make(text.bytes, text.length), stored) : error;
+    error = error == 0 ? look(tail, stored) : error;
+    if (error != 0 && error != GS_EWENTBACK) {
+        gs_tail_rest(tail);
+    }
+    gs_buffer_close(&text);
+    free(stored);
+    return error;
+}
+
+void gs_tail_rest(struct gs_tail *tail) {
+    if (tail->past.reader != NULL) {
+        gs_history_return(gs_gateway_history(tail->gateway), tail->past.reader);
+        tail->past.reader = NULL;
+    }
+}
+
+void gs_tail_close(struct gs_tail *tail) {
+    gs_tail_rest(tail);
+    gs_past_records_close(&tail->records);
+    gs_command_free(tail->names);
+    gs_base_close(&tail->base);
+    free(tail->heads);
+    *tail = (struct gs_tail){0};
+}
+
+int gs_tail_read(struct gs_tail *tail, int (*read)(void *context, const struct gs_past_record *record), void *context,
+                 bool *ret_more) {
+    uint64_t end =
+        tail->indexed < tail->position + GS_TAIL_RECORDS_MAX ? tail->indexed : tail->position + GS_TAIL_RECORDS_MAX;
+    uint32_t changes = 0;
+    int error = 0;
+    while (error == 0 && tail->position < end && changes < GS_TAIL_CHANGES_MAX) {
+        struct gs_past_record *record = NULL;
+        error = gs_tail_record(tail, tail->position + 1, &record);
+        if (error == 0 && gs_past_origin(&tail->past, &record->head.origin) == NULL) {
+            error = load_names(tail); /* somebody writes for the first time */
+        }
+        error = error == 0 ? read(context, record) : error;
+        error = error == 0 ? set_head(tail, &record->head.origin, gs_batch_last_seq(&record->head)) : error;
+        for (uint32_t i = 0; error == 0 && i < record->head.count; i++) {
+            changes += record->events[i].change_count;
+        }
+        if (error == 0) {
+            tail->hash = record->head.hash;
+            tail->position++;
+        }
+    }
+    *ret_more = tail->position < tail->last;
+    return error;
+}
+
+void gs_tail_write_cursor(const struct gs_tail *tail, struct gs_buffer *out) {
+    char token[GS_CAUSAL_TOKEN_MAX + 1];
+    gs_causal_token_write(tail->heads, tail->head_count, token);
+    gs_cursor_write(tail->position + 1, 0, &tail->log, gs_slice_make(token, strlen(token)), out);
+}
+
+/* The first entry of the versions `first` to `last` that there is. */
+static int first_entry(struct gs_tail *tail, struct gs_slice type, struct gs_slice id, uint64_t first, uint64_t last,
+                       struct gs_history_entry *ret_entry) {
+    const struct gs_history_range range = {.first = first, .last = last};
+    uint32_t count = 0;
+    int error = tail->past.reader->methods->entries(tail->past.reader, type, id, &range, ret_entry, 1, &count);
+    return error == 0 && count == 0 ? GS_ENOTFOUND : error;
+}
+
+int gs_tail_version_at(struct gs_tail *tail, struct gs_slice type, struct gs_slice id, uint64_t position,
+                       uint64_t version, uint64_t *ret_version) {
+    struct gs_history_entry newest[NEWEST];
+    const struct gs_history_range range = {.first = 1, .last = version, .descending = true};
+    uint32_t count = 0;
+    int error = tail->past.reader->methods->entries(tail->past.reader, type, id, &range, newest, NEWEST, &count);
+    for (uint32_t i = 0; i < count && error == 0; i++) {
+        if (newest[i].position < position) {
+            *ret_version = newest[i].version;
+            return 0;
+        }
+    }
+    uint64_t low = 0;                                                    /* before the position … */
+    uint64_t high = count > 0 ? newest[count - 1].version : version + 1; /* … and not */
+    while (error == 0 && low + 1 < high) {
+        struct gs_history_entry entry = {0};
+        uint64_t middle = low + (high - low) / 2;
+        error = first_entry(tail, type, id, middle, high - 1, &entry);
+        if (error == 0 && entry.position < position) {
+            low = entry.version;
+        } else {
+            high = middle;
+            error = error == GS_ENOTFOUND ? 0 : error;
+        }
+    }
+    *ret_version = low;
+    return error;
+}

@@ -1,0 +1,174 @@
+#include "node/service/live/views.h"
+
+#include "node/base/clock.h"
+
+#include <stdlib.h>
+
+enum {
+    SLOTS = 256,
+    TEXT_MAX = 65536, /* of a text that is cached for the next client */
+    FRESH_TURNS = 16, /* a view that is ahead of the index stays until that has caught up */
+    /* The budget for earlier states, in replayed events: it grows with time, up to a maximum. */
+    BUDGET_MAX = 16384,
+    BUDGET_PER_MS = 2,
+    REBUILD_COST = 16
+};
+
+/* `key` combines the aggregate, the fields that are shown and, where it matters, the version. */
+struct view_slot {
+    uint64_t key;
+    struct gs_view *view;
+    uint64_t turn; /* when it was taken */
+};
+
+struct text_slot {
+    uint64_t key;
+    uint64_t from, to;
+    int kind; /* 0: there is none */
+    struct gs_buffer text;
+};
+
+struct gs_hub_views {
+    struct view_slot current[SLOTS], earlier[SLOTS];
+    struct text_slot texts[SLOTS];
+    int64_t budget;
+    uint64_t budget_ms;
+};
+
+struct gs_hub_views *gs_hub_views_new(void) {
+    return calloc(1, sizeof(struct gs_hub_views));
+}
+
+void gs_hub_views_free(struct gs_hub_views *views) {
+    for (int i = 0; views != NULL && i < SLOTS; i++) {
+        gs_view_release(views->current[i].view);
+        gs_view_release(views->earlier[i].view);
+        gs_buffer_close(&views->texts[i].text);
+    }
+    free(views);
+}
+
+static uint64_t key_of(const struct gs_change_ask *ask, uint64_t version) {
+    return (ask->hash ^ ask->subscription->show_hash) + version;
+}
+
+static struct view_slot *slot_of(struct view_slot slots[SLOTS], uint64_t key) {
+    struct view_slot *slot = &slots[key % SLOTS];
+    if (slot->key != key) {
+        gs_view_release(slot->view);
+        *slot = (struct view_slot){.key = key};
+    }
+    return slot;
+}
+
+static struct gs_view *read_view(struct gs_hub *hub, const struct gs_change_ask *ask, int *ret_error) {
+    const struct gs_view_fields fields = gs_subscription_view_fields(ask->subscription);
+    uint8_t level = 0;
+    return gs_gateway_view_from(hub->tail.gateway, ask->type, ask->id, &fields, &level, ret_error);
+}
+
+int gs_hub_current_view(struct gs_hub *hub, const struct gs_change_ask *ask, uint64_t newest,
+                        const struct gs_view **ret_view) {
+    struct view_slot *slot = slot_of(hub->views->current, key_of(ask, 0));
+    /* A view of this turn shows all that the turn has heard of. If it is too old, the log is ahead of the core. */
+    bool usable = slot->view != NULL && (slot->turn == hub->turns ||
+                                         (newest > 0 && !slot->view->is_volatile && slot->view->version > ask->from &&
+                                          (slot->view->version == newest || hub->turns - slot->turn < FRESH_TURNS)));
+    if (!usable) {
+        int error = 0;
+        struct gs_view *view = read_view(hub, ask, &error);
+        if (view == NULL) {
+            return error == GS_ENOMEM ? error : GS_EBUSY;
+        }
+        gs_view_release(slot->view);
+        slot->view = view;
+        slot->turn = hub->turns;
+    }
+    const struct gs_view *view = slot->view;
+    if (newest > 0 && !view->is_volatile && (view->version <= ask->from || view->version > newest)) {
+        return GS_EBUSY;
+    }
+    *ret_view = view;
+    return 0;
+}
+
+static bool has_budget(struct gs_hub_views *views) {
+    uint64_t now_ms = gs_mono_ms();
+    uint64_t passed_ms = now_ms - views->budget_ms;
+    bool is_full = views->budget_ms == 0 || (int64_t)passed_ms > (BUDGET_MAX - views->budget) / BUDGET_PER_MS;
+    views->budget = is_full ? BUDGET_MAX : views->budget + ((int64_t)passed_ms * BUDGET_PER_MS);
+    views->budget_ms = now_ms;
+    return views->budget > 0;
+}
+
+/* The core writes the document, because it knows the names of the schema and the home. NULL on any error. */
+static struct gs_view *render(struct gs_hub *hub, const struct gs_change_ask *ask, const struct gs_past_state *state) {
+    const struct gs_document document = {.type = ask->type,
+                                         .id = ask->id,
+                                         .version = state->version,
+                                         .updated = state->updated,
+                                         .aggregate = state->aggregate};
+    struct gs_read_key key = {.aggregate_type = ask->type, .aggregate_id = ask->id};
+    struct gs_command *read = gs_command_new(GS_COMMAND_READ);
+    if (read == NULL) {
+        return NULL;
+    }
+    read->keys = &key;
+    read->key_count = 1;
+    read->earlier = &document;
+    gs_gateway_call(hub->tail.gateway, read);
+    struct gs_view *view = read->error == 0 ? gs_view_retain(read->views[0]) : NULL;
+    gs_command_free(read);
+    return view;
+}
+
+static struct gs_view *rebuild(struct gs_hub *hub, const struct gs_change_ask *ask) {
+    const struct gs_past_point point = {.kind = GS_POINT_VERSION, .version = ask->to};
+    struct gs_past_state state = {0};
+    struct gs_problem problem = {0};
+    int error = 0;
+    struct gs_view *current = read_view(hub, ask, &error);
+    bool is_small =
+        current != NULL && !current->is_volatile && !current->is_part && current->json.length < GS_VIEW_LARGE;
+    gs_view_release(current);
+    hub->views->budget -= REBUILD_COST;
+    if (!is_small || gs_past_rebuild(&hub->tail.past, ask->type, ask->id, &point, &state, &problem) != 0) {
+        return NULL;
+    }
+    hub->views->budget -= (int64_t)(state.replayed + (gs_aggregate_bytes(state.aggregate) / 1024));
+    struct gs_view *view = render(hub, ask, &state);
+    gs_past_state_close(&state);
+    return view;
+}
+
+const struct gs_view *gs_hub_earlier_view(struct gs_hub *hub, const struct gs_change_ask *ask) {
+    struct view_slot *slot = slot_of(hub->views->earlier, ask->hash + ask->to);
+    if (slot->view == NULL || slot->turn != hub->turns) { /* an erasure changes the past */
+        gs_view_release(slot->view);
+        slot->view = has_budget(hub->views) ? rebuild(hub, ask) : NULL;
+        slot->turn = hub->turns;
+    }
+    return slot->view;
+}
+
+int gs_hub_change_text(struct gs_hub *hub, const struct gs_change_ask *ask, struct gs_buffer *out, bool *ret_wanted) {
+    uint64_t key = key_of(ask, ask->to);
+    struct text_slot *slot = &hub->views->texts[key % SLOTS];
+    int kind = ask->ops ? 1 : 2;
+    kind = ask->view != NULL ? 3 : kind;
+    bool shared = ask->subscription->field_count == 0 && !ask->subscription->resumed && ask->to != ask->from;
+    if (shared && slot->key == key && slot->kind == kind && slot->from == ask->from && slot->to == ask->to) {
+        gs_buffer_append(out, slot->text.bytes, slot->text.length);
+        *ret_wanted = true;
+        return out->failed;
+    }
+    size_t begin = out->length;
+    int error = gs_change_write(&hub->tail, ask, out, ret_wanted);
+    if (error == 0 && shared && out->length - begin <= TEXT_MAX) {
+        gs_buffer_close(&slot->text);
+        *slot = (struct text_slot){.key = key, .from = ask->from, .to = ask->to};
+        gs_buffer_append(&slot->text, out->bytes + begin, out->length - begin);
+        slot->kind = slot->text.failed == 0 ? kind : 0;
+    }
+    return error;
+}

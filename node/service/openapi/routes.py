@@ -1,0 +1,138 @@
+"""From the API's document to what the program needs of it: the table of routes, and the prototypes of their handlers.
+assemble.py calls it, with a document whose `x-form` members are still there.
+
+A route's handler is named after its operationId: `getSync` is answered by gs_handle_get_sync."""
+import re
+from typing import Any, NamedTuple
+
+METHODS = ("get", "post", "put", "patch", "delete")  # HEAD comes with GET
+# Statuses of answers to what no operation gets: no such path, no such method, OPTIONS; faults that nobody has foreseen.
+OUTSIDE = {"204", "404", "405", "500", "501"}
+INTEGER_MAX = 10 ** 18 - 1  # what a parameter's 18 digits hold
+FORMS = {"score": "GS_QUERY_SCORE", "time": "GS_QUERY_TIME", "version-or-time": "GS_QUERY_VERSION_OR_TIME"}
+# What is said of a parameter beside its form; anything else would be a promise that nobody checks.
+WORDS = {"type", "format", "description", "example", "default", "minimum", "maximum", "enum", "pattern"}
+
+
+class Route(NamedTuple):
+    path: str
+    method: str
+    operation: dict[str, Any]
+    parameters: list[dict[str, Any]]  # of the query, with their schemas
+
+    @property
+    def handler(self) -> str:
+        name: str = self.operation["operationId"]
+        return "gs_handle_" + re.sub("([A-Z])", r"_\1", name).lower()
+
+    @property
+    def pattern(self) -> str:
+        return re.sub(r"\{\w+\}", "{}", self.path)
+
+
+def resolve(document: dict[str, Any], value: dict[str, Any]) -> dict[str, Any]:
+    """What a reference stands for."""
+    while "$ref" in value:
+        _, _, kind, name = value["$ref"].split("/")
+        value = document["components"][kind][name]
+    return value
+
+
+def find_routes(document: dict[str, Any]) -> list[Route]:
+    """All of them, literal segments before those that stand for anything: the first that fits is the right one."""
+    found = []
+    for path, item in document["paths"].items():
+        for method in METHODS:
+            if method in item:
+                every = [resolve(document, one) for one in item.get("parameters", []) + item[method]["parameters"]]
+                query = [{**one, "schema": resolve(document, one["schema"])} for one in every if one["in"] == "query"]
+                found.append(Route(path, method, item[method], query))
+    return sorted(found, key=lambda route: (["~" if part == "{}" else part for part in route.pattern.split("/")],
+                                            METHODS.index(route.method)))
+
+
+def text(value: str) -> str:
+    """A literal of C."""
+    return '"' + value.replace("\\", "\\\\").replace('"', '\\"').replace("\n", " ") + '"'
+
+
+def write_parameter(document: dict[str, Any], parameter: dict[str, Any], where: str, patterns: list[str]) -> str:
+    """One line of the program's table: how the parameter is checked."""
+    schema, members = parameter["schema"], [f".name = {text(parameter['name'])}"]
+    if schema.get("type") == "array":
+        schema = resolve(document, schema["items"])
+        members.append(".repeatable = true")
+    if parameter.get("required"):
+        members.append(".required = true")
+    unknown = set(schema) - WORDS
+    if unknown:
+        raise SystemExit(f"{where}: nothing checks {', '.join(sorted(unknown))} of the parameter {parameter['name']}")
+    if "x-form" in parameter:
+        members.append(f".form = {FORMS[parameter['x-form']]}")
+    elif schema.get("type") == "integer":
+        members += [".form = GS_QUERY_INTEGER", f".min = {schema.get('minimum', 0)}",
+                    f".max = {schema.get('maximum', INTEGER_MAX)}", f".absent = {schema.get('default', 0)}"]
+    elif "enum" in schema:
+        members += [".form = GS_QUERY_WORD", f".wanted = {text(' '.join(schema['enum']))}"]
+    elif "pattern" in schema:
+        if "\\" in schema["pattern"]:
+            raise SystemExit(f"{where}: the pattern of {parameter['name']} must do without backslashes")
+        if schema["pattern"] not in patterns:
+            patterns.append(schema["pattern"])
+        members += [".form = GS_QUERY_PATTERN", f".pattern = {patterns.index(schema['pattern'])}",
+                    f".wanted = {text(re.split('[.;](?: |$)', parameter['description'])[0].strip())}"]
+    return "{" + ", ".join(members) + "}"
+
+
+def write_row(route: Route, parameters: str) -> str:
+    methods = "GS_HTTP_GET | GS_HTTP_HEAD" if route.method == "get" else "GS_HTTP_" + route.method.upper()
+    scope = route.operation.get("x-scope")
+    # DELETE may come with an empty body: that it takes none is the framing's to say.
+    body = "requestBody" in route.operation or route.method == "delete"
+    optional = "requestBody" in route.operation and not route.operation["requestBody"].get("required", False)
+    return (f"    {{.methods = {methods}, .path = {text(route.pattern)},\n"
+            f"     .scopes = {'GS_SCOPE_' + scope.upper().replace(':', '_') if scope else '0'},"
+            f" .takes_body = {str(body).lower()}, .may_lack_it = {str(optional).lower()},\n"
+            f"     .parameters = {parameters}, .parameter_count = {len(route.parameters)},\n"
+            f"     .handle = {route.handler}}},\n")
+
+
+def find_codes(document: dict[str, Any]) -> list[str]:
+    """Every status that an answer may have."""
+    operations = [item[method] for item in document["paths"].values() for method in METHODS if method in item]
+    return sorted({status for operation in operations for status in operation["responses"]} | OUTSIDE)
+
+
+def write_source(document: dict[str, Any]) -> str:
+    """The program's table of routes."""
+    rows, tables = [], []
+    patterns: list[str] = []
+    for route in find_routes(document):
+        name = "NULL"
+        if route.parameters:
+            name = route.handler + "_query"
+            where = f"{route.method} {route.path}"
+            lines = [write_parameter(document, one, where, patterns) for one in route.parameters]
+            tables.append(f"static const struct gs_http_query {name}[] = {{\n    " + ",\n    ".join(lines) + "};\n")
+        rows.append(write_row(route, name))
+    return ("/* Made by node/service/openapi/routes.py from the API's document. */\n"
+            '#include "node/service/handlers.h"\n#include "node/service/route.h"\n\n#include <assert.h>\n\n'
+            + "\n".join(tables) + "\nconst struct gs_http_route gs_http_routes[] = {\n" + "".join(rows) + "};\n\n"
+            "const size_t gs_http_route_count = sizeof gs_http_routes / sizeof gs_http_routes[0];\n"
+            "static_assert(sizeof gs_http_routes / sizeof gs_http_routes[0] <= GS_METRIC_ROUTES,\n"
+            "              \"each route has its metrics\");\n\n"
+            "const uint16_t gs_http_codes[] = {" + ", ".join(find_codes(document)) + "};\n"
+            "const size_t gs_http_code_count = sizeof gs_http_codes / sizeof gs_http_codes[0];\n"
+            "static_assert(sizeof gs_http_codes / sizeof gs_http_codes[0] <= GS_METRIC_CODES, \"and each status\");\n\n"
+            "const char *const gs_http_query_patterns[] = {" + ", ".join(map(text, patterns)) + ", NULL};\n")
+
+
+def write_header(document: dict[str, Any]) -> str:
+    """The prototypes of the handlers."""
+    lines = [f"/* {route.method.upper()} {route.path}: {route.operation['summary']} */\n"
+             f"int {route.handler}(struct gs_http_request *request, struct gs_http_response *response,\n"
+             f"{' ' * (5 + len(route.handler))}struct gs_http_fault *fault);\n" for route in find_routes(document)]
+    return ("/* The handlers of all routes; their contract is gs_http_handler_fn (node/service/route.h).\n"
+            " * Made by node/service/openapi/routes.py from the API's document. */\n"
+            "#ifndef GS_NODE_HTTP_HANDLERS_H\n#define GS_NODE_HTTP_HANDLERS_H\n\n"
+            '#include "node/front/http/response.h"\n\n' + "\n".join(lines) + "\n#endif\n")

@@ -1,0 +1,154 @@
+#include "node/service/request/outline.h"
+
+#include "node/service/request/json_walk.h"
+#include "node/service/request/query.h"
+
+#include <globalstate/fields.h>
+#include <globalstate/json_document.h>
+
+#include <stdio.h>
+
+struct outline {
+    uint64_t most;
+    struct gs_buffer out;
+    struct gs_buffer pointer; /* to the value that is written, as the inside of a JSON string */
+    struct gs_buffer sizes;   /* the object, of the document that is written */
+};
+
+bool gs_outline_is_wanted(const struct gs_http_request *request) {
+    return gs_query_text(request, "outline").bytes != NULL;
+}
+
+/* The comma, and in an object the name. */
+static void begin_entry(const struct gs_json_walk *walk, struct gs_buffer *out) {
+    gs_json_name(out, NULL);
+    if (walk->is_map) {
+        gs_buffer_append(out, walk->name.bytes, walk->name.length);
+        gs_buffer_byte(out, ':');
+    }
+}
+
+static void copy_value(struct gs_json_walk *walk, struct gs_buffer *out) {
+    struct gs_slice value = gs_json_walk_value(walk);
+    gs_buffer_append(out, value.bytes, value.length);
+}
+
+static void step_down(const struct gs_json_walk *walk, uint64_t index, struct gs_buffer *pointer) {
+    gs_buffer_byte(pointer, '/');
+    if (!walk->is_map) {
+        char digits[24];
+        (void)snprintf(digits, sizeof digits, "%llu", (unsigned long long)index);
+        gs_buffer_text(pointer, digits);
+    }
+    for (size_t i = 1; i + 1 < walk->name.length; i++) {
+        uint8_t byte = walk->name.bytes[i];
+        if (byte == '~' || byte == '/') {
+            gs_buffer_text(pointer, byte == '~' ? "~0" : "~1");
+        } else {
+            gs_buffer_byte(pointer, byte);
+        }
+    }
+}
+
+/* The value that the walk stands at. As deep as paths and values may be, together. */
+static void write_value(struct outline *outline, struct gs_json_walk *at) {
+    uint8_t bracket = at->open.bytes[0];
+    if (bracket != '{' && bracket != '[') {
+        copy_value(at, &outline->out);
+        return;
+    }
+    struct gs_json_walk inside = gs_json_walk_into(at->open);
+    size_t length = outline->pointer.length;
+    uint64_t count = 0;
+    gs_buffer_byte(&outline->out, bracket);
+    for (; gs_json_walk_next(&inside); count++) {
+        if (count < outline->most) {
+            begin_entry(&inside, &outline->out);
+            step_down(&inside, count, &outline->pointer);
+            write_value(outline, &inside);
+            outline->pointer.length = length;
+        }
+    }
+    gs_json_walk_leave(at, &inside);
+    gs_buffer_byte(&outline->out, inside.is_map ? '}' : ']');
+    if (count > outline->most) {
+        gs_json_open_text(&outline->sizes, NULL);
+        gs_buffer_append(&outline->sizes, outline->pointer.bytes, length);
+        gs_json_close_key(&outline->sizes);
+        gs_json_uint(&outline->sizes, NULL, count);
+    }
+}
+
+/* A state document, a list of them, or null; it may be open. */
+static void write_document(struct outline *outline, struct gs_slice document) {
+    struct gs_buffer *out = &outline->out;
+    struct gs_json_walk walk = gs_json_walk_into(document);
+    gs_buffer_text(out, walk.is_map ? "{" : "null");
+    while (gs_json_walk_next(&walk)) {
+        begin_entry(&walk, out);
+        if (gs_slice_is(walk.name, "\"state\"")) {
+            outline->sizes.length = 0;
+            gs_json_object(&outline->sizes, NULL);
+            write_value(outline, &walk);
+            gs_json_end_object(&outline->sizes);
+            gs_json_raw(out, "sizes", gs_slice_make(outline->sizes.bytes, outline->sizes.length));
+        } else if (gs_slice_is(walk.name, "\"items\"")) {
+            struct gs_json_walk item = gs_json_walk_into(walk.open);
+            gs_buffer_byte(out, '[');
+            while (gs_json_walk_next(&item)) {
+                begin_entry(&item, out);
+                write_document(outline, item.open);
+            }
+            gs_json_walk_leave(&walk, &item);
+            gs_buffer_byte(out, ']');
+        } else {
+            copy_value(&walk, out);
+        }
+    }
+    gs_buffer_text(out, walk.is_map ? "}" : "");
+}
+
+int gs_outline_cut(const struct gs_http_request *request, struct gs_http_response *response) {
+    struct outline outline = {.most = gs_query_uint(request, "outline")};
+    struct gs_slice whole = gs_http_response_body(response);
+    if (whole.length == 0 || response->status != 200) {
+        return 0;
+    }
+    write_document(&outline, whole);
+    bool failed = outline.out.failed != 0 || outline.pointer.failed != 0 || outline.sizes.failed != 0;
+    gs_buffer_close(&outline.pointer);
+    gs_buffer_close(&outline.sizes);
+    gs_buffer_close(&response->body);
+    response->body = outline.out;
+    return failed ? GS_ENOMEM : 0;
+}
+
+struct typing {
+    uint64_t most;
+    uint64_t counts[GS_PATH_DEPTH_MAX + 1]; /* fields so far, in each map on the way */
+    struct gs_buffer pointer;
+    struct gs_buffer *out;
+};
+
+static int write_type(void *context, const struct gs_path *path, int type) {
+    struct typing *typing = context;
+    bool shown = ++typing->counts[path->depth - 1] <= typing->most;
+    typing->counts[path->depth] = shown ? 0 : typing->most; /* nothing is shown below what is not */
+    if (shown) {
+        typing->pointer.length = 0;
+        gs_path_write(path, &typing->pointer);
+        gs_json_key(typing->out, gs_slice_make(typing->pointer.bytes, typing->pointer.length));
+        gs_json_text(typing->out, NULL, gs_type_name(type));
+    }
+    return typing->pointer.failed;
+}
+
+int gs_outline_write_types(const struct gs_aggregate *aggregate, uint64_t most, struct gs_buffer *out) {
+    struct typing typing = {.most = most, .out = out};
+    const struct gs_path root = {0};
+    gs_json_object(out, "types");
+    int error = gs_aggregate_visit_fields(aggregate, &root, write_type, &typing);
+    gs_json_end_object(out);
+    gs_buffer_close(&typing.pointer);
+    return error;
+}

@@ -1,0 +1,53 @@
+/* A route, as the API's document has it: node/service/openapi/routes.py makes the table at build time. */
+#ifndef GS_NODE_HTTP_ROUTE_H
+#define GS_NODE_HTTP_ROUTE_H
+
+#include "node/front/http/response.h"
+
+/* Fills in `response` and returns 0, or returns a code with `fault` filled in. The query has been checked. */
+typedef int (*gs_http_handler_fn)(struct gs_http_request *request, struct gs_http_response *response,
+                                  struct gs_http_fault *fault);
+
+enum gs_query_form {
+    GS_QUERY_TEXT,
+    GS_QUERY_INTEGER,         /* `min` to `max`, at most 18 digits */
+    GS_QUERY_SCORE,           /* any integer of 64 bits */
+    GS_QUERY_WORD,            /* one of those in `wanted`, blanks between */
+    GS_QUERY_PATTERN,         /* as gs_http_query_patterns[pattern] has it */
+    GS_QUERY_TIME,            /* as gs_time_parse reads it */
+    GS_QUERY_VERSION_OR_TIME, /* an integer, or a time */
+};
+
+/* A query parameter. */
+struct gs_http_query {
+    const char *name;
+    enum gs_query_form form;
+    bool repeatable;
+    bool required;
+    uint64_t min, max;
+    uint64_t absent; /* an integer's value where the parameter is not there */
+    size_t pattern;
+    const char *wanted; /* for a person, too */
+};
+
+struct gs_http_route {
+    uint32_t methods; /* of enum gs_http_method */
+    const char *path; /* "{}" stands for any one segment */
+    uint32_t scopes;  /* one of these is needed; 0: no token either */
+    bool takes_body;  /* a body is read before the handler is called */
+    bool may_lack_it; /* without a body the handler gets an empty object */
+    const struct gs_http_query *parameters;
+    size_t parameter_count;
+    gs_http_handler_fn handle;
+};
+
+/* All of them; the first that fits a path and a method answers. */
+extern const struct gs_http_route gs_http_routes[];
+extern const size_t gs_http_route_count;
+/* Every status that an answer may have, smallest first. */
+extern const uint16_t gs_http_codes[];
+extern const size_t gs_http_code_count;
+/* Extended regular expressions of POSIX; the last is NULL. */
+extern const char *const gs_http_query_patterns[];
+
+#endif

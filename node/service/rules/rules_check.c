@@ -1,0 +1,296 @@
+/* POST /rules/check: what rules would have refused of the past. A short check is answered at once, a long one goes on
+ * as a job: GET and DELETE /rules/checks/{id}. What is found names places in the log; the events are shown to each
+ * reader as the feed shows them to him. */
+#include "node/front/http/context.h"
+#include "node/front/http/text.h"
+#include "node/service/handlers.h"
+#include "node/service/history/look.h"
+#include "node/service/request/members.h"
+#include "node/service/rules/schema_names.h"
+#include "node/service/rules/trial_jobs.h"
+
+#include <globalstate/json.h>
+#include <globalstate/json_document.h>
+
+#include <stdio.h>
+#include <string.h>
+
+enum {
+    BODY_DEPTH_MAX = 9,
+    ANSWER_MS = 3000, /* what takes longer is a job */
+    CANCEL_MS = 1000,
+    LIMIT = 100, /* events that are shown, unless the request says how many */
+    LIMIT_MAX = 1000,
+    ACTORS_MAX = 1000
+};
+
+enum { TYPE, SCHEMA, SINCE, UNTIL, SHOW, MEMBERS };
+
+static const char *const member_names[MEMBERS] = {"type", "schema", "since", "until", "limit"};
+
+static int read_time(struct gs_slice value, const char *field, uint64_t *ret_ms, struct gs_http_fault *fault) {
+    struct gs_reader reader;
+    gs_reader_init(&reader, value.bytes, value.length);
+    if (value.length == 0 || gs_value_kind(value) == GS_KIND_NIL) {
+        return 0;
+    }
+    return gs_value_kind(value) == GS_KIND_STR && gs_time_parse(gs_read_str(&reader, SIZE_MAX), ret_ms) == 0
+               ? 0
+               : gs_problem_set(&fault->problem, GS_EINVAL, field, "must be a time like 2026-01-31T12:00:00Z");
+}
+
+static int read_type(const struct gs_http_request *request, struct gs_slice value, struct gs_slice *ret_type,
+                     struct gs_http_fault *fault) {
+    int error = gs_member_name(value, "", "type", ret_type, &fault->problem);
+    if (error == 0 && ret_type->length > 3 && memcmp(ret_type->bytes, "gs.", 3) == 0) {
+        return gs_problem_set(&fault->problem, GS_EINVAL, "/type",
+                              "types that begin with gs. are reserved for internal use");
+    }
+    if (error == 0 && !gs_principal_covers_type(request->principal, *ret_type)) {
+        return gs_problem_set(&fault->problem, GS_HTTP_EFORBIDDEN, NULL, "the token's aggregates do not include %.*s/*",
+                              (int)ret_type->length, (const char *)ret_type->bytes);
+    }
+    return error;
+}
+
+/* Its errors name members of the schema, which is one of the body. */
+static int read_schema(struct gs_slice value, struct gs_trial_job *job, struct gs_http_fault *fault) {
+    struct gs_problem problem = {0};
+    if (value.length == 0) {
+        return gs_problem_set(&fault->problem, GS_EINVAL, "/schema",
+                              "is required: a schema in the format of PUT /schema/{type}");
+    }
+    int error = gs_rules_read(value, &job->arena, &job->rules, &problem);
+    if (error == 0) {
+        return 0;
+    }
+    char field[GS_FIELD_SIZE + 8];
+    snprintf(field, sizeof field, "/schema%s", problem.field);
+    field[GS_FIELD_SIZE - 1] = '\0';
+    return gs_problem_set(&fault->problem, error, field, "%s", problem.detail);
+}
+
+/* Events have the stored names of fields, so the schema inherits them as it would by PUT. */
+static int inherit_names(struct gs_http_request *request, struct gs_trial_job *job, struct gs_http_fault *fault) {
+    struct gs_schema_names names;
+    int error = 0;
+    struct gs_view *view =
+        gs_gateway_view(request->context->gateway, gs_text_slice(GS_SCHEMA_TYPE), job->trial.type, &error);
+    if (view == NULL) {
+        return gs_fault_set(fault, error != 0 ? error : GS_ENOMEM);
+    }
+    error = gs_schema_names_read(view, &job->arena, &names);
+    gs_view_release(view);
+    error = error != 0 ? error : gs_schema_inherit(&job->rules.schema, names.links, &job->arena);
+    return error != 0 ? gs_fault_set(fault, error) : 0;
+}
+
+static int read_body(struct gs_http_request *request, struct gs_trial_job *job, struct gs_http_fault *fault) {
+    struct gs_slice body = {0};
+    struct gs_slice values[MEMBERS] = {{0}};
+    struct gs_trial *trial = &job->trial;
+    uint64_t limit = LIMIT;
+    int error = gs_http_request_parse_body(request, BODY_DEPTH_MAX, &job->arena, &body, fault);
+    error = error != 0 ? error : gs_members_read(body, "", member_names, MEMBERS, values, &fault->problem);
+    error = error != 0 ? error : read_type(request, values[TYPE], &trial->type, fault);
+    error = error != 0 ? error : read_schema(values[SCHEMA], job, fault);
+    error = error != 0 ? error : inherit_names(request, job, fault);
+    trial->rules = &job->rules;
+    trial->scripts = request->context->scripts;
+    trial->until_ms = UINT64_MAX;
+    error = error != 0 ? error : read_time(values[SINCE], "/since", &trial->since_ms, fault);
+    error = error != 0 ? error : read_time(values[UNTIL], "/until", &trial->until_ms, fault);
+    if (error == 0 && trial->until_ms < trial->since_ms) {
+        error = gs_problem_set(&fault->problem, GS_EINVAL, "/until", "is before \"since\"");
+    }
+    if (error == 0 && values[SHOW].bytes != NULL) {
+        error = gs_member_uint(values[SHOW], "", "limit", &limit, &fault->problem);
+    }
+    if (error == 0 && limit > LIMIT_MAX) {
+        error = gs_problem_set(&fault->problem, GS_EINVAL, "/limit", "must be at most %d", LIMIT_MAX);
+    }
+    trial->limit = (uint32_t)limit;
+    return error;
+}
+
+/* Finds out, too, whether there is a past to look at. */
+static int read_origins(struct gs_http_request *request, struct gs_trial_job *job, struct gs_http_fault *fault) {
+    struct gs_trial *trial = &job->trial;
+    struct gs_look look = {0};
+    int error = gs_look_open(request, &look, fault);
+    for (uint32_t i = 0; error == 0 && i < look.past.origin_count; i++) {
+        const struct gs_origin_name *name = &look.past.origins[i];
+        if (name->is_latest && strcmp(name->region, look.past.region) == 0) {
+            trial->own = name->origin;
+        }
+    }
+    if (error == 0) {
+        trial->pool = look.pool;
+        trial->origin_count = look.past.origin_count;
+        trial->origins =
+            gs_arena_copy(&job->arena, look.past.origins, look.past.origin_count * sizeof *look.past.origins);
+        error = trial->origins == NULL ? gs_fault_set(fault, GS_ENOMEM) : 0;
+    }
+    gs_look_close(&look);
+    return error;
+}
+
+static int write_found(const struct gs_past *past, struct gs_past_record *record, const struct gs_trial_found *found,
+                       const struct gs_past_filter *filter, struct gs_buffer *out, struct gs_problem *problem) {
+    struct gs_buffer event = {0};
+    bool shown = false;
+    int error = gs_past_record_load(past, found->position, record, problem);
+    if (error == 0) {
+        error = gs_past_event_write(past, record, found->event, NULL, filter, &event, &shown);
+    }
+    if (error == 0 && shown) {
+        gs_json_object(out, NULL);
+        gs_json_raw(out, "event", gs_slice_make(event.bytes, event.length));
+        gs_json_array(out, "violations");
+        gs_json_raw(out, NULL, found->violations);
+        gs_json_end_array(out);
+        gs_json_end_object(out);
+    }
+    gs_buffer_close(&event);
+    return error == GS_ENOTFOUND ? 0 : error; /* forgotten since then (GS_RETENTION) */
+}
+
+static int write_first(struct gs_http_request *request, const struct gs_trial *trial, struct gs_buffer *out,
+                       struct gs_http_fault *fault) {
+    struct gs_look look = {0};
+    struct gs_past_record record = {0};
+    struct gs_past_filter filter = gs_look_filter(request);
+    int error = trial->found_count > 0 ? gs_look_open(request, &look, fault) : 0;
+    gs_json_array(out, "first");
+    for (uint32_t i = 0; error == 0 && i < trial->found_count && out->length <= GS_LOOK_BODY_MAX; i++) {
+        error = write_found(&look.past, &record, &trial->found[i], &filter, out, &fault->problem);
+    }
+    gs_json_end_array(out);
+    gs_past_record_close(&record);
+    gs_look_close(&look);
+    return error == 0 || fault->problem.code != 0 ? error : gs_fault_set(fault, error);
+}
+
+static void write_actors(const struct gs_trial *trial, struct gs_buffer *out) {
+    gs_json_array(out, "actors");
+    for (uint32_t i = 0; i < trial->actor_count && i < ACTORS_MAX; i++) {
+        gs_json_object(out, NULL);
+        gs_json_slice(out, "actor", trial->actors[i]->entry.key);
+        gs_json_uint(out, "breaches", trial->actors[i]->breaches);
+        gs_json_end_object(out);
+    }
+    gs_json_end_array(out);
+}
+
+static const char *status_of(const struct gs_trial_job *job, bool over) {
+    return !over                               ? "running"
+           : job->problem.code == 0            ? "completed"
+           : job->problem.code == GS_ESHUTDOWN ? "cancelled"
+                                               : "failed";
+}
+
+/* The check as it is now. */
+static int write_job(struct gs_http_request *request, struct gs_trial_job *job, struct gs_buffer *out,
+                     struct gs_http_fault *fault) {
+    static const struct gs_trial nothing;
+    struct gs_trial *trial = &job->trial;
+    bool over = gs_trial_jobs_wait(job, 0);
+    gs_json_object(out, NULL);
+    gs_json_text(out, "checkId", job->id);
+    gs_json_slice(out, "aggregateType", trial->type);
+    gs_json_text(out, "status", status_of(job, over));
+    gs_json_time(out, "startedAt", job->started_ms);
+    if (over) {
+        gs_json_time(out, "finishedAt", job->finished_ms);
+    } else {
+        gs_json_null(out, "finishedAt");
+    }
+    gs_json_uint(out, "percent", atomic_load(&trial->percent));
+    gs_json_text(out, "error", over && job->problem.code != 0 ? job->problem.detail : NULL);
+    gs_json_uint(out, "events", atomic_load(&trial->events));
+    gs_json_uint(out, "breaches", atomic_load(&trial->breaches));
+    gs_json_uint(out, "unknown", atomic_load(&trial->unknown));
+    int error = write_first(request, over ? trial : &nothing, out, fault);
+    write_actors(over ? trial : &nothing, out);
+    gs_json_end_object(out);
+    return error;
+}
+
+/* The answer to who has started it. */
+static int answer_start(struct gs_http_request *request, struct gs_trial_job *job, struct gs_http_response *response,
+                        struct gs_http_fault *fault) {
+    bool over = gs_trial_jobs_wait(job, ANSWER_MS);
+    if (over && job->problem.code != 0) {
+        fault->problem = job->problem;
+        fault->oldest = (struct gs_http_oldest){
+            .present = job->problem.code == GS_EGONE, .position = job->trial.kept_position, .ms = job->trial.kept_ms};
+        return job->problem.code;
+    }
+    if (!over) {
+        char location[16 + GS_TRIAL_JOB_ID_SIZE];
+        snprintf(location, sizeof location, "/rules/checks/%s", job->id);
+        gs_http_response_header(response, "Location", location);
+    }
+    response->status = over ? 200 : 202;
+    return write_job(request, job, &response->body, fault);
+}
+
+int gs_handle_check_rules(struct gs_http_request *request, struct gs_http_response *response,
+                          struct gs_http_fault *fault) {
+    struct gs_trial_job *job = gs_trial_job_new();
+    if (job == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    int error = read_body(request, job, fault);
+    error = error != 0 ? error : read_origins(request, job, fault);
+    if (error == 0) {
+        error = gs_trial_jobs_start(request->context->trials, job);
+        if (error == GS_EOVERLOADED) {
+            gs_problem_set(&fault->problem, error, NULL,
+                           "%d backtests are already running: wait for one to finish, or cancel one",
+                           GS_TRIAL_JOBS_RUNNING);
+        } else if (error != 0) {
+            gs_fault_set(fault, error);
+        }
+    }
+    if (error != 0) {
+        gs_trial_job_free(job);
+        return error;
+    }
+    error = answer_start(request, job, response, fault);
+    gs_trial_jobs_release(job);
+    return error;
+}
+
+/* `cancels`: first. */
+static int answer(struct gs_http_request *request, bool cancels, struct gs_http_response *response,
+                  struct gs_http_fault *fault) {
+    struct gs_trial_job *job = gs_trial_jobs_find(request->context->trials, request->target.segments[2]);
+    int error = 0;
+    if (job == NULL) {
+        return gs_problem_set(&fault->problem, GS_ENOTFOUND, "checkId",
+                              "the backtest does not exist, or is no longer retained");
+    }
+    if (!gs_principal_covers_type(request->principal, job->trial.type)) {
+        error = gs_problem_set(&fault->problem, GS_HTTP_EFORBIDDEN, NULL,
+                               "the token's aggregates do not include those of the backtest");
+    }
+    if (error == 0 && cancels) {
+        atomic_store(&job->trial.cancelled, true);
+        (void)gs_trial_jobs_wait(job, CANCEL_MS);
+    }
+    response->status = 200;
+    error = error != 0 ? error : write_job(request, job, &response->body, fault);
+    gs_trial_jobs_release(job);
+    return error;
+}
+
+int gs_handle_get_check(struct gs_http_request *request, struct gs_http_response *response,
+                        struct gs_http_fault *fault) {
+    return answer(request, false, response, fault);
+}
+
+int gs_handle_delete_check(struct gs_http_request *request, struct gs_http_response *response,
+                           struct gs_http_fault *fault) {
+    return answer(request, true, response, fault);
+}

@@ -1,0 +1,357 @@
+/* Schemas of types: replicated state, one register a type in the node's own aggregates. What a schema would refuse of
+ * the state that is there is listed before it takes effect. */
+#include "node/front/http/context.h"
+#include "node/front/http/text.h"
+#include "node/service/admin/decision.h"
+#include "node/service/handlers.h"
+#include "node/service/request/query.h"
+#include "node/service/rules/schema_names.h"
+#include "node/service/rules/schema_warnings.h"
+#include "node/service/state/writing.h"
+
+#include "node/base/clock.h"
+#include "node/core/rules/parted.h"
+#include "node/core/rules/rules.h"
+
+#include <globalstate/json.h>
+#include <globalstate/json_document.h>
+
+#include <string.h>
+
+enum {
+    BODY_DEPTH_MAX = 8,
+    LOOKED_AT_ONCE = 256, /* aggregates, between which the core does other things */
+    SHOWN_MAX = 100,
+    LOOK_MS = 10000,
+    ATTEMPTS_MAX = 64, /* while other requests change the same schema */
+    PAGE = 3           /* schemas; each may have as many values as it has bytes, and a document has a cap of both */
+};
+
+/* The type in the address, which may be any but the node's own. */
+static int read_type(struct gs_http_request *request, struct gs_slice *ret_type, struct gs_http_fault *fault) {
+    int error = gs_http_request_aggregate(request, ret_type, NULL, fault);
+    bool own = error == 0 && ret_type->length > 3 && memcmp(ret_type->bytes, "gs.", 3) == 0;
+    return own ? gs_problem_set(&fault->problem, GS_EINVAL, "aggregateType",
+                                "types that begin with gs. are reserved for internal use")
+               : error;
+}
+
+static int parse(struct gs_slice json, struct gs_buffer *out) {
+    struct gs_problem problem;
+    return gs_json_parse((const char *)json.bytes, json.length, GS_VALUE_DEPTH_MAX + 8, out, &problem);
+}
+
+/* The document of a schema's state, as it was sent. 0 or GS_ENOMEM. */
+static int write_schema(struct gs_slice state, struct gs_buffer *out) {
+    struct gs_buffer document = {0};
+    gs_schema_show(state, &document);
+    int error = document.failed;
+    if (error == 0) {
+        gs_json_value(out, NULL, gs_slice_make(document.bytes, document.length));
+    }
+    gs_buffer_close(&document);
+    return error;
+}
+
+/* How far the type's indexes or homes are, as the last member of the schema (gs_schema_adds). */
+static int add_progress(struct gs_http_request *request, enum gs_command_kind kind, struct gs_slice type,
+                        struct gs_buffer *out, struct gs_http_fault *fault) {
+    struct gs_command *command = gs_command_new(kind);
+    if (command == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    command->list_type = type;
+    gs_gateway_call(request->context->gateway, command);
+    bool gone = command->error == GS_ENOTFOUND; /* the schema is another one by now */
+    int error = gone ? 0 : gs_http_command_fault(command, fault);
+    if (error == 0 && !gone && out->length > 0) {
+        out->length--; /* the object goes on */
+        gs_json_raw(out, kind == GS_COMMAND_INDEXES ? "indexes" : "homes",
+                    gs_slice_make(command->json.bytes, command->json.length));
+        gs_json_end_object(out);
+    }
+    gs_command_free(command);
+    return error;
+}
+
+/* Names that the schema has inherited, as its last member (gs_schema_adds). */
+static int add_names(struct gs_http_request *request, const struct gs_view *view, struct gs_buffer *out,
+                     struct gs_http_fault *fault) {
+    struct gs_schema_names names;
+    if (gs_schema_names_read(view, &request->arena, &names) != 0) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    if (names.inherits && out->length > 0) {
+        out->length--; /* the object goes on */
+        gs_json_value(out, "storedAs", names.links);
+        gs_json_end_object(out);
+    }
+    return 0;
+}
+
+int gs_handle_get_schema(struct gs_http_request *request, struct gs_http_response *response,
+                         struct gs_http_fault *fault) {
+    struct gs_slice type = {0};
+    int error = read_type(request, &type, fault);
+    if (error != 0) {
+        return error;
+    }
+    struct gs_view *view = gs_gateway_view(request->context->gateway, gs_text_slice(GS_SCHEMA_TYPE), type, &error);
+    struct gs_buffer state = {0};
+    if (view != NULL && !view->exists) {
+        error = gs_problem_set(&fault->problem, GS_ENOTFOUND, "aggregateType", "the type has no schema");
+    } else if (view == NULL || parse(view->json, &state) != 0) {
+        error = gs_fault_set(fault, error != 0 ? error : GS_ENOMEM);
+    } else {
+        char *tag = gs_arena_alloc(&request->arena, view->tag.length + 1);
+        if (tag != NULL) {
+            memcpy(tag, view->tag.bytes, view->tag.length);
+            tag[view->tag.length] = '\0';
+            gs_http_response_header(response, "ETag", tag);
+        }
+        response->status = 200;
+        struct gs_slice all = gs_slice_make(state.bytes, state.length);
+        error = write_schema(all, &response->body) != 0 ? gs_fault_set(fault, GS_ENOMEM) : 0;
+        error = error != 0 ? error : add_names(request, view, &response->body, fault);
+        if (error == 0 && gs_map_get(gs_map_get(all, "state"), "index").length > 0) {
+            error = add_progress(request, GS_COMMAND_INDEXES, type, &response->body, fault);
+        }
+        if (error == 0 && gs_slice_is(gs_map_text(gs_rules_entry(all, "schema"), "writes"), "home")) {
+            error = add_progress(request, GS_COMMAND_HOME, type, &response->body, fault);
+        }
+    }
+    gs_buffer_close(&state);
+    gs_view_release(view);
+    return error;
+}
+
+/* A page of schemas, behind those before it; `*ret_next` is the cursor, in the request's arena, or empty. */
+static int write_page(struct gs_http_request *request, struct gs_slice after, struct gs_slice *ret_next,
+                      struct gs_buffer *out, struct gs_http_fault *fault) {
+    struct gs_command *command = gs_command_new(GS_COMMAND_LIST);
+    struct gs_buffer page = {0};
+    *ret_next = (struct gs_slice){0};
+    if (command == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    command->list_type = gs_text_slice(GS_SCHEMA_TYPE);
+    command->list_after = after;
+    command->list_limit = PAGE;
+    gs_gateway_call(request->context->gateway, command);
+    int error = gs_http_command_fault(command, fault);
+    if (error == 0 && parse(gs_slice_make(command->json.bytes, command->json.length), &page) != 0) {
+        error = gs_fault_set(fault, GS_ENOMEM);
+    }
+    struct gs_slice items = gs_map_get(gs_slice_make(page.bytes, page.length), "items");
+    struct gs_reader reader;
+    gs_reader_init(&reader, items.bytes, items.length);
+    reader.nodes_left = UINT32_MAX;
+    for (uint32_t left = error == 0 ? gs_read_array(&reader, UINT32_MAX) : 0; left > 0; left--) {
+        struct gs_slice item = gs_skip_value(&reader);
+        gs_json_object(out, NULL);
+        gs_json_value(out, "aggregateType", gs_map_get(item, "aggregateId"));
+        gs_json_name(out, "schema");
+        error = write_schema(item, out) != 0 ? gs_fault_set(fault, GS_ENOMEM) : error;
+        gs_json_end_object(out);
+    }
+    struct gs_slice next = gs_map_get(gs_slice_make(page.bytes, page.length), "next");
+    if (error == 0 && gs_value_kind(next) == GS_KIND_STR) {
+        gs_reader_init(&reader, next.bytes, next.length);
+        struct gs_slice text = gs_read_str(&reader, SIZE_MAX);
+        *ret_next = gs_slice_make(gs_arena_copy(&request->arena, text.bytes, text.length), text.length);
+        error = ret_next->bytes == NULL ? gs_fault_set(fault, GS_ENOMEM) : 0;
+    }
+    gs_buffer_close(&page);
+    gs_command_free(command);
+    return error;
+}
+
+int gs_handle_list_schemas(struct gs_http_request *request, struct gs_http_response *response,
+                           struct gs_http_fault *fault) {
+    struct gs_slice next = {0};
+    int error = 0;
+    gs_json_object(&response->body, NULL);
+    gs_json_array(&response->body, "items");
+    do {
+        error = write_page(request, next, &next, &response->body, fault);
+    } while (error == 0 && next.length > 0);
+    gs_json_end_array(&response->body);
+    gs_json_end_object(&response->body);
+    response->status = 200;
+    return error;
+}
+
+struct against {
+    struct gs_slice type;
+    struct gs_slice document;
+    bool force;
+    uint64_t end_mono_ms; /* of the scan */
+    /* The result of the scan. */
+    uint32_t looked, found;
+    bool complete;
+    uint64_t version;       /* of the schema that is replaced */
+    struct gs_slice links;  /* in the request's arena */
+    struct gs_buffer shown; /* JSON objects, one after the other */
+};
+
+/* One step: up to LOOKED_AT_ONCE aggregates behind `*after`, which goes on. */
+static int look(struct gs_http_request *request, struct against *against, struct gs_slice *after, bool is_last,
+                struct gs_http_fault *fault) {
+    struct gs_command *command = gs_command_new(GS_COMMAND_CONTRADICTIONS);
+    if (command == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    command->list_type = against->type;
+    command->list_after = *after;
+    command->list_limit = LOOKED_AT_ONCE;
+    command->against.document = against->document;
+    command->against.force = against->force;
+    command->against.is_last = is_last;
+    command->against.show = against->found < SHOWN_MAX ? SHOWN_MAX - against->found : 0;
+    gs_gateway_call(request->context->gateway, command);
+    int error = gs_http_command_fault(command, fault);
+    if (error == 0 && after->length == 0) { /* of the first page: a later change of the schema fails the write */
+        struct gs_slice links = command->against.links;
+        against->version = command->against.version;
+        against->links = gs_slice_make(gs_arena_copy(&request->arena, links.bytes, links.length), links.length);
+        error = against->links.bytes == NULL ? gs_fault_set(fault, GS_ENOMEM) : 0;
+    }
+    if (error == 0) {
+        struct gs_slice last = command->against.last;
+        against->looked += command->against.looked;
+        against->found += command->against.found;
+        against->complete = last.length == 0;
+        if (command->json.length > 0) {
+            gs_json_raw(&against->shown, NULL, gs_slice_make(command->json.bytes, command->json.length));
+        }
+        *after = gs_slice_make(gs_arena_copy(&request->arena, last.bytes, last.length), last.length);
+        error = after->bytes == NULL ? gs_fault_set(fault, GS_ENOMEM) : 0;
+    }
+    gs_command_free(command);
+    return error;
+}
+
+static int scan(struct gs_http_request *request, struct against *against, struct gs_http_fault *fault) {
+    struct gs_slice after = {0};
+    bool is_last = false;
+    int error = 0;
+    against->looked = against->found = 0;
+    against->complete = false;
+    against->shown.length = 0;
+    while (error == 0 && !against->complete && !is_last) {
+        is_last = gs_mono_ms() >= against->end_mono_ms;
+        error = look(request, against, &after, is_last, fault);
+    }
+    return error;
+}
+
+static void write_answer(const struct against *against, bool dry, const struct gs_buffer *warnings,
+                         struct gs_buffer *out) {
+    gs_json_object(out, NULL);
+    gs_json_slice(out, "aggregateType", against->type);
+    gs_json_value(out, "schema", against->document);
+    gs_json_bool(out, "dryRun", dry);
+    gs_json_uint(out, "checked", against->looked);
+    gs_json_bool(out, "complete", against->complete);
+    gs_json_uint(out, "contradicting", against->found);
+    gs_json_array(out, "contradictions");
+    if (against->shown.length > 0) {
+        gs_json_raw(out, NULL, gs_slice_make(against->shown.bytes, against->shown.length));
+    }
+    gs_json_end_array(out);
+    if (warnings->length > 0) {
+        gs_json_array(out, "warnings");
+        gs_json_raw(out, NULL, gs_slice_make(warnings->bytes, warnings->length));
+        gs_json_end_array(out);
+    }
+    gs_json_end_object(out);
+    out->failed = out->failed != 0 ? out->failed : against->shown.failed;
+}
+
+/* `document` empty: the schema goes. */
+static int decide(struct gs_http_request *request, const struct against *against, struct gs_slice document,
+                  struct gs_http_fault *fault) {
+    struct gs_buffer value = {0};
+    struct gs_buffer index = {0};
+    if (document.length > 0) { /* an object would become fields; an element of an array stays one value */
+        gs_write_array(&value, 1);
+        gs_schema_part(document, &value, &index);
+    }
+    struct gs_http_decision decision = {
+        .type = GS_SCHEMA_TYPE,
+        .id = against->type,
+        .event_type = "gs.schema",
+        .member = "schema",
+        .value = gs_slice_make(value.bytes, value.length),
+        .beside = {{"index", gs_slice_make(index.bytes, index.length)}, {GS_SCHEMA_LINKS, against->links}}};
+    int error = value.failed != 0 || index.failed != 0 ? gs_fault_set(fault, GS_ENOMEM)
+                                                       : gs_http_precondition(request, &decision.precondition, fault);
+    decision.precondition.has_version = true;
+    decision.precondition.version = against->version;
+    error = error != 0 ? error : gs_http_decide(request, &decision, fault);
+    gs_buffer_close(&value);
+    gs_buffer_close(&index);
+    return error;
+}
+
+/* Scans and writes until no other change of the schema came in between. `document` as for decide. */
+static int replace(struct gs_http_request *request, struct against *against, struct gs_slice document,
+                   struct gs_http_fault *fault) {
+    int error = GS_EVERSIONCONFLICT;
+    for (int i = 0; i < ATTEMPTS_MAX && error == GS_EVERSIONCONFLICT; i++) {
+        *fault = (struct gs_http_fault){0};
+        error = scan(request, against, fault);
+        error = error != 0 ? error : decide(request, against, document, fault);
+    }
+    if (error == GS_EVERSIONCONFLICT) {
+        *fault = (struct gs_http_fault){0};
+        return gs_fault_set(fault, GS_EOVERLOADED);
+    }
+    return error;
+}
+
+int gs_handle_put_schema(struct gs_http_request *request, struct gs_http_response *response,
+                         struct gs_http_fault *fault) {
+    struct against against = {.force = gs_query_is(request, "force", "true"), .end_mono_ms = gs_mono_ms() + LOOK_MS};
+    struct gs_rules rules;
+    struct gs_buffer warnings = {0};
+    bool dry = gs_query_is(request, "dryRun", "true");
+    int error = read_type(request, &against.type, fault);
+    if (error == 0) {
+        error = gs_http_request_parse_body(request, BODY_DEPTH_MAX, &request->arena, &against.document, fault);
+    }
+    if (error == 0) {
+        error = gs_rules_read(against.document, &request->arena, &rules, &fault->problem);
+    }
+    error = error != 0 ? error : gs_schema_warnings_write(request, &warnings, fault);
+    if (error == 0) {
+        error = dry ? scan(request, &against, fault) : replace(request, &against, against.document, fault);
+    }
+    if (error == 0) {
+        response->status = 200;
+        write_answer(&against, dry, &warnings, &response->body);
+    }
+    gs_buffer_close(&warnings);
+    gs_buffer_close(&against.shown);
+    return error;
+}
+
+int gs_handle_delete_schema(struct gs_http_request *request, struct gs_http_response *response,
+                            struct gs_http_fault *fault) {
+    struct gs_slice type = {0};
+    int error = read_type(request, &type, fault);
+    struct gs_view *view =
+        error == 0 ? gs_gateway_view(request->context->gateway, gs_text_slice(GS_SCHEMA_TYPE), type, &error) : NULL;
+    if (view != NULL && !view->exists) {
+        error = gs_problem_set(&fault->problem, GS_ENOTFOUND, "aggregateType", "the type has no schema");
+    } else if (view == NULL && fault->problem.code == 0) {
+        error = gs_fault_set(fault, error != 0 ? error : GS_ENOMEM);
+    }
+    /* As if it were {}, and without a scan: the names of renamed fields end with the schema. */
+    struct against against = {.type = type, .document = gs_text_slice("\x80"), .force = true};
+    gs_view_release(view);
+    error = error != 0 ? error : replace(request, &against, (struct gs_slice){0}, fault);
+    gs_buffer_close(&against.shown);
+    response->status = 204;
+    return error;
+}

@@ -1,0 +1,152 @@
+#include "node/service/rules/trial_jobs.h"
+
+#include "node/base/clock.h"
+#include "node/runtime/loop/priority.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+
+struct gs_trial_jobs {
+    pthread_mutex_t lock;
+    pthread_cond_t over; /* one of them */
+    struct gs_trial_job *kept[GS_TRIAL_JOBS_KEPT];
+    bool ending;
+};
+
+struct gs_trial_jobs *gs_trial_jobs_new(void) {
+    struct gs_trial_jobs *jobs = calloc(1, sizeof *jobs);
+    if (jobs != NULL) {
+        pthread_mutex_init(&jobs->lock, NULL);
+        gs_mono_cond_init(&jobs->over);
+    }
+    return jobs;
+}
+
+struct gs_trial_job *gs_trial_job_new(void) {
+    return calloc(1, sizeof(struct gs_trial_job));
+}
+
+void gs_trial_job_free(struct gs_trial_job *job) {
+    if (job != NULL) {
+        gs_trial_close(&job->trial);
+        gs_arena_close(&job->arena);
+        free(job);
+    }
+}
+
+void gs_trial_jobs_end(struct gs_trial_jobs *jobs) {
+    if (jobs == NULL) {
+        return;
+    }
+    pthread_mutex_lock(&jobs->lock);
+    jobs->ending = true;
+    for (int i = 0; i < GS_TRIAL_JOBS_KEPT; i++) {
+        if (jobs->kept[i] != NULL) {
+            atomic_store(&jobs->kept[i]->trial.cancelled, true);
+        }
+    }
+    pthread_mutex_unlock(&jobs->lock);
+}
+
+void gs_trial_jobs_free(struct gs_trial_jobs *jobs) {
+    if (jobs == NULL) {
+        return;
+    }
+    gs_trial_jobs_end(jobs);
+    for (int i = 0; i < GS_TRIAL_JOBS_KEPT; i++) {
+        if (jobs->kept[i] != NULL) {
+            pthread_join(jobs->kept[i]->thread, NULL);
+            gs_trial_job_free(jobs->kept[i]);
+        }
+    }
+    pthread_cond_destroy(&jobs->over);
+    pthread_mutex_destroy(&jobs->lock);
+    free(jobs);
+}
+
+static void *run(void *context) {
+    struct gs_trial_job *job = context;
+    struct gs_problem problem;
+    (void)gs_priority_background();
+    (void)gs_trial_run(&job->trial, &problem);
+    pthread_mutex_lock(&job->jobs->lock);
+    job->problem = problem;
+    job->finished_ms = gs_wall_ms();
+    job->over = true;
+    pthread_cond_broadcast(&job->jobs->over);
+    pthread_mutex_unlock(&job->jobs->lock);
+    return NULL;
+}
+
+/* A free place, or that of the job that was over first; NULL: there is none. With the lock held. */
+static struct gs_trial_job **find_place(struct gs_trial_jobs *jobs) {
+    struct gs_trial_job **place = NULL;
+    int running = 0;
+    for (int i = 0; i < GS_TRIAL_JOBS_KEPT; i++) {
+        struct gs_trial_job **at = &jobs->kept[i];
+        running += *at != NULL && !(*at)->over ? 1 : 0;
+        bool may_go = *at == NULL || ((*at)->over && (*at)->users == 0);
+        bool better = place == NULL || (*place != NULL && (*at == NULL || (*at)->finished_ms < (*place)->finished_ms));
+        place = may_go && better ? at : place;
+    }
+    return running < GS_TRIAL_JOBS_RUNNING ? place : NULL;
+}
+
+int gs_trial_jobs_start(struct gs_trial_jobs *jobs, struct gs_trial_job *job) {
+    uint8_t id[GS_TRIAL_JOB_ID_SIZE / 2];
+    randombytes_buf(id, sizeof id);
+    sodium_bin2hex(job->id, sizeof job->id, id, sizeof id);
+    job->jobs = jobs;
+    job->users = 1;
+    job->started_ms = gs_wall_ms();
+    pthread_mutex_lock(&jobs->lock);
+    struct gs_trial_job **place = find_place(jobs);
+    struct gs_trial_job *old = NULL;
+    int error = jobs->ending ? GS_ESHUTDOWN : place == NULL ? GS_EOVERLOADED : 0;
+    if (error == 0 && pthread_create(&job->thread, NULL, run, job) != 0) {
+        error = GS_ENOMEM;
+    }
+    if (error == 0) {
+        old = *place;
+        *place = job;
+    }
+    pthread_mutex_unlock(&jobs->lock);
+    if (old != NULL) {
+        pthread_join(old->thread, NULL);
+        gs_trial_job_free(old);
+    }
+    return error;
+}
+
+struct gs_trial_job *gs_trial_jobs_find(struct gs_trial_jobs *jobs, struct gs_slice id) {
+    struct gs_trial_job *found = NULL;
+    pthread_mutex_lock(&jobs->lock);
+    for (int i = 0; i < GS_TRIAL_JOBS_KEPT && found == NULL; i++) {
+        found = jobs->kept[i] != NULL && gs_slice_is(id, jobs->kept[i]->id) ? jobs->kept[i] : NULL;
+    }
+    if (found != NULL) {
+        found->users++;
+    }
+    pthread_mutex_unlock(&jobs->lock);
+    return found;
+}
+
+void gs_trial_jobs_release(struct gs_trial_job *job) {
+    if (job != NULL) {
+        pthread_mutex_lock(&job->jobs->lock);
+        job->users--;
+        pthread_mutex_unlock(&job->jobs->lock);
+    }
+}
+
+bool gs_trial_jobs_wait(struct gs_trial_job *job, uint32_t ms) {
+    struct timespec until = gs_mono_after(ms);
+    int error = 0;
+    pthread_mutex_lock(&job->jobs->lock);
+    while (!job->over && error == 0) {
+        error = pthread_cond_timedwait(&job->jobs->over, &job->jobs->lock, &until);
+    }
+    bool over = job->over;
+    pthread_mutex_unlock(&job->jobs->lock);
+    return over;
+}

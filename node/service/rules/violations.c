@@ -1,0 +1,122 @@
+/* Verdicts on events that broke rules once regions had merged (node/verdicts): aggregates whose names are in
+ * the order of time. */
+#include "node/front/http/context.h"
+#include "node/front/http/text.h"
+#include "node/service/handlers.h"
+#include "node/service/request/query.h"
+#include "node/service/state/writing.h"
+
+#include "node/core/rules/rules.h"
+#include "node/history/past.h"
+
+#include <globalstate/json.h>
+#include <globalstate/json_document.h>
+
+#include <stdio.h>
+
+enum { LOOKED_AT_ONCE = 1000, LOOKED_AT_MAX = 100000 };
+
+struct page {
+    struct gs_http_request *request;
+    struct gs_buffer *out;
+    uint64_t shown, limit;
+    uint32_t looked;
+    struct gs_slice last; /* the name of the last aggregate that was looked at, in the request's arena */
+    bool more;
+};
+
+static bool fits(const struct gs_http_request *request, struct gs_slice verdict) {
+    static const char *const members[][2] = {
+        {"type", "aggregateType"}, {"id", "aggregateId"}, {"region", "region"}, {"actor", "actor"}};
+    struct gs_slice type = gs_map_text(verdict, "aggregateType");
+    bool shown = gs_principal_covers(request->principal, type, gs_map_text(verdict, "aggregateId"));
+    for (size_t i = 0; i < sizeof members / sizeof members[0] && shown; i++) {
+        struct gs_slice wanted = gs_query_text(request, members[i][0]);
+        shown = wanted.length == 0 || gs_slice_compare(wanted, gs_map_text(verdict, members[i][1])) == 0;
+    }
+    return shown;
+}
+
+static int show_items(struct page *page, struct gs_slice items) {
+    struct gs_reader reader;
+    gs_reader_init(&reader, items.bytes, items.length);
+    reader.nodes_left = UINT32_MAX;
+    for (uint32_t left = gs_read_array(&reader, UINT32_MAX); left > 0; left--) {
+        struct gs_slice item = gs_skip_value(&reader);
+        struct gs_slice verdict = gs_rules_entry(item, "violation");
+        bool wanted = verdict.length > 0 && fits(page->request, verdict);
+        if (wanted && page->shown == page->limit) {
+            page->more = true;
+            return 0;
+        }
+        if (wanted) {
+            gs_json_value(page->out, NULL, verdict);
+            page->shown++;
+        }
+        struct gs_slice id = gs_map_text(item, "aggregateId");
+        page->last = gs_slice_make(gs_arena_copy(&page->request->arena, id.bytes, id.length), id.length);
+        page->looked++;
+    }
+    return 0;
+}
+
+/* The next aggregates behind `last`; `*ret_end`: there are no more. */
+static int look(struct page *page, bool *ret_end, struct gs_http_fault *fault) {
+    struct gs_command *command = gs_command_new(GS_COMMAND_LIST);
+    struct gs_buffer list = {0};
+    struct gs_problem problem;
+    if (command == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    command->list_type = gs_text_slice(GS_VIOLATION_TYPE);
+    command->list_after = page->last;
+    command->list_limit = LOOKED_AT_ONCE;
+    gs_gateway_call(page->request->context->gateway, command);
+    int error = gs_http_command_fault(command, fault);
+    if (error == 0 && gs_json_parse((const char *)command->json.bytes, command->json.length, GS_VALUE_DEPTH_MAX + 8,
+                                    &list, &problem) != 0) {
+        error = gs_fault_set(fault, GS_ENOMEM);
+    }
+    struct gs_slice items = gs_map_get(gs_slice_make(list.bytes, list.length), "items");
+    *ret_end = gs_value_kind(gs_map_get(gs_slice_make(list.bytes, list.length), "next")) == GS_KIND_NIL;
+    error = error == 0 ? show_items(page, items) : error;
+    gs_buffer_close(&list);
+    gs_command_free(command);
+    return error;
+}
+
+/* Where a page begins: behind its cursor, or before the first verdict of a time. */
+static struct gs_slice begin_after(struct gs_http_request *request) {
+    struct gs_slice cursor = gs_query_text(request, "cursor");
+    struct gs_slice since = gs_query_text(request, "since");
+    uint64_t ms = 0;
+    if (cursor.length > 0 || since.length == 0 || gs_time_parse(since, &ms) != 0) {
+        return cursor;
+    }
+    char text[24];
+    snprintf(text, sizeof text, "%013llu", (unsigned long long)ms);
+    struct gs_slice name = gs_text_slice(text);
+    return gs_slice_make(gs_arena_copy(&request->arena, name.bytes, name.length), name.length);
+}
+
+int gs_handle_list_violations(struct gs_http_request *request, struct gs_http_response *response,
+                              struct gs_http_fault *fault) {
+    struct page page = {.request = request, .out = &response->body, .limit = gs_query_uint(request, "limit")};
+    bool end = false;
+    int error = 0;
+    page.last = begin_after(request);
+    gs_json_object(page.out, NULL);
+    gs_json_array(page.out, "items");
+    while (error == 0 && !end && !page.more && page.looked < LOOKED_AT_MAX) {
+        error = look(&page, &end, fault);
+    }
+    gs_json_end_array(page.out);
+    if (page.more || !end) {
+        gs_json_slice(page.out, "next", page.last);
+    } else {
+        gs_json_null(page.out, "next");
+    }
+    gs_json_end_object(page.out);
+    response->status = 200;
+    return error;
+}

@@ -1,0 +1,61 @@
+#include "node/service/state/event_replayed.h"
+
+#include "node/core/write/counted.h"
+#include "node/service/history/look.h"
+
+static bool needs_event(const struct gs_write *write, const struct gs_write_result *result) {
+    bool needs = false;
+    for (uint32_t i = 0; result->replayed && result->error == 0 && i < write->change_count && !needs; i++) {
+        needs = result->changes[i].stored_ops != NULL;
+    }
+    return needs;
+}
+
+static const struct gs_event *find_event(const struct gs_past_record *record, const struct gs_write_result *result) {
+    const struct gs_batch_head *head = &record->head;
+    bool found = record->position != 0 && gs_origin_equal(&head->origin, &result->origin) &&
+                 result->seq >= head->first_seq && result->seq - head->first_seq < head->count;
+    return found ? &record->events[result->seq - head->first_seq] : NULL;
+}
+
+static int load_event(const struct gs_past *past, const struct gs_write_result *result, struct gs_past_record *record,
+                      struct gs_problem *problem) {
+    struct gs_buffer bytes = {0};
+    uint64_t position = 0;
+    int error = past->reader->methods->origin_record(past->reader, &result->origin, result->seq, &bytes, &position);
+    gs_buffer_close(&bytes);
+    error = error != 0 ? error : gs_past_record_load(past, position, record, problem);
+    return error == GS_ENOTFOUND ? 0 : error;
+}
+
+static int compare(const struct gs_write *write, const struct gs_event *event, struct gs_write_result *result) {
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && i < write->change_count && i < event->change_count; i++) {
+        if (result->changes[i].stored_ops != NULL) {
+            error = gs_counted_compare(write->changes[i].op_count, &event->changes[i].delta, result->arena,
+                                       &result->changes[i]);
+        }
+    }
+    return error;
+}
+
+int gs_replayed_find_skipped(struct gs_http_request *request, struct gs_command *command, struct gs_http_fault *fault) {
+    struct gs_look look = {0};
+    struct gs_past_record record = {0};
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && i < command->write_count; i++) {
+        struct gs_write_result *result = &command->results[i];
+        if (!needs_event(&command->writes[i], result)) {
+            continue;
+        }
+        error = look.names == NULL ? gs_look_open(request, &look, fault) : 0;
+        if (error == 0 && find_event(&record, result) == NULL) {
+            error = load_event(&look.past, result, &record, &fault->problem);
+        }
+        const struct gs_event *event = error == 0 ? find_event(&record, result) : NULL;
+        error = event != NULL ? compare(&command->writes[i], event, result) : error;
+    }
+    gs_past_record_close(&record);
+    gs_look_close(&look);
+    return error == 0 || fault->problem.code != 0 ? error : gs_fault_set(fault, error);
+}

@@ -1,0 +1,148 @@
+/* The aggregates of one type: in the order of their ids, or those that an index finds (node/core/index). */
+#include "node/service/handlers.h"
+#include "node/service/request/query.h"
+#include "node/service/state/writing.h"
+
+#include "node/base/clock.h"
+#include "node/core/exchange/command.h"
+
+#include <globalstate/json_document.h>
+
+#include <time.h>
+
+enum {
+    INDEX_WAIT_MS = 1000, /* for an index that is being built: of few aggregates, it is ready by then */
+    INDEX_LOOK_MS = 20
+};
+
+static bool copy(struct gs_arena *arena, struct gs_slice slice, struct gs_slice *ret_copy) {
+    *ret_copy = gs_slice_make(gs_arena_copy(arena, slice.bytes, slice.length), slice.length);
+    return ret_copy->bytes != NULL;
+}
+
+static bool copy_where(const struct gs_http_target *target, struct gs_command *command) {
+    struct gs_slice *where = gs_arena_alloc(&command->arena, GS_HTTP_PARAMETERS_MAX * sizeof *where);
+    bool complete = where != NULL;
+    for (uint32_t i = 0; complete && i < target->parameter_count; i++) {
+        if (gs_slice_is(target->parameters[i].name, "where")) {
+            complete = copy(&command->arena, target->parameters[i].value, &where[command->list_where_count++]);
+        }
+    }
+    command->list_where = where;
+    return complete;
+}
+
+/* The question of the request; NULL: no memory. */
+static struct gs_command *make_command(const struct gs_http_request *request, struct gs_slice type) {
+    struct gs_command *command = gs_command_new(GS_COMMAND_LIST);
+    if (command == NULL) {
+        return NULL;
+    }
+    command->list_limit = (uint32_t)gs_query_uint(request, "limit");
+    command->fields = request->fields;
+    command->list_counts = gs_query_is(request, "count", "true");
+    if (copy(&command->arena, type, &command->list_type) &&
+        copy(&command->arena, gs_query_text(request, "cursor"), &command->list_after) &&
+        copy(&command->arena, gs_query_text(request, "prefix"), &command->list_prefix) &&
+        copy(&command->arena, gs_query_text(request, "order"), &command->list_order) &&
+        copy_where(&request->target, command)) {
+        return command;
+    }
+    gs_command_free(command);
+    return NULL;
+}
+
+/* Asks again while the index is being built, for a while. NULL: no memory. */
+static struct gs_command *ask(struct gs_http_request *request, struct gs_slice type) {
+    struct gs_http_context *context = request->context;
+    uint64_t end = gs_mono_ms() + INDEX_WAIT_MS;
+    struct gs_command *command = make_command(request, type);
+    if (command != NULL) {
+        gs_gateway_call(context->gateway, command);
+    }
+    bool waits = command != NULL && command->error == GS_EINDEXING;
+    bool may_wait = waits && atomic_fetch_add(&context->index_waiters, 1) < context->waits_max;
+    while (may_wait && command != NULL && command->error == GS_EINDEXING && gs_mono_ms() < end) {
+        nanosleep(&(struct timespec){.tv_nsec = INDEX_LOOK_MS * 1000000}, NULL);
+        gs_command_free(command);
+        command = make_command(request, type);
+        if (command != NULL) {
+            gs_gateway_call(context->gateway, command);
+        }
+    }
+    if (waits) {
+        atomic_fetch_sub(&context->index_waiters, 1);
+    }
+    return command;
+}
+
+/* A token that covers some ids by how they begin may ask for those. */
+static int read_type(struct gs_http_request *request, struct gs_slice *ret_type, struct gs_http_fault *fault) {
+    struct gs_slice type = request->target.segments[1];
+    if (gs_id_valid(type) && gs_principal_covers_prefix(request->principal, type, gs_query_text(request, "prefix"))) {
+        *ret_type = type;
+        return 0;
+    }
+    return gs_http_request_aggregate(request, ret_type, NULL, fault);
+}
+
+int gs_handle_list_states(struct gs_http_request *request, struct gs_http_response *response,
+                          struct gs_http_fault *fault) {
+    struct gs_slice type = {0};
+    int error = read_type(request, &type, fault);
+    if (error != 0) {
+        return error;
+    }
+    struct gs_command *command = ask(request, type);
+    if (command == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    error = gs_http_command_fault(command, fault);
+    response->status = 200;
+    if (error == 0 && command->list_counts) {
+        gs_json_object(&response->body, NULL);
+        gs_json_uint(&response->body, "count", command->list_count);
+        gs_json_end_object(&response->body);
+    } else if (error == 0) {
+        gs_buffer_append(&response->body, command->json.bytes, command->json.length);
+    }
+    gs_command_free(command);
+    return error;
+}
+
+static void write_types(const struct gs_principal *principal, const struct gs_command *command, struct gs_buffer *out) {
+    gs_json_object(out, NULL);
+    gs_json_array(out, "types");
+    for (uint32_t i = 0; i < command->type_count; i++) {
+        const struct gs_type_count *each = &command->types[i];
+        if (gs_principal_covers_type(principal, each->type)) {
+            gs_json_object(out, NULL);
+            gs_json_slice(out, "aggregateType", each->type);
+            gs_json_uint(out, "aggregates", each->aggregates);
+            gs_json_bool(out, "volatile", each->is_volatile);
+            gs_json_end_object(out);
+        }
+    }
+    gs_json_end_array(out);
+    if (command->has_more_types) {
+        gs_json_bool(out, "truncated", true);
+    }
+    gs_json_end_object(out);
+}
+
+int gs_handle_list_types(struct gs_http_request *request, struct gs_http_response *response,
+                         struct gs_http_fault *fault) {
+    struct gs_command *command = gs_command_new(GS_COMMAND_LIST);
+    if (command == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    command->list_types = true;
+    gs_gateway_call(request->context->gateway, command);
+    int error = gs_http_command_fault(command, fault);
+    if (error == 0) {
+        response->status = 200;
+        write_types(request->principal, command, &response->body);
+    }
+    gs_command_free(command);
+    return error;
+}

@@ -1,0 +1,330 @@
+#include "node/service/state/writing.h"
+
+#include "node/front/http/text.h"
+#include "node/service/access/causal.h"
+#include "node/service/request/members.h"
+#include "node/service/state/home.h"
+
+#include <globalstate/json.h>
+
+int gs_http_idempotency(const struct gs_http_request *request, uint32_t item, struct gs_slice value,
+                        struct gs_idempotency *ret_idempotency, struct gs_http_fault *fault) {
+    struct gs_slice key;
+    int error = gs_http_header_single(request->info, "Idempotency-Key", &key, fault);
+    if (error != 0 || key.bytes == NULL) {
+        return error;
+    }
+    bool ok = key.length >= 1 && key.length <= GS_IDEMPOTENCY_KEY_MAX;
+    for (size_t i = 0; ok && i < key.length; i++) {
+        ok = key.bytes[i] > ' ' && key.bytes[i] < 0x7f;
+    }
+    if (!ok) {
+        return gs_problem_set(&fault->problem, GS_EINVAL, "Idempotency-Key", "must be 1 to %d visible ASCII characters",
+                              GS_IDEMPOTENCY_KEY_MAX);
+    }
+    struct gs_slice subject = request->principal->subject;
+    struct gs_idempotency idempotency = {.present = true, .item = item};
+    gs_hash16("gs-idem-v1", subject.bytes, subject.length, key.bytes, key.length, idempotency.key);
+    gs_hash16("gs-request-v1", value.bytes, value.length, "", 0, idempotency.request);
+    *ret_idempotency = idempotency;
+    return 0;
+}
+
+/* An opaque tag in quotes, without other quotes inside (RFC 9110 section 8.8.3). */
+static bool etag_valid(struct gs_slice tag) {
+    if (tag.length < 2 || tag.bytes[0] != '"' || tag.bytes[tag.length - 1] != '"') {
+        return false;
+    }
+    for (size_t i = 1; i + 1 < tag.length; i++) {
+        if (tag.bytes[i] == '"' || tag.bytes[i] <= ' ') {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Is it the tag of the state that `etag` names? One of version 0.1 is that name alone; today a dot and what its reader
+ * had seen come after it. */
+static bool tag_names(struct gs_slice tag, const char *etag) {
+    size_t length = GS_ETAG_SIZE - 2;
+    return tag.length > length && memcmp(tag.bytes, etag, length) == 0 &&
+           (tag.bytes[length] == '"' || tag.bytes[length] == '.');
+}
+
+void gs_http_tag_name(struct gs_slice tag, char ret_etag[GS_ETAG_SIZE]) {
+    size_t length = GS_ETAG_SIZE - 2;
+    bool ours = tag.length > length && (tag.bytes[length] == '"' || tag.bytes[length] == '.');
+    snprintf(ret_etag, GS_ETAG_SIZE, "%.*s\"", ours ? (int)length : 2, ours ? (const char *)tag.bytes : "\"?");
+}
+
+static bool strip_weak(struct gs_slice *tag) {
+    if (tag->length >= 2 && tag->bytes[0] == 'W' && tag->bytes[1] == '/') {
+        *tag = gs_slice_make(tag->bytes + 2, tag->length - 2);
+        return true;
+    }
+    return false;
+}
+
+/* The one of several tags that the aggregate is at now, or the first. The core looks again when it writes. */
+static int choose_tag(struct gs_http_request *request, struct gs_slice list, struct gs_slice *ret_tag) {
+    int error = 0;
+    struct gs_slice tag;
+    (void)gs_slice_next(&list, ',', ret_tag);
+    if (list.bytes == NULL) {
+        return 0;
+    }
+    if (gs_slice_is(request->target.segments[0], "state")) {
+        struct gs_http_fault ignored = {0}; /* the write is refused for it, unless it is a repetition */
+        (void)gs_http_await_newest(request, request->target.segments[1], request->target.segments[2], &ignored);
+    }
+    struct gs_view *view =
+        gs_gateway_view(request->context->gateway, request->target.segments[1], request->target.segments[2], &error);
+    if (view == NULL) {
+        return error != 0 ? error : GS_ENOMEM;
+    }
+    while (gs_slice_next(&list, ',', &tag)) {
+        *ret_tag = view->exists && tag_names(tag, view->etag) ? tag : *ret_tag;
+    }
+    gs_view_release(view);
+    return 0;
+}
+
+/* A tag that cannot be ours (another length, or weak: If-Match compares strongly) never matches; the core is asked
+ * nevertheless, for the current version that goes into the refusal. */
+static int read_if_match(struct gs_http_request *request, struct gs_slice list, struct gs_precondition *precondition,
+                         struct gs_http_fault *fault) {
+    if (gs_slice_is(list, "*")) {
+        precondition->must_exist = true;
+        return 0;
+    }
+    struct gs_slice rest = list;
+    struct gs_slice value = {0};
+    while (gs_slice_next(&rest, ',', &value)) {
+        strip_weak(&value);
+        if (!etag_valid(value)) {
+            return gs_problem_set(&fault->problem, GS_EINVAL, "If-Match", "must be * or entity tags");
+        }
+    }
+    int error = choose_tag(request, list, &value);
+    if (error != 0) {
+        return gs_fault_set(fault, error);
+    }
+    precondition->has_etag = true;
+    gs_http_tag_name(value, precondition->etag);
+    return 0;
+}
+
+int gs_http_precondition(struct gs_http_request *request, struct gs_precondition *ret_precondition,
+                         struct gs_http_fault *fault) {
+    struct gs_precondition precondition = {0};
+    struct gs_slice match = {0};
+    struct gs_slice none_match = {0};
+    int error = gs_http_header_single(request->info, "If-Match", &match, fault);
+    if (error == 0) {
+        error = gs_http_header_single(request->info, "If-None-Match", &none_match, fault);
+    }
+    if (error == 0 && match.bytes != NULL) {
+        error = read_if_match(request, match, &precondition, fault);
+    }
+    if (error == 0 && none_match.bytes != NULL) {
+        precondition.must_not_exist = gs_slice_is(none_match, "*");
+        if (!precondition.must_not_exist) {
+            error = gs_problem_set(&fault->problem, GS_EINVAL, "If-None-Match", "must be * on a write");
+        }
+    }
+    if (error == 0) {
+        *ret_precondition = precondition;
+    }
+    return error;
+}
+
+bool gs_http_match(const struct gs_http_request *request, const char *etag) {
+    bool any = false;
+    for (int i = 0; i < request->info->num_headers; i++) {
+        if (strcasecmp(request->info->http_headers[i].name, "If-Match") == 0) {
+            struct gs_slice rest = gs_text_slice(request->info->http_headers[i].value);
+            struct gs_slice tag;
+            any = true;
+            while (gs_slice_next(&rest, ',', &tag)) {
+                if (gs_slice_is(tag, "*") || tag_names(tag, etag)) {
+                    return true;
+                }
+            }
+        }
+    }
+    return !any;
+}
+
+bool gs_http_none_match(const struct gs_http_request *request, const char *etag) {
+    for (int i = 0; i < request->info->num_headers; i++) {
+        if (strcasecmp(request->info->http_headers[i].name, "If-None-Match") != 0) {
+            continue;
+        }
+        struct gs_slice rest = gs_text_slice(request->info->http_headers[i].value);
+        struct gs_slice tag;
+        while (gs_slice_next(&rest, ',', &tag)) {
+            strip_weak(&tag);
+            if (gs_slice_is(tag, "*") || tag_names(tag, etag) || gs_slice_is(tag, etag)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+int gs_http_event_type(struct gs_slice value, const char *prefix, struct gs_slice *ret_type,
+                       struct gs_problem *problem) {
+    struct gs_slice type;
+    int error = gs_member_name(value, prefix, "eventType", &type, problem);
+    if (error == 0 && type.length >= 3 && memcmp(type.bytes, "gs.", 3) == 0) {
+        char field[GS_FIELD_SIZE];
+        gs_field_join(field, prefix, gs_text_slice("eventType"));
+        error =
+            gs_problem_set(problem, GS_EINVAL, field, "types that begin with \"gs.\" are reserved for internal use");
+    }
+    if (error == 0) {
+        *ret_type = type;
+    }
+    return error;
+}
+
+static int check_object(struct gs_slice value, const char *prefix, const char *member, struct gs_problem *problem) {
+    if (value.bytes == NULL || gs_value_kind(value) == GS_KIND_MAP) {
+        return 0;
+    }
+    char field[GS_FIELD_SIZE];
+    gs_field_join(field, prefix, gs_text_slice(member));
+    return gs_problem_set(problem, GS_EINVAL, field, "must be an object");
+}
+
+static int detached_problem(int error, struct gs_slice data, const char *prefix, struct gs_problem *problem) {
+    char field[GS_FIELD_SIZE];
+    gs_field_join(field, prefix, gs_text_slice(data.bytes != NULL ? "data" : "metadata"));
+    if (error == GS_ETOOBIG) {
+        return gs_problem_set(problem, error, field, "data and metadata together exceed %d bytes",
+                              GS_DETACHED_BYTES_MAX);
+    }
+    return gs_problem_set(problem, error, field, "%s", gs_error_message(error));
+}
+
+int gs_http_detached(struct gs_slice data, struct gs_slice metadata, const char *prefix, struct gs_arena *arena,
+                     struct gs_slice *ret_detached, struct gs_problem *problem) {
+    if (data.bytes == NULL && metadata.bytes == NULL) {
+        *ret_detached = (struct gs_slice){0};
+        return 0;
+    }
+    int error = check_object(data, prefix, "data", problem);
+    if (error == 0) {
+        error = check_object(metadata, prefix, "metadata", problem);
+    }
+    if (error != 0) {
+        return error;
+    }
+    struct gs_buffer map = {0};
+    gs_write_map(&map, (data.bytes != NULL ? 1U : 0U) + (metadata.bytes != NULL ? 1U : 0U));
+    if (data.bytes != NULL) {
+        gs_write_str(&map, "data", 4);
+        gs_buffer_append(&map, data.bytes, data.length);
+    }
+    if (metadata.bytes != NULL) {
+        gs_write_str(&map, "metadata", 8);
+        gs_buffer_append(&map, metadata.bytes, metadata.length);
+    }
+    error = map.failed != 0 ? map.failed : map.length > GS_DETACHED_BYTES_MAX ? GS_ETOOBIG : 0;
+    if (error == 0) { /* what is stored must be one value that every reader takes: also not too deep */
+        struct gs_reader reader;
+        gs_reader_init(&reader, map.bytes, map.length);
+        gs_read_value(&reader);
+        error = reader.error != 0 ? GS_EDEPTH : 0;
+    }
+    if (error == 0) {
+        const void *copy = gs_arena_copy(arena, map.bytes, map.length);
+        *ret_detached = gs_slice_make(copy, map.length);
+        error = copy == NULL ? GS_ENOMEM : 0;
+    }
+    gs_buffer_close(&map);
+    return error == 0 ? 0 : detached_problem(error, data, prefix, problem);
+}
+
+int gs_http_command_fault(const struct gs_command *command, struct gs_http_fault *fault) {
+    if (command->error == 0) {
+        return 0;
+    }
+    gs_fault_set(fault, command->error);
+    if (command->problem.code == command->error) {
+        fault->problem = command->problem;
+    }
+    fault->has_stored = command->error == GS_ENOTSTORED;
+    fault->stored_count = command->stored_count;
+    return command->error;
+}
+
+/* How many regions are to have the write on disk. */
+static int read_stored_in(const struct gs_http_request *request, uint32_t *ret_regions, struct gs_http_fault *fault) {
+    struct gs_slice text = {0};
+    int error = gs_http_header_single(request->info, "Stored-In", &text, fault);
+    uint32_t regions = 0;
+    bool valid = text.length >= 1 && text.length <= 3;
+    for (size_t i = 0; i < text.length && valid; i++) {
+        valid = text.bytes[i] >= '0' && text.bytes[i] <= '9';
+        regions = regions * 10 + (uint32_t)(text.bytes[i] - '0');
+    }
+    *ret_regions = regions;
+    if (error != 0 || text.bytes == NULL || (valid && regions > 0)) {
+        return error;
+    }
+    return gs_problem_set(&fault->problem, GS_EINVAL, "Stored-In", "must be a positive number of regions");
+}
+
+int gs_http_write(struct gs_http_request *request, struct gs_command *command, struct gs_http_fault *fault) {
+    int error = gs_http_wait_ms(request, "Wait", &command->wait_ms, fault);
+    error = error != 0 ? error : read_stored_in(request, &command->stored_in, fault);
+    if (error != 0) {
+        return error;
+    }
+    command->waits_max = request->context->waits_max;
+    gs_gateway_call(request->context->gateway, command);
+    gs_http_name_homes(request, command);
+    request->leaves_no_trace = command->error == 0 && command->write_count > 0;
+    for (uint32_t i = 0; i < command->write_count && request->leaves_no_trace; i++) {
+        request->leaves_no_trace = command->results[i].is_volatile;
+    }
+    return gs_http_command_fault(command, fault);
+}
+
+int gs_http_hand_on(struct gs_http_request *request, struct gs_command *command, struct gs_http_response *response,
+                    struct gs_http_fault *fault) {
+    if (command == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    gs_gateway_call(request->context->gateway, command);
+    int error = gs_http_command_fault(command, fault);
+    if (error == 0) {
+        response->status = 200;
+        gs_buffer_append(&response->body, command->json.bytes, command->json.length);
+    }
+    gs_command_free(command);
+    return error;
+}
+
+int gs_http_result_fault(struct gs_http_request *request, const struct gs_write_result *result,
+                         struct gs_http_fault *fault) {
+    if (result->error == 0) {
+        return 0;
+    }
+    fault->problem = result->problem;
+    fault->problem.code = result->error;
+    fault->has_current_version = result->has_current_version;
+    fault->current_version = result->current_version;
+    if (result->error == GS_EHOME) {
+        fault->home = result->home;
+    }
+    if (result->others != NULL) {
+        fault->others = *result->others;
+    }
+    if (result->violations.length > 0) { /* the command ends before the answer is written */
+        const void *copy = gs_arena_copy(&request->arena, result->violations.bytes, result->violations.length);
+        fault->violations = gs_slice_make(copy, copy != NULL ? result->violations.length : 0);
+    }
+    return result->error;
+}

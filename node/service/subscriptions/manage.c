@@ -1,0 +1,259 @@
+/* Making subscriptions, looking at them, and trying again what was parked. */
+#include "node/service/subscriptions/registry.h"
+
+#include "node/base/clock.h"
+
+#include <globalstate/json_document.h>
+
+#include <stdio.h>
+#include <string.h>
+
+static int look(struct gs_queue *queue) {
+    return queue->past.reader == NULL ? gs_queue_look(queue) : 0;
+}
+
+static void write_lag(const struct gs_queue_lag *lag, uint64_t now_ms, struct gs_buffer *out) {
+    gs_json_object(out, "lag");
+    gs_json_uint(out, "events", lag->events);
+    gs_json_uint(out, "seconds", lag->since_ms == 0 || lag->since_ms > now_ms ? 0 : (now_ms - lag->since_ms) / 1000);
+    if (lag->more) {
+        gs_json_bool(out, "more", true);
+    }
+    gs_json_end_object(out);
+}
+
+static int show(struct gs_queue *queue, struct gs_buffer *out) {
+    int error = look(queue);
+    error = error == 0 ? gs_queue_count(queue) : error;
+    if (error != 0) {
+        return error;
+    }
+    gs_json_object(out, NULL);
+    gs_json_text(out, "name", queue->name);
+    gs_queue_settings_show(&queue->settings, out);
+    write_lag(&queue->lag, gs_wall_ms(), out);
+    gs_json_uint(out, "leased", gs_work_leased(&queue->work));
+    gs_json_uint(out, "parked", queue->work.parked_count);
+    gs_json_uint(out, "gone", queue->reach.gone);
+    gs_json_end_object(out);
+    return 0;
+}
+
+static int check_room(struct gs_queue_call *call) {
+    struct gs_buffer names = {0};
+    uint32_t count = 0;
+    int error = gs_queues_names(call->queues, &names, &count);
+    gs_buffer_close(&names);
+    return error == 0 && count >= GS_QUEUES_MAX
+               ? gs_problem_set(call->problem, GS_ETOOBIG, NULL,
+                                "this region already has %d subscriptions: delete one first", GS_QUEUES_MAX)
+               : error;
+}
+
+/* `from` counts when a subscription is made, and when it has changed since: whoever makes sure at each start that there
+ * is one loses nothing. */
+static int move(struct gs_queue_call *call, struct gs_queue *queue, struct gs_slice from) {
+    int error = look(queue);
+    error = error == 0 ? gs_reach_move(&queue->reach, from, &queue->log, queue->past.reader) : error;
+    if (error == GS_EINVAL) {
+        return gs_problem_set(call->problem, error, "/from", "is past the end of this region's log");
+    }
+    gs_work_clear(&queue->work);
+    return error;
+}
+
+static int change(struct gs_queue_call *call, struct gs_queue *queue, struct gs_slice document, bool is_new) {
+    struct gs_queue_settings settings = {0};
+    const void *copy = gs_arena_copy(&queue->arena, document.bytes, document.length);
+    int error = copy == NULL ? GS_ENOMEM
+                             : gs_queue_settings_read(gs_slice_make(copy, document.length), false, &queue->arena,
+                                                      &settings, call->problem);
+    if (error != 0) {
+        return error;
+    }
+    bool moves = is_new || (settings.from.length > 0 && gs_slice_compare(settings.from, queue->settings.from) != 0);
+    settings.from = settings.from.length > 0 ? settings.from : is_new ? gs_slice_make("now", 3) : queue->settings.from;
+    gs_queue_settings_limit(&settings, call->who);
+    error = moves ? move(call, queue, settings.from) : 0;
+    queue->settings = settings;
+    error = error == 0 ? gs_queue_store(queue, GS_QUEUE_ALL, call->who->subject, call->problem) : error;
+    gs_queue_forget(queue); /* what it was, too */
+    return error == 0 ? gs_queue_load(queue) : error;
+}
+
+int gs_queues_put(struct gs_queue_call *call, struct gs_slice document, bool *ret_created) {
+    struct gs_queue *queue = NULL;
+    int error = gs_queue_call_enter(call, &queue);
+    bool is_new = error == GS_ENOTFOUND;
+    if (is_new) {
+        call->problem->code = 0;
+        error = 0;
+    }
+    if (error == 0) {
+        *ret_created = !queue->ours;
+        error = queue->ours ? 0 : check_room(call);
+        error = error == 0 ? change(call, queue, document, is_new) : error;
+        error = error == 0 ? show(queue, call->out) : error;
+    }
+    if (queue != NULL) {
+        gs_queues_leave(call->queues, queue);
+    }
+    return error;
+}
+
+int gs_queues_show(struct gs_queue_call *call) {
+    struct gs_queue *queue = NULL;
+    int error = gs_queue_call_enter(call, &queue);
+    error = error == 0 ? show(queue, call->out) : error;
+    if (queue != NULL) {
+        gs_queues_leave(call->queues, queue);
+    }
+    return error;
+}
+
+int gs_queues_remove(struct gs_queue_call *call) {
+    struct gs_queue *queue = NULL;
+    int error = gs_queue_call_enter(call, &queue);
+    if (error == 0 && !queue->ours) {
+        error =
+            gs_problem_set(call->problem, GS_ENOTFOUND, "subscription", "the subscription belongs to another region");
+    }
+    error = error == 0 ? gs_queue_store(queue, GS_QUEUE_NOTHING, call->who->subject, call->problem) : error;
+    if (queue != NULL) {
+        gs_queues_leave(call->queues, queue);
+    }
+    return error;
+}
+
+int gs_queues_list(struct gs_queue_call *call) {
+    struct gs_buffer names = {0};
+    uint32_t count = 0;
+    int error = gs_queues_names(call->queues, &names, &count);
+    const char *name = (const char *)names.bytes;
+    gs_json_object(call->out, NULL);
+    gs_json_array(call->out, "items");
+    for (uint32_t i = 0; i < count && error == 0; i++, name += strlen(name) + 1) {
+        call->name = gs_slice_make(name, strlen(name));
+        error = gs_queues_show(call);
+        if (error == GS_ENOTFOUND || call->forbidden) { /* removed since, or not for this token */
+            call->forbidden = false;
+            call->problem->code = 0;
+            error = 0;
+        }
+    }
+    gs_json_end_array(call->out);
+    gs_json_end_object(call->out);
+    gs_buffer_close(&names);
+    return error;
+}
+
+static bool covers(const void *context, struct gs_slice type, struct gs_slice id) {
+    return gs_principal_covers(context, type, id);
+}
+
+/* The event, if the log still has it. */
+static int write_parked_event(struct gs_queue_call *call, struct gs_queue *queue, const struct gs_parked *parked) {
+    const struct gs_past_filter filter = {.covers = covers, .context = call->who};
+    struct gs_under_way item = {.origin = parked->origin, .seq = parked->seq};
+    struct gs_past_record *record = NULL;
+    bool shown = false;
+    int error = gs_queue_describe(queue, &item);
+    gs_work_item_close(&item);
+    error = error == 0 ? gs_queue_record(queue, item.position, &record) : error;
+    error =
+        error == 0 ? gs_past_event_write(&queue->past, record, item.event, NULL, &filter, call->out, &shown) : error;
+    return error == GS_ENOTFOUND ? 0 : error;
+}
+
+static void write_fate(const struct gs_parked *parked, struct gs_buffer *out) {
+    gs_json_object(out, NULL);
+    gs_json_open_text(out, "eventId");
+    gs_past_event_id_write(&parked->origin, parked->seq, out);
+    gs_json_close_text(out);
+    gs_json_uint(out, "attempts", parked->attempts);
+    gs_json_time(out, "parkedAt", parked->parked_ms);
+    gs_json_end_object(out);
+}
+
+int gs_queues_show_parked(struct gs_queue_call *call) {
+    struct gs_queue *queue = NULL;
+    int error = gs_queue_call_enter(call, &queue);
+    error = error == 0 ? look(queue) : error;
+    uint32_t count = error == 0 ? queue->work.parked_count : 0;
+    gs_json_object(call->out, NULL);
+    gs_json_array(call->out, "events");
+    for (uint32_t i = 0; i < count && error == 0 && call->out->length <= GS_QUEUE_TAKE_BYTES_MAX; i++) {
+        error = write_parked_event(call, queue, &queue->work.parked[i]);
+    }
+    gs_json_end_array(call->out);
+    gs_json_array(call->out, "parked");
+    for (uint32_t i = 0; i < count; i++) {
+        write_fate(&queue->work.parked[i], call->out);
+    }
+    gs_json_end_array(call->out);
+    gs_json_end_object(call->out);
+    if (queue != NULL) {
+        gs_queues_leave(call->queues, queue);
+    }
+    return error;
+}
+
+/* One event is under way again, as if it had never been tried; or it counts in `*gone`. */
+static int retry(struct gs_queue *queue, const struct gs_event_name *name, uint32_t *gone) {
+    struct gs_under_way item = {.origin = name->origin, .seq = name->seq};
+    int error = gs_queue_describe(queue, &item);
+    if (error == 0 && (error = gs_work_add(&queue->work, &item)) != 0) {
+        gs_work_item_close(&item);
+    }
+    *gone += error == GS_ENOTFOUND ? 1 : 0;
+    return error == GS_ENOTFOUND ? 0 : error;
+}
+
+/* Those that are named, or all, as far as there is room. */
+static int retry_all(struct gs_queue_call *call, struct gs_queue *queue, const struct gs_event_name *names,
+                     uint32_t count, bool all) {
+    struct gs_work *work = &queue->work;
+    uint32_t tried = 0;
+    uint32_t gone = 0;
+    int error = look(queue);
+    while (error == 0 && (all ? work->parked_count > 0 : tried < count) && work->count < GS_UNDER_WAY_MAX) {
+        const struct gs_event_name name =
+            all ? (struct gs_event_name){.origin = work->parked[0].origin, .seq = work->parked[0].seq} : names[tried];
+        if (!gs_work_unpark(work, &name.origin, name.seq)) {
+            char field[GS_PROBLEM_FIELD_MAX];
+            snprintf(field, sizeof field, "/events/%u", (unsigned)tried);
+            return gs_problem_set(call->problem, GS_EINVAL, field, "is not a parked event");
+        }
+        error = retry(queue, &name, &gone);
+        tried++;
+    }
+    queue->reach.gone += gone;
+    if (error == 0 && tried > 0) {
+        error = gs_queue_store(queue, GS_QUEUE_PLACE, call->who->subject, call->problem);
+    }
+    gs_json_object(call->out, NULL);
+    gs_json_uint(call->out, "retried", tried - gone);
+    if (gone > 0) {
+        gs_json_uint(call->out, "gone", gone);
+    }
+    gs_json_uint(call->out, "parked", work->parked_count);
+    gs_json_end_object(call->out);
+    return error;
+}
+
+int gs_queues_retry(struct gs_queue_call *call, struct gs_slice events) {
+    struct gs_arena arena = {0};
+    struct gs_event_name *names = NULL;
+    struct gs_queue *queue = NULL;
+    uint32_t count = 0;
+    int error = gs_event_names_read(events, "/events", &arena, &names, &count, call->problem);
+    error = error == 0 ? gs_queue_call_enter(call, &queue) : error;
+    if (error == 0 && (error = retry_all(call, queue, names, count, events.length == 0)) != 0) {
+        gs_queue_forget(queue); /* some may have moved */
+    }
+    if (queue != NULL) {
+        gs_queues_leave(call->queues, queue);
+    }
+    gs_arena_close(&arena);
+    return error;
+}

@@ -1,0 +1,254 @@
+#include "node/service/subscriptions/queue.h"
+
+#include "node/base/clock.h"
+#include "node/service/subscriptions/losses.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { LOOK_MS = 50 /* for a look through records of which no event may be wanted; others wait meanwhile */ };
+
+_Static_assert((int)GS_QUEUE_SECRET_SIZE == crypto_shorthash_KEYBYTES, "a secret is a key for hashes");
+
+struct gs_queue *gs_queue_new(struct gs_gateway *gateway, const char *region, struct gs_shelf *shelf,
+                              struct gs_slice name) {
+    struct gs_queue *queue = calloc(1, sizeof *queue);
+    if (queue == NULL) {
+        return NULL;
+    }
+    pthread_mutex_init(&queue->lock, NULL);
+    memcpy(queue->name, name.bytes, name.length < GS_ID_BYTES_MAX ? name.length : GS_ID_BYTES_MAX);
+    queue->gateway = gateway;
+    queue->region = region;
+    queue->shelf = shelf;
+    randombytes_buf(queue->secret, sizeof queue->secret);
+    return queue;
+}
+
+void gs_queue_free(struct gs_queue *queue) {
+    gs_queue_rest(queue);
+    gs_queue_forget(queue);
+    pthread_mutex_destroy(&queue->lock);
+    free(queue);
+}
+
+static int look(struct gs_queue *queue,
+                int (*borrow)(struct gs_history_pool *pool, struct gs_history_reader **reader)) {
+    struct gs_history_pool *pool = gs_gateway_history(queue->gateway);
+    gs_queue_rest(queue);
+    queue->names = gs_command_new(GS_COMMAND_ORIGINS);
+    if (queue->names == NULL) {
+        return GS_ENOMEM;
+    }
+    gs_gateway_call(queue->gateway, queue->names);
+    int error = queue->names->error != 0 ? queue->names->error : pool == NULL ? GS_EUNSUPPORTED : 0;
+    if (error != 0) {
+        return error;
+    }
+    queue->past = (struct gs_past){
+        .origins = queue->names->origins, .origin_count = queue->names->origin_count, .region = queue->region};
+    queue->log = gs_cursor_log_of(queue->region, queue->names->origins, queue->names->origin_count);
+    queue->read_generation = gs_history_generation(pool);
+    error = borrow(pool, &queue->past.reader);
+    if (error != 0) {
+        queue->past.reader = NULL;
+        return error;
+    }
+    return queue->past.reader->methods->extent(queue->past.reader, &queue->last, &queue->indexed);
+}
+
+int gs_queue_look(struct gs_queue *queue) {
+    return look(queue, gs_history_borrow);
+}
+
+int gs_queue_glance(struct gs_queue *queue) {
+    return look(queue, gs_history_borrow_early);
+}
+
+void gs_queue_rest(struct gs_queue *queue) {
+    if (queue->past.reader != NULL) {
+        gs_history_return(gs_gateway_history(queue->gateway), queue->past.reader);
+    }
+    if (queue->cache != NULL) {
+        gs_shelf_return(queue->shelf, queue->cache);
+        queue->cache = NULL;
+    }
+    queue->past = (struct gs_past){0};
+    queue->log.origins = NULL;
+    queue->log.origin_count = 0;
+    gs_command_free(queue->names);
+    queue->names = NULL;
+}
+
+int gs_queue_record(struct gs_queue *queue, uint64_t position, struct gs_past_record **ret_record) {
+    struct gs_problem problem = {0};
+    queue->cache = queue->cache != NULL ? queue->cache : gs_shelf_take(queue->shelf, queue->read_generation);
+    if (queue->cache == NULL) {
+        return GS_ENOMEM;
+    }
+    int error = gs_past_records_get(&queue->past, &queue->cache->records, position, ret_record, &problem);
+    if (error == GS_ECORRUPT) {
+        gs_history_pool_note_damage(gs_gateway_history(queue->gateway));
+    }
+    return error;
+}
+
+/* The event that is read next concerns the subscription. */
+static bool is_wanted(const struct gs_queue *queue, const struct gs_reach *reach, const struct gs_past_record *record,
+                      uint64_t event) {
+    return !gs_reach_has(reach, &record->head.origin, record->events[event].seq) &&
+           gs_queue_settings_want(&queue->settings, &record->events[event]);
+}
+
+static int skip_gone(struct gs_queue *queue) {
+    uint64_t gone = queue->reach.gone;
+    uint64_t from = queue->reach.position;
+    int error =
+        gs_reach_skip_gone(&queue->reach, queue->settings.types, queue->settings.type_count, queue->past.reader);
+    if (from > queue->ahead.missed_position && queue->reach.position <= queue->ahead.position) {
+        queue->reach.gone = gone; /* all were counted, which says exactly how many were for this subscription */
+    } else if (queue->reach.gone != gone) { /* the estimate includes those that were counted */
+        memset(&queue->ahead, 0, sizeof queue->ahead);
+    }
+    return error;
+}
+
+static int read_on(struct gs_queue *queue, struct gs_past_record **ret_record) {
+    struct gs_reach *reach = &queue->reach;
+    const uint64_t end_ms = gs_mono_ms() + LOOK_MS;
+    while (reach->position <= queue->indexed && gs_mono_ms() <= end_ms) {
+        struct gs_past_record *record = NULL;
+        int error = gs_queue_record(queue, reach->position, &record);
+        if (error == GS_ENOTFOUND) {
+            error = skip_gone(queue);
+            if (error != 0) {
+                return error;
+            }
+            continue;
+        }
+        for (; error == 0 && reach->event < record->head.count; reach->event++) {
+            if (is_wanted(queue, reach, record, reach->event)) {
+                *ret_record = record;
+                return 0;
+            }
+            error = gs_reach_pass(reach, &record->head.origin, record->events[reach->event].seq);
+        }
+        if (error != 0) {
+            return error;
+        }
+        reach->position++;
+        reach->event = 0;
+    }
+    return reach->position <= queue->indexed ? GS_EBUSY : GS_ENOTFOUND;
+}
+
+int gs_queue_next(struct gs_queue *queue, struct gs_past_record **ret_record) {
+    int error = read_on(queue, ret_record);
+    queue->reach.gone += gs_backlog_count_pass(&queue->ahead, queue->reach.position);
+    return error;
+}
+
+static uint64_t hash_aggregate(const struct gs_queue *queue, const struct gs_event_change *change) {
+    uint8_t name[2 * GS_ID_BYTES_MAX + 1];
+    uint64_t hash = 0;
+    size_t length = change->aggregate_type.length;
+    memcpy(name, change->aggregate_type.bytes, length);
+    name[length++] = '/';
+    memcpy(name + length, change->aggregate_id.bytes, change->aggregate_id.length);
+    crypto_shorthash((uint8_t *)&hash, name, length + change->aggregate_id.length, queue->secret);
+    return hash == 0 ? 1 : hash;
+}
+
+/* Fills in what the record says of its event. */
+static int describe(const struct gs_queue *queue, const struct gs_past_record *record, uint32_t number,
+                    struct gs_under_way *item) {
+    const struct gs_event *event = &record->events[number];
+    item->keys = malloc(event->change_count * sizeof *item->keys + 1);
+    if (item->keys == NULL) {
+        return GS_ENOMEM;
+    }
+    for (uint32_t i = 0; i < event->change_count; i++) {
+        item->keys[i] = hash_aggregate(queue, &event->changes[i]);
+    }
+    item->key_count = event->change_count;
+    item->origin = record->head.origin;
+    item->seq = event->seq;
+    item->position = record->position;
+    item->event = number;
+    item->written_ms = gs_hlc_ms(event->clock);
+    return 0;
+}
+
+int gs_queue_meet(struct gs_queue *queue, const struct gs_past_record *record) {
+    struct gs_reach *reach = &queue->reach;
+    struct gs_under_way item = {0};
+    int error = describe(queue, record, (uint32_t)reach->event, &item);
+    error = error == 0 ? gs_reach_pass(reach, &item.origin, item.seq) : error;
+    error = error == 0 ? gs_work_add(&queue->work, &item) : error;
+    if (error != 0) {
+        free(item.keys);
+        return error;
+    }
+    gs_backlog_count_meet(&queue->ahead, reach->position);
+    reach->event++;
+    return 0;
+}
+
+int gs_queue_describe(struct gs_queue *queue, struct gs_under_way *item) {
+    struct gs_history_reader *reader = queue->past.reader;
+    struct gs_buffer bytes = {0};
+    struct gs_past_record *record = NULL;
+    uint64_t position = 0;
+    int error = reader->methods->origin_record(reader, &item->origin, item->seq, &bytes, &position);
+    gs_buffer_close(&bytes);
+    error = error == 0 ? gs_queue_record(queue, position, &record) : error;
+    if (error == 0 && (!gs_origin_equal(&record->head.origin, &item->origin) || item->seq < record->head.first_seq ||
+                       item->seq > gs_batch_last_seq(&record->head))) {
+        error = GS_ENOTFOUND; /* the next one that is left */
+    }
+    return error != 0 ? error : describe(queue, record, (uint32_t)(item->seq - record->head.first_seq), item);
+}
+
+/* Counts the events ahead in one record. */
+static void count_record(struct gs_queue *queue, const struct gs_past_record *record) {
+    uint64_t events = 0;
+    for (uint64_t i = queue->ahead.event; i < record->head.count; i++) {
+        events += is_wanted(queue, &queue->reach, record, i) ? 1 : 0;
+    }
+    gs_backlog_count_add(&queue->ahead, events);
+}
+
+int gs_queue_count(struct gs_queue *queue) {
+    const struct gs_reach *reach = &queue->reach;
+    struct gs_past_record *record = NULL;
+    int error = gs_losses_collect(queue);
+    if (error != 0) {
+        return error;
+    }
+    error = gs_queue_next(queue, &record);
+    uint64_t since_ms = queue->work.count > 0 ? queue->work.items[0].written_ms
+                        : error == 0          ? gs_hlc_ms(record->events[reach->event].clock)
+                                              : 0;
+    error = error == GS_ENOTFOUND || error == GS_EBUSY ? 0 : error;
+    if (queue->ahead.position < reach->position ||
+        (queue->ahead.position == reach->position && queue->ahead.event < reach->event)) {
+        queue->ahead.position = reach->position;
+        queue->ahead.event = reach->event;
+    }
+    const uint64_t end_ms = gs_mono_ms() + LOOK_MS;
+    while (error == 0 && queue->ahead.position <= queue->indexed && gs_mono_ms() <= end_ms) {
+        error = gs_queue_record(queue, queue->ahead.position, &record);
+        if (error == 0) {
+            count_record(queue, record);
+        } else if (error == GS_ENOTFOUND) { /* forgotten */
+            queue->ahead.missed_position = queue->ahead.position;
+            gs_backlog_count_add(&queue->ahead, 0);
+            error = 0;
+        }
+    }
+    queue->lag = (struct gs_queue_lag){.events = queue->work.count + queue->ahead.events,
+                                       .since_ms = since_ms,
+                                       .more = queue->ahead.position <= queue->indexed};
+    return error;
+}

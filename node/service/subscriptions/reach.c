@@ -1,0 +1,206 @@
+#include "node/service/subscriptions/reach.h"
+
+#include "gossip/batch.h"
+#include "node/core/exchange/command.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+void gs_reach_close(struct gs_reach *reach) {
+    free(reach->heads);
+    *reach = (struct gs_reach){0};
+}
+
+/* Where the origin is, or belongs. */
+static uint32_t find(const struct gs_reach *reach, const gs_origin *origin) {
+    uint32_t at = 0;
+    while (at < reach->count && gs_origin_compare(&reach->heads[at].origin, origin) < 0) {
+        at++;
+    }
+    return at;
+}
+
+static uint64_t seq_of(const struct gs_reach *reach, const gs_origin *origin) {
+    uint32_t at = find(reach, origin);
+    return at < reach->count && gs_origin_equal(&reach->heads[at].origin, origin) ? reach->heads[at].seq : 0;
+}
+
+bool gs_reach_has(const struct gs_reach *reach, const gs_origin *origin, uint64_t seq) {
+    return seq <= seq_of(reach, origin);
+}
+
+int gs_reach_pass(struct gs_reach *reach, const gs_origin *origin, uint64_t seq) {
+    uint32_t at = find(reach, origin);
+    if (at < reach->count && gs_origin_equal(&reach->heads[at].origin, origin)) {
+        reach->heads[at].seq = seq > reach->heads[at].seq ? seq : reach->heads[at].seq;
+        return 0;
+    }
+    if (gs_array_grow(NULL, &reach->heads, reach->count, &reach->capacity, 8, sizeof *reach->heads) != 0) {
+        return GS_ENOMEM;
+    }
+    memmove(reach->heads + at + 1, reach->heads + at, (reach->count - at) * sizeof *reach->heads);
+    reach->heads[at] = (struct gs_causal_head){.origin = *origin, .seq = seq};
+    reach->count++;
+    return 0;
+}
+
+bool gs_reach_is_cursor(struct gs_slice text) {
+    struct gs_cursor *cursor = malloc(sizeof *cursor);
+    bool is = cursor != NULL && text.length > 0 && gs_cursor_parse(text, cursor);
+    free(cursor);
+    return is;
+}
+
+void gs_reach_write(const struct gs_reach *reach, const struct gs_cursor_log *log, struct gs_buffer *out) {
+    char token[GS_CAUSAL_TOKEN_MAX + 1];
+    gs_causal_token_write(reach->heads, reach->count, token);
+    gs_cursor_write(reach->position, reach->event, log, gs_slice_make(token, strlen(token)), out);
+}
+
+/* Where the record with event `seq` of the origin is, or else its next one, and the first number in it. */
+static int find_record(struct gs_history_reader *reader, const gs_origin *origin, uint64_t seq, uint64_t *ret_position,
+                       uint64_t *ret_first, uint64_t *ret_last) {
+    struct gs_buffer bytes = {0};
+    struct gs_record parts;
+    struct gs_batch_head head;
+    int error = reader->methods->origin_record(reader, origin, seq, &bytes, ret_position);
+    error = error == 0 ? gs_record_parse(gs_slice_make(bytes.bytes, bytes.length), &parts) : error;
+    error = error == 0 ? gs_batch_parse_head(parts.batch.bytes, parts.batch.length, &head) : error;
+    if (error == 0) {
+        *ret_first = head.first_seq;
+        *ret_last = gs_batch_last_seq(&head);
+    }
+    gs_buffer_close(&bytes);
+    return error;
+}
+
+/* Passes what is missing of an origin of the base, up to its next record that is left; `*next` is at most there. */
+static int skip_origin(struct gs_reach *reach, const struct gs_head *head, struct gs_history_reader *reader,
+                       uint64_t *next, uint64_t *missing) {
+    int error = 0;
+    for (uint64_t seq = seq_of(reach, &head->origin); error == 0 && seq < head->seq;) {
+        uint64_t position = UINT64_MAX;
+        uint64_t first = head->seq + 1;
+        uint64_t last = 0;
+        error = find_record(reader, &head->origin, seq + 1, &position, &first, &last);
+        if (error != 0 && error != GS_ENOTFOUND) {
+            return error;
+        }
+        position = error == 0 ? position : UINT64_MAX;
+        uint64_t passed = position <= reach->position ? last : first > seq ? first - 1 : seq;
+        *missing += position >= reach->position ? passed - seq : 0; /* a cursor may say less than was read */
+        error = gs_reach_pass(reach, &head->origin, passed);
+        if (position > reach->position) {
+            *next = position < *next ? position : *next;
+            break;
+        }
+        seq = passed;
+    }
+    return error;
+}
+
+int gs_reach_skip_gone(struct gs_reach *reach, const struct gs_slice *types, uint32_t type_count,
+                       struct gs_history_reader *reader) {
+    struct gs_base base = {0};
+    int error = reader->methods->base(reader, &base);
+    error = error == 0 && reach->position > base.position ? GS_ECORRUPT : error;
+    uint64_t next = base.position + 1;
+    uint64_t missing = 0;
+    bool concerned = type_count == 0;
+    for (uint32_t i = 0; i < type_count && !concerned; i++) {
+        concerned = gs_base_floor(&base, types[i]) >= reach->position;
+    }
+    for (uint32_t i = 0; i < base.heads.count && error == 0; i++) {
+        error = skip_origin(reach, &base.heads.heads[i], reader, &next, &missing);
+    }
+    reach->gone += concerned ? missing : 0;
+    if (error == 0) {
+        reach->position = next;
+        reach->event = 0;
+    }
+    gs_base_close(&base);
+    return error;
+}
+
+/* Does event `seq` of the origin lie before the place? */
+static int lies_before(const struct gs_reach *reach, struct gs_history_reader *reader, const gs_origin *origin,
+                       uint64_t seq, bool *ret_before) {
+    uint64_t position = 0;
+    uint64_t first = 0;
+    uint64_t last = 0;
+    int error = find_record(reader, origin, seq, &position, &first, &last);
+    *ret_before = error == 0 && (position < reach->position ||
+                                 (position == reach->position && (seq < first || seq - first < reach->event)));
+    return error == GS_ENOTFOUND ? 0 : error;
+}
+
+/* A cursor that says no more than a place: what the log holds up to there is looked up, origin by origin. */
+static int find_heads(struct gs_reach *reach, const struct gs_cursor_log *log, struct gs_history_reader *reader) {
+    int error = 0;
+    for (uint32_t i = 0; i < log->origin_count && error == 0; i++) {
+        const gs_origin *origin = &log->origins[i].origin;
+        bool before = true;
+        uint64_t low = 0;
+        uint64_t high = 1;
+        while (error == 0 && (error = lies_before(reach, reader, origin, high, &before)) == 0 && before) {
+            low = high;
+            high *= 2;
+        }
+        while (error == 0 && low + 1 < high) {
+            uint64_t middle = low + (high - low) / 2;
+            error = lies_before(reach, reader, origin, middle, &before);
+            low = before ? middle : low;
+            high = before ? high : middle;
+        }
+        error = error == 0 && low > 0 ? gs_reach_pass(reach, origin, low) : error;
+    }
+    return error;
+}
+
+static int move_to_cursor(struct gs_reach *reach, const struct gs_cursor *cursor, const struct gs_cursor_log *log,
+                          struct gs_history_reader *reader) {
+    int error = gs_cursor_find(cursor, log, reader, &reach->position, &reach->event);
+    if (error != 0 && error != GS_EGONE) {
+        return error;
+    }
+    if (error == GS_EGONE && gs_cursor_is_of(cursor, log)) { /* what is left after it is still to come */
+        reach->position = cursor->position;
+        reach->event = cursor->event;
+    }
+    error = 0;
+    for (uint32_t i = 0; cursor->has_cut && i < cursor->cut.count && error == 0; i++) {
+        error = gs_reach_pass(reach, &cursor->cut.heads[i].origin, cursor->cut.heads[i].seq);
+    }
+    return error != 0 || cursor->has_cut ? error : find_heads(reach, log, reader);
+}
+
+int gs_reach_move(struct gs_reach *reach, struct gs_slice to, const struct gs_cursor_log *log,
+                  struct gs_history_reader *reader) {
+    struct gs_reach moved = {.position = 1};
+    struct gs_cursor *cursor = malloc(sizeof *cursor);
+    uint64_t last = 0;
+    uint64_t indexed = 0;
+    struct gs_base base = {0};
+    int error = cursor == NULL ? GS_ENOMEM : reader->methods->extent(reader, &last, &indexed);
+    error = error == 0 ? reader->methods->base(reader, &base) : error;
+    if (error == 0 && gs_slice_is(to, "now")) {
+        moved.position = indexed + 1;
+        error = find_heads(&moved, log, reader);
+    } else if (error == 0 && gs_slice_is(to, "start")) {
+        moved.position = base.position + 1;
+    } else if (error == 0) {
+        error = gs_cursor_parse(to, cursor) ? move_to_cursor(&moved, cursor, log, reader) : GS_EINVAL;
+    }
+    for (uint32_t i = 0; moved.position > base.position && i < base.heads.count && error == 0; i++) {
+        error = gs_reach_pass(&moved, &base.heads.heads[i].origin, base.heads.heads[i].seq);
+    }
+    gs_base_close(&base);
+    free(cursor);
+    if (error != 0) {
+        gs_reach_close(&moved);
+        return error;
+    }
+    gs_reach_close(reach);
+    *reach = moved;
+    return 0;
+}

@@ -1,0 +1,282 @@
+#include "node/service/subscriptions/registry.h"
+
+#include "node/base/clock.h"
+#include "node/runtime/loop/priority.h"
+#include "node/service/subscriptions/losses.h"
+
+#include <globalstate/json.h>
+
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    KEEP_EVERY_MS = 5000,
+    COUNTS_MAX = 20, /* at a time, of one subscription; workers come between */
+    PAGE = 100,
+    DEPTH_MAX = GS_VALUE_DEPTH_MAX + 8
+};
+
+static struct gs_queue *use(struct gs_queues *queues, struct gs_slice name) {
+    pthread_mutex_lock(&queues->lock);
+    struct gs_queue *queue = queues->list;
+    while (queue != NULL && !gs_slice_is(name, queue->name)) {
+        queue = queue->next;
+    }
+    if (queue == NULL && (queue = gs_queue_new(queues->gateway, queues->region, &queues->shelf, name)) != NULL) {
+        queue->next = queues->list;
+        queues->list = queue;
+    }
+    if (queue != NULL) {
+        queue->users++;
+    }
+    pthread_mutex_unlock(&queues->lock);
+    return queue;
+}
+
+int gs_queues_enter(struct gs_queues *queues, struct gs_slice name, struct gs_queue **ret_queue) {
+    *ret_queue = use(queues, name);
+    if (*ret_queue == NULL) {
+        return GS_ENOMEM;
+    }
+    pthread_mutex_lock(&(*ret_queue)->lock);
+    return gs_queue_load(*ret_queue);
+}
+
+/* What is not this region's is forgotten with who asked for it. */
+void gs_queues_leave(struct gs_queues *queues, struct gs_queue *queue) {
+    const struct gs_queue_shown shown = {.ours = queue->loaded && queue->ours,
+                                         .lag = queue->lag,
+                                         .leased = gs_work_leased(&queue->work),
+                                         .parked = queue->work.parked_count,
+                                         .gone = queue->reach.gone,
+                                         .parked_since_ms = queue->work.parked_count > 0 ? queue->parked_since_ms : 0,
+                                         .retention_ms =
+                                             gs_losses_retention_ms(&queue->settings, atomic_load(&queues->retention))};
+    gs_queue_rest(queue);
+    pthread_mutex_unlock(&queue->lock);
+    pthread_mutex_lock(&queues->lock);
+    queue->shown = shown;
+    if (--queue->users == 0 && !shown.ours) {
+        struct gs_queue **link = &queues->list;
+        while (*link != queue) {
+            link = &(*link)->next;
+        }
+        *link = queue->next;
+        gs_queue_free(queue);
+    }
+    pthread_mutex_unlock(&queues->lock);
+}
+
+int gs_queue_call_enter(struct gs_queue_call *call, struct gs_queue **ret_queue) {
+    int error = gs_queues_enter(call->queues, call->name, ret_queue);
+    if (error == GS_ENOTFOUND) {
+        return gs_problem_set(call->problem, error, "subscription", "there is no subscription with this name");
+    }
+    if (error == 0 && !gs_queue_settings_open_to(&(*ret_queue)->settings, call->who)) {
+        call->forbidden = true;
+        error = GS_EINVAL;
+    }
+    return error;
+}
+
+static int read_page(struct gs_queues *queues, struct gs_slice list, struct gs_buffer *ret_names, uint32_t *ret_count) {
+    struct gs_reader reader;
+    gs_reader_init(&reader, list.bytes, list.length);
+    reader.nodes_left = UINT32_MAX;
+    for (uint32_t left = gs_read_array(&reader, UINT32_MAX); left > 0 && reader.error == 0; left--) {
+        struct gs_slice item = gs_skip_value(&reader);
+        struct gs_slice name = gs_map_text(item, "aggregateId");
+        if (gs_map_get(gs_map_get(item, "state"), queues->region).length > 0) {
+            gs_buffer_append(ret_names, name.bytes, name.length);
+            gs_buffer_byte(ret_names, 0);
+            ++*ret_count;
+        }
+    }
+    return reader.error;
+}
+
+/* `after` is the last name of the page before, and gets that of this one; empty: there are no more. */
+static int list_page(struct gs_queues *queues, char after[GS_ID_BYTES_MAX + 1], struct gs_buffer *ret_names,
+                     uint32_t *ret_count) {
+    struct gs_command *command = gs_command_new(GS_COMMAND_LIST);
+    struct gs_buffer page = {0};
+    struct gs_problem problem;
+    if (command == NULL) {
+        return GS_ENOMEM;
+    }
+    command->list_type = gs_slice_make(GS_SUBSCRIPTION_TYPE, strlen(GS_SUBSCRIPTION_TYPE));
+    command->list_after = gs_slice_make(after, strlen(after));
+    command->list_limit = PAGE;
+    gs_gateway_call(queues->gateway, command);
+    int error = command->error;
+    error = error == 0
+                ? gs_json_parse((const char *)command->json.bytes, command->json.length, DEPTH_MAX, &page, &problem)
+                : error;
+    struct gs_slice document = gs_slice_make(page.bytes, page.length);
+    struct gs_slice next = gs_map_text(document, "next");
+    error = error == 0 ? read_page(queues, gs_map_get(document, "items"), ret_names, ret_count) : error;
+    memcpy(after, next.bytes == NULL ? "" : (const char *)next.bytes, next.length);
+    after[next.length] = '\0';
+    gs_buffer_close(&page);
+    gs_command_free(command);
+    return error;
+}
+
+int gs_queues_names(struct gs_queues *queues, struct gs_buffer *ret_names, uint32_t *ret_count) {
+    char after[GS_ID_BYTES_MAX + 1] = "";
+    int error = 0;
+    *ret_count = 0;
+    do {
+        error = list_page(queues, after, ret_names, ret_count);
+    } while (error == 0 && after[0] != '\0');
+    return error != 0 ? error : ret_names->failed;
+}
+
+static bool read_event_name(struct gs_slice text, struct gs_event_name *ret_name) {
+    const size_t hex = 2 * GS_ORIGIN_SIZE;
+    struct gs_event_name name = {0};
+    size_t length = 0;
+    if (text.length < hex + 2 || text.length > hex + 20 || text.bytes[hex] != '-' ||
+        sodium_hex2bin(name.origin.bytes, GS_ORIGIN_SIZE, (const char *)text.bytes, hex, NULL, &length, NULL) != 0) {
+        return false;
+    }
+    for (size_t i = hex + 1; i < text.length; i++) {
+        if (text.bytes[i] < '0' || text.bytes[i] > '9') {
+            return false;
+        }
+        name.seq = name.seq * 10 + (uint64_t)(text.bytes[i] - '0');
+    }
+    *ret_name = name;
+    return true;
+}
+
+int gs_event_names_read(struct gs_slice value, const char *field, struct gs_arena *arena,
+                        struct gs_event_name **ret_names, uint32_t *ret_count, struct gs_problem *problem) {
+    struct gs_reader reader;
+    gs_reader_init(&reader, value.bytes, value.length);
+    if (value.length > 0 && gs_value_kind(value) != GS_KIND_ARRAY) {
+        return gs_problem_set(problem, GS_EINVAL, field, "must be an array of event ids");
+    }
+    uint32_t count = value.length > 0 ? gs_read_array(&reader, UINT32_MAX) : 0;
+    struct gs_event_name *names = gs_arena_alloc(arena, count * sizeof *names + 1);
+    for (uint32_t i = 0; i < count && names != NULL; i++) {
+        struct gs_slice item = gs_skip_value(&reader);
+        struct gs_reader text;
+        gs_reader_init(&text, item.bytes, item.length);
+        if (gs_value_kind(item) != GS_KIND_STR || !read_event_name(gs_read_str(&text, SIZE_MAX), &names[i])) {
+            char at[GS_PROBLEM_FIELD_MAX];
+            snprintf(at, sizeof at, "%s/%u", field, (unsigned)i);
+            return gs_problem_set(problem, GS_EINVAL, at, "must be the eventId of an event");
+        }
+    }
+    *ret_names = names;
+    *ret_count = count;
+    return names == NULL ? GS_ENOMEM : 0;
+}
+
+/* True: there is more to be counted. */
+static bool count_on(struct gs_queues *queues, struct gs_slice name) {
+    struct gs_queue *queue = NULL;
+    bool more = gs_queues_enter(queues, name, &queue) == 0 &&
+                (queue->past.reader != NULL || gs_queue_look(queue) == 0) && gs_queue_count(queue) == 0 &&
+                gs_losses_store(queue) == 0 && queue->lag.more && !atomic_load(&queues->ended);
+    if (queue != NULL) {
+        gs_queues_leave(queues, queue);
+    }
+    return more;
+}
+
+/* The lags that /metrics shows, of what is this region's. */
+static void keep(struct gs_queues *queues) {
+    struct gs_buffer names = {0};
+    uint32_t count = 0;
+    int error = gs_queues_names(queues, &names, &count);
+    const char *name = (const char *)names.bytes;
+    for (uint32_t i = 0; i < count && error == 0 && !atomic_load(&queues->ended); i++, name += strlen(name) + 1) {
+        uint32_t counts = 0;
+        while (count_on(queues, gs_slice_make(name, strlen(name))) && ++counts < COUNTS_MAX) {
+        }
+    }
+    gs_buffer_close(&names);
+    gs_shelf_return(&queues->shelf, NULL);
+}
+
+/* Events are counted before retention can remove them. */
+static uint64_t pause_ms(struct gs_queues *queues) {
+    static const struct gs_queue_settings all_types;
+    uint64_t ms = gs_losses_retention_ms(&all_types, atomic_load(&queues->retention)) / 4;
+    return ms < KEEP_EVERY_MS ? ms : KEEP_EVERY_MS;
+}
+
+static void *run_keeper(void *context) {
+    struct gs_queues *queues = context;
+    gs_priority_background();
+    pthread_mutex_lock(&queues->lock);
+    while (!atomic_load(&queues->ended)) {
+        struct timespec next = gs_mono_after(pause_ms(queues));
+        if (!queues->is_due) {
+            pthread_cond_timedwait(&queues->ending, &queues->lock, &next);
+        }
+        queues->is_due = false;
+        pthread_mutex_unlock(&queues->lock);
+        if (!atomic_load(&queues->ended)) {
+            keep(queues);
+        }
+        pthread_mutex_lock(&queues->lock);
+    }
+    pthread_mutex_unlock(&queues->lock);
+    return NULL;
+}
+
+struct gs_queues *gs_queues_new(struct gs_gateway *gateway, const char *region) {
+    struct gs_queues *queues = calloc(1, sizeof *queues);
+    if (queues == NULL) {
+        return NULL;
+    }
+    queues->gateway = gateway;
+    queues->region = region;
+    pthread_mutex_init(&queues->lock, NULL);
+    gs_mono_cond_init(&queues->ending);
+    queues->has_keeper = pthread_create(&queues->keeper, NULL, run_keeper, queues) == 0;
+    return queues;
+}
+
+void gs_queues_set_retention(struct gs_queues *queues, const struct gs_retention *retention) {
+    if (queues != NULL && gs_retention_is_bounded(retention)) {
+        pthread_mutex_lock(&queues->lock);
+        atomic_store(&queues->retention, retention);
+        queues->is_due = true;
+        pthread_cond_broadcast(&queues->ending);
+        pthread_mutex_unlock(&queues->lock);
+    }
+}
+
+void gs_queues_end(struct gs_queues *queues) {
+    if (queues != NULL) {
+        pthread_mutex_lock(&queues->lock);
+        atomic_store(&queues->ended, true);
+        pthread_cond_broadcast(&queues->ending);
+        pthread_mutex_unlock(&queues->lock);
+    }
+}
+
+void gs_queues_free(struct gs_queues *queues) {
+    if (queues == NULL) {
+        return;
+    }
+    gs_queues_end(queues);
+    if (queues->has_keeper) {
+        pthread_join(queues->keeper, NULL);
+    }
+    while (queues->list != NULL) {
+        struct gs_queue *queue = queues->list;
+        queues->list = queue->next;
+        gs_queue_free(queue);
+    }
+    gs_shelf_return(&queues->shelf, NULL);
+    pthread_cond_destroy(&queues->ending);
+    pthread_mutex_destroy(&queues->lock);
+    free(queues);
+}

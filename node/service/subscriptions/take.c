@@ -1,0 +1,252 @@
+/* Giving events out, and hearing how it went. */
+#include "node/service/subscriptions/registry.h"
+
+#include "node/base/clock.h"
+#include "node/runtime/gateway/news.h"
+
+#include <globalstate/json_document.h>
+
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    CHOOSE_MS = 100,      /* then what was found is given out, where events are few and far between */
+    GATHER_MS = 10,       /* between two looks for those who wait, however busy the log is with other things */
+    UNSTORED_MAX = 100000 /* records of others' events, which a start would look through again */
+};
+
+static int choose_under_way(const struct gs_queue *queue, struct gs_choice *choice) {
+    int error = 0;
+    for (uint32_t i = 0; i < queue->work.count && error == 0 && !choice->full; i++) {
+        error = gs_choice_offer(choice, &queue->work, i);
+    }
+    return error;
+}
+
+/* What comes next in the log. GS_EBUSY: nothing so far, ask again. */
+static int choose_new(struct gs_queue *queue, struct gs_choice *choice) {
+    const uint64_t end_ms = gs_mono_ms() + CHOOSE_MS;
+    int error = 0;
+    while (error == 0 && !choice->full && queue->work.count < GS_UNDER_WAY_MAX &&
+           (choice->count == 0 || gs_mono_ms() <= end_ms)) {
+        struct gs_past_record *record = NULL;
+        error = gs_queue_next(queue, &record);
+        const uint32_t event = (uint32_t)queue->reach.event;
+        error = error == 0 ? gs_queue_meet(queue, record) : error;
+        error = error == 0 ? gs_choice_offer_added(choice, &queue->work, record->position, event) : error;
+    }
+    return error == GS_ENOTFOUND ? 0 : error;
+}
+
+/* Mostly there is enough that was indexed long ago: only who could take more waits for the newest events. */
+static int choose(struct gs_queue *queue, struct gs_choice *choice) {
+    int error = queue->past.reader == NULL ? gs_queue_glance(queue) : 0;
+    error = error == 0 ? choose_under_way(queue, choice) : error;
+    error = error == 0 ? choose_new(queue, choice) : error;
+    if (error == 0 && !choice->full && queue->indexed < queue->last) {
+        error = gs_queue_look(queue);
+        error = error == 0 ? choose_new(queue, choice) : error;
+    }
+    return error;
+}
+
+static bool covers(const void *context, struct gs_slice type, struct gs_slice id) {
+    return gs_principal_covers(context, type, id);
+}
+
+/* Appends the event as the feed shows it. */
+static int write_event(struct gs_queue *queue, const struct gs_under_way *item, const struct gs_principal *who,
+                       struct gs_buffer *out) {
+    const struct gs_past_filter filter = {.covers = covers, .context = who};
+    struct gs_past_record *record = NULL;
+    bool shown = false;
+    int error = gs_queue_record(queue, item->position, &record);
+    return error != 0 ? error : gs_past_event_write(&queue->past, record, item->event, NULL, &filter, out, &shown);
+}
+
+/* What has no room in the answer stays where it is. */
+static int write_events(struct gs_queue_call *call, struct gs_queue *queue, struct gs_choice *choice) {
+    int error = 0;
+    uint32_t written = 0;
+    while (error == 0 && written < choice->count && call->out->length <= GS_QUEUE_TAKE_BYTES_MAX) {
+        error = write_event(queue, &queue->work.items[choice->chosen[written++]], call->who, call->out);
+    }
+    choice->count = written;
+    return error;
+}
+
+static int lease(struct gs_queue_call *call, struct gs_queue *queue, struct gs_choice *choice, uint64_t now_ms,
+                 char id[GS_LEASE_ID_SIZE]) {
+    uint8_t random[(GS_LEASE_ID_SIZE - 1) / 2];
+    randombytes_buf(random, sizeof random);
+    sodium_bin2hex(id, GS_LEASE_ID_SIZE, random, sizeof random);
+    int error = gs_work_lease(&queue->work, choice, id, now_ms + queue->settings.ack_s * UINT64_C(1000));
+    return error != 0 ? error : gs_queue_store(queue, GS_QUEUE_PLACE, call->who->subject, call->problem);
+}
+
+struct taken {
+    uint64_t news; /* that had been told before */
+    bool waited;   /* it is not the first try */
+    uint32_t count;
+    char lease[GS_LEASE_ID_SIZE];
+    uint64_t until_ms;
+    uint64_t next_ms; /* when it is worth asking again, if nothing comes */
+};
+
+/* Nothing can have come since a worker last found nothing; or too little time has passed for who waits. */
+static bool is_quiet(const struct gs_queue *queue, struct taken *taken, uint64_t now_ms) {
+    uint64_t next_ms = queue->quiet.due_ms;
+    if (queue->quiet.news != taken->news) {
+        uint64_t again_ms = taken->waited ? queue->quiet.until_ms : 0;
+        next_ms = next_ms < again_ms ? next_ms : again_ms;
+    }
+    taken->next_ms = next_ms;
+    return queue->quiet.was && now_ms < next_ms;
+}
+
+static void note_quiet(struct gs_queue *queue, const struct taken *taken, uint64_t now_ms) {
+    queue->quiet.was = taken->count == 0;
+    queue->quiet.news = taken->news;
+    queue->quiet.due_ms = taken->next_ms;
+    queue->quiet.until_ms = now_ms + GATHER_MS;
+}
+
+/* Is there anything to be stored although nobody gets anything? */
+static bool has_moved(const struct gs_queue *queue, bool expired) {
+    return expired || queue->reach.position > queue->stored_position + UNSTORED_MAX;
+}
+
+static int take_from(struct gs_queue_call *call, struct gs_queue *queue, struct gs_choice *choice,
+                     struct taken *taken) {
+    const struct gs_work_rules rules = {.retries = queue->settings.retries};
+    if (is_quiet(queue, taken, choice->now_ms)) {
+        return 0;
+    }
+    bool expired = gs_work_expire(&queue->work, &rules, choice->now_ms);
+    choice->retries = rules.retries;
+    int error = choose(queue, choice);
+    bool more = error == GS_EBUSY;
+    error = more ? 0 : error;
+    taken->until_ms = choice->now_ms + queue->settings.ack_s * UINT64_C(1000);
+    if (error == 0 && choice->count > 0) {
+        error = write_events(call, queue, choice);
+        error = error == 0 ? lease(call, queue, choice, choice->now_ms, taken->lease) : error;
+        taken->count = choice->count;
+    } else if (error == 0 && has_moved(queue, expired)) {
+        error = gs_queue_store(queue, GS_QUEUE_PLACE, call->who->subject, call->problem);
+    }
+    taken->next_ms = more ? choice->now_ms : gs_work_next_ms(&queue->work, choice->now_ms);
+    note_quiet(queue, taken, choice->now_ms);
+    return error;
+}
+
+static int take_now(struct gs_queue_call *call, uint32_t limit, struct taken *taken) {
+    struct gs_choice choice = {.now_ms = gs_wall_ms(), .limit = limit, .chosen = malloc(limit * sizeof *choice.chosen)};
+    struct gs_queue *queue = NULL;
+    int error = choice.chosen == NULL ? GS_ENOMEM : gs_queue_call_enter(call, &queue);
+    size_t length = call->out->length;
+    if (error == 0 && (error = take_from(call, queue, &choice, taken)) != 0) {
+        gs_queue_forget(queue);      /* what nobody was given is still to come */
+        if (error == GS_ENOTFOUND) { /* the log has forgotten an event under way: memory is made anew without it */
+            call->out->length = length;
+            *taken = (struct taken){.news = taken->news};
+            error = 0;
+        }
+    }
+    if (queue != NULL) {
+        gs_queues_leave(call->queues, queue);
+    }
+    gs_choice_close(&choice);
+    free(choice.chosen);
+    return error;
+}
+
+/* Waits for news, or until something under way is due. False: the time is over, or the node stops. */
+static bool await(struct gs_queues *queues, uint64_t news, uint64_t end_mono_ms, uint64_t next_ms) {
+    uint64_t mono_ms = gs_mono_ms();
+    uint64_t wall_ms = gs_wall_ms();
+    uint64_t wait_ms = end_mono_ms > mono_ms ? end_mono_ms - mono_ms : 0;
+    uint64_t due_ms = next_ms > wall_ms ? next_ms - wall_ms : 0;
+    bool is_last = wait_ms <= due_ms;
+    if (wait_ms == 0 || atomic_load(&queues->ended)) {
+        return false;
+    }
+    if (due_ms <= GATHER_MS && !is_last) {
+        const struct timespec pause = {.tv_nsec = (long)due_ms * 1000000L};
+        nanosleep(&pause, NULL);
+        return true;
+    }
+    if (gs_news_await(gs_gateway_news(queues->gateway), news, (uint32_t)(is_last ? wait_ms : due_ms))) {
+        return true;
+    }
+    return !is_last && gs_mono_ms() >= mono_ms + due_ms; /* earlier: nobody tells any more */
+}
+
+int gs_queues_take(struct gs_queue_call *call, const struct gs_queue_take *take) {
+    struct gs_queues *queues = call->queues;
+    struct taken taken = {0};
+    uint64_t end_mono_ms = gs_mono_ms() + take->wait_ms;
+    bool again = false;
+    int error = 0;
+    if (atomic_fetch_add(&queues->waiting, 1) >= take->waits_max) {
+        end_mono_ms = 0; /* it gets what there is */
+    }
+    gs_json_object(call->out, NULL);
+    gs_json_array(call->out, "events");
+    do {
+        taken.news = gs_news_count(gs_gateway_news(queues->gateway));
+        error = take_now(call, take->limit, &taken);
+        taken.waited = true;
+        again = error == 0 && taken.count == 0 && await(queues, taken.news, end_mono_ms, taken.next_ms);
+        error = again && take->check != NULL ? take->check(take->context) : error;
+    } while (again && error == 0);
+    atomic_fetch_sub(&queues->waiting, 1);
+    gs_json_end_array(call->out);
+    if (taken.count > 0) {
+        gs_json_text(call->out, "lease", taken.lease);
+        gs_json_time(call->out, "until", taken.until_ms);
+    } else {
+        gs_json_null(call->out, "lease");
+    }
+    gs_json_end_object(call->out);
+    return error;
+}
+
+static int finish(struct gs_queue_call *call, struct gs_queue *queue, const char *id,
+                  const struct gs_event_name *failed, uint32_t count) {
+    const struct gs_work_rules rules = {.retries = queue->settings.retries};
+    uint32_t wrong = 0;
+    bool again = false;
+    int error = gs_work_done(&queue->work, &rules, id, failed, count, gs_wall_ms(), &wrong, &again);
+    if (error == GS_EGONE) {
+        return gs_problem_set(call->problem, error, "/lease",
+                              "the lease is unknown: it has expired, or it ended before the node was restarted");
+    }
+    if (error == GS_EINVAL) {
+        char field[GS_PROBLEM_FIELD_MAX];
+        snprintf(field, sizeof field, "/failed/%u", (unsigned)wrong);
+        return gs_problem_set(call->problem, error, field, "is not an event of this lease");
+    }
+    return error != 0 || again ? error : gs_queue_store(queue, GS_QUEUE_PLACE, call->who->subject, call->problem);
+}
+
+int gs_queues_done(struct gs_queue_call *call, struct gs_slice lease, struct gs_slice failed) {
+    struct gs_arena arena = {0};
+    struct gs_event_name *names = NULL;
+    struct gs_queue *queue = NULL;
+    char id[GS_LEASE_ID_SIZE] = "";
+    uint32_t count = 0;
+    int error = gs_event_names_read(failed, "/failed", &arena, &names, &count, call->problem);
+    if (error == 0 && lease.length == GS_LEASE_ID_SIZE - 1) {
+        memcpy(id, lease.bytes, lease.length);
+    }
+    error = error == 0 ? gs_queue_call_enter(call, &queue) : error;
+    error = error == 0 ? finish(call, queue, id, names, count) : error;
+    if (queue != NULL) {
+        gs_queues_leave(call->queues, queue);
+    }
+    gs_arena_close(&arena);
+    return error;
+}

@@ -1,0 +1,296 @@
+#include "node/service/subscriptions/work.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+void gs_work_item_close(struct gs_under_way *item) {
+    free(item->keys);
+    item->keys = NULL;
+}
+
+void gs_work_clear(struct gs_work *work) {
+    for (uint32_t i = 0; i < work->count; i++) {
+        gs_work_item_close(&work->items[i]);
+    }
+    work->count = work->lease_count = 0;
+}
+
+void gs_work_close(struct gs_work *work) {
+    gs_work_clear(work);
+    free(work->items);
+    free(work->leases);
+    free(work->parked);
+    *work = (struct gs_work){0};
+}
+
+static bool is_after(const struct gs_under_way *a, const struct gs_under_way *b) {
+    return a->position > b->position || (a->position == b->position && a->event > b->event);
+}
+
+int gs_work_add(struct gs_work *work, const struct gs_under_way *item) {
+    if (gs_array_grow(NULL, &work->items, work->count, &work->capacity, 16, sizeof *work->items) != 0) {
+        return GS_ENOMEM;
+    }
+    uint32_t at = work->count;
+    while (at > 0 && is_after(&work->items[at - 1], item)) {
+        at--;
+    }
+    memmove(work->items + at + 1, work->items + at, (work->count - at) * sizeof *work->items);
+    work->items[at] = *item;
+    work->count++;
+    return 0;
+}
+
+static bool is_event(const gs_origin *a, uint64_t a_seq, const gs_origin *b, uint64_t b_seq) {
+    return a_seq == b_seq && gs_origin_equal(a, b);
+}
+
+struct gs_under_way *gs_work_find(const struct gs_work *work, const gs_origin *origin, uint64_t seq) {
+    for (uint32_t i = 0; i < work->count; i++) {
+        if (is_event(&work->items[i].origin, work->items[i].seq, origin, seq)) {
+            return &work->items[i];
+        }
+    }
+    return NULL;
+}
+
+static struct gs_lease *find_lease(const struct gs_work *work, const char *id) {
+    for (uint32_t i = 0; i < work->lease_count; i++) {
+        if (strcmp(work->leases[i].id, id) == 0) {
+            return &work->leases[i];
+        }
+    }
+    return NULL;
+}
+
+static void drop_lease(struct gs_work *work, struct gs_lease *lease) {
+    uint32_t at = (uint32_t)(lease - work->leases);
+    work->lease_count--;
+    memmove(lease, lease + 1, (work->lease_count - at) * sizeof *lease);
+}
+
+static bool park(struct gs_work *work, const struct gs_under_way *item, uint64_t now_ms) {
+    if (work->parked_count >= GS_PARKED_MAX ||
+        gs_array_grow(NULL, &work->parked, work->parked_count, &work->parked_capacity, 8, sizeof *work->parked)) {
+        return false;
+    }
+    work->parked[work->parked_count++] =
+        (struct gs_parked){.origin = item->origin, .seq = item->seq, .attempts = item->attempts, .parked_ms = now_ms};
+    work->parked_changed = true;
+    return true;
+}
+
+static uint64_t pause_of(uint32_t attempts) {
+    uint64_t pause = attempts > 16 ? GS_RETRY_PAUSE_MS_MAX : (uint64_t)GS_RETRY_PAUSE_MS << (attempts - 1);
+    return pause < GS_RETRY_PAUSE_MS_MAX ? pause : GS_RETRY_PAUSE_MS_MAX;
+}
+
+/* An attempt has failed. False: the event is parked, and no longer under way. */
+static bool keep_failed(struct gs_work *work, const struct gs_work_rules *rules, struct gs_under_way *item,
+                        bool answered, uint64_t now_ms) {
+    item->lease = 0;
+    item->attempts++;
+    item->unanswered = item->unanswered || !answered;
+    item->due_ms = answered ? now_ms + pause_of(item->attempts) : now_ms;
+    if (item->attempts <= rules->retries) {
+        return true;
+    }
+    if (park(work, item, now_ms)) {
+        return false;
+    }
+    item->due_ms = now_ms + GS_RETRY_PAUSE_MS_MAX;
+    return true;
+}
+
+bool gs_work_expire(struct gs_work *work, const struct gs_work_rules *rules, uint64_t now_ms) {
+    bool changed = false;
+    for (uint32_t i = work->lease_count; i > 0; i--) {
+        struct gs_lease *lease = &work->leases[i - 1];
+        uint32_t kept = 0;
+        if (lease->until_ms > now_ms) {
+            continue;
+        }
+        for (uint32_t k = 0; k < work->count; k++) {
+            struct gs_under_way *item = &work->items[k];
+            if (item->lease != lease->number || keep_failed(work, rules, item, false, now_ms)) {
+                work->items[kept++] = *item;
+            } else {
+                gs_work_item_close(item);
+            }
+        }
+        work->count = kept;
+        drop_lease(work, lease);
+        changed = true;
+    }
+    return changed;
+}
+
+/* Where the key is, or belongs. */
+static uint32_t held_slot(const struct gs_choice *choice, uint64_t key) {
+    uint32_t at = (uint32_t)(key ^ key >> 32) & (choice->held_capacity - 1);
+    while (choice->held[at] != 0 && choice->held[at] != key) {
+        at = (at + 1) & (choice->held_capacity - 1);
+    }
+    return at;
+}
+
+static int hold(struct gs_choice *choice, uint64_t key) {
+    if (choice->held_count * 2 >= choice->held_capacity) {
+        struct gs_choice wider = *choice;
+        wider.held_capacity = choice->held_capacity == 0 ? 64 : choice->held_capacity * 2;
+        wider.held = calloc(wider.held_capacity, sizeof *wider.held);
+        if (wider.held == NULL) {
+            return GS_ENOMEM;
+        }
+        for (uint32_t i = 0; i < choice->held_capacity; i++) {
+            if (choice->held[i] != 0) {
+                wider.held[held_slot(&wider, choice->held[i])] = choice->held[i];
+            }
+        }
+        free(choice->held);
+        choice->held = wider.held;
+        choice->held_capacity = wider.held_capacity;
+    }
+    uint32_t at = held_slot(choice, key);
+    choice->held_count += choice->held[at] == 0 ? 1 : 0;
+    choice->held[at] = key;
+    return 0;
+}
+
+static bool is_held(const struct gs_choice *choice, const struct gs_under_way *item) {
+    for (uint32_t i = 0; i < item->key_count && choice->held_capacity > 0; i++) {
+        if (choice->held[held_slot(choice, item->keys[i])] != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int gs_choice_offer(struct gs_choice *choice, const struct gs_work *work, uint32_t index) {
+    const struct gs_under_way *item = &work->items[index];
+    bool alone = item->unanswered && item->attempts >= choice->retries;
+    bool takes = !choice->full && item->lease == 0 && item->due_ms <= choice->now_ms && !is_held(choice, item) &&
+                 (!alone || choice->count == 0);
+    if (takes) {
+        choice->chosen[choice->count++] = index;
+        choice->full = alone || choice->count >= choice->limit;
+    }
+    int error = 0;
+    for (uint32_t i = 0; i < item->key_count && error == 0 && (!takes || item->attempts > 0); i++) {
+        error = hold(choice, item->keys[i]);
+    }
+    return error;
+}
+
+int gs_choice_offer_added(struct gs_choice *choice, const struct gs_work *work, uint64_t position, uint32_t event) {
+    const struct gs_under_way added = {.position = position, .event = event};
+    uint32_t index = work->count - 1;
+    while (index > 0 && is_after(&work->items[index], &added)) {
+        index--;
+    }
+    for (uint32_t i = 0; index + 1 < work->count && i < choice->count; i++) {
+        choice->chosen[i] += choice->chosen[i] >= index ? 1 : 0;
+    }
+    return gs_choice_offer(choice, work, index);
+}
+
+void gs_choice_close(struct gs_choice *choice) {
+    free(choice->held);
+    choice->held = NULL;
+    choice->held_count = choice->held_capacity = 0;
+}
+
+int gs_work_lease(struct gs_work *work, const struct gs_choice *choice, const char id[GS_LEASE_ID_SIZE],
+                  uint64_t until_ms) {
+    if (gs_array_grow(NULL, &work->leases, work->lease_count, &work->lease_capacity, 8, sizeof *work->leases) != 0) {
+        return GS_ENOMEM;
+    }
+    struct gs_lease *lease = &work->leases[work->lease_count++];
+    *lease = (struct gs_lease){.number = ++work->lease_last, .until_ms = until_ms};
+    memcpy(lease->id, id, GS_LEASE_ID_SIZE);
+    for (uint32_t i = 0; i < choice->count; i++) {
+        work->items[choice->chosen[i]].lease = lease->number;
+    }
+    return 0;
+}
+
+static bool is_ended(const struct gs_work *work, const char *id) {
+    for (uint32_t i = 0; i < GS_LEASES_ENDED_KNOWN; i++) {
+        if (id[0] != '\0' && strcmp(work->ended[i], id) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_named(const struct gs_under_way *item, const struct gs_event_name *names, uint32_t count) {
+    for (uint32_t i = 0; i < count; i++) {
+        if (is_event(&item->origin, item->seq, &names[i].origin, names[i].seq)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int gs_work_done(struct gs_work *work, const struct gs_work_rules *rules, const char *id,
+                 const struct gs_event_name *failed, uint32_t failed_count, uint64_t now_ms, uint32_t *ret_wrong,
+                 bool *ret_again) {
+    struct gs_lease *lease = find_lease(work, id);
+    *ret_again = lease == NULL && is_ended(work, id);
+    if (lease == NULL) {
+        return *ret_again ? 0 : GS_EGONE;
+    }
+    for (uint32_t i = 0; i < failed_count; i++) {
+        const struct gs_under_way *item = gs_work_find(work, &failed[i].origin, failed[i].seq);
+        if (item == NULL || item->lease != lease->number) {
+            *ret_wrong = i;
+            return GS_EINVAL;
+        }
+    }
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < work->count; i++) {
+        struct gs_under_way *item = &work->items[i];
+        if (item->lease != lease->number ||
+            (is_named(item, failed, failed_count) && keep_failed(work, rules, item, true, now_ms))) {
+            work->items[kept++] = *item;
+        } else {
+            gs_work_item_close(item);
+        }
+    }
+    work->count = kept;
+    memcpy(work->ended[work->ended_next++ % GS_LEASES_ENDED_KNOWN], lease->id, GS_LEASE_ID_SIZE);
+    drop_lease(work, lease);
+    return 0;
+}
+
+bool gs_work_unpark(struct gs_work *work, const gs_origin *origin, uint64_t seq) {
+    for (uint32_t i = 0; i < work->parked_count; i++) {
+        if (is_event(&work->parked[i].origin, work->parked[i].seq, origin, seq)) {
+            work->parked_count--;
+            work->parked_changed = true;
+            memmove(work->parked + i, work->parked + i + 1, (work->parked_count - i) * sizeof *work->parked);
+            return true;
+        }
+    }
+    return false;
+}
+
+uint64_t gs_work_next_ms(const struct gs_work *work, uint64_t now_ms) {
+    uint64_t next = UINT64_MAX;
+    for (uint32_t i = 0; i < work->lease_count; i++) {
+        next = work->leases[i].until_ms < next ? work->leases[i].until_ms : next;
+    }
+    for (uint32_t i = 0; i < work->count; i++) {
+        const struct gs_under_way *item = &work->items[i];
+        next = item->lease == 0 && item->due_ms > now_ms && item->due_ms < next ? item->due_ms : next;
+    }
+    return next;
+}
+
+uint32_t gs_work_leased(const struct gs_work *work) {
+    uint32_t leased = 0;
+    for (uint32_t i = 0; i < work->count; i++) {
+        leased += work->items[i].lease != 0 ? 1 : 0;
+    }
+    return leased;
+}
