@@ -64,6 +64,18 @@ class Homes(unittest.TestCase):
         lines = self.cluster[region].call("GET", "/metrics").body.decode().splitlines()
         return {line.split()[0]: float(line.split()[1]) for line in lines if line.startswith("gs_homes_")}
 
+    def refusals(self, region):
+        """Metrics are published periodically. Once they count a new aggregate, they include all earlier requests."""
+        def aggregates():
+            lines = self.cluster[region].call("GET", "/metrics").body.decode().splitlines()
+            return next(float(line.split()[1]) for line in lines if line.startswith("gs_aggregates "))
+
+        for _ in range(2):  # the first increase may be that of an earlier request
+            before = aggregates()
+            self.assertEqual(self.cluster[region].call("PUT", f"/state/mark/{time.time_ns()}", {"n": 1}).status, 201)
+            wait_for("new metrics", lambda before=before: aggregates() > before)
+        return self.metrics(region)["gs_homes_refused_total"]
+
     def check_refused(self, region, name, home):
         """At once, or, while nobody knows that it is gone, within a second."""
         began = time.monotonic()
@@ -370,13 +382,13 @@ class Apart(Homes):
         self.cluster.wait_converged()
         self.cluster.network.isolate(EU)
         self.assertIn("2 rows written", self.program(US, *table).stdout)
-        refused = self.metrics(US)["gs_homes_refused_total"]
+        refused = self.refusals(US)
         self.program(US, *table)
-        self.assertEqual(self.metrics(US)["gs_homes_refused_total"], refused + 1)  # not under a second key, too
+        self.assertEqual(self.refusals(US), refused + 1)  # not under a second key, too
         once = self.program(US, *trace).stdout
         self.assertIn("sent 2 events", once)
         self.assertRegex(once, "rejected: 1 events; .* 503 sword/a was not changed")
-        refused = self.metrics(US)["gs_homes_refused_total"]
+        refused = self.refusals(US)
         with concurrent.futures.ThreadPoolExecutor() as pool:
             again = pool.submit(self.program, US, *trace, "--retry")
             wait_for("it is refused", lambda: self.metrics(US)["gs_homes_refused_total"] > refused)
