@@ -61,7 +61,7 @@ static int show(const char *path, const struct gs_backup *backup, bool json, boo
         if (backup->findings > 0) {
             gs_print(": %" PRIu64 " FINDINGS\n", backup->findings);
         } else {
-            gs_print(": no damage found\n");
+            gs_print(": all is well\n");
         }
         if (made) {
             gs_print("The backup does not include the region's key, the trust file, or the secrets and keys for "

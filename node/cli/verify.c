@@ -68,7 +68,7 @@ static void print_text(const struct gs_verify_report *report, bool signatures) {
                  report->dropped[i].events, report->dropped[i].name);
     }
     if (report->findings == 0) {
-        gs_print("no damage found%s\n", signatures ? "" : " (signatures were not verified: no --trust)");
+        gs_print("all is well%s\n", signatures ? "" : " (signatures were not verified: no --trust)");
     } else {
         gs_print("%" PRIu64 " FINDINGS\n", report->findings);
     }

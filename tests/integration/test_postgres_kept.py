@@ -199,7 +199,7 @@ class Acknowledged(unittest.TestCase):
             self.assertEqual(done.returncode, 0, done)
             dropped = f"6 events of {month[-7:].replace('_', '-')} were dropped from the index but remain in the log"
             self.assertIn(dropped, done.stdout)  # the first one said what the node's version can read
-            self.assertIn("no damage found", done.stdout)
+            self.assertIn("all is well", done.stdout)
             server.query("DELETE FROM global_state.event_store WHERE version = 7", REGION)
             done = self.verify(cluster, server)  # no month is dropped like this
             self.assertEqual(done.returncode, 1, done)

@@ -64,7 +64,7 @@ class StoreCommands(unittest.TestCase):
         self.assertEqual((report["origins"], report["records"]), (2, self.ask("SELECT max(position) FROM delta_log")))
         self.assertGreater(report["keptStates"], 0)
         plain = self.cluster.run("verify", "--store", "sqlite:" + self.database())
-        self.assertIn("no damage found", plain.stdout)
+        self.assertIn("all is well", plain.stdout)
         last = self.ask("SELECT max(version) FROM aggregate_states WHERE id = 'hot'")
         self.flip("aggregate_states", "state", f"id = 'hot' AND version = {last}")
         self.change("DELETE FROM aggregate_events WHERE version = 7")

@@ -138,7 +138,7 @@ class Truncation(unittest.TestCase):
         done = self.cluster.run("verify", "--store", store, "--trust", self.cluster.trust_file)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         self.assertIn("the log is complete after record", done.stdout)
-        self.assertIn("no damage found", done.stdout)
+        self.assertIn("all is well", done.stdout)
         self.node.start()
 
 
