@@ -2,6 +2,7 @@
 
 #include <globalstate/json.h>
 
+#include <assert.h>
 #include <string.h>
 
 static char *copy_text(struct gs_arena *arena, const char *text) {
@@ -118,13 +119,13 @@ static int read_patterns(struct gs_principal *principal, struct gs_slice value) 
         return 0;
     }
     if (gs_value_kind(value) != GS_KIND_ARRAY) {
-        return GS_ESIGNATURE;
+        return GS_EINVAL;
     }
     struct gs_reader reader;
     gs_reader_init(&reader, value.bytes, value.length);
     uint32_t count = gs_read_array(&reader, GS_AGGREGATE_PATTERNS_MAX);
     if (reader.error != 0) {
-        return GS_ESIGNATURE;
+        return GS_ETOOBIG;
     }
     principal->limited = true;
     principal->patterns = gs_arena_alloc(&principal->arena, (count + 1) * sizeof *principal->patterns);
@@ -133,14 +134,13 @@ static int read_patterns(struct gs_principal *principal, struct gs_slice value) 
     }
     for (uint32_t i = 0; i < count; i++) {
         int error = read_text(principal, gs_skip_value(&reader), GS_AGGREGATE_PATTERN_BYTES, &principal->patterns[i]);
-        if (error == 0 && !gs_pattern_valid(principal->patterns[i])) {
-            error = GS_ESIGNATURE;
-        }
-        if (error != 0) {
-            return error;
+        if (error != 0 || !gs_pattern_valid(principal->patterns[i])) {
+            return error == GS_ENOMEM ? error : GS_EINVAL;
         }
         principal->pattern_count++;
     }
+    /* No name contains an asterisk, so only a pattern for all types matches this one. */
+    principal->limited = !gs_principal_covers_type(principal, gs_slice_make("*", 1));
     return 0;
 }
 
@@ -176,6 +176,14 @@ static int check_denied(const struct gs_auth *auth, struct gs_slice claims, stru
     struct gs_slice id = {0};
     int error = value.bytes == NULL ? 0 : read_text(principal, value, GS_JWT_ID_MAX, &id);
     return error == 0 && gs_deny_list_has(&auth->denied, id) ? GS_ESIGNATURE : error;
+}
+
+const char *gs_auth_reason(int error) {
+    static_assert(GS_AGGREGATE_PATTERNS_MAX == 64, "the text names the limit");
+    if (error == GS_ETOOBIG) {
+        return "the token's claim \"aggregates\" has more than 64 patterns";
+    }
+    return error == GS_EINVAL ? "the token's claim \"aggregates\" must be an array of patterns such as player/*" : NULL;
 }
 
 int gs_auth_authenticate(const struct gs_auth *auth, struct gs_slice token, int64_t now_s,

@@ -40,7 +40,7 @@ struct gs_principal {
     struct gs_slice subject;
     uint32_t scopes;
     int64_t expires_s; /* with leeway: at this second it is no longer good */
-    bool limited;      /* only aggregates that match a pattern */
+    bool limited;      /* only aggregates that match a pattern; false if one of them matches everything */
     uint32_t pattern_count;
     struct gs_slice *patterns;
 };
@@ -56,6 +56,9 @@ bool gs_principal_covers_type(const struct gs_principal *principal, struct gs_sl
 
 /* May every aggregate of the type be touched whose id begins with `prefix`? */
 bool gs_principal_covers_prefix(const struct gs_principal *principal, struct gs_slice type, struct gs_slice prefix);
+
+/* May any aggregate of the type be touched? */
+bool gs_principal_covers_part(const struct gs_principal *principal, struct gs_slice type);
 
 /* Patterns are "type/id", in both of which "*" stands for any run of bytes: see the README for examples.
  * "*" alone is everything. */
@@ -87,10 +90,12 @@ int gs_auth_init(struct gs_auth *auth, const struct gs_auth_config *config, stru
 void gs_auth_close(struct gs_auth *auth);
 
 /* The principal of a token, or, when auth is off, the anonymous one (the token is not looked at). GS_ESIGNATURE for
- * every kind of bad token, for one that is on the deny list, and for one without a usable `sub`, with a `jti` that is
- * not a string of at most GS_JWT_ID_MAX bytes, or with an `aggregates` that is not an array of patterns; GS_ENOMEM.
- * `ret_principal` is untouched on failure. */
+ * every kind of bad token, for one that is on the deny list, and for one without a usable `sub` or with a `jti` that is
+ * not a string of at most GS_JWT_ID_MAX bytes. A correctly signed token gets GS_ETOOBIG for too many `aggregates`, and
+ * GS_EINVAL if they are not an array of patterns. GS_ENOMEM. `ret_principal` is untouched on failure. */
 int gs_auth_authenticate(const struct gs_auth *auth, struct gs_slice token, int64_t now_s,
                          struct gs_principal *ret_principal);
+/* The reason for such an error that the client may learn, in static storage; NULL if it may learn none. */
+const char *gs_auth_reason(int error);
 
 #endif

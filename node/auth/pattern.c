@@ -93,6 +93,16 @@ bool gs_principal_covers_prefix(const struct gs_principal *principal, struct gs_
     return covered;
 }
 
+bool gs_principal_covers_part(const struct gs_principal *principal, struct gs_slice type) {
+    bool covered = !principal->limited;
+    for (uint32_t i = 0; i < principal->pattern_count && !covered; i++) {
+        struct gs_slice type_pattern;
+        struct gs_slice id_pattern;
+        covered = split(principal->patterns[i], &type_pattern, &id_pattern) && half_matches(type_pattern, type);
+    }
+    return covered;
+}
+
 bool gs_principal_covers_type(const struct gs_principal *principal, struct gs_slice type) {
     return gs_principal_covers_prefix(principal, type, (struct gs_slice){0});
 }

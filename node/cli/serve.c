@@ -123,6 +123,7 @@ static int read_timeline(struct service *service, struct gs_problem *problem) {
 static int read_files(struct service *service, struct gs_problem *problem) {
     int error = gs_key_file_read(service->config.key_file, &service->keys, problem);
     if (error == 0) {
+        gs_secret_warn_if_readable(service->config.key_file);
         error = gs_trust_file_read(service->config.trust_file, &service->trust, problem);
     }
     if (error == 0) {

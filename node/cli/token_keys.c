@@ -10,6 +10,7 @@
 
 #include <sodium.h>
 #include <string.h>
+#include <sys/stat.h>
 
 enum { KEYS_FILE_MAX = 64 * 1024 };
 
@@ -27,6 +28,14 @@ static void wipe(struct gs_buffer *text) {
     gs_buffer_close(text);
 }
 
+void gs_secret_warn_if_readable(const char *path) {
+    struct stat about;
+    if (stat(path, &about) == 0 && S_ISREG(about.st_mode) && (about.st_mode & S_IROTH) != 0) {
+        gs_log(GS_LOG_WARNING, "secret_readable",
+               "%s holds a secret, and its mode lets every user read it: run chmod o-r on it", path);
+    }
+}
+
 static int read_secret(const struct gs_serve_config *config, struct gs_token_keys *keys, struct gs_problem *problem) {
     if (config->jwt_secret != NULL) {
         return keep(keys, config->jwt_secret, strlen(config->jwt_secret), &keys->auth.secret, problem);
@@ -40,6 +49,7 @@ static int read_secret(const struct gs_serve_config *config, struct gs_token_key
         gs_log(GS_LOG_WARNING, "secret_encoding", GS_SECRET_WIDE_WARNING, config->jwt_secret_file, file.wide_encoding);
     }
     if (error == 0) {
+        gs_secret_warn_if_readable(config->jwt_secret_file);
         struct gs_slice secret = file.with_mark.length > 0 ? file.with_mark : file.secret;
         error = keep(keys, secret.bytes, secret.length, &keys->auth.secret, problem);
     }
@@ -88,6 +98,13 @@ static int read_keys(const struct gs_serve_config *config, struct gs_token_keys 
             gs_problem_set(problem, error, "JWT_KEYS_FILE", "%s, %s", config->jwt_keys_file, cause.detail);
             gs_text_explain(gs_slice_make(text.bytes, text.length), problem);
         }
+    }
+    bool has_secret = false;
+    for (uint32_t i = 0; error == 0 && i < keys->auth.key_count; i++) {
+        has_secret = has_secret || keys->keys[i].algorithm == GS_JWT_HS256;
+    }
+    if (has_secret) {
+        gs_secret_warn_if_readable(config->jwt_keys_file);
     }
     wipe(&text);
     return error;

@@ -18,4 +18,7 @@ int gs_token_keys_read(const struct gs_serve_config *config, struct gs_token_key
 /* Overwrites the secrets. */
 void gs_token_keys_close(struct gs_token_keys *keys);
 
+/* Logs a warning if every user of the machine may read this file, which holds a secret. */
+void gs_secret_warn_if_readable(const char *path);
+
 #endif

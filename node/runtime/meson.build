@@ -33,6 +33,7 @@ serve_lib = static_library(
     'health/notify.c',
     'health/process.c',
     'gateway/public_types.c',
+    'gateway/renames.c',
     'jobs/purger.c',
     'repair/rebuilder.c',
     'idempotency/request_keeper.c',

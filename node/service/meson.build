@@ -97,6 +97,8 @@ http_lib = static_library(
   'gs_http',
   files(
     'access/audit.c',
+  'access/audit_filter.c',
+  'access/patterns.c',
     'access/audit_reason.c',
     'access/causal.c',
     'access/client.c',

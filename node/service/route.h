@@ -30,12 +30,25 @@ struct gs_http_query {
     const char *wanted; /* for a person, too */
 };
 
+/* How a route treats a token with aggregate patterns: `x-aggregates`, which access/patterns.h enforces. */
+enum gs_pattern_policy {
+    GS_PATTERNS_UNRESTRICTED, /* it affects or reveals all aggregates, so the token is rejected */
+    GS_PATTERNS_AGGREGATE,    /* the token must cover the aggregate in the path */
+    GS_PATTERNS_TYPE,         /* the token must cover the type in the path, or the ids that begin with `prefix` */
+    GS_PATTERNS_NAMED,        /* the handler checks the aggregates that the body, a job or a subscription names */
+    GS_PATTERNS_FILTERED,     /* the handler or `filters` removes data that the token does not cover */
+    GS_PATTERNS_NONE,         /* it touches no data of any aggregate */
+    GS_PATTERNS_PUBLIC        /* it needs no token */
+};
+
 struct gs_http_route {
     uint32_t methods; /* of enum gs_http_method */
     const char *path; /* "{}" stands for any one segment */
     uint32_t scopes;  /* one of these is needed; 0: no token either */
     bool takes_body;  /* a body is read before the handler is called */
     bool may_lack_it; /* without a body the handler gets an empty object */
+    enum gs_pattern_policy patterns;
+    const char *const *filters; /* `x-filter`: JSON Pointers with "*" for any element; ends with NULL, or is NULL */
     const struct gs_http_query *parameters;
     size_t parameter_count;
     gs_http_handler_fn handle;

@@ -7,6 +7,7 @@
 #include "node/service/access/audit.h"
 #include "node/service/access/causal.h"
 #include "node/service/access/client.h"
+#include "node/service/access/patterns.h"
 #include "node/service/access/session.h"
 #include "node/service/request/fields.h"
 #include "node/service/request/outline.h"
@@ -120,6 +121,9 @@ static int run_route(struct gs_http_request *request, struct gs_http_response *r
         error = gs_query_check(request, fault);
     }
     if (error == 0) {
+        error = gs_patterns_admit(request, fault);
+    }
+    if (error == 0) {
         error = gs_fields_read(request, &fields, fault);
         request->fields = (struct gs_view_fields){.paths = fields.paths, .count = fields.count};
     }
@@ -136,7 +140,10 @@ static int run_route(struct gs_http_request *request, struct gs_http_response *r
         error = read_body(request, fault);
     }
     error = error != 0 ? error : route->handle(request, response, fault);
-    if (error == 0 && fields.count > 0 && gs_fields_cut(&fields, response) != 0) {
+    if (error == 0 && gs_patterns_filter(request, &response->body) != 0) {
+        error = gs_fault_set(fault, GS_ENOMEM);
+    }
+    if (error == 0 && fields.count > 0 && gs_fields_cut(&fields, request->context->gateway, response) != 0) {
         error = gs_fault_set(fault, GS_ENOMEM);
     }
     if (error == 0 && gs_outline_is_wanted(request) && gs_outline_cut(request, response) != 0) {

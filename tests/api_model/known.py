@@ -12,12 +12,6 @@ KNOWN = {
         "is refused with insufficient_rights.",
     "lease to a worker that has disconnected":
         "A waiting `take` whose connection has closed still leases the next event.",
-    "field filter with a new name":
-        "A listener whose `fields` has the new name of a renamed field misses its changes.",
-    "past state without the new name":
-        "A state of the past, or of a rollback's dry run, shows a renamed field under its stored name only.",
-    "ETag unchanged by a rename":
-        "If-None-Match is answered 304 although a rename has changed the names in the document.",
     "simultaneous rollbacks both count":
         "Two linked regions that cancel one event at the same time both change its bounded counter or list.",
 }

@@ -155,16 +155,11 @@ class Listener:
         before, after = (self.world.state_of(key, among).document for among in (event.saw, event.saw | {event}))
         return text(self.stored(key, before)) != text(self.stored(key, after))
 
-    def filters_by_new_name(self, key: str) -> bool:
-        return any(pointer(field)[0] in self.session.aliases_ever[type_of(key)] for field in self.fields or [])
-
     def check_complete(self) -> None:
         for key in self.keys:
             missing = [event for event in self.world.history(key, self.world.known[self.region])
                        if (event, key) not in self.heard and self.is_wanted(event, key)]
-            if missing and self.filters_by_new_name(key):
-                known.tolerate("field filter with a new name", f"{key}: {missing}")
-            elif missing:
+            if missing:
                 raise Difference("listener: missed a change", f"{key} in {self.region}: {missing}")
 
     def check_order(self) -> None:

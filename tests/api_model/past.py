@@ -53,11 +53,7 @@ def point_in_past(session: Session, step: Step, number: int) -> tuple[dict[str, 
 
 
 def compare_past(session: Session, what: str, key: str, seen: dict[str, Any], state: State) -> None:
-    shown = session.world.schema(key).shown(state.document or {})
-    if text(seen) == text(state.document or {}) != text(shown):
-        known.tolerate("past state without the new name", f"{what} of {key}: {text(seen)}")
-    else:
-        expect(f"{what}: state", seen, shown, key)
+    expect(f"{what}: state", seen, session.world.schema(key).shown(state.document or {}), key)
 
 
 def past(session: Session, step: Step) -> None:

@@ -44,10 +44,7 @@ def read_conditionally(session: Session, step: Step) -> None:
                   and text(version.shown) != text(session.shown(key, region)))
     status = 404 if not state.exists else 200 if is_renamed or not is_unchanged(session, version, region) else 304
     answer = session.get(region, "/state/" + session.name(key), {"If-None-Match": version.etag})
-    if is_renamed and answer.status == 304:
-        known.tolerate("ETag unchanged by a rename", key)
-    else:
-        expect_status("conditional read", answer, status)
+    expect_status("conditional read", answer, status)
 
 
 def read_all(session: Session, step: Step) -> None:

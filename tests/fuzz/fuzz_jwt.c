@@ -61,9 +61,11 @@ static void check_signed(const struct gs_auth *auth, const uint8_t *data, size_t
     struct gs_principal principal = {0};
     sign(data, size, &token);
     int error = gs_auth_authenticate(auth, gs_slice_make(token.bytes, token.length), NOW, &principal);
-    FUZZ_REQUIRE(error == 0 || error == GS_ESIGNATURE);
-    if (error == 0) {
+    FUZZ_REQUIRE(error == 0 || error == GS_ESIGNATURE || gs_auth_reason(error) != NULL);
+    if (error != GS_ESIGNATURE) {
         require_good_header(data, size);
+    }
+    if (error == 0) {
         FUZZ_REQUIRE(principal.subject.length >= 1 && principal.subject.length <= GS_SUBJECT_MAX);
         FUZZ_REQUIRE(principal.expires_s > NOW && (principal.scopes & ~(uint32_t)GS_SCOPE_ALL) == 0);
         struct gs_slice type = gs_slice_make("player", 6);

@@ -12,7 +12,8 @@ class Access(Api):
         bad = ["", "x", good + "A", good[:-1], token(secret="another secret of thirty-two bytes!"), none,
                none.rsplit(".", 1)[0] + ".",
                token(exp=int(time.time()) - 61), token(exp=None), token(nbf=int(time.time()) + 100), token(subject=""),
-               token(subject=None), token(aggregates="player/*"), token(aggregates=["x"]), token(padding="x" * 8200),
+               token(subject=None), token(aggregates=["x"], secret="another secret of thirty-two bytes!"),
+               token(padding="x" * 8200),
                token(header={"alg": "HS256", "crit": ["exp"]}), good.replace(".", "..", 1)]
         answers = {}
         for value in bad:
@@ -22,6 +23,10 @@ class Access(Api):
             self.assertEqual(answer.headers["www-authenticate"], 'Bearer error="invalid_token"')
             answers[answer.body] = answer.headers
         self.assertEqual(len(answers), 1)
+        for claim, reason in (("player/*", "must be an array of patterns"), (["x"], "must be an array of patterns"),
+                              ([1], "must be an array of patterns"), (["a/b"] * 65, "more than 64 patterns")):
+            answer = self.call("GET", "/state/player/p", bearer=token(aggregates=claim))
+            self.assertIn(reason, self.problem(answer, 401, "unauthorized")["detail"])
         self.assertEqual(self.call("GET", "/state/player/p", bearer="").headers["www-authenticate"], "Bearer")
         for value in (None, "Basic eDp5", good, "Bearer", "Bearer" + good, "Token " + good):
             self.problem(self.call("GET", "/state/player/p", headers={"Authorization": value}), 401, "unauthorized")

@@ -9,6 +9,8 @@ import unittest
 
 from cluster import REGIONS, Cluster, wait_for
 from forwarder import Network
+from http_client import Connection, token
+from websocket import WebSocket
 
 PROGRAM = sys.argv.pop(1)
 EU, US, AP = REGIONS
@@ -198,6 +200,84 @@ class Renames(unittest.TestCase):
         self.schema(counter("coins", "silver"), status=409, lifetime=lifetime)
         self.assertEqual(self.schema(counter("gems", "coins", max=4), lifetime=lifetime)["contradicting"], 1)
         self.assertEqual(self.cluster[EU].state(f"{self.type}/ada"), {"gold": 5, "coins": 5, "gems": 5})
+
+    def test_live_queries_under_each_name(self):
+        self.patch(op("increment", "/gold", by=5), op("increment", "/bag/iron", by=1))
+        self.cluster.wait_converged()
+        sockets = {field: self.enterContext(WebSocket(self.cluster[US].stream_port))
+                   for field in ("/gold", "/coins", "/bag/iron", "/inv/iron", "/inv")}
+        for field, socket in sockets.items():
+            socket.subscribe("s", f"{self.type}/ada", fields=[field], content="changes")
+            socket.receive()
+        self.schema({**counter("coins", "gold"), "/inv": {"type": "map", "was": "/bag"}})
+        for path in ("/xp", "/coins", "/inv/rope", "/inv/iron"):
+            self.patch(op("increment", path, by=1))
+        self.assertEqual({field: socket.receive()["change"]["version"] for field, socket in sockets.items()},
+                         {"/gold": 3, "/coins": 3, "/inv": 4, "/bag/iron": 5, "/inv/iron": 5})
+
+    def test_event_stream_shows_a_rename(self):
+        self.patch(op("increment", "/gold", by=5))
+        with Connection(self.cluster[EU].http_port) as stream:
+            stream.send(f"GET /state/{self.type}/ada?fields=/coins HTTP/1.1\r\nHost: localhost\r\n"
+                        f"Authorization: Bearer {token()}\r\nAccept: text/event-stream\r\n\r\n".encode())
+            while b'"state":{}' not in stream.rest:
+                stream._fill()
+            self.schema(counter("coins", "gold"))
+            while b'"state":{"coins":5}' not in stream.rest:
+                self.assertLess(stream.rest.count(b"\n\n"), 3, "only keep-alive comments follow")
+                stream._fill()
+
+    def test_the_past_and_parts_under_each_name(self):
+        self.patch(op("create", "/gold", type="bounded_counter", initial=5))
+        self.patch(op("increment", "/gold", by=1))
+        self.schema({"/coins": {"type": "bounded_counter", "was": "/gold"}})
+        node, path = self.cluster[US], f"/state/{self.type}/ada"
+        past = node.call("GET", path + "?atVersion=1&outline=9").json
+        self.assertEqual(past["state"], {"gold": 5, "coins": 5})
+        self.assertEqual(past["types"], {"/gold": "bounded_counter", "/coins": "bounded_counter"})
+        self.assertEqual(node.call("GET", path + "?atVersion=1&fields=/coins").json["state"], {"coins": 5})
+        plan = node.call("POST", path + "/rollback?dryRun=true", {"toVersion": 1}).json
+        self.assertEqual((plan["before"], plan["after"]), ({"gold": 6, "coins": 6}, {"gold": 5, "coins": 5}))
+        rights = [list(node.call("GET", f"{path}?fields={field}").json["rights"]) for field in ("/coins", "/xp")]
+        self.assertEqual(rights, [["/gold"], []])
+
+    def check_etags(self, **members):
+        """Returns the ETag from after the rename, which has become stale."""
+        node, path = self.cluster[EU], f"/state/{self.type}/ada"
+        paths = [path, path + "/entries?path=", *([f"/public/{self.type}/ada"] if "public" in members else [])]
+
+        def statuses(tags):
+            return {node.call("GET", each, None, {"If-None-Match": tag}).status for each, tag in zip(paths, tags)}
+
+        self.schema(counter("gold"), **members)
+        self.patch(op("increment", "/gold", by=5))
+        old = [node.call("GET", each).headers["etag"] for each in paths]
+        self.schema({**counter("gold"), **counter("level", "rank")}, **members)
+        self.assertEqual(statuses(old), {304})
+        self.schema(counter("coins", "gold"), **members)
+        new = [node.call("GET", each).headers["etag"] for each in paths]
+        self.assertEqual((statuses(old), statuses([old[0][:33] + '"']), statuses(new)), ({200}, {200}, {304}))
+        wait_for("equal ETags", lambda: self.cluster[US].call("GET", path).headers.get("etag") == new[0])
+        self.schema(counter("gold"), **members)
+        self.assertEqual((statuses(old), statuses(new)), ({304}, {200}))
+        self.schema(counter("coins", "gold"), **members)
+        written = node.call("PATCH", path, {"ops": [op("set", "/name", value="Ada")]},
+                            {"If-Match": old[0], "Prefer": "return=minimal"})
+        self.assertEqual((written.status, written.headers["etag"]), (204, node.call("GET", path).headers["etag"]))
+        rejected = node.call("PUT", path, {}, {"If-Match": new[0]})
+        self.assertEqual((rejected.status, rejected.json["currentETag"]), (412, written.headers["etag"]))
+        return new[0]
+
+    def test_etags(self):
+        stale = self.check_etags(public={"maxAgeSeconds": 5})
+        answer = self.cluster[US].call("PUT", f"/state/{self.type}/ada", {"coins": 7}, {"Base-Version": stale})
+        self.assertEqual(answer.status, 200, answer)
+        self.assert_everywhere({"gold": 7, "coins": 7, "name": "Ada"})
+
+    def test_etags_of_a_volatile_type(self):
+        stale = self.check_etags(lifetime={"kind": "volatile", "ttlSeconds": 3600})
+        answer = self.cluster[EU].call("PUT", f"/state/{self.type}/ada", {"coins": 7}, {"Base-Version": stale})
+        self.assertEqual(answer.status, 409, answer)
 
     def test_conditions_on_a_renamed_board(self):
         self.patch(op("score", "/board", member="p1", to=900), op("add", "/items", value="sword"))

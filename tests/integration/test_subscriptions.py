@@ -190,6 +190,24 @@ class Subscriptions(Case):
         wait_for(lambda: line, lambda: line in self.node.call("GET", "/metrics").body.decode(), 15)
 
 
+class Share(Case):
+    regions = (EU, US)
+
+    def test_tokens_with_patterns_leave_room(self):
+        limited = token("ada", "events:read", aggregates=["player/ada"])
+        for number in range(80):
+            self.call("PUT", f"/ada{number}", {}, 201, bearer=limited)
+        self.assertIn("aggregate patterns", self.call("PUT", "/more", {}, 422, bearer=limited)["detail"])
+        self.call("PUT", "/ada0", {"retries": 1}, 200, bearer=limited)
+        self.call("PUT", "/moved", {}, 201, node=self.cluster[US], bearer=limited)  # a failover exceeds the share
+        self.write("player", "ada", node=self.cluster[US])
+        self.cluster.wait_converged()
+        self.assertEqual(len(self.call("POST", "/moved/take", {"waitMs": 10000}, bearer=limited)["events"]), 1)
+        for _ in range(20):
+            self.make()
+        self.call("PUT", "/more", {}, 422)
+
+
 class Regions(Case):
     regions = (EU, US)
 

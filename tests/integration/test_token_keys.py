@@ -63,6 +63,18 @@ class Keys(unittest.TestCase):
         self.assertEqual(self.status(old, kept), 401)
         self.assertEqual(self.status(token(secret=SECRET)), 404)  # JWT_SECRET goes on beside the file
 
+    def test_secrets_that_every_user_may_read(self):
+        files = [self.keys, self.node.key_file, self.file("secret", SECRET)]
+        self.node.extra.update(JWT_SECRET=None, JWT_SECRET_FILE=files[2])
+        for mode, warned in ((0o640, []), (0o644, files)):
+            self.node.stop()
+            os.unlink(self.node.log_path)
+            for path in files:
+                os.chmod(path, mode)
+            self.node.start()
+            warnings = "".join(line for line in self.node.log().splitlines() if "secret_readable" in line)
+            self.assertEqual([path for path in files if path + " " in warnings], warned)
+
     def test_a_bad_file_changes_nothing(self):
         old = self.mint("--kid", "2026-01", env={"JWT_SECRET": OLD})
         for text, says in (("nonsense\n", "line 1: expected KID"), ("", "no key"), ("a HS256 AA==\n", "line 1")):

@@ -7,6 +7,7 @@
 #include "node/runtime/gateway/bans.h"
 #include "node/runtime/gateway/news.h"
 #include "node/runtime/gateway/public_types.h"
+#include "node/runtime/gateway/renames.h"
 #include "node/script/script.h"
 #include "node/store/log/rewrite.h"
 
@@ -24,6 +25,7 @@ struct gs_gateway {
     struct gs_causal_gate *causal_gate;
     struct gs_bans *bans;
     struct gs_public_types *public_types;
+    struct gs_rename_table *renames;
     struct gs_store *store;
     struct gs_history_pool *history;
     struct gs_insight_feed *insight;
@@ -62,6 +64,7 @@ static int run(struct gs_gateway *gateway, struct gs_core_event event) {
         event.mono_ms = clock_ms(CLOCK_MONOTONIC);
         error = gs_core_step(gateway->core, &event, &gateway->update);
         gs_bans_follow(gateway->bans, gateway->core, &gateway->update, event.type == GS_CORE_START, event.now_ms);
+        gs_rename_table_follow(gateway->renames, gateway->core, event.type, &gateway->update);
         gs_public_types_follow(gateway->public_types, gateway->core, event.type, &gateway->update, NULL, NULL);
         more = gateway->update.has_commit;
         if (event.type == GS_CORE_STORED || event.type == GS_CORE_START) {
@@ -121,11 +124,12 @@ struct gs_gateway *fake_gateway_new(const char *region) {
     gateway->causal_gate = gs_causal_gate_new();
     gateway->bans = gs_bans_new();
     gateway->public_types = gs_public_types_new();
+    gateway->renames = gs_rename_table_new();
     gateway->history = gs_history_pool_new();
     gateway->insight = gs_insight_feed_new(region);
     gateway->news = gs_news_new();
     if (gateway->causal_gate == NULL || gateway->bans == NULL || gateway->public_types == NULL ||
-        gateway->history == NULL || gateway->insight == NULL || gateway->news == NULL ||
+        gateway->renames == NULL || gateway->history == NULL || gateway->insight == NULL || gateway->news == NULL ||
         gs_store_open("memory:", &gateway->store, NULL) != 0 ||
         gs_history_pool_attach(gateway->history, gateway->store) != 0) {
         fake_gateway_free(gateway);
@@ -148,6 +152,7 @@ void fake_gateway_free(struct gs_gateway *gateway) {
     }
     gs_core_free(gateway->core);
     gs_public_types_free(gateway->public_types);
+    gs_rename_table_free(gateway->renames);
     gs_bans_free(gateway->bans);
     gs_causal_gate_free(gateway->causal_gate);
     gs_update_clear(&gateway->update);
@@ -161,6 +166,10 @@ struct gs_causal_gate *gs_gateway_causal_gate(struct gs_gateway *gateway) {
 
 struct gs_bans *gs_gateway_bans(struct gs_gateway *gateway) {
     return gateway->bans;
+}
+
+struct gs_rename_table *gs_gateway_renames(struct gs_gateway *gateway) {
+    return gateway->renames;
 }
 
 struct gs_public_types *gs_gateway_public_types(struct gs_gateway *gateway) {

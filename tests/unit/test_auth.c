@@ -110,7 +110,16 @@ static void principals(void **state) {
     assert_false(gs_principal_covers(&principal, slice("guild"), slice("g2")));
     assert_true(gs_principal_covers_type(&principal, slice("player")));
     assert_false(gs_principal_covers_type(&principal, slice("guild")));
+    assert_true(gs_principal_covers_part(&principal, slice("guild")));
+    assert_false(gs_principal_covers_part(&principal, slice("shop")));
     gs_principal_close(&principal);
+
+    static const char *const wide[] = {"*", "*/*", "*/a*", "*a/*", "a*/*"};
+    for (size_t i = 0; i < sizeof wide / sizeof wide[0]; i++) {
+        assert_int_equal(authenticate("server", NULL, &wide[i], 1, &principal), 0);
+        assert_int_equal(principal.limited, i >= 2);
+        gs_principal_close(&principal);
+    }
 
     assert_int_equal(authenticate("server", NULL, aggregates, 0, &principal), 0);
     assert_false(gs_principal_covers(&principal, slice("player"), slice("p1")));
@@ -133,12 +142,12 @@ static void bad_principals(void **state) {
     assert_int_equal(authenticate(subject, NULL, NULL, 0, &principal), 0);
     gs_principal_close(&principal);
     static const char *const bad[] = {"player/*", "no pattern"};
-    assert_int_equal(authenticate("a", NULL, bad, 2, &principal), GS_ESIGNATURE);
+    assert_int_equal(authenticate("a", NULL, bad, 2, &principal), GS_EINVAL);
     const char *many[GS_AGGREGATE_PATTERNS_MAX + 1];
     for (size_t i = 0; i < sizeof many / sizeof many[0]; i++) {
         many[i] = "a/b";
     }
-    assert_int_equal(authenticate("a", NULL, many, GS_AGGREGATE_PATTERNS_MAX + 1, &principal), GS_ESIGNATURE);
+    assert_int_equal(authenticate("a", NULL, many, GS_AGGREGATE_PATTERNS_MAX + 1, &principal), GS_ETOOBIG);
     assert_null(principal.arena.chunks);
 }
 

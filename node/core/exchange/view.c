@@ -13,7 +13,7 @@ static struct gs_slice put(uint8_t **at, struct gs_slice slice) {
 }
 
 struct gs_view *gs_view_new(struct gs_slice key, struct gs_slice json, struct gs_slice tag) {
-    struct gs_view *view = calloc(1, sizeof *view + key.length + json.length + tag.length);
+    struct gs_view *view = calloc(1, sizeof *view + key.length + json.length + tag.length + 1);
     if (view == NULL) {
         return NULL;
     }

@@ -15,7 +15,8 @@ enum { GS_ETAG_SIZE = 35 }; /* '"' + 32 hex digits + '"' + NUL */
 struct gs_view {
     uint64_t version;
     uint64_t expires_ms;  /* since 1970: from then on the core has to be asked again; 0: it does not expire */
-    struct gs_slice tag;  /* the ETag as clients get it (gs_document_tag): the name in `etag`, and the context itself */
+    uint64_t aliases;     /* gs_document_aliases: 0 if the document shows no field under a second name */
+    struct gs_slice tag;  /* the ETag as clients get it (gs_document_tag); a NUL follows it */
     struct gs_slice key;  /* "type/id" */
     struct gs_slice json; /* the `state` document of the API; empty if nobody wanted it */
     atomic_uint references;

@@ -164,12 +164,12 @@ const struct gs_rules *gs_rules_find(const struct gs_core *core, struct gs_slice
     return page != NULL && page->readable ? &page->rules : NULL;
 }
 
-void gs_rules_visit_public(const struct gs_core *core, gs_public_fn visit, void *context) {
+void gs_rules_visit_readable(const struct gs_core *core, gs_rules_reader_fn visit, void *context) {
     for (const struct gs_table_entry *it = gs_table_next(&core->rules.types, NULL); it != NULL;
          it = gs_table_next(&core->rules.types, it)) {
         const struct page *page = (const struct page *)it;
-        if (page->readable && page->rules.public_s > 0) {
-            visit(context, it->key, page->rules.public_s);
+        if (page->readable) {
+            visit(context, it->key, &page->rules);
         }
     }
 }

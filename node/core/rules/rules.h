@@ -66,9 +66,9 @@ struct gs_rulebook {
 
 /* The rules of a type, or NULL. Borrowed until its schema changes. */
 const struct gs_rules *gs_rules_find(const struct gs_core *core, struct gs_slice type);
-/* Calls `visit` for each type that anybody may read, in no order. */
-typedef void (*gs_public_fn)(void *context, struct gs_slice type, uint32_t seconds);
-void gs_rules_visit_public(const struct gs_core *core, gs_public_fn visit, void *context);
+/* Calls `visit` for each type whose schema this version can read, in no order. */
+typedef void (*gs_rules_reader_fn)(void *context, struct gs_slice type, const struct gs_rules *rules);
+void gs_rules_visit_readable(const struct gs_core *core, gs_rules_reader_fn visit, void *context);
 /* Calls `visit` for each type that has rules, in no order; stops at the first non-zero result and returns it. */
 typedef int (*gs_rules_fn)(struct gs_core *core, struct gs_slice type, const struct gs_rules *rules);
 int gs_rules_visit(struct gs_core *core, gs_rules_fn visit);

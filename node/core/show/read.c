@@ -74,7 +74,7 @@ static const struct gs_aggregate *find_whole(struct gs_core *core, const struct 
         return cell != NULL ? cell->aggregate : NULL;
     }
     struct gs_cell *cell = gs_cell_find(core, type, id);
-    *ret_view = cell != NULL ? gs_cell_tag(cell) : gs_cell_view(core, NULL, type, id);
+    *ret_view = cell != NULL ? gs_cell_tag(core, cell) : gs_cell_view(core, NULL, type, id);
     *ret_group = cell != NULL ? cell->last_group : 0;
     return cell != NULL ? cell->aggregate : NULL;
 }

@@ -9,6 +9,8 @@
 
 #include <globalstate/fields.h>
 
+#include <string.h>
+
 enum {
     VIEW_BYTES_MAX = 32 * 1024 * 1024 /* views kept here, the oldest go first; request threads have their own cache */
 };
@@ -52,9 +54,13 @@ static int write_document(struct gs_core *core, const struct gs_cell *cell, cons
 }
 
 /* `json` empty: a view without its document. */
-static struct gs_view *new_view(const struct gs_cell *cell, const struct gs_buffer *json) {
+static struct gs_view *new_view(const struct gs_core *core, const struct gs_cell *cell, const struct gs_buffer *json) {
     struct gs_buffer tag = {0};
-    int error = gs_document_tag(cell->entry.key, gs_aggregate_context(cell->aggregate), &tag);
+    const struct gs_rules *rules = gs_rules_find(core, gs_cell_type(cell));
+    uint64_t aliases = gs_document_aliases(rules != NULL ? &rules->schema : NULL, cell->aggregate);
+    char etag[GS_ETAG_SIZE];
+    gs_cell_etag(cell, etag);
+    int error = gs_document_tag(etag, gs_aggregate_context(cell->aggregate), aliases, &tag);
     struct gs_view *view = error == 0 ? gs_view_new(cell->entry.key, gs_slice_make(json->bytes, json->length),
                                                     gs_slice_make(tag.bytes, tag.length))
                                       : NULL;
@@ -64,14 +70,15 @@ static struct gs_view *new_view(const struct gs_cell *cell, const struct gs_buff
         view->is_expired = cell->expired;
         view->expires_ms = view->exists && cell->expiry != 0 ? gs_expiry_at(cell) : 0;
         view->version = cell->version;
-        gs_cell_etag(cell, view->etag);
+        view->aliases = aliases;
+        memcpy(view->etag, etag, sizeof etag);
     }
     return view;
 }
 
-struct gs_view *gs_cell_tag(const struct gs_cell *cell) {
+struct gs_view *gs_cell_tag(const struct gs_core *core, const struct gs_cell *cell) {
     static const struct gs_buffer none;
-    return new_view(cell, &none);
+    return new_view(core, cell, &none);
 }
 
 struct gs_view *gs_cell_view(struct gs_core *core, struct gs_cell *cell, struct gs_slice type, struct gs_slice id) {
@@ -86,7 +93,7 @@ struct gs_view *gs_cell_view(struct gs_core *core, struct gs_cell *cell, struct 
     cell->warm->loaded_mono_ms = 0;
     if (cell->warm->view == NULL) {
         struct gs_buffer json = {0};
-        struct gs_view *view = write_document(core, cell, NULL, &json) == 0 ? new_view(cell, &json) : NULL;
+        struct gs_view *view = write_document(core, cell, NULL, &json) == 0 ? new_view(core, cell, &json) : NULL;
         gs_buffer_close(&json);
         if (view == NULL) {
             return NULL;
@@ -118,7 +125,7 @@ struct gs_view *gs_cell_show(struct gs_core *core, struct gs_cell *cell, struct 
     struct gs_buffer json = {0};
     const struct gs_aggregate *shown = pick(core, cell, fields, &arena);
     struct gs_view *view =
-        shown != NULL && write_document(core, cell, shown, &json) == 0 ? new_view(cell, &json) : NULL;
+        shown != NULL && write_document(core, cell, shown, &json) == 0 ? new_view(core, cell, &json) : NULL;
     cell->warm->loaded_mono_ms = 0;
     if (view != NULL) {
         view->is_part = true;

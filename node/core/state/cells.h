@@ -136,7 +136,7 @@ struct gs_view *gs_cell_view(struct gs_core *core, struct gs_cell *cell, struct 
 struct gs_view *gs_cell_show(struct gs_core *core, struct gs_cell *cell, struct gs_slice type, struct gs_slice id,
                              const struct gs_view_fields *fields);
 /* The same without its document, which may be large: nobody else gets it. */
-struct gs_view *gs_cell_tag(const struct gs_cell *cell);
+struct gs_view *gs_cell_tag(const struct gs_core *core, const struct gs_cell *cell);
 /* Puts `aggregate` (taken), made of `version` events, in the place of the cell's; nothing of the cell may be on its way
  * to the store. */
 int gs_cell_replace(struct gs_core *core, struct gs_cell *cell, struct gs_aggregate *aggregate, uint64_t version,

@@ -1,5 +1,7 @@
 #include "node/core/state/document.h"
 
+#include "gossip/identity.h"
+
 #include <globalstate/expiry.h>
 #include <globalstate/fields.h>
 #include <globalstate/json_document.h>
@@ -40,18 +42,48 @@ static void write_seq(uint64_t seq, struct gs_buffer *out) {
     gs_buffer_byte(out, (uint8_t)seq);
 }
 
-int gs_document_tag(struct gs_slice key, const struct gs_context *context, struct gs_buffer *out) {
+uint64_t gs_document_aliases(const struct gs_schema *schema, const struct gs_aggregate *aggregate) {
+    uint64_t sum = 0; /* independent of the order of the names, as the document is */
+    for (uint32_t i = 0; schema != NULL && i < schema->rename_count; i++) {
+        const struct gs_rename *rename = &schema->renames[i];
+        for (uint32_t j = 0; j < rename->count; j++) {
+            struct gs_slice name = rename->names[j];
+            struct gs_slice stored = gs_rename_resolve(rename, aggregate, name);
+            uint8_t hash[16];
+            if (gs_slice_compare(name, stored) == 0 || !gs_aggregate_has_name(aggregate, stored)) {
+                continue;
+            }
+            gs_hash16("gs-alias-v1", name.bytes, name.length, stored.bytes, stored.length, hash);
+            for (size_t at = 0; at < sizeof sum; at++) {
+                sum += (uint64_t)hash[at] << 8 * at;
+            }
+        }
+    }
+    return sum;
+}
+
+/* Origins are sorted, so this one begins with the greatest bytes. */
+static void write_aliases(uint64_t aliases, struct gs_buffer *out) {
+    for (size_t at = GS_ORIGIN_SIZE; at-- > 0;) {
+        gs_buffer_byte(out, at < sizeof aliases ? (uint8_t)(aliases >> 8 * at) : UINT8_MAX);
+    }
+    write_seq(0, out);
+}
+
+int gs_document_tag(const char *etag, const struct gs_context *context, uint64_t aliases, struct gs_buffer *out) {
     enum { FORMAT = 1, BASE64 = sodium_base64_VARIANT_URLSAFE_NO_PADDING };
-    char etag[GS_ETAG_SIZE];
-    gs_document_etag(key, context, etag);
+    bool has_context = context != NULL && context->count <= GS_TAG_ORIGINS_MAX;
     gs_buffer_append(out, etag, GS_ETAG_SIZE - 2);
-    if (context->count <= GS_TAG_ORIGINS_MAX) {
+    if (has_context || aliases != 0) {
         struct gs_buffer bytes = {0};
         gs_buffer_byte(&bytes, FORMAT);
-        for (uint32_t i = 0; i < context->count; i++) {
+        for (uint32_t i = 0; has_context && i < context->count; i++) {
             const gs_origin *origin = &context->entries[i].origin;
             gs_buffer_append(&bytes, origin->bytes, GS_ORIGIN_SIZE);
             write_seq(gs_context_seq(context, origin), &bytes);
+        }
+        if (aliases != 0) {
+            write_aliases(aliases, &bytes);
         }
         gs_buffer_byte(out, '.');
         char *text =

@@ -39,9 +39,16 @@ int gs_document_write_open(const struct gs_document *document, struct gs_namer n
 void gs_document_write_vector(const struct gs_context *context, struct gs_namer namer, struct gs_buffer *out);
 /* The causal context names the state exactly: equal contexts, equal states (G2). `key` is "type/id". */
 void gs_document_etag(struct gs_slice key, const struct gs_context *context, char ret_etag[GS_ETAG_SIZE]);
-/* Appends the ETag that clients get: the same name, a dot, and the context as a causal token has it
- * (node/runtime/gateway/causal_gate.h), quotes included. So every region can tell what its reader had seen. Contexts of
- * more than GS_TAG_ORIGINS_MAX origins have the name alone. GS_ENOMEM. */
-int gs_document_tag(struct gs_slice key, const struct gs_context *context, struct gs_buffer *out);
+/* A hash of the additional names under which the document shows renamed fields; 0 if there are none. `schema` may be
+ * NULL. */
+uint64_t gs_document_aliases(const struct gs_schema *schema, const struct gs_aggregate *aggregate);
+/* Appends the ETag that clients get: the name `etag`, a dot, and the context as a causal token has it
+ * (node/runtime/gateway/causal_gate.h), quotes included. So every region can tell what its reader had seen. A NULL
+ * context, and one of more than GS_TAG_ORIGINS_MAX origins, is left out.
+ *
+ * A rename changes the document but not the state, so it must fail If-None-Match and pass If-Match and Base-Version.
+ * Therefore `aliases`, unless 0, go into the token, as a last origin without events, which all versions accept.
+ * GS_ENOMEM. */
+int gs_document_tag(const char *etag, const struct gs_context *context, uint64_t aliases, struct gs_buffer *out);
 
 #endif

@@ -261,23 +261,30 @@ struct gs_view *gs_volatile_view(const struct gs_core *core, const struct gs_vol
     uint8_t key[KEY_BYTES_MAX];
     char etag[GS_ETAG_SIZE] = "";
     struct gs_buffer json = {0};
+    struct gs_buffer tag = {0}; /* empty: `etag` */
+    uint64_t aliases = 0;
     struct gs_view *view = NULL;
     bool shown = cell != NULL && exists(cell);
     if (!gs_id_valid(type) || !gs_id_valid(id)) {
         return NULL;
     }
     if (shown) {
+        const struct gs_rules *rules = gs_rules_find(core, type);
+        aliases = gs_document_aliases(rules != NULL ? &rules->schema : NULL, cell->aggregate);
         gs_volatile_etag(cell, etag);
     }
-    if (!shown || write_document(core, cell, &json) == 0) {
+    if (!shown ||
+        (write_document(core, cell, &json) == 0 && (aliases == 0 || gs_document_tag(etag, NULL, aliases, &tag) == 0))) {
         view = gs_view_new(make_key(type, id, key), gs_slice_make(json.bytes, json.length),
-                           gs_slice_make(etag, strlen(etag)));
+                           aliases != 0 ? gs_slice_make(tag.bytes, tag.length) : gs_slice_make(etag, strlen(etag)));
     }
+    gs_buffer_close(&tag);
     gs_buffer_close(&json);
     if (view != NULL) {
         view->exists = shown;
         view->expires_ms = shown ? core->now_ms + (cell->until_mono_ms - core->mono_ms) : 0;
         view->is_volatile = true;
+        view->aliases = aliases;
         view->version = cell != NULL ? cell->version : 0;
         memcpy(view->etag, etag, sizeof etag);
     }

@@ -4,6 +4,7 @@
 #include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/left_behind.h"
+#include "node/core/state/document.h"
 #include "node/core/volatile/repeatable.h"
 #include "node/core/volatile/volatile.h"
 #include "node/core/write/counted.h"
@@ -294,9 +295,15 @@ static int tell_current(const struct gs_core *core, struct gs_command *command, 
     if (!result->has_current_version || cell == NULL || cell->aggregate == NULL) {
         return 0;
     }
+    const struct gs_rules *rules = gs_rules_find(core, cell->type);
+    struct gs_buffer tag = {0};
     char etag[GS_ETAG_SIZE];
     gs_volatile_etag(cell, etag);
-    result->current_tag = gs_arena_copy(&command->arena, etag, sizeof etag);
+    (void)gs_document_tag(etag, NULL, gs_document_aliases(rules != NULL ? &rules->schema : NULL, cell->aggregate),
+                          &tag);
+    gs_buffer_byte(&tag, '\0');
+    result->current_tag = tag.failed == 0 ? gs_arena_copy(&command->arena, tag.bytes, tag.length) : NULL;
+    gs_buffer_close(&tag);
     return result->current_tag == NULL ? GS_ENOMEM : 0;
 }
 

@@ -42,11 +42,9 @@ static int tell_current(const struct gs_core *core, struct gs_command *command, 
     if (!result->has_current_version || cell == NULL || cell->expired || !gs_aggregate_exists(cell->aggregate)) {
         return 0;
     }
-    struct gs_buffer tag = {0};
-    int error = gs_document_tag(cell->entry.key, gs_aggregate_context(cell->aggregate), &tag);
-    gs_buffer_byte(&tag, '\0');
-    result->current_tag = error == 0 && tag.failed == 0 ? gs_arena_copy(&command->arena, tag.bytes, tag.length) : NULL;
-    gs_buffer_close(&tag);
+    struct gs_view *view = gs_cell_tag(core, cell);
+    result->current_tag = view != NULL ? gs_arena_copy(&command->arena, view->tag.bytes, view->tag.length + 1) : NULL;
+    gs_view_release(view);
     return result->current_tag == NULL ? GS_ENOMEM : 0;
 }
 
@@ -83,7 +81,7 @@ static int fill_change(struct gs_core *core, struct gs_cell *cell, struct gs_com
     if (command->want_views) {
         ret_change->view = gs_cell_show(core, cell, gs_cell_type(cell), gs_cell_id(cell), &command->fields);
     } else if (command->want_tags) {
-        ret_change->view = gs_cell_tag(cell);
+        ret_change->view = gs_cell_tag(core, cell);
     }
     bool wanted = command->want_views || command->want_tags;
     bool complete = ret_change->vector_json != NULL && (!wanted || ret_change->view != NULL);

@@ -226,13 +226,6 @@ int gs_http_request_aggregate(struct gs_http_request *request, struct gs_slice *
         return gs_problem_set(&fault->problem, GS_EINVAL, gs_id_valid(type) ? "aggregateId" : "aggregateType",
                               "must be 1 to 128 of the characters A-Z a-z 0-9 _ . : -");
     }
-    bool covered = ret_id == NULL ? gs_principal_covers_type(request->principal, type)
-                                  : gs_principal_covers(request->principal, type, id);
-    if (!covered) {
-        return gs_problem_set(&fault->problem, GS_HTTP_EFORBIDDEN, NULL,
-                              "the token's aggregates do not include %.*s/%.*s", (int)type.length, type.bytes,
-                              ret_id == NULL ? 1 : (int)id.length, ret_id == NULL ? "*" : (const char *)id.bytes);
-    }
     *ret_type = type;
     if (ret_id != NULL) {
         *ret_id = id;

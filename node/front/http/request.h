@@ -65,8 +65,8 @@ int gs_http_request_read_body(struct gs_http_request *request, struct gs_http_fa
 int gs_http_request_parse_body(struct gs_http_request *request, int depth_max, struct gs_arena *arena,
                                struct gs_slice *ret_value, struct gs_http_fault *fault);
 
-/* The path's segments 1 and 2 as aggregate type and id (the id only if `ret_id` is not NULL), checked: GS_EINVAL, and
- * GS_HTTP_EFORBIDDEN if the principal's patterns do not cover the aggregate. */
+/* The path's segments 1 and 2 as aggregate type and id (the id only if `ret_id` is not NULL), validated: GS_EINVAL.
+ * The router has checked that the token covers them (access/patterns.h). */
 int gs_http_request_aggregate(struct gs_http_request *request, struct gs_slice *ret_type, struct gs_slice *ret_id,
                               struct gs_http_fault *fault);
 

@@ -7,6 +7,7 @@
 #include "node/runtime/gateway/gateway_loop.h"
 #include "node/runtime/gateway/news.h"
 #include "node/runtime/gateway/public_types.h"
+#include "node/runtime/gateway/renames.h"
 #include "node/runtime/loop/pulse.h"
 
 #include <pthread.h>
@@ -27,6 +28,7 @@ struct gs_gateway {
     struct gs_causal_gate *causal_gate;
     struct gs_bans *bans;
     struct gs_public_types *public_types;
+    struct gs_rename_table *renames;
     struct gs_news *news;
     struct gs_history_pool *history;
     struct gs_old_requests *old_requests; /* NULL: nothing is kept */
@@ -53,12 +55,15 @@ struct gs_gateway *gs_gateway_new(size_t cache_bytes_max, const uint8_t secret[1
     gateway->causal_gate = gs_causal_gate_new();
     gateway->bans = gs_bans_new();
     gateway->public_types = gs_public_types_new();
+    gateway->renames = gs_rename_table_new();
     gateway->news = gs_news_new();
     gateway->history = gs_history_pool_new();
     if (gateway->queue == NULL || gateway->cache == NULL || gateway->causal_gate == NULL || gateway->bans == NULL ||
-        gateway->public_types == NULL || gateway->history == NULL || gateway->news == NULL) {
+        gateway->public_types == NULL || gateway->renames == NULL || gateway->history == NULL ||
+        gateway->news == NULL) {
         gs_news_free(gateway->news);
         gs_public_types_free(gateway->public_types);
+        gs_rename_table_free(gateway->renames);
         gs_bans_free(gateway->bans);
         gs_causal_gate_free(gateway->causal_gate);
         gs_history_pool_free(gateway->history);
@@ -84,6 +89,7 @@ void gs_gateway_free(struct gs_gateway *gateway) {
     gs_insight_feed_free(gateway->insight);
     gs_view_cache_free(gateway->cache);
     gs_public_types_free(gateway->public_types);
+    gs_rename_table_free(gateway->renames);
     gs_news_free(gateway->news);
     gs_bans_free(gateway->bans);
     gs_causal_gate_free(gateway->causal_gate);
@@ -273,6 +279,10 @@ struct gs_news *gs_gateway_news(struct gs_gateway *gateway) {
 
 struct gs_bans *gs_gateway_bans(struct gs_gateway *gateway) {
     return gateway->bans;
+}
+
+struct gs_rename_table *gs_gateway_renames(struct gs_gateway *gateway) {
+    return gateway->renames;
 }
 
 struct gs_public_types *gs_gateway_public_types(struct gs_gateway *gateway) {

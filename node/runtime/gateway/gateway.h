@@ -16,6 +16,7 @@
 struct gs_gateway;
 struct gs_bans;
 struct gs_public_types;
+struct gs_rename_table;
 struct gs_news;
 struct gs_insight_feed;
 
@@ -46,6 +47,9 @@ struct gs_bans *gs_gateway_bans(struct gs_gateway *gateway);
 
 /* What may be read without a token (public_types.h). Borrowed. */
 struct gs_public_types *gs_gateway_public_types(struct gs_gateway *gateway);
+
+/* The renamed fields of all types (renames.h). Borrowed. */
+struct gs_rename_table *gs_gateway_renames(struct gs_gateway *gateway);
 
 /* Readers of the past; NULL where there is no store to read. */
 struct gs_history_pool *gs_gateway_history(struct gs_gateway *gateway);

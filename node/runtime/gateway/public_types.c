@@ -66,14 +66,17 @@ struct list {
     int error;
 };
 
-static void add(void *context, struct gs_slice type, uint32_t seconds) {
+static void add(void *context, struct gs_slice type, const struct gs_rules *rules) {
     struct list *list = context;
+    if (rules->public_s == 0) {
+        return;
+    }
     if (type.length <= GS_ID_BYTES_MAX && list->error == 0) {
         list->error = gs_array_grow(NULL, &list->entries, list->count, &list->capacity, 8, sizeof *list->entries);
     }
     if (type.length <= GS_ID_BYTES_MAX && list->error == 0) {
         struct entry *entry = &list->entries[list->count++];
-        entry->seconds = seconds;
+        entry->seconds = rules->public_s;
         entry->length = (uint32_t)type.length;
         memcpy(entry->name, type.bytes, type.length);
     }
@@ -81,7 +84,7 @@ static void add(void *context, struct gs_slice type, uint32_t seconds) {
 
 static void read_all(struct gs_public_types *types, const struct gs_core *core) {
     struct list list = {0};
-    gs_rules_visit_public(core, add, &list);
+    gs_rules_visit_readable(core, add, &list);
     types->stale = list.error != 0;
     if (list.error != 0) {
         free(list.entries);

@@ -6,6 +6,7 @@
 #include "node/runtime/gateway/bans.h"
 #include "node/runtime/gateway/news.h"
 #include "node/runtime/gateway/public_types.h"
+#include "node/runtime/gateway/renames.h"
 #include "node/runtime/logging/log.h"
 #include "node/runtime/loop/advertise.h"
 #include "node/runtime/loop/node_impl.h"
@@ -132,6 +133,7 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
     }
     gs_bans_follow(gs_gateway_bans(node->gateway), node->core, update, event == GS_CORE_START,
                    gs_removal_time_ms(node->core));
+    gs_rename_table_follow(gs_gateway_renames(node->gateway), node->core, event, update);
     bool changed = publish(node, update, stored);
     if (stored) {
         gs_causal_gate_open(gs_gateway_causal_gate(node->gateway));

@@ -43,3 +43,9 @@ int gs_http_keyring_authenticate(struct gs_http_keyring *keyring, struct gs_slic
     pthread_rwlock_unlock(&keyring->lock);
     return error;
 }
+
+int gs_keyring_fault(int error, struct gs_http_fault *fault) {
+    const char *reason = gs_auth_reason(error);
+    return reason != NULL ? gs_problem_set(&fault->problem, GS_HTTP_ETOKEN, NULL, "%s", reason)
+                          : gs_fault_set(fault, error == GS_ENOMEM ? GS_ENOMEM : GS_HTTP_ETOKEN);
+}

@@ -6,6 +6,7 @@
 #define GS_NODE_HTTP_KEYRING_H
 
 #include "node/auth/auth.h"
+#include "node/front/http/fault.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -26,5 +27,8 @@ int gs_http_keyring_replace(struct gs_http_keyring *keyring, const struct gs_aut
 /* gs_auth_authenticate with the present keys, whose number goes to `ret_generation`. */
 int gs_http_keyring_authenticate(struct gs_http_keyring *keyring, struct gs_slice token, int64_t now_s,
                                  struct gs_principal *ret_principal, unsigned *ret_generation);
+
+/* Fills in the fault for an error of that function, and returns the fault's code. */
+int gs_keyring_fault(int error, struct gs_http_fault *fault);
 
 #endif

@@ -200,7 +200,7 @@ int gs_http_session_authenticate(struct gs_http_request *request, struct gs_http
         error = session_learn(session, keyring, token, at_s);
     }
     if (error != 0) {
-        return gs_fault_set(fault, error == GS_ENOMEM ? GS_ENOMEM : GS_HTTP_ETOKEN);
+        return gs_keyring_fault(error, fault);
     }
     request->principal = &session->principal;
     return 0;

@@ -7,6 +7,7 @@
 
 #include "node/base/clock.h"
 #include "node/insight/feed.h"
+#include "node/service/access/patterns.h"
 
 #include <globalstate/json.h>
 
@@ -54,11 +55,9 @@ int gs_handle_get_state_analytics(struct gs_http_request *request, struct gs_htt
                                   struct gs_http_fault *fault) {
     struct gs_insight_question question = read_question(request);
     struct gs_insight_feed *feed = gs_gateway_insight(request->context->gateway);
-    if (question.type.length > 0 && !covers(request->principal, question.type)) {
-        return gs_problem_set(&fault->problem, GS_HTTP_EFORBIDDEN, NULL, "the token's aggregates do not include %.*s/*",
-                              (int)question.type.length, (const char *)question.type.bytes);
-    }
-    int error = count_aggregates(request, &question, fault);
+    int error =
+        question.type.length > 0 ? gs_patterns_require_type(request->principal, question.type, &fault->problem) : 0;
+    error = error != 0 ? error : count_aggregates(request, &question, fault);
     if (error != 0) {
         return error;
     }
@@ -121,11 +120,6 @@ int gs_handle_get_event_analytics(struct gs_http_request *request, struct gs_htt
                                   struct gs_http_fault *fault) {
     struct gs_insight_question question = read_question(request);
     struct gs_insight_feed *feed = gs_gateway_insight(request->context->gateway);
-    if (request->principal->limited) {
-        return gs_problem_set(&fault->problem, GS_HTTP_EFORBIDDEN, NULL,
-                              "event counts cover all aggregates, but the token is limited to some: use "
-                              "/analytics/state for their types");
-    }
     struct gs_insight *insight = gs_insight_feed_look(feed);
     int error = note_conflicts(request, feed, insight, fault);
     question.now_ms = gs_wall_ms();

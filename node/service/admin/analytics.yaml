@@ -3,6 +3,7 @@
     operationId: getStateAnalytics
     tags: [analytics]
     x-scope: events:read
+    x-aggregates: filtered
     summary: Get state change statistics
     description: |
       Returns change counts and rates, the most active aggregates and actors, a forecast and anomalies for the last
@@ -38,6 +39,7 @@
     operationId: getEventAnalytics
     tags: [analytics]
     x-scope: events:read
+    x-aggregates: unrestricted
     summary: Get event statistics
     description: >-
       Returns event counts by type and region, latencies, conflicts and cache hit rates. Events are counted as in `GET

@@ -3,6 +3,7 @@
     operationId: listAudit
     tags: [operations]
     x-scope: audit:read
+    x-aggregates: filtered
     summary: List audit log entries
     description: >-
       Returns the audit log of this region, newest entry first. Each successful write and each successful administrative
@@ -10,6 +11,10 @@
       entries, one for each subject, action, outcome and minute. The audit log does not contain the events themselves;
       the event history has them, with their actors.
       A request with `Audit-Reason` always has its own entry.
+
+      A token with aggregate patterns receives the entries whose `target` is an aggregate or a whole type that it covers,
+      and its own subject's entries whose `target` is absent or has one segment, such as `/events`. For such a token, a
+      request scans at most 10,000 entries, so a page can be empty although `next` is not null.
     parameters:
       - {name: subject, in: query, description: "Returns only entries of this subject.", schema: {type: string}}
       - name: target

@@ -1,4 +1,5 @@
 /* GET /audit: who did what, newest first. The cursor is the number of the last entry of the page before. */
+#include "node/service/access/audit_filter.h"
 #include "node/service/handlers.h"
 #include "node/service/request/query.h"
 
@@ -38,7 +39,7 @@ int gs_handle_list_audit(struct gs_http_request *request, struct gs_http_respons
     }
     gs_json_object(out, NULL);
     gs_json_name(out, "entries");
-    int error = gs_audit_query(request->context->audit, &query, out, &next);
+    int error = gs_audit_query_covered(request->context->audit, request->principal, &query, out, &next);
     if (error != 0) {
         return gs_fault_set(fault, error);
     }

@@ -3,6 +3,7 @@
     operationId: listBans
     tags: [operations]
     x-scope: admin
+    x-aggregates: unrestricted
     summary: List active bans
     description: >-
       Returns the active bans that this region has received, ordered by subject. Lifted and expired bans are not listed.
@@ -19,6 +20,7 @@
     operationId: getBan
     tags: [operations]
     x-scope: admin
+    x-aggregates: unrestricted
     summary: Get a subject's ban
     responses:
       "200":
@@ -29,6 +31,7 @@
     operationId: banSubject
     tags: [operations]
     x-scope: admin
+    x-aggregates: unrestricted
     summary: Ban a subject
     description: |
       As soon as a region receives the ban, it rejects every request that is authenticated as this subject with 403
@@ -52,6 +55,7 @@
     operationId: unbanSubject
     tags: [operations]
     x-scope: admin
+    x-aggregates: unrestricted
     summary: Lift a ban
     requestBody:
       required: false

@@ -3,6 +3,7 @@
     operationId: getCluster
     tags: [cluster]
     x-scope: sync:read
+    x-aggregates: none
     summary: Get this node's replication status
     responses:
       "200":
@@ -13,6 +14,7 @@
     operationId: confirmDisk
     tags: [cluster]
     x-scope: admin
+    x-aggregates: unrestricted
     summary: Confirm the disk is current
     description: |
       Use this request when `GET /health` reports `disk_unconfirmed`, which means that the node started after a reboot
@@ -31,6 +33,7 @@
     operationId: getPeers
     tags: [cluster]
     x-scope: sync:read
+    x-aggregates: none
     summary: List the peer regions
     responses:
       "200":
@@ -42,6 +45,7 @@
     operationId: retirePeer
     tags: [cluster]
     x-scope: admin
+    x-aggregates: unrestricted
     summary: Retire a region permanently
     description: >-
       The retirement is replicated as an event in the log. Each region that applies the event stops counting the retired

@@ -2,6 +2,7 @@
   get:
     operationId: getDashboard
     tags: [operations]
+    x-aggregates: public
     x-shared: true
     summary: Get the dashboard page
     description: >-
@@ -25,6 +26,7 @@
   get:
     operationId: getDashboardFile
     tags: [operations]
+    x-aggregates: public
     x-shared: true
     summary: Get a dashboard file
     parameters: [{$ref: "#/components/parameters/IfNoneMatchRead"}]

@@ -3,6 +3,8 @@
     operationId: listForks
     tags: [cluster]
     x-scope: sync:read
+    x-aggregates: filtered
+    x-filter: ["/imports/refused/*"]
     summary: List forks
     description: |
       A *fork* exists when one origin has signed two different events with the same sequence number, so that its history
@@ -26,6 +28,7 @@
     operationId: getFork
     tags: [cluster]
     x-scope: sync:read
+    x-aggregates: none
     summary: Get a fork
     responses:
       "200":
@@ -38,6 +41,7 @@
     operationId: decideFork
     tags: [cluster]
     x-scope: admin
+    x-aggregates: unrestricted
     summary: Resolve a fork
     description: |
       The decision is replicated as an event in the log and applies in every region. The chosen branch continues under
@@ -90,6 +94,7 @@ Forks:
             The number of events that remain to be written again. It includes rejected events that are retried
             automatically, but not those that only an operator can repeat.
         refused:
+          description: The events that cannot be written again at present. Empty for a token with aggregate patterns.
           type: array
           maxItems: 1000
           items:

@@ -2,6 +2,7 @@
   get:
     operationId: getHealth
     tags: [operations]
+    x-aggregates: public
     summary: Get the node's health
     responses:
       "200":
@@ -14,6 +15,7 @@
   get:
     operationId: getHealthLive
     tags: [operations]
+    x-aggregates: public
     summary: Probe liveness
     responses:
       "200": &level
@@ -26,6 +28,7 @@
   get:
     operationId: getHealthReady
     tags: [operations]
+    x-aggregates: public
     summary: Probe readiness
     responses:
       "200": *level

@@ -2,6 +2,7 @@
   get:
     operationId: getMetrics
     tags: [operations]
+    x-aggregates: public
     summary: Get Prometheus metrics
     responses:
       "200":

@@ -2,6 +2,7 @@
   get:
     operationId: getOpenApi
     tags: [operations]
+    x-aggregates: public
     summary: Get this OpenAPI document
     parameters: [{$ref: "#/components/parameters/IfNoneMatchRead"}]
     responses:

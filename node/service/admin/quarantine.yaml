@@ -3,6 +3,7 @@
     operationId: listQuarantine
     tags: [cluster]
     x-scope: sync:read
+    x-aggregates: none
     summary: List quarantined items
     description: >-
       The quarantine contains log batches that another region has signed but that this node must not apply, either
@@ -18,6 +19,8 @@
     operationId: getQuarantined
     tags: [cluster]
     x-scope: sync:read
+    x-aggregates: filtered
+    x-filter: ["/record"]
     summary: Get a quarantined item
     responses:
       "200":
@@ -30,6 +33,7 @@
     operationId: releaseQuarantined
     tags: [cluster]
     x-scope: admin
+    x-aggregates: unrestricted
     summary: Release a quarantined log batch
     description: >-
       Applies a quarantined log batch despite the reason for its quarantine. The release is replicated as an event in
@@ -97,7 +101,7 @@ Held:
           firstSeq: {$ref: "#/components/schemas/Count"}
           lastSeq: {$ref: "#/components/schemas/Count"}
           hash: {type: string, pattern: "^[0-9a-f]{64}$"}
-    record: {type: string, description: "The signed bytes of the log batch, or the proof of a fork, in Base64. Returned only when a single item is requested."}
+    record: {type: string, description: "The signed bytes of the log batch, or the proof of a fork, in Base64. Returned only when a single item is requested with a token that has no aggregate patterns."}
 Release:
   type: object
   additionalProperties: false

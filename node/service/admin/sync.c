@@ -7,6 +7,7 @@
 #include "node/service/state/writing.h"
 
 #include "node/core/exchange/command.h"
+#include "node/service/access/patterns.h"
 #include "node/service/admin/sync_watch.h"
 
 #include <stdio.h>
@@ -103,6 +104,19 @@ static int read_request(struct gs_http_request *request, struct gs_command *comm
     return error;
 }
 
+/* Only a full sync changes aggregates: it rebuilds them. */
+static int check_covered(const struct gs_principal *principal, const struct gs_sync_request *sync,
+                         struct gs_problem *problem) {
+    if (sync->mode != GS_SYNC_FULL || sync->dry_run) {
+        return 0;
+    }
+    int error = sync->type_count == 0 ? gs_patterns_require_type(principal, gs_text_slice("*"), problem) : 0;
+    for (uint32_t i = 0; i < sync->type_count && error == 0; i++) {
+        error = gs_patterns_require_type(principal, sync->types[i], problem);
+    }
+    return error;
+}
+
 int gs_handle_post_sync(struct gs_http_request *request, struct gs_http_response *response,
                         struct gs_http_fault *fault) {
     struct gs_command *command = gs_command_new(GS_COMMAND_SYNC);
@@ -112,6 +126,7 @@ int gs_handle_post_sync(struct gs_http_request *request, struct gs_http_response
     }
     command->sync.ask = GS_SYNC_START;
     int error = read_request(request, command, fault);
+    error = error != 0 ? error : check_covered(request->principal, &command->sync, &fault->problem);
     if (error == 0) {
         error = gs_sync_call(request, command, fault);
     }

@@ -3,6 +3,7 @@
     operationId: getClusterDigest
     tags: [cluster]
     x-scope: sync:read
+    x-aggregates: none
     summary: Get the state digest
     description: >-
       Returns the root hash of this node's digest tree (a Merkle tree over all aggregates) for the vector clock that is
@@ -17,6 +18,8 @@
     operationId: listSyncs
     tags: [cluster]
     x-scope: sync:read
+    x-aggregates: filtered
+    x-filter: ["/items/*/aggregateTypes/*", "/items/*/peers/*/differences/*"]
     summary: List sync jobs
     responses:
       "200":
@@ -26,6 +29,8 @@
     operationId: postSync
     tags: [cluster]
     x-scope: sync:write
+    x-aggregates: named
+    x-filter: ["/aggregateTypes/*", "/peers/*/differences/*"]
     summary: Start a sync job
     description: |
       A sync job runs anti-entropy between this region and other regions. `mode` selects what the job does:
@@ -38,6 +43,8 @@
 
       If a job with the same mode and scope is already running, the request returns that job. With `dryRun`, the job
       changes nothing and estimates the required work in `plan`.
+
+      A token with aggregate patterns can start a `full` job only for `aggregateTypes` that it covers completely.
     requestBody:
       required: true
       content:
@@ -65,6 +72,8 @@
     operationId: getSync
     tags: [cluster]
     x-scope: sync:read
+    x-aggregates: filtered
+    x-filter: ["/aggregateTypes/*", "/peers/*/differences/*"]
     summary: Get a sync job
     parameters:
       - name: watch
@@ -87,6 +96,7 @@
     operationId: deleteSync
     tags: [cluster]
     x-scope: sync:write
+    x-aggregates: unrestricted
     summary: Cancel a sync job
     description: The request has no effect on a job that has already ended.
     responses:
@@ -186,7 +196,7 @@ Sync:
     regions: {type: array, items: {$ref: "#/components/schemas/Region"}}
     aggregateTypes:
       type: array
-      description: The aggregate types that the job covers. Empty if it covers all types.
+      description: The aggregate types that the job covers. Empty if it covers all types. Types of which the token covers no aggregate are omitted.
       items: {$ref: "#/components/schemas/Name"}
     progress:
       type: object

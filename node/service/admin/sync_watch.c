@@ -3,6 +3,7 @@
 #include "node/base/clock.h"
 #include "node/core/exchange/command.h"
 #include "node/front/http/event_stream.h"
+#include "node/service/access/patterns.h"
 #include "node/service/access/session.h"
 
 #include <time.h>
@@ -27,6 +28,7 @@ static bool look(struct gs_http_request *request, struct gs_buffer *shown, bool 
     command->sync.ask = GS_SYNC_GET;
     command->sync.id = request->target.segments[1];
     int error = gs_sync_call(request, command, &fault);
+    error = error != 0 ? error : gs_patterns_filter(request, &command->json);
     struct gs_slice json = gs_slice_make(command->json.bytes, command->json.length);
     *ret_over = command->sync.over;
     *ret_changed = gs_slice_compare(json, gs_slice_make(shown->bytes, shown->length)) != 0;

@@ -137,7 +137,7 @@ static int answer(struct gs_http_request *request, struct page *page, struct gs_
     } else {
         gs_json_null(out, "next");
     }
-    gs_json_uint(out, "recorded", page->recorded);
+    gs_json_uint(out, "recorded", request->principal->limited ? page->count : page->recorded);
     gs_json_end_object(out);
     response->status = 200;
     return 0;

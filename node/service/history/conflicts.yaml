@@ -3,6 +3,7 @@
     operationId: listConflicts
     tags: [state]
     x-scope: state:read
+    x-aggregates: filtered
     summary: List conflicts
     description: >-
       Returns the conflict ledger of this region, newest entry first. Each entry records concurrent writes that this
@@ -52,6 +53,7 @@
     operationId: getStateConflicts
     tags: [state]
     x-scope: state:read
+    x-aggregates: aggregate
     summary: List an aggregate's conflicts
     parameters: [*actor, *eventType, *from, *to, *limit, *cursor]
     responses: *ledger
@@ -69,7 +71,7 @@ Ledger:
       allOf: [{$ref: "#/components/schemas/Count"}]
       description: >-
         The total number of conflicts that this region has ever recorded, for all aggregates. A restart does not reset
-        it.
+        it. For a token with aggregate patterns, this is the number of entries in the response.
 LedgerEntry:
   type: object
   description: >-

@@ -3,6 +3,7 @@
     operationId: findHistory
     tags: [events]
     x-scope: events:read
+    x-aggregates: filtered
     summary: Search all events
     description: >-
       Finds events by actor, event type, aggregate type and time. Events are sorted by the order in which this region
@@ -35,6 +36,7 @@
     operationId: getHistory
     tags: [events]
     x-scope: events:read
+    x-aggregates: aggregate
     summary: List an aggregate's events
     description: >-
       Returns the events of the aggregate in the order in which this region applied them. Each event includes the

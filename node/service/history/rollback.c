@@ -5,6 +5,7 @@
  * ?dryRun=true shows what would change, the events that would be cancelled, those that build on single ones, and which
  * other aggregates share an event with them: those are not rolled back. */
 #include "node/front/http/text.h"
+#include "node/runtime/gateway/renames.h"
 #include "node/service/handlers.h"
 #include "node/service/history/look.h"
 #include "node/service/history/rollback_show.h"
@@ -196,11 +197,14 @@ static int write_plan(const struct rollback *rollback, struct gs_buffer *out, st
         gs_rollback_write_events("dependents", plan->dependents, plan->dependent_count, &rollback->look.past, &filter,
                                  out);
     }
+    struct gs_schema renames;
+    int error = gs_rename_table_find(gs_gateway_renames(rollback->request->context->gateway), rollback->type,
+                                     &rollback->request->arena, &renames);
     gs_json_name(out, "before");
-    int error = gs_aggregate_write_json(plan->before, out);
+    error = error != 0 ? error : gs_schema_write_json(&renames, plan->before, out);
     if (error == 0) {
         gs_json_name(out, "after");
-        error = gs_aggregate_write_json(plan->target, out);
+        error = gs_schema_write_json(&renames, plan->target, out);
     }
     gs_json_end_object(out);
     return error == 0 ? out->failed : error;

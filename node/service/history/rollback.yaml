@@ -4,6 +4,7 @@
     operationId: rollBackState
     tags: [state]
     x-scope: state:write
+    x-aggregates: aggregate
     summary: Roll back an aggregate
     description: |
       Writes a new event of type `gs.rollback` that restores an earlier state of the aggregate or cancels selected

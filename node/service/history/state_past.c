@@ -1,6 +1,7 @@
 #include "node/service/history/state_past.h"
 
 #include "node/front/http/text.h"
+#include "node/runtime/gateway/renames.h"
 #include "node/service/history/look.h"
 #include "node/service/request/outline.h"
 #include "node/service/request/query.h"
@@ -16,7 +17,8 @@ struct wanted {
     struct gs_slice as;   /* a region's name; empty: ours */
     struct gs_vector cut; /* what `as` had; owned */
     uint64_t cut_ms;
-    uint64_t outline; /* 0: none is asked for */
+    struct gs_schema renames; /* of today: a past state has the names that clients use now */
+    uint64_t outline;         /* 0: none is asked for */
 };
 
 bool gs_state_past_wanted(const struct gs_http_request *request) {
@@ -83,6 +85,7 @@ static int write_state(const struct gs_look *look, const struct wanted *wanted, 
         .updated = state->updated,
         .region = look->past.region,
         .aggregate = state->aggregate,
+        .schema = &wanted->renames,
     };
     int error = gs_document_write_open(&document, gs_past_namer(&look->past), out);
     bool final = true;
@@ -97,7 +100,7 @@ static int write_state(const struct gs_look *look, const struct wanted *wanted, 
         gs_json_slice(out, "as", wanted->as);
     }
     if (error == 0 && wanted->outline > 0) {
-        error = gs_outline_write_types(state->aggregate, wanted->outline, out);
+        error = gs_outline_write_types(state->aggregate, &wanted->renames, wanted->outline, out);
     }
     gs_json_bool(out, "exists", gs_aggregate_exists(state->aggregate));
     gs_json_bool(out, "final", final);
@@ -137,6 +140,10 @@ int gs_state_past_answer(struct gs_http_request *request, struct gs_slice type, 
     struct wanted wanted = {.type = type, .id = id};
     struct gs_look look = {0};
     int error = read_wanted(request, &wanted, fault);
+    if (error == 0 && gs_rename_table_find(gs_gateway_renames(request->context->gateway), type, &request->arena,
+                                           &wanted.renames) != 0) {
+        error = gs_fault_set(fault, GS_ENOMEM);
+    }
     if (error == 0) {
         error = gs_look_open(request, &look, fault);
     }

@@ -3,6 +3,7 @@
  *
  * A cursor says where to go on: "ePOSITION.EVENT" in the feed, "aNUMBER" before an audit entry; it stays good across
  * restarts. Pages are bounded in entries, bytes and records looked through, so one may be empty and not the last. */
+#include "node/service/access/audit_filter.h"
 #include "node/service/handlers.h"
 #include "node/service/history/feed.h"
 #include "node/service/history/subject.h"
@@ -67,7 +68,7 @@ static int write_audit(const struct gs_http_request *request, struct gs_slice su
         gs_buffer_text(out, "[]");
         return 0;
     }
-    int error = gs_audit_query(request->context->audit, &query, out, &place->before);
+    int error = gs_audit_query_covered(request->context->audit, request->principal, &query, out, &place->before);
     *ret_more = place->before != 0;
     return error != 0 ? gs_fault_set(fault, error) : 0;
 }

@@ -4,12 +4,13 @@
     operationId: exportSubject
     tags: [operations]
     x-scope: admin
+    x-aggregates: filtered
     summary: Export a subject's data
     description: >-
       Returns everything that this region has recorded about the subject. The events that the subject wrote come first,
       in the order in which this region applied them. The subject's audit log entries follow, newest first. Each page is
       limited in entries, bytes and scanned events, so a page can be empty without being the last one. Continue until
-      `next` is null.
+      `next` is null. A token with aggregate patterns receives the audit log entries that `GET /audit` returns to it.
     parameters:
       - {$ref: "#/components/parameters/Limit"}
       - name: cursor
@@ -26,6 +27,7 @@
     operationId: eraseSubject
     tags: [operations]
     x-scope: admin
+    x-aggregates: unrestricted
     summary: Erase a subject's event data
     description: |
       Erases the `data` and `metadata` of the events that the subject wrote. The operations of these events are not

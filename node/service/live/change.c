@@ -1,5 +1,7 @@
 #include "node/service/live/change.h"
 
+#include "node/runtime/gateway/renames.h"
+
 #include <globalstate/json_document.h>
 
 static const struct gs_slice no_name = {(const uint8_t *)"gs.nothing", sizeof "gs.nothing" - 1};
@@ -14,17 +16,32 @@ static bool meet(struct gs_slice a, struct gs_slice b) {
            (shorter.length == longer.length || longer.bytes[shorter.length] == '/');
 }
 
-static bool touches(const struct gs_subscription *subscription, const struct gs_delta *delta) {
-    struct gs_buffer path = {0};
-    bool touched = subscription->field_count == 0;
+static bool meets_field(const struct gs_subscription *subscription, const struct gs_path *path,
+                        struct gs_buffer *text) {
+    text->length = 0;
+    gs_path_write(path, text);
+    bool met = text->failed != 0;
+    for (uint32_t i = 0; i < subscription->field_count && !met; i++) {
+        met = meet(gs_slice_make(text->bytes, text->length), subscription->fields[i]);
+    }
+    return met;
+}
+
+/* Without memory a change is sent rather than lost. */
+static bool touches(const struct gs_tail *tail, const struct gs_change_ask *ask, const struct gs_delta *delta) {
+    struct gs_buffer text = {0};
+    struct gs_arena arena = {0};
+    struct gs_schema renames;
+    bool touched = ask->subscription->field_count == 0 ||
+                   gs_rename_table_find(gs_gateway_renames(tail->gateway), ask->type, &arena, &renames) != 0;
     for (uint32_t i = 0; i < delta->count && !touched; i++) {
-        path.length = 0;
-        gs_path_write(&delta->changes[i].path, &path);
-        for (uint32_t j = 0; j < subscription->field_count && !touched; j++) {
-            touched = path.failed != 0 || meet(gs_slice_make(path.bytes, path.length), subscription->fields[j]);
+        struct gs_spellings spellings = {.schema = &renames, .of = &delta->changes[i].path};
+        while (!touched && gs_spellings_next(&spellings)) {
+            touched = meets_field(ask->subscription, &spellings.path, &text);
         }
     }
-    gs_buffer_close(&path);
+    gs_arena_close(&arena);
+    gs_buffer_close(&text);
     return touched;
 }
 
@@ -79,7 +96,7 @@ static int write_events(struct gs_tail *tail, const struct gs_change_ask *ask, c
             said->known++;
             continue;
         }
-        said->touched = said->touched || touches(ask->subscription, delta);
+        said->touched = said->touched || touches(tail, ask, delta);
         write_event(tail, record, event, out);
     }
     gs_json_end_array(out);
@@ -129,11 +146,11 @@ static int write_without_state(struct gs_tail *tail, const struct gs_change_ask 
 }
 
 /* The members of the state's document, without its braces. */
-static void write_state(const struct gs_change_ask *ask, struct gs_buffer *out) {
+static void write_state(const struct gs_tail *tail, const struct gs_change_ask *ask, struct gs_buffer *out) {
     struct gs_slice document = ask->view->json;
     struct gs_buffer cut = {0};
     if (ask->subscription->show.count > 0) {
-        gs_fields_write_document(&ask->subscription->show, document, &cut);
+        gs_fields_write_document(&ask->subscription->show, tail->gateway, document, &cut);
         document = gs_slice_make(cut.bytes, cut.length);
     }
     if (cut.failed == 0) {
@@ -148,7 +165,7 @@ static void write_state(const struct gs_change_ask *ask, struct gs_buffer *out) 
 static int write_content(struct gs_tail *tail, const struct gs_change_ask *ask, const struct gs_past_record *record,
                          uint32_t event, struct gs_buffer *out) {
     if (ask->view != NULL && ask->view->json.length > 2) {
-        write_state(ask, out);
+        write_state(tail, ask, out);
     } else if (ask->view != NULL) { /* of a volatile aggregate that is gone nothing is left to show */
         gs_json_slice(out, "aggregateType", ask->type);
         gs_json_slice(out, "aggregateId", ask->id);

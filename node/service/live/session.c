@@ -123,7 +123,7 @@ int gs_session_admit(struct gs_session *session, struct gs_principal *ret_princi
     error = gs_http_keyring_authenticate(&session->http->keyring, session->token, now_s, ret_principal,
                                          &session->keys_seen);
     if (error != 0) {
-        return gs_fault_set(fault, error == GS_ENOMEM ? GS_ENOMEM : GS_HTTP_ETOKEN);
+        return gs_keyring_fault(error, fault);
     }
     struct gs_bans *bans = gs_gateway_bans(session->http->gateway);
     session->bans_seen = gs_bans_generation(bans);

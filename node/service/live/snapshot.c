@@ -87,11 +87,11 @@ static bool shows_states(const struct gs_subscription *subscription) {
 }
 
 /* Who does not want states, or may not see them, learns which version there is. */
-static void write_item(const struct gs_subscription *subscription, const struct gs_read_key *key,
-                       const struct gs_view *view, struct gs_buffer *out) {
+static void write_item(struct gs_gateway *gateway, const struct gs_subscription *subscription,
+                       const struct gs_read_key *key, const struct gs_view *view, struct gs_buffer *out) {
     if (shows_states(subscription) && subscription->show.count > 0) {
         gs_json_name(out, NULL);
-        gs_fields_write_document(&subscription->show, view->json, out);
+        gs_fields_write_document(&subscription->show, gateway, view->json, out);
         return;
     }
     if (shows_states(subscription)) {
@@ -119,7 +119,7 @@ static int write_items(struct gs_hub *hub, struct gs_subscription *subscription,
             continue; /* two selectors may name it */
         }
         if (view->exists) {
-            write_item(subscription, key, view, out);
+            write_item(hub->tail.gateway, subscription, key, view, out);
         }
         const struct gs_shown_item shown = {.hash = hash, .version = view->is_volatile ? 0 : view->version};
         error = gs_shown_put(&subscription->shown, &shown);

@@ -18,6 +18,7 @@ struct following {
     struct gs_slice type, id;
     struct gs_fields fields;
     char etag[GS_ETAG_SIZE];
+    uint64_t aliases;
     struct gs_buffer shown; /* of the fields that are wanted; unless that is all */
 };
 
@@ -30,7 +31,7 @@ static struct gs_view *take_view(const struct following *following, int *ret_err
 
 static bool is_another(struct following *following, int *ret_error) {
     struct gs_view *view = take_view(following, ret_error);
-    bool another = view != NULL && strcmp(view->etag, following->etag) != 0;
+    bool another = view != NULL && (strcmp(view->etag, following->etag) != 0 || view->aliases != following->aliases);
     gs_view_release(view);
     return another;
 }
@@ -44,7 +45,7 @@ static int write_view(struct following *following, const struct gs_view *view, s
         gs_event_stream_add(text, cursor, "", document);
         return text->failed;
     }
-    gs_fields_write_document(&following->fields, document, &cut);
+    gs_fields_write_document(&following->fields, following->feed.request->context->gateway, document, &cut);
     struct gs_slice whole = gs_slice_make(cut.bytes, cut.length);
     struct gs_slice state = view->exists ? gs_json_member(whole, "state") : whole;
     struct gs_buffer *shown = &following->shown;
@@ -75,8 +76,9 @@ static int write_state(struct following *following, struct gs_buffer *text, stru
     }
     gs_feed_follow_rest(feed);
     struct gs_view *view = error == 0 ? take_view(following, &error) : NULL;
-    if (view != NULL && strcmp(view->etag, following->etag) != 0) {
+    if (view != NULL && (strcmp(view->etag, following->etag) != 0 || view->aliases != following->aliases)) {
         memcpy(following->etag, view->etag, GS_ETAG_SIZE);
+        following->aliases = view->aliases;
         error = write_view(following, view, gs_slice_make(cursor.bytes, cursor.length), text);
     }
     gs_view_release(view);

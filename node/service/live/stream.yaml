@@ -3,6 +3,7 @@
     operationId: postStreamTicket
     tags: [events]
     x-scope: state:read
+    x-aggregates: none
     summary: Create a WebSocket ticket
     description: |
       Browsers cannot send an `Authorization` header with a WebSocket handshake. A browser therefore requests a ticket

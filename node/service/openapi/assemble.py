@@ -26,6 +26,13 @@ HEADERS = {401: {"WWW-Authenticate": "Authenticate"}, 429: {"Retry-After": "Retr
            503: {"Retry-After": "RetryAfter"}, 409: {"ETag": "PresentETag"}, 412: {"ETag": "PresentETag"}}
 RATE = {name: {"$ref": f"#/components/headers/{name}"}
         for name in ("RateLimit-Limit", "RateLimit-Remaining", "RateLimit-Reset")}
+# How an operation treats a token with aggregate patterns (`x-aggregates`), and the sentence that documents it.
+PATTERNS = {"aggregate": "The token must cover the aggregate.",
+            "type": "The token must cover every aggregate of the type.",
+            "named": "The token must cover the aggregates that the request concerns.",
+            "filtered": "The response omits data of aggregates that the token does not cover.",
+            "unrestricted": "The token must not be restricted by aggregate patterns.",
+            "none": "", "public": ""}
 PROBLEM = "#/components/schemas/Problem"
 
 
@@ -97,6 +104,10 @@ class Assembler:
     def finish_operation(self, operation, where):
         """What all operations have in common."""
         scope = operation.pop("x-scope", None)
+        patterns = operation.get("x-aggregates")
+        if patterns not in PATTERNS or (patterns == "public") != (scope is None):
+            raise SystemExit(f"{where}: x-aggregates must be one of {', '.join(PATTERNS)}, and public exactly if there "
+                             "is no x-scope")
         shared = operation.pop("x-shared", False)
         refusals = self.refusals({**operation, **({"x-scope": scope} if scope else {})}, where)
         operation.pop("x-problems", None)
@@ -114,7 +125,7 @@ class Assembler:
         operation["security"] = [{"bearer": []}] if scope else []
         if scope:
             operation["x-scope"] = scope
-            needs = f"Requires a token with the `{scope}` scope."
+            needs = f"Requires a token with the `{scope}` scope. {PATTERNS[patterns]}"
             operation["description"] = (operation.get("description", "").rstrip() + "\n\n" + needs).strip()
 
     def head_of(self, get):

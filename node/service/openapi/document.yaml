@@ -62,4 +62,4 @@ components:
         The `admin` scope includes all the others.
 
         The optional `aggregates` claim lists patterns such as `player/*`. A token with this claim *covers*, and can
-        access, only the aggregates that match a pattern.
+        access, only the aggregates that match a pattern. `x-aggregates` states how each operation treats such a token.

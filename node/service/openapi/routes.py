@@ -84,7 +84,31 @@ def write_parameter(document: dict[str, Any], parameter: dict[str, Any], where: 
     return "{" + ", ".join(members) + "}"
 
 
+def has_member(document: dict[str, Any], schema: dict[str, Any], steps: list[str]) -> bool:
+    """Whether the steps of an `x-filter` path lead to a value in the schema."""
+    schema = resolve(document, schema)
+    if not steps:
+        return True
+    inner = schema.get("items") if steps[0] == "*" else schema.get("properties", {}).get(steps[0])
+    return inner is not None and has_member(document, inner, steps[1:])
+
+
+def check_patterns(document: dict[str, Any], route: Route) -> None:
+    """Stops the build if the service could not enforce `x-aggregates` and `x-filter` as they are declared."""
+    where, policy = f"{route.method} {route.path}", route.operation["x-aggregates"]
+    named = {"aggregate": ["{type}", "{id}"], "type": ["{type}"]}.get(policy, [])
+    in_path = [part for part in route.path.split("/") if part in ("{type}", "{id}")]
+    if policy != "public" and (in_path != named or route.path.split("/")[2:2 + len(named)] != named):
+        raise SystemExit(f"{where}: x-aggregates: {policy} does not fit the path")
+    for path in route.operation.get("x-filter", []):
+        response = route.operation["responses"][min(route.operation["responses"])]
+        if policy not in ("named", "filtered") or not has_member(
+                document, response["content"]["application/json"]["schema"], path.split("/")[1:]):
+            raise SystemExit(f"{where}: x-filter needs the policy named or filtered, and {path} in the response")
+
+
 def write_row(route: Route, parameters: str) -> str:
+    filters = "".join(text(path) + ", " for path in route.operation.get("x-filter", []))
     methods = "GS_HTTP_GET | GS_HTTP_HEAD" if route.method == "get" else "GS_HTTP_" + route.method.upper()
     scope = route.operation.get("x-scope")
     # DELETE may come with an empty body: that it takes none is the framing's to say.
@@ -93,6 +117,8 @@ def write_row(route: Route, parameters: str) -> str:
     return (f"    {{.methods = {methods}, .path = {text(route.pattern)},\n"
             f"     .scopes = {'GS_SCOPE_' + scope.upper().replace(':', '_') if scope else '0'},"
             f" .takes_body = {str(body).lower()}, .may_lack_it = {str(optional).lower()},\n"
+            f"     .patterns = GS_PATTERNS_{route.operation['x-aggregates'].upper()},"
+            f" .filters = {'(const char *const[]){' + filters + 'NULL}' if filters else 'NULL'},\n"
             f"     .parameters = {parameters}, .parameter_count = {len(route.parameters)},\n"
             f"     .handle = {route.handler}}},\n")
 
@@ -108,6 +134,7 @@ def write_source(document: dict[str, Any]) -> str:
     rows, tables = [], []
     patterns: list[str] = []
     for route in find_routes(document):
+        check_patterns(document, route)
         name = "NULL"
         if route.parameters:
             name = route.handler + "_query"

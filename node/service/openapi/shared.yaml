@@ -206,7 +206,8 @@ headers:
   ETag:
     description: >-
       Identifies this exact state. Regions that have applied the same changes to the aggregate return the same ETag, and
-      every region accepts it as a `Base-Version`.
+      every region accepts it as a `Base-Version`. If a schema renames a field of the aggregate, the ETag changes and
+      the earlier one no longer matches `If-None-Match`. It still matches `If-Match` and `Base-Version`.
     required: true
     schema: {type: string, pattern: "^\"[0-9a-f]{32}([.][A-Za-z0-9_-]+)?\"$"}
   CacheStatus:

@@ -1,6 +1,7 @@
 #include "node/service/request/fields.h"
 
 #include "node/front/http/text.h"
+#include "node/runtime/gateway/renames.h"
 #include "node/service/request/json_walk.h"
 #include "node/service/request/query.h"
 
@@ -161,32 +162,53 @@ static bool is_in_line(struct gs_slice a, struct gs_slice b) {
            (less.length == more.length || more.bytes[less.length - 1] == '/');
 }
 
-static bool concerns(const struct gs_fields *fields, struct gs_slice pointer) {
+/* Conflicts and rights have the stored name of a renamed field, which may not be the name that was asked for. */
+static bool concerns(const struct gs_fields *fields, const struct gs_schema *renames, struct gs_slice pointer) {
+    struct gs_buffer quoted = {0};
+    struct gs_buffer text = {0};
     bool any = false;
     for (uint32_t i = 0; i < fields->count && !any; i++) {
+        struct gs_spellings spellings = {.schema = renames, .of = &fields->paths[i]};
         any = is_in_line(fields->items[i].pointer, pointer);
+        while (!any && renames->rename_count > 0 && gs_spellings_next(&spellings)) {
+            text.length = quoted.length = 0;
+            gs_path_write(&spellings.path, &text);
+            gs_json_write_string(text.bytes, text.length, &quoted);
+            any = text.failed != 0 || quoted.failed != 0 ||
+                  is_in_line(gs_slice_make(quoted.bytes, quoted.length), pointer);
+        }
     }
+    gs_buffer_close(&quoted);
+    gs_buffer_close(&text);
     return any;
 }
 
 /* Conflicts (elements with a "path") and rights (members named after the field) of what is shown. */
-static void write_concerned(const struct gs_fields *fields, struct gs_slice json, struct gs_buffer *out) {
+static void write_concerned(const struct gs_fields *fields, struct gs_gateway *gateway, struct gs_slice type,
+                            struct gs_slice json, struct gs_buffer *out) {
     struct gs_json_walk walk = gs_json_walk_into(json);
+    struct gs_arena arena = {0};
+    struct gs_schema renames = {0};
+    if (json.bytes[1] != ']' && gs_rename_table_find(gs_gateway_renames(gateway), type, &arena, &renames) != 0) {
+        out->failed = GS_ENOMEM;
+    }
     gs_buffer_byte(out, json.bytes[0]);
     while (gs_json_walk_next(&walk)) {
-        if (walk.is_map && concerns(fields, walk.name)) {
+        if (walk.is_map && concerns(fields, &renames, walk.name)) {
             write_name(&walk, out);
             write_slice(gs_json_walk_value(&walk), out);
-        } else if (!walk.is_map && concerns(fields, gs_json_member(walk.open, "path"))) {
+        } else if (!walk.is_map && concerns(fields, &renames, gs_json_member(walk.open, "path"))) {
             gs_json_name(out, NULL);
             write_slice(gs_json_walk_value(&walk), out);
         }
     }
     gs_buffer_byte(out, walk.is_map ? '}' : ']');
+    gs_arena_close(&arena);
 }
 
 /* `document` may be open; null: there is no such aggregate. */
-void gs_fields_write_document(const struct gs_fields *fields, struct gs_slice document, struct gs_buffer *out) {
+void gs_fields_write_document(const struct gs_fields *fields, struct gs_gateway *gateway, struct gs_slice document,
+                              struct gs_buffer *out) {
     struct gs_json_walk walk = gs_json_walk_into(document);
     gs_buffer_text(out, walk.is_map ? "{" : "null");
     while (gs_json_walk_next(&walk)) {
@@ -196,7 +218,7 @@ void gs_fields_write_document(const struct gs_fields *fields, struct gs_slice do
             write_state(fields, &inside, out);
             gs_json_walk_leave(&walk, &inside);
         } else if (gs_slice_is(walk.name, "\"conflicts\"") || gs_slice_is(walk.name, "\"rights\"")) {
-            write_concerned(fields, walk.open, out);
+            write_concerned(fields, gateway, gs_json_string(gs_json_member(document, "aggregateType")), walk.open, out);
         } else {
             write_slice(gs_json_walk_value(&walk), out);
         }
@@ -204,7 +226,8 @@ void gs_fields_write_document(const struct gs_fields *fields, struct gs_slice do
     gs_buffer_text(out, walk.is_map ? "}" : "");
 }
 
-static void write_list(const struct gs_fields *fields, struct gs_slice list, struct gs_buffer *out) {
+static void write_list(const struct gs_fields *fields, struct gs_gateway *gateway, struct gs_slice list,
+                       struct gs_buffer *out) {
     struct gs_json_walk walk = gs_json_walk_into(list);
     gs_buffer_byte(out, '{');
     while (gs_json_walk_next(&walk)) {
@@ -217,14 +240,14 @@ static void write_list(const struct gs_fields *fields, struct gs_slice list, str
         gs_buffer_byte(out, '[');
         while (gs_json_walk_next(&item)) {
             gs_json_name(out, NULL);
-            gs_fields_write_document(fields, item.open, out);
+            gs_fields_write_document(fields, gateway, item.open, out);
         }
         gs_buffer_byte(out, ']');
     }
     gs_buffer_byte(out, '}');
 }
 
-int gs_fields_cut(const struct gs_fields *fields, struct gs_http_response *response) {
+int gs_fields_cut(const struct gs_fields *fields, struct gs_gateway *gateway, struct gs_http_response *response) {
     struct gs_buffer cut = {0};
     struct gs_slice whole = gs_http_response_body(response);
     if (response->shared != NULL || whole.length == 0 || (response->status != 200 && response->status != 201)) {
@@ -232,9 +255,9 @@ int gs_fields_cut(const struct gs_fields *fields, struct gs_http_response *respo
     }
     struct gs_json_walk walk = gs_json_walk_into(whole);
     if (gs_json_walk_next(&walk) && gs_slice_is(walk.name, "\"items\"")) { /* which lists begin with */
-        write_list(fields, whole, &cut);
+        write_list(fields, gateway, whole, &cut);
     } else {
-        gs_fields_write_document(fields, whole, &cut);
+        gs_fields_write_document(fields, gateway, whole, &cut);
     }
     gs_buffer_close(&response->body);
     response->body = cut;

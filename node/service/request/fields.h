@@ -39,10 +39,11 @@ int gs_fields_read(struct gs_http_request *request, struct gs_fields *ret_fields
 void gs_fields_write_state(const struct gs_fields *fields, struct gs_slice state, struct gs_buffer *out);
 
 /* Appends a state document, or null, with what was asked for. */
-void gs_fields_write_document(const struct gs_fields *fields, struct gs_slice document, struct gs_buffer *out);
+void gs_fields_write_document(const struct gs_fields *fields, struct gs_gateway *gateway, struct gs_slice document,
+                              struct gs_buffer *out);
 
 /* Cuts a successful answer: a state document, or a list whose `items` are some. Answers for caches are their handler's
  * to cut, as their ETag names the bytes. GS_ENOMEM. */
-int gs_fields_cut(const struct gs_fields *fields, struct gs_http_response *response);
+int gs_fields_cut(const struct gs_fields *fields, struct gs_gateway *gateway, struct gs_http_response *response);
 
 #endif

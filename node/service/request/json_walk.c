@@ -78,6 +78,13 @@ bool gs_json_walk_next(struct gs_json_walk *walk) {
     return true;
 }
 
+struct gs_slice gs_json_string(struct gs_slice json) {
+    if (json.length < 2 || json.bytes[0] != '"') {
+        return (struct gs_slice){0};
+    }
+    return gs_slice_make(json.bytes + 1, (size_t)(skip_text(json.bytes, json.bytes + json.length) - json.bytes) - 2);
+}
+
 struct gs_slice gs_json_open_member(struct gs_slice json, struct gs_slice name) {
     struct gs_json_walk walk = gs_json_walk_into(json);
     while (walk.is_map && gs_json_walk_next(&walk)) {

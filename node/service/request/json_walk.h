@@ -31,6 +31,9 @@ struct gs_slice gs_json_walk_value(struct gs_json_walk *walk);
 /* A walk inside the present value has come to its end: that is not looked for again. */
 void gs_json_walk_leave(struct gs_json_walk *walk, const struct gs_json_walk *inside);
 
+/* The text of a string, which may be open, between its quotes and with its escapes; else {NULL, 0}. */
+struct gs_slice gs_json_string(struct gs_slice json);
+
 /* The member's value, or {NULL, 0}. `name` needs no escapes. */
 struct gs_slice gs_json_member(struct gs_slice json, const char *name);
 /* The same, open; `name` has its quotes. */

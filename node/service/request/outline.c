@@ -1,5 +1,6 @@
 #include "node/service/request/outline.h"
 
+#include "node/runtime/gateway/renames.h"
 #include "node/service/request/json_walk.h"
 #include "node/service/request/query.h"
 
@@ -124,6 +125,8 @@ int gs_outline_cut(const struct gs_http_request *request, struct gs_http_respons
 }
 
 struct typing {
+    const struct gs_aggregate *aggregate;
+    const struct gs_schema *renames;
     uint64_t most;
     uint64_t counts[GS_PATH_DEPTH_MAX + 1]; /* fields so far, in each map on the way */
     struct gs_buffer pointer;
@@ -134,17 +137,25 @@ static int write_type(void *context, const struct gs_path *path, int type) {
     struct typing *typing = context;
     bool shown = ++typing->counts[path->depth - 1] <= typing->most;
     typing->counts[path->depth] = shown ? 0 : typing->most; /* nothing is shown below what is not */
-    if (shown) {
+    struct gs_spellings spellings = {.schema = typing->renames, .of = path};
+    while (shown && gs_spellings_next(&spellings)) {
+        struct gs_slice name = spellings.path.names[0];
+        const struct gs_rename *rename = gs_schema_rename(typing->renames, name);
+        if (rename != NULL &&
+            gs_slice_compare(gs_rename_resolve(rename, typing->aggregate, name), path->names[0]) != 0) {
+            continue; /* the aggregate has a second field under that name */
+        }
         typing->pointer.length = 0;
-        gs_path_write(path, &typing->pointer);
+        gs_path_write(&spellings.path, &typing->pointer);
         gs_json_key(typing->out, gs_slice_make(typing->pointer.bytes, typing->pointer.length));
         gs_json_text(typing->out, NULL, gs_type_name(type));
     }
     return typing->pointer.failed;
 }
 
-int gs_outline_write_types(const struct gs_aggregate *aggregate, uint64_t most, struct gs_buffer *out) {
-    struct typing typing = {.most = most, .out = out};
+int gs_outline_write_types(const struct gs_aggregate *aggregate, const struct gs_schema *renames, uint64_t most,
+                           struct gs_buffer *out) {
+    struct typing typing = {.aggregate = aggregate, .renames = renames, .most = most, .out = out};
     const struct gs_path root = {0};
     gs_json_object(out, "types");
     int error = gs_aggregate_visit_fields(aggregate, &root, write_type, &typing);

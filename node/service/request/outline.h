@@ -10,6 +10,7 @@
 #include "node/front/http/response.h"
 
 #include <globalstate/aggregate.h>
+#include <globalstate/schema.h>
 
 bool gs_outline_is_wanted(const struct gs_http_request *request);
 
@@ -17,6 +18,7 @@ bool gs_outline_is_wanted(const struct gs_http_request *request);
 int gs_outline_cut(const struct gs_http_request *request, struct gs_http_response *response);
 
 /* Appends the member "types":{"/gold":"counter",…}, of the first `most` fields of each map. GS_ENOMEM. */
-int gs_outline_write_types(const struct gs_aggregate *aggregate, uint64_t most, struct gs_buffer *out);
+int gs_outline_write_types(const struct gs_aggregate *aggregate, const struct gs_schema *renames, uint64_t most,
+                           struct gs_buffer *out);
 
 #endif

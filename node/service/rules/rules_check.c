@@ -3,6 +3,7 @@
  * reader as the feed shows them to him. */
 #include "node/front/http/context.h"
 #include "node/front/http/text.h"
+#include "node/service/access/patterns.h"
 #include "node/service/handlers.h"
 #include "node/service/history/look.h"
 #include "node/service/request/members.h"
@@ -46,11 +47,7 @@ static int read_type(const struct gs_http_request *request, struct gs_slice valu
         return gs_problem_set(&fault->problem, GS_EINVAL, "/type",
                               "types that begin with gs. are reserved for internal use");
     }
-    if (error == 0 && !gs_principal_covers_type(request->principal, *ret_type)) {
-        return gs_problem_set(&fault->problem, GS_HTTP_EFORBIDDEN, NULL, "the token's aggregates do not include %.*s/*",
-                              (int)ret_type->length, (const char *)ret_type->bytes);
-    }
-    return error;
+    return error != 0 ? error : gs_patterns_require_type(request->principal, *ret_type, &fault->problem);
 }
 
 /* Its errors name members of the schema, which is one of the body. */

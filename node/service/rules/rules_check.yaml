@@ -3,6 +3,7 @@
     operationId: checkRules
     tags: [rules]
     x-scope: audit:read
+    x-aggregates: named
     summary: Backtest a schema
     description: >-
       Reports which past events the given schema would have rejected. A backtest changes nothing. Each event in the time
@@ -39,6 +40,7 @@
     operationId: getCheck
     tags: [rules]
     x-scope: audit:read
+    x-aggregates: named
     summary: Get a backtest
     responses:
       "200":
@@ -49,6 +51,7 @@
     operationId: deleteCheck
     tags: [rules]
     x-scope: audit:read
+    x-aggregates: named
     summary: Cancel a backtest
     description: The request has no effect on a backtest that has already ended.
     responses:

@@ -3,10 +3,12 @@
     operationId: listSchemas
     tags: [rules]
     x-scope: state:read
+    x-aggregates: filtered
+    x-filter: ["/items/*"]
     summary: List all schemas
     responses:
       "200":
-        description: All schemas, ordered by aggregate type.
+        description: The schemas of all types of which the token covers at least one aggregate, ordered by type.
         content: {application/json: {schema: {$ref: "#/components/schemas/Schemas"}}}
 /schema/{type}:
   parameters: [{$ref: "#/components/parameters/AggregateType"}]
@@ -14,6 +16,7 @@
     operationId: getSchema
     tags: [rules]
     x-scope: state:read
+    x-aggregates: type
     summary: Get a type's schema
     responses:
       "200":
@@ -25,6 +28,7 @@
     operationId: putSchema
     tags: [rules]
     x-scope: admin
+    x-aggregates: type
     summary: Create or replace a schema
     description: |
       A schema defines the fields of an aggregate type and the rules for their values. It takes effect in this region
@@ -67,6 +71,7 @@
     operationId: deleteSchema
     tags: [rules]
     x-scope: admin
+    x-aggregates: type
     summary: Delete a schema
     parameters:
       - {$ref: "#/components/parameters/IfMatch"}

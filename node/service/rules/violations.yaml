@@ -3,6 +3,7 @@
     operationId: listViolations
     tags: [rules]
     x-scope: audit:read
+    x-aggregates: filtered
     summary: List cross-region violations
     description: |
       Returns events that were valid in their own region but violate a rule in combination with concurrent events,

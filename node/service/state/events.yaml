@@ -3,6 +3,7 @@
     operationId: getFeed
     tags: [events]
     x-scope: events:read
+    x-aggregates: filtered
     summary: Read the event feed
     description: |
       Returns the events of all regions in the order in which this region applied them. Each response has a cursor in
@@ -47,6 +48,7 @@
     operationId: postEvents
     tags: [events]
     x-scope: events:write
+    x-aggregates: named
     summary: Write events
     parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/Wait"}, {$ref: "#/components/parameters/StoredIn"}]
     requestBody:

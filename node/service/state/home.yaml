@@ -4,6 +4,7 @@
     operationId: getStateHome
     tags: [state]
     x-scope: state:read
+    x-aggregates: aggregate
     summary: Get an aggregate's owner region
     description: Returns the home (owner region) of the aggregate. The schema of the type must have `"writes":"home"`.
     responses:
@@ -15,6 +16,7 @@
     operationId: moveStateHome
     tags: [state]
     x-scope: admin
+    x-aggregates: aggregate
     summary: Transfer ownership of an aggregate
     description: >-
       Makes the given region the home (owner region) of the aggregate. The region that receives the request first

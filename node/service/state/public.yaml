@@ -3,6 +3,7 @@
   get:
     operationId: getPublic
     tags: [state]
+    x-aggregates: public
     x-shared: true
     summary: Get a public aggregate
     description: >-
@@ -35,6 +36,7 @@
   get:
     operationId: getPublicEntries
     tags: [state]
+    x-aggregates: public
     x-shared: true
     summary: List a public collection's entries
     parameters:

@@ -4,6 +4,7 @@
     operationId: getStateStability
     tags: [state]
     x-scope: state:read
+    x-aggregates: aggregate
     summary: Get an aggregate's cleanup status
     description: >-
       Explains why a node still retains tombstones (metadata about removed values) for an aggregate, which may itself be

@@ -85,6 +85,9 @@ static int open_cut(struct gs_http_request *request, struct gs_slice type, struc
     struct gs_causal_token *token = NULL;
     struct gs_vector cut = {0};
     int error = gs_http_causal_await(request, "Base-Version", base->token, &token, fault);
+    if (error == 0 && token->count == 1 && token->heads[0].seq == 0) {
+        return GS_ENOTFOUND; /* the tag has aliases and no context: gs_document_tag */
+    }
     for (uint32_t i = 0; error == 0 && i < token->count; i++) {
         struct gs_head head = {.origin = token->heads[i].origin, .seq = token->heads[i].seq};
         error = gs_vector_set(&cut, &head) != 0 ? gs_fault_set(fault, GS_ENOMEM) : 0;

@@ -4,6 +4,7 @@
     operationId: getEntries
     tags: [state]
     x-scope: state:read
+    x-aggregates: aggregate
     summary: List a collection's entries
     description: >-
       Returns a page of a leaderboard, set, map or list. Specify at most one of `from` (with `limit`), `top`, `around`

@@ -21,7 +21,10 @@ static int answer_view(const struct gs_http_request *request, struct gs_view *vi
         gs_view_release(view);
         return gs_fault_set(fault, GS_EPRECONDITION);
     }
-    gs_http_response_view(response, gs_http_none_match(request, view->etag) ? 304 : 200, view);
+    /* The name alone, which version 0.1 gave out, does not say which names of renamed fields the client has. */
+    bool is_cached = gs_http_none_match(request, (const char *)view->tag.bytes) ||
+                     (view->aliases == 0 && gs_http_none_match(request, view->etag));
+    gs_http_response_view(response, is_cached ? 304 : 200, view);
     return 0;
 }
 

@@ -4,6 +4,7 @@
     operationId: getState
     tags: [state]
     x-scope: state:read
+    x-aggregates: aggregate
     summary: Get an aggregate
     description: |
       Returns the current state of the aggregate, or a past state if the request has `at` or `atVersion`.
@@ -49,6 +50,7 @@
     operationId: putState
     tags: [state]
     x-scope: state:write
+    x-aggregates: aggregate
     summary: Create or replace an aggregate
     description: >-
       The body is the complete new state. The node compares it with the current state and writes only the differences,
@@ -89,6 +91,7 @@
     operationId: patchState
     tags: [state]
     x-scope: state:write
+    x-aggregates: aggregate
     summary: Apply operations to an aggregate
     parameters:
       - {$ref: "#/components/parameters/IfMatch"}
@@ -120,6 +123,7 @@
     operationId: deleteState
     tags: [state]
     x-scope: state:write
+    x-aggregates: aggregate
     summary: Delete an aggregate
     description: >-
       Deletes the state that this node has applied or, with `Base-Version`, the state that the client read. Concurrent

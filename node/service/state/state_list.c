@@ -76,20 +76,10 @@ static struct gs_command *ask(struct gs_http_request *request, struct gs_slice t
     return command;
 }
 
-/* A token that covers some ids by how they begin may ask for those. */
-static int read_type(struct gs_http_request *request, struct gs_slice *ret_type, struct gs_http_fault *fault) {
-    struct gs_slice type = request->target.segments[1];
-    if (gs_id_valid(type) && gs_principal_covers_prefix(request->principal, type, gs_query_text(request, "prefix"))) {
-        *ret_type = type;
-        return 0;
-    }
-    return gs_http_request_aggregate(request, ret_type, NULL, fault);
-}
-
 int gs_handle_list_states(struct gs_http_request *request, struct gs_http_response *response,
                           struct gs_http_fault *fault) {
     struct gs_slice type = {0};
-    int error = read_type(request, &type, fault);
+    int error = gs_http_request_aggregate(request, &type, NULL, fault);
     if (error != 0) {
         return error;
     }

@@ -3,6 +3,7 @@
     operationId: listTypes
     tags: [state]
     x-scope: state:read
+    x-aggregates: filtered
     summary: List aggregate types
     description: >-
       Returns at most 1,000 aggregate types, each with its number of aggregates. A type is listed only if the token
@@ -17,6 +18,7 @@
     operationId: listStates
     tags: [state]
     x-scope: state:read
+    x-aggregates: type
     summary: List or query aggregates
     description: >-
       Aggregates are ordered by ID unless the request has `order`. `where` and `order` can use only fields that have

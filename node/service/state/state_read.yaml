@@ -3,6 +3,7 @@
     operationId: readStates
     tags: [state]
     x-scope: state:read
+    x-aggregates: named
     summary: Read several aggregates consistently
     parameters:
       - {$ref: "#/components/parameters/Fields"}

@@ -164,7 +164,7 @@ bool gs_http_none_match(const struct gs_http_request *request, const char *etag)
         struct gs_slice tag;
         while (gs_slice_next(&rest, ',', &tag)) {
             strip_weak(&tag);
-            if (gs_slice_is(tag, "*") || tag_names(tag, etag) || gs_slice_is(tag, etag)) {
+            if (gs_slice_is(tag, "*") || gs_slice_is(tag, etag)) {
                 return true;
             }
         }

@@ -41,10 +41,17 @@ static int show(struct gs_queue *queue, struct gs_buffer *out) {
 
 static int check_room(struct gs_queue_call *call) {
     struct gs_buffer names = {0};
-    uint32_t count = 0;
+    struct gs_queue_counts count = {0};
     int error = gs_queues_names(call->queues, &names, &count);
     gs_buffer_close(&names);
-    return error == 0 && count >= GS_QUEUES_MAX
+    if (error == 0 && call->who->limited && count.limited >= GS_QUEUES_LIMITED_MAX) {
+        return gs_problem_set(call->problem, GS_ETOOBIG, NULL,
+                              "tokens with aggregate patterns have %d subscriptions in this region: delete one first",
+                              GS_QUEUES_LIMITED_MAX);
+    }
+    /* Concurrent requests, failovers and earlier versions can exceed that share. The excess takes no other's room. */
+    uint32_t excess = count.limited > GS_QUEUES_LIMITED_MAX ? count.limited - GS_QUEUES_LIMITED_MAX : 0;
+    return error == 0 && count.all - excess >= GS_QUEUES_MAX
                ? gs_problem_set(call->problem, GS_ETOOBIG, NULL,
                                 "this region already has %d subscriptions: delete one first", GS_QUEUES_MAX)
                : error;
@@ -127,12 +134,12 @@ int gs_queues_remove(struct gs_queue_call *call) {
 
 int gs_queues_list(struct gs_queue_call *call) {
     struct gs_buffer names = {0};
-    uint32_t count = 0;
+    struct gs_queue_counts count = {0};
     int error = gs_queues_names(call->queues, &names, &count);
     const char *name = (const char *)names.bytes;
     gs_json_object(call->out, NULL);
     gs_json_array(call->out, "items");
-    for (uint32_t i = 0; i < count && error == 0; i++, name += strlen(name) + 1) {
+    for (uint32_t i = 0; i < count.all && error == 0; i++, name += strlen(name) + 1) {
         call->name = gs_slice_make(name, strlen(name));
         error = gs_queues_show(call);
         if (error == GS_ENOTFOUND || call->forbidden) { /* removed since, or not for this token */

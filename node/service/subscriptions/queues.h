@@ -23,7 +23,8 @@
 #include "node/runtime/gateway/gateway.h"
 
 enum {
-    GS_QUEUES_MAX = 100, /* subscriptions of a region */
+    GS_QUEUES_MAX = 100,        /* subscriptions of a region */
+    GS_QUEUES_LIMITED_MAX = 80, /* those of them that tokens with aggregate patterns have made */
     GS_QUEUE_TAKE_DEFAULT = 100,
     GS_QUEUE_TAKE_MAX = 1000,
     GS_QUEUE_TAKE_BYTES_MAX = 4 * 1024 * 1024, /* an answer ends when it is this long */

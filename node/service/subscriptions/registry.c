@@ -81,17 +81,29 @@ int gs_queue_call_enter(struct gs_queue_call *call, struct gs_queue **ret_queue)
     return error;
 }
 
-static int read_page(struct gs_queues *queues, struct gs_slice list, struct gs_buffer *ret_names, uint32_t *ret_count) {
+/* `kept` is what a region has stored of a subscription (kept.c). */
+static bool has_patterns(struct gs_slice kept) {
+    struct gs_slice list = gs_map_get(kept, "settings");
+    struct gs_reader reader;
+    gs_reader_init(&reader, list.bytes, list.length);
+    return list.length > 0 && gs_read_array(&reader, 1) == 1 &&
+           gs_map_get(gs_read_value(&reader), "aggregates").length > 0;
+}
+
+static int read_page(struct gs_queues *queues, struct gs_slice list, struct gs_buffer *ret_names,
+                     struct gs_queue_counts *ret_count) {
     struct gs_reader reader;
     gs_reader_init(&reader, list.bytes, list.length);
     reader.nodes_left = UINT32_MAX;
     for (uint32_t left = gs_read_array(&reader, UINT32_MAX); left > 0 && reader.error == 0; left--) {
         struct gs_slice item = gs_skip_value(&reader);
         struct gs_slice name = gs_map_text(item, "aggregateId");
-        if (gs_map_get(gs_map_get(item, "state"), queues->region).length > 0) {
+        struct gs_slice ours = gs_map_get(gs_map_get(item, "state"), queues->region);
+        if (ours.length > 0) {
             gs_buffer_append(ret_names, name.bytes, name.length);
             gs_buffer_byte(ret_names, 0);
-            ++*ret_count;
+            ret_count->all++;
+            ret_count->limited += has_patterns(ours) ? 1 : 0;
         }
     }
     return reader.error;
@@ -99,7 +111,7 @@ static int read_page(struct gs_queues *queues, struct gs_slice list, struct gs_b
 
 /* `after` is the last name of the page before, and gets that of this one; empty: there are no more. */
 static int list_page(struct gs_queues *queues, char after[GS_ID_BYTES_MAX + 1], struct gs_buffer *ret_names,
-                     uint32_t *ret_count) {
+                     struct gs_queue_counts *ret_count) {
     struct gs_command *command = gs_command_new(GS_COMMAND_LIST);
     struct gs_buffer page = {0};
     struct gs_problem problem;
@@ -124,10 +136,10 @@ static int list_page(struct gs_queues *queues, char after[GS_ID_BYTES_MAX + 1], 
     return error;
 }
 
-int gs_queues_names(struct gs_queues *queues, struct gs_buffer *ret_names, uint32_t *ret_count) {
+int gs_queues_names(struct gs_queues *queues, struct gs_buffer *ret_names, struct gs_queue_counts *ret_count) {
     char after[GS_ID_BYTES_MAX + 1] = "";
     int error = 0;
-    *ret_count = 0;
+    *ret_count = (struct gs_queue_counts){0};
     do {
         error = list_page(queues, after, ret_names, ret_count);
     } while (error == 0 && after[0] != '\0');
@@ -191,10 +203,10 @@ static bool count_on(struct gs_queues *queues, struct gs_slice name) {
 /* The lags that /metrics shows, of what is this region's. */
 static void keep(struct gs_queues *queues) {
     struct gs_buffer names = {0};
-    uint32_t count = 0;
+    struct gs_queue_counts count = {0};
     int error = gs_queues_names(queues, &names, &count);
     const char *name = (const char *)names.bytes;
-    for (uint32_t i = 0; i < count && error == 0 && !atomic_load(&queues->ended); i++, name += strlen(name) + 1) {
+    for (uint32_t i = 0; i < count.all && error == 0 && !atomic_load(&queues->ended); i++, name += strlen(name) + 1) {
         uint32_t counts = 0;
         while (count_on(queues, gs_slice_make(name, strlen(name))) && ++counts < COUNTS_MAX) {
         }

@@ -30,8 +30,13 @@ void gs_queues_leave(struct gs_queues *queues, struct gs_queue *queue);
 /* The same for a call, whose token must be let in. */
 int gs_queue_call_enter(struct gs_queue_call *call, struct gs_queue **ret_queue);
 
+struct gs_queue_counts {
+    uint32_t all;
+    uint32_t limited; /* with aggregate patterns */
+};
+
 /* Each name of this region's subscriptions, with a NUL after it. */
-int gs_queues_names(struct gs_queues *queues, struct gs_buffer *ret_names, uint32_t *ret_count);
+int gs_queues_names(struct gs_queues *queues, struct gs_buffer *ret_names, struct gs_queue_counts *ret_count);
 
 /* Reads "ORIGIN-SEQ" items of a canonical array into the arena; `field` is the array's. GS_EINVAL, GS_ENOMEM. */
 int gs_event_names_read(struct gs_slice value, const char *field, struct gs_arena *arena,

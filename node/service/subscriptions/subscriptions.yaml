@@ -3,6 +3,7 @@
     operationId: listSubscriptions
     tags: [events]
     x-scope: events:read
+    x-aggregates: filtered
     summary: List subscriptions
     description: >-
       Returns the subscriptions of this region. A subscription is listed only if the token can read all aggregates that
@@ -17,6 +18,7 @@
     operationId: getSubscription
     tags: [events]
     x-scope: events:read
+    x-aggregates: named
     summary: Get a subscription
     responses:
       "200":
@@ -27,6 +29,7 @@
     operationId: putSubscription
     tags: [events]
     x-scope: events:read
+    x-aggregates: named
     summary: Create or update a subscription
     description: |
       A subscription is a durable work queue (a consumer group) over the events of this region. Each matching event is
@@ -55,6 +58,7 @@
     operationId: deleteSubscription
     tags: [events]
     x-scope: events:read
+    x-aggregates: named
     summary: Delete a subscription
     responses:
       "204":
@@ -68,6 +72,7 @@
     operationId: takeEvents
     tags: [events]
     x-scope: events:read
+    x-aggregates: named
     summary: Poll a subscription for events
     description: >-
       Leases the returned events to the calling worker for `ackSeconds`. Events that are not acknowledged within that
@@ -90,6 +95,7 @@
     operationId: finishEvents
     tags: [events]
     x-scope: events:read
+    x-aggregates: named
     summary: Acknowledge leased events
     description: >-
       Acknowledges all events of the lease except those listed in `failed`. Acknowledged events are not delivered again
@@ -111,6 +117,7 @@
     operationId: listParkedEvents
     tags: [events]
     x-scope: events:read
+    x-aggregates: named
     summary: List parked (dead-lettered) events
     responses:
       "200":
@@ -123,6 +130,7 @@
     operationId: retryParkedEvents
     tags: [events]
     x-scope: events:read
+    x-aggregates: named
     summary: Retry parked (dead-lettered) events
     requestBody:
       required: false

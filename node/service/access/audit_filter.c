@@ -1,0 +1,84 @@
+#include "node/service/access/audit_filter.h"
+
+#include "node/front/http/text.h"
+#include "node/service/request/json_walk.h"
+#include "node/service/request/query.h"
+
+#include <globalstate/json.h>
+#include <globalstate/json_document.h>
+
+enum { SCAN_ENTRIES = 1000, SCANS_MAX = 10 };
+
+struct page {
+    const struct gs_principal *principal;
+    struct gs_buffer subject; /* of the principal, as a JSON string */
+    uint32_t room;            /* entries that still fit */
+    uint64_t last;            /* the number of the last entry on the page */
+};
+
+static bool covers(const struct page *page, struct gs_slice entry) {
+    struct gs_slice rest = gs_json_string(gs_json_member(entry, "target"));
+    struct gs_slice segments[4] = {{0}}; /* the first one precedes the leading slash */
+    uint32_t count = 0;
+    while (count < 4 && gs_slice_next(&rest, '/', &segments[count])) {
+        count++;
+    }
+    if (count < 3) {
+        struct gs_slice subject = gs_slice_make(page->subject.bytes, page->subject.length);
+        return gs_slice_compare(gs_json_member(entry, "subject"), subject) == 0;
+    }
+    bool names_type =
+        gs_slice_is(segments[1], "state") || gs_slice_is(segments[1], "events") || gs_slice_is(segments[1], "schema");
+    if (!names_type || !gs_id_valid(segments[2])) {
+        return false;
+    }
+    return count == 3 ? gs_principal_covers_type(page->principal, segments[2])
+                      : gs_id_valid(segments[3]) && gs_principal_covers(page->principal, segments[2], segments[3]);
+}
+
+/* Appends the covered ones of `entries`. Returns false if one of them does not fit. */
+static bool add_covered(struct page *page, struct gs_slice entries, struct gs_buffer *out) {
+    struct gs_json_walk walk = gs_json_walk_into(entries);
+    while (gs_json_walk_next(&walk)) {
+        struct gs_slice entry = gs_json_walk_value(&walk);
+        if (!covers(page, entry)) {
+            continue;
+        }
+        if (page->room == 0) {
+            return false;
+        }
+        page->room--;
+        (void)gs_digits_parse(gs_json_member(entry, "number"), &page->last);
+        gs_json_raw(out, NULL, entry);
+    }
+    return true;
+}
+
+int gs_audit_query_covered(struct gs_audit *audit, const struct gs_principal *principal,
+                           const struct gs_audit_query *query, struct gs_buffer *out, uint64_t *ret_next) {
+    if (!principal->limited) {
+        return gs_audit_query(audit, query, out, ret_next);
+    }
+    struct page page = {.principal = principal, .room = query->limit};
+    struct gs_audit_query scan = *query;
+    struct gs_buffer entries = {0};
+    gs_json_write_string(principal->subject.bytes, principal->subject.length, &page.subject);
+    int error = page.subject.failed;
+    bool more = true;
+    scan.limit = SCAN_ENTRIES;
+    gs_json_array(out, NULL);
+    for (int i = 0; i < SCANS_MAX && more && error == 0; i++) {
+        uint64_t next = 0;
+        entries.length = 0;
+        error = gs_audit_query(audit, &scan, &entries, &next);
+        error = error != 0 ? error : entries.failed;
+        bool fits = error == 0 && add_covered(&page, gs_slice_make(entries.bytes, entries.length), out);
+        scan.before = fits ? next : page.last;
+        more = fits && next != 0;
+    }
+    gs_json_end_array(out);
+    gs_buffer_close(&entries);
+    gs_buffer_close(&page.subject);
+    *ret_next = error == 0 ? scan.before : *ret_next;
+    return error;
+}
