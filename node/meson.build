@@ -1,4 +1,5 @@
 subdir('base')
+subdir('model')
 subdir('core')
 subdir('store')
 subdir('history')

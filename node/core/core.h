@@ -33,14 +33,14 @@
 #include "gossip/message.h"
 #include "gossip/trust.h"
 #include "gossip/vector.h"
-#include "node/core/exchange/command.h"
-#include "node/core/exchange/keep.h"
-#include "node/core/exchange/truncation.h"
-#include "node/core/exchange/view.h"
 #include "node/core/forks/cut.h"
 #include "node/core/identity/numbered.h"
 #include "node/core/peers/forms.h"
 #include "node/core/snapshot/bootstrap.h"
+#include "node/model/command.h"
+#include "node/model/keep.h"
+#include "node/model/truncation.h"
+#include "node/model/view.h"
 
 #include <globalstate/aggregate.h>
 

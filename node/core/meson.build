@@ -28,12 +28,7 @@ core_lib = static_library(
     'digest/positions.c',
     'digest/scrub.c',
     'digest/whole.c',
-    'exchange/ban.c',
-    'exchange/command.c',
-    'exchange/keep.c',
-    'exchange/retention.c',
     'exchange/update.c',
-    'exchange/view.c',
     'forks/cut.c',
     'forks/fork_decision.c',
     'forks/fork_import.c',
@@ -136,7 +131,6 @@ core_lib = static_library(
     'state/cell_view.c',
     'state/cells.c',
     'state/compact.c',
-    'state/document.c',
     'state/expiry.c',
     'state/expiry_grants.c',
     'state/expiry_races.c',
@@ -169,6 +163,6 @@ core_lib = static_library(
     'write/write_prepare.c',
   ),
   include_directories: [public_include, root_include],
-  dependencies: [base, gossip, sodium],
+  dependencies: [base, model, gossip, sodium],
 )
-core = declare_dependency(link_with: core_lib, include_directories: [public_include, root_include], dependencies: [base, gossip, sodium])
+core = declare_dependency(link_with: core_lib, include_directories: [public_include, root_include], dependencies: [base, model, gossip, sodium])

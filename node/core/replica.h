@@ -44,7 +44,6 @@
 #include "node/core/snapshot/left_behind.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/compact.h"
-#include "node/core/state/document.h"
 #include "node/core/state/expiry.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/state/ledger.h"
@@ -52,6 +51,7 @@
 #include "node/core/waits/waits.h"
 #include "node/core/write/backlog.h"
 #include "node/core/write/spend.h"
+#include "node/model/render/document.h"
 
 struct gs_core {
     /* Shared by all modules */

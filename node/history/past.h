@@ -6,8 +6,8 @@
 #ifndef GS_NODE_HISTORY_PAST_H
 #define GS_NODE_HISTORY_PAST_H
 
-#include "node/core/exchange/command.h"
-#include "node/core/state/document.h"
+#include "node/model/command.h"
+#include "node/model/render/document.h"
 #include "node/store/history.h"
 
 /* One look. Borrowed for as long as it is used. */

@@ -9,8 +9,8 @@
 
 #include "gossip/batch.h"
 #include "gossip/vector.h"
-#include "node/core/exchange/keep.h"
-#include "node/core/exchange/truncation.h"
+#include "node/model/keep.h"
+#include "node/model/truncation.h"
 #include "node/store/history.h"
 #include "node/store/index/pieces.h"
 #include "node/store/log/base.h"
@@ -22,7 +22,7 @@ struct gs_store;
 /* Receives one stored record; bytes are borrowed. Non-zero stops the walk and is returned by it. */
 typedef int (*gs_store_record_fn)(void *context, uint64_t position, struct gs_slice record);
 
-/* What was kept (node/core/exchange/keep.h), in the order in which a core restores it: the checkpoint, then journals'
+/* What was kept (node/model/keep.h), in the order in which a core restores it: the checkpoint, then journals'
  * entries in order, then the newest state of each aggregate. Everything is borrowed. Non-zero stops the walk and is
  * returned. */
 struct gs_kept_visitor {
@@ -125,7 +125,7 @@ struct gs_store_methods {
      * store may only be closed. GS_ESTORE (no room for the copy), GS_EIO. */
     int (*set_aside)(struct gs_store *store, uint64_t now_ms, char ret_where[GS_STORE_ASIDE_MAX]);
 
-    /* One step of removing what the log no longer needs (node/core/exchange/truncation.h, node/store/log/truncate.h):
+    /* One step of removing what the log no longer needs (node/model/truncation.h, node/store/log/truncate.h):
      * records, what the index has of them, kept states that only they made worth keeping; and the base moves. All of it
      * is durable, together with whatever was kept before, or nothing is done. `ret_truncated->heads` is owned by the
      * caller. GS_ECORRUPT (a record, or no kept state has what is to go: `trouble` says what; nothing was done),

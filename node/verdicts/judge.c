@@ -85,7 +85,7 @@ struct gs_command *gs_judge_begin(struct gs_judge *judge) {
     judge->facts = gs_command_new(GS_COMMAND_ORIGINS);
     if (judge->facts != NULL) {
         judge->exchange.instance = judge->instance;
-        judge->facts->verdicts = &judge->exchange;
+        judge->facts->request.origins.verdicts = &judge->exchange;
         offer_progress(judge);
     }
     return judge->facts;
@@ -178,7 +178,7 @@ static void refuse(struct gs_judge *judge, int error, const struct gs_problem *p
 static void take_answer(struct gs_judge *judge) {
     const struct gs_command *answered = judge->write;
     struct gs_breach *breach = judge->breach;
-    int error = answered->error != 0 ? answered->error : answered->results[0].error;
+    int error = answered->error != 0 ? answered->error : answered->result.write.items[0].error;
     bool compensated = breach->compensates && judge->refusal.code == 0;
     judge->has_written = error == 0;
     breach->was_refused = error == 0 && judge->refusal.code != 0;
@@ -186,7 +186,7 @@ static void take_answer(struct gs_judge *judge) {
         gs_breaches_mark_decided(&judge->detection.breaches, breach);
         judge->breach = NULL;
     } else if (compensated && !is_transient(error)) {
-        refuse(judge, error, answered->error != 0 ? &answered->problem : &answered->results[0].problem);
+        refuse(judge, error, answered->error != 0 ? &answered->problem : &answered->result.write.items[0].problem);
     } else if (error != GS_EVERSIONCONFLICT || ++judge->conflicts == CONFLICTS_MAX) {
         judge->breach = NULL;
     }
@@ -272,8 +272,8 @@ static void prepare_next(struct gs_judge *judge, const struct gs_past *past) {
 
 struct gs_command *gs_judge_step(struct gs_judge *judge, struct gs_history_reader *reader) {
     const struct gs_past past = {.reader = reader,
-                                 .origins = judge->facts->origins,
-                                 .origin_count = judge->facts->origin_count,
+                                 .origins = judge->facts->result.origins.names,
+                                 .origin_count = judge->facts->result.origins.count,
                                  .records = &judge->read};
     int error = judge->facts->error != 0 || (reader == NULL && judge->exchange.has_schemas) ? GS_EBUSY : 0;
     if (judge->write != NULL) {

@@ -16,7 +16,7 @@
 #ifndef GS_NODE_VERDICTS_JUDGE_H
 #define GS_NODE_VERDICTS_JUDGE_H
 
-#include "node/core/exchange/command.h"
+#include "node/model/command.h"
 #include "node/store/history.h"
 
 struct gs_judge;

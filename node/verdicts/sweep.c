@@ -49,12 +49,12 @@ int gs_sweep_begin(struct gs_sweep *sweep, const struct gs_command *command) {
     for (uint32_t i = 0; i < sweep->count; i++) {
         sweep->cursors[i].facts = &unknown;
     }
-    for (uint32_t i = 0; i < command->origin_count; i++) {
-        struct gs_sweep_cursor *cursor = gs_sweep_obtain(sweep, &command->origins[i].origin);
+    for (uint32_t i = 0; i < command->result.origins.count; i++) {
+        struct gs_sweep_cursor *cursor = gs_sweep_obtain(sweep, &command->result.origins.names[i].origin);
         if (cursor == NULL) {
             return GS_ENOMEM;
         }
-        cursor->facts = &command->verdicts->origins[i];
+        cursor->facts = &command->request.origins.verdicts->origins[i];
         if (cursor->facts->is_complete && cursor->seq >= cursor->facts->seq) {
             forget_latest(cursor);
             gs_vector_close(&cursor->seen);

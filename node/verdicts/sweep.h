@@ -5,8 +5,8 @@
 #ifndef GS_NODE_VERDICTS_SWEEP_H
 #define GS_NODE_VERDICTS_SWEEP_H
 
-#include "node/core/exchange/verdicts.h"
 #include "node/history/past.h"
+#include "node/model/verdicts.h"
 
 struct gs_sweep_cursor {
     gs_origin origin;

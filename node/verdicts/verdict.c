@@ -142,8 +142,8 @@ struct gs_command *gs_verdict_command(const struct gs_past *past, const struct g
     }
     *write = (struct gs_write){
         .event_type = violation_type(), .internal = true, .undivided = true, .change_count = count, .changes = changes};
-    command->writes = write;
-    command->write_count = 1;
+    command->request.write.writes = write;
+    command->request.write.count = 1;
     *ret_write = write;
     *ret_changes = changes;
     return command;

@@ -7,9 +7,9 @@
  * it, beside what it would take to check every signature. */
 #include "gossip/compress.h"
 #include "node/core/core.h"
-#include "node/core/exchange/keep.h"
 #include "node/core/receive/vouch.h"
 #include "node/core/replica.h"
+#include "node/model/keep.h"
 #include "node/store/store.h"
 #include "tests/support/batches.h"
 

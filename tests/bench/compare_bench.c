@@ -4,9 +4,9 @@
  * Two cores in this process, joined by memory; everything they say to each other is counted as it would be sent, before
  * encryption. `differ` of the second one's aggregates are changed in memory behind its back. */
 #include "node/core/core.h"
-#include "node/core/exchange/command.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
+#include "node/model/command.h"
 #include "tests/support/batches.h"
 
 #include <globalstate/json.h>
@@ -207,7 +207,8 @@ static void run(uint32_t aggregates, uint32_t differ, enum gs_sync_mode mode) {
     for (uint32_t i = 0; i < differ; i++) {
         state_bytes += change_one((uint32_t)((uint64_t)i * aggregates / differ));
     }
-    command->sync = (struct gs_sync_request){.ask = GS_SYNC_START, .mode = mode, .regions = &region, .region_count = 1};
+    command->request.sync =
+        (struct gs_sync_request){.ask = GS_SYNC_START, .mode = mode, .regions = &region, .region_count = 1};
     bench.bytes = bench.messages = 0;
     bench.counting = true;
     double begun = seconds();

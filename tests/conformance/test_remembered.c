@@ -7,9 +7,9 @@
 #include "tests/unit/core_fixture.h"
 
 #include "node/core/core.h"
-#include "node/core/exchange/command.h"
 #include "node/core/recover.h"
 #include "node/core/replica.h"
+#include "node/model/command.h"
 #include "node/runtime/jobs/book_keeper.h"
 #include "node/runtime/recovery/recovery.h"
 
@@ -94,12 +94,12 @@ static void start_a_job(struct scene *scene) {
     struct gs_command *command = gs_command_new(GS_COMMAND_SYNC);
     assert_non_null(command);
     command->owner = &answered;
-    command->sync = (struct gs_sync_request){.ask = GS_SYNC_START, .mode = GS_SYNC_DELTA};
+    command->request.sync = (struct gs_sync_request){.ask = GS_SYNC_START, .mode = GS_SYNC_DELTA};
     core_ask(&scene->core, command);
     assert_int_equal(command->error, 0);
     char id[GS_SYNC_ID_SIZE];
-    memcpy(id, command->sync.ret_id, sizeof id);
-    command->sync = (struct gs_sync_request){.ask = GS_SYNC_CANCEL, .id = gs_slice_make(id, strlen(id))};
+    memcpy(id, command->result.sync.id, sizeof id);
+    command->request.sync = (struct gs_sync_request){.ask = GS_SYNC_CANCEL, .id = gs_slice_make(id, strlen(id))};
     command->json.length = 0;
     core_ask(&scene->core, command);
     assert_int_equal(command->error, 0);
@@ -158,13 +158,18 @@ static char *account(struct scene *scene, struct gs_core *core) {
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
         struct gs_command *command = gs_command_new(kinds[i]);
         assert_non_null(command);
-        command->list_limit = GS_LEDGER_PAGE_MAX;
-        command->sync.ask = GS_SYNC_LIST;
+        if (kinds[i] == GS_COMMAND_CONFLICTS) {
+            command->request.conflicts.limit = GS_LEDGER_PAGE_MAX;
+        } else if (kinds[i] == GS_COMMAND_SYNC) {
+            command->request.sync.ask = GS_SYNC_LIST;
+        }
         ask(scene, core, command);
-        gs_buffer_printf(&text, "%llu of %llu;", (unsigned long long)command->conflict_count,
-                         (unsigned long long)command->conflict_recorded);
-        for (uint32_t j = 0; j < command->conflict_count; j++) {
-            gs_buffer_append(&text, command->conflicts[j].json.bytes, command->conflicts[j].json.length);
+        const struct gs_conflicts_result conflicts =
+            kinds[i] == GS_COMMAND_CONFLICTS ? command->result.conflicts : (struct gs_conflicts_result){0};
+        gs_buffer_printf(&text, "%llu of %llu;", (unsigned long long)conflicts.count,
+                         (unsigned long long)conflicts.recorded);
+        for (uint32_t j = 0; j < conflicts.count; j++) {
+            gs_buffer_append(&text, conflicts.items[j].json.bytes, conflicts.items[j].json.length);
         }
         gs_buffer_append(&text, command->json.bytes, command->json.length);
         gs_command_free(command);
@@ -179,7 +184,7 @@ static void assert_replayed(struct scene *scene, struct gs_core *core, uint8_t k
     struct gs_command *command = core_write_new(1, &answered);
     core_write_set(command, 0, "a", "[{'op':'increment','path':'/n','by':1}]")->idempotency = request(key);
     ask(scene, core, command);
-    assert_true(command->results[0].replayed);
+    assert_true(command->result.write.items[0].replayed);
     gs_command_free(command);
 }
 

@@ -113,14 +113,15 @@ static void play(struct player *player, struct gs_slice line) {
     for (uint32_t i = 0; i < write.change_count; i++) {
         read_change(command, list.length > 0 ? gs_skip_value(&reader) : body, &changes[i]);
     }
-    command->writes = &write;
-    command->write_count = 1;
+    command->request.write.writes = &write;
+    command->request.write.count = 1;
     step(player, (struct gs_core_event){.type = GS_CORE_COMMAND, .command = command});
     if (command->error != 0) {
         fail("a write", command->error);
     }
-    if (command->results[0].error != 0) {
-        printf("%llu refused %s\n", (unsigned long long)player->step, gs_error_name(command->results[0].error));
+    if (command->result.write.items[0].error != 0) {
+        printf("%llu refused %s\n", (unsigned long long)player->step,
+               gs_error_name(command->result.write.items[0].error));
     }
     gs_command_free(command);
 }

@@ -146,8 +146,8 @@ static struct gs_command *draw_read(void) {
     for (uint32_t i = 0; i < SIM_AGGREGATES; i++) {
         keys[i] = (struct gs_read_key){text(command, "t"), digits(command, i)};
     }
-    command->keys = keys;
-    command->key_count = SIM_AGGREGATES;
+    command->request.read.keys = keys;
+    command->request.read.count = SIM_AGGREGATES;
     return command;
 }
 
@@ -203,8 +203,8 @@ static struct gs_command *draw_rights(const struct sim_world *world, struct sim_
     change->op_count = 2;
     write->change_count = 1;
     call->writes = 1;
-    command->writes = write;
-    command->write_count = 1;
+    command->request.write.writes = write;
+    command->request.write.count = 1;
     return command;
 }
 
@@ -226,8 +226,8 @@ static struct gs_command *draw_once(struct sim_call *call, struct sim_rng *rng) 
     change->op_count = 1;
     write->change_count = 1;
     call->writes = 1;
-    command->writes = write;
-    command->write_count = 1;
+    command->request.write.writes = write;
+    command->request.write.count = 1;
     sim_once_add_reward(command);
     return command;
 }
@@ -253,9 +253,9 @@ static struct gs_command *draw_command(const struct sim_world *world, struct sim
     for (uint32_t i = 0; i < call->writes; i++) {
         draw_write(command, &rng, call->number, i, &writes[i]);
     }
-    command->writes = writes;
-    command->write_count = call->writes;
-    command->atomic = sim_chance(&rng, 30);
+    command->request.write.writes = writes;
+    command->request.write.count = call->writes;
+    command->request.write.atomic = sim_chance(&rng, 30);
     return command;
 }
 
@@ -277,7 +277,7 @@ static void draw_patience(const struct sim_world *world, const struct sim_call *
     if ((world->plan.rights || world->plan.stored_in) && command->kind == GS_COMMAND_WRITE) {
         command->wait_ms = call->number % 2 != 0 ? 1000 : 0;
         command->waits_max = 100;
-        command->stored_in = draw_stored_in(world, call);
+        command->request.write.stored_in = draw_stored_in(world, call);
     }
 }
 
@@ -340,9 +340,9 @@ void sim_client_published(struct sim_world *world, struct sim_node *node, const 
 static bool check_refusals(struct sim_world *world, const struct gs_command *command) {
     struct sim_call *call = command->owner;
     bool any = false;
-    for (uint32_t i = 0; i < command->write_count; i++) {
-        call->items[i].error = command->results[i].error;
-        if (command->results[i].error != 0) {
+    for (uint32_t i = 0; i < command->request.write.count; i++) {
+        call->items[i].error = command->result.write.items[i].error;
+        if (command->result.write.items[i].error != 0) {
             sim_check_refusal(world, command, i);
             any = true;
         }
@@ -352,18 +352,19 @@ static bool check_refusals(struct sim_world *world, const struct gs_command *com
 
 static void check_results(struct sim_world *world, struct sim_node *node, struct gs_command *command) {
     struct sim_call *call = command->owner;
-    if (check_refusals(world, command) && command->atomic) {
+    bool is_write = command->kind == GS_COMMAND_WRITE;
+    if (is_write && check_refusals(world, command) && command->request.write.atomic) {
         return;
     }
-    for (uint32_t i = 0; i < command->write_count; i++) {
-        const struct gs_write_result *result = &command->results[i];
+    for (uint32_t i = 0; is_write && i < command->request.write.count; i++) {
+        const struct gs_write_result *result = &command->result.write.items[i];
         if (result->error != 0) {
             continue;
         }
         call->items[i].accepted = true;
-        bool counts = !result->replayed && !command->writes[i].internal;
-        for (uint32_t j = 0; counts && j < command->writes[i].change_count; j++) {
-            uint8_t digit = command->writes[i].changes[j].aggregate_id.bytes[0];
+        bool counts = !result->replayed && !command->request.write.writes[i].internal;
+        for (uint32_t j = 0; counts && j < command->request.write.writes[i].change_count; j++) {
+            uint8_t digit = command->request.write.writes[i].changes[j].aggregate_id.bytes[0];
             note_shown(world, node, digit, result->changes[j].version);
             if (!result->unchanged) {
                 sim_check_version(world, node, &result->origin, result->seq, (uint32_t)(digit - '0'),
@@ -374,10 +375,13 @@ static void check_results(struct sim_world *world, struct sim_node *node, struct
     if (sim_is_out(world, node->index)) {
         sim_items_retired(world);
     }
-    sim_check_stored_in(world, node, command);
+    if (is_write) {
+        sim_check_stored_in(world, node, command);
+    }
     sim_check_rights(world, node);
-    for (uint32_t i = 0; i < command->key_count; i++) {
-        note_shown(world, node, command->keys[i].aggregate_id.bytes[0], command->views[i]->version);
+    for (uint32_t i = 0; !is_write && i < command->request.read.count; i++) {
+        note_shown(world, node, command->request.read.keys[i].aggregate_id.bytes[0],
+                   command->result.read.views[i]->version);
     }
 }
 
@@ -474,8 +478,8 @@ static void repeat_elsewhere(struct sim_world *world, struct sim_call *call) {
     if (error != 0 || update.answer_count != 1 || again) {
         sim_fail(world, "retry: call %u is carried out again by node %u", call->number, node->index);
     }
-    for (uint32_t i = 0; error == 0 && i < update.answer_count * command->write_count; i++) {
-        if (command->results[i].error != call->items[i].error || !command->results[i].replayed) {
+    for (uint32_t i = 0; error == 0 && i < update.answer_count * command->request.write.count; i++) {
+        if (command->result.write.items[i].error != call->items[i].error || !command->result.write.items[i].replayed) {
             sim_fail(world, "retry: node %u does not recognise call %u item %u", node->index, call->number, i);
         }
     }

@@ -1,7 +1,7 @@
 /* The check "closed": lives of keys that have ended. */
 #include "node/core/core.h"
-#include "node/core/exchange/command.h"
 #include "node/core/replica.h"
+#include "node/model/command.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/homes.h"
 #include "tests/simulation/items.h"
@@ -70,7 +70,8 @@ void sim_order_retirement(struct sim_world *world, struct sim_node *node) {
     if (command != NULL) {
         char region[32];
         int length = snprintf(region, sizeof region, "region-%u", world->plan.nodes - 1);
-        command->retire.region = gs_slice_make(gs_arena_copy(&command->arena, region, (size_t)length), (size_t)length);
+        command->request.retire.region =
+            gs_slice_make(gs_arena_copy(&command->arena, region, (size_t)length), (size_t)length);
         world->retiring = true;
         sim_items_retired(world);
         world->retirement = command;
@@ -85,9 +86,8 @@ bool sim_retire_answered(struct sim_world *world, const struct gs_command *comma
     }
     world->retirement = NULL;
     /* GS_ENOTFOUND: another node's decision has arrived, whose answer was lost */
-    world->retired =
-        world->retired ||
-        (command->error == 0 && (command->retire.problem.code == 0 || command->retire.problem.code == GS_ENOTFOUND));
+    world->retired = world->retired || (command->error == 0 && (command->result.retire.problem.code == 0 ||
+                                                                command->result.retire.problem.code == GS_ENOTFOUND));
     return true;
 }
 

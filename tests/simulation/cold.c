@@ -1,7 +1,7 @@
 /* Worlds whose nodes have no memory for all of their state: what leaves it must come back as it was, whoever asks. */
 #include "node/core/core.h"
-#include "node/core/exchange/keep.h"
 #include "node/core/replica.h"
+#include "node/model/keep.h"
 #include "tests/simulation/checks.h"
 
 #include <string.h>

@@ -25,13 +25,13 @@ static int ask(struct sim_world *world, struct sim_node *node, const gs_origin *
     char id[2 * GS_ORIGIN_SIZE + 1];
     struct gs_command *command = gs_command_new(GS_COMMAND_FORKS);
     sodium_bin2hex(id, sizeof id, origin->bytes, GS_ORIGIN_SIZE);
-    command->held_id = sim_copy_text(&command->arena, id);
+    command->request.forks.id = sim_copy_text(&command->arena, id);
     world->asked = command;
     sim_node_step(world, node, &(struct gs_core_event){.type = GS_CORE_COMMAND, .command = command});
     world->asked = NULL;
     int error = command->error;
     if (error == 0) {
-        *ret_choice = *command->fork;
+        *ret_choice = *command->result.forks.choice;
     }
     gs_command_free(command);
     return error;
@@ -69,8 +69,8 @@ static void make_decision(struct sim_world *world, const gs_origin *origin, cons
                                .internal = true,
                                .change_count = 1,
                                .changes = change};
-    command->writes = write;
-    command->write_count = 1;
+    command->request.write.writes = write;
+    command->request.write.count = 1;
 }
 
 /* At a node that can, and for the only history once the copy is switched off; now and then at a second one that has not
@@ -105,8 +105,8 @@ void sim_decide_any(struct sim_world *world) {
 
 void sim_decision_answered(struct sim_world *world, struct gs_command *command) {
     struct sim_decisions *decisions = &world->decisions;
-    if (command->error == 0 && command->results[0].error != 0) {
-        sim_fail(world, "a decision is refused: %s", command->results[0].problem.detail);
+    if (command->error == 0 && command->result.write.items[0].error != 0) {
+        sim_fail(world, "a decision is refused: %s", command->result.write.items[0].problem.detail);
     }
     decisions->decided = decisions->decided || command->error == 0;
     decisions->command = NULL;

@@ -111,13 +111,13 @@ static struct gs_command *make_write(const struct sim_world *world, const struct
         write->idempotency.present = true;
         gs_hash16("homes", &made->request, sizeof made->request, "", 0, write->idempotency.key);
     }
-    command->writes = write;
-    command->write_count = 1;
+    command->request.write.writes = write;
+    command->request.write.count = 1;
     return command;
 }
 
 static void make_batch(struct gs_command *command, const struct sim_home_batch *batch) {
-    const struct gs_write whole = command->writes[0];
+    const struct gs_write whole = command->request.write.writes[0];
     struct gs_write *writes = gs_arena_alloc(&command->arena, batch->events * sizeof *writes);
     uint8_t *text = memset(gs_arena_alloc(&command->arena, batch->ballast + 1), 'x', batch->ballast);
     struct gs_buffer data = {0};
@@ -139,18 +139,18 @@ static void make_batch(struct gs_command *command, const struct sim_home_batch *
             .change_count = 1,
             .changes = change};
     }
-    command->writes = writes;
-    command->write_count = batch->events;
-    command->atomic = batch->atomic;
+    command->request.write.writes = writes;
+    command->request.write.count = batch->events;
+    command->request.write.atomic = batch->atomic;
     gs_buffer_close(&data);
 }
 
 static struct gs_command *make_read(const struct sim_home_call *made) {
     struct gs_command *command = gs_command_new(GS_COMMAND_READ);
     const struct gs_read_key key = {.aggregate_type = type, .aggregate_id = gs_slice_make(&ids[made->first], 1)};
-    command->keys = gs_arena_copy(&command->arena, &key, sizeof key);
-    command->key_count = 1;
-    command->newest.wanted = true;
+    command->request.read.keys = gs_arena_copy(&command->arena, &key, sizeof key);
+    command->request.read.count = 1;
+    command->request.read.newest = true;
     return command;
 }
 
@@ -211,14 +211,14 @@ static const char *why_overruled(const struct sim_world *world, uint32_t node, c
 
 static void note_read(struct sim_world *world, const struct gs_command *command, struct sim_home_call *made) {
     gs_public_key key;
-    bool asked = gs_core_origin_key(world->nodes[made->node].core, &command->newest.said.origin, &key);
+    bool asked = gs_core_origin_key(world->nodes[made->node].core, &command->progress.read.said.origin, &key);
     for (uint32_t i = 0; asked && made->overruled == NULL && i < world->plan.nodes; i++) {
         if (memcmp(&world->nodes[i].keys.public_key, &key, sizeof key) == 0) {
-            made->overruled = why_overruled(world, i, &command->newest.said.origin);
+            made->overruled = why_overruled(world, i, &command->progress.read.said.origin);
         }
     }
     made->outcome = SIM_HOME_SAW;
-    made->value = world->homes->told[made->first] = read_value(command->views[0]);
+    made->value = world->homes->told[made->first] = read_value(command->result.read.views[0]);
 }
 
 static const struct sim_record *find_record(const struct sim_disk *disk, const struct sim_home_call *made) {
@@ -273,7 +273,7 @@ bool sim_homes_answered(struct sim_world *world, struct gs_command *command) {
     } else if (made->kind == SIM_HOME_READ) {
         note_read(world, command, made);
     } else {
-        note_write(world, &command->results[0], made);
+        note_write(world, &command->result.write.items[0], made);
     }
     sim_tell(world, made->node, "answers call %u: outcome %d %s", (unsigned)(made - world->homes->calls),
              (int)made->outcome, made->why);

@@ -2,8 +2,8 @@
 #include "tests/simulation/checks.h"
 
 #include "node/core/core.h"
-#include "node/core/exchange/keep.h"
 #include "node/core/replica.h"
+#include "node/model/keep.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -67,7 +67,7 @@ static void check_names(struct sim_world *world, const struct gs_aggregate *now,
 }
 
 void sim_once_add_reward(struct gs_command *command) {
-    struct gs_write_change *change = (struct gs_write_change *)command->writes[0].changes;
+    struct gs_write_change *change = (struct gs_write_change *)command->request.write.writes[0].changes;
     struct gs_op *ops = gs_arena_alloc(&command->arena, 2 * sizeof *ops);
     ops[0] = ops[1] = change->ops[0];
     ops[1].path = (struct gs_path){.depth = 1, .names = &reward};
@@ -76,7 +76,7 @@ void sim_once_add_reward(struct gs_command *command) {
 }
 
 void sim_once_lead_back(struct sim_world *world, const struct sim_node *node, struct gs_command *command) {
-    struct gs_write_change *change = (struct gs_write_change *)command->writes[0].changes;
+    struct gs_write_change *change = (struct gs_write_change *)command->request.write.writes[0].changes;
     struct look look = {.digit = change->aggregate_id.bytes[0]};
     struct gs_aggregate **kept = &world->kept[look.digit - '0'];
     struct gs_op *ops = NULL;

@@ -110,18 +110,18 @@ static void sample_change(const struct sim_world *world, const struct gs_core *c
 }
 
 static bool is_writing(const struct sim_call *call, const struct sim_node *node) {
-    return call->active && call->node == node->index && call->command->write_count > 0;
+    return call->active && call->node == node->index && call->command->kind == GS_COMMAND_WRITE;
 }
 
 /* A node can carry out several queued calls in one step, so a cause that one of them makes may never be sampled. */
 static bool has_rival(const struct sim_world *world, const struct sim_node *node, const struct sim_call *call) {
-    const struct gs_write_change *own = call->command->writes[0].changes;
+    const struct gs_write_change *own = call->command->request.write.writes[0].changes;
     for (uint32_t i = 0; i < world->call_count; i++) {
         const struct sim_call *other = &world->calls[i];
         if (other == call || !is_writing(other, node)) {
             continue;
         }
-        const struct gs_write_change *change = other->command->writes[0].changes;
+        const struct gs_write_change *change = other->command->request.write.writes[0].changes;
         if (gs_slice_is(change->aggregate_type, GS_SCHEMA_TYPE) ||
             (uses_rights(own) && uses_rights(change) &&
              gs_slice_compare(own->aggregate_id, change->aggregate_id) == 0)) {
@@ -135,7 +135,7 @@ void sim_refusals_sample(struct sim_world *world, const struct sim_node *node) {
     for (uint32_t i = 0; i < world->call_count; i++) {
         struct sim_call *call = &world->calls[i];
         for (uint32_t j = 0; is_writing(call, node) && j < call->writes; j++) {
-            const struct gs_write *write = &call->command->writes[j];
+            const struct gs_write *write = &call->command->request.write.writes[j];
             for (uint32_t k = 0; k < write->change_count; k++) {
                 sample_change(world, node->core, &write->changes[k], &call->items[j]);
             }
@@ -167,8 +167,8 @@ static uint32_t cause_of(int error, const struct gs_write_change *change) {
 void sim_check_refusal(struct sim_world *world, const struct gs_command *command, uint32_t index) {
     const struct sim_call *call = command->owner;
     const struct sim_item *item = &call->items[index];
-    const struct gs_write_result *result = &command->results[index];
-    uint32_t cause = cause_of(result->error, command->writes[index].changes);
+    const struct gs_write_result *result = &command->result.write.items[index];
+    uint32_t cause = cause_of(result->error, command->request.write.writes[index].changes);
     bool due = (item->causes & cause) != 0;
     bool may_be_unseen = !due && (cause & (CAUSE_RULE | CAUSE_LACKS_RIGHTS | CAUSE_HAS_RIGHTS)) != 0;
     if (sim_judges(world, SIM_CHECK_REFUSAL, may_be_unseen ? item->cause_unknown : NULL) && !due) {

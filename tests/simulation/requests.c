@@ -55,10 +55,13 @@ static const struct gs_idempotency_entry *find(const struct sim_node *node, cons
 }
 
 void sim_requests_recall(const struct sim_node *node, struct gs_command *command) {
-    const struct gs_idempotency_entry **recalled =
-        gs_arena_alloc(&command->arena, (command->write_count + 1) * sizeof *recalled);
-    for (uint32_t i = 0; i < command->write_count; i++) {
-        recalled[i] = find(node, &command->writes[i].idempotency, &command->arena);
+    if (command->kind != GS_COMMAND_WRITE) {
+        return;
     }
-    command->recalled = recalled;
+    const struct gs_idempotency_entry **recalled =
+        gs_arena_alloc(&command->arena, (command->request.write.count + 1) * sizeof *recalled);
+    for (uint32_t i = 0; i < command->request.write.count; i++) {
+        recalled[i] = find(node, &command->request.write.writes[i].idempotency, &command->arena);
+    }
+    command->request.write.recalled = recalled;
 }

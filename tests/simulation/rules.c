@@ -66,7 +66,7 @@ struct gs_command *sim_draw_schema(struct sim_call *call, struct sim_rng *rng) {
                                .changes = change};
     memcpy(write->idempotency.key, &call->number, sizeof call->number);
     memcpy(write->idempotency.request, &call->number, sizeof call->number);
-    command->writes = write;
-    command->write_count = 1;
+    command->request.write.writes = write;
+    command->request.write.count = 1;
     return command;
 }

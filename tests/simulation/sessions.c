@@ -75,12 +75,12 @@ int sim_session_write(struct sim_world *world, uint32_t node, const char *id, co
     struct gs_slice array = gs_slice_make(value.bytes, value.length);
     assert_int_equal(gs_ops_parse(array, "", &command->arena, &parsed, &change.op_count, NULL), 0);
     change.ops = parsed;
-    command->writes = &write;
-    command->write_count = 1;
+    command->request.write.writes = &write;
+    command->request.write.count = 1;
     command->wait_ms = SIM_SESSION_WAIT_MS;
     command->waits_max = 1;
     call(world, node, command);
-    int error = command->error != 0 ? command->error : command->results[0].error;
+    int error = command->error != 0 ? command->error : command->result.write.items[0].error;
     gs_command_free(command);
     gs_buffer_close(&value);
     return error;
@@ -104,17 +104,17 @@ static void copy_state(const struct gs_view *view, char ret_state[SIM_SESSION_TE
 struct sim_session sim_session_read(struct sim_world *world, uint32_t node, const char *id) {
     const struct gs_read_key key = {.aggregate_type = type, .aggregate_id = gs_slice_make(id, strlen(id))};
     struct gs_command *command = gs_command_new(GS_COMMAND_READ);
-    command->keys = &key;
-    command->key_count = 1;
+    command->request.read.keys = &key;
+    command->request.read.count = 1;
     call(world, node, command);
     struct sim_session session = {.error = command->error};
     if (command->error == 0) {
-        session.exists = command->views[0]->exists;
-        session.is_expired = command->views[0]->is_expired;
-        session.expires_ms = command->views[0]->expires_ms;
+        session.exists = command->result.read.views[0]->exists;
+        session.is_expired = command->result.read.views[0]->is_expired;
+        session.expires_ms = command->result.read.views[0]->expires_ms;
     }
     if (session.exists) {
-        copy_state(command->views[0], session.state);
+        copy_state(command->result.read.views[0], session.state);
     }
     gs_command_free(command);
     return session;
@@ -122,11 +122,11 @@ struct sim_session sim_session_read(struct sim_world *world, uint32_t node, cons
 
 uint64_t sim_sessions_count(struct sim_world *world, uint32_t node) {
     struct gs_command *command = gs_command_new(GS_COMMAND_LIST);
-    command->list_type = type;
-    command->list_counts = true;
+    command->request.list.type = type;
+    command->request.list.count_only = true;
     call(world, node, command);
     assert_int_equal(command->error, 0);
-    uint64_t count = command->list_count;
+    uint64_t count = command->result.list.count;
     gs_command_free(command);
     return count;
 }

@@ -81,13 +81,14 @@ static void check_answer(struct sim_world *world, const struct sim_node *node, s
 }
 
 void sim_check_stored_in(struct sim_world *world, const struct sim_node *node, const struct gs_command *command) {
+    GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
     struct sim_call *call = command->owner;
-    for (uint32_t i = 0; command->stored_in > 1 && i < call->writes; i++) {
+    for (uint32_t i = 0; command->request.write.stored_in > 1 && i < call->writes; i++) {
         struct sim_item *item = &call->items[i];
         if (item->accepted) {
-            item->stored_in = command->stored_in;
-            item->origin = command->results[i].origin;
-            item->seq = command->results[i].seq;
+            item->stored_in = command->request.write.stored_in;
+            item->origin = command->result.write.items[i].origin;
+            item->seq = command->result.write.items[i].seq;
             check_answer(world, node, item);
         }
     }

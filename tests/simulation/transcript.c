@@ -22,8 +22,8 @@
  *     settle             until all running nodes agree */
 #include "node/core/closing/closing.h"
 #include "node/core/core.h"
-#include "node/core/exchange/command.h"
 #include "node/core/replica.h"
+#include "node/model/command.h"
 #include "tests/simulation/checks.h"
 
 #include <sodium.h>
@@ -67,8 +67,8 @@ static struct gs_command *make_write(struct sim_call *call) {
                                .actor = gs_slice_make("client", 6),
                                .change_count = 1,
                                .changes = change};
-    command->writes = write;
-    command->write_count = 1;
+    command->request.write.writes = write;
+    command->request.write.count = 1;
     command->owner = call;
     return command;
 }

@@ -136,8 +136,8 @@ static void write_one(struct sim_world *world, struct sim_node *node, uint64_t a
         changes[0] = make_schema(command, SIM_BAG, "compensate");
         changes[1] = make_schema(command, SIM_PILE, "flag");
     }
-    command->writes = write;
-    command->write_count = 1;
+    command->request.write.writes = write;
+    command->request.write.count = 1;
     world->verdicts->actors[node->index].write = command;
     world->verdicts->writes++;
     sim_node_step(world, node, &(struct gs_core_event){.type = GS_CORE_COMMAND, .command = command});

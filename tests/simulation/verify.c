@@ -3,8 +3,8 @@
 #include "node/base/table.h"
 #include "node/core/compare/compare.h"
 #include "node/core/core.h"
-#include "node/core/exchange/command.h"
 #include "node/core/replica.h"
+#include "node/model/command.h"
 #include "tests/simulation/checks.h"
 
 #include <stdio.h>
@@ -121,17 +121,18 @@ static bool flip(struct sim_world *world, struct gs_cell *cell) {
 }
 
 /* Asks a node's jobs; the answer's text is the caller's. */
-static char *ask(struct sim_world *world, struct sim_node *node, struct gs_sync_request *request) {
+static char *ask(struct sim_world *world, struct sim_node *node, const struct gs_sync_request *request,
+                 struct gs_sync_result *ret_result) {
     struct gs_command *command = gs_command_new(GS_COMMAND_SYNC);
     char *text = NULL;
     struct gs_core_event event = {.type = GS_CORE_COMMAND, .command = command};
-    command->sync = *request;
+    command->request.sync = *request;
     struct sim_call call = {0};
     command->owner = &call;
     world->asked = command;
     sim_node_step(world, node, &event);
     world->asked = NULL;
-    *request = command->sync;
+    *ret_result = command->result.sync;
     if (command->error != 0) {
         sim_fail(world, "verify: a sync job is answered with %s", gs_error_name(command->error));
     } else {
@@ -144,16 +145,17 @@ static char *ask(struct sim_world *world, struct sim_node *node, struct gs_sync_
 
 /* Runs a job to its end; its text. */
 static char *run(struct sim_world *world, struct sim_node *node, enum gs_sync_mode mode) {
+    struct gs_sync_result result;
     struct gs_sync_request request = {.ask = GS_SYNC_START, .mode = mode};
     uint64_t until = world->now_ms + JOB_MS_MAX;
     char id[GS_SYNC_ID_SIZE];
-    char *text = ask(world, node, &request);
-    while (!world->failed && !request.over) {
+    char *text = ask(world, node, &request, &result);
+    while (!world->failed && !result.over) {
         free(text);
         sim_run_for(world, JOB_LOOK_EVERY_MS);
-        memcpy(id, request.ret_id, sizeof id);
+        memcpy(id, result.id, sizeof id);
         request = (struct gs_sync_request){.ask = GS_SYNC_GET, .id = gs_slice_make(id, strlen(id))};
-        text = ask(world, node, &request);
+        text = ask(world, node, &request, &result);
         if (world->now_ms > until) {
             sim_fail(world, "verify: a job has not ended after %d ms: %s", JOB_MS_MAX, text);
         }

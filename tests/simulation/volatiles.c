@@ -67,8 +67,8 @@ static void write_one(struct sim_world *world, struct sim_node *node) {
                                        .ops = op,
                                        .op_count = 1};
     *write = (struct gs_write){.event_type = type, .change_count = 1, .changes = change};
-    command->writes = write;
-    command->write_count = 1;
+    command->request.write.writes = write;
+    command->request.write.count = 1;
     command->owner = world;
     sim_node_step(world, node, &(struct gs_core_event){.type = GS_CORE_COMMAND, .command = command});
 }
@@ -77,7 +77,7 @@ bool sim_volatile_answered(struct sim_world *world, const struct gs_command *com
     if (command->owner != world) {
         return false;
     }
-    world->volatiles += command->error == 0 && command->results[0].error == 0 ? 1 : 0;
+    world->volatiles += command->error == 0 && command->result.write.items[0].error == 0 ? 1 : 0;
     return true;
 }
 

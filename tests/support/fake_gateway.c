@@ -203,35 +203,56 @@ static int fault_of(struct gs_gateway *gateway, struct gs_slice type, struct gs_
     return 0;
 }
 
-static int command_fault(struct gs_gateway *gateway, const struct gs_command *command) {
+static int write_fault(struct gs_gateway *gateway, const struct gs_write_request *request) {
     int error = 0;
-    for (uint32_t i = 0; i < command->write_count && error == 0; i++) {
-        for (uint32_t j = 0; j < command->writes[i].change_count && error == 0; j++) {
-            const struct gs_write_change *change = &command->writes[i].changes[j];
+    for (uint32_t i = 0; i < request->count && error == 0; i++) {
+        for (uint32_t j = 0; j < request->writes[i].change_count && error == 0; j++) {
+            const struct gs_write_change *change = &request->writes[i].changes[j];
             error = fault_of(gateway, change->aggregate_type, change->aggregate_id);
         }
     }
-    for (uint32_t i = 0; i < command->key_count && error == 0; i++) {
-        error = fault_of(gateway, command->keys[i].aggregate_type, command->keys[i].aggregate_id);
+    return error;
+}
+
+static int keys_fault(struct gs_gateway *gateway, const struct gs_read_key *keys, uint32_t count) {
+    int error = 0;
+    for (uint32_t i = 0; i < count && error == 0; i++) {
+        error = fault_of(gateway, keys[i].aggregate_type, keys[i].aggregate_id);
     }
-    if (error == 0 && (command->kind == GS_COMMAND_CONFLICTS || command->kind == GS_COMMAND_HOME)) {
-        error = fault_of(gateway, command->list_type, command->list_id);
+    return error;
+}
+
+static int command_fault(struct gs_gateway *gateway, const struct gs_command *command) {
+    switch (command->kind) {
+    case GS_COMMAND_WRITE:
+        return write_fault(gateway, &command->request.write);
+    case GS_COMMAND_READ:
+        return keys_fault(gateway, command->request.read.keys, command->request.read.count);
+    case GS_COMMAND_STABILITY:
+        return keys_fault(gateway, &command->request.stability.key, 1);
+    case GS_COMMAND_CONFLICTS:
+        return fault_of(gateway, command->request.conflicts.type, command->request.conflicts.id);
+    case GS_COMMAND_HOME:
+        return fault_of(gateway, command->request.home.type, command->request.home.id);
+    case GS_COMMAND_LIST:
+        return fault_of(gateway, command->request.list.type, command->request.list.after);
+    default:
+        return 0;
     }
-    return error != 0 || command->kind != GS_COMMAND_LIST ? error
-                                                          : fault_of(gateway, command->list_type, command->list_after);
 }
 
 void gs_gateway_call(struct gs_gateway *gateway, struct gs_command *command) {
     pthread_mutex_lock(&gateway->lock);
     int error = command_fault(gateway, command);
     if (command->kind == GS_COMMAND_HOME) { /* the other regions never agree to homes here, and would bar every move */
-        command->home_to.length = 0;
+        command->request.home.move_to.length = 0;
     }
     if (error != 0) {
         command->error = error;
     } else if (command->kind == GS_COMMAND_REWRITE) {
-        const struct gs_slice rewrites = gs_slice_make(command->rewrites.bytes, command->rewrites.length);
-        command->error = gs_store_rewrite_all(gateway->store, rewrites, command->scrub);
+        const struct gs_slice rewrites =
+            gs_slice_make(command->request.rewrite.records.bytes, command->request.rewrite.records.length);
+        command->error = gs_store_rewrite_all(gateway->store, rewrites, command->request.rewrite.scrub);
     } else if (run(gateway, (struct gs_core_event){.type = GS_CORE_COMMAND, .command = command}) != 0) {
         abort();
     }
@@ -253,12 +274,12 @@ struct gs_view *gs_gateway_view_from(struct gs_gateway *gateway, struct gs_slice
         *ret_error = GS_ENOMEM;
         return NULL;
     }
-    command->keys = &key;
-    command->key_count = 1;
-    command->fields = *fields;
+    command->request.read.keys = &key;
+    command->request.read.count = 1;
+    command->request.read.fields = *fields;
     gs_gateway_call(gateway, command);
     if (command->error == 0) {
-        view = gs_view_retain(command->views[0]);
+        view = gs_view_retain(command->result.read.views[0]);
     } else {
         *ret_error = command->error;
     }

@@ -49,9 +49,12 @@ LAYERS = {
     "gossip transport": Layer("gossip transport", None, (PUBLIC, "gossip/")),
     "node/base": Layer("node/base", PURE_LIBC | {"sodium.h"}, (PUBLIC, *PURE_BASE)),
     "clocks": Layer("clocks", None, (PUBLIC, "node/base/")),
+    "node/model": Layer("node/model", CORE_LIBC | {"sodium.h"}, (PUBLIC, "gossip/", *PURE_BASE, "node/model/")),
     # Of the scripts the core knows the types alone, and calls through pointers.
     "node/core": Layer(
-        "node/core", CORE_LIBC | {"sodium.h"}, (PUBLIC, "gossip/", *PURE_BASE, "node/core/", "node/script/script.h")
+        "node/core",
+        CORE_LIBC | {"sodium.h"},
+        (PUBLIC, "gossip/", *PURE_BASE, "node/model/", "node/core/", "node/script/script.h"),
     ),
     "node/script": Layer(
         "node/script",
@@ -63,13 +66,12 @@ LAYERS = {
         "node/verdicts",
         PURE_LIBC,
         (PUBLIC, "gossip/", "node/core/", "node/script/script.h", "node/verdicts/", "node/store/history.h",
-         "node/history/past.h", "node/history/rollback_", *PURE_BASE),
+         "node/history/past.h", "node/history/rollback_", "node/model/", *PURE_BASE),
     ),
     "node/store": Layer(
         "node/store",
         None,
-        (PUBLIC, "gossip/", "node/base/", "node/core/exchange/keep.h", "node/core/exchange/truncation.h",
-         "node/store/"),
+        (PUBLIC, "gossip/", "node/base/", "node/model/", "node/store/"),
     ),
     "node": Layer("node", None, (PUBLIC, "gossip/", "node/")),
     "clients": Layer("clients", None, (PUBLIC, "clients/")),
@@ -87,8 +89,8 @@ def layer_of(path):
         return LAYERS["gossip transport"]
     if path in CLOCKS:
         return LAYERS["clocks"]
-    for name in ("include", "crdt", "gossip", "node/base", "node/core", "node/script", "node/verdicts", "node/store",
-                 "node", "clients", "tests"):
+    for name in ("include", "crdt", "gossip", "node/base", "node/model", "node/core", "node/script", "node/verdicts",
+                 "node/store", "node", "clients", "tests"):
         if path.startswith(name + "/"):
             return LAYERS[name]
     return None
@@ -97,7 +99,7 @@ def layer_of(path):
 def is_pure(path):
     """No clock, socket, file, thread or randomness in these."""
     layer = layer_of(path)
-    pure = ("include", "crdt", "gossip", "node/base", "node/core", "node/script", "node/verdicts")
+    pure = ("include", "crdt", "gossip", "node/base", "node/model", "node/core", "node/script", "node/verdicts")
     return layer is not None and layer.name in pure
 
 

@@ -358,9 +358,9 @@ struct gs_buffer author_write(struct core_fixture *fixture, uint32_t author, con
 struct gs_command *core_write_new(uint32_t writes, int *answered) {
     struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
     assert_non_null(command);
-    command->writes = gs_arena_alloc(&command->arena, writes * sizeof *command->writes);
-    assert_non_null(command->writes);
-    command->write_count = writes;
+    command->request.write.writes = gs_arena_alloc(&command->arena, writes * sizeof *command->request.write.writes);
+    assert_non_null(command->request.write.writes);
+    command->request.write.count = writes;
     command->owner = answered;
     return command;
 }
@@ -378,7 +378,7 @@ struct gs_write *core_write_set(struct gs_command *command, uint32_t index, cons
                                        .ops = parsed,
                                        .op_count = count,
                                        .prefix = "/ops"};
-    struct gs_write *write = (struct gs_write *)&command->writes[index];
+    struct gs_write *write = (struct gs_write *)&command->request.write.writes[index];
     *write = (struct gs_write){
         .event_type = text_of("test.written"), .actor = text_of("client"), .change_count = 1, .changes = change};
     return write;
@@ -393,8 +393,8 @@ struct gs_command *core_read_a(struct core_fixture *fixture) {
     int answered = 0;
     struct gs_command *command = gs_command_new(GS_COMMAND_READ);
     assert_non_null(command);
-    command->keys = &key;
-    command->key_count = 1;
+    command->request.read.keys = &key;
+    command->request.read.count = 1;
     command->owner = &answered;
     core_ask(fixture, command);
     assert_int_equal(answered, 1);
@@ -410,7 +410,7 @@ void core_write(struct core_fixture *fixture, const char *id, const char *ops) {
     core_settle(fixture);
     assert_int_equal(answered, 1);
     assert_int_equal(command->error, 0);
-    assert_int_equal(command->results[0].error, 0);
+    assert_int_equal(command->result.write.items[0].error, 0);
     gs_command_free(command);
 }
 

@@ -193,7 +193,7 @@ static void test_the_table_follows_the_log(void **state) {
     core_open(fixture, 0);
     assert_int_equal(core_start(fixture), 0);
     struct gs_command *command = decide(fixture, &ban, false, &answered);
-    assert_int_equal(command->results[0].error, GS_EINVAL); /* no client's */
+    assert_int_equal(command->result.write.items[0].error, GS_EINVAL); /* no client's */
     gs_command_free(command);
 
     command = decide(fixture, &ban, true, &answered);

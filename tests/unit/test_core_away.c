@@ -68,8 +68,8 @@ static struct gs_command *read_one(struct core_fixture *fixture, const char *id,
     struct gs_command *command = gs_command_new(GS_COMMAND_READ);
     static struct gs_read_key key;
     key = (struct gs_read_key){.aggregate_type = gs_slice_make("t", 1), .aggregate_id = gs_slice_make(id, strlen(id))};
-    command->keys = &key;
-    command->key_count = 1;
+    command->request.read.keys = &key;
+    command->request.read.count = 1;
     command->owner = answered;
     core_ask(fixture, command);
     return command;
@@ -110,7 +110,7 @@ static void test_same_key_again(void **state) {
     step(fixture, GS_CORE_STORE_BACK);
     core_settle(fixture);
     core_ask(fixture, commands[2]);
-    assert_true(commands[2]->results[0].replayed);
+    assert_true(commands[2]->result.write.items[0].replayed);
     expect_answer(commands[0], &answered[0], GS_EUNCERTAIN);
     expect_answer(commands[1], &answered[1], GS_ESTORE);
     expect_answer(commands[2], &answered[2], 0);

@@ -318,12 +318,12 @@ static void retire_author_0(struct core_fixture *fixture) {
     int answered = 0;
     struct gs_command *command = gs_command_new(GS_COMMAND_RETIRE);
     command->owner = &answered;
-    command->retire.region = gs_slice_make("region-0", 8);
+    command->request.retire.region = gs_slice_make("region-0", 8);
     core_ask(fixture, command);
     core_settle(fixture);
     assert_int_equal(answered, 1);
     assert_int_equal(command->error, 0);
-    assert_int_equal(command->retire.problem.code, 0);
+    assert_int_equal(command->result.retire.problem.code, 0);
     gs_command_free(command);
 }
 

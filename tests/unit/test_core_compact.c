@@ -71,8 +71,7 @@ static void assert_held(struct core_fixture *fixture, const char *id, const char
     char text[1000] = "";
     assert_non_null(command);
     command->owner = &answered;
-    command->keys = &key;
-    command->key_count = 1;
+    command->request.stability.key = key;
     core_ask(fixture, command);
     assert_int_equal(answered, 1);
     assert_int_equal(command->error, 0);
@@ -96,8 +95,7 @@ static void test_told_when_it_is_stored(void **state) {
     struct gs_command *command = gs_command_new(GS_COMMAND_STABILITY);
     assert_non_null(command);
     command->owner = &answered;
-    command->keys = &key;
-    command->key_count = 1;
+    command->request.stability.key = key;
     core_ask(fixture, command);
     assert_int_equal(answered, 0);
     core_settle(fixture);

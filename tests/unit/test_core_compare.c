@@ -4,8 +4,8 @@
 #include "node/core/core.h"
 #include "node/core/digest/digest.h"
 #include "node/core/digest/digest_tree.h"
-#include "node/core/exchange/command.h"
 #include "node/core/replica.h"
+#include "node/model/command.h"
 #include "tests/unit/core_fixture.h"
 
 enum { LIAR = 0, ROUNDS_MAX = 1100, WRONG = 0x5a };
@@ -28,15 +28,16 @@ static int close_linked(void **state) {
     return 0;
 }
 
-static char *ask_jobs(struct core_fixture *fixture, struct gs_sync_request *request) {
+static char *ask_jobs(struct core_fixture *fixture, const struct gs_sync_request *request,
+                      struct gs_sync_result *ret_result) {
     struct gs_command *command = gs_command_new(GS_COMMAND_SYNC);
     int answered = 0;
     command->owner = &answered;
-    command->sync = *request;
+    command->request.sync = *request;
     core_ask(fixture, command);
     assert_int_equal(answered, 1);
     assert_int_equal(command->error, 0);
-    *request = command->sync;
+    *ret_result = command->result.sync;
     char *text = calloc(1, command->json.length + 1);
     memcpy(text, command->json.bytes, command->json.length);
     gs_command_free(command);
@@ -47,9 +48,10 @@ static char *ask_jobs(struct core_fixture *fixture, struct gs_sync_request *requ
 static void begin(struct core_fixture *fixture, enum gs_sync_mode mode, char ret_id[GS_SYNC_ID_SIZE],
                   struct gs_compare *ret_ask) {
     static const struct gs_slice regions[] = {{(const uint8_t *)"region-0", 8}};
+    struct gs_sync_result result;
     struct gs_sync_request request = {.ask = GS_SYNC_START, .mode = mode, .regions = regions, .region_count = 1};
-    free(ask_jobs(fixture, &request));
-    memcpy(ret_id, request.ret_id, GS_SYNC_ID_SIZE);
+    free(ask_jobs(fixture, &request, &result));
+    memcpy(ret_id, result.id, GS_SYNC_ID_SIZE);
     for (int i = 0; i < 5 && !core_compared(fixture, GS_COMPARE_ASK, ret_ask); i++) {
         core_tick(fixture, 1);
     }
@@ -83,13 +85,14 @@ static void agree(struct core_fixture *fixture, struct gs_compare *ask) {
 
 /* The job has failed for the liar, and says `why`; our state is what it was. */
 static void assert_failed(struct core_fixture *fixture, const char *id, const char *why) {
+    struct gs_sync_result result;
     struct gs_sync_request request = {.ask = GS_SYNC_GET, .id = gs_slice_make(id, strlen(id))};
     core_tick(fixture, 1);
-    char *text = ask_jobs(fixture, &request);
+    char *text = ask_jobs(fixture, &request, &result);
     if (strstr(text, "\"region\":\"region-0\",\"status\":\"failed\"") == NULL || strstr(text, why) == NULL) {
         fail_msg("not failed for \"%s\": %s", why, text);
     }
-    assert_true(request.over);
+    assert_true(result.over);
     free(text);
     for (int i = 0; i < GS_COMPARES_MAX; i++) {
         assert_null(fixture->core->compares.sessions[i]);
@@ -213,10 +216,11 @@ static void test_state_that_was_not_claimed(void **state) {
 }
 
 static char *show_job(struct core_fixture *fixture, const char *id, bool over) {
+    struct gs_sync_result result;
     struct gs_sync_request request = {.ask = GS_SYNC_GET, .id = gs_slice_make(id, strlen(id))};
     core_tick(fixture, 1);
-    char *text = ask_jobs(fixture, &request);
-    assert_int_equal(request.over, over);
+    char *text = ask_jobs(fixture, &request, &result);
+    assert_int_equal(result.over, over);
     return text;
 }
 
@@ -224,11 +228,12 @@ static char *show_job(struct core_fixture *fixture, const char *id, bool over) {
 static void look_through(struct core_fixture *fixture, uint32_t left, bool refused, const char *log,
                          const char *error) {
     static const struct gs_slice regions[] = {{(const uint8_t *)"region-0", 8}};
+    struct gs_sync_result result;
     struct gs_sync_request request = {
         .ask = GS_SYNC_START, .mode = GS_SYNC_FULL, .regions = regions, .region_count = 1};
     struct gs_compare ask = {0};
     fixture->core->config.heals_log = true;
-    free(ask_jobs(fixture, &request));
+    free(ask_jobs(fixture, &request, &result));
     bool wanted = fixture->update.damaged;
     for (int i = 0; i < 5 && !core_compared(fixture, GS_COMPARE_ASK, &ask); i++) {
         core_tick(fixture, 1);
@@ -237,13 +242,13 @@ static void look_through(struct core_fixture *fixture, uint32_t left, bool refus
     assert_true(wanted);
     agree(fixture, &ask);
     gs_compare_close(&ask);
-    char *text = show_job(fixture, request.ret_id, false);
+    char *text = show_job(fixture, result.id, false);
     assert_non_null(strstr(text, "\"status\":\"completed\"")); /* the peer's part; the walk goes on */
     assert_non_null(strstr(text, "\"log\":null"));
     free(text);
     core_step(fixture, (struct gs_core_event){.type = GS_CORE_HEALED,
                                               .healed = {.records = 2, .left = left, .refused = refused}});
-    text = show_job(fixture, request.ret_id, true);
+    text = show_job(fixture, result.id, true);
     const char *status =
         left > 0 ? "\"mode\":\"full\",\"status\":\"failed\"" : "\"mode\":\"full\",\"status\":\"completed\"";
     if (strstr(text, log) == NULL || strstr(text, error) == NULL || strstr(text, status) == NULL) {
@@ -282,12 +287,13 @@ static void test_silence(void **state) {
 static void test_empty_answers_are_no_reason_to_ask(void **state) {
     static const struct gs_slice regions[] = {{(const uint8_t *)"region-0", 8}};
     struct core_fixture *fixture = *state;
+    struct gs_sync_result result;
     struct gs_sync_request request = {
         .ask = GS_SYNC_START, .mode = GS_SYNC_DELTA, .regions = regions, .region_count = 1};
     const struct gs_head head = {.origin = fixture->authors[LIAR].origin, .seq = 9, .hash = {{1}}};
     int questions = 0;
     core_tell(fixture, LIAR, GS_VECTOR_TELL, &head, 1);
-    free(ask_jobs(fixture, &request));
+    free(ask_jobs(fixture, &request, &result));
     for (int i = 0; i < 500; i++) {
         core_deliver(fixture, LIAR, GS_BATCHES_LAST, NULL, 0);
         questions += core_asked(fixture, LIAR) ? 1 : 0;

@@ -4,8 +4,8 @@
 #include "node/core/core.h"
 #include "node/core/digest/digest.h"
 #include "node/core/digest/digest_tree.h"
-#include "node/core/exchange/command.h"
 #include "node/core/replica.h"
+#include "node/model/command.h"
 #include "tests/unit/core_fixture.h"
 
 static int open_linked(void **state) {

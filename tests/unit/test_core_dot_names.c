@@ -10,7 +10,7 @@ static int write_ops(struct core_fixture *fixture, const char *id, const char *o
     core_ask(fixture, command);
     core_settle(fixture);
     assert_int_equal(answered, 1);
-    int error = command->results[0].error;
+    int error = command->result.write.items[0].error;
     gs_command_free(command);
     return error;
 }

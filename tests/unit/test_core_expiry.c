@@ -94,7 +94,7 @@ static void test_a_start_knows_it(void **state) {
     fixture->mono_ms += 20000;
     core_restart(fixture);
     struct gs_command *read = core_read_a(fixture);
-    assert_false(read->views[0]->exists);
+    assert_false(read->result.read.views[0]->exists);
     gs_command_free(read);
     pass(fixture, START_MS - 1);
     assert_shows(fixture, "a", "{'n':1}"); /* hidden, but not deleted: a postponement may still arrive */

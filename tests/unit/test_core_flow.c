@@ -147,7 +147,7 @@ static void test_a_job_has_a_rate(void **state) {
     test_author_batch(&fixture->authors[0], 1, 0, &first);
     test_author_batch(&fixture->authors[0], 1, 0, &second);
     command->owner = &answered;
-    command->sync = (struct gs_sync_request){
+    command->request.sync = (struct gs_sync_request){
         .ask = GS_SYNC_START, .mode = GS_SYNC_DELTA, .regions = regions, .region_count = 1, .rate = RATE};
     core_ask(fixture, command);
     assert_int_equal(command->error, 0);

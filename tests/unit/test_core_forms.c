@@ -124,14 +124,14 @@ static void test_what_counts_once_waits(void **state) {
     core_declare(fixture, 0, 2);
     core_declare(fixture, 1, 2);
     struct gs_command *command = give(fixture);
-    assert_int_equal(command->results[0].error, GS_EOLDREGION);
-    assert_string_equal(command->results[0].problem.field, "/ops/0/once");
-    assert_non_null(strstr(command->results[0].problem.detail, "region-2 "));
+    assert_int_equal(command->result.write.items[0].error, GS_EOLDREGION);
+    assert_string_equal(command->result.write.items[0].problem.field, "/ops/0/once");
+    assert_non_null(strstr(command->result.write.items[0].problem.detail, "region-2 "));
     gs_command_free(command);
     core_declare(fixture, 2, 2);
     for (int i = 0; i < 2; i++) {
         command = give(fixture);
-        assert_int_equal(command->results[0].error, 0);
+        assert_int_equal(command->result.write.items[0].error, 0);
         gs_command_free(command);
         assert_shows(fixture, "a", "{'n':5}");
     }
@@ -159,7 +159,7 @@ static void test_a_write_waits_for_a_version_that_is_not_known_yet(void **state)
     core_tick(fixture, 100);
     core_settle(fixture);
     assert_int_equal(answered, 1);
-    assert_int_equal(command->results[0].error, 0);
+    assert_int_equal(command->result.write.items[0].error, 0);
     gs_command_free(command);
 }
 
@@ -171,7 +171,7 @@ static void test_a_write_does_not_wait_for_a_version_that_is_too_old(void **stat
     }
     struct gs_command *command = give_patiently(fixture, &answered);
     assert_int_equal(answered, 1);
-    assert_int_equal(command->results[0].error, GS_EOLDREGION);
+    assert_int_equal(command->result.write.items[0].error, GS_EOLDREGION);
     gs_command_free(command);
 }
 
@@ -192,7 +192,7 @@ static bool counts_after_rollback(struct core_fixture *fixture) {
     struct gs_aggregate *nothing = gs_aggregate_new(NULL);
     struct gs_command *command = core_write_new(1, &answered);
     core_write_set(command, 0, "a", "[]");
-    struct gs_write_change *change = (struct gs_write_change *)command->writes[0].changes;
+    struct gs_write_change *change = (struct gs_write_change *)command->request.write.writes[0].changes;
     struct gs_op *ops = NULL;
     gs_core_visit(fixture->core, copy_a, (void *)&now);
     assert_int_equal(gs_aggregate_inverse(now, nothing, &command->arena, &ops, &change->op_count, NULL), 0);
@@ -201,12 +201,12 @@ static bool counts_after_rollback(struct core_fixture *fixture) {
     change->ops = ops;
     core_ask(fixture, command);
     core_settle(fixture);
-    assert_int_equal(command->results[0].error, 0);
+    assert_int_equal(command->result.write.items[0].error, 0);
     gs_command_free(command);
     gs_aggregate_free(now);
     gs_aggregate_free(nothing);
     command = give(fixture);
-    bool counted = !command->results[0].changes[0].skipped[0];
+    bool counted = !command->result.write.items[0].changes[0].skipped[0];
     gs_command_free(command);
     return counted;
 }
@@ -233,8 +233,8 @@ static void test_seasons_wait(void **state) {
     core_write_set(command, 0, "a", reset);
     core_ask(fixture, command);
     core_settle(fixture);
-    assert_int_equal(command->results[0].error, GS_EOLDREGION);
-    assert_string_equal(command->results[0].problem.field, "/ops/0/season");
+    assert_int_equal(command->result.write.items[0].error, GS_EOLDREGION);
+    assert_string_equal(command->result.write.items[0].problem.field, "/ops/0/season");
     gs_command_free(command);
     core_declare(fixture, 1, GS_FORM_SEASONS);
     core_write(fixture, "a", reset);
@@ -253,9 +253,9 @@ static void test_grants_wait(void **state) {
                    "{'op':'increment','path':'/n','by':5,'once':'gift'}]");
     core_ask(fixture, command);
     core_settle(fixture);
-    assert_int_equal(command->results[0].error, GS_EOLDREGION);
-    assert_string_equal(command->results[0].problem.field, "/ops/1/once");
-    assert_non_null(strstr(command->results[0].problem.detail, "region-1 "));
+    assert_int_equal(command->result.write.items[0].error, GS_EOLDREGION);
+    assert_string_equal(command->result.write.items[0].problem.field, "/ops/1/once");
+    assert_non_null(strstr(command->result.write.items[0].problem.detail, "region-1 "));
     gs_command_free(command);
     core_declare(fixture, 1, GS_FORM_GRANTS);
     core_write(fixture, "a",
@@ -281,7 +281,7 @@ static void test_a_rollback_goes_on_in_the_older_form(void **state) {
     core_ask(fixture, command);
     core_settle(fixture);
     assert_int_equal(answered, 1);
-    assert_int_equal(command->results[0].error, 0);
+    assert_int_equal(command->result.write.items[0].error, 0);
     gs_command_free(command);
     assert_shows(fixture, "a", "{'n':4}");
 }

@@ -33,7 +33,7 @@ static struct gs_command *ask(struct core_fixture *fixture, const char *id) {
     int answered = 0;
     struct gs_command *command = gs_command_new(GS_COMMAND_QUARANTINE);
     assert_non_null(command);
-    command->held_id = gs_slice_make(id, strlen(id));
+    command->request.quarantine.id = gs_slice_make(id, strlen(id));
     command->owner = &answered;
     core_ask(fixture, command);
     assert_int_equal(answered, 1);
@@ -67,7 +67,7 @@ static int write_release(struct core_fixture *fixture, const char *id, bool inte
     core_ask(fixture, command);
     core_settle(fixture);
     assert_int_equal(answered, 1);
-    int error = command->results[0].error;
+    int error = command->result.write.items[0].error;
     gs_command_free(command);
     return error;
 }
@@ -80,8 +80,8 @@ static void test_what_is_held_is_shown(void **state) {
     struct gs_command *command = ask(fixture, id);
     const char *json = (const char *)command->json.bytes;
     assert_int_equal(command->error, 0);
-    assert_int_equal(command->held_reason, GS_ESKEW);
-    assert_true(command->held_releasable);
+    assert_int_equal(command->result.quarantine.reason, GS_ESKEW);
+    assert_true(command->result.quarantine.releasable);
     assert_non_null(strstr(json, "\"reason\":\"clock\""));
     assert_non_null(strstr(json, "\"region\":\"region-0\""));
     assert_non_null(strstr(json, "\"firstSeq\":1,\"lastSeq\":1"));
@@ -262,8 +262,8 @@ static void test_an_over_claim_is_not_releasable(void **state) {
     assert_int_equal(core_stats(fixture).held, 1);
     id_of_held(fixture, id);
     struct gs_command *command = ask(fixture, id);
-    assert_int_equal(command->held_reason, GS_EOVERCLAIM);
-    assert_false(command->held_releasable);
+    assert_int_equal(command->result.quarantine.reason, GS_EOVERCLAIM);
+    assert_false(command->result.quarantine.releasable);
     gs_command_free(command);
     assert_int_equal(write_release(fixture, id, true), 0);
     core_settle(fixture);

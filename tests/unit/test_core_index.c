@@ -27,7 +27,7 @@ static void set_schema(struct core_fixture *fixture, const char *json) {
     core_ask(fixture, command);
     core_settle(fixture);
     assert_int_equal(answered, 1);
-    assert_int_equal(command->error != 0 ? command->error : command->results[0].error, 0);
+    assert_int_equal(command->error != 0 ? command->error : command->result.write.items[0].error, 0);
     gs_command_free(command);
 }
 
@@ -36,11 +36,11 @@ static struct gs_command *ask(struct core_fixture *fixture, const char *where, c
     struct gs_slice *filter = gs_arena_alloc(&command->arena, sizeof *filter);
     *filter = text_of(where);
     command->owner = answered;
-    command->list_type = text_of("t");
-    command->list_limit = 10;
-    command->list_where = filter;
-    command->list_where_count = where[0] != '\0' ? 1 : 0;
-    command->list_order = text_of(order);
+    command->request.list.type = text_of("t");
+    command->request.list.limit = 10;
+    command->request.list.where = filter;
+    command->request.list.where_count = where[0] != '\0' ? 1 : 0;
+    command->request.list.order = text_of(order);
     core_ask(fixture, command);
     return command;
 }

@@ -204,10 +204,10 @@ static int list(struct run *run, bool by_index, struct gs_buffer *out) {
     struct gs_buffer page = {0};
     struct gs_reader reader;
     assert_non_null(command);
-    command->list_type = text_of("t");
-    command->list_limit = IDS;
-    command->list_where = &where;
-    command->list_where_count = by_index ? 1 : 0;
+    command->request.list.type = text_of("t");
+    command->request.list.limit = IDS;
+    command->request.list.where = &where;
+    command->request.list.where_count = by_index ? 1 : 0;
     carry_out(run, command);
     int error = command->error;
     if (error == 0) {

@@ -94,8 +94,8 @@ static int try_to_spend(struct core_fixture *fixture, const char *id, char ret_d
     core_ask(fixture, command);
     core_settle(fixture);
     assert_int_equal(answered, 1);
-    int error = command->results[0].error;
-    snprintf(ret_detail, GS_PROBLEM_DETAIL_MAX, "%s", command->results[0].problem.detail);
+    int error = command->result.write.items[0].error;
+    snprintf(ret_detail, GS_PROBLEM_DETAIL_MAX, "%s", command->result.write.items[0].problem.detail);
     gs_command_free(command);
     return error;
 }

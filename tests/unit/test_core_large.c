@@ -238,7 +238,7 @@ static void test_others_write_while_a_board_is_emptied(void **state) {
     assert_int_equal(emptied, 0);
     core_settle(fixture);
     assert_int_equal(emptied, 1);
-    assert_int_equal(empty->results[0].error, 0);
+    assert_int_equal(empty->result.write.items[0].error, 0);
     const struct gs_cell *cell = gs_cell_find(fixture->core, gs_slice_make("t", 1), gs_slice_make("large", 5));
     assert_false(gs_aggregate_exists(cell->aggregate));
     gs_command_free(empty);

@@ -3,10 +3,10 @@
 #include "tests/unit/core_fixture.h"
 
 #include "node/core/core.h"
-#include "node/core/exchange/command.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/witness.h"
 #include "node/core/replica.h"
+#include "node/model/command.h"
 
 #include <stdio.h>
 
@@ -40,14 +40,15 @@ static char *read_ledger(struct core_fixture *fixture) {
     struct gs_buffer text = {0};
     struct gs_command *command = gs_command_new(GS_COMMAND_CONFLICTS);
     assert_non_null(command);
-    command->list_limit = GS_LEDGER_PAGE_MAX;
+    command->request.conflicts.limit = GS_LEDGER_PAGE_MAX;
     command->owner = &answered;
     core_ask(fixture, command);
     assert_int_equal(answered, 1);
     assert_int_equal(command->error, 0);
-    gs_buffer_printf(&text, "%llu recorded\n", (unsigned long long)command->conflict_recorded);
-    for (uint32_t i = 0; i < command->conflict_count; i++) {
-        gs_buffer_append(&text, command->conflicts[i].json.bytes, command->conflicts[i].json.length);
+    gs_buffer_printf(&text, "%llu recorded\n", (unsigned long long)command->result.conflicts.recorded);
+    for (uint32_t i = 0; i < command->result.conflicts.count; i++) {
+        gs_buffer_append(&text, command->result.conflicts.items[i].json.bytes,
+                         command->result.conflicts.items[i].json.length);
         gs_buffer_byte(&text, '\n');
     }
     gs_buffer_byte(&text, '\0');

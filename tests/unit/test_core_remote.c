@@ -95,8 +95,8 @@ static void test_a_known_origin_signs_every_batch(void **state) {
 
 static void assert_view_names(struct core_fixture *fixture, const char *text) {
     struct gs_command *command = core_read_a(fixture);
-    char *json = calloc(1, command->views[0]->json.length + 1);
-    memcpy(json, command->views[0]->json.bytes, command->views[0]->json.length);
+    char *json = calloc(1, command->result.read.views[0]->json.length + 1);
+    memcpy(json, command->result.read.views[0]->json.bytes, command->result.read.views[0]->json.length);
     if (strstr(json, text) == NULL) {
         fail_msg("no %s in %s", text, json);
     }
@@ -465,7 +465,7 @@ static void test_a_batch_from_the_future_is_held_until_it_is_due(void **state) {
     core_write_set(command, 0, "b", "[{'op':'set','path':'/x','value':1}]");
     core_ask(fixture, command);
     core_settle(fixture);
-    assert_int_equal(gs_hlc_ms(command->results[0].clock), CORE_NOW_MS); /* our clock has not moved */
+    assert_int_equal(gs_hlc_ms(command->result.write.items[0].clock), CORE_NOW_MS); /* our clock has not moved */
     gs_command_free(command);
     core_tick(fixture, 9999);
     assert_shows(fixture, "a", "");
@@ -486,7 +486,7 @@ static void test_a_batch_moves_the_clock(void **state) {
     core_write_set(command, 0, "b", "[{'op':'set','path':'/x','value':1}]");
     core_ask(fixture, command);
     core_settle(fixture);
-    assert_true(command->results[0].clock > fixture->authors[0].clock);
+    assert_true(command->result.write.items[0].clock > fixture->authors[0].clock);
     gs_command_free(command);
     gs_buffer_close(&record);
 }
@@ -594,9 +594,9 @@ static void test_a_request_known_from_elsewhere_is_replayed(void **state) {
     core_write_set(command, 0, "a", "[{'op':'increment','path':'/n','by':3}]")->idempotency = event.idempotency;
     core_ask(fixture, command);
     assert_int_equal(answered, 1);
-    assert_true(command->results[0].replayed);
-    assert_true(gs_origin_equal(&command->results[0].origin, &fixture->authors[0].origin));
-    assert_int_equal(command->results[0].changes[0].version, 1);
+    assert_true(command->result.write.items[0].replayed);
+    assert_true(gs_origin_equal(&command->result.write.items[0].origin, &fixture->authors[0].origin));
+    assert_int_equal(command->result.write.items[0].changes[0].version, 1);
     assert_shows(fixture, "a", "{'n':3}");
     gs_command_free(command);
     gs_buffer_close(&record);

@@ -28,7 +28,7 @@ static int open_fixture(void **state) {
     write->internal = true;
     core_ask(fixture, command);
     core_settle(fixture);
-    assert_int_equal(command->results[0].error, 0);
+    assert_int_equal(command->result.write.items[0].error, 0);
     gs_command_free(command);
     *state = fixture;
     return 0;
@@ -46,10 +46,10 @@ static int propose(struct core_fixture *fixture, const char *schema, uint32_t li
     struct gs_command *command = gs_command_new(GS_COMMAND_CONTRADICTIONS);
     assert_non_null(command);
     command->owner = &answered;
-    command->list_type = text_of("t");
-    command->list_limit = limit;
-    command->against.document = value_of(&command->arena, schema);
-    command->against.is_last = true;
+    command->request.contradictions.type = text_of("t");
+    command->request.contradictions.limit = limit;
+    command->request.contradictions.document = value_of(&command->arena, schema);
+    command->request.contradictions.is_last = true;
     core_ask(fixture, command);
     assert_int_equal(answered, 1);
     int error = command->error;

@@ -54,7 +54,7 @@ static bool ask(struct test *test, uint8_t number, const struct gs_idempotency_e
     int answered = 0;
     struct gs_command *command = core_write_new(1, &answered);
     core_write_set(command, 0, "a", "[{'op':'increment','path':'/n','by':1}]")->idempotency = key_of(number);
-    command->recalled = &recalled;
+    command->request.write.recalled = &recalled;
     core_ask(&test->core, command);
     collect(test);
     while (test->core.pending.number != 0) {
@@ -62,8 +62,8 @@ static bool ask(struct test *test, uint8_t number, const struct gs_idempotency_e
         collect(test);
     }
     assert_int_equal(answered, 1);
-    assert_int_equal(command->results[0].error, 0);
-    bool replayed = command->results[0].replayed;
+    assert_int_equal(command->result.write.items[0].error, 0);
+    bool replayed = command->result.write.items[0].replayed;
     gs_command_free(command);
     return replayed;
 }

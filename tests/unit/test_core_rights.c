@@ -158,9 +158,9 @@ static void refuse_transfer(struct core_fixture *fixture, const char *to, const 
     core_write_set(command, 0, "a", ops);
     core_ask(fixture, command);
     assert_int_equal(answered, 1);
-    assert_int_equal(command->results[0].error, GS_EINVAL);
-    assert_string_equal(command->results[0].problem.field, "/ops/1/to");
-    assert_non_null(strstr(command->results[0].problem.detail, detail));
+    assert_int_equal(command->result.write.items[0].error, GS_EINVAL);
+    assert_string_equal(command->result.write.items[0].problem.field, "/ops/1/to");
+    assert_non_null(strstr(command->result.write.items[0].problem.detail, detail));
     gs_command_free(command);
 }
 
@@ -172,8 +172,8 @@ static void test_regions_are_named_and_shown(void **state) {
     push(fixture, 0, "[{'op':'set','path':'/other','value':1}]");
     core_write(fixture, "a", "[" CREATE(5) ",{'op':'transfer','path':'/n','to':'region-0','by':2}]");
     struct gs_command *command = core_read_a(fixture);
-    char *json = calloc(1, command->views[0]->json.length + 1);
-    memcpy(json, command->views[0]->json.bytes, command->views[0]->json.length);
+    char *json = calloc(1, command->result.read.views[0]->json.length + 1);
+    memcpy(json, command->result.read.views[0]->json.bytes, command->result.read.views[0]->json.length);
     const char *rights = strstr(json, "\"rights\":{\"/n\":{\"bound\":0,\"regions\":{");
     assert_non_null(rights);
     assert_non_null(strstr(rights, "\"region-0\":2"));

@@ -30,15 +30,16 @@ static char *copy_json(struct gs_slice json) {
 /* The document of t/a as a reader gets it; the caller frees it. */
 static char *read_a(struct core_fixture *fixture) {
     struct gs_command *command = core_read_a(fixture);
-    char *json = copy_json(command->views[0]->json);
+    char *json = copy_json(command->result.read.views[0]->json);
     gs_command_free(command);
     return json;
 }
 
 static struct gs_command *ask_json(struct core_fixture *fixture, enum gs_command_kind kind, int *answered) {
     struct gs_command *command = gs_command_new(kind);
-    command->list_type = gs_slice_make("t", 1);
-    command->list_limit = 10;
+    if (kind == GS_COMMAND_LIST) {
+        command->request.list = (struct gs_list_request){.type = gs_slice_make("t", 1), .limit = 10};
+    }
     command->owner = answered;
     core_ask(fixture, command);
     return command;
@@ -102,10 +103,10 @@ static void test_entries_wait_for_the_disk(void **state) {
     const struct gs_entries_wanted wanted = {.from = 1, .limit = 1};
     const struct gs_read_key key = {.aggregate_type = gs_slice_make("t", 1), .aggregate_id = gs_slice_make("a", 1)};
     struct gs_command *read = gs_command_new(GS_COMMAND_READ);
-    read->keys = &key;
-    read->key_count = 1;
-    read->entries = &wanted;
-    read->entries_path = (struct gs_path){1, &board};
+    read->request.read.keys = &key;
+    read->request.read.count = 1;
+    read->request.read.entries = &wanted;
+    read->request.read.entries_path = (struct gs_path){1, &board};
     read->owner = &answered;
     core_ask(fixture, read);
     assert_int_equal(answered, 0);
@@ -113,8 +114,8 @@ static void test_entries_wait_for_the_disk(void **state) {
     assert_int_equal(answered, 1);
     char *json = copy_json(gs_slice_make(read->json.bytes, read->json.length));
     assert_string_equal(json, "{\"total\":1,\"entries\":[{\"rank\":1,\"member\":\"ada\",\"score\":2}]}");
-    assert_int_equal(read->views[0]->json.length, 0);
-    assert_true(read->views[0]->exists);
+    assert_int_equal(read->result.read.views[0]->json.length, 0);
+    assert_true(read->result.read.views[0]->exists);
     free(json);
     gs_command_free(write);
     gs_command_free(read);
@@ -135,14 +136,14 @@ static void test_some_fields_are_for_who_asks(void **state) {
     for (int some = 1; some >= 0; some--) {
         int answered = 0;
         struct gs_command *read = gs_command_new(GS_COMMAND_READ);
-        read->keys = &key;
-        read->key_count = 1;
-        read->fields = (struct gs_view_fields){.paths = &path, .count = some ? 1 : 0};
+        read->request.read.keys = &key;
+        read->request.read.count = 1;
+        read->request.read.fields = (struct gs_view_fields){.paths = &path, .count = some ? 1 : 0};
         read->owner = &answered;
         core_ask(fixture, read);
         assert_int_equal(answered, 1);
         assert_int_equal(fixture->update.publish_count, some ? 0 : 1);
-        char *json = copy_json(read->views[0]->json);
+        char *json = copy_json(read->result.read.views[0]->json);
         assert_non_null(strstr(json, "\"name\":\"Ada\""));
         assert_int_equal(strstr(json, "\"x\":") == NULL, some);
         free(json);

@@ -166,7 +166,7 @@ static void test_writes_wait_for_every_key(void **state) {
     assert_int_equal(answered, 0);
     core_settle(fixture);
     assert_int_equal(answered, 1);
-    assert_int_equal(command->results[0].seq, 3);
+    assert_int_equal(command->result.write.items[0].seq, 3);
     assert_int_equal(core_stats(fixture).incarnations, 0);
     gs_command_free(command);
 }
@@ -214,8 +214,8 @@ static void test_a_node_that_reaches_nobody_takes_a_new_incarnation(void **state
     core_settle(fixture);
     assert_int_equal(answered, 1);
     assert_int_equal(core_stats(fixture).incarnations, 1);
-    assert_int_equal(command->results[0].seq, 1);
-    assert_false(gs_origin_equal(&command->results[0].origin, &head.origin));
+    assert_int_equal(command->result.write.items[0].seq, 1);
+    assert_false(gs_origin_equal(&command->result.write.items[0].origin, &head.origin));
     assert_shows(fixture, "a", "{'n':7}");
     gs_command_free(command);
 }

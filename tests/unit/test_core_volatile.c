@@ -19,7 +19,7 @@ static void declare(struct core_fixture *fixture, const char *schema) {
     write->internal = true;
     core_ask(fixture, command);
     core_settle(fixture);
-    assert_int_equal(command->results[0].error, 0);
+    assert_int_equal(command->result.write.items[0].error, 0);
     gs_command_free(command);
 }
 
@@ -66,14 +66,14 @@ static int write_now(struct core_fixture *fixture, const char *id, const char *o
     struct gs_command *command = core_write_new(1, &answered);
     core_write_set(command, 0, id, ops);
     write_all(fixture, command, &answered);
-    int error = command->error != 0 ? command->error : command->results[0].error;
+    int error = command->error != 0 ? command->error : command->result.write.items[0].error;
     gs_command_free(command);
     return error;
 }
 
 static struct gs_view *read_now(struct core_fixture *fixture) {
     struct gs_command *command = core_read_a(fixture);
-    struct gs_view *view = gs_view_retain(command->views[0]);
+    struct gs_view *view = gs_view_retain(command->result.read.views[0]);
     gs_command_free(command);
     return view;
 }
@@ -260,7 +260,7 @@ static void test_a_deletion_keeps_older_states_away(void **state) {
     struct gs_write *write = core_write_set(command, 0, "a", "[]");
     ((struct gs_write_change *)write->changes)->kind = GS_WRITE_DELETE;
     write_all(fixture, command, &answered);
-    assert_int_equal(command->results[0].error, 0);
+    assert_int_equal(command->result.write.items[0].error, 0);
     gs_command_free(command);
     assert_reads(fixture, "");
     say(fixture, (struct said){.number = 1, .id = "a", .value = 2, .written_ms = fixture->now_ms - 5, .left_ms = 5000});
@@ -452,7 +452,7 @@ static void test_no_event_has_both(void **state) {
     write->changes = changes;
     write->change_count = 2;
     write_all(fixture, command, &answered);
-    assert_int_equal(command->results[0].error, GS_EVOLATILE);
+    assert_int_equal(command->result.write.items[0].error, GS_EVOLATILE);
     gs_command_free(command);
     assert_reads(fixture, "");
 
@@ -460,9 +460,9 @@ static void test_no_event_has_both(void **state) {
     command = core_write_new(2, &answered);
     set_type(core_write_set(command, 0, "b", "[{'op':'set','path':'/x','value':1}]"), "durable");
     core_write_set(command, 1, "a", "[{'op':'set','path':'/x','value':1}]");
-    command->atomic = true;
+    command->request.write.atomic = true;
     core_ask(fixture, command);
-    assert_int_equal(command->results[1].error, GS_EVOLATILE);
+    assert_int_equal(command->result.write.items[1].error, GS_EVOLATILE);
     gs_command_free(command);
     assert_reads(fixture, "");
 
@@ -472,8 +472,8 @@ static void test_no_event_has_both(void **state) {
     core_write_set(command, 1, "a", "[{'op':'set','path':'/x','value':1}]");
     core_ask(fixture, command);
     core_settle(fixture);
-    assert_int_equal(command->results[0].error, 0);
-    assert_int_equal(command->results[1].error, 0);
+    assert_int_equal(command->result.write.items[0].error, 0);
+    assert_int_equal(command->result.write.items[1].error, 0);
     gs_command_free(command);
     assert_reads(fixture, "\"x\":1");
     assert_shows(fixture, "b", "{'x':1}");
@@ -488,9 +488,9 @@ static void test_all_or_none(void **state) {
         core_write_set(command, 1, "a", "[{'op':'increment','path':'/x','by':1},{'op':'require','path':'/x','min':2}]");
         core_write_set(command, 2, "b",
                        wrong ? "[{'op':'require','path':'/x','min':9}]" : "[{'op':'set','path':'/x','value':1}]");
-        command->atomic = true;
+        command->request.write.atomic = true;
         write_all(fixture, command, &answered);
-        assert_int_equal(command->results[2].error, wrong ? GS_EGUARD : 0);
+        assert_int_equal(command->result.write.items[2].error, wrong ? GS_EGUARD : 0);
         gs_command_free(command);
         assert_reads(fixture, wrong ? "" : "\"x\":2");
     }
@@ -503,9 +503,9 @@ static void test_what_needs_a_log_is_refused(void **state) {
     struct gs_write *write = core_write_set(command, 0, "a", "[{'op':'increment','path':'/x','by':1}]");
     write->idempotency.present = true;
     write_all(fixture, command, &answered);
-    assert_int_equal(command->results[0].error, GS_EVOLATILE);
+    assert_int_equal(command->result.write.items[0].error, GS_EVOLATILE);
     write->idempotency.present = false;
-    command->stored_in = 1;
+    command->request.write.stored_in = 1;
     core_ask(fixture, command);
     assert_int_equal(command->error, GS_EVOLATILE);
     gs_command_free(command);
@@ -531,7 +531,7 @@ static void test_rights_are_everybodys(void **state) {
     change.document = gs_slice_make("\x80", 1);
     write->changes = &change;
     write_all(fixture, command, &answered);
-    assert_int_equal(command->results[0].error, 0);
+    assert_int_equal(command->result.write.items[0].error, 0);
     gs_command_free(command);
     assert_reads(fixture, "\"state\":{}");
 }

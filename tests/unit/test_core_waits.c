@@ -88,7 +88,7 @@ static void assert_rights_asked(const struct core_fixture *fixture, uint32_t aut
 static void assert_answer(const struct gs_command *command, int answered, int error) {
     assert_int_equal(answered, 1);
     assert_int_equal(command->error, 0);
-    assert_int_equal(command->results[0].error, error);
+    assert_int_equal(command->result.write.items[0].error, error);
 }
 
 static void test_rights_are_asked_for_and_come(void **state) {
@@ -97,7 +97,7 @@ static void test_rights_are_asked_for_and_come(void **state) {
     push(fixture, 0, CREATE(10));
     core_settle(fixture);
     struct gs_command *command = ask_for(TAKE(3), &answered);
-    struct gs_write_change *change = (struct gs_write_change *)command->writes[0].changes;
+    struct gs_write_change *change = (struct gs_write_change *)command->request.write.writes[0].changes;
     change->precondition = (struct gs_precondition){.has_version = true, .version = 1}; /* before the rights came */
     core_ask(fixture, command);
     assert_rights_asked(fixture, 0, 3, 0);
@@ -112,7 +112,7 @@ static void test_rights_are_asked_for_and_come(void **state) {
     assert_int_equal(answered, 0); /* not before it is stored */
     core_settle(fixture);
     assert_answer(command, answered, 0);
-    assert_int_equal(command->results[0].changes[0].version, 4);
+    assert_int_equal(command->result.write.items[0].changes[0].version, 4);
     assert_shows(fixture, "a", "{'n':7}");
     gs_command_free(command);
 }
@@ -123,7 +123,7 @@ static void assert_refused(struct core_fixture *fixture, const char *ops, const 
     core_ask(fixture, command);
     assert_answer(command, answered, GS_EBOUND);
     assert_rights_asked(fixture, 0, 0, 0);
-    assert_non_null(strstr(command->results[0].problem.detail, detail));
+    assert_non_null(strstr(command->result.write.items[0].problem.detail, detail));
     gs_command_free(command);
 }
 
@@ -193,9 +193,9 @@ static void test_a_batch_goes_on_where_it_stopped(void **state) {
     give(fixture, 0, 4);
     core_settle(fixture);
     assert_answer(command, answered, 0);
-    assert_int_equal(command->results[1].error, 0);
-    assert_int_equal(command->results[2].error, 0);
-    assert_int_equal(command->results[2].changes[0].version, 5);
+    assert_int_equal(command->result.write.items[1].error, 0);
+    assert_int_equal(command->result.write.items[2].error, 0);
+    assert_int_equal(command->result.write.items[2].changes[0].version, 5);
     assert_shows(fixture, "a", "{'n':6,'x':2}");
     gs_command_free(command);
 }
@@ -207,21 +207,21 @@ static void test_a_deletion_asks_nobody(void **state) {
     push(fixture, 0, CREATE(10));
     core_settle(fixture);
     struct gs_command *command = ask_for(TAKE(1), &answered);
-    ((struct gs_write_change *)command->writes[0].changes)->kind = GS_WRITE_DELETE;
+    ((struct gs_write_change *)command->request.write.writes[0].changes)->kind = GS_WRITE_DELETE;
     core_ask(fixture, command);
     assert_rights_asked(fixture, 0, 0, 0);
     core_settle(fixture);
     assert_answer(command, answered, 0);
     gs_command_free(command);
     command = core_read_a(fixture);
-    assert_true(command->views[0]->exists);
+    assert_true(command->result.read.views[0]->exists);
     gs_command_free(command);
     give(fixture, 0, 10);
     core_settle(fixture);
     core_tick(fixture, 100);
     core_settle(fixture);
     command = core_read_a(fixture);
-    assert_false(command->views[0]->exists);
+    assert_false(command->result.read.views[0]->exists);
     gs_command_free(command);
 }
 
@@ -245,8 +245,8 @@ static void be_asked(struct core_fixture *fixture, uint32_t author, int64_t by, 
 
 static void assert_rights(struct core_fixture *fixture, const char *rights) {
     struct gs_command *command = core_read_a(fixture);
-    char *json = calloc(1, command->views[0]->json.length + 1);
-    memcpy(json, command->views[0]->json.bytes, command->views[0]->json.length);
+    char *json = calloc(1, command->result.read.views[0]->json.length + 1);
+    memcpy(json, command->result.read.views[0]->json.bytes, command->result.read.views[0]->json.length);
     if (strstr(json, rights) == NULL) {
         fail_msg("%s is not in %s", rights, json);
     }
@@ -346,10 +346,10 @@ static void test_a_write_is_stored_elsewhere(void **state) {
     int answered = 0;
     int count = 0;
     struct gs_command *command = ask_for("[{'op':'set','path':'/x','value':1}]", &answered);
-    command->stored_in = 3;
+    command->request.write.stored_in = 3;
     core_ask(fixture, command);
     core_settle(fixture);
-    uint64_t seq = command->results[0].seq;
+    uint64_t seq = command->result.write.items[0].seq;
     struct gs_ask_message asked = find_asked(fixture, 1, GS_MESSAGE_STORED, &count);
     assert_int_equal(count, 1);
     assert_true(asked.stored.asks);
@@ -368,21 +368,21 @@ static void test_it_is_not_stored_in_time(void **state) {
     gs_origin self = gs_core_origin(fixture->core);
     int answered = 0;
     struct gs_command *command = ask_for("[{'op':'set','path':'/x','value':1}]", &answered);
-    command->stored_in = 3;
+    command->request.write.stored_in = 3;
     core_ask(fixture, command);
     core_settle(fixture);
-    say_stored(fixture, 0, false, &self, command->results[0].seq);
+    say_stored(fixture, 0, false, &self, command->result.write.items[0].seq);
     core_tick(fixture, 999);
     core_settle(fixture);
     assert_int_equal(answered, 0);
     core_tick(fixture, 1);
     assert_int_equal(answered, 1);
     assert_int_equal(command->error, GS_ENOTSTORED);
-    assert_int_equal(command->stored_count, 2);
+    assert_int_equal(command->result.write.stored_count, 2);
     assert_shows(fixture, "a", "{'x':1}");
     gs_command_free(command);
     command = ask_for("[{'op':'set','path':'/x','value':2}]", &answered);
-    command->stored_in = 5; /* there are four */
+    command->request.write.stored_in = 5; /* there are four */
     core_ask(fixture, command);
     assert_int_equal(command->error, GS_EINVAL);
     assert_shows(fixture, "a", "{'x':1}");
@@ -396,7 +396,7 @@ static uint32_t count_copies(struct core_fixture *fixture, enum comeback comebac
     gs_origin self = gs_core_origin(fixture->core);
     int answered = 0;
     struct gs_command *command = ask_for("[{'op':'set','path':'/x','value':2}]", &answered);
-    command->stored_in = 4;
+    command->request.write.stored_in = 4;
     core_ask(fixture, command);
     core_settle(fixture);
     struct gs_head head = *gs_vector_find(gs_core_stored(fixture->core), &self);
@@ -423,7 +423,7 @@ static uint32_t count_copies(struct core_fixture *fixture, enum comeback comebac
     core_tick(fixture, 1000);
     assert_int_equal(answered, 1);
     assert_int_equal(command->error, GS_ENOTSTORED);
-    uint32_t count = command->stored_count;
+    uint32_t count = command->result.write.stored_count;
     gs_command_free(command);
     return count;
 }
@@ -467,9 +467,9 @@ static void check_if_match(struct core_fixture *fixture, const char *between, in
     core_settle(fixture);
     struct gs_command *read = core_read_a(fixture);
     struct gs_command *command = ask_for(TAKE(3), &answered);
-    struct gs_write_change *change = (struct gs_write_change *)command->writes[0].changes;
+    struct gs_write_change *change = (struct gs_write_change *)command->request.write.writes[0].changes;
     change->precondition.has_etag = true;
-    memcpy(change->precondition.etag, read->views[0]->etag, GS_ETAG_SIZE);
+    memcpy(change->precondition.etag, read->result.read.views[0]->etag, GS_ETAG_SIZE);
     core_ask(fixture, command);
     give(fixture, 0, 2);
     if (between != NULL) {

@@ -37,7 +37,7 @@ static struct gs_command *ask_if(struct core_fixture *fixture, const char *id, s
 
 static void assert_if(struct core_fixture *fixture, const char *id, struct gs_precondition wanted, int error) {
     struct gs_command *command = ask_if(fixture, id, wanted);
-    const struct gs_write_result *result = &command->results[0];
+    const struct gs_write_result *result = &command->result.write.items[0];
     assert_int_equal(result->error, error);
     assert_int_equal(result->has_current_version, error != 0);
     gs_command_free(command);
@@ -53,10 +53,10 @@ static void test_a_write_is_answered_when_it_is_stored(void **state) {
     assert_int_equal(gs_core_stored(fixture->core)->count, 0);
     core_store(fixture, 0);
     assert_int_equal(answered, 1);
-    assert_int_equal(command->results[0].seq, 1);
-    assert_int_equal(command->results[0].changes[0].version, 1);
-    assert_true(command->results[0].changes[0].created);
-    assert_string_equal(command->results[0].changes[0].vector_json, "{\"home\":1}");
+    assert_int_equal(command->result.write.items[0].seq, 1);
+    assert_int_equal(command->result.write.items[0].changes[0].version, 1);
+    assert_true(command->result.write.items[0].changes[0].created);
+    assert_string_equal(command->result.write.items[0].changes[0].vector_json, "{\"home\":1}");
     assert_int_equal(fixture->update.publish_count, 1);
     gs_command_free(command);
 }
@@ -84,7 +84,7 @@ static void test_existence_is_checked(void **state) {
 static void read_etag(struct core_fixture *fixture, struct gs_precondition *ret_wanted) {
     struct gs_command *command = core_read_a(fixture);
     ret_wanted->has_etag = true;
-    memcpy(ret_wanted->etag, command->views[0]->etag, GS_ETAG_SIZE);
+    memcpy(ret_wanted->etag, command->result.read.views[0]->etag, GS_ETAG_SIZE);
     gs_command_free(command);
 }
 
@@ -120,15 +120,15 @@ static struct gs_command *ask_keyed(struct core_fixture *fixture, uint32_t write
 static void test_a_retry_gets_the_first_answer(void **state) {
     struct core_fixture *fixture = *state;
     struct gs_command *first = ask_keyed(fixture, 2, 1, 1);
-    assert_int_equal(first->results[1].seq, 2);
+    assert_int_equal(first->result.write.items[1].seq, 2);
     core_write(fixture, "a", ONE_MORE);
     for (int i = 0; i < 2; i++) {
         struct gs_command *again = ask_keyed(fixture, 2, 1, 1);
         for (uint32_t j = 0; j < 2; j++) {
-            assert_true(again->results[j].replayed);
-            assert_int_equal(again->results[j].seq, first->results[j].seq);
-            assert_int_equal(again->results[j].clock, first->results[j].clock);
-            assert_int_equal(again->results[j].changes[0].version, j + 1);
+            assert_true(again->result.write.items[j].replayed);
+            assert_int_equal(again->result.write.items[j].seq, first->result.write.items[j].seq);
+            assert_int_equal(again->result.write.items[j].clock, first->result.write.items[j].clock);
+            assert_int_equal(again->result.write.items[j].changes[0].version, j + 1);
         }
         gs_command_free(again);
         core_restart(fixture);
@@ -148,8 +148,8 @@ static void test_a_retry_waits_for_the_first_attempt(void **state) {
     assert_int_equal(answered, 0);
     core_store(fixture, 0);
     assert_int_equal(answered, 2);
-    assert_false(first->results[0].replayed);
-    assert_true(again->results[0].replayed);
+    assert_false(first->result.write.items[0].replayed);
+    assert_true(again->result.write.items[0].replayed);
     assert_int_equal(fixture->pending.number, 0);
     gs_command_free(first);
     gs_command_free(again);
@@ -170,8 +170,8 @@ static void test_a_refusal_waits_for_what_it_speaks_of(void **state) {
     assert_int_equal(answered[1], 0);
     core_store(fixture, 0);
     assert_int_equal(answered[1], 1);
-    assert_int_equal(second->results[0].error, GS_EVERSIONCONFLICT);
-    assert_int_equal(second->results[0].current_version, 1);
+    assert_int_equal(second->result.write.items[0].error, GS_EVERSIONCONFLICT);
+    assert_int_equal(second->result.write.items[0].current_version, 1);
     gs_command_free(first);
     gs_command_free(second);
 }
@@ -180,11 +180,11 @@ static void test_a_key_serves_one_request(void **state) {
     struct core_fixture *fixture = *state;
     gs_command_free(ask_keyed(fixture, 1, 1, 1));
     struct gs_command *other = ask_keyed(fixture, 1, 1, 2);
-    assert_int_equal(other->results[0].error, GS_EIDEMPOTENCY);
+    assert_int_equal(other->result.write.items[0].error, GS_EIDEMPOTENCY);
     gs_command_free(other);
     struct gs_command *free_key = ask_keyed(fixture, 1, 2, 2);
-    assert_int_equal(free_key->results[0].error, 0);
-    assert_false(free_key->results[0].replayed);
+    assert_int_equal(free_key->result.write.items[0].error, 0);
+    assert_false(free_key->result.write.items[0].replayed);
     gs_command_free(free_key);
     assert_shows(fixture, "a", "{'n':2}");
 }
@@ -196,11 +196,11 @@ static void test_keys_expire(void **state) {
     core_link(fixture, 0, NULL, 0);
     core_tell_time(fixture, 0, fixture->now_ms); /* somebody agrees that it is so late */
     struct gs_command *again = ask_keyed(fixture, 1, 1, 1);
-    assert_true(again->results[0].replayed);
+    assert_true(again->result.write.items[0].replayed);
     gs_command_free(again);
     core_tick(fixture, 1);
     again = ask_keyed(fixture, 1, 1, 1);
-    assert_false(again->results[0].replayed);
+    assert_false(again->result.write.items[0].replayed);
     gs_command_free(again);
 }
 
@@ -211,7 +211,7 @@ static struct gs_command *ask_atomic(struct core_fixture *fixture, const char *l
     core_write_set(command, 0, "a", ONE_MORE);
     core_write_set(command, 1, "a", ONE_MORE);
     core_write_set(command, 2, "b", last);
-    command->atomic = true;
+    command->request.write.atomic = true;
     core_ask(fixture, command);
     core_settle(fixture);
     assert_int_equal(answered, 1);
@@ -222,8 +222,8 @@ static void test_atomic_is_all(void **state) {
     struct core_fixture *fixture = *state;
     struct gs_command *command = ask_atomic(fixture, ONE_MORE);
     for (uint32_t i = 0; i < 3; i++) {
-        assert_int_equal(command->results[i].error, 0);
-        assert_int_equal(command->results[i].seq, i + 1);
+        assert_int_equal(command->result.write.items[i].error, 0);
+        assert_int_equal(command->result.write.items[i].seq, i + 1);
     }
     assert_int_equal(fixture->disk_count, 1);
     assert_shows(fixture, "a", "{'n':2}");
@@ -235,7 +235,7 @@ static void test_atomic_is_nothing(void **state) {
     struct core_fixture *fixture = *state;
     core_write(fixture, "b", ONE_MORE);
     struct gs_command *command = ask_atomic(fixture, REFUSED);
-    assert_int_equal(command->results[2].error, GS_ETYPE);
+    assert_int_equal(command->result.write.items[2].error, GS_ETYPE);
     assert_shows(fixture, "a", "");
     assert_shows(fixture, "b", "{'n':1}");
     assert_int_equal(fixture->disk_count, 1);
@@ -245,8 +245,8 @@ static void test_atomic_is_nothing(void **state) {
     core_write_set(next, 0, "a", ONE_MORE);
     core_ask(fixture, next);
     core_settle(fixture);
-    assert_int_equal(next->results[0].seq, 2); /* no number was used up, and no time */
-    assert_int_equal(gs_hlc_ms(next->results[0].clock), CORE_NOW_MS);
+    assert_int_equal(next->result.write.items[0].seq, 2); /* no number was used up, and no time */
+    assert_int_equal(gs_hlc_ms(next->result.write.items[0].clock), CORE_NOW_MS);
     gs_command_free(next);
 }
 
@@ -262,10 +262,10 @@ static void test_atomic_counts_its_own_gains(void **state) {
     write->internal = true;
     core_ask(fixture, command);
     core_settle(fixture);
-    assert_int_equal(command->results[0].error, 0);
+    assert_int_equal(command->result.write.items[0].error, 0);
     gs_command_free(command);
     command = ask_atomic(fixture, ONE_MORE);
-    assert_int_equal(command->results[1].error, GS_ERULE);
+    assert_int_equal(command->result.write.items[1].error, GS_ERULE);
     assert_shows(fixture, "a", "");
     assert_shows(fixture, "b", "");
     gs_command_free(command);
@@ -284,10 +284,10 @@ static void test_atomic_preconditions_see_the_writes_before(void **state) {
     core_write_set(command, 0, "a", ONE_MORE);
     struct gs_write *second = core_write_set(command, 1, "a", ONE_MORE);
     ((struct gs_write_change *)second->changes)->precondition = wanted;
-    command->atomic = true;
+    command->request.write.atomic = true;
     core_ask(fixture, command);
     core_settle(fixture);
-    assert_int_equal(command->results[1].error, GS_EPRECONDITION);
+    assert_int_equal(command->result.write.items[1].error, GS_EPRECONDITION);
     assert_shows(fixture, "a", "{'n':1}");
     gs_command_free(command);
 }
@@ -296,14 +296,14 @@ static void test_atomic_preconditions_see_the_writes_before(void **state) {
 static void test_atomic_with_a_used_key_is_nothing(void **state) {
     struct core_fixture *fixture = *state;
     struct gs_command *first = ask_keyed(fixture, 1, 1, 1);
-    assert_int_equal(first->results[0].error, 0);
+    assert_int_equal(first->result.write.items[0].error, 0);
     int answered = 0;
     struct gs_command *second = new_keyed(2, 1, 2, &answered);
-    second->atomic = true;
+    second->request.write.atomic = true;
     core_ask(fixture, second);
     core_settle(fixture);
     assert_int_equal(answered, 1);
-    assert_int_equal(second->results[0].error, GS_EIDEMPOTENCY);
+    assert_int_equal(second->result.write.items[0].error, GS_EIDEMPOTENCY);
     assert_shows(fixture, "a", "{'n':1}");
     gs_command_free(first);
     gs_command_free(second);
@@ -332,7 +332,7 @@ static void test_atomic_finds_room_for_all_its_data_or_waits(void **state) {
     for (uint32_t i = 0; i < MANY + 2; i++) {
         uint32_t writes = i == MANY + 1 ? 2 : 1;
         commands[i] = core_write_new(writes, &answered[i]);
-        commands[i]->atomic = true;
+        commands[i]->request.write.atomic = true;
         for (uint32_t j = 0; j < writes; j++) {
             core_write_set(commands[i], j, "a", ONE_MORE)->detached = make_detached(commands[i], i == 0 ? 1 : 800000);
         }
@@ -341,8 +341,8 @@ static void test_atomic_finds_room_for_all_its_data_or_waits(void **state) {
     core_settle(fixture);
     for (uint32_t i = 0; i < MANY + 2; i++) {
         assert_int_equal(answered[i], 1);
-        for (uint32_t j = 0; j < commands[i]->write_count; j++) {
-            assert_int_equal(commands[i]->results[j].error, 0);
+        for (uint32_t j = 0; j < commands[i]->request.write.count; j++) {
+            assert_int_equal(commands[i]->result.write.items[j].error, 0);
         }
         gs_command_free(commands[i]);
     }
@@ -359,8 +359,8 @@ static void test_an_event_names_an_aggregate_once(void **state) {
     write->change_count = 2;
     core_ask(fixture, command);
     assert_int_equal(answered, 1);
-    assert_int_equal(command->results[0].error, GS_EINVAL);
-    assert_string_equal(command->results[0].problem.field, "/changes");
+    assert_int_equal(command->result.write.items[0].error, GS_EINVAL);
+    assert_string_equal(command->result.write.items[0].problem.field, "/changes");
     assert_int_equal(fixture->pending.number, 0);
     write->change_count = 1;
     gs_command_free(command);
@@ -370,7 +370,7 @@ static void test_an_event_names_an_aggregate_once(void **state) {
 static void fail_three(struct core_fixture *fixture, struct gs_command *commands[3], int answered[3]) {
     for (uint32_t i = 0; i < 3; i++) {
         commands[i] = core_write_new(i == 2 ? GS_BATCH_EVENTS_MAX : 1, &answered[i]);
-        for (uint32_t j = 0; j < commands[i]->write_count; j++) {
+        for (uint32_t j = 0; j < commands[i]->request.write.count; j++) {
             core_write_set(commands[i], j, "a", ONE_MORE);
         }
         core_ask(fixture, commands[i]);
@@ -416,7 +416,7 @@ static void test_waiting_writes_keep_their_order(void **state) {
     uint64_t seq = 0;
     for (uint32_t i = 0; i < WAITING; i++) {
         assert_int_equal(answered[i], 1);
-        assert_int_equal(commands[i]->results[0].seq, seq + 1);
+        assert_int_equal(commands[i]->result.write.items[0].seq, seq + 1);
         seq += sizes[i];
         gs_command_free(commands[i]);
     }
@@ -481,8 +481,8 @@ static void test_anything_can_be_emptied(void **state) {
     core_settle(fixture);
     assert_int_equal(answered, 1);
     assert_int_equal(command->error, 0);
-    assert_int_equal(command->results[0].error, 0);
-    assert_in_range(command->results[0].seq, MEMBERS / GS_OPS_PER_EVENT_MAX + 8, 100);
+    assert_int_equal(command->result.write.items[0].error, 0);
+    assert_in_range(command->result.write.items[0].seq, MEMBERS / GS_OPS_PER_EVENT_MAX + 8, 100);
     gs_command_free(command);
     assert_shows(fixture, "a", "{'b':[]}");
     core_restart(fixture);
@@ -517,8 +517,8 @@ static void test_much_is_deleted_beside_others(void **state) {
     core_ask(fixture, command);
     core_settle(fixture);
     assert_int_equal(answered, 1);
-    assert_int_equal(command->results[0].error, 0);
-    assert_in_range(command->results[0].seq, MEMBERS / GS_OPS_PER_EVENT_MAX + 8, 100);
+    assert_int_equal(command->result.write.items[0].error, 0);
+    assert_in_range(command->result.write.items[0].seq, MEMBERS / GS_OPS_PER_EVENT_MAX + 8, 100);
     gs_command_free(command);
     gs_aggregate_free(base);
     assert_shows(fixture, "a", "{'b':[{'member':'new','score':7}]}");

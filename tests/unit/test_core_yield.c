@@ -18,7 +18,7 @@ static struct gs_command *begin(struct core_fixture *fixture, bool atomic, int *
     assert_int_equal(core_start(fixture), 0);
     fixture->core->config.busy_us = busy_us;
     struct gs_command *batch = core_write_new(WRITES, answered);
-    batch->atomic = atomic;
+    batch->request.write.atomic = atomic;
     for (uint32_t i = 0; i < WRITES; i++) {
         core_write_set(batch, i, "a", one);
     }
@@ -39,7 +39,7 @@ static void test_another_write_passes(void **state) {
     core_settle(&fixture);
     assert_int_equal(answered, 1);
     for (uint32_t i = 0; i < WRITES; i++) {
-        assert_int_equal(batch->results[i].changes[0].version, i < 3 ? i + 1 : i + 2);
+        assert_int_equal(batch->result.write.items[i].changes[0].version, i < 3 ? i + 1 : i + 2);
     }
     gs_command_free(batch);
     core_close(&fixture);
@@ -71,7 +71,7 @@ static void test_a_begun_batch_is_uncertain_without_the_store(void **state) {
 
 static struct gs_command *ask_atomic(struct core_fixture *fixture, uint32_t writes, int *answered) {
     struct gs_command *command = core_write_new(writes, answered);
-    command->atomic = true;
+    command->request.write.atomic = true;
     for (uint32_t i = 0; i < writes; i++) {
         core_write_set(command, i, "b", one);
     }

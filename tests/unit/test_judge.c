@@ -1,7 +1,7 @@
 /* The judge over a log whose records cannot be read. */
 #include "node/verdicts/judge.h"
 
-#include "node/core/exchange/verdicts.h"
+#include "node/model/verdicts.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -35,15 +35,15 @@ static uint64_t run_round(struct gs_judge *judge, uint64_t now_ms) {
     struct gs_history_reader reader = {.methods = &methods};
     struct gs_command *command = gs_judge_begin(judge);
     assert_non_null(command);
-    command->origins = &name;
-    command->origin_count = 1;
-    command->verdicts->instance = 1;
-    command->verdicts->has_schemas = true;
-    command->verdicts->now_ms = now_ms;
-    command->verdicts->stored_position = RECORDS;
-    command->verdicts->origins = &facts;
+    command->result.origins.names = &name;
+    command->result.origins.count = 1;
+    command->request.origins.verdicts->instance = 1;
+    command->request.origins.verdicts->has_schemas = true;
+    command->request.origins.verdicts->now_ms = now_ms;
+    command->request.origins.verdicts->stored_position = RECORDS;
+    command->request.origins.verdicts->origins = &facts;
     assert_null(gs_judge_step(judge, &reader));
-    return command->verdicts->position;
+    return command->request.origins.verdicts->position;
 }
 
 static void test_lasting_damage_is_reported_once_and_passed(void **state) {

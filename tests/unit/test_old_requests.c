@@ -102,12 +102,12 @@ static uint32_t count_known(const struct fixture *fixture, uint32_t first, uint3
         struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
         const struct gs_write writes[] = {{.idempotency = {.present = false}}, {.idempotency = key_of(i)}};
         assert_non_null(command);
-        command->writes = writes;
-        command->write_count = 2;
+        command->request.write.writes = writes;
+        command->request.write.count = 2;
         gs_old_requests_recall(fixture->requests, command);
-        if (command->recalled != NULL) {
-            const struct gs_idempotency_entry *entry = command->recalled[1];
-            assert_null(command->recalled[0]);
+        if (command->request.write.recalled != NULL) {
+            const struct gs_idempotency_entry *entry = command->request.write.recalled[1];
+            assert_null(command->request.write.recalled[0]);
             assert_int_equal(entry->seq, i);
             assert_int_equal(entry->versions[0], 3 * (uint64_t)i);
             known++;

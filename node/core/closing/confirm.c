@@ -148,6 +148,7 @@ int gs_confirm_disk(struct gs_core *core, bool *ret_done, struct gs_problem *pro
 }
 
 int gs_confirm_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    GS_ASSERT_KIND(command, GS_COMMAND_CONFIRM_DISK);
     bool done = false;
     if (core->mode.store_away) {
         return gs_away_answer(command, update);

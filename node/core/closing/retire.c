@@ -49,12 +49,12 @@ static const struct gs_trust_entry *find_live(const struct gs_core *core, struct
 static int refuse(struct gs_command *command, int code, const char *field, struct gs_slice region, const char *why) {
     int length = region.length < 64 ? (int)region.length : 64;
     const char *name = (const char *)region.bytes;
-    return gs_problem_set(&command->retire.problem, code, field, "\"%.*s\" %s", length, name, why);
+    return gs_problem_set(&command->result.retire.problem, code, field, "\"%.*s\" %s", length, name, why);
 }
 
 static int check(const struct gs_core *core, struct gs_command *command, const struct gs_trust_entry **ret_heir) {
-    struct gs_slice region = command->retire.region;
-    struct gs_slice heir = command->retire.heir;
+    struct gs_slice region = command->request.retire.region;
+    struct gs_slice heir = command->request.retire.heir;
     const struct gs_trust_entry *own = gs_trust_find_key(core->config.trust, &core->config.keys.public_key);
     bool known = false;
     const struct gs_trust_entry *entry = find_live(core, region, &known);
@@ -102,14 +102,15 @@ static int write_retirement(struct gs_core *core, const struct gs_command *comma
     gs_write_str(&value, text, sizeof text - 1);
     for (uint32_t i = 0; i < core->config.trust->count && retiring.count < KEYS_MAX; i++) {
         const struct gs_trust_entry *entry = &core->config.trust->entries[i];
-        if (is_named(entry, command->retire.region) && !entry->revoked && !is_ours(core, entry) &&
+        if (is_named(entry, command->request.retire.region) && !entry->revoked && !is_ours(core, entry) &&
             !gs_closing_is_retired(core, &entry->key)) {
-            add_change(&retiring, &entry->key, gs_slice_make(value.bytes, value.length), command->retire.reason);
+            add_change(&retiring, &entry->key, gs_slice_make(value.bytes, value.length),
+                       command->request.retire.reason);
         }
     }
     struct gs_write write = {
         .event_type = gs_slice_make(type, sizeof type - 1),
-        .actor = command->retire.actor,
+        .actor = command->request.retire.actor,
         .internal = true,
         .change_count = retiring.count,
         .changes = retiring.changes,
@@ -120,6 +121,7 @@ static int write_retirement(struct gs_core *core, const struct gs_command *comma
 }
 
 int gs_retire_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    GS_ASSERT_KIND(command, GS_COMMAND_RETIRE);
     const struct gs_trust_entry *heir = NULL;
     if (core->mode.store_away) {
         return gs_away_answer(command, update);
@@ -142,7 +144,7 @@ int gs_retire_command(struct gs_core *core, struct gs_command *command, struct g
         return error;
     }
     gs_json_object(&command->json, NULL);
-    gs_json_slice(&command->json, "region", command->retire.region);
+    gs_json_slice(&command->json, "region", command->request.retire.region);
     gs_json_text(&command->json, "state", "left");
     gs_json_text(&command->json, "rightsTo", heir->region);
     gs_json_end_object(&command->json);

@@ -14,8 +14,8 @@
 #define GS_NODE_CORE_COLD_H
 
 #include "node/base/evict.h"
-#include "node/core/exchange/command.h"
-#include "node/core/exchange/keep.h"
+#include "node/model/command.h"
+#include "node/model/keep.h"
 
 struct gs_cell;
 struct gs_core;
@@ -67,12 +67,14 @@ int gs_cold_read(const struct gs_core *core, const struct gs_cell *cell, struct 
 /* True if the command waits for a state, or has failed: then it is taken, and comes back through gs_cold_go_on.
  * `*ret_error`: 0 or GS_ENOMEM. */
 bool gs_cold_holds_write(struct gs_core *core, struct gs_command *command, struct gs_update *update, int *ret_error);
-bool gs_cold_holds_keys(struct gs_core *core, struct gs_command *command, struct gs_update *update, int *ret_error);
+bool gs_cold_holds_keys(struct gs_core *core, struct gs_command *command, const struct gs_read_key *keys,
+                        uint32_t count, struct gs_update *update, int *ret_error);
 /* The same for the home record that GS_COMMAND_HOME names. */
 bool gs_cold_holds_home(struct gs_core *core, struct gs_command *command, struct gs_update *update, int *ret_error);
-/* … of a page of GS_COMMAND_LIST or GS_COMMAND_CONTRADICTIONS: `limit` aggregates after `after`. */
-bool gs_cold_holds_page(struct gs_core *core, struct gs_command *command, struct gs_slice after, uint32_t limit,
-                        struct gs_update *update, int *ret_error);
+/* The same for a page: at most `page->limit` aggregates with its type and prefix, after the name `after` ("type/id").
+ */
+bool gs_cold_holds_page(struct gs_core *core, struct gs_command *command, const struct gs_list_request *page,
+                        struct gs_slice after, struct gs_update *update, int *ret_error);
 /* False: some of what the events change is cold, and was asked for. */
 bool gs_cold_has_events(struct gs_core *core, const struct gs_event *events, uint32_t count, int *ret_error);
 

@@ -130,9 +130,7 @@ int gs_cold_fetch(struct gs_core *core, struct gs_cell *cell) {
 }
 
 static void answer_error(struct gs_command *command, int error, struct gs_update *update) {
-    /* Of a batch some may be written already, and stored or not. */
-    bool begun = command->kind == GS_COMMAND_WRITE && command->waiting.next > 0;
-    command->error = begun ? GS_EUNCERTAIN : error;
+    command->error = gs_command_abandon_error(command, error);
     (void)gs_update_answer(update, command);
 }
 
@@ -193,10 +191,11 @@ static int look_at_change(struct gs_core *core, const struct gs_write_change *ch
 }
 
 bool gs_cold_holds_write(struct gs_core *core, struct gs_command *command, struct gs_update *update, int *ret_error) {
+    GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
     const struct gs_cell *missing = NULL;
     *ret_error = 0;
-    for (uint32_t i = command->waiting.next; core->stats.cold > 0 && i < command->write_count; i++) {
-        const struct gs_write *write = &command->writes[i];
+    for (uint32_t i = command->progress.write.next; core->stats.cold > 0 && i < command->request.write.count; i++) {
+        const struct gs_write *write = &command->request.write.writes[i];
         for (uint32_t j = 0; *ret_error == 0 && j < write->change_count; j++) {
             *ret_error = look_at_change(core, &write->changes[j], &missing);
         }
@@ -204,34 +203,36 @@ bool gs_cold_holds_write(struct gs_core *core, struct gs_command *command, struc
     return hold(core, command, missing, update);
 }
 
-bool gs_cold_holds_keys(struct gs_core *core, struct gs_command *command, struct gs_update *update, int *ret_error) {
+bool gs_cold_holds_keys(struct gs_core *core, struct gs_command *command, const struct gs_read_key *keys,
+                        uint32_t count, struct gs_update *update, int *ret_error) {
     const struct gs_cell *missing = NULL;
     *ret_error = 0;
-    for (uint32_t i = 0; core->stats.cold > 0 && *ret_error == 0 && i < command->key_count; i++) {
-        struct gs_slice type = command->keys[i].aggregate_type;
-        struct gs_slice id = command->keys[i].aggregate_id;
+    for (uint32_t i = 0; core->stats.cold > 0 && *ret_error == 0 && i < count; i++) {
+        struct gs_slice type = keys[i].aggregate_type;
+        struct gs_slice id = keys[i].aggregate_id;
         *ret_error = look_with_home(core, gs_cell_find(core, type, id), home_of(core, type, id), &missing);
     }
     return hold(core, command, missing, update);
 }
 
 bool gs_cold_holds_home(struct gs_core *core, struct gs_command *command, struct gs_update *update, int *ret_error) {
+    GS_ASSERT_KIND(command, GS_COMMAND_HOME);
     const struct gs_cell *missing = NULL;
-    *ret_error = look(core, home_of(core, command->list_type, command->list_id), &missing);
+    *ret_error = look(core, home_of(core, command->request.home.type, command->request.home.id), &missing);
     return hold(core, command, missing, update);
 }
 
-bool gs_cold_holds_page(struct gs_core *core, struct gs_command *command, struct gs_slice after, uint32_t limit,
-                        struct gs_update *update, int *ret_error) {
+bool gs_cold_holds_page(struct gs_core *core, struct gs_command *command, const struct gs_list_request *page,
+                        struct gs_slice after, struct gs_update *update, int *ret_error) {
     const struct gs_cell *missing = NULL;
     struct gs_order_place place;
     *ret_error = 0;
     struct gs_table_entry *entry = core->stats.cold > 0 ? gs_order_after(&core->cells.listed, after, &place) : NULL;
-    for (uint32_t i = 0; entry != NULL && i < limit && *ret_error == 0; i++) {
+    for (uint32_t i = 0; entry != NULL && i < page->limit && *ret_error == 0; i++) {
         struct gs_cell *cell = (struct gs_cell *)entry;
-        struct gs_slice prefix = command->list_prefix;
+        struct gs_slice prefix = page->prefix;
         struct gs_slice id = gs_cell_id(cell);
-        if (gs_slice_compare(gs_cell_type(cell), command->list_type) != 0 ||
+        if (gs_slice_compare(gs_cell_type(cell), page->type) != 0 ||
             (prefix.length > 0 && (id.length < prefix.length || memcmp(id.bytes, prefix.bytes, prefix.length) != 0))) {
             break;
         }

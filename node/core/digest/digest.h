@@ -12,7 +12,7 @@
 #include "gossip/vector.h"
 #include "node/core/digest/digest_tree.h"
 #include "node/core/digest/whole.h"
-#include "node/core/exchange/command.h"
+#include "node/model/command.h"
 
 struct gs_aggregate;
 struct gs_attestation;

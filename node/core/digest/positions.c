@@ -72,6 +72,7 @@ static int answer(struct gs_core *core, struct gs_command *command, const struct
 }
 
 int gs_digest_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    GS_ASSERT_KIND(command, GS_COMMAND_DIGEST);
     struct gs_digest *digest = &core->digest;
     struct gs_digest_trees trees;
     int error = gs_digest_take(core, &trees);

@@ -1,11 +1,11 @@
 #include "node/core/exchange/update.h"
 #include "node/core/core.h"
-#include "node/core/exchange/keep.h"
-#include "node/core/exchange/truncation.h"
-#include "node/core/exchange/view.h"
 #include "node/core/recover.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/bootstrap.h"
+#include "node/model/keep.h"
+#include "node/model/truncation.h"
+#include "node/model/view.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -188,13 +188,6 @@ int gs_update_dial(struct gs_update *update, const struct gs_core_dial *dial) {
     }
     update->dials[update->dial_count++] = *dial;
     return 0;
-}
-
-void gs_truncation_free(struct gs_truncation *truncation) {
-    if (truncation != NULL) {
-        gs_vector_close(&truncation->stable);
-        free(truncation);
-    }
 }
 
 void gs_core_install_free(struct gs_core_install *install) {

@@ -38,6 +38,7 @@
 
 #include "gossip/batch.h"
 #include "gossip/trust.h"
+#include "node/model/commands/forks.h"
 
 /* The aggregates that hold decisions: gs.fork/ORIGIN in hexadecimal, register `decision`. Only internal writes. */
 #define GS_FORK_TYPE "gs.fork"
@@ -93,20 +94,6 @@ struct gs_decision {
     uint64_t seq; /* the point: the earliest of theirs */
     bool keeps;   /* a branch is kept, that of decided[0]; else they disagree */
     enum gs_decision_state state;
-};
-
-/* What may be decided about a fork, as this node sees it; for who asks on behalf of a person. */
-struct gs_fork_choice {
-    bool located;
-    bool alone; /* it is not, and no member has another branch than the one that is here: only that can be kept */
-    bool decided;
-    uint64_t seq;
-    gs_hash point;
-    gs_hash branches[2];
-    bool here[2];                              /* this node has applied it */
-    char region[GS_REGION_NAME_MAX + 1];       /* of this node */
-    char other_holder[GS_REGION_NAME_MAX + 1]; /* a region that has the other one; "": not known */
-    bool importer_known;                       /* the region that the command names has a key that is trusted */
 };
 
 /* One read of a batch of our own log by (origin, seq) at a time, for whoever wants to know. */

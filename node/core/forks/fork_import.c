@@ -3,7 +3,6 @@
  * under one made of its dot: so it counts once, however often it is tried. One batch at a time. What is refused stays,
  * is shown, and is tried again: rights may arrive. */
 #include "node/core/forks/fork_import.h"
-#include "node/core/exchange/command.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_decision.h"
 #include "node/core/origins/registry.h"
@@ -15,6 +14,7 @@
 #include "node/core/state/cells.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/write/write.h"
+#include "node/model/command.h"
 
 #include <globalstate/json.h>
 
@@ -363,11 +363,11 @@ static int make_command(struct gs_core *core, uint32_t first, bool again, struct
     if (error != 0 || writes == NULL) {
         return error != 0 ? error : GS_ENOMEM;
     }
-    for (uint32_t i = first; i < import->item_count && command->write_count < WRITES_MAX; i++) {
+    for (uint32_t i = first; i < import->item_count && command->request.write.count < WRITES_MAX; i++) {
         struct gs_import_item *item = &import->items[i];
         const struct gs_event *event = &events[item->event];
         bool other = item->note != begin->note || item->record != begin->record;
-        if (other || (has_insert(event) && command->write_count > 0)) {
+        if (other || (has_insert(event) && command->request.write.count > 0)) {
             break; /* where a list ends is known once those before are written */
         }
         if (item->done || (item->error != 0 && !again)) {
@@ -379,7 +379,7 @@ static int make_command(struct gs_core *core, uint32_t first, bool again, struct
                    "submit the write again if it is still needed");
             continue;
         }
-        error = make_write(core, &head, event, &command->arena, &writes[command->write_count]);
+        error = make_write(core, &head, event, &command->arena, &writes[command->request.write.count]);
         if (error == GS_ENOMEM) {
             return error;
         }
@@ -387,12 +387,12 @@ static int make_command(struct gs_core *core, uint32_t first, bool again, struct
             refuse(import, item, error, "the event deletes list elements whose positions are no longer known");
             continue;
         }
-        import->batch[command->write_count++] = i;
+        import->batch[command->request.write.count++] = i;
         if (has_insert(event)) {
             break;
         }
     }
-    command->writes = writes;
+    command->request.write.writes = writes;
     return 0;
 }
 
@@ -463,7 +463,7 @@ static uint32_t find_next(const struct gs_core *core, bool again) {
 
 bool gs_import_is_pending(const struct gs_core *core, const struct gs_command *command) {
     const struct gs_import *import = &core->import;
-    const struct gs_idempotency *request = &command->writes[0].idempotency;
+    const struct gs_idempotency *request = &command->request.write.writes[0].idempotency;
     if (import->untried == 0 || !request->present || command->owner == import) {
         return false;
     }
@@ -493,13 +493,13 @@ static int write_some(struct gs_core *core, uint32_t first, bool again, struct g
         import->batch = calloc(WRITES_MAX, sizeof *import->batch);
     }
     int error = command == NULL || import->batch == NULL ? GS_ENOMEM : make_command(core, first, again, command);
-    if (error != 0 || command->write_count == 0) {
+    if (error != 0 || command->request.write.count == 0) {
         gs_command_free(command);
         return error == GS_ENOMEM ? error : 0;
     }
     command->owner = import;
     import->command = command;
-    import->count = command->write_count;
+    import->count = command->request.write.count;
     return gs_write_command(core, command, update);
 }
 
@@ -530,13 +530,14 @@ int gs_import_tick(struct gs_core *core, struct gs_update *update) {
 static void take_result(struct gs_core *core, const struct gs_command *command, uint32_t index) {
     struct gs_import *import = &core->import;
     struct gs_import_item *item = &import->items[import->batch[index]];
-    int error = command->error != 0 ? command->error : command->results[index].error;
+    int error = command->error != 0 ? command->error : command->result.write.items[index].error;
     if (command->error != 0 || error == GS_EOVERLOADED || error == GS_ENOMEM) {
         return; /* tried again */
     }
-    bool answered = command->results[index].replayed && records_answer(command->writes[index].changes->aggregate_type);
+    bool answered = command->result.write.items[index].replayed &&
+                    records_answer(command->request.write.writes[index].changes->aggregate_type);
     if (error != 0 && error != GS_EIDEMPOTENCY && !answered) { /* the key's request has arrived otherwise */
-        refuse(import, item, error, command->results[index].problem.detail);
+        refuse(import, item, error, command->result.write.items[index].problem.detail);
         return;
     }
     import->refused -= item->error != 0 ? 1 : 0;

@@ -222,7 +222,7 @@ static int answer_all(const struct gs_core *core, struct gs_command *command) {
         }
     }
     gs_json_end_array(out);
-    write_imports(core, command->with_changes, out);
+    write_imports(core, command->request.forks.with_changes, out);
     gs_json_end_object(out);
     return out->failed;
 }
@@ -251,11 +251,11 @@ static int make_choice(const struct gs_core *core, const struct gs_origin_state 
     const struct gs_trust_entry *self = gs_trust_find_key(core->config.trust, &core->config.keys.public_key);
     memcpy(choice->region, self != NULL ? self->region : "", self != NULL ? sizeof choice->region : 1);
     char importer[GS_REGION_NAME_MAX + 1] = "";
-    if (command->importer.length > 0 && command->importer.length < sizeof importer) {
-        memcpy(importer, command->importer.bytes, command->importer.length);
+    if (command->request.forks.importer.length > 0 && command->request.forks.importer.length < sizeof importer) {
+        memcpy(importer, command->request.forks.importer.bytes, command->request.forks.importer.length);
     }
     choice->importer_known = gs_trust_find_region(core->config.trust, importer) != NULL;
-    command->fork = choice;
+    command->result.forks.choice = choice;
     return 0;
 }
 
@@ -264,7 +264,8 @@ static int answer_one(const struct gs_core *core, struct gs_command *command) {
         const struct gs_origin_state *origin = core->origins.list[i];
         char id[2 * GS_ORIGIN_SIZE + 1];
         sodium_bin2hex(id, sizeof id, origin->origin.bytes, GS_ORIGIN_SIZE);
-        if (is_shown(core, origin) && gs_slice_compare(command->held_id, gs_slice_make(id, sizeof id - 1)) == 0) {
+        if (is_shown(core, origin) &&
+            gs_slice_compare(command->request.forks.id, gs_slice_make(id, sizeof id - 1)) == 0) {
             write_fork(core, &origin->origin, &command->json);
             return command->json.failed != 0 ? command->json.failed : make_choice(core, origin, command);
         }
@@ -273,6 +274,7 @@ static int answer_one(const struct gs_core *core, struct gs_command *command) {
 }
 
 int gs_forks_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
-    command->error = command->held_id.length > 0 ? answer_one(core, command) : answer_all(core, command);
+    GS_ASSERT_KIND(command, GS_COMMAND_FORKS);
+    command->error = command->request.forks.id.length > 0 ? answer_one(core, command) : answer_all(core, command);
     return gs_update_answer(update, command);
 }

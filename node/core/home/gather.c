@@ -67,7 +67,7 @@ static void say_silent(const struct gs_core *core, const struct gs_origin_state 
 }
 
 static bool is_large(const struct gs_command *command) {
-    return command->waiting.need_count > GS_HOME_FEW;
+    return command->progress.write.need_count > GS_HOME_FEW;
 }
 
 /* Whoever is asked has a moment to show that he is there, and again after each word. Large requests can keep a healthy
@@ -98,7 +98,7 @@ static int look_at_keeper(struct gathering *gathering, struct home *home) {
         snprintf(home->why, sizeof home->why, "%s", keeper.why);
     } else if (keeper.origin != core->origins.self) {
         look_at_region(gathering, keeper.origin, home);
-    } else if (core->log.writer.count + gathering->command->write_count >= GS_BATCH_EVENTS_MAX) {
+    } else if (core->log.writer.count + gathering->command->request.write.count >= GS_BATCH_EVENTS_MAX) {
         /* To make it is an event, too, and the room that is left in the group is promised to the command. */
         home->patience_mono_ms = core->mono_ms + NEXT_GROUP_MS;
     } else {
@@ -111,7 +111,7 @@ static int look_at_keeper(struct gathering *gathering, struct home *home) {
 
 static int look_at(struct gathering *gathering, struct home *home) {
     struct gs_core *core = gathering->core;
-    uint64_t since = gathering->command->waiting.home_mono_ms;
+    uint64_t since = gathering->command->progress.write.home_mono_ms;
     home->patience_mono_ms = (since != 0 ? since : core->mono_ms) + GS_HOME_SILENCE_MS;
     if (gs_home_step_of(core, home->type) == GS_HOME_STOPS) {
         const char *region = "";
@@ -161,11 +161,11 @@ bool gs_homes_have_room(const struct gs_core *core, const struct gs_command *com
 }
 
 static bool may_wait(const struct gs_core *core, const struct gs_command *command) {
-    return gs_homes_have_room(core, command) && core->mono_ms < command->waiting.home_until_mono_ms;
+    return gs_homes_have_room(core, command) && core->mono_ms < command->progress.write.home_until_mono_ms;
 }
 
 static void refuse(struct gathering *gathering, uint32_t index, const struct home *home) {
-    struct gs_write_result *result = &gathering->command->results[index];
+    struct gs_write_result *result = &gathering->command->result.write.items[index];
     const char *busy = "the request timed out while other regions were using the aggregate";
     if (!gs_homes_have_room(gathering->core, gathering->command)) {
         busy = "too many requests are already waiting for homes in this region";
@@ -222,7 +222,7 @@ static void count_missing(struct gathering *gathering, const struct home *home, 
 }
 
 static int look_at_write(struct gathering *gathering, uint32_t index) {
-    const struct gs_write *write = &gathering->command->writes[index];
+    const struct gs_write *write = &gathering->command->request.write.writes[index];
     int error = 0;
     for (uint32_t i = 0; i < write->change_count && error == 0 && !gathering->refused; i++) {
         struct home home;
@@ -230,7 +230,7 @@ static int look_at_write(struct gathering *gathering, uint32_t index) {
             continue;
         }
         error = look_at(gathering, &home);
-        gathering->command->results[index].at_home = true;
+        gathering->command->result.write.items[index].at_home = true;
         if (error == 0 && !home.here &&
             !(may_come(gathering->core, &home) && may_wait(gathering->core, gathering->command))) {
             refuse(gathering, index, &home);
@@ -253,14 +253,14 @@ static int ask(const struct gathering *gathering, const struct home *home, struc
         return 0;
     }
     if (is_large(gathering->command) &&
-        gs_homes_comes_first(core, name, &core->origins.self->origin, gathering->command->waiting.since_ms)) {
+        gs_homes_comes_first(core, name, &core->origins.self->origin, gathering->command->progress.write.since_ms)) {
         return 0; /* an older client here asks for it: the questions of many batches would fill the links */
     }
     need->asked = mark;
     need->asked_of = home->holder->origin;
     bool all = gs_home_is_on_the_move(core, name);
     const struct gs_home_question question = {.asker = core->origins.self->origin,
-                                              .since_ms = gathering->command->waiting.since_ms,
+                                              .since_ms = gathering->command->progress.write.since_ms,
                                               .type = home->type,
                                               .id = home->id};
     int error = 0;
@@ -276,7 +276,7 @@ static int ask(const struct gathering *gathering, const struct home *home, struc
 }
 
 static int ask_for_write(struct gathering *gathering, uint32_t index, struct gs_update *update) {
-    const struct gs_write *write = &gathering->command->writes[index];
+    const struct gs_write *write = &gathering->command->request.write.writes[index];
     int error = 0;
     for (uint32_t i = 0; i < write->change_count && error == 0; i++) {
         struct home home;
@@ -304,16 +304,16 @@ static int ping_all(struct gs_core *core, struct gs_update *update) {
 static int ask_for_all(struct gathering *gathering, uint32_t first, uint32_t end, struct gs_update *update) {
     struct gs_core *core = gathering->core;
     struct gs_command *command = gathering->command;
-    bool again = core->mono_ms >= command->waiting.home_ask_mono_ms;
+    bool again = core->mono_ms >= command->progress.write.home_ask_mono_ms;
     int error = 0;
-    for (uint32_t i = 0; again && i < command->waiting.need_count; i++) {
-        command->waiting.needs[i].asked = 0;
+    for (uint32_t i = 0; again && i < command->progress.write.need_count; i++) {
+        command->progress.write.needs[i].asked = 0;
     }
-    for (uint32_t i = first; i < (again ? command->write_count : end) && error == 0; i++) {
+    for (uint32_t i = first; i < (again ? command->request.write.count : end) && error == 0; i++) {
         error = ask_for_write(gathering, i, update);
     }
     if (again) {
-        command->waiting.home_ask_mono_ms = core->mono_ms + GS_WAIT_LOOK_MS;
+        command->progress.write.home_ask_mono_ms = core->mono_ms + GS_WAIT_LOOK_MS;
         error = error != 0 ? error : ping_all(core, update);
     }
     return error;
@@ -323,7 +323,7 @@ bool gs_homes_are_as_before(const struct gs_core *core, const struct gs_wait *wa
     const struct gs_command *command = wait->command;
     struct home home;
     return is_large(command) && core->mono_ms < wait->look_mono_ms && may_wait(core, command) &&
-           is_concerned(core, &command->writes[wait->watched.write], wait->watched.change, &home) &&
+           is_concerned(core, &command->request.write.writes[wait->watched.write], wait->watched.change, &home) &&
            mark_of(core, &home) == wait->watched.mark;
 }
 
@@ -331,9 +331,9 @@ int gs_homes_gather(struct gs_core *core, struct gs_command *command, uint32_t f
                     enum gs_home_ready *ret_ready, uint32_t *ret_failed, struct gs_update *update) {
     struct gathering gathering = {.core = core, .command = command, .look_mono_ms = UINT64_MAX};
     int error = 0;
-    if (command->waiting.home_counted_mono_ms != 0) {
-        core->homes.waited_ms += core->mono_ms - command->waiting.home_counted_mono_ms;
-        command->waiting.home_counted_mono_ms = 0;
+    if (command->progress.write.home_counted_mono_ms != 0) {
+        core->homes.waited_ms += core->mono_ms - command->progress.write.home_counted_mono_ms;
+        command->progress.write.home_counted_mono_ms = 0;
     }
     *ret_ready = GS_HOME_HERE;
     for (uint32_t i = first; i < end && error == 0 && !gathering.refused; i++) {
@@ -348,13 +348,13 @@ int gs_homes_gather(struct gs_core *core, struct gs_command *command, uint32_t f
     }
     error = gs_homes_stand_in_line(core, command);
     error = error != 0 ? error : ask_for_all(&gathering, first, end, update);
-    if (command->waiting.home_mono_ms == 0) {
-        command->waiting.home_mono_ms = core->mono_ms;
+    if (command->progress.write.home_mono_ms == 0) {
+        command->progress.write.home_mono_ms = core->mono_ms;
         core->homes.waits++;
     }
-    command->waiting.home_counted_mono_ms = core->mono_ms;
-    command->waiting.next = first;
-    uint64_t ask_mono_ms = command->waiting.home_ask_mono_ms;
+    command->progress.write.home_counted_mono_ms = core->mono_ms;
+    command->progress.write.next = first;
+    uint64_t ask_mono_ms = command->progress.write.home_ask_mono_ms;
     const struct gs_wait wait = {.command = command,
                                  .homes = true,
                                  .watched = gathering.watched,

@@ -18,7 +18,7 @@
 
 #include "gossip/ask_message.h"
 #include "node/base/table.h"
-#include "node/core/exchange/command.h"
+#include "node/model/command.h"
 
 struct gs_cell;
 struct gs_core;

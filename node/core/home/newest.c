@@ -23,7 +23,7 @@ struct gs_home_deferred {
 
 /* The home said so much: is it here? */
 static bool has_arrived(const struct gs_core *core, const struct gs_command *command) {
-    const struct gs_newest *newest = &command->newest;
+    const struct gs_read_progress *newest = &command->progress.read;
     return newest->said.seq > 0 && gs_vector_seq(&core->origins.applied, &newest->said.origin) >= newest->said.seq;
 }
 
@@ -43,12 +43,12 @@ static const struct gs_origin_state *find_home(struct gs_core *core, const struc
  * here if we know it as the home, or have an event that it wrote after its answer. */
 static bool is_newest(const struct gs_core *core, const struct gs_command *command,
                       const struct gs_origin_state *home) {
-    const struct gs_head *said = &command->newest.said;
+    const struct gs_head *said = &command->progress.read.said;
     if (home == core->origins.self) {
         return gs_homes_may_decide(core);
     }
     bool is_known = home != NULL && gs_origin_equal(&home->origin, &said->origin);
-    return command->newest.is_home && has_arrived(core, command) &&
+    return command->progress.read.is_home && has_arrived(core, command) &&
            (is_known || gs_vector_seq(&core->origins.applied, &said->origin) > said->seq);
 }
 
@@ -56,7 +56,7 @@ static int refuse(struct gs_core *core, struct gs_command *command, const struct
                   struct gs_update *update) {
     core->homes.refused++;
     command->error = GS_EHOME;
-    command->newest.home = home != NULL ? gs_home_show_away(core, home) : (struct gs_home_shown){0};
+    command->home = home != NULL ? gs_home_show_away(core, home) : (struct gs_home_shown){0};
     const char *why = "does not respond";
     if (home != NULL && (home == core->origins.self || !gs_registry_is_present(core, home))) {
         why = "is retired or has a new incarnation, and has not transferred ownership yet";
@@ -73,26 +73,28 @@ static int refuse(struct gs_core *core, struct gs_command *command, const struct
 static int ask(struct gs_core *core, struct gs_command *command, const struct gs_peer_state *peer,
                struct gs_update *update) {
     struct gs_buffer message = {0};
-    struct gs_newest *newest = &command->newest;
+    struct gs_read_progress *newest = &command->progress.read;
     newest->ask_mono_ms = core->mono_ms + GS_WAIT_LOOK_MS;
     const struct gs_head_word word = {.asks = true,
                                       .number = newest->number,
-                                      .type = command->keys[0].aggregate_type,
-                                      .id = command->keys[0].aggregate_id};
+                                      .type = command->request.read.keys[0].aggregate_type,
+                                      .id = command->request.read.keys[0].aggregate_id};
     gs_message_write_head(&word, &message);
     return gs_update_send(update, peer->id, &message);
 }
 
 /* True: the command is taken. */
 bool gs_home_holds_read(struct gs_core *core, struct gs_command *command, struct gs_update *update, int *ret_error) {
-    struct gs_newest *newest = &command->newest;
+    GS_ASSERT_KIND(command, GS_COMMAND_READ);
+    struct gs_read_progress *newest = &command->progress.read;
     *ret_error = 0;
-    if (!newest->wanted || gs_home_step_of(core, command->keys[0].aggregate_type) < GS_HOME_STOPS) {
+    if (!command->request.read.newest || newest->is_over ||
+        gs_home_step_of(core, command->request.read.keys[0].aggregate_type) < GS_HOME_STOPS) {
         return false;
     }
-    const struct gs_origin_state *home = find_home(core, &command->keys[0]);
+    const struct gs_origin_state *home = find_home(core, &command->request.read.keys[0]);
     if (is_newest(core, command, home)) {
-        newest->wanted = false; /* it may come by again, when its state has been loaded */
+        newest->is_over = true; /* it may come by again, when its state has been loaded */
         return false;
     }
     if (newest->number == 0) {
@@ -172,9 +174,10 @@ int gs_home_head_word(struct gs_core *core, const struct gs_peer_state *peer, co
     }
     for (uint32_t i = 0; i < core->waits.count; i++) {
         struct gs_command *command = core->waits.list[i].command;
-        if (core->waits.list[i].reads && command->newest.number == word->number && !command->newest.is_home) {
-            command->newest.said = (struct gs_head){.origin = word->origin, .seq = word->seq};
-            command->newest.is_home = word->is_home;
+        if (core->waits.list[i].reads && command->progress.read.number == word->number &&
+            !command->progress.read.is_home) {
+            command->progress.read.said = (struct gs_head){.origin = word->origin, .seq = word->seq};
+            command->progress.read.is_home = word->is_home;
             core->waits.news = true;
         }
     }

@@ -39,23 +39,24 @@ static void write_home(struct gs_core *core, struct gs_slice type, struct gs_sli
  * before the home is fetched, so that a refusal moves nothing. 0, GS_EHOME or GS_EINVAL. */
 static int admit_move(const struct gs_core *core, struct gs_command *command) {
     const char *missing = core->origins.self != NULL ? core->origins.self->region : "";
-    if (gs_home_step_of(core, command->list_type) != GS_HOME_OWNED) {
-        (void)gs_homes_missing(core, command->list_type, 1, &missing);
+    if (gs_home_step_of(core, command->request.home.type) != GS_HOME_OWNED) {
+        (void)gs_homes_missing(core, command->request.home.type, 1, &missing);
         return gs_problem_set(&command->problem, GS_EHOME, "",
                               "the home was not moved: region %s has not yet confirmed that the type has homes",
                               missing);
     }
     for (uint32_t i = 0; i < core->origins.count; i++) {
         const struct gs_origin_state *to = core->origins.list[i];
-        if (to != core->origins.self && gs_slice_is(command->home_to, to->region) && gs_registry_is_present(core, to) &&
-            !gs_closing_is_retired(core, &to->key) && !gs_detector_hears(core, gs_members_link(core, &to->key))) {
-            command->newest.home = gs_home_show_away(core, to);
+        if (to != core->origins.self && gs_slice_is(command->request.home.move_to, to->region) &&
+            gs_registry_is_present(core, to) && !gs_closing_is_retired(core, &to->key) &&
+            !gs_detector_hears(core, gs_members_link(core, &to->key))) {
+            command->home = gs_home_show_away(core, to);
             return gs_problem_set(&command->problem, GS_EHOME, "/region",
                                   "the home was not moved: %s is unreachable from this region", to->region);
         }
     }
-    bool leaves = core->origins.self != NULL && !gs_slice_is(command->home_to, core->origins.self->region);
-    return leaves ? gs_transfer_admit(core, command->home_to, "/region", &command->problem) : 0;
+    bool leaves = core->origins.self != NULL && !gs_slice_is(command->request.home.move_to, core->origins.self->region);
+    return leaves ? gs_transfer_admit(core, command->request.home.move_to, "/region", &command->problem) : 0;
 }
 
 void gs_home_show_replayed(const struct gs_core *core, const struct gs_write *write, const gs_origin *by,
@@ -71,7 +72,8 @@ void gs_home_show_replayed(const struct gs_core *core, const struct gs_write *wr
 }
 
 int gs_home_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
-    const struct gs_home_type *home = gs_home_type_find(core, command->list_type);
+    GS_ASSERT_KIND(command, GS_COMMAND_HOME);
+    const struct gs_home_type *home = gs_home_type_find(core, command->request.home.type);
     const char *missing[MISSING_SHOWN];
     if (home == NULL || !home->wanted) {
         command->error = GS_ENOTFOUND;
@@ -79,7 +81,7 @@ int gs_home_command(struct gs_core *core, struct gs_command *command, struct gs_
                        "aggregates of this type have no homes: the schema does not set \"writes\":\"home\"");
         return gs_update_answer(update, command);
     }
-    command->error = command->home_to.length > 0 ? admit_move(core, command) : 0;
+    command->error = command->request.home.move_to.length > 0 ? admit_move(core, command) : 0;
     if (command->error != 0) {
         return gs_update_answer(update, command);
     }
@@ -87,12 +89,12 @@ int gs_home_command(struct gs_core *core, struct gs_command *command, struct gs_
     if (gs_cold_holds_home(core, command, update, &error) || error != 0) {
         return error;
     }
-    uint32_t count = gs_homes_missing(core, command->list_type, MISSING_SHOWN, missing);
+    uint32_t count = gs_homes_missing(core, command->request.home.type, MISSING_SHOWN, missing);
     gs_json_object(&command->json, NULL);
-    if (command->list_id.length > 0) {
-        write_home(core, command->list_type, command->list_id, &command->json);
+    if (command->request.home.id.length > 0) {
+        write_home(core, command->request.home.type, command->request.home.id, &command->json);
     }
-    gs_json_bool(&command->json, "agreed", gs_home_step_of(core, command->list_type) == GS_HOME_OWNED);
+    gs_json_bool(&command->json, "agreed", gs_home_step_of(core, command->request.home.type) == GS_HOME_OWNED);
     gs_json_array(&command->json, "missing");
     for (uint32_t i = 0; i < count; i++) {
         gs_json_text(&command->json, NULL, missing[i]);

@@ -43,50 +43,53 @@ static uint32_t fold_needs(struct gs_home_need *needs, uint32_t count) {
 /* Of all that it changes: a type may get homes while the command waits. */
 static int list_needs(const struct gs_core *core, struct gs_command *command) {
     uint32_t count = 0;
-    for (uint32_t i = 0; i < command->write_count; i++) {
-        count += command->writes[i].change_count;
+    for (uint32_t i = 0; i < command->request.write.count; i++) {
+        count += command->request.write.writes[i].change_count;
     }
     struct gs_home_need *needs = gs_arena_alloc(&command->arena, ((size_t)count + 1) * sizeof *needs);
     if (needs == NULL) {
         return GS_ENOMEM;
     }
-    for (uint32_t i = 0, at = 0; i < command->write_count; i++) {
-        for (uint32_t j = 0; j < command->writes[i].change_count; j++) {
+    for (uint32_t i = 0, at = 0; i < command->request.write.count; i++) {
+        for (uint32_t j = 0; j < command->request.write.writes[i].change_count; j++) {
             struct gs_slice type;
-            (void)gs_home_is_needed(core, &command->writes[i], j, &type);
-            needs[at++] = (struct gs_home_need){.name = gs_home_name(type, command->writes[i].changes[j].aggregate_id),
-                                                .last_write = i};
+            (void)gs_home_is_needed(core, &command->request.write.writes[i], j, &type);
+            needs[at++] = (struct gs_home_need){
+                .name = gs_home_name(type, command->request.write.writes[i].changes[j].aggregate_id), .last_write = i};
         }
     }
-    command->waiting.needs = needs;
-    command->waiting.need_count = fold_needs(needs, count);
+    command->progress.write.needs = needs;
+    command->progress.write.need_count = fold_needs(needs, count);
     return 0;
 }
 
 int gs_homes_stand_in_line(const struct gs_core *core, struct gs_command *command) {
-    int error = core->homes.types.count > 0 && command->waiting.needs == NULL ? list_needs(core, command) : 0;
-    command->waiting.in_line = command->waiting.needs != NULL;
+    GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
+    int error = core->homes.types.count > 0 && command->progress.write.needs == NULL ? list_needs(core, command) : 0;
+    command->progress.write.in_line = command->progress.write.needs != NULL;
     return error;
 }
 
 struct gs_home_need *gs_home_need_find(const struct gs_command *command, uint64_t name) {
     const struct gs_home_need wanted = {.name = name};
-    return bsearch(&wanted, command->waiting.needs, command->waiting.need_count, sizeof wanted, compare_names);
+    return bsearch(&wanted, command->progress.write.needs, command->progress.write.need_count, sizeof wanted,
+                   compare_names);
 }
 
 static bool comes_before(const struct gs_core *core, const struct gs_command *ours, const gs_origin *asker,
                          uint64_t since_ms) {
-    uint64_t since = ours->waiting.since_ms;
+    uint64_t since = ours->progress.write.since_ms;
     return since != since_ms ? since < since_ms : gs_origin_compare(&core->origins.self->origin, asker) < 0;
 }
 
 /* What is written in parts, and has begun, cannot be refused any more: it is before all. */
 static bool stands_before(const struct gs_core *core, const struct gs_command *command, uint64_t name,
                           const gs_origin *asker, uint64_t since_ms) {
-    bool before = command->in_parts ||
-                  (core->mono_ms < command->waiting.home_until_mono_ms && comes_before(core, command, asker, since_ms));
-    const struct gs_home_need *need = command->waiting.in_line && before ? gs_home_need_find(command, name) : NULL;
-    return need != NULL && need->last_write >= command->waiting.next;
+    bool before = command->progress.write.in_parts || (core->mono_ms < command->progress.write.home_until_mono_ms &&
+                                                       comes_before(core, command, asker, since_ms));
+    const struct gs_home_need *need =
+        command->progress.write.in_line && before ? gs_home_need_find(command, name) : NULL;
+    return need != NULL && need->last_write >= command->progress.write.next;
 }
 
 bool gs_homes_comes_first(const struct gs_core *core, uint64_t name, const gs_origin *asker, uint64_t since_ms) {
@@ -95,7 +98,8 @@ bool gs_homes_comes_first(const struct gs_core *core, uint64_t name, const gs_or
         first = core->waits.list[i].homes && stands_before(core, core->waits.list[i].command, name, asker, since_ms);
     }
     for (uint32_t i = 0; i < core->cold.wait_count && !first; i++) {
-        first = stands_before(core, core->cold.waits[i].command, name, asker, since_ms);
+        const struct gs_command *command = core->cold.waits[i].command;
+        first = command->kind == GS_COMMAND_WRITE && stands_before(core, command, name, asker, since_ms);
     }
     for (uint32_t i = 0; i < core->backlog.count && !first; i++) {
         const struct gs_command *command = core->backlog.ring[(core->backlog.head + i) % core->backlog.capacity];

@@ -20,7 +20,9 @@ struct gs_index_search {
     struct gs_command *command;
     struct gs_asked asked;
     struct gs_index_question question;
-    struct gs_finding finding; /* not open: the index that it asked is gone */
+    struct gs_finding finding;      /* not open: the index that it asked is gone */
+    const struct gs_read_key *keys; /* of the page that was found */
+    uint32_t key_count;
     struct gs_index_search *newer;
 };
 
@@ -38,14 +40,14 @@ static int take_found(struct gs_index_search *search, const char **ret_next) {
     struct gs_read_key *keys = gs_arena_alloc(&command->arena, (count + 1) * sizeof *keys);
     for (uint32_t i = 0; keys != NULL && i < count; i++) {
         struct gs_slice id = finding->found[i]->entry.key;
-        keys[i] = (struct gs_read_key){command->list_type,
+        keys[i] = (struct gs_read_key){command->request.list.type,
                                        gs_slice_make(gs_arena_copy(&command->arena, id.bytes, id.length), id.length)};
         if (keys[i].aggregate_id.bytes == NULL) {
             return GS_ENOMEM;
         }
     }
-    command->keys = keys;
-    command->key_count = keys != NULL ? count : 0;
+    search->keys = keys;
+    search->key_count = keys != NULL ? count : 0;
     *ret_next = NULL;
     if (keys != NULL && finding->found_count > limit) {
         *ret_next = gs_asked_cursor(&search->asked, &search->question, finding->found[limit - 1], &command->arena);
@@ -56,22 +58,22 @@ static int take_found(struct gs_index_search *search, const char **ret_next) {
 
 static int answer(struct gs_core *core, struct gs_index_search *search, struct gs_update *update) {
     struct gs_command *command = search->command;
-    const struct gs_type_index *all = gs_type_index_find(core, command->list_type);
+    const struct gs_type_index *all = gs_type_index_find(core, command->request.list.type);
     const char *next = NULL;
     int lost = 0;
-    command->list_count = search->finding.count;
-    int error = command->list_counts ? 0 : take_found(search, &next);
+    command->result.list.count = search->finding.count;
+    int error = command->request.list.count_only ? 0 : take_found(search, &next);
     gs_finding_close(&search->finding);
     if (error != 0) {
         return refuse(command, error, update);
     }
-    if (command->list_counts) {
+    if (command->request.list.count_only) {
         return gs_group_answer(core, command, all->group, update);
     }
-    if (gs_cold_holds_keys(core, command, update, &lost) || lost != 0) {
+    if (gs_cold_holds_keys(core, command, search->keys, search->key_count, update, &lost) || lost != 0) {
         return lost; /* it is asked anew once they are there */
     }
-    return gs_list_found(core, command, next, all->group, update);
+    return gs_list_found(core, command, search->keys, search->key_count, next, all->group, update);
 }
 
 /* True: it is answered, or the core has failed. */
@@ -89,25 +91,26 @@ static bool go_on(struct gs_core *core, struct gs_index_search *search, struct g
 
 static int read_question(struct gs_core *core, struct gs_command *command, struct gs_index_search *search,
                          const struct gs_index_version *version) {
-    const struct gs_rules *rules = gs_rules_find(core, command->list_type);
+    const struct gs_rules *rules = gs_rules_find(core, command->request.list.type);
     search->command = command;
     search->asked = (struct gs_asked){
         .schema = rules != NULL ? &rules->schema : NULL,
         .fields = version != NULL ? &version->fields : NULL,
-        .where = command->list_where,
-        .where_count = command->list_where_count,
-        .order = command->list_order,
-        .prefix = command->list_prefix,
-        .cursor = command->list_after,
+        .where = command->request.list.where,
+        .where_count = command->request.list.where_count,
+        .order = command->request.list.order,
+        .prefix = command->request.list.prefix,
+        .cursor = command->request.list.after,
     };
     int error = gs_asked_read(&search->asked, &command->arena, &search->question, &command->problem);
     search->question.limit = gs_list_limit(command);
-    search->question.counts = command->list_counts;
+    search->question.counts = command->request.list.count_only;
     return error;
 }
 
 int gs_index_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
-    const struct gs_type_index *all = gs_type_index_find(core, command->list_type);
+    GS_ASSERT_KIND(command, GS_COMMAND_LIST);
+    const struct gs_type_index *all = gs_type_index_find(core, command->request.list.type);
     struct gs_index_version *version = all != NULL ? all->ready : NULL;
     struct gs_index_search *search = gs_arena_alloc(&command->arena, sizeof *search);
     if (search == NULL) {
@@ -212,16 +215,19 @@ static void write_progress(const struct gs_type_index *all, const struct gs_sche
 }
 
 int gs_indexes_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
-    const struct gs_type_index *all = gs_type_index_find(core, command->list_type);
-    const struct gs_rules *rules = gs_rules_find(core, command->list_type);
+    GS_ASSERT_KIND(command, GS_COMMAND_INDEXES);
+    const struct gs_type_index *all = gs_type_index_find(core, command->request.indexes.type);
+    const struct gs_rules *rules = gs_rules_find(core, command->request.indexes.type);
     struct gs_buffer *out = &command->json;
-    int error = gs_list_count(core, command);
+    uint64_t count = 0;
+    int error =
+        gs_list_count(core, &(struct gs_list_request){.type = command->request.indexes.type}, &command->arena, &count);
     gs_json_object(out, NULL);
     for (uint32_t i = 0; all != NULL && rules != NULL && i < rules->schema.count; i++) {
         const struct gs_schema_field *field = &rules->schema.fields[i];
         if (field->index) {
             write_name(field, out);
-            write_progress(all, field, command->list_count, out);
+            write_progress(all, field, count, out);
         }
     }
     gs_json_end_object(out);

@@ -305,7 +305,8 @@ static int finish_job(struct gs_core *core, struct gs_job *job) {
     return close_job(core, job);
 }
 
-static int start_job(struct gs_core *core, struct gs_sync_request *request, bool scheduled, struct gs_job **ret_job) {
+static int start_job(struct gs_core *core, const struct gs_sync_request *request, bool scheduled,
+                     struct gs_job **ret_job, uint32_t *ret_bad_region) {
     struct gs_job *job = new_job(core, request, scheduled);
     if (job == NULL) {
         return GS_ENOMEM;
@@ -315,7 +316,9 @@ static int start_job(struct gs_core *core, struct gs_sync_request *request, bool
         size_t length = request->regions[i].length;
         memcpy(region, request->regions[i].bytes, length <= GS_REGION_NAME_MAX ? length : 0);
         if (!has_peer(job, region)) {
-            request->bad_region = i;
+            if (ret_bad_region != NULL) {
+                *ret_bad_region = i;
+            }
             gs_job_free(job);
             return GS_EINVAL;
         }
@@ -344,7 +347,7 @@ int gs_jobs_begin_bootstrap(struct gs_core *core, const char *region) {
             return 0;
         }
     }
-    int error = start_job(core, &request, false, &job);
+    int error = start_job(core, &request, false, &job, NULL);
     return error == GS_ENOMEM ? error : 0; /* without a job it is as good, but nobody sees it */
 }
 
@@ -359,7 +362,7 @@ static int begin_history(struct gs_core *core) {
     core->jobs.history_of[0] = '\0';
     const struct gs_slice name = gs_slice_make(region, strlen(region));
     struct gs_sync_request request = {.mode = GS_SYNC_HISTORY, .regions = &name, .region_count = 1};
-    int error = start_job(core, &request, false, &job);
+    int error = start_job(core, &request, false, &job, NULL);
     return error == GS_ENOMEM ? error : 0;
 }
 
@@ -419,7 +422,9 @@ static void write_list(const struct gs_core *core, struct gs_buffer *out) {
 }
 
 int gs_jobs_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
-    struct gs_sync_request *request = &command->sync;
+    GS_ASSERT_KIND(command, GS_COMMAND_SYNC);
+    const struct gs_sync_request *request = &command->request.sync;
+    struct gs_sync_result *result = &command->result.sync;
     struct gs_job *job = NULL;
     int error = 0;
     if (request->ask == GS_SYNC_LIST) {
@@ -428,14 +433,14 @@ int gs_jobs_command(struct gs_core *core, struct gs_command *command, struct gs_
         return gs_update_answer(update, command);
     }
     if (request->ask == GS_SYNC_START) {
-        error = start_job(core, request, false, &job);
+        error = start_job(core, request, false, &job, &result->bad_region);
     } else {
         job = find_job(core, request->id);
         error = job == NULL ? GS_ENOTFOUND : request->ask == GS_SYNC_CANCEL ? cancel(core, job, update) : 0;
     }
     if (error == 0) {
-        memcpy(request->ret_id, job->id, sizeof request->ret_id);
-        request->over = !is_active(job);
+        memcpy(result->id, job->id, sizeof result->id);
+        result->over = !is_active(job);
         gs_job_write(core, job, &command->json);
         error = command->json.failed;
     }
@@ -507,7 +512,7 @@ static int schedule(struct gs_core *core) {
             return 0;
         }
     }
-    int error = first ? 0 : start_job(core, &request, true, &job);
+    int error = first ? 0 : start_job(core, &request, true, &job, NULL);
     return error == GS_EOVERLOADED ? 0 : error;
 }
 

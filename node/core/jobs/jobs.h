@@ -19,8 +19,8 @@
 #define GS_NODE_CORE_JOBS_H
 
 #include "node/core/compare/verify.h"
-#include "node/core/exchange/sync_request.h"
 #include "node/core/snapshot/behind.h"
+#include "node/model/commands/sync.h"
 
 struct gs_command;
 

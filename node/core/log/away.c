@@ -31,7 +31,6 @@ void gs_away_end(struct gs_core *core) {
 }
 
 int gs_away_answer(struct gs_command *command, struct gs_update *update) {
-    bool has_begun = command->kind == GS_COMMAND_WRITE && command->waiting.next > 0;
-    command->error = has_begun ? GS_EUNCERTAIN : GS_ESTORE;
+    command->error = gs_command_abandon_error(command, GS_ESTORE);
     return gs_update_answer(update, command);
 }

@@ -7,8 +7,8 @@
 #include "gossip/attestation.h"
 #include "node/core/digest/digest.h"
 #include "node/core/digest/digest_tree.h"
-#include "node/core/exchange/retention.h"
 #include "node/core/replica.h"
+#include "node/model/retention.h"
 
 #include <string.h>
 

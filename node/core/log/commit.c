@@ -2,7 +2,6 @@
  * commands and resumes the work that waited for it. */
 #include "node/core/digest/digest.h"
 #include "node/core/exchange/update.h"
-#include "node/core/exchange/view.h"
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/forks.h"
 #include "node/core/log/group.h"
@@ -15,6 +14,7 @@
 #include "node/core/state/cells.h"
 #include "node/core/write/backlog.h"
 #include "node/core/write/write.h"
+#include "node/model/view.h"
 
 #include <string.h>
 
@@ -148,7 +148,7 @@ int gs_group_stored(struct gs_core *core, uint64_t commit, int error, struct gs_
 
 /* The first writes of a batch that has waited or yielded may be in an earlier commit. */
 static void fail_command(struct gs_command *command, int error, struct gs_update *update) {
-    command->error = command->kind == GS_COMMAND_WRITE && command->waiting.next > 0 ? GS_EUNCERTAIN : error;
+    command->error = gs_command_abandon_error(command, error);
     (void)gs_update_answer(update, command);
 }
 

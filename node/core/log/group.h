@@ -4,7 +4,7 @@
 
 #include "gossip/batch.h"
 #include "gossip/vector.h"
-#include "node/core/exchange/command.h"
+#include "node/model/command.h"
 
 struct gs_cell;
 struct gs_core;

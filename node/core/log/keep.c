@@ -1,5 +1,5 @@
 /* The core's side of keep.h: which aggregates are ahead of their kept state, and what goes into the next keep. */
-#include "node/core/exchange/keep.h"
+#include "node/model/keep.h"
 #include "node/core/log/base.h"
 #include "node/core/log/checkpoint.h"
 #include "node/core/log/group.h"

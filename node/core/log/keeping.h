@@ -2,7 +2,7 @@
 #ifndef GS_NODE_CORE_LOG_KEEPING_H
 #define GS_NODE_CORE_LOG_KEEPING_H
 
-#include "node/core/exchange/keep.h"
+#include "node/model/keep.h"
 
 struct gs_cell;
 struct gs_core;

@@ -1,10 +1,10 @@
 /* Which records may go, and when the store is asked to remove some: truncation.h. */
 #include "node/core/log/truncate.h"
-#include "node/core/exchange/retention.h"
-#include "node/core/exchange/truncation.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/removal_time.h"
 #include "node/core/replica.h"
+#include "node/model/retention.h"
+#include "node/model/truncation.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 #ifndef GS_NODE_CORE_LOG_TRUNCATE_H
 #define GS_NODE_CORE_LOG_TRUNCATE_H
 
-#include "node/core/exchange/truncation.h"
+#include "node/model/truncation.h"
 
 struct gs_core;
 struct gs_update;

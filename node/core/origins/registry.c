@@ -4,7 +4,7 @@
 #include "node/core/origins/witness.h"
 #include "node/core/receive/causal.h"
 #include "node/core/replica.h"
-#include "node/core/state/document.h"
+#include "node/model/render/document.h"
 
 #include <globalstate/json_document.h>
 

@@ -7,7 +7,7 @@
 #include "gossip/trust.h"
 #include "gossip/vector.h"
 #include "node/core/origins/witness.h"
-#include "node/core/state/document.h"
+#include "node/model/render/document.h"
 
 struct gs_core;
 struct gs_waiting;

@@ -112,9 +112,9 @@ static void write_fork(const struct gs_core *core, const struct gs_origin_state 
 
 static int answer_one(const struct gs_core *core, struct gs_command *command) {
     for (const struct gs_held *held = core->quarantine.oldest; held != NULL; held = held->next) {
-        if (gs_slice_compare(command->held_id, gs_slice_make(held->id, strlen(held->id))) == 0) {
-            command->held_reason = held->reason;
-            command->held_releasable = gs_held_releasable(held->reason);
+        if (gs_slice_compare(command->request.quarantine.id, gs_slice_make(held->id, strlen(held->id))) == 0) {
+            command->result.quarantine.reason = held->reason;
+            command->result.quarantine.releasable = gs_held_releasable(held->reason);
             write_held(core, held, true, &command->json);
             return command->json.failed;
         }
@@ -123,8 +123,8 @@ static int answer_one(const struct gs_core *core, struct gs_command *command) {
         const struct gs_origin_state *origin = core->origins.list[i];
         char id[2 * GS_ORIGIN_SIZE + 1];
         sodium_bin2hex(id, sizeof id, origin->origin.bytes, GS_ORIGIN_SIZE);
-        if (origin->forked && gs_slice_compare(command->held_id, gs_slice_make(id, sizeof id - 1)) == 0) {
-            command->held_reason = GS_EFORK;
+        if (origin->forked && gs_slice_compare(command->request.quarantine.id, gs_slice_make(id, sizeof id - 1)) == 0) {
+            command->result.quarantine.reason = GS_EFORK;
             write_fork(core, origin, true, &command->json);
             return command->json.failed;
         }
@@ -150,6 +150,7 @@ static int answer_all(const struct gs_core *core, struct gs_command *command) {
 }
 
 int gs_quarantine_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
-    command->error = command->held_id.length > 0 ? answer_one(core, command) : answer_all(core, command);
+    GS_ASSERT_KIND(command, GS_COMMAND_QUARANTINE);
+    command->error = command->request.quarantine.id.length > 0 ? answer_one(core, command) : answer_all(core, command);
     return gs_update_answer(update, command);
 }

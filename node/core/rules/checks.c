@@ -1,9 +1,9 @@
 #include "node/core/rules/checks.h"
 
-#include "node/core/exchange/command.h"
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 #include "node/core/write/prepare.h"
+#include "node/model/command.h"
 #include "node/script/script.h"
 
 #include <globalstate/fields.h>

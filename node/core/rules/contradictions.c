@@ -1,6 +1,5 @@
 /* What is there already and a schema would refuse: so that a designer hears of it before players do. A part of the type
  * at a time, between which writes go on. */
-#include "node/core/exchange/command.h"
 #include "node/core/exchange/update.h"
 #include "node/core/log/group.h"
 #include "node/core/replica.h"
@@ -8,6 +7,7 @@
 #include "node/core/rules/renames.h"
 #include "node/core/rules/rules.h"
 #include "node/core/state/cells.h"
+#include "node/model/command.h"
 
 #include <globalstate/json_document.h>
 
@@ -18,7 +18,7 @@ static int judge(struct gs_command *command, const struct gs_schema *schema, str
     struct gs_arena arena = {0};
     struct gs_violations violations = {.arena = &arena};
     int error = gs_schema_judge_state(schema, aggregate, &violations);
-    if (violations.count > 0 && command->against.found++ < command->against.show) {
+    if (violations.count > 0 && command->result.contradictions.found++ < command->request.contradictions.show) {
         struct gs_buffer *out = &command->json;
         gs_json_object(out, NULL);
         gs_json_slice(out, "aggregateId", id);
@@ -33,8 +33,8 @@ static int judge(struct gs_command *command, const struct gs_schema *schema, str
 
 /* "type/after", the place in the order of names where the walk goes on. */
 static struct gs_slice make_key(struct gs_command *command) {
-    struct gs_slice type = command->list_type;
-    struct gs_slice after = command->list_after;
+    struct gs_slice type = command->request.contradictions.type;
+    struct gs_slice after = command->request.contradictions.after;
     uint8_t *key = gs_arena_alloc(&command->arena, type.length + 1 + after.length);
     if (key != NULL) {
         memcpy(key, type.bytes, type.length);
@@ -56,62 +56,65 @@ static struct gs_slice id_of(const struct gs_table_entry *entry, struct gs_slice
 
 /* Reads the proposed schema, and checks what needs no aggregate. */
 static int admit(struct gs_core *core, struct gs_command *command, bool has_aggregates, struct gs_rules *rules) {
-    struct gs_slice type = command->list_type;
+    struct gs_slice type = command->request.contradictions.type;
     struct gs_arena *arena = &command->arena;
     struct gs_problem *problem = &command->problem;
     const struct gs_cell *current = gs_cell_find(core, gs_slice_make(GS_SCHEMA_TYPE, strlen(GS_SCHEMA_TYPE)), type);
-    command->against.version = current != NULL ? current->version : 0;
-    int error = gs_rules_read(command->against.document, arena, rules, problem);
+    command->result.contradictions.version = current != NULL ? current->version : 0;
+    int error = gs_rules_read(command->request.contradictions.document, arena, rules, problem);
     error = error != 0 ? error : gs_volatile_admit(core, type, rules->volatile_ttl_ms, problem);
     error = error != 0 ? error : gs_homes_admit(core, type, rules->at_home, problem);
     error = error != 0 || rules->check.length == 0 ? error : gs_check_try(core, rules->check, problem);
     error = error != 0 ? error : gs_renames_admit(core, type, has_aggregates, &rules->schema, arena, problem);
-    return error != 0 ? error : gs_schema_links(&rules->schema, arena, &command->against.links);
+    return error != 0 ? error : gs_schema_links(&rules->schema, arena, &command->result.contradictions.links);
 }
 
 static int check_renames(const struct gs_core *core, struct gs_command *command, const struct gs_schema *schema,
                          struct gs_slice id, const struct gs_aggregate *aggregate) {
-    return command->against.force
+    return command->request.contradictions.force
                ? 0
-               : gs_renames_check(core, command->list_type, schema, id, aggregate, &command->problem);
+               : gs_renames_check(core, command->request.contradictions.type, schema, id, aggregate, &command->problem);
 }
 
 static int look(struct gs_core *core, struct gs_command *command, struct gs_slice key) {
     struct gs_rules rules = {0};
     struct gs_order_place place;
-    struct gs_slice type = command->list_type;
+    struct gs_slice type = command->request.contradictions.type;
     bool is_volatile = gs_volatile_ttl_ms(core, type) > 0;
     const struct gs_order *listed = is_volatile ? &core->volatiles.listed : &core->cells.listed;
     const struct gs_table_entry *entry = gs_order_after(listed, key, &place);
     struct gs_slice id = id_of(entry, type);
     struct gs_slice last = {0};
-    int error = admit(core, command, id.length > 0 || command->list_after.length > 0, &rules);
-    while (error == 0 && id.length > 0 && command->against.looked < command->list_limit) {
+    int error = admit(core, command, id.length > 0 || command->request.contradictions.after.length > 0, &rules);
+    while (error == 0 && id.length > 0 &&
+           command->result.contradictions.scanned < command->request.contradictions.limit) {
         const struct gs_aggregate *aggregate = is_volatile ? ((const struct gs_volatile_cell *)entry)->aggregate
                                                            : ((const struct gs_cell *)entry)->aggregate;
         error = check_renames(core, command, &rules.schema, id, aggregate);
         error = error != 0 ? error : judge(command, &rules.schema, id, aggregate);
-        command->against.looked++;
+        command->result.contradictions.scanned++;
         last = id;
         entry = gs_order_next(listed, &place);
         id = id_of(entry, type);
     }
     if (error == 0 && id.length > 0) {
         const void *copy = gs_arena_copy(&command->arena, last.bytes, last.length);
-        command->against.last = gs_slice_make(copy, last.length);
+        command->result.contradictions.last = gs_slice_make(copy, last.length);
         error = copy == NULL ? GS_ENOMEM : 0;
     }
-    if (error == 0 && id.length > 0 && command->against.is_last) {
+    if (error == 0 && id.length > 0 && command->request.contradictions.is_last) {
         error = check_renames(core, command, &rules.schema, id, NULL);
     }
     return error != 0 ? error : command->json.failed;
 }
 
 int gs_contradictions_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    GS_ASSERT_KIND(command, GS_COMMAND_CONTRADICTIONS);
     struct gs_slice key = make_key(command);
+    const struct gs_list_request page = {.type = command->request.contradictions.type,
+                                         .limit = command->request.contradictions.limit};
     int lost = 0;
-    if (key.bytes != NULL &&
-        (gs_cold_holds_page(core, command, key, command->list_limit, update, &lost) || lost != 0)) {
+    if (key.bytes != NULL && (gs_cold_holds_page(core, command, &page, key, update, &lost) || lost != 0)) {
         return lost;
     }
     command->error = key.bytes != NULL ? look(core, command, key) : GS_ENOMEM;

@@ -1,11 +1,11 @@
 #include "node/core/rules/judging.h"
 
 #include "node/core/exchange/update.h"
-#include "node/core/exchange/verdicts.h"
 #include "node/core/origins/stable.h"
 #include "node/core/replica.h"
 #include "node/core/rules/gains_recall.h"
 #include "node/core/show/show.h"
+#include "node/model/verdicts.h"
 
 #include <string.h>
 
@@ -74,7 +74,7 @@ static void describe(const struct gs_core *core, const struct gs_command *comman
         const struct gs_origin_state *origin = core->origins.list[i];
         uint64_t seq = gs_vector_seq(&core->origins.applied, &origin->origin);
         seq += origin == core->origins.self ? core->log.writer.count : 0;
-        bool owned = origin == core->origins.self || command->origins[i].is_inherited;
+        bool owned = origin == core->origins.self || command->result.origins.names[i].is_inherited;
         bool earlier = same_key(&origin->key, &core->origins.self->key) && core->origins.self->is_latest;
         origins[i] = (struct gs_verdict_origin){.seq = seq,
                                                 .acknowledged = known ? seq : 0,
@@ -82,10 +82,10 @@ static void describe(const struct gs_core *core, const struct gs_command *comman
                                                 .is_ours = owned || earlier,
                                                 .may_write = may_write && (owned || (earlier && caught_up))};
     }
-    command->verdicts->final_clock = known ? core->clocks.hlc : 0;
+    command->request.origins.verdicts->final_clock = known ? core->clocks.hlc : 0;
     for (uint32_t i = 0; i < core->origins.count; i++) {
         if (core->origins.list[i] != core->origins.self && !origins[i].is_complete) {
-            limit_by(core, core->origins.list[i], origins, &command->verdicts->final_clock);
+            limit_by(core, core->origins.list[i], origins, &command->request.origins.verdicts->final_clock);
         }
     }
 }
@@ -134,7 +134,8 @@ static int exchange_progress(struct gs_core *core, struct gs_verdict_exchange *e
 }
 
 int gs_judging_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
-    struct gs_verdict_exchange *exchange = command->verdicts;
+    GS_ASSERT_KIND(command, GS_COMMAND_ORIGINS);
+    struct gs_verdict_exchange *exchange = command->request.origins.verdicts;
     struct gs_verdict_origin *origins = gs_arena_alloc(&command->arena, core->origins.count * sizeof *origins + 1);
     command->error = origins == NULL ? GS_ENOMEM : exchange_progress(core, exchange, update);
     if (origins == NULL || command->error != 0) {

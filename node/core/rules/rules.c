@@ -1,11 +1,11 @@
 #include "node/core/rules/rules.h"
 
 #include "gossip/volatile_message.h"
-#include "node/core/exchange/command.h"
 #include "node/core/replica.h"
 #include "node/core/rules/checks.h"
 #include "node/core/rules/parted.h"
 #include "node/core/state/cells.h"
+#include "node/model/command.h"
 #include "node/script/script.h"
 
 #include <globalstate/fields.h>

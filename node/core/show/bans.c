@@ -1,8 +1,9 @@
 /* Decisions about subjects, read from their aggregates. */
+#include "node/core/show/bans.h"
 #include "node/base/order.h"
-#include "node/core/exchange/ban.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
+#include "node/model/ban.h"
 
 #include <globalstate/json.h>
 

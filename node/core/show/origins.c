@@ -85,14 +85,15 @@ static int copy_origin(const struct gs_core *core, const struct gs_origin_state 
 }
 
 int gs_origins_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    GS_ASSERT_KIND(command, GS_COMMAND_ORIGINS);
     struct gs_origin_name *origins = gs_arena_alloc(&command->arena, core->origins.count * sizeof *origins + 1);
     command->error = origins == NULL ? GS_ENOMEM : 0;
     for (uint32_t i = 0; command->error == 0 && i < core->origins.count; i++) {
         command->error = copy_origin(core, core->origins.list[i], &origins[i]);
     }
-    command->origins = origins;
-    command->origin_count = command->error == 0 ? core->origins.count : 0;
-    command->final_ms = final_ms(core);
-    return command->verdicts != NULL && command->error == 0 ? gs_judging_command(core, command, update)
-                                                            : gs_update_answer(update, command);
+    command->result.origins.names = origins;
+    command->result.origins.count = command->error == 0 ? core->origins.count : 0;
+    command->result.origins.final_ms = final_ms(core);
+    return command->request.origins.verdicts != NULL && command->error == 0 ? gs_judging_command(core, command, update)
+                                                                            : gs_update_answer(update, command);
 }

@@ -1,13 +1,13 @@
 #include "node/base/order.h"
 #include "node/core/exchange/update.h"
-#include "node/core/exchange/view.h"
 #include "node/core/log/group.h"
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 #include "node/core/show/show.h"
 #include "node/core/state/cells.h"
-#include "node/core/state/document.h"
 #include "node/core/volatile/volatile.h"
+#include "node/model/render/document.h"
+#include "node/model/view.h"
 
 #include <globalstate/json_document.h>
 
@@ -48,12 +48,13 @@ static const struct gs_table_entry *publishable(struct gs_core *core, const stru
 
 /* What is stored already may be kept by the request threads for the next reader. */
 static int publish_stored(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
-    for (uint32_t i = 0; i < command->key_count; i++) {
-        const struct gs_table_entry *entry = publishable(core, &command->keys[i], command->views[i]);
-        if (entry == NULL || command->views[i]->is_part) {
+    for (uint32_t i = 0; i < command->request.read.count; i++) {
+        const struct gs_table_entry *entry =
+            publishable(core, &command->request.read.keys[i], command->result.read.views[i]);
+        if (entry == NULL || command->result.read.views[i]->is_part) {
             continue;
         }
-        struct gs_view *view = gs_view_retain(command->views[i]);
+        struct gs_view *view = gs_view_retain(command->result.read.views[i]);
         if (gs_update_publish(update, view, entry->key) != 0) {
             gs_view_release(view);
             return GS_ENOMEM;
@@ -80,17 +81,17 @@ static const struct gs_aggregate *find_whole(struct gs_core *core, const struct 
 }
 
 static int read_entries(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
-    const struct gs_read_key *key = &command->keys[0];
+    const struct gs_read_key *key = &command->request.read.keys[0];
     const struct gs_rules *rules = gs_rules_find(core, key->aggregate_type);
     const struct gs_cell *cell = gs_cell_find(core, key->aggregate_type, key->aggregate_id);
     uint64_t group = 0;
-    command->level = cell != NULL && cell->warm->loaded_mono_ms != 0 ? cell->warm->level : 1;
-    const struct gs_aggregate *aggregate = find_whole(core, key, &group, &command->views[0]);
-    command->error = command->views[0] != NULL ? 0 : GS_ENOMEM;
-    if (command->error == 0 && command->views[0]->exists) {
-        command->error =
-            gs_aggregate_write_entries(aggregate, rules != NULL ? &rules->schema : NULL, &command->entries_path,
-                                       command->entries, &command->json, &command->problem);
+    command->result.read.level = cell != NULL && cell->warm->loaded_mono_ms != 0 ? cell->warm->level : 1;
+    const struct gs_aggregate *aggregate = find_whole(core, key, &group, &command->result.read.views[0]);
+    command->error = command->result.read.views[0] != NULL ? 0 : GS_ENOMEM;
+    if (command->error == 0 && command->result.read.views[0]->exists) {
+        command->error = gs_aggregate_write_entries(aggregate, rules != NULL ? &rules->schema : NULL,
+                                                    &command->request.read.entries_path, command->request.read.entries,
+                                                    &command->json, &command->problem);
     }
     if (cell != NULL) {
         cell->warm->loaded_mono_ms = 0;
@@ -99,7 +100,7 @@ static int read_entries(struct gs_core *core, struct gs_command *command, struct
 }
 
 static int read_earlier(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
-    struct gs_document document = *command->earlier;
+    struct gs_document document = *command->request.read.earlier;
     const struct gs_rules *rules = gs_rules_find(core, document.type);
     struct gs_buffer json = {0};
     uint8_t key[GS_CELL_KEY_MAX];
@@ -107,52 +108,55 @@ static int read_earlier(struct gs_core *core, struct gs_command *command, struct
     document.home = gs_home_region(core, document.type, document.id);
     document.schema = rules != NULL ? &rules->schema : NULL;
     if (gs_document_write(&document, gs_registry_namer(core), &json) == 0) {
-        command->views[0] = gs_view_new(gs_cell_key(document.type, document.id, key),
-                                        gs_slice_make(json.bytes, json.length), (struct gs_slice){0});
+        command->result.read.views[0] = gs_view_new(gs_cell_key(document.type, document.id, key),
+                                                    gs_slice_make(json.bytes, json.length), (struct gs_slice){0});
     }
     gs_buffer_close(&json);
-    command->error = command->views[0] != NULL ? 0 : GS_ENOMEM;
+    command->error = command->result.read.views[0] != NULL ? 0 : GS_ENOMEM;
     if (command->error == 0) {
-        command->views[0]->exists = gs_aggregate_exists(document.aggregate);
-        command->views[0]->version = document.version;
+        command->result.read.views[0]->exists = gs_aggregate_exists(document.aggregate);
+        command->result.read.views[0]->version = document.version;
     }
     return gs_update_answer(update, command);
 }
 
 int gs_read_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    GS_ASSERT_KIND(command, GS_COMMAND_READ);
     int lost = 0;
-    if (gs_cold_holds_keys(core, command, update, &lost) || lost != 0) { /* first: it brings the home, too */
+    if (gs_cold_holds_keys(core, command, command->request.read.keys, command->request.read.count, update, &lost) ||
+        lost != 0) { /* first: it brings the home, too */
         return lost;
     }
     if (gs_home_holds_read(core, command, update, &lost)) {
         return lost;
     }
-    size_t size = command->key_count * sizeof(struct gs_view *);
+    size_t size = command->request.read.count * sizeof(struct gs_view *);
     struct gs_view **views = gs_arena_alloc(&command->arena, size + 1);
     uint64_t group = 0;
-    command->level = 1;
+    command->result.read.level = 1;
     command->error = views != NULL ? 0 : GS_ENOMEM;
     if (views != NULL) {
         memset(views, 0, size);
-        command->views = views;
+        command->result.read.views = views;
     }
-    if (views != NULL && command->earlier != NULL) {
+    if (views != NULL && command->request.read.earlier != NULL) {
         return read_earlier(core, command, update);
     }
-    for (uint32_t i = 0; i < command->key_count && gs_expiry_any(core); i++) {
-        const struct gs_read_key *key = &command->keys[i];
+    for (uint32_t i = 0; i < command->request.read.count && gs_expiry_any(core); i++) {
+        const struct gs_read_key *key = &command->request.read.keys[i];
         if (gs_expiry_check(core, gs_cell_find(core, key->aggregate_type, key->aggregate_id)) != 0) {
             command->error = GS_ENOMEM;
             (void)gs_update_answer(update, command);
             return GS_ENOMEM;
         }
     }
-    if (views != NULL && command->entries != NULL) {
+    if (views != NULL && command->request.read.entries != NULL) {
         return read_entries(core, command, update);
     }
-    for (uint32_t i = 0; command->error == 0 && i < command->key_count; i++) {
-        command->error = take_view(core, command->keys[i].aggregate_type, command->keys[i].aggregate_id,
-                                   &command->fields, &command->views[i], &group, &command->level);
+    for (uint32_t i = 0; command->error == 0 && i < command->request.read.count; i++) {
+        command->error = take_view(core, command->request.read.keys[i].aggregate_type,
+                                   command->request.read.keys[i].aggregate_id, &command->request.read.fields,
+                                   &command->result.read.views[i], &group, &command->result.read.level);
     }
     if (command->error != 0) {
         return gs_update_answer(update, command);
@@ -162,12 +166,12 @@ int gs_read_command(struct gs_core *core, struct gs_command *command, struct gs_
 }
 
 /* "type/id", which is how the names are ordered: the first of the page is the first name after it. NULL: no memory. */
-static const uint8_t *list_key(struct gs_command *command, size_t *ret_length) {
-    struct gs_slice type = command->list_type;
-    struct gs_slice prefix = command->list_prefix;
-    bool at_prefix = prefix.length > 0 && gs_slice_compare(command->list_after, prefix) < 0;
-    struct gs_slice after = at_prefix ? prefix : command->list_after;
-    uint8_t *key = gs_arena_alloc(&command->arena, type.length + 1 + after.length + 1);
+static const uint8_t *list_key(const struct gs_list_request *request, struct gs_arena *arena, size_t *ret_length) {
+    struct gs_slice type = request->type;
+    struct gs_slice prefix = request->prefix;
+    bool at_prefix = prefix.length > 0 && gs_slice_compare(request->after, prefix) < 0;
+    struct gs_slice after = at_prefix ? prefix : request->after;
+    uint8_t *key = gs_arena_alloc(arena, type.length + 1 + after.length + 1);
     *ret_length = type.length + 1 + after.length + (at_prefix ? 1 : 0);
     if (key != NULL) {
         memcpy(key, type.bytes, type.length);
@@ -185,10 +189,10 @@ static const uint8_t *list_key(struct gs_command *command, size_t *ret_length) {
 
 /* The id in the entry's name if it is one that is listed; else empty. */
 static struct gs_slice id_in(const struct gs_command *command, const struct gs_table_entry *entry) {
-    size_t length = command->list_type.length;
-    struct gs_slice prefix = command->list_prefix;
+    size_t length = command->request.list.type.length;
+    struct gs_slice prefix = command->request.list.prefix;
     if (entry == NULL || entry->key.length <= length + prefix.length || entry->key.bytes[length] != '/' ||
-        memcmp(entry->key.bytes, command->list_type.bytes, length) != 0 ||
+        memcmp(entry->key.bytes, command->request.list.type.bytes, length) != 0 ||
         (prefix.length > 0 && memcmp(entry->key.bytes + length + 1, prefix.bytes, prefix.length) != 0)) {
         return (struct gs_slice){0};
     }
@@ -196,12 +200,13 @@ static struct gs_slice id_in(const struct gs_command *command, const struct gs_t
 }
 
 uint32_t gs_list_limit(const struct gs_command *command) {
-    return command->list_limit < LIST_MAX ? command->list_limit : LIST_MAX;
+    return command->request.list.limit < LIST_MAX ? command->request.list.limit : LIST_MAX;
 }
 
 static int write_item(struct gs_core *core, struct gs_command *command, struct gs_slice id, uint64_t *group) {
     struct gs_view *view = NULL;
-    int error = take_view(core, command->list_type, id, &command->fields, &view, group, &command->level);
+    uint8_t level = 0;
+    int error = take_view(core, command->request.list.type, id, &command->request.list.fields, &view, group, &level);
     if (error == 0) {
         gs_json_raw(&command->json, NULL, gs_slice_make(view->json.bytes, view->json.length));
         gs_view_release(view);
@@ -209,19 +214,18 @@ static int write_item(struct gs_core *core, struct gs_command *command, struct g
     return error;
 }
 
-int gs_list_found(struct gs_core *core, struct gs_command *command, const char *next, uint64_t group,
-                  struct gs_update *update) {
-    command->level = 1;
+int gs_list_found(struct gs_core *core, struct gs_command *command, const struct gs_read_key *keys, uint32_t count,
+                  const char *next, uint64_t group, struct gs_update *update) {
+    GS_ASSERT_KIND(command, GS_COMMAND_LIST);
     gs_json_object(&command->json, NULL);
     gs_json_array(&command->json, "items");
-    for (uint32_t i = 0; i < command->key_count && command->error == 0; i++) {
-        command->error = write_item(core, command, command->keys[i].aggregate_id, &group);
+    for (uint32_t i = 0; i < count && command->error == 0; i++) {
+        command->error = write_item(core, command, keys[i].aggregate_id, &group);
     }
     gs_json_end_array(&command->json);
     gs_json_text(&command->json, "next", next);
     gs_json_end_object(&command->json);
     command->error = command->error != 0 ? command->error : command->json.failed;
-    command->key_count = 0; /* no views belong to them */
     return gs_group_answer(core, command, command->error == 0 ? group : 0, update);
 }
 
@@ -229,14 +233,14 @@ int gs_list_found(struct gs_core *core, struct gs_command *command, const char *
 static int write_items(struct gs_core *core, struct gs_command *command, uint64_t *group) {
     uint32_t limit = gs_list_limit(command);
     size_t length = 0;
-    const uint8_t *key = list_key(command, &length);
+    const uint8_t *key = list_key(&command->request.list, &command->arena, &length);
     if (key == NULL) {
         return GS_ENOMEM;
     }
     struct gs_order_place place;
     struct gs_slice last = {0};
     const struct gs_order *listed =
-        gs_volatile_ttl_ms(core, command->list_type) > 0 ? &core->volatiles.listed : &core->cells.listed;
+        gs_volatile_ttl_ms(core, command->request.list.type) > 0 ? &core->volatiles.listed : &core->cells.listed;
     struct gs_slice id = id_in(command, gs_order_after(listed, gs_slice_make(key, length), &place));
     struct gs_buffer *out = &command->json;
     gs_json_object(out, NULL);
@@ -260,19 +264,20 @@ static int write_items(struct gs_core *core, struct gs_command *command, uint64_
 }
 
 /* Names have a '/' behind the type, so all those of a type lie between the type with a '/' and with what comes next. */
-int gs_list_count(const struct gs_core *core, struct gs_command *command) {
+int gs_list_count(const struct gs_core *core, const struct gs_list_request *request, struct gs_arena *arena,
+                  uint64_t *ret_count) {
     static const struct gs_slice own[2] = {{(const uint8_t *)"gs.", 3}, {(const uint8_t *)"gs/", 3}};
-    struct gs_slice type = command->list_type;
-    struct gs_slice prefix = command->list_prefix;
+    struct gs_slice type = request->type;
+    struct gs_slice prefix = request->prefix;
     bool is_volatile = type.length > 0 && gs_volatile_ttl_ms(core, type) > 0;
     const struct gs_order *listed = is_volatile ? &core->volatiles.listed : &core->cells.listed;
     if (type.length == 0) {
-        command->list_count = listed->count - gs_order_count(listed, own[0], own[1]);
+        *ret_count = listed->count - gs_order_count(listed, own[0], own[1]);
         return 0;
     }
     size_t length = 0;
-    const uint8_t *first = list_key(command, &length);
-    uint8_t *last = gs_arena_alloc(&command->arena, type.length + 1 + prefix.length + 1);
+    const uint8_t *first = list_key(request, arena, &length);
+    uint8_t *last = gs_arena_alloc(arena, type.length + 1 + prefix.length + 1);
     if (first == NULL || last == NULL) {
         return GS_ENOMEM;
     }
@@ -282,7 +287,7 @@ int gs_list_count(const struct gs_core *core, struct gs_command *command) {
         memcpy(last + type.length + 1, prefix.bytes, prefix.length);
     }
     last[type.length + 1 + prefix.length] = 0xff;
-    command->list_count =
+    *ret_count =
         gs_order_count(listed, gs_slice_make(first, length), gs_slice_make(last, type.length + 1 + prefix.length + 1));
     return 0;
 }
@@ -291,7 +296,7 @@ int gs_list_count(const struct gs_core *core, struct gs_command *command) {
 static int add_types(struct gs_command *command, const struct gs_order *listed, bool is_volatile) {
     struct gs_order_place place;
     const struct gs_table_entry *entry = gs_order_after(listed, gs_slice_make("", 0), &place);
-    while (entry != NULL && !command->has_more_types) {
+    while (entry != NULL && !command->result.list.has_more_types) {
         const uint8_t *slash = memchr(entry->key.bytes, '/', entry->key.length);
         size_t length = slash != NULL ? (size_t)(slash - entry->key.bytes) : entry->key.length;
         uint8_t *last = gs_arena_alloc(&command->arena, length + 1);
@@ -301,9 +306,9 @@ static int add_types(struct gs_command *command, const struct gs_order *listed, 
         memcpy(last, entry->key.bytes, length);
         last[length] = '/' + 1;
         bool is_shown = length < 3 || memcmp(last, "gs.", 3) != 0;
-        command->has_more_types = is_shown && command->type_count == GS_TYPES_MAX;
-        if (is_shown && !command->has_more_types) {
-            command->types[command->type_count++] = (struct gs_type_count){
+        command->result.list.has_more_types = is_shown && command->result.list.type_count == GS_TYPES_MAX;
+        if (is_shown && !command->result.list.has_more_types) {
+            command->result.list.types[command->result.list.type_count++] = (struct gs_type_count){
                 .type = gs_slice_make(last, length),
                 .aggregates = 1 + gs_order_count(listed, entry->key, gs_slice_make(last, length + 1)),
                 .is_volatile = is_volatile};
@@ -314,8 +319,8 @@ static int add_types(struct gs_command *command, const struct gs_order *listed, 
 }
 
 static int list_types(const struct gs_core *core, struct gs_command *command) {
-    command->types = gs_arena_alloc(&command->arena, GS_TYPES_MAX * sizeof *command->types);
-    if (command->types == NULL) {
+    command->result.list.types = gs_arena_alloc(&command->arena, GS_TYPES_MAX * sizeof *command->result.list.types);
+    if (command->result.list.types == NULL) {
         return GS_ENOMEM;
     }
     int error = add_types(command, &core->cells.listed, false);
@@ -323,22 +328,26 @@ static int list_types(const struct gs_core *core, struct gs_command *command) {
 }
 
 int gs_list_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
-    if (command->list_where_count > 0 || command->list_order.length > 0) {
+    GS_ASSERT_KIND(command, GS_COMMAND_LIST);
+    if (command->request.list.where_count > 0 || command->request.list.order.length > 0) {
         return gs_index_command(core, command, update);
     }
-    if (command->list_counts || command->list_types) {
-        command->error = command->list_types ? list_types(core, command) : gs_list_count(core, command);
+    if (command->request.list.count_only || command->request.list.types_only) {
+        command->error = command->request.list.types_only ? list_types(core, command)
+                                                          : gs_list_count(core, &command->request.list, &command->arena,
+                                                                          &command->result.list.count);
         return gs_group_answer(core, command, 0, update);
     }
     size_t length = 0;
     int lost = 0;
-    const uint8_t *key = list_key(command, &length);
+    const uint8_t *key = list_key(&command->request.list, &command->arena, &length);
+    struct gs_list_request page = command->request.list;
+    page.limit = gs_list_limit(command);
     if (key != NULL &&
-        (gs_cold_holds_page(core, command, gs_slice_make(key, length), gs_list_limit(command), update, &lost) ||
-         lost != 0)) {
+        (gs_cold_holds_page(core, command, &page, gs_slice_make(key, length), update, &lost) || lost != 0)) {
         return lost;
     }
-    uint64_t group = gs_volatile_ttl_ms(core, command->list_type) > 0 ? 0 : core->cells.unlisted_group;
+    uint64_t group = gs_volatile_ttl_ms(core, command->request.list.type) > 0 ? 0 : core->cells.unlisted_group;
     command->error = write_items(core, command, &group);
     return gs_group_answer(core, command, command->error == 0 ? group : 0, update);
 }

@@ -3,7 +3,7 @@
 #define GS_NODE_CORE_SHOW_SHOW_H
 
 #include "gossip/trust.h"
-#include "node/core/exchange/command.h"
+#include "node/model/command.h"
 
 struct gs_core;
 struct gs_origin_state;
@@ -13,11 +13,12 @@ int gs_read_command(struct gs_core *core, struct gs_command *command, struct gs_
 int gs_list_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 /* How many items a page of the command may have. */
 uint32_t gs_list_limit(const struct gs_command *command);
-/* How many aggregates there are, in `list_count`. 0 or GS_ENOMEM. */
-int gs_list_count(const struct gs_core *core, struct gs_command *command);
+/* Counts the aggregates that match the request's type, prefix and `after`. 0 or GS_ENOMEM. */
+int gs_list_count(const struct gs_core *core, const struct gs_list_request *request, struct gs_arena *arena,
+                  uint64_t *ret_count);
 /* Answers with the page of `keys`, whose states are in memory, once `group` is stored; `next` may be NULL. */
-int gs_list_found(struct gs_core *core, struct gs_command *command, const char *next, uint64_t group,
-                  struct gs_update *update);
+int gs_list_found(struct gs_core *core, struct gs_command *command, const struct gs_read_key *keys, uint32_t count,
+                  const char *next, uint64_t group, struct gs_update *update);
 int gs_status_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 /* {"gone":…,"acknowledged":[…]}, of GET /status */
 void gs_status_write_log(const struct gs_core *core, struct gs_buffer *out);

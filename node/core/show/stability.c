@@ -101,11 +101,12 @@ static int look_at_keys(struct explanation *all) {
 }
 
 int gs_stability_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    GS_ASSERT_KIND(command, GS_COMMAND_STABILITY);
+    const struct gs_read_key *key = &command->request.stability.key;
     int lost = 0;
-    if (gs_cold_holds_keys(core, command, update, &lost) || lost != 0) {
+    if (gs_cold_holds_keys(core, command, key, 1, update, &lost) || lost != 0) {
         return lost;
     }
-    const struct gs_read_key *key = &command->keys[0];
     const struct gs_cell *cell = gs_cell_find(core, key->aggregate_type, key->aggregate_id);
     struct gs_buffer *out = &command->json;
     if (cell == NULL || cell->version == 0) {

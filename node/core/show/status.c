@@ -204,6 +204,7 @@ static void write_stable(const struct gs_core *core, struct gs_buffer *out) {
 }
 
 int gs_status_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    GS_ASSERT_KIND(command, GS_COMMAND_STATUS);
     struct gs_buffer *out = &command->json;
     (void)gs_detector_judge(core);
     gs_json_object(out, NULL);

@@ -1,11 +1,11 @@
 /* Renders the state document of a cell as a view, and caches the most recently rendered views. */
 #include "node/base/assertion.h"
-#include "node/core/exchange/view.h"
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
-#include "node/core/state/document.h"
 #include "node/core/state/expiry.h"
+#include "node/model/render/document.h"
+#include "node/model/view.h"
 
 #include <globalstate/fields.h>
 

@@ -1,9 +1,9 @@
 #include "node/core/state/cells.h"
 #include "node/base/order.h"
 #include "node/base/table.h"
-#include "node/core/exchange/view.h"
 #include "node/core/index/follow.h"
 #include "node/core/replica.h"
+#include "node/model/view.h"
 
 #include <globalstate/parts.h>
 

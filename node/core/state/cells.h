@@ -6,8 +6,8 @@
 #include "node/base/evict.h"
 #include "node/base/order.h"
 #include "node/base/table.h"
-#include "node/core/exchange/keep.h"
-#include "node/core/exchange/view.h"
+#include "node/model/keep.h"
+#include "node/model/view.h"
 
 #include <globalstate/aggregate.h>
 

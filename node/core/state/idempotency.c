@@ -33,9 +33,11 @@ static bool still_counts(const struct gs_core *core, const struct gs_idempotency
 
 const struct gs_idempotency_entry *gs_idempotency_known(const struct gs_core *core, const struct gs_command *command,
                                                         uint32_t index) {
-    const struct gs_idempotency *key = &command->writes[index].idempotency;
+    GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
+    const struct gs_idempotency *key = &command->request.write.writes[index].idempotency;
     const struct gs_idempotency_entry *known = key->present ? gs_idempotency_find(core, key) : NULL;
-    const struct gs_idempotency_entry *recalled = command->recalled != NULL ? command->recalled[index] : NULL;
+    const struct gs_idempotency_entry *recalled =
+        command->request.write.recalled != NULL ? command->request.write.recalled[index] : NULL;
     return known == NULL && recalled != NULL && still_counts(core, recalled) ? recalled : known;
 }
 

@@ -8,7 +8,7 @@
 #define GS_NODE_CORE_STATE_IDEMPOTENCY_H
 
 #include "node/base/table.h"
-#include "node/core/exchange/command.h"
+#include "node/model/command.h"
 
 struct gs_core;
 struct gs_update;

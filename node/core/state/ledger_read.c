@@ -133,17 +133,19 @@ static uint32_t read_writers(const struct gs_ledger_entry *entry, struct gs_conf
 
 static bool is_of_time(const struct gs_ledger_entry *entry, const struct gs_command *command) {
     gs_hlc met = 0;
-    if (command->list_to_ms == 0) {
+    if (command->request.conflicts.to_ms == 0) {
         return true;
     }
     (void)read_writers(entry, NULL, 0, &met);
-    return gs_hlc_ms(met) >= command->list_from_ms && gs_hlc_ms(met) <= command->list_to_ms;
+    return gs_hlc_ms(met) >= command->request.conflicts.from_ms && gs_hlc_ms(met) <= command->request.conflicts.to_ms;
 }
 
 static bool is_wanted(const struct gs_ledger_entry *entry, const struct gs_command *command) {
-    return (command->list_before == 0 || entry->number < command->list_before) &&
-           (command->list_type.length == 0 || gs_slice_compare(entry->type, command->list_type) == 0) &&
-           (command->list_id.length == 0 || gs_slice_compare(entry->id, command->list_id) == 0) &&
+    return (command->request.conflicts.before == 0 || entry->number < command->request.conflicts.before) &&
+           (command->request.conflicts.type.length == 0 ||
+            gs_slice_compare(entry->type, command->request.conflicts.type) == 0) &&
+           (command->request.conflicts.id.length == 0 ||
+            gs_slice_compare(entry->id, command->request.conflicts.id) == 0) &&
            is_of_time(entry, command);
 }
 
@@ -173,7 +175,9 @@ static int write_item(struct gs_core *core, struct gs_command *command, const st
 }
 
 int gs_ledger_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
-    uint32_t limit = command->list_limit < GS_LEDGER_PAGE_MAX ? command->list_limit : GS_LEDGER_PAGE_MAX;
+    GS_ASSERT_KIND(command, GS_COMMAND_CONFLICTS);
+    uint32_t limit =
+        command->request.conflicts.limit < GS_LEDGER_PAGE_MAX ? command->request.conflicts.limit : GS_LEDGER_PAGE_MAX;
     struct gs_conflict_item *items = gs_arena_alloc(&command->arena, (limit + 1) * sizeof *items);
     uint64_t group = 0;
     command->error = items == NULL ? GS_ENOMEM : 0;
@@ -182,15 +186,15 @@ int gs_ledger_command(struct gs_core *core, struct gs_command *command, struct g
         if (!is_wanted(entry, command)) {
             continue;
         }
-        if (command->conflict_count == limit) {
-            command->conflict_more = true;
+        if (command->result.conflicts.count == limit) {
+            command->result.conflicts.has_more = true;
             break;
         }
         group = entry->group > group ? entry->group : group;
-        command->error = write_item(core, command, entry, &items[command->conflict_count]);
-        command->conflict_count += command->error == 0 ? 1 : 0;
+        command->error = write_item(core, command, entry, &items[command->result.conflicts.count]);
+        command->result.conflicts.count += command->error == 0 ? 1 : 0;
     }
-    command->conflicts = items;
-    command->conflict_recorded = core->ledger.recorded;
+    command->result.conflicts.items = items;
+    command->result.conflicts.recorded = core->ledger.recorded;
     return gs_group_answer(core, command, command->error == 0 ? group : 0, update);
 }

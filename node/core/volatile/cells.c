@@ -1,8 +1,8 @@
 #include "gossip/identity.h"
 #include "node/core/exchange/update.h"
 #include "node/core/replica.h"
-#include "node/core/state/document.h"
 #include "node/core/volatile/volatile.h"
+#include "node/model/render/document.h"
 
 #include <globalstate/json_document.h>
 

@@ -5,7 +5,7 @@
 #ifndef GS_NODE_CORE_VOLATILE_REPEATABLE_H
 #define GS_NODE_CORE_VOLATILE_REPEATABLE_H
 
-#include "node/core/exchange/command.h"
+#include "node/model/command.h"
 
 /* Returns 0 if the write is idempotent. Otherwise returns GS_EVOLATILE, and the problem names the first operation that
  * is not. The problem's field is "Idempotency-Key": client libraries recognise it, and resend without a key. */

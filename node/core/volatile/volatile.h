@@ -26,7 +26,7 @@
 #define GS_NODE_CORE_VOLATILE_H
 
 #include "node/base/order.h"
-#include "node/core/exchange/command.h"
+#include "node/model/command.h"
 
 #include <globalstate/aggregate.h>
 

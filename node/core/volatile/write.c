@@ -4,12 +4,12 @@
 #include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/left_behind.h"
-#include "node/core/state/document.h"
 #include "node/core/volatile/repeatable.h"
 #include "node/core/volatile/volatile.h"
 #include "node/core/write/counted.h"
 #include "node/core/write/prepare.h"
 #include "node/core/write/spend.h"
+#include "node/model/render/document.h"
 
 #include <string.h>
 
@@ -268,12 +268,12 @@ static int put_all(struct gs_core *core, struct staging *staging, struct gs_upda
 }
 
 static int fill_result(struct gs_core *core, struct gs_command *command, uint32_t index) {
-    const struct gs_write *write = &command->writes[index];
-    struct gs_write_result *result = &command->results[index];
+    const struct gs_write *write = &command->request.write.writes[index];
+    struct gs_write_result *result = &command->result.write.items[index];
     result->region = gs_arena_copy(&command->arena, core->origins.self->region, strlen(core->origins.self->region) + 1);
     for (uint32_t i = 0; i < write->change_count && result->region != NULL; i++) {
         const struct gs_write_change *change = &write->changes[i];
-        if (command->want_views || command->want_tags) {
+        if (command->request.write.want_views || command->request.write.want_tags) {
             const struct gs_volatile_cell *cell = gs_volatile_find(core, change->aggregate_type, change->aggregate_id);
             result->changes[i].view = gs_volatile_view(core, cell, change->aggregate_type, change->aggregate_id);
             if (result->changes[i].view == NULL) {
@@ -286,8 +286,8 @@ static int fill_result(struct gs_core *core, struct gs_command *command, uint32_
 
 /* Who is refused for what others wrote learns what is there, as the base of the next try. */
 static int tell_current(const struct gs_core *core, struct gs_command *command, uint32_t index) {
-    const struct gs_write *write = &command->writes[index];
-    struct gs_write_result *result = &command->results[index];
+    const struct gs_write *write = &command->request.write.writes[index];
+    struct gs_write_result *result = &command->result.write.items[index];
     const struct gs_volatile_cell *cell =
         write->change_count == 1
             ? gs_volatile_find(core, write->changes[0].aggregate_type, write->changes[0].aggregate_id)
@@ -308,10 +308,10 @@ static int tell_current(const struct gs_core *core, struct gs_command *command, 
 }
 
 int gs_volatile_write(struct gs_core *core, struct gs_command *command, uint32_t index, struct gs_update *update) {
-    struct gs_write_result *result = &command->results[index];
+    struct gs_write_result *result = &command->result.write.items[index];
     struct staging staging = {0};
     int failed = 0;
-    int error = stage(core, &staging, &command->writes[index], result);
+    int error = stage(core, &staging, &command->request.write.writes[index], result);
     if (error == 0 && !has_room(core, &staging)) {
         error = refuse(result, GS_EOVERLOADED);
     }
@@ -330,16 +330,16 @@ static int write_atomic(struct gs_core *core, struct gs_command *command, struct
     struct staging staging = {0};
     int failed = 0;
     int error = 0;
-    for (uint32_t i = 0; i < command->write_count && error == 0; i++) {
-        error = stage(core, &staging, &command->writes[i], &command->results[i]);
+    for (uint32_t i = 0; i < command->request.write.count && error == 0; i++) {
+        error = stage(core, &staging, &command->request.write.writes[i], &command->result.write.items[i]);
     }
     if (error == 0 && !has_room(core, &staging)) {
-        error = refuse(&command->results[0], GS_EOVERLOADED);
+        error = refuse(&command->result.write.items[0], GS_EOVERLOADED);
     }
     if (error == 0) {
         failed = put_all(core, &staging, update);
     }
-    for (uint32_t i = 0; i < command->write_count && error == 0 && failed == 0; i++) {
+    for (uint32_t i = 0; i < command->request.write.count && error == 0 && failed == 0; i++) {
         failed = fill_result(core, command, i);
     }
     close_staging(&staging);
@@ -356,17 +356,17 @@ bool gs_volatile_concerns(const struct gs_core *core, const struct gs_write *wri
 }
 
 bool gs_volatile_is_all(const struct gs_core *core, const struct gs_command *command) {
-    for (uint32_t i = 0; i < command->write_count; i++) {
-        if (!gs_volatile_concerns(core, &command->writes[i])) {
+    for (uint32_t i = 0; i < command->request.write.count; i++) {
+        if (!gs_volatile_concerns(core, &command->request.write.writes[i])) {
             return false;
         }
     }
-    return command->write_count > 0;
+    return command->request.write.count > 0;
 }
 
 /* Why the command cannot be carried out as a whole, or 0. */
 static int check_command(const struct gs_core *core, struct gs_command *command) {
-    if (command->stored_in > 0) {
+    if (command->request.write.stored_in > 0) {
         return gs_problem_set(&command->problem, GS_EVOLATILE, "Stored-In",
                               "the aggregate is volatile: no region stores it on disk");
     }
@@ -377,13 +377,16 @@ static int check_command(const struct gs_core *core, struct gs_command *command)
 }
 
 int gs_volatile_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
     command->error = check_command(core, command);
     command->error = command->error != 0 ? command->error : gs_write_allocate_results(command);
     int failed = 0;
-    if (command->error == 0 && command->atomic) {
+    if (command->error == 0 && command->request.write.atomic) {
         failed = write_atomic(core, command, update);
     }
-    for (uint32_t i = 0; i < command->write_count && !command->atomic && command->error == 0 && failed == 0; i++) {
+    for (uint32_t i = 0;
+         i < command->request.write.count && !command->request.write.atomic && command->error == 0 && failed == 0;
+         i++) {
         failed = gs_volatile_write(core, command, i, update);
     }
     command->error = failed != 0 ? failed : command->error;

@@ -66,7 +66,8 @@ static uint32_t find_declaration_ms(const struct gs_core *core, const struct gs_
 static bool awaits_declarations(const struct gs_core *core, const struct gs_command *command,
                                 const struct gs_write *write) {
     uint32_t ms = find_declaration_ms(core, write);
-    return ms > 0 && core->mono_ms - command->waiting.began_mono_ms < (ms > command->wait_ms ? ms : command->wait_ms);
+    return ms > 0 &&
+           core->mono_ms - command->progress.write.began_mono_ms < (ms > command->wait_ms ? ms : command->wait_ms);
 }
 
 struct dropped {
@@ -133,11 +134,12 @@ static bool awaits_shares(struct gs_core *core, const struct gs_write_change *ch
 
 int gs_delays_await(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end, bool *ret_waits,
                     struct gs_update *update) {
+    GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
     bool declarations = false;
     bool shares = false;
     *ret_waits = false;
     for (uint32_t i = first; i < end && command->wait_ms > 0 && !declarations; i++) {
-        const struct gs_write *write = &command->writes[i];
+        const struct gs_write *write = &command->request.write.writes[i];
         bool waits = awaits_declarations(core, command, write);
         bool lacks = false;
         for (uint32_t j = 0; j < write->change_count && !waits && !lacks; j++) {
@@ -149,7 +151,7 @@ int gs_delays_await(struct gs_core *core, struct gs_command *command, uint32_t f
         }
     }
     if (declarations) { /* the time that the write may wait for rights begins afterwards */
-        command->waiting.until_mono_ms = core->mono_ms + command->wait_ms;
+        command->progress.write.until_mono_ms = core->mono_ms + command->wait_ms;
     }
     if (!(declarations || shares) || !gs_waits_may(core, command)) {
         return 0;
@@ -157,7 +159,7 @@ int gs_delays_await(struct gs_core *core, struct gs_command *command, uint32_t f
     int error = gs_forms_join(core); /* in a new cluster, the others declare when they have this event */
     if (error == 0) {
         const struct gs_wait wait = {.command = command, .look_mono_ms = core->mono_ms + POLL_MS};
-        command->waiting.next = first;
+        command->progress.write.next = first;
         *ret_waits = gs_waits_add(core, &wait, update) == 0;
     }
     return error;

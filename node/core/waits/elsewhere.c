@@ -37,10 +37,10 @@ static int need_shown(struct gs_core *core, const struct gs_write *write, struct
 
 static int list_needed(struct gs_core *core, const struct gs_command *command, struct gs_vector *needed) {
     int error = 0;
-    for (uint32_t i = 0; error == 0 && i < command->write_count; i++) {
-        const struct gs_write_result *result = &command->results[i];
+    for (uint32_t i = 0; error == 0 && i < command->request.write.count; i++) {
+        const struct gs_write_result *result = &command->result.write.items[i];
         if (result->error == 0) {
-            error = result->unchanged ? need_shown(core, &command->writes[i], needed)
+            error = result->unchanged ? need_shown(core, &command->request.write.writes[i], needed)
                                       : need(needed, &result->origin, result->seq);
         }
     }
@@ -110,22 +110,24 @@ static int ask(struct gs_core *core, const struct gs_vector *needed, struct gs_u
 int gs_elsewhere_look(struct gs_core *core, struct gs_wait *wait, struct gs_update *update) {
     struct gs_command *command = wait->command;
     uint32_t count = count_regions(core, &wait->needed);
-    if (count < command->stored_in && gs_waits_may(core, command) && gs_waits_add(core, wait, update) == 0) {
+    if (count < command->request.write.stored_in && gs_waits_may(core, command) &&
+        gs_waits_add(core, wait, update) == 0) {
         return ask(core, &wait->needed, update);
     }
-    if (count < command->stored_in) {
+    if (count < command->request.write.stored_in) {
         command->error = GS_ENOTSTORED;
-        command->stored_count = count;
+        command->result.write.stored_count = count;
         gs_problem_set(&command->problem, GS_ENOTSTORED, "Stored-In",
                        "%u %s on disk, not yet %u; the write is committed, and replication continues", (unsigned)count,
-                       count == 1 ? "region has the write" : "regions have the write", (unsigned)command->stored_in);
+                       count == 1 ? "region has the write" : "regions have the write",
+                       (unsigned)command->request.write.stored_in);
     }
     gs_vector_close(&wait->needed);
     return gs_update_answer(update, command);
 }
 
 int gs_elsewhere_answer(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
-    if (command->kind != GS_COMMAND_WRITE || command->stored_in < 2 || command->error != 0) {
+    if (command->kind != GS_COMMAND_WRITE || command->request.write.stored_in < 2 || command->error != 0) {
         return gs_update_answer(update, command);
     }
     struct gs_wait wait = {.command = command, .is_stored = true};

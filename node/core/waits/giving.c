@@ -36,7 +36,7 @@ static int find_held(void *context, const struct gs_rights *rights) {
 /* Of two regions that lack rights of one counter the older client comes first, everywhere the same one. */
 static bool comes_before(const struct gs_core *core, const struct gs_command *ours,
                          const struct gs_rights_question *question) {
-    uint64_t since_ms = ours->waiting.since_ms;
+    uint64_t since_ms = ours->progress.write.since_ms;
     return since_ms != question->since_ms ? since_ms < question->since_ms
                                           : gs_origin_compare(&core->origins.self->origin, &question->asker) < 0;
 }

@@ -243,7 +243,7 @@ static int resolve_ops(struct search *search, const struct gs_write *write, cons
 static int find_counters(struct search *search, const struct gs_command *command, uint32_t first, uint32_t end) {
     int error = 0;
     for (uint32_t i = first; i < end && error != GS_ENOMEM; i++) {
-        const struct gs_write *write = &command->writes[i];
+        const struct gs_write *write = &command->request.write.writes[i];
         for (uint32_t j = 0; j < write->change_count && error != GS_ENOMEM; j++) {
             const struct gs_write_change *change = &write->changes[j];
             search->cell = gs_cell_find(search->core, change->aggregate_type, change->aggregate_id);
@@ -297,7 +297,7 @@ static int ask(struct gs_core *core, const struct gs_command *command, const str
                                           .type = gs_cell_type(counter->cell),
                                           .id = gs_cell_id(counter->cell),
                                           .depth = counter->path.depth,
-                                          .since_ms = command->waiting.since_ms};
+                                          .since_ms = command->progress.write.since_ms};
     int64_t missing = count_missing(core, counter);
     int error = 0;
     memcpy(question.names, counter->path.names, counter->path.depth * sizeof *question.names);
@@ -330,7 +330,7 @@ static void be_known(struct gs_core *core) {
 /* Asks for what is missing of each counter, if all of it can come. */
 static int gather(struct search *search, struct gs_command *command, struct gs_wait *wait, struct gs_update *update) {
     struct gs_core *core = search->core;
-    bool asks = core->mono_ms >= command->waiting.ask_mono_ms;
+    bool asks = core->mono_ms >= command->progress.write.ask_mono_ms;
     int error = 0;
     for (uint32_t i = 0; i < search->count; i++) {
         if (!can_come(core, &search->counters[i])) {
@@ -342,7 +342,7 @@ static int gather(struct search *search, struct gs_command *command, struct gs_w
     for (uint32_t i = 0; asks && error == 0 && i < search->count; i++) {
         if (search->counters[i].lacking.needed > search->counters[i].held) {
             error = ask(core, command, &search->counters[i], update);
-            command->waiting.ask_mono_ms = core->mono_ms + GS_WAIT_LOOK_MS;
+            command->progress.write.ask_mono_ms = core->mono_ms + GS_WAIT_LOOK_MS;
         }
     }
     be_known(core);
@@ -359,6 +359,7 @@ static bool lacks_any(const struct search *search) {
 
 int gs_rights_await(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end, bool *ret_waits,
                     struct gs_update *update) {
+    GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
     *ret_waits = false;
     if (!gs_waits_may(core, command)) {
         return 0;
@@ -372,7 +373,7 @@ int gs_rights_await(struct gs_core *core, struct gs_command *command, uint32_t f
     }
     gs_arena_close(&arena);
     if (error == 0 && wait.lacking_count > 0) {
-        command->waiting.next = first;
+        command->progress.write.next = first;
         *ret_waits = gs_waits_add(core, &wait, update) == 0;
     }
     return error;
@@ -414,7 +415,7 @@ static void add_detail(const struct gs_rights_shown *shown, struct gs_problem *p
 }
 
 int gs_rights_explain(struct gs_core *core, struct gs_command *command, uint32_t index) {
-    struct gs_write_result *result = &command->results[index];
+    struct gs_write_result *result = &command->result.write.items[index];
     struct gs_arena arena = {0};
     struct search search = {.core = core, .arena = &arena};
     int error = find_counters(&search, command, index, index + 1);

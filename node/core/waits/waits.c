@@ -5,8 +5,9 @@
 #include <stdlib.h>
 
 bool gs_waits_may(const struct gs_core *core, const struct gs_command *command) {
-    return !core->waits.shut && core->mono_ms < command->waiting.until_mono_ms && core->waits.count < GS_WAITS_MAX &&
-           core->waits.count < command->waits_max;
+    GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
+    return !core->waits.shut && core->mono_ms < command->progress.write.until_mono_ms &&
+           core->waits.count < GS_WAITS_MAX && core->waits.count < command->waits_max;
 }
 
 int gs_waits_add(struct gs_core *core, const struct gs_wait *wait, struct gs_update *update) {
@@ -16,9 +17,9 @@ int gs_waits_add(struct gs_core *core, const struct gs_wait *wait, struct gs_upd
         return GS_ENOMEM;
     }
     uint64_t look = core->mono_ms + GS_WAIT_LOOK_MS;
-    uint64_t until = wait->reads   ? wait->command->newest.until_mono_ms
-                     : wait->homes ? wait->command->waiting.home_until_mono_ms
-                                   : wait->command->waiting.until_mono_ms;
+    uint64_t until = wait->reads   ? wait->command->progress.read.until_mono_ms
+                     : wait->homes ? wait->command->progress.write.home_until_mono_ms
+                                   : wait->command->progress.write.until_mono_ms;
     waits->any_reads = waits->any_reads || wait->reads;
     look = until < look ? until : look;
     look = wait->look_mono_ms != 0 && wait->look_mono_ms < look ? wait->look_mono_ms : look;
@@ -62,8 +63,7 @@ void gs_waits_fail(struct gs_core *core, int error, bool all, struct gs_update *
             (void)gs_elsewhere_look(core, &wait, update);
             continue;
         }
-        /* Of a batch some may be written already, and stored or not. */
-        wait.command->error = wait.command->waiting.next > 0 ? GS_EUNCERTAIN : error;
+        wait.command->error = gs_command_abandon_error(wait.command, error);
         (void)gs_update_answer(update, wait.command);
     }
 }

@@ -5,7 +5,7 @@
 #define GS_NODE_CORE_WAITS_H
 
 #include "gossip/message.h"
-#include "node/core/exchange/command.h"
+#include "node/model/command.h"
 
 struct gs_core;
 struct gs_peer_state;

@@ -9,14 +9,14 @@
 #include <string.h>
 
 int gs_write_allocate_results(struct gs_command *command) {
-    size_t size = command->write_count * sizeof *command->results;
+    size_t size = command->request.write.count * sizeof *command->result.write.items;
     struct gs_write_result *results = gs_arena_alloc(&command->arena, size + 1);
     if (results == NULL) {
         return GS_ENOMEM;
     }
     memset(results, 0, size);
-    for (uint32_t i = 0; i < command->write_count; i++) {
-        size_t changes_size = command->writes[i].change_count * sizeof(struct gs_change_result);
+    for (uint32_t i = 0; i < command->request.write.count; i++) {
+        size_t changes_size = command->request.write.writes[i].change_count * sizeof(struct gs_change_result);
         results[i].arena = &command->arena;
         results[i].changes = gs_arena_alloc(&command->arena, changes_size + 1);
         if (results[i].changes == NULL) {
@@ -24,7 +24,7 @@ int gs_write_allocate_results(struct gs_command *command) {
         }
         memset(results[i].changes, 0, changes_size);
     }
-    command->results = results;
+    command->result.write.items = results;
     return 0;
 }
 

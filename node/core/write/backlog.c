@@ -23,6 +23,7 @@ static int grow(struct gs_core *core) {
 }
 
 int gs_backlog_push(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
     if (core->backlog.count == core->backlog.capacity && grow(core) != 0) {
         command->error = GS_EOVERLOADED;
         return gs_update_answer(update, command);

@@ -2,7 +2,7 @@
 #ifndef GS_NODE_CORE_WRITE_BACKLOG_H
 #define GS_NODE_CORE_WRITE_BACKLOG_H
 
-#include "node/core/exchange/command.h"
+#include "node/model/command.h"
 
 struct gs_core;
 struct gs_update;

@@ -3,7 +3,7 @@
 #define GS_NODE_CORE_WRITE_PREPARE_H
 
 #include "gossip/batch.h"
-#include "node/core/exchange/command.h"
+#include "node/model/command.h"
 
 #include <globalstate/aggregate.h>
 

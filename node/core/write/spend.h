@@ -9,7 +9,7 @@
 #ifndef GS_NODE_CORE_SPEND_H
 #define GS_NODE_CORE_SPEND_H
 
-#include "node/core/exchange/command.h"
+#include "node/model/command.h"
 
 /* The event in which a region gives up its share of counters that were dropped. */
 #define GS_SPENT_EVENT_TYPE "gs.rights.spent"

@@ -9,7 +9,6 @@
 #include "node/core/replica.h"
 #include "node/core/snapshot/left_behind.h"
 #include "node/core/state/cells.h"
-#include "node/core/state/document.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/state/ledger.h"
 #include "node/core/volatile/volatile.h"
@@ -17,6 +16,7 @@
 #include "node/core/write/counted.h"
 #include "node/core/write/prepare.h"
 #include "node/core/write/write_expired.h"
+#include "node/model/render/document.h"
 
 #include <string.h>
 
@@ -78,12 +78,13 @@ static int fill_change(struct gs_core *core, struct gs_cell *cell, struct gs_com
     ret_change->version = cell->version;
     ret_change->vector_json = vector.failed == 0 ? gs_arena_copy(&command->arena, vector.bytes, vector.length) : NULL;
     gs_buffer_close(&vector);
-    if (command->want_views) {
-        ret_change->view = gs_cell_show(core, cell, gs_cell_type(cell), gs_cell_id(cell), &command->fields);
-    } else if (command->want_tags) {
+    if (command->request.write.want_views) {
+        ret_change->view =
+            gs_cell_show(core, cell, gs_cell_type(cell), gs_cell_id(cell), &command->request.write.fields);
+    } else if (command->request.write.want_tags) {
         ret_change->view = gs_cell_tag(core, cell);
     }
-    bool wanted = command->want_views || command->want_tags;
+    bool wanted = command->request.write.want_views || command->request.write.want_tags;
     bool complete = ret_change->vector_json != NULL && (!wanted || ret_change->view != NULL);
     return complete ? 0 : GS_ENOMEM;
 }
@@ -95,7 +96,7 @@ static int leave_unchanged(struct gs_core *core, struct gs_command *command, con
     for (uint32_t i = 0; i < write->change_count; i++) {
         struct gs_cell *cell = gs_cell_find(core, write->changes[i].aggregate_type, write->changes[i].aggregate_id);
         if (cell == NULL) {
-            if (command->want_views) {
+            if (command->request.write.want_views) {
                 result->changes[i].view =
                     gs_cell_view(core, NULL, write->changes[i].aggregate_type, write->changes[i].aggregate_id);
             }
@@ -259,13 +260,13 @@ static bool is_final(int error) {
 static int remember_refusals(struct gs_core *core, const struct gs_command *command, uint64_t *group) {
     bool any = false;
     int error = 0;
-    for (uint32_t i = 0; i < command->write_count; i++) {
-        any = any || command->results[i].error == 0;
+    for (uint32_t i = 0; i < command->request.write.count; i++) {
+        any = any || command->result.write.items[i].error == 0;
     }
-    for (uint32_t i = 0; any && !command->atomic && i < command->write_count && error == 0; i++) {
-        const struct gs_write_result *result = &command->results[i];
-        if (command->writes[i].idempotency.present && !result->replayed && is_final(result->error)) {
-            error = remember_answer(core, &command->writes[i], result->error, group);
+    for (uint32_t i = 0; any && !command->request.write.atomic && i < command->request.write.count && error == 0; i++) {
+        const struct gs_write_result *result = &command->result.write.items[i];
+        if (command->request.write.writes[i].idempotency.present && !result->replayed && is_final(result->error)) {
+            error = remember_answer(core, &command->request.write.writes[i], result->error, group);
         }
     }
     return error;
@@ -274,8 +275,8 @@ static int remember_refusals(struct gs_core *core, const struct gs_command *comm
 /* What the write asked of the state held before its first part went; the later ones must not be asked for it. 0 or
  * GS_ENOMEM. */
 static int waive_preconditions(struct gs_command *command, uint32_t index) {
-    struct gs_write *writes =
-        gs_arena_copy(&command->arena, command->writes, command->write_count * sizeof *command->writes);
+    struct gs_write *writes = gs_arena_copy(&command->arena, command->request.write.writes,
+                                            command->request.write.count * sizeof *command->request.write.writes);
     struct gs_write_change *changes = writes == NULL
                                           ? NULL
                                           : gs_arena_copy(&command->arena, writes[index].changes,
@@ -287,7 +288,7 @@ static int waive_preconditions(struct gs_command *command, uint32_t index) {
         changes[i].precondition = (struct gs_precondition){0};
     }
     writes[index].changes = changes;
-    command->writes = writes;
+    command->request.write.writes = writes;
     return 0;
 }
 
@@ -296,35 +297,36 @@ static int carry_out(struct gs_core *core, struct gs_command *command, uint32_t 
 /* A write that takes away too much for one event. GS_EBUSY: the rest waits for the next group. */
 static int carry_out_parts(struct gs_core *core, struct gs_command *command, uint32_t index, uint64_t *group) {
     int error = waive_preconditions(command, index);
-    error = error != 0 ? error : gs_write_parts(core, &command->writes[index], command->write_count == 1);
-    if (error == GS_ETOOBIG && command->in_parts) {
+    error = error != 0 ? error
+                       : gs_write_parts(core, &command->request.write.writes[index], command->request.write.count == 1);
+    if (error == GS_ETOOBIG && command->progress.write.in_parts) {
         error = 0; /* what is left fits */
     }
-    command->in_parts = error == GS_EBUSY && command->write_count == 1;
+    command->progress.write.in_parts = error == GS_EBUSY && command->request.write.count == 1;
     if (error == 0) {
         return carry_out(core, command, index, group);
     }
-    if (command->in_parts) {
+    if (command->progress.write.in_parts) {
         return error;
     }
     if (error != GS_EBUSY && error != GS_ETOOBIG) {
         return error;
     }
-    fail_write(&command->results[index], error == GS_EBUSY ? GS_EOVERLOADED : error);
+    fail_write(&command->result.write.items[index], error == GS_EBUSY ? GS_EOVERLOADED : error);
     return 0;
 }
 
 /* One write: looked up, prepared, encoded, applied. A refusal is in the result; the return value is for failures of the
  * core itself, and GS_EBUSY for a command that goes on in the next group. */
 static int carry_out(struct gs_core *core, struct gs_command *command, uint32_t index, uint64_t *group) {
-    const struct gs_write *write = &command->writes[index];
-    struct gs_write_result *result = &command->results[index];
+    const struct gs_write *write = &command->request.write.writes[index];
+    struct gs_write_result *result = &command->result.write.items[index];
     const struct gs_idempotency_entry *known = gs_idempotency_known(core, command, index);
     if (known != NULL) {
         (void)replay_write(core, known, write, command, result, group);
         return 0;
     }
-    if (command->in_parts) { /* to look at all that is to go, for each group, would cost its square */
+    if (command->progress.write.in_parts) { /* to look at all that is to go, for each group, would cost its square */
         return carry_out_parts(core, command, index, group);
     }
     struct gs_prepared prepared = {0};
@@ -356,7 +358,7 @@ static int carry_out(struct gs_core *core, struct gs_command *command, uint32_t 
 /* How many of the writes have a key that is known, and the first of them. */
 static uint32_t count_known(struct gs_core *core, const struct gs_command *command, uint32_t *ret_first) {
     uint32_t count = 0;
-    for (uint32_t i = 0; i < command->write_count; i++) {
+    for (uint32_t i = 0; i < command->request.write.count; i++) {
         if (gs_idempotency_known(core, command, i) != NULL) {
             *ret_first = count++ == 0 ? i : *ret_first;
         }
@@ -366,18 +368,18 @@ static uint32_t count_known(struct gs_core *core, const struct gs_command *comma
 
 /* 0: go on; GS_EBUSY: wait for the next group; else the command has failed as a whole. */
 static int rehearse(struct gs_core *core, struct gs_command *command, uint32_t *ret_failed) {
-    if (!command->atomic || command->write_count < 2) {
+    if (!command->request.write.atomic || command->request.write.count < 2) {
         return 0;
     }
     uint32_t failed = 0;
     uint32_t known = count_known(core, command, &failed);
-    if (known == command->write_count) {
+    if (known == command->request.write.count) {
         return 0; /* a retry: each write gets its earlier answer */
     }
     if (known > 0) {
-        gs_problem_set(&command->results[failed].problem, GS_EIDEMPOTENCY, "Idempotency-Key",
+        gs_problem_set(&command->result.write.items[failed].problem, GS_EIDEMPOTENCY, "Idempotency-Key",
                        "the key was already used for a different request");
-        return fail_write(&command->results[failed], GS_EIDEMPOTENCY);
+        return fail_write(&command->result.write.items[failed], GS_EIDEMPOTENCY);
     }
     struct gs_arena arena = {0};
     int error = gs_write_rehearse(core, command, &arena, &failed);
@@ -390,29 +392,30 @@ static int rehearse(struct gs_core *core, struct gs_command *command, uint32_t *
         error = GS_ETOOBIG;
     }
     if (error != 0) {
-        fail_write(&command->results[failed], error);
+        fail_write(&command->result.write.items[failed], error);
         *ret_failed = failed;
     }
     return error;
 }
 
 void gs_write_begin(const struct gs_core *core, struct gs_command *command) {
-    memset(&command->waiting, 0, sizeof command->waiting);
-    command->waiting.began_mono_ms = core->mono_ms;
-    command->waiting.until_mono_ms = core->mono_ms + command->wait_ms;
-    command->waiting.home_until_mono_ms =
+    GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
+    memset(&command->progress.write, 0, sizeof command->progress.write);
+    command->progress.write.began_mono_ms = core->mono_ms;
+    command->progress.write.until_mono_ms = core->mono_ms + command->wait_ms;
+    command->progress.write.home_until_mono_ms =
         core->mono_ms + (command->wait_ms > GS_HOME_WAIT_MS ? command->wait_ms : GS_HOME_WAIT_MS);
-    command->waiting.since_ms = gs_homes_turn_ms(core);
-    command->results = NULL;
+    command->progress.write.since_ms = gs_homes_turn_ms(core);
+    command->result.write.items = NULL;
     command->problem.code = 0;
 }
 
 /* What a command was at when it began to wait, for each change of the writes that are not carried out yet. */
 static void note_before(const struct gs_core *core, struct gs_command *command) {
-    struct gs_write_before *before = command->waiting.before;
-    for (uint32_t i = command->waiting.next; i < command->write_count; i++) {
-        for (uint32_t j = 0; j < command->writes[i].change_count; j++, before++) {
-            const struct gs_write_change *change = &command->writes[i].changes[j];
+    struct gs_write_before *before = command->progress.write.before;
+    for (uint32_t i = command->progress.write.next; i < command->request.write.count; i++) {
+        for (uint32_t j = 0; j < command->request.write.writes[i].change_count; j++, before++) {
+            const struct gs_write_change *change = &command->request.write.writes[i].changes[j];
             const struct gs_cell *cell = gs_cell_find(core, change->aggregate_type, change->aggregate_id);
             *before = (struct gs_write_before){0};
             if (cell != NULL) {
@@ -430,10 +433,10 @@ static void note_before(const struct gs_core *core, struct gs_command *command) 
 /* Rights that came are events, too: a precondition that the client wrote without knowing of them must hold as it did
  * before them. Where anything else has happened it is judged as it stands. */
 static void pass_over_moves(const struct gs_core *core, struct gs_command *command) {
-    const struct gs_write_before *before = command->waiting.before;
-    for (uint32_t i = command->waiting.next; i < command->write_count; i++) {
-        for (uint32_t j = 0; j < command->writes[i].change_count; j++, before++) {
-            struct gs_write_change *change = (struct gs_write_change *)&command->writes[i].changes[j];
+    const struct gs_write_before *before = command->progress.write.before;
+    for (uint32_t i = command->progress.write.next; i < command->request.write.count; i++) {
+        for (uint32_t j = 0; j < command->request.write.writes[i].change_count; j++, before++) {
+            struct gs_write_change *change = (struct gs_write_change *)&command->request.write.writes[i].changes[j];
             const struct gs_cell *cell = gs_cell_find(core, change->aggregate_type, change->aggregate_id);
             uint32_t moves = cell != NULL ? cell->moves - before->moves : 0;
             if (moves > 0 && cell->version == before->version + moves) {
@@ -451,14 +454,16 @@ static void pass_over_moves(const struct gs_core *core, struct gs_command *comma
 static int await_rights(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end, bool *ret_waits,
                         struct gs_update *update) {
     size_t changes = 0;
-    for (uint32_t i = 0; command->waiting.before == NULL && i < command->write_count; i++) {
-        changes += command->writes[i].change_count;
+    for (uint32_t i = 0; command->progress.write.before == NULL && i < command->request.write.count; i++) {
+        changes += command->request.write.writes[i].change_count;
     }
-    if (command->waiting.before == NULL && gs_waits_may(core, command)) {
-        command->waiting.before = gs_arena_alloc(&command->arena, (changes + 1) * sizeof *command->waiting.before);
+    if (command->progress.write.before == NULL && gs_waits_may(core, command)) {
+        command->progress.write.before =
+            gs_arena_alloc(&command->arena, (changes + 1) * sizeof *command->progress.write.before);
     }
     *ret_waits = false;
-    int error = command->waiting.before != NULL ? gs_rights_await(core, command, first, end, ret_waits, update) : 0;
+    int error =
+        command->progress.write.before != NULL ? gs_rights_await(core, command, first, end, ret_waits, update) : 0;
     if (*ret_waits) {
         note_before(core, command);
     }
@@ -467,14 +472,14 @@ static int await_rights(struct gs_core *core, struct gs_command *command, uint32
 
 /* A command that came, or that goes on: 0, or GS_ENOMEM. */
 static int open_results(const struct gs_core *core, struct gs_command *command) {
-    if (command->results == NULL) {
+    if (command->result.write.items == NULL) {
         return gs_write_allocate_results(command);
     }
-    for (uint32_t i = command->waiting.next; i < command->write_count; i++) {
-        command->results[i] =
-            (struct gs_write_result){.changes = command->results[i].changes, .arena = &command->arena};
+    for (uint32_t i = command->progress.write.next; i < command->request.write.count; i++) {
+        command->result.write.items[i] =
+            (struct gs_write_result){.changes = command->result.write.items[i].changes, .arena = &command->arena};
     }
-    if (command->waiting.before != NULL) {
+    if (command->progress.write.before != NULL) {
         pass_over_moves(core, command);
     }
     return 0;
@@ -482,19 +487,19 @@ static int open_results(const struct gs_core *core, struct gs_command *command) 
 
 /* The command as a whole; what of it is carried out already may be stored. */
 static int refuse(struct gs_command *command, int error, struct gs_update *update) {
-    command->error = command->waiting.next > 0 ? GS_EUNCERTAIN : error;
+    command->error = command->progress.write.next > 0 ? GS_EUNCERTAIN : error;
     return gs_update_answer(update, command);
 }
 
 /* A DELETE asks for what nobody has drawn yet, so that nothing is left to be seen; where that does not come, the region
  * that may draw it spends it later. True if the write is one, and had asked. */
 static bool stops_asking(struct gs_command *command, uint32_t index) {
-    struct gs_write_change *change = (struct gs_write_change *)&command->writes[index].changes[0];
+    struct gs_write_change *change = (struct gs_write_change *)&command->request.write.writes[index].changes[0];
     bool asked = change->kind == GS_WRITE_DELETE && change->base == NULL && !change->leaves_pool;
     if (asked) {
         change->leaves_pool = true;
-        command->results[index] =
-            (struct gs_write_result){.changes = command->results[index].changes, .arena = &command->arena};
+        command->result.write.items[index] =
+            (struct gs_write_result){.changes = command->result.write.items[index].changes, .arena = &command->arena};
     }
     return asked;
 }
@@ -507,7 +512,8 @@ static int gather_homes(struct gs_core *core, struct gs_command *command, uint32
     *ret_failed = end;
     int error = gs_homes_gather(core, command, first, end, &ready, ret_failed, update);
     *ret_waits = ready == GS_HOME_COMING;
-    if (*ret_waits && command->waiting.before != NULL) { /* it may be at another write than when it lacked rights */
+    if (*ret_waits &&
+        command->progress.write.before != NULL) { /* it may be at another write than when it lacked rights */
         note_before(core, command);
     }
     return error;
@@ -517,7 +523,7 @@ static int gather_homes(struct gs_core *core, struct gs_command *command, uint32
 static int await_events(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end, bool *ret_waits,
                         struct gs_update *update) {
     int error = gs_delays_await(core, command, first, end, ret_waits, update);
-    if (*ret_waits && command->waiting.before != NULL) {
+    if (*ret_waits && command->progress.write.before != NULL) {
         note_before(core, command);
     }
     return error;
@@ -526,9 +532,9 @@ static int await_events(struct gs_core *core, struct gs_command *command, uint32
 /* Homes that came for writes of which nothing was written. 0 or GS_ENOMEM. */
 static int leave_homes(struct gs_core *core, const struct gs_command *command) {
     int error = 0;
-    for (uint32_t i = 0; core->homes.types.count > 0 && i < command->write_count && error == 0; i++) {
-        if (command->results[i].at_home && command->results[i].seq == 0) {
-            error = gs_homes_look_at_unused(core, &command->writes[i]);
+    for (uint32_t i = 0; core->homes.types.count > 0 && i < command->request.write.count && error == 0; i++) {
+        if (command->result.write.items[i].at_home && command->result.write.items[i].seq == 0) {
+            error = gs_homes_look_at_unused(core, &command->request.write.writes[i]);
         }
     }
     return error;
@@ -542,8 +548,8 @@ static bool is_full(const struct gs_core *core, uint32_t writes) {
 
 /* Takes the command, which goes on shortly with the write `next`. */
 static void defer(struct gs_core *core, struct gs_command *command, uint32_t next, struct gs_update *update) {
-    command->waiting.next = next;
-    if (command->waiting.before != NULL) {
+    command->progress.write.next = next;
+    if (command->progress.write.before != NULL) {
         note_before(core, command);
     }
     gs_cold_defer(core, command, update);
@@ -555,7 +561,8 @@ static int delete_expired(struct gs_core *core, struct gs_command *command, uint
                           bool *ret_waits, struct gs_update *update) {
     uint32_t events = core->log.writer.count;
     int error = gs_write_delete_expired(core, command, first, end);
-    bool took_room = error == 0 && core->log.writer.count > events && is_full(core, command->write_count - first);
+    bool took_room =
+        error == 0 && core->log.writer.count > events && is_full(core, command->request.write.count - first);
     *ret_waits = error == GS_EBUSY || took_room;
     if (!*ret_waits) {
         return error;
@@ -575,25 +582,26 @@ static int yield(struct gs_core *core, struct gs_command *command, uint32_t next
 }
 
 static bool is_rehearsed(const struct gs_command *command) {
-    return command->atomic && command->write_count > 1;
+    return command->request.write.atomic && command->request.write.count > 1;
 }
 
 /* One after another. `*ret_waits`: the command goes on when rights have come. */
 static int carry_out_all(struct gs_core *core, struct gs_command *command, bool *ret_waits, struct gs_update *update) {
-    const uint32_t first = command->waiting.next;
-    const bool may_yield = !command->atomic && command->write_count > first + 1 && core->config.busy_us != NULL;
+    const uint32_t first = command->progress.write.next;
+    const bool may_yield =
+        !command->request.write.atomic && command->request.write.count > first + 1 && core->config.busy_us != NULL;
     const uint64_t end_us = may_yield ? core->config.busy_us() + SLICE_US : 0;
-    for (uint32_t i = first; i < command->write_count; i++) {
+    for (uint32_t i = first; i < command->request.write.count; i++) {
         if (may_yield && i > first && core->config.busy_us() >= end_us) {
             int failed = yield(core, command, i, update);
             *ret_waits = failed == 0;
             return failed;
         }
-        int delayed = command->atomic ? 0 : await_events(core, command, i, i + 1, ret_waits, update);
+        int delayed = command->request.write.atomic ? 0 : await_events(core, command, i, i + 1, ret_waits, update);
         if (delayed != 0 || *ret_waits) {
             return delayed;
         }
-        if (gs_volatile_concerns(core, &command->writes[i])) {
+        if (gs_volatile_concerns(core, &command->request.write.writes[i])) {
             int failed = gs_volatile_write(core, command, i, update);
             if (failed != 0) {
                 return failed;
@@ -613,11 +621,11 @@ static int carry_out_all(struct gs_core *core, struct gs_command *command, bool 
         if (error != 0 || *ret_waits) {
             return error;
         }
-        error = carry_out(core, command, i, &command->waiting.group);
-        if (error == 0 && command->results[i].error == GS_EBOUND) {
+        error = carry_out(core, command, i, &command->progress.write.group);
+        if (error == 0 && command->result.write.items[i].error == GS_EBOUND) {
             error = await_rights(core, command, i, i + 1, ret_waits, update);
             if (error == 0 && !*ret_waits && stops_asking(command, i)) {
-                error = carry_out(core, command, i, &command->waiting.group);
+                error = carry_out(core, command, i, &command->progress.write.group);
             } else if (error == 0 && !*ret_waits) {
                 error = gs_rights_explain(core, command, i);
             }
@@ -631,7 +639,7 @@ static int carry_out_all(struct gs_core *core, struct gs_command *command, bool 
 
 /* It goes on in the next group, and keeps its homes. */
 static int await_room(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
-    command->results = NULL;
+    command->result.write.items = NULL;
     int error = gs_homes_stand_in_line(core, command);
     return error != 0 ? refuse(command, error, update) : gs_backlog_push(core, command, update);
 }
@@ -645,8 +653,8 @@ static int fail(struct gs_command *command, int error, struct gs_update *update)
 
 /* True if there are as many regions as are to store it. */
 static bool can_be_stored(const struct gs_core *core, struct gs_command *command) {
-    uint32_t regions = command->stored_in > 1 ? gs_elsewhere_regions(core) : 1;
-    if (command->stored_in <= regions) {
+    uint32_t regions = command->request.write.stored_in > 1 ? gs_elsewhere_regions(core) : 1;
+    if (command->request.write.stored_in <= regions) {
         return true;
     }
     gs_problem_set(&command->problem, GS_EINVAL, "Stored-In", "the cluster has only %u regions", (unsigned)regions);
@@ -654,7 +662,8 @@ static bool can_be_stored(const struct gs_core *core, struct gs_command *command
 }
 
 static int go_on(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
-    if (command->write_count == 0 || command->write_count > WRITES_PER_COMMIT_MAX || !can_be_stored(core, command)) {
+    if (command->request.write.count == 0 || command->request.write.count > WRITES_PER_COMMIT_MAX ||
+        !can_be_stored(core, command)) {
         return refuse(command, GS_EINVAL, update);
     }
     if (core->mode.retired) {
@@ -672,36 +681,38 @@ static int go_on(struct gs_core *core, struct gs_command *command, struct gs_upd
             return failed != 0 ? failed : gs_backlog_push(core, command, update);
         }
     }
-    if (core->mode.waiting_for_peers || (is_full(core, command->write_count) && core->log.writer.count > 0)) {
+    if (core->mode.waiting_for_peers || (is_full(core, command->request.write.count) && core->log.writer.count > 0)) {
         return gs_backlog_push(core, command, update);
     }
-    if (command->results == NULL && gs_import_is_pending(core, command)) {
+    if (command->result.write.items == NULL && gs_import_is_pending(core, command)) {
         return refuse(command, GS_EUNCERTAIN, update);
     }
     int lost = 0;
     if (gs_cold_holds_write(core, command, update, &lost) || lost != 0) {
         return lost;
     }
-    command->waiting.in_line = false;
+    command->progress.write.in_line = false;
     if (open_results(core, command) != 0) {
         return refuse(command, GS_ENOMEM, update);
     }
     uint32_t failing = 0;
     bool waits = false;
-    int error = command->atomic ? await_events(core, command, 0, command->write_count, &waits, update) : 0;
+    int error = command->request.write.atomic
+                    ? await_events(core, command, 0, command->request.write.count, &waits, update)
+                    : 0;
     if (error != 0 || waits) {
         return waits ? 0 : fail(command, error, update);
     }
-    if (command->atomic && command->write_count > 1 && core->homes.types.count > 0 &&
+    if (command->request.write.atomic && command->request.write.count > 1 && core->homes.types.count > 0 &&
         count_known(core, command, &failing) == 0) {
-        error = gather_homes(core, command, 0, command->write_count, &waits, &failing, update);
+        error = gather_homes(core, command, 0, command->request.write.count, &waits, &failing, update);
         if (error != 0 || waits) {
             return waits ? 0 : fail(command, error, update);
         }
-        error = failing < command->write_count ? GS_EHOME : 0;
+        error = failing < command->request.write.count ? GS_EHOME : 0;
     }
     if (error == 0 && is_rehearsed(command)) {
-        error = delete_expired(core, command, 0, command->write_count, &waits, update);
+        error = delete_expired(core, command, 0, command->request.write.count, &waits, update);
         if (error != 0 || waits) {
             return waits ? 0 : fail(command, error, update);
         }
@@ -712,7 +723,7 @@ static int go_on(struct gs_core *core, struct gs_command *command, struct gs_upd
     }
     int failed = error == 0 ? gs_forms_join(core) : 0;
     if (error == GS_EBOUND) {
-        failed = await_rights(core, command, 0, command->write_count, &waits, update);
+        failed = await_rights(core, command, 0, command->request.write.count, &waits, update);
         failed = failed == 0 && !waits ? gs_rights_explain(core, command, failing) : failed;
     }
     if (failed == 0 && error == 0) {
@@ -727,24 +738,25 @@ static int go_on(struct gs_core *core, struct gs_command *command, struct gs_upd
     if (failed != 0) {
         return fail(command, failed, update);
     }
-    int unremembered = error == 0 ? remember_refusals(core, command, &command->waiting.group) : 0;
+    int unremembered = error == 0 ? remember_refusals(core, command, &command->progress.write.group) : 0;
     unremembered = unremembered != 0 ? unremembered : leave_homes(core, command);
     if (unremembered != 0) {
         return fail(command, unremembered, update);
     }
-    for (uint32_t i = 0; i < command->write_count; i++) {
-        if (command->results[i].replayed || command->results[i].error != 0) {
-            wait_for_shown(core, &command->writes[i], &command->waiting.group);
+    for (uint32_t i = 0; i < command->request.write.count; i++) {
+        if (command->result.write.items[i].replayed || command->result.write.items[i].error != 0) {
+            wait_for_shown(core, &command->request.write.writes[i], &command->progress.write.group);
         }
     }
-    return gs_group_answer(core, command, command->waiting.group, update);
+    return gs_group_answer(core, command, command->progress.write.group, update);
 }
 
 int gs_write_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
-    bool stood = command->waiting.in_line;
-    uint32_t next = command->waiting.next;
+    GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
+    bool stood = command->progress.write.in_line;
+    uint32_t next = command->progress.write.next;
     int error = go_on(core, command, update);
-    if (stood && (!command->waiting.in_line || command->waiting.next != next)) {
+    if (stood && (!command->progress.write.in_line || command->progress.write.next != next)) {
         core->homes.asked.line_moved = true; /* somebody may have stood behind it */
     }
     return error;
@@ -759,7 +771,7 @@ int gs_backlog_drain(struct gs_core *core, struct gs_update *update) {
         if (error != 0) {
             return error;
         }
-        if (core->backlog.count == before && !command->in_parts) {
+        if (core->backlog.count == before && !command->progress.write.in_parts) {
             /* No room again: it went to the back; keep the order. */
             gs_backlog_unpop(core, command);
             return 0;

@@ -128,9 +128,10 @@ int gs_write_rehearse(struct gs_core *core, struct gs_command *command, struct g
     memcpy(scratch.gains.table.secret, core->cells.table.secret, sizeof scratch.gains.table.secret);
     gs_batch_writer_begin(&writer, &core->origins.self->origin, real.first_seq + real.count);
     int error = 0;
-    for (uint32_t i = 0; error == 0 && i < command->write_count; i++) {
+    for (uint32_t i = 0; error == 0 && i < command->request.write.count; i++) {
         core->log.writer.count = real.count + i;
-        error = rehearse_one(core, &scratch, &command->writes[i], arena, &writer, &command->results[i]);
+        error = rehearse_one(core, &scratch, &command->request.write.writes[i], arena, &writer,
+                             &command->result.write.items[i]);
         *ret_failed = i;
     }
     core->log.writer = real;

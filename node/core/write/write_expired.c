@@ -25,7 +25,7 @@ static int delete_one(struct gs_core *core, struct gs_cell *cell) {
 int gs_write_delete_expired(struct gs_core *core, const struct gs_command *command, uint32_t first, uint32_t end) {
     bool rights_left = false;
     for (uint32_t i = first; i < end && gs_expiry_any(core); i++) {
-        const struct gs_write *write = &command->writes[i];
+        const struct gs_write *write = &command->request.write.writes[i];
         uint32_t count = gs_idempotency_known(core, command, i) == NULL ? write->change_count : 0;
         for (uint32_t j = 0; j < count; j++) {
             struct gs_cell *cell = gs_cell_find(core, write->changes[j].aggregate_type, write->changes[j].aggregate_id);
@@ -36,7 +36,7 @@ int gs_write_delete_expired(struct gs_core *core, const struct gs_command *comma
             rights_left = rights_left || (cell != NULL && cell->expired && cell->expiry == 0);
         }
     }
-    return rights_left && core->mono_ms < command->waiting.until_mono_ms ? GS_EBUSY : 0;
+    return rights_left && core->mono_ms < command->progress.write.until_mono_ms ? GS_EBUSY : 0;
 }
 
 struct spending {

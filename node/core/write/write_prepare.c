@@ -1,4 +1,3 @@
-#include "node/core/exchange/ban.h"
 #include "node/core/peers/forms.h"
 #include "node/core/receive/held.h"
 #include "node/core/replica.h"
@@ -11,6 +10,7 @@
 #include "node/core/write/spend.h"
 #include "node/core/write/transfer.h"
 #include "node/core/write/write_expired.h"
+#include "node/model/ban.h"
 
 #include <globalstate/expiry.h>
 

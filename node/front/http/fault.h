@@ -6,7 +6,7 @@
 #ifndef GS_NODE_HTTP_FAULT_H
 #define GS_NODE_HTTP_FAULT_H
 
-#include "node/core/exchange/command.h"
+#include "node/model/command.h"
 #include "node/runtime/gateway/causal_gate.h"
 
 #include <globalstate/error.h>

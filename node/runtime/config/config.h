@@ -7,7 +7,7 @@
 #define GS_NODE_SERVE_CONFIG_H
 
 #include "gossip/identity.h"
-#include "node/core/exchange/retention.h"
+#include "node/model/retention.h"
 
 #include <globalstate/memory.h>
 

@@ -1,4 +1,5 @@
 #include "node/runtime/gateway/bans.h"
+#include "node/core/show/bans.h"
 
 #include <globalstate/error.h>
 

@@ -10,7 +10,7 @@
 #define GS_NODE_SERVE_BANS_H
 
 #include "node/core/core.h"
-#include "node/core/exchange/ban.h"
+#include "node/model/ban.h"
 
 enum {
     GS_BANS_MAX = 100000, /* in force, that a region takes; other regions may have taken some meanwhile */

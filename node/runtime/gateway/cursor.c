@@ -1,7 +1,7 @@
 #include "node/runtime/gateway/cursor.h"
 
 #include "node/core/closing/closing.h"
-#include "node/core/exchange/command.h"
+#include "node/model/command.h"
 #include "node/runtime/gateway/gateway.h"
 
 #include <globalstate/json.h>
@@ -168,8 +168,9 @@ static bool has_no_source(struct gs_gateway *gateway, const gs_origin *origin) {
     }
     gs_gateway_call(gateway, names);
     bool none = names->error == 0;
-    for (uint32_t i = 0; none && i < names->origin_count; i++) {
-        none = !names->origins[i].is_latest || !gs_origin_equal(&names->origins[i].origin, origin);
+    for (uint32_t i = 0; none && i < names->result.origins.count; i++) {
+        none = !names->result.origins.names[i].is_latest ||
+               !gs_origin_equal(&names->result.origins.names[i].origin, origin);
     }
     gs_command_free(names);
     return none;

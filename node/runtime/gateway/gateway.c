@@ -206,7 +206,7 @@ void gs_gateway_leave(struct gs_gateway *gateway, struct gs_command *command) {
 void gs_gateway_answer(struct gs_gateway *gateway, struct gs_command *command) {
     struct call *call = command->owner;
     if (command->kind == GS_COMMAND_READ && command->error == 0) {
-        atomic_fetch_add(&gateway->reads_from[command->level & 3], command->key_count);
+        atomic_fetch_add(&gateway->reads_from[command->result.read.level & 3], command->request.read.count);
     }
     gs_gateway_leave(gateway, command);
     sem_post(&call->answered);
@@ -255,13 +255,13 @@ struct gs_view *gs_gateway_view_from(struct gs_gateway *gateway, struct gs_slice
         return NULL;
     }
     struct gs_read_key wanted = {.aggregate_type = type, .aggregate_id = id};
-    command->keys = &wanted;
-    command->key_count = 1;
-    command->fields = *fields;
+    command->request.read.keys = &wanted;
+    command->request.read.count = 1;
+    command->request.read.fields = *fields;
     gs_gateway_call(gateway, command);
     if (command->error == 0) {
-        view = gs_view_retain(command->views[0]);
-        *ret_level = command->level;
+        view = gs_view_retain(command->result.read.views[0]);
+        *ret_level = command->result.read.level;
     } else {
         *ret_error = command->error;
     }

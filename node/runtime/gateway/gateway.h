@@ -7,9 +7,9 @@
 
 #include "node/base/durations.h"
 #include "node/core/core.h"
-#include "node/core/exchange/command.h"
 #include "node/core/show/trouble.h"
 #include "node/history/pool.h"
+#include "node/model/command.h"
 #include "node/runtime/gateway/causal_gate.h"
 #include "node/runtime/loading/loader.h"
 

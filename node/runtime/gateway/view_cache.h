@@ -6,7 +6,7 @@
 #ifndef GS_NODE_SERVE_VIEW_CACHE_H
 #define GS_NODE_SERVE_VIEW_CACHE_H
 
-#include "node/core/exchange/view.h"
+#include "node/model/view.h"
 
 struct gs_view_cache;
 

@@ -208,11 +208,12 @@ static const struct gs_idempotency_entry *find(const struct gs_old_requests *req
 }
 
 void gs_old_requests_recall(struct gs_old_requests *requests, struct gs_command *command) {
+    GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
     const struct gs_idempotency_entry **recalled = NULL;
-    size_t size = command->write_count * sizeof *recalled;
+    size_t size = command->request.write.count * sizeof *recalled;
     pthread_rwlock_rdlock(&requests->lock);
-    for (uint32_t i = 0; requests->count > 0 && i < command->write_count; i++) {
-        const struct gs_idempotency *key = &command->writes[i].idempotency;
+    for (uint32_t i = 0; requests->count > 0 && i < command->request.write.count; i++) {
+        const struct gs_idempotency *key = &command->request.write.writes[i].idempotency;
         const struct gs_idempotency_entry *entry = key->present ? find(requests, key, &command->arena) : NULL;
         if (entry != NULL && recalled == NULL) {
             recalled = gs_arena_alloc(&command->arena, size);
@@ -226,5 +227,5 @@ void gs_old_requests_recall(struct gs_old_requests *requests, struct gs_command 
         }
     }
     pthread_rwlock_unlock(&requests->lock);
-    command->recalled = recalled;
+    command->request.write.recalled = recalled;
 }

@@ -5,7 +5,7 @@
 #ifndef GS_NODE_SERVE_OLD_REQUESTS_H
 #define GS_NODE_SERVE_OLD_REQUESTS_H
 
-#include "node/core/exchange/command.h"
+#include "node/model/command.h"
 
 struct gs_old_requests;
 

@@ -7,9 +7,11 @@ static void answer(struct gs_gateway *gateway, struct gs_command *command, int e
 
 void gs_rewriter_take(struct gs_rewriter *rewriter, struct gs_gateway *gateway, struct gs_store_thread *store,
                       struct gs_command *command) {
+    GS_ASSERT_KIND(command, GS_COMMAND_REWRITE);
     int error = store == NULL ? GS_ESTORE : rewriter->command != NULL ? GS_EOVERLOADED : 0;
     if (error == 0) {
-        error = gs_store_thread_rewrite(store, ++rewriter->tag, &command->rewrites, command->scrub);
+        error = gs_store_thread_rewrite(store, ++rewriter->tag, &command->request.rewrite.records,
+                                        command->request.rewrite.scrub);
     }
     if (error != 0) {
         answer(gateway, command, error);

@@ -41,12 +41,12 @@ static int count_aggregates(struct gs_http_request *request, struct gs_insight_q
     if (command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
-    command->list_type = question->type; /* in the request's arena, which outlives the command */
-    command->list_counts = true;
+    command->request.list.type = question->type; /* in the request's arena, which outlives the command */
+    command->request.list.count_only = true;
     gs_gateway_call(request->context->gateway, command);
     int error = gs_http_command_fault(command, fault);
     question->has_total = error == 0;
-    question->total = command->list_count;
+    question->total = command->result.list.count;
     gs_command_free(command);
     return error;
 }
@@ -100,17 +100,17 @@ static int note_conflicts(struct gs_http_request *request, struct gs_insight_fee
         if (command == NULL) {
             return gs_fault_set(fault, GS_ENOMEM);
         }
-        command->list_before = before;
-        command->list_limit = before == 0 ? 1 : PAGE; /* mostly there is no new one */
+        command->request.conflicts.before = before;
+        command->request.conflicts.limit = before == 0 ? 1 : PAGE; /* mostly there is no new one */
         gs_gateway_call(request->context->gateway, command);
         error = gs_http_command_fault(command, fault);
-        bool fresh = error == 0 && command->conflict_count > 0;
-        for (uint32_t i = 0; fresh && i < command->conflict_count; i++) {
-            before = command->conflicts[i].number;
-            fresh = before > last && note_conflict(insight, &command->conflicts[i], since_ms);
+        bool fresh = error == 0 && command->result.conflicts.count > 0;
+        for (uint32_t i = 0; fresh && i < command->result.conflicts.count; i++) {
+            before = command->result.conflicts.items[i].number;
+            fresh = before > last && note_conflict(insight, &command->result.conflicts.items[i], since_ms);
             *counted = before > *counted ? before : *counted;
         }
-        more = fresh && command->conflict_more;
+        more = fresh && command->result.conflicts.has_more;
         gs_command_free(command);
     }
     return error;

@@ -1,4 +1,4 @@
-/* Bans: a subject whose requests every region refuses (node/core/exchange/ban.h). A decision is an event on gs.ban/ID:
+/* Bans: a subject whose requests every region refuses (node/model/ban.h). A decision is an event on gs.ban/ID:
  * it travels to every region, and stays in the history with who made it. */
 #include "node/front/http/text.h"
 #include "node/service/admin/decision.h"

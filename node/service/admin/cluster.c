@@ -2,7 +2,7 @@
 #include "node/service/handlers.h"
 #include "node/service/state/writing.h"
 
-#include "node/core/exchange/command.h"
+#include "node/model/command.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>

@@ -1,6 +1,6 @@
 /* POST /cluster/confirm-disk: an operator confirms that this region's disk is complete (node/core/closing/confirm.h).
  */
-#include "node/core/exchange/command.h"
+#include "node/model/command.h"
 #include "node/service/handlers.h"
 #include "node/service/state/writing.h"
 

@@ -60,8 +60,8 @@ static int make_write(const struct gs_http_request *request, const struct gs_htt
         .change_count = 1,
         .changes = change,
     };
-    command->writes = write;
-    command->write_count = 1;
+    command->request.write.writes = write;
+    command->request.write.count = 1;
     return 0;
 }
 
@@ -74,7 +74,7 @@ int gs_http_decide(struct gs_http_request *request, const struct gs_http_decisio
     }
     gs_gateway_call(request->context->gateway, command);
     int error = gs_http_command_fault(command, fault);
-    error = error != 0 ? error : gs_http_result_fault(request, &command->results[0], fault);
+    error = error != 0 ? error : gs_http_result_fault(request, &command->result.write.items[0], fault);
     gs_command_free(command);
     return error;
 }

@@ -2,9 +2,9 @@
 #ifndef GS_NODE_HTTP_DECISION_H
 #define GS_NODE_HTTP_DECISION_H
 
-#include "node/core/exchange/command.h"
 #include "node/front/http/fault.h"
 #include "node/front/http/request.h"
+#include "node/model/command.h"
 
 enum { GS_DECISION_BESIDE_MAX = 2 };
 

@@ -7,8 +7,9 @@
 #include "node/service/handlers.h"
 #include "node/service/state/writing.h"
 
-#include "node/core/exchange/command.h"
 #include "node/core/forks/fork.h"
+#include "node/model/command.h"
+#include "node/model/render/render.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
@@ -33,9 +34,10 @@ static int ask(struct gs_http_request *request, struct gs_slice id, struct gs_sl
     if (command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
-    command->held_id = id;
-    command->importer = importer;
-    command->with_changes = gs_principal_has(request->principal, GS_SCOPE_EVENTS_READ) && !request->principal->limited;
+    command->request.forks.id = id;
+    command->request.forks.importer = importer;
+    command->request.forks.with_changes =
+        gs_principal_has(request->principal, GS_SCOPE_EVENTS_READ) && !request->principal->limited;
     gs_gateway_call(request->context->gateway, command);
     int error = gs_http_command_fault(command, fault);
     if (error != 0) {
@@ -52,7 +54,7 @@ static int show(struct gs_http_request *request, struct gs_slice id, struct gs_h
     int error = ask(request, id, (struct gs_slice){0}, &command, fault);
     if (error == 0) {
         response->status = 200;
-        gs_buffer_append(&response->body, command->json.bytes, command->json.length);
+        gs_render_result(command, &response->body);
         gs_command_free(command);
     }
     return error;
@@ -193,7 +195,7 @@ static int make_verdict(struct gs_http_request *request, struct gs_slice id, con
     if (error != 0) {
         return error;
     }
-    const struct gs_fork_choice *choice = command->fork;
+    const struct gs_fork_choice *choice = command->result.forks.choice;
     int kept = 0;
     if (choice->decided) {
         error = gs_fault_set(fault, GS_HTTP_EDECIDED);

@@ -7,7 +7,8 @@
 #include "node/service/handlers.h"
 #include "node/service/state/writing.h"
 
-#include "node/core/exchange/command.h"
+#include "node/model/command.h"
+#include "node/model/render/render.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
@@ -20,7 +21,7 @@ static int ask(struct gs_http_request *request, struct gs_slice id, struct gs_co
     if (command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
-    command->held_id = id;
+    command->request.quarantine.id = id;
     gs_gateway_call(request->context->gateway, command);
     int error = gs_http_command_fault(command, fault);
     if (error != 0) {
@@ -37,7 +38,7 @@ static int show(struct gs_http_request *request, struct gs_slice id, struct gs_h
     int error = ask(request, id, &command, fault);
     if (error == 0) {
         response->status = 200;
-        gs_buffer_append(&response->body, command->json.bytes, command->json.length);
+        gs_render_result(command, &response->body);
         gs_command_free(command);
     }
     return error;
@@ -95,9 +96,9 @@ static int write_release(struct gs_http_request *request, struct gs_slice id, st
 static int check_releasable(struct gs_http_request *request, struct gs_slice id, struct gs_http_fault *fault) {
     struct gs_command *command = NULL;
     int error = ask(request, id, &command, fault);
-    if (error == 0 && !command->held_releasable) {
+    if (error == 0 && !command->result.quarantine.releasable) {
         error = gs_problem_set(&fault->problem, GS_HTTP_ENOTRELEASABLE, NULL, "the batch is quarantined because %s",
-                               gs_error_message(command->held_reason));
+                               gs_error_message(command->result.quarantine.reason));
     }
     gs_command_free(command);
     return error;

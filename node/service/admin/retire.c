@@ -6,7 +6,8 @@
 #include "node/service/request/members.h"
 #include "node/service/state/writing.h"
 
-#include "node/core/exchange/command.h"
+#include "node/model/command.h"
+#include "node/model/render/render.h"
 
 #include <globalstate/json.h>
 
@@ -41,13 +42,13 @@ static int read_body(struct gs_http_request *request, struct gs_command *command
         error = gs_members_read(body, "", member_names, MEMBERS, values, &fault->problem);
     }
     if (error == 0) {
-        error = read_text(values[RIGHTS_TO], "/rightsTo", GS_REGION_NAME_MAX, &command->retire.heir, fault);
+        error = read_text(values[RIGHTS_TO], "/rightsTo", GS_REGION_NAME_MAX, &command->request.retire.heir, fault);
     }
     if (error == 0) {
         error = read_text(values[REASON], "/reason", REASON_BYTES_MAX, &reason, fault);
     }
     gs_http_audit_remark(request, reason);
-    command->retire.reason = values[REASON];
+    command->request.retire.reason = values[REASON];
     return error;
 }
 
@@ -59,18 +60,18 @@ int gs_handle_retire_peer(struct gs_http_request *request, struct gs_http_respon
     }
     int error = read_body(request, command, fault);
     if (error == 0) {
-        command->retire.region = request->target.segments[1];
-        command->retire.actor = request->principal->subject;
+        command->request.retire.region = request->target.segments[1];
+        command->request.retire.actor = request->principal->subject;
         gs_gateway_call(request->context->gateway, command);
         error = gs_http_command_fault(command, fault);
     }
-    if (error == 0 && command->retire.problem.code != 0) {
-        fault->problem = command->retire.problem;
-        error = command->retire.problem.code;
+    if (error == 0 && command->result.retire.problem.code != 0) {
+        fault->problem = command->result.retire.problem;
+        error = command->result.retire.problem.code;
     }
     if (error == 0) {
         response->status = 200;
-        gs_buffer_append(&response->body, command->json.bytes, command->json.length);
+        gs_render_result(command, &response->body);
     }
     gs_command_free(command);
     return error;

@@ -6,7 +6,8 @@
 #include "node/service/request/query.h"
 #include "node/service/state/writing.h"
 
-#include "node/core/exchange/command.h"
+#include "node/model/command.h"
+#include "node/model/render/render.h"
 #include "node/service/access/patterns.h"
 #include "node/service/admin/sync_watch.h"
 
@@ -19,7 +20,7 @@ int gs_sync_call(struct gs_http_request *request, struct gs_command *command, st
     gs_gateway_call(request->context->gateway, command);
     if (command->error == GS_EINVAL) {
         char field[GS_FIELD_SIZE];
-        snprintf(field, sizeof field, "/regions/%u", command->sync.bad_region);
+        snprintf(field, sizeof field, "/regions/%u", command->result.sync.bad_region);
         return gs_problem_set(&fault->problem, GS_EINVAL, field, "must be another region in the trust file");
     }
     if (command->error == GS_ENOTFOUND) {
@@ -75,7 +76,7 @@ static int read_names(struct gs_slice value, const char *member, uint32_t max, s
 static int read_request(struct gs_http_request *request, struct gs_command *command, struct gs_http_fault *fault) {
     static const char *const names[] = {"mode", "regions", "aggregateTypes", "dryRun", "rateBytesPerSecond"};
     struct gs_slice body, members[5];
-    struct gs_sync_request *sync = &command->sync;
+    struct gs_sync_request *sync = &command->request.sync;
     int error = gs_http_request_parse_body(request, BODY_DEPTH_MAX, &command->arena, &body, fault);
     if (error == 0) {
         error = gs_members_read(body, "", names, 5, members, &fault->problem);
@@ -124,17 +125,17 @@ int gs_handle_post_sync(struct gs_http_request *request, struct gs_http_response
     if (command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
-    command->sync.ask = GS_SYNC_START;
+    command->request.sync.ask = GS_SYNC_START;
     int error = read_request(request, command, fault);
-    error = error != 0 ? error : check_covered(request->principal, &command->sync, &fault->problem);
+    error = error != 0 ? error : check_covered(request->principal, &command->request.sync, &fault->problem);
     if (error == 0) {
         error = gs_sync_call(request, command, fault);
     }
     if (error == 0) {
         response->status = 202;
-        snprintf(location, sizeof location, "/sync/%s", command->sync.ret_id);
+        snprintf(location, sizeof location, "/sync/%s", command->result.sync.id);
         gs_http_response_header(response, "Location", location);
-        gs_buffer_append(&response->body, command->json.bytes, command->json.length);
+        gs_render_result(command, &response->body);
     }
     gs_command_free(command);
     return error;
@@ -146,12 +147,12 @@ static int answer(struct gs_http_request *request, enum gs_sync_ask ask, struct 
     if (command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
-    command->sync.ask = ask;
-    command->sync.id = ask == GS_SYNC_LIST ? (struct gs_slice){0} : request->target.segments[1];
+    command->request.sync.ask = ask;
+    command->request.sync.id = ask == GS_SYNC_LIST ? (struct gs_slice){0} : request->target.segments[1];
     int error = gs_sync_call(request, command, fault);
     if (error == 0) {
         response->status = 200;
-        gs_buffer_append(&response->body, command->json.bytes, command->json.length);
+        gs_render_result(command, &response->body);
     }
     gs_command_free(command);
     return error;

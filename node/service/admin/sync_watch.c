@@ -1,8 +1,8 @@
 #include "node/service/admin/sync_watch.h"
 
 #include "node/base/clock.h"
-#include "node/core/exchange/command.h"
 #include "node/front/http/event_stream.h"
+#include "node/model/command.h"
 #include "node/service/access/patterns.h"
 #include "node/service/access/session.h"
 
@@ -25,12 +25,12 @@ static bool look(struct gs_http_request *request, struct gs_buffer *shown, bool 
     if (command == NULL) {
         return false;
     }
-    command->sync.ask = GS_SYNC_GET;
-    command->sync.id = request->target.segments[1];
+    command->request.sync.ask = GS_SYNC_GET;
+    command->request.sync.id = request->target.segments[1];
     int error = gs_sync_call(request, command, &fault);
     error = error != 0 ? error : gs_patterns_filter(request, &command->json);
     struct gs_slice json = gs_slice_make(command->json.bytes, command->json.length);
-    *ret_over = command->sync.over;
+    *ret_over = command->result.sync.over;
     *ret_changed = gs_slice_compare(json, gs_slice_make(shown->bytes, shown->length)) != 0;
     if (error == 0 && *ret_changed) {
         shown->length = 0;

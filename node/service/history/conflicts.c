@@ -8,8 +8,8 @@
 #include "node/service/request/query.h"
 #include "node/service/state/writing.h"
 
-#include "node/core/exchange/command.h"
 #include "node/core/state/ledger.h"
+#include "node/model/command.h"
 
 #include <globalstate/json_document.h>
 
@@ -61,10 +61,10 @@ static int look_at_writers(struct page *page, const struct gs_conflict_item *ite
 static int write_items(const struct gs_http_request *request, const struct gs_command *command, struct page *page,
                        struct gs_buffer *out, struct gs_problem *problem) {
     int error = 0;
-    page->more = command->conflict_more;
-    page->recorded = command->conflict_recorded;
-    for (uint32_t i = 0; i < command->conflict_count && error == 0; i++) {
-        const struct gs_conflict_item *item = &command->conflicts[i];
+    page->more = command->result.conflicts.has_more;
+    page->recorded = command->result.conflicts.recorded;
+    for (uint32_t i = 0; i < command->result.conflicts.count && error == 0; i++) {
+        const struct gs_conflict_item *item = &command->result.conflicts.items[i];
         bool wanted = false;
         if (page->count == page->limit) {
             page->more = true;
@@ -88,13 +88,13 @@ static int ask(struct gs_http_request *request, struct page *page, struct gs_buf
     if (command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
-    command->list_type = page->type; /* in the request's arena, which outlives the command */
-    command->list_id = page->id;
-    command->list_before = page->last != 0 ? page->last : page->before;
-    command->list_from_ms = gs_query_time(request, "from", 0);
-    command->list_to_ms = gs_query_time(request, "to", UINT64_MAX);
+    command->request.conflicts.type = page->type; /* in the request's arena, which outlives the command */
+    command->request.conflicts.id = page->id;
+    command->request.conflicts.before = page->last != 0 ? page->last : page->before;
+    command->request.conflicts.from_ms = gs_query_time(request, "from", 0);
+    command->request.conflicts.to_ms = gs_query_time(request, "to", UINT64_MAX);
     bool passes_over = request->principal->limited || page->actor.length > 0 || page->event_type.length > 0;
-    command->list_limit = passes_over ? GS_LEDGER_PAGE_MAX : page->limit;
+    command->request.conflicts.limit = passes_over ? GS_LEDGER_PAGE_MAX : page->limit;
     gs_gateway_call(request->context->gateway, command);
     int error = gs_http_command_fault(command, fault);
     if (error == 0) {

@@ -14,9 +14,9 @@ int gs_look_open(struct gs_http_request *request, struct gs_look *look, struct g
     if (error != 0) {
         return error;
     }
-    look->final_ms = look->names->final_ms;
-    look->past.origins = look->names->origins;
-    look->past.origin_count = look->names->origin_count;
+    look->final_ms = look->names->result.origins.final_ms;
+    look->past.origins = look->names->result.origins.names;
+    look->past.origin_count = look->names->result.origins.count;
     look->past.region = request->context->region;
     look->pool = gs_gateway_history(gateway);
     if (look->pool == NULL) {

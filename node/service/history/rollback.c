@@ -169,8 +169,8 @@ static int make_write(struct rollback *rollback, struct gs_http_fault *fault) {
         .change_count = 1,
         .changes = change,
     };
-    rollback->command->writes = write;
-    rollback->command->write_count = 1;
+    rollback->command->request.write.writes = write;
+    rollback->command->request.write.count = 1;
     int error = write_detached(rollback, &write->detached);
     return error != 0 ? gs_fault_set(fault, error) : make_idempotency(rollback, &write->idempotency, fault);
 }
@@ -212,7 +212,7 @@ static int write_plan(const struct rollback *rollback, struct gs_buffer *out, st
 
 /* The event as history shows it. A replayed request is answered with its earlier event. */
 static int answer_event(struct rollback *rollback, struct gs_http_response *response, struct gs_http_fault *fault) {
-    const struct gs_write_result *result = &rollback->command->results[0];
+    const struct gs_write_result *result = &rollback->command->result.write.items[0];
     struct gs_look look = {0};
     struct gs_past_record record = {0};
     const struct gs_past_only only = {.type = rollback->type, .id = rollback->id};
@@ -246,9 +246,9 @@ static int carry_out(struct rollback *rollback, struct gs_http_response *respons
         error = gs_http_write(rollback->request, rollback->command, fault);
     }
     if (error == 0) {
-        error = gs_http_result_fault(rollback->request, &rollback->command->results[0], fault);
+        error = gs_http_result_fault(rollback->request, &rollback->command->result.write.items[0], fault);
     }
-    if (error == 0 && rollback->command->results[0].unchanged) {
+    if (error == 0 && rollback->command->result.write.items[0].unchanged) {
         error = refuse_unchanged(fault);
     }
     return error != 0 ? error : answer_event(rollback, response, fault);
@@ -282,11 +282,11 @@ static int recognise(struct rollback *rollback, int refusal, struct gs_http_resp
     struct gs_http_fault ignored = {0};
     rollback->plan.current = UINT64_MAX; /* no aggregate is at it: only a known key is answered */
     int error = make_write(rollback, &ignored);
-    if (error == 0 && rollback->command->writes[0].idempotency.present) {
+    if (error == 0 && rollback->command->request.write.writes[0].idempotency.present) {
         gs_gateway_call(rollback->request->context->gateway, rollback->command);
         /* A key is also remembered for a rollback that had nothing to do, and so has no event. */
-        if (rollback->command->error == 0 && rollback->command->results[0].replayed &&
-            !rollback->command->results[0].unchanged) {
+        if (rollback->command->error == 0 && rollback->command->result.write.items[0].replayed &&
+            !rollback->command->result.write.items[0].unchanged) {
             *fault = ignored;
             gs_http_name_homes(rollback->request, rollback->command);
             return answer_event(rollback, response, fault);
@@ -312,8 +312,8 @@ static int await_expiry(struct rollback *rollback, struct gs_http_fault *fault) 
                                            .kind = GS_WRITE_BACK,
                                            .precondition = {.has_version = true, .version = UINT64_MAX}};
     const struct gs_write write = {.change_count = 1, .changes = &change};
-    command->writes = &write;
-    command->write_count = 1;
+    command->request.write.writes = &write;
+    command->request.write.count = 1;
     gs_gateway_call(gateway, command); /* if it fails, the rollback's own write says why */
     gs_command_free(command);
     return 0;

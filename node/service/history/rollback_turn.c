@@ -54,14 +54,14 @@ static int say(struct gs_http_request *request, const struct gs_turn *turn, bool
                                    .changes = &change};
     int error = now.failed != 0 ? gs_fault_set(fault, GS_ENOMEM) : 0;
     if (error == 0) {
-        command->writes = &write;
-        command->write_count = 1;
-        command->stored_in = regions;
+        command->request.write.writes = &write;
+        command->request.write.count = 1;
+        command->request.write.stored_in = regions;
         command->wait_ms = regions > 1 ? STORED_MS : 0;
         command->waits_max = request->context->waits_max;
         gs_gateway_call(request->context->gateway, command);
         error = command->error == GS_ENOTSTORED ? 0 : gs_http_command_fault(command, fault);
-        error = error == 0 ? gs_http_result_fault(request, &command->results[0], fault) : error;
+        error = error == 0 ? gs_http_result_fault(request, &command->result.write.items[0], fault) : error;
     }
     gs_command_free(command);
     gs_buffer_close(&now);

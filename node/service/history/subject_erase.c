@@ -121,9 +121,9 @@ static int rewrite(struct gs_http_request *request, struct gs_buffer *rewrites, 
     if (command == NULL) {
         return GS_ENOMEM;
     }
-    command->rewrites = *rewrites;
+    command->request.rewrite.records = *rewrites;
     *rewrites = (struct gs_buffer){0};
-    command->scrub = scrub;
+    command->request.rewrite.scrub = scrub;
     gs_gateway_call(request->context->gateway, command);
     int error = command->error;
     gs_command_free(command);

@@ -2,7 +2,7 @@
  * the last page: the versions that were shown are remembered until then. */
 #include "node/service/live/catch_up.h"
 
-#include "node/core/exchange/command.h"
+#include "node/model/command.h"
 #include "node/service/live/change.h"
 #include "node/service/live/resume.h"
 #include "node/service/request/json_walk.h"
@@ -26,25 +26,26 @@ static int list_ids(struct gs_hub *hub, const struct gs_selector *selector, stru
         gs_command_free(list);
         return GS_ENOMEM;
     }
-    list->list_type = selector->type;
-    list->list_after = after;
-    list->list_limit = PAGE;
-    list->list_prefix = selector->id;
-    list->fields = gs_change_no_fields;
+    list->request.list.type = selector->type;
+    list->request.list.after = after;
+    list->request.list.limit = PAGE;
+    list->request.list.prefix = selector->id;
+    list->request.list.fields = gs_change_no_fields;
     gs_gateway_call(hub->tail.gateway, list);
     int error = list->error;
     struct gs_slice page = gs_slice_make(list->json.bytes, error == 0 ? list->json.length : 0);
     struct gs_json_walk item = gs_json_walk_into(gs_json_member(page, "items"));
-    while (error == 0 && read->key_count < PAGE && gs_json_walk_next(&item)) {
+    while (error == 0 && read->request.read.count < PAGE && gs_json_walk_next(&item)) {
         struct gs_slice quoted = gs_json_member(item.open, "aggregateId"); /* ids need no escapes */
         if (quoted.length > 2) {
             struct gs_slice id = copy(&read->arena, gs_slice_make(quoted.bytes + 1, quoted.length - 2));
             error = id.bytes == NULL ? GS_ENOMEM : 0;
-            keys[read->key_count++] = (struct gs_read_key){.aggregate_type = selector->type, .aggregate_id = id};
+            keys[read->request.read.count++] =
+                (struct gs_read_key){.aggregate_type = selector->type, .aggregate_id = id};
         }
     }
-    read->keys = keys;
-    *ret_more = read->key_count > 0 && !gs_slice_is(gs_json_member(page, "next"), "null");
+    read->request.read.keys = keys;
+    *ret_more = read->request.read.count > 0 && !gs_slice_is(gs_json_member(page, "next"), "null");
     gs_command_free(list);
     return error;
 }
@@ -62,7 +63,7 @@ static int choose_keys(struct gs_hub *hub, struct gs_subscription *subscription,
         bool more = false;
         int error = list_ids(hub, selector, after, read, &more);
         if (error == 0 && more) {
-            struct gs_slice last = read->keys[read->key_count - 1].aggregate_id;
+            struct gs_slice last = read->request.read.keys[read->request.read.count - 1].aggregate_id;
             memcpy(subscription->page_after, last.bytes, last.length);
             subscription->page_after[last.length] = '\0';
         } else if (error == 0) {
@@ -72,12 +73,14 @@ static int choose_keys(struct gs_hub *hub, struct gs_subscription *subscription,
         return error;
     }
     struct gs_read_key *keys = gs_arena_alloc(&read->arena, PAGE * sizeof *keys);
-    while (keys != NULL && read->key_count < PAGE && subscription->page_selector < subscription->selector_count &&
+    while (keys != NULL && read->request.read.count < PAGE &&
+           subscription->page_selector < subscription->selector_count &&
            !subscription->selectors[subscription->page_selector].is_prefix) {
         selector = &subscription->selectors[subscription->page_selector++];
-        keys[read->key_count++] = (struct gs_read_key){.aggregate_type = selector->type, .aggregate_id = selector->id};
+        keys[read->request.read.count++] =
+            (struct gs_read_key){.aggregate_type = selector->type, .aggregate_id = selector->id};
     }
-    read->keys = keys;
+    read->request.read.keys = keys;
     return keys == NULL ? GS_ENOMEM : 0;
 }
 
@@ -110,9 +113,9 @@ static int write_items(struct gs_hub *hub, struct gs_subscription *subscription,
                        struct gs_buffer *out) {
     const struct gs_principal *principal = &subscription->client->principal;
     int error = 0;
-    for (uint32_t i = 0; i < read->key_count && error == 0; i++) {
-        const struct gs_read_key *key = &read->keys[i];
-        const struct gs_view *view = read->views[i];
+    for (uint32_t i = 0; i < read->request.read.count && error == 0; i++) {
+        const struct gs_read_key *key = &read->request.read.keys[i];
+        const struct gs_view *view = read->result.read.views[i];
         uint64_t hash = gs_recent_hash(&hub->recent, key->aggregate_type, key->aggregate_id);
         if (view == NULL || gs_shown_find(&subscription->shown, hash) != NULL ||
             !gs_principal_covers(principal, key->aggregate_type, key->aggregate_id)) {
@@ -130,9 +133,10 @@ static int write_items(struct gs_hub *hub, struct gs_subscription *subscription,
 
 static int write_page(struct gs_hub *hub, struct gs_subscription *subscription, struct gs_command *read,
                       struct gs_buffer *out) {
-    read->fields = shows_states(subscription) ? gs_subscription_view_fields(subscription) : gs_change_no_fields;
+    read->request.list.fields =
+        shows_states(subscription) ? gs_subscription_view_fields(subscription) : gs_change_no_fields;
     int error = choose_keys(hub, subscription, read);
-    if (error == 0 && read->key_count > 0) {
+    if (error == 0 && read->request.read.count > 0) {
         gs_gateway_call(hub->tail.gateway, read);
         error = read->error;
         gs_subscription_note_ahead(subscription, hub->turns);
@@ -169,16 +173,16 @@ int gs_snapshot_find_volatile(struct gs_hub *hub, struct gs_subscription *subscr
     for (uint32_t i = 0; i < subscription->selector_count; i++) {
         struct gs_slice type = subscription->selectors[i].type;
         if (i == 0 || gs_slice_compare(type, subscription->selectors[i - 1].type) != 0) {
-            keys[read->key_count++] =
+            keys[read->request.read.count++] =
                 (struct gs_read_key){.aggregate_type = type, .aggregate_id = gs_slice_make(any_id, sizeof any_id - 1)};
         }
     }
-    read->keys = keys;
+    read->request.read.keys = keys;
     gs_gateway_call(hub->tail.gateway, read);
     int error = read->error;
     subscription->has_volatile = false;
-    for (uint32_t i = 0; error == 0 && i < read->key_count; i++) {
-        subscription->has_volatile = subscription->has_volatile || read->views[i]->is_volatile;
+    for (uint32_t i = 0; error == 0 && i < read->request.read.count; i++) {
+        subscription->has_volatile = subscription->has_volatile || read->result.read.views[i]->is_volatile;
     }
     gs_command_free(read);
     return error;

@@ -18,10 +18,10 @@ static int load_names(struct gs_tail *tail) {
     }
     gs_command_free(tail->names);
     tail->names = names;
-    tail->past.origins = names->origins;
-    tail->past.origin_count = names->origin_count;
+    tail->past.origins = names->result.origins.names;
+    tail->past.origin_count = names->result.origins.count;
     tail->past.region = tail->region;
-    tail->log = gs_cursor_log_of(tail->region, names->origins, names->origin_count);
+    tail->log = gs_cursor_log_of(tail->region, names->result.origins.names, names->result.origins.count);
     return 0;
 }
 

@@ -113,11 +113,11 @@ static struct gs_view *render(struct gs_hub *hub, const struct gs_change_ask *as
     if (read == NULL) {
         return NULL;
     }
-    read->keys = &key;
-    read->key_count = 1;
-    read->earlier = &document;
+    read->request.read.keys = &key;
+    read->request.read.count = 1;
+    read->request.read.earlier = &document;
     gs_gateway_call(hub->tail.gateway, read);
-    struct gs_view *view = read->error == 0 ? gs_view_retain(read->views[0]) : NULL;
+    struct gs_view *view = read->error == 0 ? gs_view_retain(read->result.read.views[0]) : NULL;
     gs_command_free(read);
     return view;
 }

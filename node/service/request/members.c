@@ -2,7 +2,7 @@
 
 #include "node/front/http/text.h"
 
-#include "node/core/exchange/command.h"
+#include "node/model/command.h"
 
 #include <globalstate/json.h>
 

@@ -60,7 +60,11 @@ static int add_progress(struct gs_http_request *request, enum gs_command_kind ki
     if (command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
-    command->list_type = type;
+    if (kind == GS_COMMAND_INDEXES) {
+        command->request.indexes.type = type;
+    } else {
+        command->request.home.type = type;
+    }
     gs_gateway_call(request->context->gateway, command);
     bool gone = command->error == GS_ENOTFOUND; /* the schema is another one by now */
     int error = gone ? 0 : gs_http_command_fault(command, fault);
@@ -134,9 +138,9 @@ static int write_page(struct gs_http_request *request, struct gs_slice after, st
     if (command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
-    command->list_type = gs_text_slice(GS_SCHEMA_TYPE);
-    command->list_after = after;
-    command->list_limit = PAGE;
+    command->request.list.type = gs_text_slice(GS_SCHEMA_TYPE);
+    command->request.list.after = after;
+    command->request.list.limit = PAGE;
     gs_gateway_call(request->context->gateway, command);
     int error = gs_http_command_fault(command, fault);
     if (error == 0 && parse(gs_slice_make(command->json.bytes, command->json.length), &page) != 0) {
@@ -201,25 +205,25 @@ static int look(struct gs_http_request *request, struct against *against, struct
     if (command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
-    command->list_type = against->type;
-    command->list_after = *after;
-    command->list_limit = LOOKED_AT_ONCE;
-    command->against.document = against->document;
-    command->against.force = against->force;
-    command->against.is_last = is_last;
-    command->against.show = against->found < SHOWN_MAX ? SHOWN_MAX - against->found : 0;
+    command->request.contradictions.type = against->type;
+    command->request.contradictions.after = *after;
+    command->request.contradictions.limit = LOOKED_AT_ONCE;
+    command->request.contradictions.document = against->document;
+    command->request.contradictions.force = against->force;
+    command->request.contradictions.is_last = is_last;
+    command->request.contradictions.show = against->found < SHOWN_MAX ? SHOWN_MAX - against->found : 0;
     gs_gateway_call(request->context->gateway, command);
     int error = gs_http_command_fault(command, fault);
     if (error == 0 && after->length == 0) { /* of the first page: a later change of the schema fails the write */
-        struct gs_slice links = command->against.links;
-        against->version = command->against.version;
+        struct gs_slice links = command->result.contradictions.links;
+        against->version = command->result.contradictions.version;
         against->links = gs_slice_make(gs_arena_copy(&request->arena, links.bytes, links.length), links.length);
         error = against->links.bytes == NULL ? gs_fault_set(fault, GS_ENOMEM) : 0;
     }
     if (error == 0) {
-        struct gs_slice last = command->against.last;
-        against->looked += command->against.looked;
-        against->found += command->against.found;
+        struct gs_slice last = command->result.contradictions.last;
+        against->looked += command->result.contradictions.scanned;
+        against->found += command->result.contradictions.found;
         against->complete = last.length == 0;
         if (command->json.length > 0) {
             gs_json_raw(&against->shown, NULL, gs_slice_make(command->json.bytes, command->json.length));

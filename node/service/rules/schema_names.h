@@ -2,7 +2,7 @@
 #ifndef GS_NODE_HTTP_SCHEMA_NAMES_H
 #define GS_NODE_HTTP_SCHEMA_NAMES_H
 
-#include "node/core/exchange/view.h"
+#include "node/model/view.h"
 
 struct gs_schema_names {
     struct gs_slice links; /* as gs_schema_links gives them; empty: no field is renamed */

@@ -68,9 +68,9 @@ static int look(struct page *page, bool *ret_end, struct gs_http_fault *fault) {
     if (command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
-    command->list_type = gs_text_slice(GS_VIOLATION_TYPE);
-    command->list_after = page->last;
-    command->list_limit = LOOKED_AT_ONCE;
+    command->request.list.type = gs_text_slice(GS_VIOLATION_TYPE);
+    command->request.list.after = page->last;
+    command->request.list.limit = LOOKED_AT_ONCE;
     gs_gateway_call(page->request->context->gateway, command);
     int error = gs_http_command_fault(command, fault);
     if (error == 0 && gs_json_parse((const char *)command->json.bytes, command->json.length, GS_VALUE_DEPTH_MAX + 8,

@@ -76,19 +76,20 @@ struct gs_view *gs_entries_read(struct gs_http_request *request, struct gs_slice
         return NULL;
     }
     int error = read_wanted(request, &around, &wanted, fault);
-    if (error == 0 && gs_path_parse(gs_query_text(request, "path"), &command->arena, &command->entries_path) != 0) {
+    if (error == 0 &&
+        gs_path_parse(gs_query_text(request, "path"), &command->arena, &command->request.read.entries_path) != 0) {
         error = gs_problem_set(&fault->problem, GS_EINVAL, "path", "must be a JSON Pointer, like /board");
     }
     if (error == 0) {
-        command->keys = &key;
-        command->key_count = 1;
-        command->entries = &wanted;
+        command->request.read.keys = &key;
+        command->request.read.count = 1;
+        command->request.read.entries = &wanted;
         gs_gateway_call(request->context->gateway, command);
         error = gs_http_command_fault(command, fault);
     }
     if (error == 0) {
-        view = gs_view_retain(command->views[0]);
-        *ret_level = command->level;
+        view = gs_view_retain(command->result.read.views[0]);
+        *ret_level = command->result.read.level;
         gs_buffer_append(out, command->json.bytes, command->json.length);
     }
     gs_command_free(command);

@@ -43,9 +43,9 @@ int gs_replayed_find_skipped(struct gs_http_request *request, struct gs_command 
     struct gs_look look = {0};
     struct gs_past_record record = {0};
     int error = 0;
-    for (uint32_t i = 0; error == 0 && i < command->write_count; i++) {
-        struct gs_write_result *result = &command->results[i];
-        if (!needs_event(&command->writes[i], result)) {
+    for (uint32_t i = 0; error == 0 && i < command->request.write.count; i++) {
+        struct gs_write_result *result = &command->result.write.items[i];
+        if (!needs_event(&command->request.write.writes[i], result)) {
             continue;
         }
         error = look.names == NULL ? gs_look_open(request, &look, fault) : 0;
@@ -53,7 +53,7 @@ int gs_replayed_find_skipped(struct gs_http_request *request, struct gs_command 
             error = load_event(&look.past, result, &record, &fault->problem);
         }
         const struct gs_event *event = error == 0 ? find_event(&record, result) : NULL;
-        error = event != NULL ? compare(&command->writes[i], event, result) : error;
+        error = event != NULL ? compare(&command->request.write.writes[i], event, result) : error;
     }
     gs_past_record_close(&record);
     gs_look_close(&look);

@@ -37,7 +37,7 @@ static int posting_reserve(struct posting *posting, uint32_t count, struct gs_ht
         return gs_fault_set(fault, GS_ENOMEM);
     }
     posting->count = count;
-    posting->command->writes = posting->writes;
+    posting->command->request.write.writes = posting->writes;
     return 0;
 }
 
@@ -52,7 +52,7 @@ static int split_batch(struct posting *posting, struct gs_slice body, struct gs_
         error = gs_member_array(members[0], "", names[0], &reader, &count, &fault->problem);
     }
     if (error == 0 && members[1].bytes != NULL) {
-        error = gs_member_bool(members[1], "", names[1], &posting->command->atomic, &fault->problem);
+        error = gs_member_bool(members[1], "", names[1], &posting->command->request.write.atomic, &fault->problem);
     }
     if (error == 0 && (count < 1 || count > BATCH_MAX)) {
         error = gs_problem_set(&fault->problem, count < 1 ? GS_EINVAL : GS_ETOOBIG, "/events",
@@ -88,14 +88,14 @@ static int split(struct posting *posting, struct gs_http_fault *fault) {
 static int parse_item(struct posting *posting, uint32_t index, struct gs_http_fault *fault) {
     struct gs_command *command = posting->command;
     struct gs_event_item *item = &posting->items[index];
-    struct gs_write *write = &posting->writes[command->write_count];
+    struct gs_write *write = &posting->writes[command->request.write.count];
     *write = (struct gs_write){0};
     int error = gs_event_item_parse(posting->request, item, &command->arena, write, fault);
     if (error == 0) {
         error = gs_http_idempotency(posting->request, index, item->value, &write->idempotency, fault);
     }
     if (error == 0) {
-        item->write = command->write_count++;
+        item->write = command->request.write.count++;
     }
     return error;
 }
@@ -108,7 +108,7 @@ static int refuse_item(struct posting *posting, uint32_t index, const struct gs_
 }
 
 static bool stands_alone(const struct posting *posting, int error) {
-    return posting->batch && !posting->command->atomic && error != GS_ENOMEM && error != GS_HTTP_EREQUEST;
+    return posting->batch && !posting->command->request.write.atomic && error != GS_ENOMEM && error != GS_HTTP_EREQUEST;
 }
 
 static int parse_items(struct posting *posting, struct gs_http_fault *fault) {
@@ -146,12 +146,13 @@ static int collect_faults(struct posting *posting, struct gs_http_fault *fault) 
         struct gs_http_fault item_fault = {0};
         int error = item->fault != NULL
                         ? 0
-                        : gs_http_result_fault(posting->request, &posting->command->results[item->write], &item_fault);
+                        : gs_http_result_fault(posting->request, &posting->command->result.write.items[item->write],
+                                               &item_fault);
         if (error == 0) {
             continue;
         }
         point_at_item(item, &item_fault);
-        if (!posting->batch || posting->command->atomic) {
+        if (!posting->batch || posting->command->request.write.atomic) {
             *fault = item_fault;
             return error;
         }
@@ -173,7 +174,7 @@ static void write_item(const struct posting *posting, const struct gs_event_item
         *refused += 1;
         return;
     }
-    const struct gs_write_result *result = &posting->command->results[item->write];
+    const struct gs_write_result *result = &posting->command->result.write.items[item->write];
     gs_event_item_write(posting->request, item, &posting->writes[item->write], result, out);
     *replayed += result->replayed ? 1 : 0;
 }
@@ -208,7 +209,7 @@ static int post(struct posting *posting, struct gs_http_response *response, stru
     if (error == 0) {
         error = parse_items(posting, fault);
     }
-    if (error == 0 && command->write_count > 0) {
+    if (error == 0 && command->request.write.count > 0) {
         error = gs_http_write(posting->request, command, fault);
     }
     if (error == 0) {

@@ -31,16 +31,16 @@ struct gs_view *gs_http_newest_view(struct gs_http_request *request, struct gs_s
         }
         return NULL;
     }
-    command->keys = &key;
-    command->key_count = 1;
-    command->fields = request->fields;
-    command->newest.wanted = true;
+    command->request.read.keys = &key;
+    command->request.read.count = 1;
+    command->request.read.fields = request->fields;
+    command->request.read.newest = true;
     command->waits_max = request->context->waits_max;
     gs_gateway_call(request->context->gateway, command);
     if (gs_http_command_fault(command, fault) == 0) {
-        view = gs_view_retain(command->views[0]);
+        view = gs_view_retain(command->result.read.views[0]);
     }
-    fault->home = command->newest.home;
+    fault->home = command->home;
     gs_command_free(command);
     return view;
 }
@@ -49,8 +49,8 @@ struct gs_view *gs_http_newest_view(struct gs_http_request *request, struct gs_s
 static struct gs_command *ask_home(struct gs_slice type, struct gs_slice id) {
     struct gs_command *command = gs_command_new(GS_COMMAND_HOME);
     if (command != NULL) {
-        command->list_type = type;
-        command->list_id = id;
+        command->request.home.type = type;
+        command->request.home.id = id;
     }
     return command;
 }
@@ -103,10 +103,10 @@ static int admit_move(struct gs_http_request *request, struct gs_slice type, str
     if (command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
-    command->home_to = region;
+    command->request.home.move_to = region;
     gs_gateway_call(request->context->gateway, command);
     int error = gs_http_command_fault(command, fault);
-    fault->home = command->newest.home;
+    fault->home = command->home;
     gs_command_free(command);
     return error;
 }
@@ -168,8 +168,8 @@ static int move(struct gs_http_request *request, struct gs_slice type, struct gs
                                    .internal = true,
                                    .change_count = 1,
                                    .changes = &change};
-    command->writes = &write;
-    command->write_count = 1;
+    command->request.write.writes = &write;
+    command->request.write.count = 1;
     int error = read_region(request, &command->arena, &region, fault);
     if (error == 0) {
         gs_http_audit_remark(request, region);
@@ -180,7 +180,7 @@ static int move(struct gs_http_request *request, struct gs_slice type, struct gs
         fill_move(request, region, &op, &change);
         error = gs_http_write(request, command, fault);
     }
-    error = error != 0 ? error : gs_http_result_fault(request, &command->results[0], fault);
+    error = error != 0 ? error : gs_http_result_fault(request, &command->result.write.items[0], fault);
     if (error == GS_EINVAL && strcmp(fault->problem.field, "/0/to") == 0) {
         snprintf(fault->problem.field, sizeof fault->problem.field, "/region");
     }
@@ -210,8 +210,8 @@ static bool is_named(struct gs_slice list, const char *region) {
 }
 
 void gs_http_name_homes(struct gs_http_request *request, const struct gs_command *command) {
-    for (uint32_t i = 0; command->error == 0 && i < command->write_count; i++) {
-        const struct gs_write_result *result = &command->results[i];
+    for (uint32_t i = 0; command->error == 0 && i < command->request.write.count; i++) {
+        const struct gs_write_result *result = &command->result.write.items[i];
         const char *region = result->home.region[0] != '\0' ? result->home.region : request->context->region;
         if (!result->at_home || result->error == GS_EHOME || is_named(request->homes, region)) {
             continue;

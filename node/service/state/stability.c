@@ -3,7 +3,7 @@
 #include "node/service/history/look.h"
 #include "node/service/state/writing.h"
 
-#include "node/core/exchange/command.h"
+#include "node/model/command.h"
 
 int gs_handle_get_state_stability(struct gs_http_request *request, struct gs_http_response *response,
                                   struct gs_http_fault *fault) {
@@ -14,8 +14,7 @@ int gs_handle_get_state_stability(struct gs_http_request *request, struct gs_htt
     }
     struct gs_command *command = gs_command_new(GS_COMMAND_STABILITY);
     if (command != NULL) {
-        command->keys = &key; /* it does not outlive this call */
-        command->key_count = 1;
+        command->request.stability.key = key;
     }
     error = gs_http_hand_on(request, command, response, fault);
     return gs_look_volatile(request, key.aggregate_type, key.aggregate_id, error, fault);

@@ -4,7 +4,8 @@
 #include "node/service/state/writing.h"
 
 #include "node/base/clock.h"
-#include "node/core/exchange/command.h"
+#include "node/model/command.h"
+#include "node/model/render/render.h"
 
 #include <globalstate/json_document.h>
 
@@ -25,10 +26,10 @@ static bool copy_where(const struct gs_http_target *target, struct gs_command *c
     bool complete = where != NULL;
     for (uint32_t i = 0; complete && i < target->parameter_count; i++) {
         if (gs_slice_is(target->parameters[i].name, "where")) {
-            complete = copy(&command->arena, target->parameters[i].value, &where[command->list_where_count++]);
+            complete = copy(&command->arena, target->parameters[i].value, &where[command->request.list.where_count++]);
         }
     }
-    command->list_where = where;
+    command->request.list.where = where;
     return complete;
 }
 
@@ -38,13 +39,13 @@ static struct gs_command *make_command(const struct gs_http_request *request, st
     if (command == NULL) {
         return NULL;
     }
-    command->list_limit = (uint32_t)gs_query_uint(request, "limit");
-    command->fields = request->fields;
-    command->list_counts = gs_query_is(request, "count", "true");
-    if (copy(&command->arena, type, &command->list_type) &&
-        copy(&command->arena, gs_query_text(request, "cursor"), &command->list_after) &&
-        copy(&command->arena, gs_query_text(request, "prefix"), &command->list_prefix) &&
-        copy(&command->arena, gs_query_text(request, "order"), &command->list_order) &&
+    command->request.list.limit = (uint32_t)gs_query_uint(request, "limit");
+    command->request.list.fields = request->fields;
+    command->request.list.count_only = gs_query_is(request, "count", "true");
+    if (copy(&command->arena, type, &command->request.list.type) &&
+        copy(&command->arena, gs_query_text(request, "cursor"), &command->request.list.after) &&
+        copy(&command->arena, gs_query_text(request, "prefix"), &command->request.list.prefix) &&
+        copy(&command->arena, gs_query_text(request, "order"), &command->request.list.order) &&
         copy_where(&request->target, command)) {
         return command;
     }
@@ -89,12 +90,12 @@ int gs_handle_list_states(struct gs_http_request *request, struct gs_http_respon
     }
     error = gs_http_command_fault(command, fault);
     response->status = 200;
-    if (error == 0 && command->list_counts) {
+    if (error == 0 && command->request.list.count_only) {
         gs_json_object(&response->body, NULL);
-        gs_json_uint(&response->body, "count", command->list_count);
+        gs_json_uint(&response->body, "count", command->result.list.count);
         gs_json_end_object(&response->body);
     } else if (error == 0) {
-        gs_buffer_append(&response->body, command->json.bytes, command->json.length);
+        gs_render_result(command, &response->body);
     }
     gs_command_free(command);
     return error;
@@ -103,8 +104,8 @@ int gs_handle_list_states(struct gs_http_request *request, struct gs_http_respon
 static void write_types(const struct gs_principal *principal, const struct gs_command *command, struct gs_buffer *out) {
     gs_json_object(out, NULL);
     gs_json_array(out, "types");
-    for (uint32_t i = 0; i < command->type_count; i++) {
-        const struct gs_type_count *each = &command->types[i];
+    for (uint32_t i = 0; i < command->result.list.type_count; i++) {
+        const struct gs_type_count *each = &command->result.list.types[i];
         if (gs_principal_covers_type(principal, each->type)) {
             gs_json_object(out, NULL);
             gs_json_slice(out, "aggregateType", each->type);
@@ -114,7 +115,7 @@ static void write_types(const struct gs_principal *principal, const struct gs_co
         }
     }
     gs_json_end_array(out);
-    if (command->has_more_types) {
+    if (command->result.list.has_more_types) {
         gs_json_bool(out, "truncated", true);
     }
     gs_json_end_object(out);
@@ -126,7 +127,7 @@ int gs_handle_list_types(struct gs_http_request *request, struct gs_http_respons
     if (command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
-    command->list_types = true;
+    command->request.list.types_only = true;
     gs_gateway_call(request->context->gateway, command);
     int error = gs_http_command_fault(command, fault);
     if (error == 0) {

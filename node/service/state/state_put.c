@@ -49,8 +49,8 @@ static int make_write(struct gs_http_request *request, struct gs_command *comman
         copy_slice(arena, request->principal->subject, &write->actor) != 0) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
-    command->writes = write;
-    command->write_count = 1;
+    command->request.write.writes = write;
+    command->request.write.count = 1;
     *ret_making = (struct making){.command = command, .write = write, .change = change};
     return gs_http_precondition(request, &change->precondition, fault);
 }
@@ -145,7 +145,7 @@ static bool prefers_minimal(const struct gs_http_request *request) {
 /* The state after the write; 204 if that is none. A replayed answer comes without one: then it is the state now. */
 static int answer_view(struct gs_http_request *request, const struct making *making, struct gs_http_response *response,
                        struct gs_http_fault *fault) {
-    const struct gs_change_result *result = &making->command->results[0].changes[0];
+    const struct gs_change_result *result = &making->command->result.write.items[0].changes[0];
     const struct gs_write_change *change = making->change;
     uint8_t level = 0;
     int error = 0;
@@ -163,7 +163,7 @@ static int answer_view(struct gs_http_request *request, const struct making *mak
     }
     bool created = result->created && request->method == GS_HTTP_PUT;
     gs_http_response_view(response, created ? 201 : 200, view);
-    if (making->command->want_tags) {
+    if (making->command->request.write.want_tags) {
         response->status = 204; /* with the ETag of what is there now */
         gs_http_response_header(response, "Preference-Applied", "return=minimal");
     }
@@ -173,8 +173,9 @@ static int answer_view(struct gs_http_request *request, const struct making *mak
 static int call(struct gs_http_request *request, const struct making *making, struct gs_http_fault *fault) {
     struct gs_command *command = making->command;
     int error = gs_http_write(request, command, fault);
-    error = error == 0 ? gs_http_result_fault(request, &command->results[0], fault) : error;
-    const char *tag = error != 0 && command->results != NULL ? command->results[0].current_tag : NULL;
+    error = error == 0 ? gs_http_result_fault(request, &command->result.write.items[0], fault) : error;
+    const char *tag =
+        error != 0 && command->result.write.items != NULL ? command->result.write.items[0].current_tag : NULL;
     fault->current_tag = tag != NULL ? gs_arena_copy(&request->arena, tag, strlen(tag) + 1) : NULL;
     return error;
 }
@@ -220,7 +221,7 @@ static int answer_write(struct gs_http_request *request, const struct making *ma
     if (error != 0) {
         return error;
     }
-    const struct gs_write_result *result = &command->results[0];
+    const struct gs_write_result *result = &command->result.write.items[0];
     if (making->change->kind == GS_WRITE_DELETE) {
         if (result->unchanged) {
             return gs_fault_set(fault, GS_ENOTFOUND);
@@ -249,9 +250,9 @@ static int handle_write(struct gs_http_request *request, struct gs_http_response
         error = make(request, &making, fault);
     }
     if (error == 0 && making.change->kind != GS_WRITE_DELETE) {
-        command->want_tags = prefers_minimal(request);
-        command->want_views = !command->want_tags;
-        command->fields = request->fields;
+        command->request.write.want_tags = prefers_minimal(request);
+        command->request.write.want_views = !command->request.write.want_tags;
+        command->request.write.fields = request->fields;
     }
     if (error == 0) {
         error = answer_write(request, &making, response, fault);

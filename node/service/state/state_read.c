@@ -5,7 +5,7 @@
 #include "node/service/request/members.h"
 #include "node/service/state/writing.h"
 
-#include "node/core/exchange/command.h"
+#include "node/model/command.h"
 
 #include <globalstate/json_document.h>
 
@@ -63,16 +63,16 @@ static int read_keys(struct gs_http_request *request, struct gs_command *command
     for (uint32_t i = 0; i < count && error == 0; i++) {
         error = read_key(request, gs_skip_value(&reader), i, &keys[i], fault);
     }
-    command->keys = keys;
-    command->key_count = count;
+    command->request.read.keys = keys;
+    command->request.read.count = count;
     return error;
 }
 
 static void write_items(const struct gs_command *command, struct gs_buffer *out) {
     gs_json_object(out, NULL);
     gs_json_array(out, "items");
-    for (uint32_t i = 0; i < command->key_count; i++) {
-        const struct gs_view *view = command->views[i];
+    for (uint32_t i = 0; i < command->request.read.count; i++) {
+        const struct gs_view *view = command->result.read.views[i];
         bool exists = view != NULL && view->exists;
         gs_json_raw(out, NULL, exists ? gs_slice_make(view->json.bytes, view->json.length) : (struct gs_slice){0});
     }
@@ -87,8 +87,8 @@ int gs_handle_read_states(struct gs_http_request *request, struct gs_http_respon
         return gs_fault_set(fault, GS_ENOMEM);
     }
     int error = read_keys(request, command, fault);
-    command->fields = request->fields;
-    if (error == 0 && command->key_count > 0) {
+    command->request.read.fields = request->fields;
+    if (error == 0 && command->request.read.count > 0) {
         gs_gateway_call(request->context->gateway, command);
         error = gs_http_command_fault(command, fault);
     }

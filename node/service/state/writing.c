@@ -1,6 +1,7 @@
 #include "node/service/state/writing.h"
 
 #include "node/front/http/text.h"
+#include "node/model/render/render.h"
 #include "node/service/access/causal.h"
 #include "node/service/request/members.h"
 #include "node/service/state/home.h"
@@ -255,7 +256,7 @@ int gs_http_command_fault(const struct gs_command *command, struct gs_http_fault
         fault->problem = command->problem;
     }
     fault->has_stored = command->error == GS_ENOTSTORED;
-    fault->stored_count = command->stored_count;
+    fault->stored_count = command->kind == GS_COMMAND_WRITE ? command->result.write.stored_count : 0;
     return command->error;
 }
 
@@ -278,16 +279,16 @@ static int read_stored_in(const struct gs_http_request *request, uint32_t *ret_r
 
 int gs_http_write(struct gs_http_request *request, struct gs_command *command, struct gs_http_fault *fault) {
     int error = gs_http_wait_ms(request, "Wait", &command->wait_ms, fault);
-    error = error != 0 ? error : read_stored_in(request, &command->stored_in, fault);
+    error = error != 0 ? error : read_stored_in(request, &command->request.write.stored_in, fault);
     if (error != 0) {
         return error;
     }
     command->waits_max = request->context->waits_max;
     gs_gateway_call(request->context->gateway, command);
     gs_http_name_homes(request, command);
-    request->leaves_no_trace = command->error == 0 && command->write_count > 0;
-    for (uint32_t i = 0; i < command->write_count && request->leaves_no_trace; i++) {
-        request->leaves_no_trace = command->results[i].is_volatile;
+    request->leaves_no_trace = command->error == 0 && command->request.write.count > 0;
+    for (uint32_t i = 0; i < command->request.write.count && request->leaves_no_trace; i++) {
+        request->leaves_no_trace = command->result.write.items[i].is_volatile;
     }
     return gs_http_command_fault(command, fault);
 }
@@ -301,7 +302,7 @@ int gs_http_hand_on(struct gs_http_request *request, struct gs_command *command,
     int error = gs_http_command_fault(command, fault);
     if (error == 0) {
         response->status = 200;
-        gs_buffer_append(&response->body, command->json.bytes, command->json.length);
+        gs_render_result(command, &response->body);
     }
     gs_command_free(command);
     return error;

@@ -1,5 +1,5 @@
 /* A subscription as it is stored, and back. */
-#include "node/core/exchange/command.h"
+#include "node/model/command.h"
 #include "node/service/subscriptions/queue.h"
 
 #include "node/base/clock.h"
@@ -207,8 +207,8 @@ static int make_write(struct gs_queue *queue, enum gs_queue_part part, struct gs
                                .internal = true,
                                .change_count = 1,
                                .changes = change};
-    command->writes = write;
-    command->write_count = 1;
+    command->request.write.writes = write;
+    command->request.write.count = 1;
     return error;
 }
 
@@ -221,8 +221,8 @@ int gs_queue_store(struct gs_queue *queue, enum gs_queue_part part, struct gs_sl
         gs_gateway_call(queue->gateway, command);
         error = command->error;
         *problem = error != 0 ? command->problem : *problem;
-        if (error == 0 && (error = command->results[0].error) != 0) {
-            *problem = command->results[0].problem;
+        if (error == 0 && (error = command->result.write.items[0].error) != 0) {
+            *problem = command->result.write.items[0].problem;
         }
     }
     gs_command_free(command);

@@ -2,7 +2,7 @@
 #ifndef GS_NODE_SUBSCRIPTIONS_LOSSES_H
 #define GS_NODE_SUBSCRIPTIONS_LOSSES_H
 
-#include "node/core/exchange/retention.h"
+#include "node/model/retention.h"
 #include "node/service/subscriptions/queue.h"
 
 /* Drops the parked and the waiting events that the log no longer has, and counts them in `gone`. Events that a worker

@@ -46,9 +46,11 @@ static int look(struct gs_queue *queue,
     if (error != 0) {
         return error;
     }
-    queue->past = (struct gs_past){
-        .origins = queue->names->origins, .origin_count = queue->names->origin_count, .region = queue->region};
-    queue->log = gs_cursor_log_of(queue->region, queue->names->origins, queue->names->origin_count);
+    queue->past = (struct gs_past){.origins = queue->names->result.origins.names,
+                                   .origin_count = queue->names->result.origins.count,
+                                   .region = queue->region};
+    queue->log =
+        gs_cursor_log_of(queue->region, queue->names->result.origins.names, queue->names->result.origins.count);
     queue->read_generation = gs_history_generation(pool);
     error = borrow(pool, &queue->past.reader);
     if (error != 0) {

@@ -19,7 +19,7 @@
 #define GS_NODE_SUBSCRIPTIONS_QUEUES_H
 
 #include "node/auth/auth.h"
-#include "node/core/exchange/retention.h"
+#include "node/model/retention.h"
 #include "node/runtime/gateway/gateway.h"
 
 enum {

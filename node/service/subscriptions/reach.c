@@ -1,7 +1,7 @@
 #include "node/service/subscriptions/reach.h"
 
 #include "gossip/batch.h"
-#include "node/core/exchange/command.h"
+#include "node/model/command.h"
 
 #include <stdlib.h>
 #include <string.h>

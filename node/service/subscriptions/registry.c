@@ -118,9 +118,9 @@ static int list_page(struct gs_queues *queues, char after[GS_ID_BYTES_MAX + 1], 
     if (command == NULL) {
         return GS_ENOMEM;
     }
-    command->list_type = gs_slice_make(GS_SUBSCRIPTION_TYPE, strlen(GS_SUBSCRIPTION_TYPE));
-    command->list_after = gs_slice_make(after, strlen(after));
-    command->list_limit = PAGE;
+    command->request.list.type = gs_slice_make(GS_SUBSCRIPTION_TYPE, strlen(GS_SUBSCRIPTION_TYPE));
+    command->request.list.after = gs_slice_make(after, strlen(after));
+    command->request.list.limit = PAGE;
     gs_gateway_call(queues->gateway, command);
     int error = command->error;
     error = error == 0

@@ -1,6 +1,6 @@
 #include "node/service/subscriptions/settings.h"
 
-#include "node/core/exchange/command.h"
+#include "node/model/command.h"
 #include "node/service/subscriptions/reach.h"
 
 #include <globalstate/json.h>

@@ -3,7 +3,7 @@
 #ifndef GS_NODE_STORE_INDEX_KEPT_HASH_H
 #define GS_NODE_STORE_INDEX_KEPT_HASH_H
 
-#include "node/core/exchange/keep.h"
+#include "node/model/keep.h"
 #include "node/store/history.h"
 #include "node/store/log/row.h"
 

@@ -10,7 +10,7 @@
 #ifndef GS_NODE_STORE_INDEX_PIECES_H
 #define GS_NODE_STORE_INDEX_PIECES_H
 
-#include "node/core/exchange/keep.h"
+#include "node/model/keep.h"
 
 struct gs_store;
 

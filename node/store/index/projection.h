@@ -6,7 +6,7 @@
 #define GS_NODE_STORE_INDEX_PROJECTION_H
 
 #include "node/base/table.h"
-#include "node/core/exchange/keep.h"
+#include "node/model/keep.h"
 #include "node/store/history.h"
 
 /* What the engine keeps. Each returns 0 or an error, which ends the slice. */

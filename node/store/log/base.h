@@ -2,7 +2,7 @@
  *
  * Up to `position` records may be missing, one by one: those of types that are to be remembered longer are still there,
  * for people who look back. After it the log is whole. What a start needs of the time before are the heads at the base
- * (every later record chains to them) and the states that are kept beside the log (node/core/exchange/keep.h): the
+ * (every later record chains to them) and the states that are kept beside the log (node/model/keep.h): the
  * newest state of every aggregate has all events up to the base, so states and the log after the base make the whole
  * state.
  *

@@ -1,4 +1,4 @@
-/* One step of removing what the log no longer needs (node/core/exchange/truncation.h), the same for every engine.
+/* One step of removing what the log no longer needs (node/model/truncation.h), the same for every engine.
  *
  * Types are walked in classes: those with one period and one floor together. A walk goes up the log from the floor, as
  * far as everything in the request allows, and raises the floor behind it; what it passes of its own types leaves the
@@ -7,7 +7,7 @@
 #ifndef GS_NODE_STORE_LOG_TRUNCATE_H
 #define GS_NODE_STORE_LOG_TRUNCATE_H
 
-#include "node/core/exchange/truncation.h"
+#include "node/model/truncation.h"
 #include "node/store/store.h"
 
 /* What the engine does, all in one transaction. Each returns 0 or an error, which ends the step. */

@@ -1,4 +1,4 @@
-/* Keeping states beside the log (node/core/exchange/keep.h): one transaction a keep, sent in one go, not synced, as
+/* Keeping states beside the log (node/model/keep.h): one transaction a keep, sent in one go, not synced, as
  * nothing in it is the only copy of anything. Every row has a hash over all of it; what does not match is named, and is
  * not used.
  */

@@ -1,4 +1,4 @@
-#include "node/core/exchange/keep.h"
+#include "node/model/keep.h"
 
 #include "gossip/batch.h"
 #include "gossip/bytes.h"

@@ -1,4 +1,4 @@
-#include "node/core/state/document.h"
+#include "node/model/render/document.h"
 
 #include "gossip/identity.h"
 

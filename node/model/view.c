@@ -1,4 +1,4 @@
-#include "node/core/exchange/view.h"
+#include "node/model/view.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,8 +2,8 @@
  *
  * A period says for how long events can be asked for at least; what is older may go once nothing else needs it
  * (truncation.h). It never touches the state that they made. */
-#ifndef GS_NODE_CORE_RETENTION_H
-#define GS_NODE_CORE_RETENTION_H
+#ifndef GS_NODE_MODEL_RETENTION_H
+#define GS_NODE_MODEL_RETENTION_H
 
 #include "gossip/batch.h"
 

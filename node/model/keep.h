@@ -13,8 +13,8 @@
  * events and in time), and those with so many events since their last kept state that looking back at them would take
  * long. A keep is bounded in number and bytes, so that it costs no more than a group commit; it grows while writes to
  * many aggregates go on faster than they are kept. */
-#ifndef GS_NODE_CORE_KEEP_H
-#define GS_NODE_CORE_KEEP_H
+#ifndef GS_NODE_MODEL_KEEP_H
+#define GS_NODE_MODEL_KEEP_H
 
 #include "gossip/identity.h"
 

@@ -1,10 +1,10 @@
 /* The `state` document of the API, and the ETag that names it: of a live aggregate and of a rebuilt one alike.
  *
  * Pure: names of origins come from whoever knows them. */
-#ifndef GS_NODE_CORE_DOCUMENT_H
-#define GS_NODE_CORE_DOCUMENT_H
+#ifndef GS_NODE_MODEL_RENDER_DOCUMENT_H
+#define GS_NODE_MODEL_RENDER_DOCUMENT_H
 
-#include "node/core/exchange/view.h"
+#include "node/model/view.h"
 
 #include <globalstate/aggregate.h>
 

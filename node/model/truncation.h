@@ -11,11 +11,11 @@
  *
  * One step is bounded, so that a commit waits for one about as long as for a group commit, and steps take half of the
  * store's time at most. */
-#ifndef GS_NODE_CORE_TRUNCATION_H
-#define GS_NODE_CORE_TRUNCATION_H
+#ifndef GS_NODE_MODEL_TRUNCATION_H
+#define GS_NODE_MODEL_TRUNCATION_H
 
 #include "gossip/vector.h"
-#include "node/core/exchange/retention.h"
+#include "node/model/retention.h"
 
 #include <globalstate/hlc.h>
 

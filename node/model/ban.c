@@ -1,4 +1,4 @@
-#include "node/core/exchange/ban.h"
+#include "node/model/ban.h"
 
 #include "gossip/identity.h"
 

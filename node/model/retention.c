@@ -1,4 +1,4 @@
-#include "node/core/exchange/retention.h"
+#include "node/model/retention.h"
 
 #include <string.h>
 

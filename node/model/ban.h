@@ -4,14 +4,12 @@
  * "banned", "by", "reason", "subject", "until". A lifting is such a decision, too, with "banned" false. So of a ban and
  * a lifting that did not know of each other the same one holds everywhere, and the other is in the conflict ledger,
  * whole. Nobody writes that a ban is over: each region compares `until` with its clock. */
-#ifndef GS_NODE_CORE_BAN_H
-#define GS_NODE_CORE_BAN_H
+#ifndef GS_NODE_MODEL_BAN_H
+#define GS_NODE_MODEL_BAN_H
 
 #include "gossip/batch.h"
 
 #include <globalstate/memory.h>
-
-struct gs_core;
 
 #define GS_BAN_TYPE "gs.ban"
 #define GS_BAN_MEMBER "ban" /* the register */
@@ -43,11 +41,5 @@ void gs_ban_write(const struct gs_ban *ban, struct gs_buffer *out);
 /* Reads one; `ret_ban` borrows from it. GS_EFORMAT for what gs_ban_write would not have written, or of a subject whose
  * decisions belong to another id. */
 int gs_ban_read(struct gs_slice id, struct gs_slice value, struct gs_ban *ret_ban);
-
-/* Visits what is decided and stored, in the order of ids: of all subjects, or with `id` of one. An aggregate that says
- * nothing of the kind counts as a lifting. What is on its way to the store is left out: it is published once it is
- * there. Stops at the first non-zero result and returns it; GS_ENOMEM. */
-typedef int (*gs_ban_fn)(void *context, struct gs_slice id, const struct gs_ban *ban);
-int gs_core_visit_bans(const struct gs_core *core, struct gs_slice id, gs_ban_fn visit, void *context);
 
 #endif

@@ -1,6 +1,6 @@
-/* What is asked of the sync jobs (jobs.h), and how it is answered. */
-#ifndef GS_NODE_CORE_SYNC_REQUEST_H
-#define GS_NODE_CORE_SYNC_REQUEST_H
+/* GS_COMMAND_SYNC: starts, returns, lists or cancels sync jobs (node/core/jobs/jobs.h). */
+#ifndef GS_NODE_MODEL_COMMANDS_SYNC_H
+#define GS_NODE_MODEL_COMMANDS_SYNC_H
 
 #include <globalstate/memory.h>
 
@@ -15,7 +15,6 @@ enum gs_sync_mode { GS_SYNC_DELTA, GS_SYNC_VERIFY, GS_SYNC_FULL, GS_SYNC_BOOTSTR
 
 enum gs_sync_ask { GS_SYNC_START, GS_SYNC_GET, GS_SYNC_LIST, GS_SYNC_CANCEL };
 
-/* Of GS_COMMAND_SYNC. The answer is JSON: a job, or {"items":[job, …]}, newest first. */
 struct gs_sync_request {
     enum gs_sync_ask ask;
     /* START */
@@ -28,8 +27,10 @@ struct gs_sync_request {
     uint64_t rate; /* bytes a second that events may take on their way here; 0: no cap */
     /* GET, CANCEL */
     struct gs_slice id;
-    /* set by the core */
-    char ret_id[GS_SYNC_ID_SIZE];
+};
+
+struct gs_sync_result {
+    char id[GS_SYNC_ID_SIZE];
     bool over;           /* the job has come to an end */
     uint32_t bad_region; /* START, GS_EINVAL: the number of a region that is not another one of the trust file */
 };

@@ -2,8 +2,8 @@
  *
  * A view is rendered by the core's thread, is published only when everything it shows is stored, and never changes. Any
  * thread may hold references. */
-#ifndef GS_NODE_CORE_VIEW_H
-#define GS_NODE_CORE_VIEW_H
+#ifndef GS_NODE_MODEL_VIEW_H
+#define GS_NODE_MODEL_VIEW_H
 
 #include <globalstate/delta.h>
 

@@ -1,7 +1,7 @@
 /* What the judge (node/verdicts) and the core tell each other once a round, in a GS_COMMAND_ORIGINS. The command is
  * answered when everything that the results describe is stored. */
-#ifndef GS_NODE_CORE_EXCHANGE_VERDICTS_H
-#define GS_NODE_CORE_EXCHANGE_VERDICTS_H
+#ifndef GS_NODE_MODEL_VERDICTS_H
+#define GS_NODE_MODEL_VERDICTS_H
 
 #include <globalstate/hlc.h>
 #include <globalstate/memory.h>

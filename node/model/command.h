@@ -1,0 +1,111 @@
+/* Commands: parsed requests to the core, and their results. A command is a tagged union: `kind` selects one member of
+ * `request`, `result` and `progress`, and no other member may be accessed. Each kind has a header in commands/.
+ *
+ * The caller creates the command and fills in the request. The request points into the command's arena, or to memory
+ * that outlives the command. From GS_CORE_COMMAND until the command appears in `update.answers`, only the core's thread
+ * may access it. The result is valid if `error` is 0. It points into the arena or to counted references, never into the
+ * core, so any thread may read it. */
+#ifndef GS_NODE_MODEL_COMMAND_H
+#define GS_NODE_MODEL_COMMAND_H
+
+#include "node/base/assertion.h"
+#include "node/model/commands/conflicts.h"
+#include "node/model/commands/contradictions.h"
+#include "node/model/commands/forks.h"
+#include "node/model/commands/home.h"
+#include "node/model/commands/indexes.h"
+#include "node/model/commands/list.h"
+#include "node/model/commands/origins.h"
+#include "node/model/commands/quarantine.h"
+#include "node/model/commands/read.h"
+#include "node/model/commands/retire.h"
+#include "node/model/commands/rewrite.h"
+#include "node/model/commands/stability.h"
+#include "node/model/commands/sync.h"
+#include "node/model/commands/write.h"
+
+enum gs_command_kind {
+    GS_COMMAND_WRITE,
+    GS_COMMAND_READ,
+    GS_COMMAND_STATUS,
+    GS_COMMAND_LIST,
+    GS_COMMAND_SYNC,
+    GS_COMMAND_STABILITY,
+    GS_COMMAND_DIGEST,
+    GS_COMMAND_ORIGINS,
+    GS_COMMAND_CONFLICTS,
+    GS_COMMAND_RETIRE,
+    GS_COMMAND_CONFIRM_DISK,
+    GS_COMMAND_REWRITE,
+    GS_COMMAND_FORKS,
+    GS_COMMAND_CONTRADICTIONS,
+    GS_COMMAND_INDEXES,
+    GS_COMMAND_HOME,
+    GS_COMMAND_QUARANTINE
+};
+
+struct gs_command {
+    enum gs_command_kind kind;
+    struct gs_arena arena; /* holds the request and the result */
+    void *owner;           /* for the shell's use */
+
+    /* Limits on waiting for other regions (node/core/waits), which writes and reads of the newest state may do. */
+    uint32_t wait_ms;
+    uint32_t waits_max; /* the command does not wait if this many commands wait already */
+
+    /* 0, or the reason why the whole command failed. Any kind can fail with GS_EOVERLOADED, GS_ESTORE, GS_ESHUTDOWN,
+     * GS_ENOMEM or GS_EBUSY (the node is starting). */
+    int error;
+    struct gs_problem problem; /* the details, if its code equals `error` */
+    struct gs_home_shown home; /* with GS_EHOME: the unreachable region */
+    struct gs_buffer json;     /* the response of the kinds that return JSON */
+
+    union {
+        struct gs_conflicts_request conflicts;
+        struct gs_contradictions_request contradictions;
+        struct gs_forks_request forks;
+        struct gs_home_request home;
+        struct gs_indexes_request indexes;
+        struct gs_list_request list;
+        struct gs_origins_request origins;
+        struct gs_quarantine_request quarantine;
+        struct gs_read_request read;
+        struct gs_retire_request retire;
+        struct gs_rewrite_request rewrite;
+        struct gs_stability_request stability;
+        struct gs_sync_request sync;
+        struct gs_write_request write;
+    } request;
+
+    union {
+        struct gs_conflicts_result conflicts;
+        struct gs_contradictions_result contradictions;
+        struct gs_forks_result forks;
+        struct gs_list_result list;
+        struct gs_origins_result origins;
+        struct gs_quarantine_result quarantine;
+        struct gs_read_result read;
+        struct gs_retire_result retire;
+        struct gs_sync_result sync;
+        struct gs_write_results write;
+    } result;
+
+    /* Private to the core. */
+    union {
+        struct gs_read_progress read;
+        struct gs_write_progress write;
+    } progress;
+};
+
+/* The precondition of a function that another module calls with a command of one kind. */
+#define GS_ASSERT_KIND(command, expected) GS_ASSERT((command)->kind == (expected))
+
+/* Returns a command whose other members are zero, or NULL if memory is exhausted. */
+struct gs_command *gs_command_new(enum gs_command_kind kind);
+/* Also releases the views and buffers that the command's kind holds. NULL is allowed. */
+void gs_command_free(struct gs_command *command);
+/* Returns the error for a command that is abandoned because of `cause`: GS_EUNCERTAIN if some of its writes have been
+ * carried out, because they may still be stored, and otherwise `cause`. */
+int gs_command_abandon_error(const struct gs_command *command, int cause);
+
+#endif

@@ -1,0 +1,27 @@
+/* GS_COMMAND_CONTRADICTIONS: validates a page of existing aggregates against a proposed schema. */
+#ifndef GS_NODE_MODEL_COMMANDS_CONTRADICTIONS_H
+#define GS_NODE_MODEL_COMMANDS_CONTRADICTIONS_H
+
+#include <globalstate/memory.h>
+
+#include <stdbool.h>
+
+struct gs_contradictions_request {
+    struct gs_slice type;
+    struct gs_slice after;    /* the scan begins after this id */
+    struct gs_slice document; /* canonical, and known to be a schema */
+    uint32_t limit;           /* of aggregates to scan */
+    uint32_t show;            /* the limit of aggregates to return with their violations */
+    bool force;               /* stored values may lose their names: there is no GS_ERENAME */
+    bool is_last;             /* no page follows, so the aggregates after this page are not scanned */
+};
+
+struct gs_contradictions_result {
+    uint32_t scanned;
+    uint32_t found;        /* aggregates that violate the schema */
+    uint64_t version;      /* of the current schema's aggregate */
+    struct gs_slice links; /* to be stored with the document (node/core/rules/renames.h) */
+    struct gs_slice last;  /* the last id that was scanned; empty: the scan is complete */
+};
+
+#endif

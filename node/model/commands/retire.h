@@ -1,0 +1,19 @@
+/* GS_COMMAND_RETIRE: retires a region permanently. */
+#ifndef GS_NODE_MODEL_COMMANDS_RETIRE_H
+#define GS_NODE_MODEL_COMMANDS_RETIRE_H
+
+#include <globalstate/error.h>
+#include <globalstate/memory.h>
+
+struct gs_retire_request {
+    struct gs_slice region; /* its name */
+    struct gs_slice heir;   /* the region that receives its rights of bounded counters; empty: this one */
+    struct gs_slice reason; /* a canonical text, or empty */
+    struct gs_slice actor;  /* the subject that decided */
+};
+
+struct gs_retire_result {
+    struct gs_problem problem; /* GS_EINVAL or GS_ENOTFOUND if the request was rejected; otherwise the code is 0 */
+};
+
+#endif

@@ -1,0 +1,147 @@
+/* GS_COMMAND_WRITE: writes one or several events. */
+#ifndef GS_NODE_MODEL_COMMANDS_WRITE_H
+#define GS_NODE_MODEL_COMMANDS_WRITE_H
+
+#include "gossip/batch.h"
+#include "node/model/commands/home.h"
+#include "node/model/view.h"
+
+struct gs_home_need;
+struct gs_idempotency_entry;
+
+enum gs_write_kind {
+    GS_WRITE_OPS,    /* ops as given: an event, even if they change nothing */
+    GS_WRITE_PUT,    /* ops are the difference between the state and `document` */
+    GS_WRITE_DELETE, /* unset "" */
+    GS_WRITE_BACK    /* ops as given, which lead back to an earlier state: no event if they change nothing */
+};
+
+/* Precondition on one aggregate; all that are set must hold. */
+struct gs_precondition {
+    bool has_version;
+    uint64_t version; /* expectedVersion: 0 = never written */
+    bool has_etag;
+    char etag[GS_ETAG_SIZE]; /* If-Match */
+    bool has_base;
+    char base[GS_ETAG_SIZE]; /* Base-Version, as an ETag: GS_EVERSIONCONFLICT if the aggregate has gone on */
+    bool must_exist;         /* If-Match: * */
+    bool must_not_exist;     /* If-None-Match: * */
+};
+
+struct gs_write_change {
+    struct gs_slice aggregate_type;
+    struct gs_slice aggregate_id;
+    enum gs_write_kind kind;
+    const struct gs_op *ops; /* GS_WRITE_OPS, GS_WRITE_BACK */
+    uint32_t op_count;
+    struct gs_slice document; /* GS_WRITE_PUT: a canonical map */
+    /* PUT, DELETE: all that the writer has seen of the aggregate, if that is not the current state (struct gs_stamp).
+     * Borrowed; a write that goes in parts takes them away here, too. */
+    struct gs_aggregate *base;
+    const char *prefix; /* where the ops stand in the request, for errors: "/ops", "/changes/2/ops" */
+    struct gs_precondition precondition;
+    bool leaves_pool; /* DELETE: the core's own mark that another region is to spend what nobody has drawn */
+};
+
+/* Aggregates in which regions say that they are about to change another one: node/service/history/rollback_turn.h. */
+#define GS_TURN_TYPE "gs.turn"
+/* Where named subscriptions stand: node/service/subscriptions/queues.h. */
+#define GS_SUBSCRIPTION_TYPE "gs.subscription"
+
+/* One event to be. */
+struct gs_write {
+    struct gs_slice event_type;
+    struct gs_slice actor;
+    struct gs_idempotency idempotency;
+    struct gs_slice detached; /* canonical map, or empty */
+    bool internal;            /* may write aggregates that are the node's own */
+    bool undivided;           /* one event, or none: GS_ETOOBIG; else what takes away more than one holds is several */
+    uint32_t change_count;
+    const struct gs_write_change *changes;
+};
+
+/* What became of one aggregate. */
+struct gs_change_result {
+    uint64_t version;
+    bool created;         /* the aggregate did not exist before */
+    char *vector_json;    /* {"eu-west":12,…}, owned by the command's arena */
+    struct gs_view *view; /* the state after it, if the command wants views; a reference */
+    /* Both are NULL unless the change has `once` increments; in the command's arena (node/core/write/counted.h). */
+    const struct gs_op *stored_ops; /* the change's ops, with the paths under which fields are stored */
+    const bool *skipped;            /* for each op: it did not count. NULL in a replayed result */
+};
+
+/* Who else holds rights of the bounded counter that a write lacks, most first. */
+enum { GS_RIGHTS_REGIONS_MAX = 8 };
+struct gs_rights_shown {
+    uint32_t count;
+    struct {
+        char region[GS_REGION_NAME_MAX + 8];
+        int64_t rights;
+    } regions[GS_RIGHTS_REGIONS_MAX];
+};
+
+/* What an aggregate was at: its version, and how many of its events only moved rights of bounded counters. */
+struct gs_write_before {
+    uint64_t version;
+    uint32_t moves;
+    bool etag_held; /* the change has If-Match, and that named it */
+};
+
+/* What became of one write. `error` 0: accepted and stored. */
+struct gs_write_result {
+    int error;
+    struct gs_problem problem;
+    bool has_current_version; /* 409, 412: what the aggregate is at */
+    uint64_t current_version;
+    struct gs_rights_shown *others; /* GS_EBOUND: in the command's arena; NULL: nobody, or it is not known */
+    struct gs_slice violations;     /* GS_ERULE: all that is broken, as a JSON array; in `arena` */
+    struct gs_arena *arena;         /* the command's */
+    const char *current_tag;   /* 409, 412: the ETag of what is there, if the write is about it alone; in the arena */
+    bool replayed;             /* the idempotency key was known: this is the earlier event */
+    bool is_volatile;          /* nothing of it is stored: seq is 0 */
+    bool at_home;              /* one region decides about what it changes, … */
+    struct gs_home_shown home; /* … which is away (GS_EHOME), or did when it was `replayed`; else this one did */
+    bool unchanged; /* nothing to do: no event was written (PUT of the same state, DELETE of nothing); seq is 0 */
+    gs_origin origin;
+    char *region; /* the origin's name, as the API prints it; in the command's arena. NULL if there is no event */
+    uint64_t seq;
+    gs_hlc clock;
+    struct gs_change_result *changes; /* as many as the write has; in the command's arena */
+};
+
+/* The core updates the preconditions of a waiting write when only rights of bounded counters have moved meanwhile. */
+struct gs_write_request {
+    const struct gs_write *writes;
+    uint32_t count;
+    /* NULL, or for each write the shell's stored entry for its key, or NULL (node/core/state/idempotency.h). */
+    const struct gs_idempotency_entry *const *recalled;
+    bool atomic;                  /* all writes or none */
+    bool want_views;              /* fill in gs_change_result.view */
+    bool want_tags;               /* the same, but with views that lack the document, which may be large */
+    struct gs_view_fields fields; /* of the views */
+    uint32_t stored_in; /* wait until this many regions, this one included, have stored the events; 0 or 1: do not */
+};
+
+struct gs_write_results {
+    struct gs_write_result *items; /* one for each write */
+    uint32_t stored_count;         /* with GS_ENOTSTORED: the number of regions that have stored the events */
+};
+
+/* The core's private record of a write that takes several steps (node/core/waits, node/core/home). */
+struct gs_write_progress {
+    uint64_t began_mono_ms, until_mono_ms, since_ms, ask_mono_ms;
+    uint64_t group;                 /* must be stored before the response */
+    struct gs_write_before *before; /* for each change: the state of its aggregate when the wait began */
+    uint64_t home_until_mono_ms;    /* the deadline of the wait for homes */
+    uint64_t home_mono_ms;          /* when the wait for homes began; 0: the command does not wait for any */
+    uint64_t home_ask_mono_ms;      /* when all missing homes are requested again */
+    uint64_t home_counted_mono_ms;  /* the metrics include the wait up to this time; 0: all of it */
+    struct gs_home_need *needs;     /* the homes that the writes may need, sorted by name; NULL: not listed yet */
+    uint32_t need_count;
+    uint32_t next; /* the first write that has not been carried out */
+    bool in_line;  /* the command is queued for the homes of all writes from `next` on */
+    bool in_parts; /* the first parts of a large write are written (node/core/write/write_parts.c) */
+};
+
+#endif

@@ -1,0 +1,17 @@
+# The data that the core, the store and the service exchange. Pure, like the core.
+model_lib = static_library(
+  'gs_model',
+  files(
+    'ban.c',
+    'command.c',
+    'keep.c',
+    'retention.c',
+    'truncation.c',
+    'view.c',
+    'render/document.c',
+    'render/result.c',
+  ),
+  include_directories: [public_include, root_include],
+  dependencies: [gossip, sodium],
+)
+model = declare_dependency(link_with: model_lib, include_directories: [public_include, root_include], dependencies: [gossip, sodium])

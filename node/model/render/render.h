@@ -1,0 +1,13 @@
+/* Writes the API's JSON from the results of commands. The functions are pure and do not access the core, so the thread
+ * that submitted a command calls them. They append to `out` as json_document.h describes, and report a failure in
+ * `out->failed`. */
+#ifndef GS_NODE_MODEL_RENDER_RENDER_H
+#define GS_NODE_MODEL_RENDER_RENDER_H
+
+#include "node/model/command.h"
+
+/* Writes the response body of a command that succeeded. Writes, reads, origins, conflicts, contradictions and rewrites
+ * have no body of their own, because their use cases combine several results. */
+void gs_render_result(const struct gs_command *command, struct gs_buffer *out);
+
+#endif

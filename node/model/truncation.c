@@ -1,0 +1,10 @@
+#include "node/model/truncation.h"
+
+#include <stdlib.h>
+
+void gs_truncation_free(struct gs_truncation *truncation) {
+    if (truncation != NULL) {
+        gs_vector_close(&truncation->stable);
+        free(truncation);
+    }
+}
