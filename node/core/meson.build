@@ -116,6 +116,7 @@ core_lib = static_library(
     'show/books.c',
     'show/origins.c',
     'show/read.c',
+    'show/report.c',
     'show/stability.c',
     'show/stats.c',
     'show/status.c',

@@ -2,6 +2,7 @@
 
 #include "node/core/digest/digest.h"
 #include "node/core/peers/clocks.h"
+#include "node/model/render/render.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -516,4 +517,15 @@ void core_compare(struct core_fixture *fixture, const struct gs_compare *compare
                                      .peer = {.peer = 1, .message = gs_slice_make(message.bytes, message.length)}});
     gs_buffer_close(&body);
     gs_buffer_close(&message);
+}
+
+const char *core_json(struct gs_command *command) {
+    struct gs_buffer json = {0};
+    gs_render_result(command, &json);
+    gs_buffer_byte(&json, '\0');
+    assert_int_equal(json.failed, 0);
+    const char *text = gs_arena_copy(&command->arena, json.bytes, json.length);
+    assert_non_null(text);
+    gs_buffer_close(&json);
+    return text;
 }

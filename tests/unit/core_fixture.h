@@ -113,5 +113,7 @@ bool core_compared(const struct core_fixture *fixture, enum gs_compare_op op, st
 
 /* The core's own digest tree, to be closed; nothing is on its way to the store. */
 void core_take_tree(struct core_fixture *fixture, struct gs_digest_tree *ret_tree);
+/* The command's result as the API renders it, in the command's arena. */
+const char *core_json(struct gs_command *command);
 
 #endif

@@ -1,4 +1,5 @@
 /* What clients ask: preconditions, retries, all or nothing, waiting, and commits that fail. */
+#include "node/model/render/render.h"
 #include "tests/unit/core_fixture.h"
 
 #include <stdio.h>
@@ -56,7 +57,10 @@ static void test_a_write_is_answered_when_it_is_stored(void **state) {
     assert_int_equal(command->result.write.items[0].seq, 1);
     assert_int_equal(command->result.write.items[0].changes[0].version, 1);
     assert_true(command->result.write.items[0].changes[0].created);
-    assert_string_equal(command->result.write.items[0].changes[0].vector_json, "{\"home\":1}");
+    struct gs_buffer vector = {0};
+    gs_render_vector(NULL, command->result.write.items[0].changes[0].vector, &vector);
+    assert_true(gs_slice_is(gs_slice_make(vector.bytes, vector.length), "{\"home\":1}"));
+    gs_buffer_close(&vector);
     assert_int_equal(fixture->update.publish_count, 1);
     gs_command_free(command);
 }

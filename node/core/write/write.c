@@ -7,6 +7,7 @@
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/forms.h"
 #include "node/core/replica.h"
+#include "node/core/show/report.h"
 #include "node/core/snapshot/left_behind.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/idempotency.h"
@@ -72,12 +73,9 @@ static char *name_region(const struct gs_core *core, const gs_origin *origin, st
 
 static int fill_change(struct gs_core *core, struct gs_cell *cell, struct gs_command *command,
                        struct gs_change_result *ret_change) {
-    struct gs_buffer vector = {0};
-    gs_registry_write_context(core, gs_aggregate_context(cell->aggregate), &vector);
-    gs_buffer_byte(&vector, '\0');
+    struct gs_report report = {.core = core, .arena = &command->arena};
     ret_change->version = cell->version;
-    ret_change->vector_json = vector.failed == 0 ? gs_arena_copy(&command->arena, vector.bytes, vector.length) : NULL;
-    gs_buffer_close(&vector);
+    ret_change->vector = gs_report_context(&report, gs_aggregate_context(cell->aggregate));
     if (command->request.write.want_views) {
         ret_change->view =
             gs_cell_show(core, cell, gs_cell_type(cell), gs_cell_id(cell), &command->request.write.fields);
@@ -85,7 +83,7 @@ static int fill_change(struct gs_core *core, struct gs_cell *cell, struct gs_com
         ret_change->view = gs_cell_tag(core, cell);
     }
     bool wanted = command->request.write.want_views || command->request.write.want_tags;
-    bool complete = ret_change->vector_json != NULL && (!wanted || ret_change->view != NULL);
+    bool complete = report.error == 0 && (!wanted || ret_change->view != NULL);
     return complete ? 0 : GS_ENOMEM;
 }
 
@@ -155,16 +153,14 @@ static int replay_write(struct gs_core *core, const struct gs_idempotency_entry 
     }
     for (uint32_t i = 0; i < write->change_count; i++) {
         struct gs_cell *cell = gs_cell_find(core, write->changes[i].aggregate_type, write->changes[i].aggregate_id);
-        struct gs_buffer vector = {0};
-        if (cell != NULL) {
-            gs_registry_write_context(core, gs_aggregate_context(cell->aggregate), &vector);
-        }
-        gs_buffer_byte(&vector, '\0');
+        struct gs_report report = {.core = core, .arena = arena};
         result->changes[i].version = known->versions[i];
-        result->changes[i].vector_json = vector.failed == 0 ? gs_arena_copy(arena, vector.bytes, vector.length) : NULL;
-        gs_buffer_close(&vector);
+        result->changes[i].is_purged = cell == NULL;
+        if (cell != NULL) {
+            result->changes[i].vector = gs_report_context(&report, gs_aggregate_context(cell->aggregate));
+        }
         const struct gs_aggregate *aggregate = cell != NULL ? cell->aggregate : core->cells.empty;
-        if (result->changes[i].vector_json == NULL ||
+        if (report.error != 0 ||
             gs_counted_report(core, &write->changes[i], aggregate, NULL, arena, &result->changes[i]) != 0) {
             return fail_write(result, GS_ENOMEM);
         }

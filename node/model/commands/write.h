@@ -4,6 +4,7 @@
 
 #include "gossip/batch.h"
 #include "node/model/commands/home.h"
+#include "node/model/names.h"
 #include "node/model/view.h"
 
 struct gs_home_need;
@@ -63,9 +64,10 @@ struct gs_write {
 /* What became of one aggregate. */
 struct gs_change_result {
     uint64_t version;
-    bool created;         /* the aggregate did not exist before */
-    char *vector_json;    /* {"eu-west":12,…}, owned by the command's arena */
-    struct gs_view *view; /* the state after it, if the command wants views; a reference */
+    bool created;                  /* the aggregate did not exist before */
+    bool is_purged;                /* a replayed write's aggregate no longer exists here, so it has no vector clock */
+    struct gs_named_vector vector; /* the aggregate's vector clock; empty for a volatile one */
+    struct gs_view *view;          /* the state after it, if the command wants views; a reference */
     /* Both are NULL unless the change has `once` increments; in the command's arena (node/core/write/counted.h). */
     const struct gs_op *stored_ops; /* the change's ops, with the paths under which fields are stored */
     const bool *skipped;            /* for each op: it did not count. NULL in a replayed result */

@@ -5,9 +5,13 @@
 #define GS_NODE_MODEL_RENDER_RENDER_H
 
 #include "node/model/command.h"
+#include "node/model/names.h"
 
 /* Writes the response body of a command that succeeded. Writes, reads, origins, conflicts, contradictions and rewrites
  * have no body of their own, because their use cases combine several results. */
 void gs_render_result(const struct gs_command *command, struct gs_buffer *out);
+
+/* Parts of responses. A `name` is a member's name, as in json_document.h. */
+void gs_render_vector(const char *name, struct gs_named_vector vector, struct gs_buffer *out);
 
 #endif

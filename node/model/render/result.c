@@ -2,6 +2,14 @@
 
 #include <globalstate/json_document.h>
 
+void gs_render_vector(const char *name, struct gs_named_vector vector, struct gs_buffer *out) {
+    gs_json_object(out, name);
+    for (uint32_t i = 0; i < vector.count; i++) {
+        gs_json_uint(out, vector.items[i].origin.text, vector.items[i].seq); /* names of regions need no escapes */
+    }
+    gs_json_end_object(out);
+}
+
 void gs_render_result(const struct gs_command *command, struct gs_buffer *out) {
     GS_ASSERT(command->error == 0);
     switch (command->kind) {

@@ -1,6 +1,7 @@
 #include "node/service/state/event_item.h"
 
 #include "node/front/http/text.h"
+#include "node/model/render/render.h"
 
 #include <globalstate/json_document.h>
 
@@ -27,7 +28,11 @@ static void write_counted(struct gs_slice ops, const bool *skipped, struct gs_bu
 /* The members version, vectorClock and ops of one aggregate. */
 static void write_change(const struct gs_change_result *result, struct gs_slice ops, struct gs_buffer *out) {
     gs_json_uint(out, "version", result->version);
-    gs_json_raw(out, "vectorClock", gs_text_slice(result->vector_json != NULL ? result->vector_json : "{}"));
+    if (result->is_purged) {
+        gs_json_null(out, "vectorClock");
+    } else {
+        gs_render_vector("vectorClock", result->vector, out);
+    }
     if (result->skipped != NULL) {
         write_counted(ops, result->skipped, out);
     } else if (ops.bytes != NULL) {

@@ -1,0 +1,29 @@
+/* Copies the core's data into a result. Everything that these functions return is in the report's arena. If memory is
+ * exhausted, they set `error` and return NULL or an empty value, so the caller checks `error` once, at the end. */
+#ifndef GS_NODE_CORE_SHOW_REPORT_H
+#define GS_NODE_CORE_SHOW_REPORT_H
+
+#include "gossip/vector.h"
+#include "node/model/names.h"
+
+struct gs_context;
+struct gs_core;
+
+struct gs_report {
+    const struct gs_core *core;
+    struct gs_arena *arena;
+    int error; /* 0 or GS_ENOMEM */
+};
+
+/* Returns `count` items that are filled with zeros. */
+void *gs_report_array(struct gs_report *report, size_t count, size_t size);
+struct gs_slice gs_report_slice(struct gs_report *report, struct gs_slice bytes);
+/* Returns NULL for NULL. */
+const char *gs_report_text(struct gs_report *report, const char *text);
+struct gs_origin_label gs_report_origin(const struct gs_report *report, const gs_origin *origin);
+/* Omits the origins that are folded. */
+struct gs_named_vector gs_report_vector(struct gs_report *report, const struct gs_vector *vector);
+/* The vector clock of an aggregate. */
+struct gs_named_vector gs_report_context(struct gs_report *report, const struct gs_context *context);
+
+#endif
