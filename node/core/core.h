@@ -454,14 +454,6 @@ bool gs_core_origin_key(const struct gs_core *core, const gs_origin *origin, gs_
 /* An origin's name as the API prints it, cut to fit. */
 void gs_core_write_name(const struct gs_core *core, const gs_origin *origin, char *ret_name, size_t size);
 
-/* What we make of another region. */
-enum gs_peer_life { GS_PEER_ALIVE, GS_PEER_SUSPECT, GS_PEER_DEAD, GS_PEER_LEFT };
-enum gs_peer_reach {
-    GS_REACH_DIRECT,   /* heard on its link, and it hears us */
-    GS_REACH_ONE_WAY,  /* heard on its link, but it answers nothing: what we send may not get there */
-    GS_REACH_INDIRECT, /* not heard, but others bring its answers */
-    GS_REACH_NONE
-};
 /* Of a trusted key other than ours; one that was never met is dead. */
 void gs_core_peer_life(const struct gs_core *core, const gs_public_key *key, enum gs_peer_life *ret_life,
                        enum gs_peer_reach *ret_reach);

@@ -111,7 +111,6 @@ core_lib = static_library(
     'rules/parted.c',
     'rules/renames.c',
     'rules/rules.c',
-    'show/acknowledged.c',
     'show/bans.c',
     'show/books.c',
     'show/origins.c',

@@ -21,6 +21,7 @@
 #include "node/model/commands/retire.h"
 #include "node/model/commands/rewrite.h"
 #include "node/model/commands/stability.h"
+#include "node/model/commands/status.h"
 #include "node/model/commands/sync.h"
 #include "node/model/commands/write.h"
 
@@ -86,6 +87,7 @@ struct gs_command {
         struct gs_quarantine_result quarantine;
         struct gs_read_result read;
         struct gs_retire_result retire;
+        struct gs_status_result status;
         struct gs_sync_result sync;
         struct gs_write_results write;
     } result;

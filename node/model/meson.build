@@ -10,6 +10,7 @@ model_lib = static_library(
     'view.c',
     'render/document.c',
     'render/result.c',
+    'render/status.c',
   ),
   include_directories: [public_include, root_include],
   dependencies: [gossip, sodium],

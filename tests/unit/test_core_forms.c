@@ -3,6 +3,9 @@
 
 #include "crdt/types/once.h"
 #include "node/core/peers/forms.h"
+#include "node/core/show/report.h"
+#include "node/core/show/show.h"
+#include "node/model/render/render.h"
 
 #include <globalstate/json_document.h>
 
@@ -95,10 +98,18 @@ static void test_notices(void **state) {
     gs_buffer_close(&ping);
 }
 
+static void write_peer(const struct gs_core *core, const struct gs_trust_entry *trusted, struct gs_buffer *out) {
+    struct gs_arena arena = {0};
+    struct gs_report report = {.core = core, .arena = &arena};
+    const struct gs_peer_report peer = gs_status_report_peer(&report, trusted);
+    assert_int_equal(report.error, 0);
+    gs_render_peer(&peer, out);
+    gs_arena_close(&arena);
+}
+
 static bool ignores_schemas(const struct core_fixture *fixture, uint32_t author) {
     struct gs_buffer out = {0};
-    gs_forms_write_peer(fixture->core, gs_trust_find_key(&fixture->trust, &fixture->authors[author].keys.public_key),
-                        &out);
+    write_peer(fixture->core, gs_trust_find_key(&fixture->trust, &fixture->authors[author].keys.public_key), &out);
     gs_json_null(&out, "end");
     out.bytes[out.length - 1] = '\0';
     bool ignores = strstr((const char *)out.bytes, "\"enforcesSchemas\":false") != NULL;
@@ -309,7 +320,7 @@ static void test_a_node_declares_itself(void **state) {
 static void assert_located(const struct core_fixture *fixture, const char *shown) {
     struct gs_buffer out = {0};
     gs_json_object(&out, NULL);
-    gs_forms_write_peer(fixture->core, gs_trust_find_key(&fixture->trust, &fixture->config.keys.public_key), &out);
+    write_peer(fixture->core, gs_trust_find_key(&fixture->trust, &fixture->config.keys.public_key), &out);
     gs_buffer_byte(&out, '\0');
     assert_non_null(strstr((const char *)out.bytes, shown));
     gs_buffer_close(&out);

@@ -198,7 +198,7 @@ static void test_lag_outlives_the_link(void **state) {
     int answered = 0;
     struct gs_command *command = ask_json(fixture, GS_COMMAND_STATUS, &answered);
     assert_int_equal(answered, 1);
-    char *json = copy_json(gs_slice_make(command->json.bytes, command->json.length));
+    char *json = strdup(core_json(command));
     const char *peer = strstr(json, "\"peers\":[");
     assert_non_null(peer);
     peer = strstr(peer, "\"region\":\"region-0\"");

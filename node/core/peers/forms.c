@@ -6,11 +6,10 @@
 #include "node/core/peers/peer.h"
 #include "node/core/receive/held.h"
 #include "node/core/replica.h"
+#include "node/core/show/report.h"
 #include "node/core/state/cells.h"
 
 #include <globalstate/json.h>
-#include <globalstate/json_document.h>
-
 #include <string.h>
 
 enum { VERSION_MAX = 64, LOCATION_MAX = 64 };
@@ -174,14 +173,13 @@ const char *gs_forms_notice(const struct gs_core *core, const struct gs_trust_en
     return "the peer's version supports a lower feature level: this region uses that level until the peer is upgraded";
 }
 
-void gs_forms_write_peer(const struct gs_core *core, const struct gs_trust_entry *trusted, struct gs_buffer *out) {
+void gs_forms_report_peer(struct gs_report *report, const struct gs_trust_entry *trusted, struct gs_peer_report *peer) {
+    const struct gs_core *core = report->core;
     struct declared declared = find_declared(core, &trusted->key);
     bool known = declared.version[0] != '\0' && !went_back(core, &trusted->key);
-    gs_json_text(out, "version", known ? declared.version : NULL);
-    gs_json_text(out, "notice", gs_forms_notice(core, trusted));
-    if (gs_stable_counts(core, trusted) &&
-        (went_back(core, &trusted->key) || (!declared.present && has_written(core, &trusted->key)))) {
-        gs_json_bool(out, "enforcesSchemas", false);
-    }
-    gs_json_text(out, "location", declared.location[0] != '\0' ? declared.location : NULL);
+    peer->version = gs_report_text(report, known ? declared.version : NULL);
+    peer->notice = gs_report_text(report, gs_forms_notice(core, trusted));
+    peer->ignores_schemas = gs_stable_counts(core, trusted) &&
+                            (went_back(core, &trusted->key) || (!declared.present && has_written(core, &trusted->key)));
+    peer->location = gs_report_text(report, declared.location[0] != '\0' ? declared.location : NULL);
 }

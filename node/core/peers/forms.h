@@ -34,6 +34,8 @@ enum gs_form {
 };
 
 struct gs_core;
+struct gs_peer_report;
+struct gs_report;
 struct gs_buffer;
 struct gs_update;
 
@@ -72,7 +74,7 @@ int gs_forms_tick(struct gs_core *core, struct gs_update *update);
 const char *gs_forms_notice(const struct gs_core *core, const struct gs_trust_entry *trusted);
 /* True if a batch of the member is held because this version cannot read it. */
 bool gs_forms_are_too_new(const struct gs_core *core, const struct gs_trust_entry *trusted);
-/* ,"version":…,"notice":…,"location":… of a member, as GET /peers shows it: null where there is nothing to say. */
-void gs_forms_write_peer(const struct gs_core *core, const struct gs_trust_entry *trusted, struct gs_buffer *out);
+/* Sets the `version`, `notice`, `ignores_schemas` and `location` of a member. */
+void gs_forms_report_peer(struct gs_report *report, const struct gs_trust_entry *trusted, struct gs_peer_report *peer);
 
 #endif

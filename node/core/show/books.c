@@ -2,8 +2,10 @@
 
 #include "node/core/closing/closing.h"
 #include "node/core/replica.h"
+#include "node/core/show/report.h"
 #include "node/core/show/show.h"
 #include "node/core/state/ledger.h"
+#include "node/model/render/render.h"
 
 #include <globalstate/json_document.h>
 
@@ -60,6 +62,8 @@ static void write_last_seen(const struct gs_core *core, const gs_public_key *key
 }
 
 int gs_core_write_peers(const struct gs_core *core, struct gs_buffer *out) {
+    struct gs_arena arena = {0};
+    struct gs_report report = {.core = core, .arena = &arena};
     gs_json_array(out, NULL);
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
@@ -71,10 +75,12 @@ int gs_core_write_peers(const struct gs_core *core, struct gs_buffer *out) {
         gs_json_hex(out, "key", trusted->key.bytes, sizeof trusted->key.bytes);
         write_last_seen(core, &trusted->key, out);
         write_head(core, &trusted->key, out);
+        const struct gs_peer_report peer = gs_status_report_peer(&report, trusted);
         gs_json_name(out, "peer");
-        gs_status_write_peer(core, trusted, out);
+        gs_render_peer(&peer, out);
         gs_json_end_object(out);
     }
     gs_json_end_array(out);
-    return out->failed;
+    gs_arena_close(&arena);
+    return report.error != 0 ? report.error : out->failed;
 }

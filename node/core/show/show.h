@@ -7,6 +7,7 @@
 
 struct gs_core;
 struct gs_origin_state;
+struct gs_report;
 struct gs_update;
 
 int gs_read_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
@@ -20,10 +21,8 @@ int gs_list_count(const struct gs_core *core, const struct gs_list_request *requ
 int gs_list_found(struct gs_core *core, struct gs_command *command, const struct gs_read_key *keys, uint32_t count,
                   const char *next, uint64_t group, struct gs_update *update);
 int gs_status_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
-/* {"gone":…,"acknowledged":[…]}, of GET /status */
-void gs_status_write_log(const struct gs_core *core, struct gs_buffer *out);
 /* What is known of the region of a key, as GET /peers shows it. */
-void gs_status_write_peer(const struct gs_core *core, const struct gs_trust_entry *trusted, struct gs_buffer *out);
+struct gs_peer_report gs_status_report_peer(struct gs_report *report, const struct gs_trust_entry *trusted);
 int gs_origins_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 /* True if every trusted key has an origin or is retired. A region never heard of may have events of any age. */
 bool gs_origins_are_known(const struct gs_core *core);

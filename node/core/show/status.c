@@ -8,25 +8,10 @@
 #include "node/core/peers/forms.h"
 #include "node/core/peers/members.h"
 #include "node/core/replica.h"
+#include "node/core/show/report.h"
 #include "node/core/show/show.h"
 
-#include <globalstate/json_document.h>
-
 #include <string.h>
-
-static const char *state_of(enum gs_peer_life life) {
-    static const char *const names[] = {
-        [GS_PEER_ALIVE] = "alive", [GS_PEER_SUSPECT] = "suspect", [GS_PEER_DEAD] = "dead", [GS_PEER_LEFT] = "left"};
-    return names[life];
-}
-
-static const char *reach_of(enum gs_peer_reach reach) {
-    static const char *const names[] = {[GS_REACH_DIRECT] = "direct",
-                                        [GS_REACH_ONE_WAY] = "oneWay",
-                                        [GS_REACH_INDIRECT] = "indirect",
-                                        [GS_REACH_NONE] = "none"};
-    return names[reach];
-}
 
 /* Events that we have stored and the peer has not. */
 static uint64_t lag_events(const struct gs_core *core, const struct gs_vector *told) {
@@ -38,65 +23,47 @@ static uint64_t lag_events(const struct gs_core *core, const struct gs_vector *t
     return events;
 }
 
-static void write_lag(const struct gs_core *core, const struct gs_vector *told, struct gs_buffer *out) {
-    uint64_t bytes = 0;
-    uint64_t age_ms = 0;
-    gs_lag_own(core, gs_vector_seq(told, &core->origins.self->origin), &bytes, &age_ms);
-    gs_json_object(out, "lag");
-    gs_json_uint(out, "events", lag_events(core, told));
-    gs_json_uint(out, "bytes", bytes);
-    gs_json_decimal(out, "seconds", (double)age_ms / 1000, 3);
-    gs_json_end_object(out);
-}
-
-/* What is known of the region as a member, beside its state: how it is reached, and where it says that it can be. */
-static void write_member(const struct gs_core *core, const struct gs_member_entry *entry, enum gs_peer_reach reach,
-                         struct gs_buffer *out) {
+/* How the region is reached, and the addresses that it advertises. */
+static void report_member(struct gs_report *report, const struct gs_member_entry *entry, struct gs_peer_report *peer) {
+    const struct gs_core *core = report->core;
     const struct gs_trust_entry *via =
-        reach == GS_REACH_INDIRECT ? gs_trust_find_key(core->config.trust, &entry->via) : NULL;
-    gs_json_text(out, "reach", reach_of(reach));
-    gs_json_text(out, "via", via != NULL ? via->region : NULL);
-    if (entry != NULL && entry->news_mono_ms != 0) {
-        gs_json_uint(out, "silentMs", core->mono_ms - entry->news_mono_ms);
-    } else {
-        gs_json_null(out, "silentMs");
+        peer->reach == GS_REACH_INDIRECT ? gs_trust_find_key(core->config.trust, &entry->via) : NULL;
+    peer->via = gs_report_text(report, via != NULL ? via->region : NULL);
+    peer->was_heard = entry->news_mono_ms != 0;
+    peer->silent_ms = core->mono_ms - entry->news_mono_ms;
+    peer->addresses = gs_report_array(report, entry->member.address_count, sizeof(const char *));
+    for (uint32_t i = 0; peer->addresses != NULL && i < entry->member.address_count; i++) {
+        peer->addresses[peer->address_count++] = gs_report_text(report, entry->member.addresses[i]);
     }
-    gs_json_array(out, "addresses");
-    for (uint32_t i = 0; entry != NULL && i < entry->member.address_count; i++) {
-        gs_json_text(out, NULL, entry->member.addresses[i]);
-    }
-    gs_json_end_array(out);
 }
 
-void gs_status_write_peer(const struct gs_core *core, const struct gs_trust_entry *trusted, struct gs_buffer *out) {
+struct gs_peer_report gs_status_report_peer(struct gs_report *report, const struct gs_trust_entry *trusted) {
+    const struct gs_core *core = report->core;
     struct gs_vector past = {0};
-    const struct gs_peer_state *peer = gs_members_link(core, &trusted->key);
+    const struct gs_peer_state *link = gs_members_link(core, &trusted->key);
     const struct gs_member_entry *entry = gs_members_find(core, &trusted->key);
-    enum gs_peer_life life;
-    enum gs_peer_reach reach;
-    gs_core_peer_life(core, &trusted->key, &life, &reach);
-    if (peer == NULL && gs_stable_known(core, &trusted->key, &past) != 0) {
-        out->failed = GS_ENOMEM;
+    if (link == NULL && gs_stable_known(core, &trusted->key, &past) != 0) {
+        report->error = GS_ENOMEM;
     }
-    const struct gs_vector *told = peer != NULL ? &peer->told : &past;
+    const struct gs_vector *told = link != NULL ? &link->told : &past;
     const char *known = entry != NULL && entry->member.address_count > 0 ? entry->member.addresses[0] : "";
-    gs_json_object(out, NULL);
-    gs_json_text(out, "region", trusted->region);
-    gs_json_text(out, "address", peer != NULL ? peer->address : known);
-    gs_json_text(out, "state", state_of(life));
-    if (peer != NULL) {
-        gs_json_uint(out, "roundTripMs", peer->round_trip_ms);
-    } else {
-        gs_json_null(out, "roundTripMs");
+    struct gs_peer_report peer = {
+        .region = gs_report_text(report, trusted->region),
+        .address = gs_report_text(report, link != NULL ? link->address : known),
+        .is_linked = link != NULL,
+        .is_retired = gs_closing_is_retired(core, &trusted->key),
+        .round_trip_ms = link != NULL ? link->round_trip_ms : 0,
+        .lag_events = lag_events(core, told),
+        .vector = gs_report_vector(report, told),
+    };
+    gs_core_peer_life(core, &trusted->key, &peer.life, &peer.reach);
+    if (entry != NULL) {
+        report_member(report, entry, &peer);
     }
-    gs_json_bool(out, "retired", gs_closing_is_retired(core, &trusted->key));
-    write_member(core, entry, reach, out);
-    gs_forms_write_peer(core, trusted, out);
-    write_lag(core, told, out);
-    gs_json_name(out, "vector");
-    gs_registry_write_vector(core, told, out);
-    gs_json_end_object(out);
+    gs_forms_report_peer(report, trusted, &peer);
+    gs_lag_own(core, gs_vector_seq(told, &core->origins.self->origin), &peer.lag_bytes, &peer.lag_ms);
     gs_vector_close(&past);
+    return peer;
 }
 
 static bool is_other(const struct gs_core *core, const struct gs_trust_entry *trusted) {
@@ -129,14 +96,12 @@ uint32_t gs_core_peer_lags(const struct gs_core *core, struct gs_peer_lag *ret_l
     return count;
 }
 
-static void write_counters(const struct gs_core *core, struct gs_buffer *out) {
+static void report_counters(struct gs_report *report, struct gs_status_result *result) {
+    const struct gs_core *core = report->core;
     struct gs_core_stats computed; /* core->stats lacks the figures that gs_core_get_stats derives */
     gs_core_get_stats(core, &computed);
     const struct gs_core_stats *stats = &computed;
-    const struct {
-        const char *name;
-        uint64_t value;
-    } counters[] = {
+    const struct gs_status_counter counters[] = {
         {"eventsLocal", stats->events_local},
         {"eventsRemote", stats->events_remote},
         {"commits", stats->commits},
@@ -166,72 +131,72 @@ static void write_counters(const struct gs_core *core, struct gs_buffer *out) {
         {"recordsRemoved", stats->truncated},
         {"removalsFailed", stats->truncations_failed},
     };
-    for (size_t i = 0; i < sizeof counters / sizeof counters[0]; i++) {
-        gs_json_uint(out, counters[i].name, counters[i].value);
+    result->counters = gs_arena_copy(report->arena, counters, sizeof counters);
+    result->counter_count = sizeof counters / sizeof counters[0];
+    report->error = result->counters == NULL ? GS_ENOMEM : report->error;
+}
+
+static void report_origins(struct gs_report *report, struct gs_status_result *result) {
+    const struct gs_core *core = report->core;
+    result->origins = gs_report_array(report, core->origins.count, sizeof *result->origins);
+    for (uint32_t i = 0; result->origins != NULL && i < core->origins.count; i++) {
+        const struct gs_origin_state *state = core->origins.list[i];
+        result->origins[result->origin_count++] = (struct gs_status_origin){
+            .origin = state->origin, .label = gs_report_origin(report, &state->origin), .is_closed = state->folded};
     }
 }
 
-/* What the names in vectors stand for: a region that began a new life has another name for its earlier one sooner than
- * others have. Closed ones are in no vector, as everybody has all of them. */
-static void write_origins(const struct gs_core *core, struct gs_buffer *out) {
-    gs_json_object(out, "origins");
-    for (uint32_t i = 0; i < core->origins.count; i++) {
-        if (!core->origins.list[i]->folded) {
-            gs_json_open_text(out, NULL);
-            gs_registry_write_name(core, &core->origins.list[i]->origin, out);
-            gs_json_close_key(out);
-            gs_json_hex(out, NULL, core->origins.list[i]->origin.bytes, GS_ORIGIN_SIZE);
-        }
+/* Uses the applied log alone. An event that a region has not acknowledged is not stable, so its record stays in the log
+ * and its bookkeeping is not compacted. */
+static struct gs_acknowledged report_acknowledged(struct gs_report *report, const struct gs_trust_entry *trusted) {
+    struct gs_vector known = {0};
+    if (gs_stable_known(report->core, &trusted->key, &known) != 0) {
+        report->error = GS_ENOMEM;
     }
-    gs_json_end_object(out);
-    gs_json_array(out, "closed");
-    for (uint32_t i = 0; i < core->origins.count; i++) {
-        if (core->origins.list[i]->folded) {
-            gs_json_hex(out, NULL, core->origins.list[i]->origin.bytes, GS_ORIGIN_SIZE);
-        }
-    }
-    gs_json_end_array(out);
+    const struct gs_acknowledged region = {.region = gs_report_text(report, trusted->region),
+                                           .was_heard = known.count > 0,
+                                           .lacks = lag_events(report->core, &known),
+                                           .vector = gs_report_vector(report, &known)};
+    gs_vector_close(&known);
+    return region;
 }
 
-static void write_stable(const struct gs_core *core, struct gs_buffer *out) {
-    struct gs_vector stable = {0};
-    if (gs_stable_vector(core, &stable) == 0) {
-        gs_registry_write_vector(core, &stable, out);
-    } else {
-        out->failed = GS_ENOMEM;
+static void report_regions(struct gs_report *report, struct gs_status_result *result) {
+    const struct gs_trust *trust = report->core->config.trust;
+    result->acknowledged = gs_report_array(report, trust->count, sizeof *result->acknowledged);
+    result->peers = gs_report_array(report, trust->count, sizeof *result->peers);
+    for (uint32_t i = 0; result->acknowledged != NULL && result->peers != NULL && i < trust->count; i++) {
+        if (gs_stable_counts(report->core, &trust->entries[i])) {
+            result->acknowledged[result->acknowledged_count++] = report_acknowledged(report, &trust->entries[i]);
+        }
+        if (is_other(report->core, &trust->entries[i])) {
+            result->peers[result->peer_count++] = gs_status_report_peer(report, &trust->entries[i]);
+        }
     }
-    gs_vector_close(&stable);
 }
 
 int gs_status_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_STATUS);
-    struct gs_buffer *out = &command->json;
+    struct gs_report report = {.core = core, .arena = &command->arena};
+    struct gs_status_result *result = &command->result.status;
+    struct gs_vector stable = {0};
     (void)gs_detector_judge(core);
-    gs_json_object(out, NULL);
-    gs_json_text(out, "region", core->origins.self->region);
-    gs_json_hex(out, "origin", core->origins.self->origin.bytes, GS_ORIGIN_SIZE);
-    gs_json_bool(out, "started", core->stats.started);
-    gs_json_bool(out, "retired", core->mode.retired);
+    report.error = gs_stable_vector(core, &stable) != 0 ? GS_ENOMEM : 0;
     bool located = core->config.location != NULL && core->config.location[0] != '\0';
-    gs_json_text(out, "location", located ? core->config.location : NULL);
-    gs_json_name(out, "vector");
-    gs_registry_write_vector(core, &core->log.stored, out);
-    write_origins(core, out);
-    gs_json_name(out, "stable");
-    write_stable(core, out);
-    gs_json_object(out, "counters");
-    write_counters(core, out);
-    gs_json_end_object(out);
-    gs_json_name(out, "log");
-    gs_status_write_log(core, out);
-    gs_json_array(out, "peers");
-    for (uint32_t i = 0; i < core->config.trust->count; i++) {
-        if (is_other(core, &core->config.trust->entries[i])) {
-            gs_status_write_peer(core, &core->config.trust->entries[i], out);
-        }
-    }
-    gs_json_end_array(out);
-    gs_json_end_object(out);
-    command->error = out->failed;
+    *result = (struct gs_status_result){
+        .region = gs_report_text(&report, core->origins.self->region),
+        .location = gs_report_text(&report, located ? core->config.location : NULL),
+        .origin = core->origins.self->origin,
+        .is_started = core->stats.started,
+        .is_retired = core->mode.retired,
+        .vector = gs_report_vector(&report, &core->log.stored),
+        .stable = gs_report_vector(&report, &stable),
+        .log_base = core->base.position,
+    };
+    gs_vector_close(&stable);
+    report_origins(&report, result);
+    report_counters(&report, result);
+    report_regions(&report, result);
+    command->error = report.error;
     return gs_update_answer(update, command);
 }

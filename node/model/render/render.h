@@ -13,5 +13,12 @@ void gs_render_result(const struct gs_command *command, struct gs_buffer *out);
 
 /* Parts of responses. A `name` is a member's name, as in json_document.h. */
 void gs_render_vector(const char *name, struct gs_named_vector vector, struct gs_buffer *out);
+void gs_render_peer(const struct gs_peer_report *peer, struct gs_buffer *out);
+
+/* The body of GET /peers. */
+void gs_render_peers(const struct gs_status_result *result, struct gs_buffer *out);
+
+/* The functions to which gs_render_result dispatches. */
+void gs_render_status(const struct gs_status_result *result, struct gs_buffer *out);
 
 #endif

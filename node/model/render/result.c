@@ -13,6 +13,9 @@ void gs_render_vector(const char *name, struct gs_named_vector vector, struct gs
 void gs_render_result(const struct gs_command *command, struct gs_buffer *out) {
     GS_ASSERT(command->error == 0);
     switch (command->kind) {
+    case GS_COMMAND_STATUS:
+        gs_render_status(&command->result.status, out);
+        break;
     default:
         gs_json_raw(out, NULL, gs_slice_make(command->json.bytes, command->json.length));
         break;

@@ -1,0 +1,66 @@
+/* GS_COMMAND_STATUS: reports this node's view of the cluster. A text that is NULL is unknown or absent. */
+#ifndef GS_NODE_MODEL_COMMANDS_STATUS_H
+#define GS_NODE_MODEL_COMMANDS_STATUS_H
+
+#include "node/model/names.h"
+
+/* What we make of another region. */
+enum gs_peer_life { GS_PEER_ALIVE, GS_PEER_SUSPECT, GS_PEER_DEAD, GS_PEER_LEFT };
+enum gs_peer_reach {
+    GS_REACH_DIRECT,   /* heard on its link, and it hears us */
+    GS_REACH_ONE_WAY,  /* heard on its link, but it answers nothing: what we send may not get there */
+    GS_REACH_INDIRECT, /* not heard, but others bring its answers */
+    GS_REACH_NONE
+};
+
+struct gs_peer_report {
+    const char *region, *address;
+    enum gs_peer_life life;
+    enum gs_peer_reach reach;
+    const char *via; /* the region that relays its responses */
+    bool is_linked;
+    bool was_heard;
+    bool is_retired;
+    bool ignores_schemas;   /* it runs a version without schemas */
+    uint64_t round_trip_ms; /* if `is_linked` */
+    uint64_t silent_ms;     /* if `was_heard` */
+    const char **addresses; /* that it advertises */
+    uint32_t address_count;
+    const char *version, *notice, *location;
+    uint64_t lag_events, lag_bytes, lag_ms;
+    struct gs_named_vector vector;
+};
+
+/* How far a region has acknowledged the log. */
+struct gs_acknowledged {
+    const char *region;
+    bool was_heard;
+    uint64_t lacks; /* the number of events stored here that it has not acknowledged */
+    struct gs_named_vector vector;
+};
+
+struct gs_status_origin {
+    gs_origin origin;
+    struct gs_origin_label label;
+    bool is_closed; /* every region has all its events, so it is in no vector */
+};
+
+struct gs_status_counter {
+    const char *name; /* static */
+    uint64_t value;
+};
+
+struct gs_status_result {
+    const char *region, *location;
+    gs_origin origin;
+    bool is_started, is_retired;
+    struct gs_named_vector vector, stable;
+    uint64_t log_base; /* the position up to which the log is truncated */
+    struct gs_status_origin *origins;
+    const struct gs_status_counter *counters;
+    struct gs_acknowledged *acknowledged;
+    struct gs_peer_report *peers;
+    uint32_t origin_count, counter_count, acknowledged_count, peer_count;
+};
+
+#endif
