@@ -11,6 +11,7 @@
 #include "node/base/assertion.h"
 #include "node/model/commands/conflicts.h"
 #include "node/model/commands/contradictions.h"
+#include "node/model/commands/digest.h"
 #include "node/model/commands/forks.h"
 #include "node/model/commands/home.h"
 #include "node/model/commands/indexes.h"
@@ -81,6 +82,7 @@ struct gs_command {
     union {
         struct gs_conflicts_result conflicts;
         struct gs_contradictions_result contradictions;
+        struct gs_digest_result digest;
         struct gs_forks_result forks;
         struct gs_list_result list;
         struct gs_origins_result origins;

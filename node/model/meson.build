@@ -8,6 +8,7 @@ model_lib = static_library(
     'retention.c',
     'truncation.c',
     'view.c',
+    'render/digest.c',
     'render/document.c',
     'render/result.c',
     'render/status.c',

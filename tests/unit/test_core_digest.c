@@ -98,10 +98,9 @@ static struct gs_command *ask_digest(struct core_fixture *fixture, int *answered
     return command;
 }
 
-static char *text_of(const struct gs_command *command) {
-    char *text = calloc(1, command->json.length + 1);
+static char *text_of(struct gs_command *command) {
+    char *text = strdup(core_json(command));
     assert_non_null(text);
-    memcpy(text, command->json.bytes, command->json.length);
     return text;
 }
 

@@ -9,6 +9,7 @@
 #include "node/core/exchange/update.h"
 #include "node/core/forks/forks.h"
 #include "node/core/replica.h"
+#include "node/model/render/render.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -137,7 +138,7 @@ static int take_root(struct gs_core *core, struct gs_comparison *c, struct gs_co
     verify->theirs = answer->root;
     verify->leaves = answer->leaves;
     verify->statement.length = 0;
-    gs_digest_write_statement(core, &attestation, &verify->statement);
+    gs_render_statement(&core->config.cluster, &attestation, &verify->statement);
     error = error != 0 ? error : gs_comparison_cut(core, c, update);
     return error == GS_EOVERLOADED
                ? gs_comparison_fail(

@@ -5,7 +5,6 @@
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 
-#include <globalstate/json_document.h>
 #include <globalstate/parts.h>
 
 #include <sodium.h>
@@ -353,29 +352,6 @@ int gs_digest_visit_beyond(const struct gs_core *core, const struct gs_vector *c
         }
     }
     return result != 0 ? result : visit_gone(core, first, cut, visit, context);
-}
-
-void gs_digest_write_statement(const struct gs_core *core, const struct gs_attestation *attestation,
-                               struct gs_buffer *out) {
-    char key[45];
-    gs_public_key_text(&attestation->key, key);
-    gs_json_object(out, NULL);
-    gs_json_hex(out, "cluster", core->config.cluster.bytes, GS_CLUSTER_SIZE);
-    gs_json_text(out, "key", key);
-    gs_json_hex(out, "root", attestation->root.bytes, GS_HASH_SIZE);
-    gs_json_uint(out, "aggregates", attestation->count);
-    gs_json_array(out, "heads");
-    for (uint32_t i = 0; i < attestation->vector->count; i++) {
-        const struct gs_head *head = &attestation->vector->heads[i];
-        gs_json_object(out, NULL);
-        gs_json_hex(out, "origin", head->origin.bytes, GS_ORIGIN_SIZE);
-        gs_json_uint(out, "seq", head->seq);
-        gs_json_hex(out, "hash", head->hash.bytes, GS_HASH_SIZE);
-        gs_json_end_object(out);
-    }
-    gs_json_end_array(out);
-    gs_json_hex(out, "signature", attestation->signature, GS_SIGNATURE_SIZE);
-    gs_json_end_object(out);
 }
 
 int gs_digest_attest(const struct gs_core *core, const struct gs_digest_tree *tree, const struct gs_vector *vector,

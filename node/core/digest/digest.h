@@ -139,9 +139,6 @@ int gs_digest_visit_beyond(const struct gs_core *core, const struct gs_vector *c
 /* Signs that this region has `tree` at `vector` (borrowed by the result). 0 or GS_ENOMEM. */
 int gs_digest_attest(const struct gs_core *core, const struct gs_digest_tree *tree, const struct gs_vector *vector,
                      struct gs_attestation *ret_attestation);
-/* Appends it as JSON, complete: it can be checked with the trust file alone. */
-void gs_digest_write_statement(const struct gs_core *core, const struct gs_attestation *attestation,
-                               struct gs_buffer *out);
 /* GS_COMMAND_DIGEST: the signed root. */
 int gs_digest_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 

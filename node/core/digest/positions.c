@@ -7,9 +7,8 @@
 #include "node/core/log/group.h"
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
+#include "node/core/show/report.h"
 #include "node/core/snapshot/giving.h"
-
-#include <globalstate/json_document.h>
 
 /* Of memory as it is. */
 static int take_trees(struct gs_core *core, struct gs_digest_trees *ret_trees) {
@@ -53,20 +52,18 @@ int gs_digest_sealed(struct gs_core *core) {
 static int answer(struct gs_core *core, struct gs_command *command, const struct gs_digest_trees *trees,
                   struct gs_update *update) {
     const struct gs_digest_tree *tree = trees->whole.is_whole && gs_whole_is_common(core) ? &trees->whole : &trees->own;
-    struct gs_attestation attestation;
-    struct gs_buffer *out = &command->json;
-    command->error = gs_digest_attest(core, tree, &core->log.stored, &attestation);
-    if (command->error == 0) {
-        gs_json_object(out, NULL);
-        gs_json_text(out, "region", core->origins.self->region);
-        gs_json_name(out, "vector");
-        gs_registry_write_vector(core, &core->log.stored, out);
-        gs_json_hex(out, "root", attestation.root.bytes, GS_HASH_SIZE);
-        gs_json_uint(out, "aggregates", attestation.count);
-        gs_json_name(out, "statement");
-        gs_digest_write_statement(core, &attestation, out);
-        gs_json_end_object(out);
-        command->error = out->failed;
+    struct gs_report report = {.core = core, .arena = &command->arena};
+    struct gs_digest_result *result = &command->result.digest;
+    const struct gs_vector *stored = &core->log.stored;
+    struct gs_vector *vector = gs_report_array(&report, 1, sizeof *vector);
+    struct gs_head *heads = gs_arena_copy(&command->arena, stored->heads, stored->count * sizeof *heads);
+    result->region = gs_report_text(&report, core->origins.self->region);
+    result->vector = gs_report_vector(&report, stored);
+    result->cluster = core->config.cluster;
+    command->error = GS_ENOMEM;
+    if (vector != NULL && heads != NULL && report.error == 0) {
+        *vector = (struct gs_vector){.heads = heads, .count = stored->count};
+        command->error = gs_digest_attest(core, tree, vector, &result->attestation);
     }
     return gs_update_answer(update, command);
 }

@@ -13,6 +13,8 @@ void gs_render_result(const struct gs_command *command, struct gs_buffer *out);
 
 /* Parts of responses. A `name` is a member's name, as in json_document.h. */
 void gs_render_vector(const char *name, struct gs_named_vector vector, struct gs_buffer *out);
+/* The statement is complete: the trust file suffices to verify it. */
+void gs_render_statement(const gs_cluster *cluster, const struct gs_attestation *attestation, struct gs_buffer *out);
 void gs_render_peer(const struct gs_peer_report *peer, struct gs_buffer *out);
 
 /* The body of GET /peers. */
@@ -20,5 +22,6 @@ void gs_render_peers(const struct gs_status_result *result, struct gs_buffer *ou
 
 /* The functions to which gs_render_result dispatches. */
 void gs_render_status(const struct gs_status_result *result, struct gs_buffer *out);
+void gs_render_digest(const struct gs_digest_result *result, struct gs_buffer *out);
 
 #endif
