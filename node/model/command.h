@@ -89,6 +89,7 @@ struct gs_command {
         struct gs_quarantine_result quarantine;
         struct gs_read_result read;
         struct gs_retire_result retire;
+        struct gs_stability_result stability;
         struct gs_status_result status;
         struct gs_sync_result sync;
         struct gs_write_results write;

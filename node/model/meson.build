@@ -11,6 +11,7 @@ model_lib = static_library(
     'render/digest.c',
     'render/document.c',
     'render/result.c',
+    'render/stability.c',
     'render/status.c',
   ),
   include_directories: [public_include, root_include],

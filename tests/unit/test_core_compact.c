@@ -68,15 +68,13 @@ static void assert_held(struct core_fixture *fixture, const char *id, const char
     struct gs_read_key key = {.aggregate_type = gs_slice_make("t", 1), .aggregate_id = gs_slice_make(id, strlen(id))};
     struct gs_command *command = gs_command_new(GS_COMMAND_STABILITY);
     int answered = 0;
-    char text[1000] = "";
     assert_non_null(command);
     command->owner = &answered;
     command->request.stability.key = key;
     core_ask(fixture, command);
     assert_int_equal(answered, 1);
     assert_int_equal(command->error, 0);
-    assert_true(command->json.length < sizeof text);
-    memcpy(text, command->json.bytes, command->json.length);
+    const char *text = core_json(command);
     if (strstr(text, part) == NULL) {
         fail_msg("%s is not in %s", part, text);
     }

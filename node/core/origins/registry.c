@@ -172,10 +172,6 @@ struct gs_namer gs_registry_namer(const struct gs_core *core) {
     return (struct gs_namer){.write = write_name, .context = core};
 }
 
-void gs_registry_write_context(const struct gs_core *core, const struct gs_context *context, struct gs_buffer *out) {
-    gs_document_write_vector(context, gs_registry_namer(core), out);
-}
-
 void gs_registry_close(struct gs_core *core) {
     for (uint32_t i = 0; i < core->origins.count; i++) {
         gs_causal_clear(core, core->origins.list[i]);

@@ -89,7 +89,6 @@ uint64_t gs_events_witnessed(const struct gs_origin_state *origin, const struct 
 void gs_registry_write_name(const struct gs_core *core, const gs_origin *origin, struct gs_buffer *out);
 /* {"eu-west":12,…} of a version vector, without what is folded, and of an aggregate's context. */
 void gs_registry_write_vector(const struct gs_core *core, const struct gs_vector *vector, struct gs_buffer *out);
-void gs_registry_write_context(const struct gs_core *core, const struct gs_context *context, struct gs_buffer *out);
 /* gs_registry_write_name for document.h; borrows the core. */
 struct gs_namer gs_registry_namer(const struct gs_core *core);
 void gs_registry_close(struct gs_core *core);

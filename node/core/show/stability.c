@@ -6,18 +6,18 @@
 #include "node/core/origins/stable.h"
 #include "node/core/peers/members.h"
 #include "node/core/replica.h"
+#include "node/core/show/report.h"
 #include "node/core/show/show.h"
 #include "node/core/state/cells.h"
 
-#include <globalstate/json_document.h>
-
+#include <stdio.h>
 #include <string.h>
 
 struct explanation {
     const struct gs_core *core;
     const struct gs_context *context; /* of the aggregate */
-    struct gs_buffer *out;
-    uint32_t holders;
+    struct gs_report report;
+    struct gs_stability_result *result; /* has room for each origin and each trusted key */
 };
 
 /* Whoever has applied `applied` holds the aggregate back if that lacks some of its events. */
@@ -34,22 +34,15 @@ static int look_at(struct explanation *all, const struct gs_vector *applied, con
         error = error == 0 && has.seq < needed.seq && has.seq > 0 ? gs_vector_set(&shown, &has) : error;
     }
     if (error == 0 && lacks.count > 0) {
-        struct gs_buffer *out = all->out;
-        all->holders++;
-        gs_json_object(out, NULL);
-        gs_json_open_text(out, "region");
+        struct gs_stability_holder *holder = &all->result->holders[all->result->holder_count++];
         if (origin != NULL) {
-            gs_registry_write_name(all->core, origin, out);
+            holder->region = gs_report_origin(&all->report, origin);
         } else {
-            gs_buffer_text(out, region);
+            (void)snprintf(holder->region.text, sizeof holder->region.text, "%s", region);
         }
-        gs_json_close_text(out);
-        gs_json_bool(out, "linked", gs_members_link(all->core, key) != NULL);
-        gs_json_name(out, "needed");
-        gs_registry_write_vector(all->core, &lacks, out);
-        gs_json_name(out, "shown");
-        gs_registry_write_vector(all->core, &shown, out);
-        gs_json_end_object(out);
+        holder->is_linked = gs_members_link(all->core, key) != NULL;
+        holder->needed = gs_report_vector(&all->report, &lacks);
+        holder->shown = gs_report_vector(&all->report, &shown);
     }
     gs_vector_close(&lacks);
     gs_vector_close(&shown);
@@ -108,26 +101,26 @@ int gs_stability_command(struct gs_core *core, struct gs_command *command, struc
         return lost;
     }
     const struct gs_cell *cell = gs_cell_find(core, key->aggregate_type, key->aggregate_id);
-    struct gs_buffer *out = &command->json;
     if (cell == NULL || cell->version == 0) {
         command->error = GS_ENOTFOUND;
         return gs_update_answer(update, command);
     }
-    struct explanation all = {.core = core, .context = gs_aggregate_context(cell->aggregate), .out = out};
-    gs_json_object(out, NULL);
-    gs_json_slice(out, "aggregateType", key->aggregate_type);
-    gs_json_slice(out, "aggregateId", key->aggregate_id);
-    gs_json_name(out, "vectorClock");
-    gs_registry_write_context(core, all.context, out);
-    gs_json_array(out, "heldBackBy");
-    int error = look_at_origins(&all);
+    struct gs_stability_result *result = &command->result.stability;
+    struct explanation all = {.core = core,
+                              .context = gs_aggregate_context(cell->aggregate),
+                              .report = {.core = core, .arena = &command->arena},
+                              .result = result};
+    *result = (struct gs_stability_result){
+        .key = *key,
+        .vector = gs_report_context(&all.report, all.context),
+        .holders = gs_report_array(&all.report, (size_t)core->log.stored.count + core->config.trust->count,
+                                   sizeof *result->holders),
+        .is_compacted = !cell->unclean,
+        .undecided_forks = core->stats.forks,
+    };
+    int error = result->holders != NULL ? look_at_origins(&all) : GS_ENOMEM;
     error = error != 0 ? error : look_at_keys(&all);
-    gs_json_end_array(out);
-    gs_json_bool(out, "stable", all.holders == 0);
-    gs_json_bool(out, "cleaned", !cell->unclean);
-    gs_json_uint(out, "undecidedForks", core->stats.forks);
-    gs_json_end_object(out);
-    command->error = error != 0 ? error : out->failed;
+    command->error = error != 0 ? error : all.report.error;
     /* It speaks of what may not be stored yet, and nobody sees that before it is. */
     return gs_group_answer(core, command, command->error == 0 ? cell->last_group : 0, update);
 }

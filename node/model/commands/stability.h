@@ -4,9 +4,26 @@
 #define GS_NODE_MODEL_COMMANDS_STABILITY_H
 
 #include "node/model/commands/read.h"
+#include "node/model/names.h"
 
 struct gs_stability_request {
     struct gs_read_key key;
+};
+
+/* A region, or an incarnation of one, that has not acknowledged all events of the aggregate. */
+struct gs_stability_holder {
+    struct gs_origin_label region;
+    bool is_linked;
+    struct gs_named_vector needed, shown; /* only of the origins whose events it has not acknowledged */
+};
+
+struct gs_stability_result {
+    struct gs_read_key key; /* the request's */
+    struct gs_named_vector vector;
+    struct gs_stability_holder *holders;
+    uint32_t holder_count;
+    bool is_compacted;
+    uint64_t undecided_forks;
 };
 
 #endif

@@ -23,5 +23,6 @@ void gs_render_peers(const struct gs_status_result *result, struct gs_buffer *ou
 /* The functions to which gs_render_result dispatches. */
 void gs_render_status(const struct gs_status_result *result, struct gs_buffer *out);
 void gs_render_digest(const struct gs_digest_result *result, struct gs_buffer *out);
+void gs_render_stability(const struct gs_stability_result *result, struct gs_buffer *out);
 
 #endif

@@ -19,6 +19,9 @@ void gs_render_result(const struct gs_command *command, struct gs_buffer *out) {
     case GS_COMMAND_DIGEST:
         gs_render_digest(&command->result.digest, out);
         break;
+    case GS_COMMAND_STABILITY:
+        gs_render_stability(&command->result.stability, out);
+        break;
     default:
         gs_json_raw(out, NULL, gs_slice_make(command->json.bytes, command->json.length));
         break;
