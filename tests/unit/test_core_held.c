@@ -37,14 +37,13 @@ static struct gs_command *ask(struct core_fixture *fixture, const char *id) {
     command->owner = &answered;
     core_ask(fixture, command);
     assert_int_equal(answered, 1);
-    gs_buffer_byte(&command->json, '\0');
     return command;
 }
 
 /* The id of the one batch that is held. */
 static void id_of_held(struct core_fixture *fixture, char ret_id[33]) {
     struct gs_command *command = ask(fixture, "");
-    const char *at = strstr((const char *)command->json.bytes, "\"id\":\"");
+    const char *at = strstr(core_json(command), "\"id\":\"");
     assert_non_null(at);
     memcpy(ret_id, at + 6, 32);
     ret_id[32] = '\0';
@@ -78,10 +77,10 @@ static void test_what_is_held_is_shown(void **state) {
     struct gs_buffer record = hold_one(fixture);
     id_of_held(fixture, id);
     struct gs_command *command = ask(fixture, id);
-    const char *json = (const char *)command->json.bytes;
+    const char *json = core_json(command);
     assert_int_equal(command->error, 0);
-    assert_int_equal(command->result.quarantine.reason, GS_ESKEW);
-    assert_true(command->result.quarantine.releasable);
+    assert_int_equal(command->result.quarantine.items[0].reason, GS_ESKEW);
+    assert_true(command->result.quarantine.items[0].is_releasable);
     assert_non_null(strstr(json, "\"reason\":\"clock\""));
     assert_non_null(strstr(json, "\"region\":\"region-0\""));
     assert_non_null(strstr(json, "\"firstSeq\":1,\"lastSeq\":1"));
@@ -262,8 +261,8 @@ static void test_an_over_claim_is_not_releasable(void **state) {
     assert_int_equal(core_stats(fixture).held, 1);
     id_of_held(fixture, id);
     struct gs_command *command = ask(fixture, id);
-    assert_int_equal(command->result.quarantine.reason, GS_EOVERCLAIM);
-    assert_false(command->result.quarantine.releasable);
+    assert_int_equal(command->result.quarantine.items[0].reason, GS_EOVERCLAIM);
+    assert_false(command->result.quarantine.items[0].is_releasable);
     gs_command_free(command);
     assert_int_equal(write_release(fixture, id, true), 0);
     core_settle(fixture);

@@ -3,17 +3,44 @@
 #ifndef GS_NODE_MODEL_COMMANDS_QUARANTINE_H
 #define GS_NODE_MODEL_COMMANDS_QUARANTINE_H
 
-#include <globalstate/memory.h>
-
-#include <stdbool.h>
+#include "node/model/names.h"
 
 struct gs_quarantine_request {
     struct gs_slice id; /* empty: all items; otherwise GS_ENOTFOUND if there is no such item */
 };
 
+struct gs_quarantine_branch {
+    uint64_t first_seq, last_seq;
+    gs_hash hash;
+};
+
+/* A quarantined batch, or the proof of a fork. */
+struct gs_quarantine_item {
+    const char *id;
+    int reason; /* an error code */
+    bool is_proof;
+    bool is_releasable;
+    gs_origin origin;
+    struct gs_origin_label region;
+    uint64_t size;          /* in bytes */
+    struct gs_slice record; /* the bytes, if the request has an id */
+    union {
+        struct {
+            uint64_t first_seq, last_seq;
+            uint64_t held_ms;
+            uint64_t due_ms; /* with GS_ESKEW: when the batch is applied without a release */
+        } batch;
+        struct {
+            uint64_t applied_seq;
+            struct gs_quarantine_branch *branches; /* NULL: the proof cannot be decoded */
+            uint32_t branch_count;
+        } proof;
+    };
+};
+
 struct gs_quarantine_result {
-    int reason; /* of the one item: an error code */
-    bool releasable;
+    struct gs_quarantine_item *items; /* exactly one if the request has an id */
+    uint32_t count;
 };
 
 #endif

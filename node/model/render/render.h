@@ -24,5 +24,7 @@ void gs_render_peers(const struct gs_status_result *result, struct gs_buffer *ou
 void gs_render_status(const struct gs_status_result *result, struct gs_buffer *out);
 void gs_render_digest(const struct gs_digest_result *result, struct gs_buffer *out);
 void gs_render_stability(const struct gs_stability_result *result, struct gs_buffer *out);
+void gs_render_quarantine(const struct gs_quarantine_request *request, const struct gs_quarantine_result *result,
+                          struct gs_buffer *out);
 
 #endif

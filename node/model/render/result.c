@@ -22,6 +22,9 @@ void gs_render_result(const struct gs_command *command, struct gs_buffer *out) {
     case GS_COMMAND_STABILITY:
         gs_render_stability(&command->result.stability, out);
         break;
+    case GS_COMMAND_QUARANTINE:
+        gs_render_quarantine(&command->request.quarantine, &command->result.quarantine, out);
+        break;
     default:
         gs_json_raw(out, NULL, gs_slice_make(command->json.bytes, command->json.length));
         break;

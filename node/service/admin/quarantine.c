@@ -96,9 +96,9 @@ static int write_release(struct gs_http_request *request, struct gs_slice id, st
 static int check_releasable(struct gs_http_request *request, struct gs_slice id, struct gs_http_fault *fault) {
     struct gs_command *command = NULL;
     int error = ask(request, id, &command, fault);
-    if (error == 0 && !command->result.quarantine.releasable) {
+    if (error == 0 && !command->result.quarantine.items[0].is_releasable) {
         error = gs_problem_set(&fault->problem, GS_HTTP_ENOTRELEASABLE, NULL, "the batch is quarantined because %s",
-                               gs_error_message(command->result.quarantine.reason));
+                               gs_error_message(command->result.quarantine.items[0].reason));
     }
     gs_command_free(command);
     return error;
