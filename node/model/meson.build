@@ -10,6 +10,7 @@ model_lib = static_library(
     'view.c',
     'render/digest.c',
     'render/document.c',
+    'render/forks.c',
     'render/quarantine.c',
     'render/result.c',
     'render/stability.c',

@@ -6,17 +6,10 @@
 #include "node/core/forks/forks.h"
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
-
-#include <globalstate/json_document.h>
+#include "node/core/show/report.h"
 
 #include <sodium.h>
 #include <string.h>
-
-static void write_region(const struct gs_core *core, const gs_origin *origin, struct gs_buffer *out) {
-    gs_json_open_text(out, "region");
-    gs_registry_write_name(core, origin, out);
-    gs_json_close_text(out);
-}
 
 static bool is_here(const struct gs_core *core, const struct gs_origin_state *origin,
                     const struct gs_batch_head *branch) {
@@ -24,161 +17,106 @@ static bool is_here(const struct gs_core *core, const struct gs_origin_state *or
            memcmp(&origin->here, &branch->hash, sizeof origin->here) == 0;
 }
 
-static void write_branch(const struct gs_core *core, const struct gs_origin_state *origin,
-                         const struct gs_batch_head *branch, struct gs_buffer *out) {
-    bool here = is_here(core, origin, branch);
-    uint64_t stored = gs_vector_seq(&core->log.stored, &origin->origin);
-    gs_json_object(out, NULL);
-    gs_json_hex(out, "hash", branch->hash.bytes, GS_HASH_SIZE);
-    gs_json_uint(out, "firstSeq", branch->first_seq);
-    gs_json_uint(out, "lastSeq", gs_batch_last_seq(branch));
-    gs_json_bool(out, "here", here);
-    gs_json_uint(out, "eventsHere", here ? stored - branch->first_seq + 1 : 0);
-    if (here && gs_fork_has_one_history(core, origin)) {
-        gs_json_bool(out, "alone", true);
-    }
-    if (!here && origin->has_here && origin->other_holder[0] != '\0') {
-        gs_json_text(out, "heldBy", origin->other_holder);
-    }
-    gs_json_end_object(out);
-}
-
-static void write_branches(const struct gs_core *core, const struct gs_origin_state *origin, struct gs_buffer *out) {
+static void report_branches(struct gs_report *report, const struct gs_origin_state *origin,
+                            struct gs_fork_report *fork) {
     struct gs_message message;
     struct gs_batch_head heads[2];
-    bool known = gs_forks_read_proof(origin, &message, heads);
-    gs_json_bool(out, "located", known && origin->located);
-    if (known && origin->located) {
-        gs_json_uint(out, "pointSeq", heads[0].first_seq - 1);
+    if (!gs_forks_read_proof(origin, &message, heads)) {
+        return;
     }
-    gs_json_array(out, "branches");
-    for (int i = 0; known && i < 2; i++) {
-        write_branch(core, origin, &heads[i], out);
+    fork->is_located = origin->located;
+    fork->branch_count = 2;
+    for (int i = 0; i < 2; i++) {
+        bool here = is_here(report->core, origin, &heads[i]);
+        bool has_holder = !here && origin->has_here && origin->other_holder[0] != '\0';
+        fork->branches[i] = (struct gs_fork_branch){
+            .hash = heads[i].hash,
+            .first_seq = heads[i].first_seq,
+            .last_seq = gs_batch_last_seq(&heads[i]),
+            .events_here = here ? fork->applied_seq - heads[i].first_seq + 1 : 0,
+            .is_here = here,
+            .is_alone = here && gs_fork_has_one_history(report->core, origin),
+            .held_by = gs_report_text(report, has_holder ? origin->other_holder : NULL),
+        };
     }
-    gs_json_end_array(out);
-    if (known) {
-        gs_message_close(&message);
-    }
+    gs_message_close(&message);
 }
 
-/* Whose batches wait for a part of the origin's history that is not here. */
-static void write_waiting(const struct gs_core *core, const gs_origin *forked, struct gs_buffer *out) {
-    gs_json_array(out, "waiting");
-    for (uint32_t i = 0; i < core->origins.count; i++) {
+static void report_waiters(struct gs_report *report, struct gs_fork_report *fork) {
+    const struct gs_core *core = report->core;
+    fork->waiters = gs_report_array(report, core->origins.count, sizeof *fork->waiters);
+    for (uint32_t i = 0; fork->waiters != NULL && i < core->origins.count; i++) {
         const struct gs_origin_state *origin = core->origins.list[i];
-        if (origin->waiting == NULL || !gs_origin_equal(&origin->waiting->blocker.origin, forked)) {
+        if (origin->waiting == NULL || !gs_origin_equal(&origin->waiting->blocker.origin, &fork->origin)) {
             continue;
         }
-        uint32_t batches = 0;
+        struct gs_fork_waiter *waiter = &fork->waiters[fork->waiter_count++];
+        waiter->region = gs_report_origin(report, &origin->origin);
+        waiter->bytes = origin->waiting_bytes;
         for (const struct gs_waiting *waiting = origin->waiting; waiting != NULL; waiting = waiting->next) {
-            batches++;
+            waiter->batches++;
         }
-        gs_json_object(out, NULL);
-        write_region(core, &origin->origin, out);
-        gs_json_uint(out, "batches", batches);
-        gs_json_uint(out, "bytes", origin->waiting_bytes);
-        gs_json_end_object(out);
     }
-    gs_json_end_array(out);
 }
 
-static const char *state_of(const struct gs_origin_state *origin, const struct gs_decision *decision) {
+static enum gs_fork_state state_of(const struct gs_origin_state *origin, const struct gs_decision *decision) {
     if (decision == NULL) {
-        return "undecided";
+        return GS_FORK_UNDECIDED;
     }
     switch (decision->state) {
     case GS_DECISION_OPEN:
     case GS_DECISION_CUT:
-        return "following";
+        return GS_FORK_FOLLOWING;
     case GS_DECISION_UNFIT:
-        return "unfit";
+        return GS_FORK_UNFIT;
     default:
-        return origin != NULL && origin->forked ? "forked_again" : "decided";
+        return origin != NULL && origin->forked ? GS_FORK_FORKED_AGAIN : GS_FORK_DECIDED;
     }
 }
 
-static void write_decided(const struct gs_core *core, const struct gs_decided *decided, struct gs_buffer *out) {
-    const struct gs_fork_verdict *verdict = &decided->verdict;
-    gs_json_object(out, NULL);
-    gs_json_uint(out, "pointSeq", verdict->seq);
-    gs_json_hex(out, "keep", verdict->keep.bytes, GS_HASH_SIZE);
-    gs_json_text(out, "others", verdict->importer[0] != '\0' ? "import" : "drop");
-    if (verdict->importer[0] != '\0') {
-        gs_json_text(out, "importer", verdict->importer);
+static void report_decisions(struct gs_report *report, const struct gs_decision *decision,
+                             struct gs_fork_report *fork) {
+    fork->is_agreed = decision->keeps;
+    fork->decisions = gs_report_array(report, decision->count, sizeof *fork->decisions);
+    for (uint32_t i = 0; fork->decisions != NULL && i < decision->count; i++) {
+        const struct gs_decided *decided = &decision->decided[i];
+        const char *importer = decided->verdict.importer;
+        fork->decisions[fork->decision_count++] = (struct gs_fork_decision_report){
+            .point_seq = decided->verdict.seq,
+            .keep = decided->verdict.keep,
+            .importer = gs_report_text(report, importer[0] != '\0' ? importer : NULL),
+            .region = gs_report_origin(report, &decided->by),
+            .clock = decided->clock,
+        };
     }
-    write_region(core, &decided->by, out);
-    gs_json_clock(out, "decidedAt", decided->clock);
-    gs_json_end_object(out);
 }
 
-static void write_decision(const struct gs_core *core, const struct gs_decision *decision, struct gs_buffer *out) {
-    gs_json_bool(out, "agreed", decision->keeps);
-    gs_json_array(out, "decisions");
-    for (uint32_t i = 0; i < decision->count; i++) {
-        write_decided(core, &decision->decided[i], out);
+static struct gs_fork_report report_fork(struct gs_report *report, const gs_origin *of) {
+    const struct gs_origin_state *origin = gs_registry_find(report->core, of);
+    const struct gs_decision *decision = gs_decision_find(report->core, of);
+    struct gs_fork_report fork = {.origin = *of,
+                                  .region = gs_report_origin(report, of),
+                                  .state = state_of(origin, decision),
+                                  .applied_seq = gs_vector_seq(&report->core->log.stored, of)};
+    if (origin != NULL) {
+        report_branches(report, origin, &fork);
     }
-    gs_json_end_array(out);
-}
-
-static void write_fork(const struct gs_core *core, const gs_origin *of, struct gs_buffer *out) {
-    const struct gs_origin_state *origin = gs_registry_find(core, of);
-    const struct gs_decision *decision = gs_decision_find(core, of);
-    gs_json_object(out, NULL);
-    gs_json_hex(out, "origin", of->bytes, GS_ORIGIN_SIZE);
-    write_region(core, of, out);
-    gs_json_text(out, "state", state_of(origin, decision));
-    gs_json_uint(out, "appliedSeq", gs_vector_seq(&core->log.stored, of));
-    write_branches(core, origin, out);
-    write_waiting(core, of, out);
+    report_waiters(report, &fork);
     if (decision != NULL) {
-        write_decision(core, decision, out);
+        report_decisions(report, decision, &fork);
     }
-    gs_json_end_object(out);
+    return fork;
 }
 
-/* The batch that was decoded last: items of one follow each other. */
-struct decoded {
-    const struct gs_buffer *bytes;
-    struct gs_arena arena;
-    struct gs_event *events; /* NULL: it cannot be */
-};
-
-/* What an event did that is in no log any more, for the person who may write it again. */
-static void write_event(struct decoded *decoded, const struct gs_buffer *bytes, const struct gs_batch_head *head,
-                        uint32_t index, struct gs_buffer *out) {
-    if (decoded->bytes != bytes) {
-        gs_arena_close(&decoded->arena);
-        *decoded = (struct decoded){.bytes = bytes};
-        (void)gs_batch_decode(head, &decoded->arena, &decoded->events);
-    }
-    if (decoded->events == NULL) {
-        return;
-    }
-    const struct gs_event *event = &decoded->events[index];
-    gs_json_clock(out, "timestamp", event->clock);
-    gs_json_slice(out, "eventType", event->event_type);
-    gs_json_slice(out, "actor", event->actor);
-    gs_json_array(out, "changes");
-    for (uint32_t i = 0; i < event->change_count; i++) {
-        gs_json_object(out, NULL);
-        gs_json_slice(out, "aggregateType", event->changes[i].aggregate_type);
-        gs_json_slice(out, "aggregateId", event->changes[i].aggregate_id);
-        gs_json_name(out, "ops");
-        gs_delta_write_json(&event->changes[i].delta, out);
-        gs_json_end_object(out);
-    }
-    gs_json_end_array(out);
-}
-
-static void write_imports(const struct gs_core *core, bool with_changes, struct gs_buffer *out) {
-    const struct gs_import *import = &core->import;
-    uint32_t shown = 0;
-    struct decoded decoded = {0};
-    gs_json_object(out, "imports");
-    gs_json_uint(out, "written", import->done);
-    gs_json_uint(out, "waiting", gs_import_waiting(import));
-    gs_json_array(out, "refused");
-    for (uint32_t i = 0; i < import->item_count && shown < GS_IMPORT_REFUSED_MAX; i++) {
+static void report_imports(struct gs_report *report, bool with_changes, struct gs_forks_result *result) {
+    const struct gs_import *import = &report->core->import;
+    const struct gs_buffer *copied = NULL;
+    struct gs_slice batch = {0};
+    uint32_t limit = import->item_count < GS_IMPORT_REFUSED_MAX ? import->item_count : GS_IMPORT_REFUSED_MAX;
+    result->imports_written = import->done;
+    result->imports_waiting = gs_import_waiting(import);
+    result->rejections = gs_report_array(report, limit, sizeof *result->rejections);
+    for (uint32_t i = 0; result->rejections != NULL && i < import->item_count && result->rejection_count < limit; i++) {
         const struct gs_import_item *item = &import->items[i];
         const struct gs_buffer *bytes = &import->notes[item->note].records[item->record];
         struct gs_record record;
@@ -188,19 +126,18 @@ static void write_imports(const struct gs_core *core, bool with_changes, struct 
             gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) != 0) {
             continue;
         }
-        shown++;
-        gs_json_object(out, NULL);
-        write_region(core, &head.origin, out);
-        gs_json_uint(out, "seq", head.first_seq + item->event);
-        gs_json_text(out, "detail", item->detail != NULL ? item->detail : gs_error_message(item->error));
-        if (with_changes) {
-            write_event(&decoded, bytes, &head, item->event, out);
+        if (with_changes && bytes != copied) {
+            batch = gs_report_slice(report, record.batch);
+            copied = bytes;
         }
-        gs_json_end_object(out);
+        result->rejections[result->rejection_count++] = (struct gs_import_rejection){
+            .region = gs_report_origin(report, &head.origin),
+            .seq = head.first_seq + item->event,
+            .detail = gs_report_text(report, item->detail != NULL ? item->detail : gs_error_message(item->error)),
+            .batch = batch,
+            .event = item->event,
+        };
     }
-    gs_arena_close(&decoded.arena);
-    gs_json_end_array(out);
-    gs_json_end_object(out);
 }
 
 static bool is_shown(const struct gs_core *core, const struct gs_origin_state *origin) {
@@ -208,23 +145,22 @@ static bool is_shown(const struct gs_core *core, const struct gs_origin_state *o
 }
 
 static int answer_all(const struct gs_core *core, struct gs_command *command) {
-    struct gs_buffer *out = &command->json;
-    gs_json_object(out, NULL);
-    gs_json_array(out, "items");
-    for (uint32_t i = 0; i < core->origins.count; i++) {
+    struct gs_report report = {.core = core, .arena = &command->arena};
+    struct gs_forks_result *result = &command->result.forks;
+    *result = (struct gs_forks_result){
+        .items = gs_report_array(&report, (size_t)core->origins.count + core->decisions.count, sizeof *result->items)};
+    for (uint32_t i = 0; result->items != NULL && i < core->origins.count; i++) {
         if (is_shown(core, core->origins.list[i])) {
-            write_fork(core, &core->origins.list[i]->origin, out);
+            result->items[result->count++] = report_fork(&report, &core->origins.list[i]->origin);
         }
     }
-    for (uint32_t i = 0; i < core->decisions.count; i++) {
+    for (uint32_t i = 0; result->items != NULL && i < core->decisions.count; i++) {
         if (gs_registry_find(core, &core->decisions.list[i].origin) == NULL) {
-            write_fork(core, &core->decisions.list[i].origin, out);
+            result->items[result->count++] = report_fork(&report, &core->decisions.list[i].origin);
         }
     }
-    gs_json_end_array(out);
-    write_imports(core, command->request.forks.with_changes, out);
-    gs_json_end_object(out);
-    return out->failed;
+    report_imports(&report, command->request.forks.with_changes, result);
+    return report.error;
 }
 
 static int make_choice(const struct gs_core *core, const struct gs_origin_state *origin, struct gs_command *command) {
@@ -266,8 +202,12 @@ static int answer_one(const struct gs_core *core, struct gs_command *command) {
         sodium_bin2hex(id, sizeof id, origin->origin.bytes, GS_ORIGIN_SIZE);
         if (is_shown(core, origin) &&
             gs_slice_compare(command->request.forks.id, gs_slice_make(id, sizeof id - 1)) == 0) {
-            write_fork(core, &origin->origin, &command->json);
-            return command->json.failed != 0 ? command->json.failed : make_choice(core, origin, command);
+            struct gs_report report = {.core = core, .arena = &command->arena};
+            const struct gs_fork_report fork = report_fork(&report, &origin->origin);
+            command->result.forks.items = gs_arena_copy(&command->arena, &fork, sizeof fork);
+            command->result.forks.count = 1;
+            return report.error != 0 || command->result.forks.items == NULL ? GS_ENOMEM
+                                                                            : make_choice(core, origin, command);
         }
     }
     return GS_ENOTFOUND;

@@ -26,5 +26,7 @@ void gs_render_digest(const struct gs_digest_result *result, struct gs_buffer *o
 void gs_render_stability(const struct gs_stability_result *result, struct gs_buffer *out);
 void gs_render_quarantine(const struct gs_quarantine_request *request, const struct gs_quarantine_result *result,
                           struct gs_buffer *out);
+void gs_render_forks(const struct gs_forks_request *request, const struct gs_forks_result *result,
+                     struct gs_buffer *out);
 
 #endif

@@ -25,6 +25,9 @@ void gs_render_result(const struct gs_command *command, struct gs_buffer *out) {
     case GS_COMMAND_QUARANTINE:
         gs_render_quarantine(&command->request.quarantine, &command->result.quarantine, out);
         break;
+    case GS_COMMAND_FORKS:
+        gs_render_forks(&command->request.forks, &command->result.forks, out);
+        break;
     default:
         gs_json_raw(out, NULL, gs_slice_make(command->json.bytes, command->json.length));
         break;
