@@ -8,6 +8,7 @@ model_lib = static_library(
     'retention.c',
     'truncation.c',
     'view.c',
+    'render/conflicts.c',
     'render/digest.c',
     'render/document.c',
     'render/forks.c',

@@ -10,6 +10,7 @@
 #include "node/core/recover.h"
 #include "node/core/replica.h"
 #include "node/model/command.h"
+#include "node/model/render/render.h"
 #include "node/runtime/jobs/book_keeper.h"
 #include "node/runtime/recovery/recovery.h"
 
@@ -169,9 +170,11 @@ static char *account(struct scene *scene, struct gs_core *core) {
         gs_buffer_printf(&text, "%llu of %llu;", (unsigned long long)conflicts.count,
                          (unsigned long long)conflicts.recorded);
         for (uint32_t j = 0; j < conflicts.count; j++) {
-            gs_buffer_append(&text, conflicts.items[j].json.bytes, conflicts.items[j].json.length);
+            gs_render_conflict(&conflicts.items[j], &conflicts, &text);
         }
-        gs_buffer_append(&text, command->json.bytes, command->json.length);
+        if (kinds[i] != GS_COMMAND_CONFLICTS) {
+            gs_render_result(command, &text);
+        }
         gs_command_free(command);
     }
     gs_buffer_byte(&text, 0);

@@ -7,6 +7,7 @@
 #include "node/core/origins/witness.h"
 #include "node/core/replica.h"
 #include "node/model/command.h"
+#include "node/model/render/render.h"
 
 #include <stdio.h>
 
@@ -47,8 +48,7 @@ static char *read_ledger(struct core_fixture *fixture) {
     assert_int_equal(command->error, 0);
     gs_buffer_printf(&text, "%llu recorded\n", (unsigned long long)command->result.conflicts.recorded);
     for (uint32_t i = 0; i < command->result.conflicts.count; i++) {
-        gs_buffer_append(&text, command->result.conflicts.items[i].json.bytes,
-                         command->result.conflicts.items[i].json.length);
+        gs_render_conflict(&command->result.conflicts.items[i], &command->result.conflicts, &text);
         gs_buffer_byte(&text, '\n');
     }
     gs_buffer_byte(&text, '\0');

@@ -20,6 +20,10 @@ int gs_core_write_conflicts(const struct gs_core *core, uint64_t after, uint32_t
     const struct gs_ledger_entry *entry = core->ledger.newest;
     uint64_t last = after;
     uint32_t count = 0;
+    struct gs_arena arena = {0};
+    struct gs_report report = {.core = core, .arena = &arena};
+    struct gs_conflicts_result page = {0};
+    gs_ledger_report_names(&report, &page);
     while (entry != NULL && entry->number > after && entry->older != NULL && entry->older->number > after) {
         entry = entry->older;
     }
@@ -27,12 +31,17 @@ int gs_core_write_conflicts(const struct gs_core *core, uint64_t after, uint32_t
     for (; entry != NULL && entry->number > after && entry->group <= core->log.stored_group && count < max;
          entry = entry->newer) {
         count++;
-        gs_ledger_write_entry(core, entry, out);
+        const struct gs_conflict_item item = gs_ledger_report_entry(&report, entry);
+        if (report.error != 0) {
+            break;
+        }
+        gs_render_conflict(&item, &page, out);
         last = entry->number;
     }
     gs_json_end_array(out);
+    gs_arena_close(&arena);
     *ret_last = last;
-    return out->failed;
+    return report.error != 0 ? report.error : out->failed;
 }
 
 static void write_head(const struct gs_core *core, const gs_public_key *key, struct gs_buffer *out) {

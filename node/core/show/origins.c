@@ -9,6 +9,7 @@
 #include "node/core/exchange/update.h"
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
+#include "node/core/show/report.h"
 #include "node/core/show/show.h"
 
 #include <string.h>
@@ -67,32 +68,26 @@ static uint64_t final_ms(const struct gs_core *core) {
     return least;
 }
 
-static int copy_origin(const struct gs_core *core, const struct gs_origin_state *state, struct gs_origin_name *ret) {
-    struct gs_buffer name = {0};
-    gs_registry_write_name(core, &state->origin, &name);
-    *ret =
-        (struct gs_origin_name){.origin = state->origin,
-                                .key = state->key,
-                                .is_latest = state->is_latest,
-                                .is_inherited = gs_closing_inherits(core, &state->origin, &core->origins.self->origin)};
-    memcpy(ret->region, state->region, sizeof ret->region);
-    int error = name.failed;
-    if (error == 0 && name.length < sizeof ret->name) {
-        memcpy(ret->name, name.bytes, name.length);
+struct gs_origins_result gs_origins_report(struct gs_report *report) {
+    const struct gs_core *core = report->core;
+    struct gs_origin_name *names = gs_report_array(report, core->origins.count, sizeof *names);
+    for (uint32_t i = 0; names != NULL && i < core->origins.count; i++) {
+        const struct gs_origin_state *state = core->origins.list[i];
+        names[i].origin = state->origin;
+        names[i].key = state->key;
+        names[i].is_latest = state->is_latest;
+        names[i].is_inherited = gs_closing_inherits(core, &state->origin, &core->origins.self->origin);
+        memcpy(names[i].region, state->region, sizeof names[i].region);
+        gs_core_write_name(core, &state->origin, names[i].name, sizeof names[i].name);
     }
-    gs_buffer_close(&name);
-    return error;
+    return (struct gs_origins_result){.names = names, .count = names != NULL ? core->origins.count : 0};
 }
 
 int gs_origins_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_ORIGINS);
-    struct gs_origin_name *origins = gs_arena_alloc(&command->arena, core->origins.count * sizeof *origins + 1);
-    command->error = origins == NULL ? GS_ENOMEM : 0;
-    for (uint32_t i = 0; command->error == 0 && i < core->origins.count; i++) {
-        command->error = copy_origin(core, core->origins.list[i], &origins[i]);
-    }
-    command->result.origins.names = origins;
-    command->result.origins.count = command->error == 0 ? core->origins.count : 0;
+    struct gs_report report = {.core = core, .arena = &command->arena};
+    command->result.origins = gs_origins_report(&report);
+    command->error = report.error;
     command->result.origins.final_ms = final_ms(core);
     return command->request.origins.verdicts != NULL && command->error == 0 ? gs_judging_command(core, command, update)
                                                                             : gs_update_answer(update, command);

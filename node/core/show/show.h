@@ -23,6 +23,8 @@ int gs_list_found(struct gs_core *core, struct gs_command *command, const struct
 int gs_status_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 /* What is known of the region of a key, as GET /peers shows it. */
 struct gs_peer_report gs_status_report_peer(struct gs_report *report, const struct gs_trust_entry *trusted);
+/* The names of all origins; `final_ms` is 0. */
+struct gs_origins_result gs_origins_report(struct gs_report *report);
 int gs_origins_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 /* True if every trusted key has an origin or is retired. A region never heard of may have events of any age. */
 bool gs_origins_are_known(const struct gs_core *core);

@@ -13,23 +13,20 @@
 #ifndef GS_NODE_CORE_LEDGER_H
 #define GS_NODE_CORE_LEDGER_H
 
+#include "node/model/commands/conflicts.h"
+
 #include <globalstate/dot.h>
 #include <globalstate/hlc.h>
 #include <globalstate/memory.h>
 
 #include <stdbool.h>
 
-enum {
-    GS_LEDGER_ENTRIES_MAX = 10000,
-    GS_LEDGER_BYTES_MAX = 16 * 1024 * 1024,
-    GS_LEDGER_VALUE_MAX = 4096, /* bytes of a value; of a larger one its size is recorded */
-    GS_LEDGER_PAGE_MAX = 1000,  /* entries in one answer */
-    GS_LEDGER_EVENT = 255       /* the type of what met, where it was whole events */
-};
+enum { GS_LEDGER_ENTRIES_MAX = 10000, GS_LEDGER_BYTES_MAX = 16 * 1024 * 1024 };
 
 struct gs_core;
 struct gs_cell;
 struct gs_command;
+struct gs_report;
 struct gs_update;
 struct gs_delta;
 struct gs_event;
@@ -63,8 +60,9 @@ int gs_ledger_duplicate(struct gs_core *core, const gs_origin *origin, const str
                         const struct gs_idempotency_entry *first);
 /* GS_COMMAND_CONFLICTS. */
 int gs_ledger_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
-/* An entry as GET /conflicts shows it. */
-void gs_ledger_write_entry(const struct gs_core *core, const struct gs_ledger_entry *entry, struct gs_buffer *out);
+/* Copies the names that rendering needs into a page, and one entry into an item. */
+void gs_ledger_report_names(struct gs_report *report, struct gs_conflicts_result *page);
+struct gs_conflict_item gs_ledger_report_entry(struct gs_report *report, const struct gs_ledger_entry *entry);
 /* Puts back an entry that was kept: it is stored, and numbered after the last. 0 or GS_ENOMEM. */
 int gs_ledger_restore(struct gs_ledger *ledger, uint64_t fingerprint, size_t type_length, size_t id_length,
                       struct gs_slice bytes);

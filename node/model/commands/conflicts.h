@@ -2,7 +2,14 @@
 #ifndef GS_NODE_MODEL_COMMANDS_CONFLICTS_H
 #define GS_NODE_MODEL_COMMANDS_CONFLICTS_H
 
-#include "gossip/batch.h"
+#include "node/model/commands/origins.h"
+
+enum {
+    GS_LEDGER_VALUE_MAX = 4096, /* bytes of a value; of a larger one, only the size is recorded */
+    GS_LEDGER_PAGE_MAX = 1000,  /* entries in one result */
+    GS_LEDGER_EVENT = 255,      /* the field type of a conflict between whole events */
+    GS_LEDGER_VALUE_MEMBERS = 7 /* of a value in a record */
+};
 
 /* An event, by its origin's number. */
 struct gs_conflict_writer {
@@ -15,7 +22,9 @@ struct gs_conflict_item {
     uint64_t number;
     struct gs_slice type; /* of its aggregate */
     struct gs_slice id;
-    struct gs_slice json;
+    struct gs_slice record; /* the entry in its stored form (node/core/state/ledger.c), without type and id */
+    struct gs_slice rule;   /* that chose the winner; points into `record` */
+    gs_hlc detected;
     struct gs_conflict_writer *writers; /* the events that met, in the arena */
     uint32_t writer_count;
 };
@@ -29,6 +38,8 @@ struct gs_conflicts_request {
 };
 
 struct gs_conflicts_result {
+    const char *region;               /* that recorded the entries */
+    struct gs_origins_result origins; /* for the names of the writers; without `final_ms` */
     struct gs_conflict_item *items;
     uint32_t count;
     bool has_more;     /* older entries match, too */

@@ -15,6 +15,9 @@ void gs_render_result(const struct gs_command *command, struct gs_buffer *out);
 void gs_render_vector(const char *name, struct gs_named_vector vector, struct gs_buffer *out);
 /* The statement is complete: the trust file suffices to verify it. */
 void gs_render_statement(const gs_cluster *cluster, const struct gs_attestation *attestation, struct gs_buffer *out);
+/* `page` supplies the names. */
+void gs_render_conflict(const struct gs_conflict_item *entry, const struct gs_conflicts_result *page,
+                        struct gs_buffer *out);
 void gs_render_peer(const struct gs_peer_report *peer, struct gs_buffer *out);
 
 /* The body of GET /peers. */

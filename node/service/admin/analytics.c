@@ -71,17 +71,10 @@ int gs_handle_get_state_analytics(struct gs_http_request *request, struct gs_htt
 
 /* A conflict counts when it was detected; false: it is too old to. */
 static bool note_conflict(struct gs_insight *insight, const struct gs_conflict_item *item, uint64_t since_ms) {
-    struct gs_buffer value = {0};
-    struct gs_problem problem;
-    uint64_t at_ms = 0;
-    if (gs_json_parse((const char *)item->json.bytes, item->json.length, GS_VALUE_DEPTH_MAX + 8, &value, &problem) ==
-        0) {
-        struct gs_slice map = gs_slice_make(value.bytes, value.length);
-        if (gs_time_parse(gs_map_text(map, "detectedAt"), &at_ms) == 0 && at_ms >= since_ms) {
-            gs_insight_conflict(insight, at_ms, gs_map_text(map, "rule"));
-        }
+    uint64_t at_ms = gs_hlc_ms(item->detected);
+    if (at_ms >= since_ms) {
+        gs_insight_conflict(insight, at_ms, item->rule);
     }
-    gs_buffer_close(&value);
     return at_ms >= since_ms;
 }
 

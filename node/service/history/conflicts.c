@@ -10,6 +10,7 @@
 
 #include "node/core/state/ledger.h"
 #include "node/model/command.h"
+#include "node/model/render/render.h"
 
 #include <globalstate/json_document.h>
 
@@ -75,7 +76,7 @@ static int write_items(const struct gs_http_request *request, const struct gs_co
             error = look_at_writers(page, item, &wanted, problem);
         }
         if (wanted) {
-            gs_json_raw(out, NULL, gs_slice_make(item->json.bytes, item->json.length));
+            gs_render_conflict(item, &command->result.conflicts, out);
             page->count++;
         }
     }
