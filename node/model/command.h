@@ -84,6 +84,8 @@ struct gs_command {
         struct gs_contradictions_result contradictions;
         struct gs_digest_result digest;
         struct gs_forks_result forks;
+        struct gs_home_result home;
+        struct gs_indexes_result indexes;
         struct gs_list_result list;
         struct gs_origins_result origins;
         struct gs_quarantine_result quarantine;

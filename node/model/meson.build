@@ -16,6 +16,7 @@ model_lib = static_library(
     'render/result.c',
     'render/stability.c',
     'render/status.c',
+    'render/types.c',
   ),
   include_directories: [public_include, root_include],
   dependencies: [gossip, sodium],

@@ -5,18 +5,16 @@
 #include "node/core/origins/registry.h"
 #include "node/core/peers/members.h"
 #include "node/core/replica.h"
+#include "node/core/show/report.h"
 #include "node/core/state/cells.h"
 #include "node/core/write/transfer.h"
-
-#include <globalstate/json_document.h>
 
 #include <stdio.h>
 #include <string.h>
 
-enum { MISSING_SHOWN = 16 };
-
 /* Who decides about it; or would, if somebody wrote to it now. */
-static void write_home(struct gs_core *core, struct gs_slice type, struct gs_slice id, struct gs_buffer *out) {
+static void find_home(struct gs_core *core, struct gs_slice type, struct gs_slice id, struct gs_report *report,
+                      struct gs_home_result *result) {
     const struct gs_cell *record = gs_home_record(core, type, id);
     const struct gs_origin_state *holder = NULL;
     int error = gs_home_holder(core, type, id, &holder);
@@ -25,14 +23,9 @@ static void write_home(struct gs_core *core, struct gs_slice type, struct gs_sli
         gs_keeper_find(core, type, id, &keeper);
         holder = keeper.draws ? keeper.origin : NULL;
     }
-    gs_json_slice(out, "aggregateType", type);
-    gs_json_slice(out, "aggregateId", id);
-    gs_json_text(out, "region", holder != NULL ? holder->region : NULL);
-    if (record != NULL) {
-        gs_json_clock(out, "since", record->updated);
-    } else {
-        gs_json_text(out, "since", NULL);
-    }
+    result->region = gs_report_text(report, holder != NULL ? holder->region : NULL);
+    result->has_record = record != NULL;
+    result->since = record != NULL ? record->updated : 0;
 }
 
 /* A home that is given to a region that is away stays there until that comes back, or is retired. This is asked
@@ -74,7 +67,6 @@ void gs_home_show_replayed(const struct gs_core *core, const struct gs_write *wr
 int gs_home_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_HOME);
     const struct gs_home_type *home = gs_home_type_find(core, command->request.home.type);
-    const char *missing[MISSING_SHOWN];
     if (home == NULL || !home->wanted) {
         command->error = GS_ENOTFOUND;
         gs_problem_set(&command->problem, GS_ENOTFOUND, "aggregateType",
@@ -89,18 +81,17 @@ int gs_home_command(struct gs_core *core, struct gs_command *command, struct gs_
     if (gs_cold_holds_home(core, command, update, &error) || error != 0) {
         return error;
     }
-    uint32_t count = gs_homes_missing(core, command->request.home.type, MISSING_SHOWN, missing);
-    gs_json_object(&command->json, NULL);
-    if (command->request.home.id.length > 0) {
-        write_home(core, command->request.home.type, command->request.home.id, &command->json);
+    struct gs_report report = {.core = core, .arena = &command->arena};
+    const struct gs_home_request *request = &command->request.home;
+    struct gs_home_result *result = &command->result.home;
+    result->missing_count = gs_homes_missing(core, request->type, GS_HOME_MISSING_MAX, result->missing);
+    for (uint32_t i = 0; i < result->missing_count; i++) {
+        result->missing[i] = gs_report_text(&report, result->missing[i]);
     }
-    gs_json_bool(&command->json, "agreed", gs_home_step_of(core, command->request.home.type) == GS_HOME_OWNED);
-    gs_json_array(&command->json, "missing");
-    for (uint32_t i = 0; i < count; i++) {
-        gs_json_text(&command->json, NULL, missing[i]);
+    if (request->id.length > 0) {
+        find_home(core, request->type, request->id, &report, result);
     }
-    gs_json_end_array(&command->json);
-    gs_json_end_object(&command->json);
-    command->error = command->json.failed;
+    result->is_agreed = gs_home_step_of(core, request->type) == GS_HOME_OWNED;
+    command->error = report.error;
     return gs_update_answer(update, command);
 }

@@ -3,9 +3,8 @@
 #include "node/core/index/version.h"
 #include "node/core/log/group.h"
 #include "node/core/replica.h"
+#include "node/core/show/report.h"
 #include "node/core/show/show.h"
-
-#include <globalstate/json_document.h>
 
 #include <string.h>
 
@@ -183,14 +182,16 @@ void gs_indexes_fail_all(struct gs_core *core, int error, struct gs_update *upda
 }
 
 /* As the schema names it. */
-static void write_name(const struct gs_schema_field *field, struct gs_buffer *out) {
+static struct gs_slice report_name(struct gs_report *report, const struct gs_schema_field *field) {
     struct gs_slice names[GS_PATH_DEPTH_MAX];
     struct gs_buffer text = {0};
     memcpy(names, field->path.names, field->path.depth * sizeof *names);
     names[0] = field->declared;
     gs_path_write(&(struct gs_path){.depth = field->path.depth, .names = names}, &text);
-    gs_json_key(out, gs_slice_make(text.bytes, text.length));
+    struct gs_slice name = gs_report_slice(report, gs_slice_make(text.bytes, text.length));
+    report->error = text.failed != 0 ? text.failed : report->error;
     gs_buffer_close(&text);
+    return name;
 }
 
 static bool has_field(const struct gs_index_version *version, const struct gs_schema_field *field) {
@@ -201,35 +202,37 @@ static bool has_field(const struct gs_index_version *version, const struct gs_sc
     return has;
 }
 
-static void write_progress(const struct gs_type_index *all, const struct gs_schema_field *field, uint64_t count,
-                           struct gs_buffer *out) {
+static struct gs_index_progress report_progress(struct gs_report *report, const struct gs_type_index *all,
+                                                const struct gs_schema_field *field, uint64_t count) {
     bool ready = has_field(all->ready, field);
     uint64_t done = all->next != NULL ? all->next->index.ids.count : 0;
-    gs_json_object(out, NULL);
-    gs_json_bool(out, "ready", ready);
-    gs_json_uint(out, "percent", ready ? 100 : all->next == NULL ? 0 : count > done ? 100 * done / count : 99);
-    if (!ready && all->has_no_room) {
-        gs_json_text(out, "problem", GS_INDEX_NO_ROOM);
-    }
-    gs_json_end_object(out);
+    return (struct gs_index_progress){
+        .field = report_name(report, field),
+        .is_ready = ready,
+        .percent = ready               ? 100
+                   : all->next == NULL ? 0
+                   : count > done      ? 100 * done / count
+                                       : 99,
+        .problem = !ready && all->has_no_room ? GS_INDEX_NO_ROOM : NULL,
+    };
 }
 
 int gs_indexes_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_INDEXES);
     const struct gs_type_index *all = gs_type_index_find(core, command->request.indexes.type);
     const struct gs_rules *rules = gs_rules_find(core, command->request.indexes.type);
-    struct gs_buffer *out = &command->json;
+    struct gs_report report = {.core = core, .arena = &command->arena};
+    struct gs_indexes_result *result = &command->result.indexes;
     uint64_t count = 0;
     int error =
         gs_list_count(core, &(struct gs_list_request){.type = command->request.indexes.type}, &command->arena, &count);
-    gs_json_object(out, NULL);
-    for (uint32_t i = 0; all != NULL && rules != NULL && i < rules->schema.count; i++) {
+    uint32_t fields = all != NULL && rules != NULL ? rules->schema.count : 0;
+    *result = (struct gs_indexes_result){.items = gs_report_array(&report, fields, sizeof *result->items)};
+    for (uint32_t i = 0; result->items != NULL && i < fields; i++) {
         const struct gs_schema_field *field = &rules->schema.fields[i];
         if (field->index) {
-            write_name(field, out);
-            write_progress(all, field, count, out);
+            result->items[result->count++] = report_progress(&report, all, field, count);
         }
     }
-    gs_json_end_object(out);
-    return refuse(command, error != 0 ? error : out->failed, update);
+    return refuse(command, error != 0 ? error : report.error, update);
 }

@@ -17,4 +17,16 @@ struct gs_home_request {
     struct gs_slice move_to; /* not empty: fail unless a home may be transferred to this region now */
 };
 
+enum { GS_HOME_MISSING_MAX = 16 };
+
+struct gs_home_result {
+    bool is_agreed;
+    const char *missing[GS_HOME_MISSING_MAX]; /* regions that have not agreed yet */
+    uint32_t missing_count;
+    /* With an id: */
+    const char *region; /* the home, or the region that a write would make the home; NULL: unknown */
+    bool has_record;
+    gs_hlc since; /* if `has_record` */
+};
+
 #endif

@@ -8,4 +8,16 @@ struct gs_indexes_request {
     struct gs_slice type;
 };
 
+struct gs_index_progress {
+    struct gs_slice field; /* its path, as the schema names it */
+    bool is_ready;
+    uint64_t percent;
+    const char *problem; /* static; NULL: none */
+};
+
+struct gs_indexes_result {
+    struct gs_index_progress *items;
+    uint32_t count;
+};
+
 #endif

@@ -28,6 +28,12 @@ void gs_render_result(const struct gs_command *command, struct gs_buffer *out) {
     case GS_COMMAND_FORKS:
         gs_render_forks(&command->request.forks, &command->result.forks, out);
         break;
+    case GS_COMMAND_HOME:
+        gs_render_home(&command->request.home, &command->result.home, out);
+        break;
+    case GS_COMMAND_INDEXES:
+        gs_render_indexes(&command->result.indexes, out);
+        break;
     default:
         gs_json_raw(out, NULL, gs_slice_make(command->json.bytes, command->json.length));
         break;

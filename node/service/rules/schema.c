@@ -12,6 +12,7 @@
 #include "node/base/clock.h"
 #include "node/core/rules/parted.h"
 #include "node/core/rules/rules.h"
+#include "node/model/render/render.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
@@ -70,8 +71,8 @@ static int add_progress(struct gs_http_request *request, enum gs_command_kind ki
     int error = gone ? 0 : gs_http_command_fault(command, fault);
     if (error == 0 && !gone && out->length > 0) {
         out->length--; /* the object goes on */
-        gs_json_raw(out, kind == GS_COMMAND_INDEXES ? "indexes" : "homes",
-                    gs_slice_make(command->json.bytes, command->json.length));
+        gs_json_name(out, kind == GS_COMMAND_INDEXES ? "indexes" : "homes");
+        gs_render_result(command, out);
         gs_json_end_object(out);
     }
     gs_command_free(command);
