@@ -35,3 +35,9 @@ void gs_view_release(struct gs_view *view) {
         free(view);
     }
 }
+
+struct gs_slice gs_view_id(const struct gs_view *view) {
+    const uint8_t *slash = memchr(view->key.bytes, '/', view->key.length);
+    size_t skipped = slash != NULL ? (size_t)(slash - view->key.bytes) + 1 : view->key.length;
+    return gs_slice_make(view->key.bytes + skipped, view->key.length - skipped);
+}

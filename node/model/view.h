@@ -41,5 +41,7 @@ struct gs_view *gs_view_new(struct gs_slice key, struct gs_slice json, struct gs
 struct gs_view *gs_view_retain(struct gs_view *view);
 /* NULL is allowed. */
 void gs_view_release(struct gs_view *view);
+/* The id in the view's key. */
+struct gs_slice gs_view_id(const struct gs_view *view);
 
 #endif

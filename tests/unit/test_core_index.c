@@ -60,7 +60,8 @@ static void assert_finds(struct core_fixture *fixture, const char *where, const 
         gs_command_free(command);
         return;
     }
-    assert_int_equal(gs_json_parse((const char *)command->json.bytes, command->json.length, 16, &value, &problem), 0);
+    const char *json = core_json(command);
+    assert_int_equal(gs_json_parse(json, strlen(json), 16, &value, &problem), 0);
     struct gs_slice items = gs_map_get(gs_slice_make(value.bytes, value.length), "items");
     gs_reader_init(&reader, items.bytes, items.length);
     for (uint32_t left = gs_read_array(&reader, 100); left > 0; left--) {

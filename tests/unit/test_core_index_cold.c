@@ -211,7 +211,8 @@ static int list(struct run *run, bool by_index, struct gs_buffer *out) {
     carry_out(run, command);
     int error = command->error;
     if (error == 0) {
-        assert_int_equal(gs_json_parse((const char *)command->json.bytes, command->json.length, 16, &page, NULL), 0);
+        const char *json = core_json(command);
+        assert_int_equal(gs_json_parse(json, strlen(json), 16, &page, NULL), 0);
     }
     struct gs_slice items = gs_map_get(gs_slice_make(page.bytes, page.length), "items");
     gs_reader_init(&reader, items.bytes, items.length);

@@ -85,7 +85,7 @@ static void test_a_list_waits_for_deletions(void **state) {
     assert_int_equal(listed, 0);
     core_store(fixture, 0);
     assert_int_equal(listed, 1);
-    assert_int_equal(list->json.length, strlen("{\"items\":[],\"next\":null}"));
+    assert_string_equal(core_json(list), "{\"items\":[],\"next\":null}");
     gs_command_free(deletion);
     gs_command_free(list);
 }

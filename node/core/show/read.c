@@ -3,13 +3,12 @@
 #include "node/core/log/group.h"
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
+#include "node/core/show/report.h"
 #include "node/core/show/show.h"
 #include "node/core/state/cells.h"
 #include "node/core/volatile/volatile.h"
 #include "node/model/render/document.h"
 #include "node/model/view.h"
-
-#include <globalstate/json_document.h>
 
 #include <string.h>
 
@@ -203,38 +202,37 @@ uint32_t gs_list_limit(const struct gs_command *command) {
     return command->request.list.limit < LIST_MAX ? command->request.list.limit : LIST_MAX;
 }
 
-static int write_item(struct gs_core *core, struct gs_command *command, struct gs_slice id, uint64_t *group) {
-    struct gs_view *view = NULL;
+static int begin_page(struct gs_command *command, uint32_t capacity) {
+    command->result.list.views = gs_arena_alloc(&command->arena, capacity * sizeof(struct gs_view *));
+    return command->result.list.views != NULL ? 0 : GS_ENOMEM;
+}
+
+static int add_item(struct gs_core *core, struct gs_command *command, struct gs_slice id, uint64_t *group) {
+    const struct gs_list_request *request = &command->request.list;
+    struct gs_list_result *page = &command->result.list;
     uint8_t level = 0;
-    int error = take_view(core, command->request.list.type, id, &command->request.list.fields, &view, group, &level);
-    if (error == 0) {
-        gs_json_raw(&command->json, NULL, gs_slice_make(view->json.bytes, view->json.length));
-        gs_view_release(view);
-    }
+    int error = take_view(core, request->type, id, &request->fields, &page->views[page->view_count], group, &level);
+    page->view_count += error == 0 ? 1 : 0;
     return error;
 }
 
 int gs_list_found(struct gs_core *core, struct gs_command *command, const struct gs_read_key *keys, uint32_t count,
                   const char *next, uint64_t group, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_LIST);
-    gs_json_object(&command->json, NULL);
-    gs_json_array(&command->json, "items");
+    command->error = begin_page(command, count);
     for (uint32_t i = 0; i < count && command->error == 0; i++) {
-        command->error = write_item(core, command, keys[i].aggregate_id, &group);
+        command->error = add_item(core, command, keys[i].aggregate_id, &group);
     }
-    gs_json_end_array(&command->json);
-    gs_json_text(&command->json, "next", next);
-    gs_json_end_object(&command->json);
-    command->error = command->error != 0 ? command->error : command->json.failed;
+    command->result.list.next = gs_slice_make(next, next != NULL ? strlen(next) : 0);
     return gs_group_answer(core, command, command->error == 0 ? group : 0, update);
 }
 
 /* `group`: what is shown, or is shown no more, may be lost until that is stored. */
-static int write_items(struct gs_core *core, struct gs_command *command, uint64_t *group) {
+static int add_items(struct gs_core *core, struct gs_command *command, uint64_t *group) {
     uint32_t limit = gs_list_limit(command);
     size_t length = 0;
     const uint8_t *key = list_key(&command->request.list, &command->arena, &length);
-    if (key == NULL) {
+    if (key == NULL || begin_page(command, limit) != 0) {
         return GS_ENOMEM;
     }
     struct gs_order_place place;
@@ -242,25 +240,20 @@ static int write_items(struct gs_core *core, struct gs_command *command, uint64_
     const struct gs_order *listed =
         gs_volatile_ttl_ms(core, command->request.list.type) > 0 ? &core->volatiles.listed : &core->cells.listed;
     struct gs_slice id = id_in(command, gs_order_after(listed, gs_slice_make(key, length), &place));
-    struct gs_buffer *out = &command->json;
-    gs_json_object(out, NULL);
-    gs_json_array(out, "items");
-    for (uint32_t shown = 0; id.length > 0 && shown < limit && out->length < LIST_BYTES_MAX; shown++) {
-        int error = write_item(core, command, id, group);
+    struct gs_list_result *page = &command->result.list;
+    size_t bytes = strlen("{\"items\":["); /* of the response so far */
+    while (id.length > 0 && page->view_count < limit && bytes < LIST_BYTES_MAX) {
+        int error = add_item(core, command, id, group);
         if (error != 0) {
             return error;
         }
+        bytes += page->views[page->view_count - 1]->json.length + (page->view_count > 1 ? 1 : 0);
         last = id;
         id = id_in(command, gs_order_next(listed, &place));
     }
-    gs_json_end_array(out);
-    if (id.length > 0 && last.length > 0) {
-        gs_json_slice(out, "next", last);
-    } else {
-        gs_json_null(out, "next");
-    }
-    gs_json_end_object(out);
-    return command->json.failed;
+    struct gs_report report = {.core = core, .arena = &command->arena};
+    page->next = id.length > 0 ? gs_report_slice(&report, last) : (struct gs_slice){0};
+    return report.error;
 }
 
 /* Names have a '/' behind the type, so all those of a type lie between the type with a '/' and with what comes next. */
@@ -348,6 +341,6 @@ int gs_list_command(struct gs_core *core, struct gs_command *command, struct gs_
         return lost;
     }
     uint64_t group = gs_volatile_ttl_ms(core, command->request.list.type) > 0 ? 0 : core->cells.unlisted_group;
-    command->error = write_items(core, command, &group);
+    command->error = add_items(core, command, &group);
     return gs_group_answer(core, command, command->error == 0 ? group : 0, update);
 }

@@ -17,7 +17,8 @@ uint32_t gs_list_limit(const struct gs_command *command);
 /* Counts the aggregates that match the request's type, prefix and `after`. 0 or GS_ENOMEM. */
 int gs_list_count(const struct gs_core *core, const struct gs_list_request *request, struct gs_arena *arena,
                   uint64_t *ret_count);
-/* Answers with the page of `keys`, whose states are in memory, once `group` is stored; `next` may be NULL. */
+/* Answers with the page of `keys`, whose states are in memory, once `group` is stored; `next` is in the command's
+ * arena, or NULL. */
 int gs_list_found(struct gs_core *core, struct gs_command *command, const struct gs_read_key *keys, uint32_t count,
                   const char *next, uint64_t group, struct gs_update *update);
 int gs_status_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);

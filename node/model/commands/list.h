@@ -26,6 +26,9 @@ struct gs_type_count {
 };
 
 struct gs_list_result {
+    struct gs_view **views; /* the page: one reference for each aggregate */
+    uint32_t view_count;
+    struct gs_slice next; /* the `after` of the next page; empty: this is the last page */
     uint64_t count;
     struct gs_type_count *types; /* at most GS_TYPES_MAX */
     uint32_t type_count;

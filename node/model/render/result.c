@@ -10,6 +10,27 @@ void gs_render_vector(const char *name, struct gs_named_vector vector, struct gs
     gs_json_end_object(out);
 }
 
+static void write_list(const struct gs_list_request *request, const struct gs_list_result *result,
+                       struct gs_buffer *out) {
+    GS_ASSERT(!request->types_only); /* the use case filters the types by permission */
+    gs_json_object(out, NULL);
+    if (request->count_only) {
+        gs_json_uint(out, "count", result->count);
+    } else {
+        gs_json_array(out, "items");
+        for (uint32_t i = 0; i < result->view_count; i++) {
+            gs_json_raw(out, NULL, result->views[i]->json);
+        }
+        gs_json_end_array(out);
+        if (result->next.length > 0) {
+            gs_json_slice(out, "next", result->next);
+        } else {
+            gs_json_null(out, "next");
+        }
+    }
+    gs_json_end_object(out);
+}
+
 void gs_render_result(const struct gs_command *command, struct gs_buffer *out) {
     GS_ASSERT(command->error == 0);
     switch (command->kind) {
@@ -33,6 +54,9 @@ void gs_render_result(const struct gs_command *command, struct gs_buffer *out) {
         break;
     case GS_COMMAND_INDEXES:
         gs_render_indexes(&command->result.indexes, out);
+        break;
+    case GS_COMMAND_LIST:
+        write_list(&command->request.list, &command->result.list, out);
         break;
     default:
         gs_json_raw(out, NULL, gs_slice_make(command->json.bytes, command->json.length));

@@ -33,19 +33,14 @@ static int list_ids(struct gs_hub *hub, const struct gs_selector *selector, stru
     list->request.list.fields = gs_change_no_fields;
     gs_gateway_call(hub->tail.gateway, list);
     int error = list->error;
-    struct gs_slice page = gs_slice_make(list->json.bytes, error == 0 ? list->json.length : 0);
-    struct gs_json_walk item = gs_json_walk_into(gs_json_member(page, "items"));
-    while (error == 0 && read->request.read.count < PAGE && gs_json_walk_next(&item)) {
-        struct gs_slice quoted = gs_json_member(item.open, "aggregateId"); /* ids need no escapes */
-        if (quoted.length > 2) {
-            struct gs_slice id = copy(&read->arena, gs_slice_make(quoted.bytes + 1, quoted.length - 2));
-            error = id.bytes == NULL ? GS_ENOMEM : 0;
-            keys[read->request.read.count++] =
-                (struct gs_read_key){.aggregate_type = selector->type, .aggregate_id = id};
-        }
+    const struct gs_list_result *page = &list->result.list;
+    for (uint32_t i = 0; error == 0 && i < page->view_count; i++) {
+        struct gs_slice id = copy(&read->arena, gs_view_id(page->views[i]));
+        error = id.bytes == NULL ? GS_ENOMEM : 0;
+        keys[read->request.read.count++] = (struct gs_read_key){.aggregate_type = selector->type, .aggregate_id = id};
     }
     read->request.read.keys = keys;
-    *ret_more = read->request.read.count > 0 && !gs_slice_is(gs_json_member(page, "next"), "null");
+    *ret_more = read->request.read.count > 0 && page->next.length > 0;
     gs_command_free(list);
     return error;
 }

@@ -134,7 +134,6 @@ int gs_handle_get_schema(struct gs_http_request *request, struct gs_http_respons
 static int write_page(struct gs_http_request *request, struct gs_slice after, struct gs_slice *ret_next,
                       struct gs_buffer *out, struct gs_http_fault *fault) {
     struct gs_command *command = gs_command_new(GS_COMMAND_LIST);
-    struct gs_buffer page = {0};
     *ret_next = (struct gs_slice){0};
     if (command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
@@ -144,29 +143,23 @@ static int write_page(struct gs_http_request *request, struct gs_slice after, st
     command->request.list.limit = PAGE;
     gs_gateway_call(request->context->gateway, command);
     int error = gs_http_command_fault(command, fault);
-    if (error == 0 && parse(gs_slice_make(command->json.bytes, command->json.length), &page) != 0) {
-        error = gs_fault_set(fault, GS_ENOMEM);
-    }
-    struct gs_slice items = gs_map_get(gs_slice_make(page.bytes, page.length), "items");
-    struct gs_reader reader;
-    gs_reader_init(&reader, items.bytes, items.length);
-    reader.nodes_left = UINT32_MAX;
-    for (uint32_t left = error == 0 ? gs_read_array(&reader, UINT32_MAX) : 0; left > 0; left--) {
-        struct gs_slice item = gs_skip_value(&reader);
+    const struct gs_list_result *page = &command->result.list;
+    for (uint32_t i = 0; error == 0 && i < page->view_count; i++) {
+        struct gs_buffer item = {0};
         gs_json_object(out, NULL);
-        gs_json_value(out, "aggregateType", gs_map_get(item, "aggregateId"));
+        gs_json_slice(out, "aggregateType", gs_view_id(page->views[i]));
         gs_json_name(out, "schema");
-        error = write_schema(item, out) != 0 ? gs_fault_set(fault, GS_ENOMEM) : error;
+        if (parse(page->views[i]->json, &item) != 0 || write_schema(gs_slice_make(item.bytes, item.length), out) != 0) {
+            error = gs_fault_set(fault, GS_ENOMEM);
+        }
         gs_json_end_object(out);
+        gs_buffer_close(&item);
     }
-    struct gs_slice next = gs_map_get(gs_slice_make(page.bytes, page.length), "next");
-    if (error == 0 && gs_value_kind(next) == GS_KIND_STR) {
-        gs_reader_init(&reader, next.bytes, next.length);
-        struct gs_slice text = gs_read_str(&reader, SIZE_MAX);
-        *ret_next = gs_slice_make(gs_arena_copy(&request->arena, text.bytes, text.length), text.length);
+    if (error == 0 && page->next.length > 0) {
+        *ret_next =
+            gs_slice_make(gs_arena_copy(&request->arena, page->next.bytes, page->next.length), page->next.length);
         error = ret_next->bytes == NULL ? gs_fault_set(fault, GS_ENOMEM) : 0;
     }
-    gs_buffer_close(&page);
     gs_command_free(command);
     return error;
 }

@@ -37,12 +37,14 @@ static bool fits(const struct gs_http_request *request, struct gs_slice verdict)
     return shown;
 }
 
-static int show_items(struct page *page, struct gs_slice items) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, items.bytes, items.length);
-    reader.nodes_left = UINT32_MAX;
-    for (uint32_t left = gs_read_array(&reader, UINT32_MAX); left > 0; left--) {
-        struct gs_slice item = gs_skip_value(&reader);
+static int show_items(struct page *page, const struct gs_list_result *list, struct gs_buffer *value) {
+    for (uint32_t i = 0; i < list->view_count; i++) {
+        struct gs_slice json = list->views[i]->json;
+        value->length = 0;
+        if (gs_json_parse((const char *)json.bytes, json.length, GS_VALUE_DEPTH_MAX + 8, value, NULL) != 0) {
+            return GS_ENOMEM;
+        }
+        struct gs_slice item = gs_slice_make(value->bytes, value->length);
         struct gs_slice verdict = gs_rules_entry(item, "violation");
         bool wanted = verdict.length > 0 && fits(page->request, verdict);
         if (wanted && page->shown == page->limit) {
@@ -53,7 +55,7 @@ static int show_items(struct page *page, struct gs_slice items) {
             gs_json_value(page->out, NULL, verdict);
             page->shown++;
         }
-        struct gs_slice id = gs_map_text(item, "aggregateId");
+        struct gs_slice id = gs_view_id(list->views[i]);
         page->last = gs_slice_make(gs_arena_copy(&page->request->arena, id.bytes, id.length), id.length);
         page->looked++;
     }
@@ -63,8 +65,7 @@ static int show_items(struct page *page, struct gs_slice items) {
 /* The next aggregates behind `last`; `*ret_end`: there are no more. */
 static int look(struct page *page, bool *ret_end, struct gs_http_fault *fault) {
     struct gs_command *command = gs_command_new(GS_COMMAND_LIST);
-    struct gs_buffer list = {0};
-    struct gs_problem problem;
+    struct gs_buffer value = {0};
     if (command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
@@ -73,14 +74,11 @@ static int look(struct page *page, bool *ret_end, struct gs_http_fault *fault) {
     command->request.list.limit = LOOKED_AT_ONCE;
     gs_gateway_call(page->request->context->gateway, command);
     int error = gs_http_command_fault(command, fault);
-    if (error == 0 && gs_json_parse((const char *)command->json.bytes, command->json.length, GS_VALUE_DEPTH_MAX + 8,
-                                    &list, &problem) != 0) {
+    if (error == 0 && show_items(page, &command->result.list, &value) != 0) {
         error = gs_fault_set(fault, GS_ENOMEM);
     }
-    struct gs_slice items = gs_map_get(gs_slice_make(list.bytes, list.length), "items");
-    *ret_end = gs_value_kind(gs_map_get(gs_slice_make(list.bytes, list.length), "next")) == GS_KIND_NIL;
-    error = error == 0 ? show_items(page, items) : error;
-    gs_buffer_close(&list);
+    *ret_end = command->result.list.next.length == 0;
+    gs_buffer_close(&value);
     gs_command_free(command);
     return error;
 }

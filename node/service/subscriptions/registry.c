@@ -90,15 +90,17 @@ static bool has_patterns(struct gs_slice kept) {
            gs_map_get(gs_read_value(&reader), "aggregates").length > 0;
 }
 
-static int read_page(struct gs_queues *queues, struct gs_slice list, struct gs_buffer *ret_names,
+static int read_page(struct gs_queues *queues, const struct gs_list_result *page, struct gs_buffer *ret_names,
                      struct gs_queue_counts *ret_count) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, list.bytes, list.length);
-    reader.nodes_left = UINT32_MAX;
-    for (uint32_t left = gs_read_array(&reader, UINT32_MAX); left > 0 && reader.error == 0; left--) {
-        struct gs_slice item = gs_skip_value(&reader);
-        struct gs_slice name = gs_map_text(item, "aggregateId");
-        struct gs_slice ours = gs_map_get(gs_map_get(item, "state"), queues->region);
+    struct gs_buffer item = {0};
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && i < page->view_count; i++) {
+        struct gs_slice json = page->views[i]->json;
+        struct gs_slice name = gs_view_id(page->views[i]);
+        item.length = 0;
+        error = gs_json_parse((const char *)json.bytes, json.length, DEPTH_MAX, &item, NULL);
+        struct gs_slice document = gs_slice_make(item.bytes, error == 0 ? item.length : 0);
+        struct gs_slice ours = gs_map_get(gs_map_get(document, "state"), queues->region);
         if (ours.length > 0) {
             gs_buffer_append(ret_names, name.bytes, name.length);
             gs_buffer_byte(ret_names, 0);
@@ -106,15 +108,14 @@ static int read_page(struct gs_queues *queues, struct gs_slice list, struct gs_b
             ret_count->limited += has_patterns(ours) ? 1 : 0;
         }
     }
-    return reader.error;
+    gs_buffer_close(&item);
+    return error;
 }
 
 /* `after` is the last name of the page before, and gets that of this one; empty: there are no more. */
 static int list_page(struct gs_queues *queues, char after[GS_ID_BYTES_MAX + 1], struct gs_buffer *ret_names,
                      struct gs_queue_counts *ret_count) {
     struct gs_command *command = gs_command_new(GS_COMMAND_LIST);
-    struct gs_buffer page = {0};
-    struct gs_problem problem;
     if (command == NULL) {
         return GS_ENOMEM;
     }
@@ -122,16 +123,10 @@ static int list_page(struct gs_queues *queues, char after[GS_ID_BYTES_MAX + 1], 
     command->request.list.after = gs_slice_make(after, strlen(after));
     command->request.list.limit = PAGE;
     gs_gateway_call(queues->gateway, command);
-    int error = command->error;
-    error = error == 0
-                ? gs_json_parse((const char *)command->json.bytes, command->json.length, DEPTH_MAX, &page, &problem)
-                : error;
-    struct gs_slice document = gs_slice_make(page.bytes, page.length);
-    struct gs_slice next = gs_map_text(document, "next");
-    error = error == 0 ? read_page(queues, gs_map_get(document, "items"), ret_names, ret_count) : error;
+    int error = command->error != 0 ? command->error : read_page(queues, &command->result.list, ret_names, ret_count);
+    struct gs_slice next = command->result.list.next;
     memcpy(after, next.bytes == NULL ? "" : (const char *)next.bytes, next.length);
     after[next.length] = '\0';
-    gs_buffer_close(&page);
     gs_command_free(command);
     return error;
 }
