@@ -9,6 +9,7 @@
 #define GS_NODE_MODEL_COMMAND_H
 
 #include "node/base/assertion.h"
+#include "node/model/commands/confirm_disk.h"
 #include "node/model/commands/conflicts.h"
 #include "node/model/commands/contradictions.h"
 #include "node/model/commands/digest.h"
@@ -80,6 +81,7 @@ struct gs_command {
     } request;
 
     union {
+        struct gs_confirm_disk_result confirm_disk;
         struct gs_conflicts_result conflicts;
         struct gs_contradictions_result contradictions;
         struct gs_digest_result digest;

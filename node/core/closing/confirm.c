@@ -11,8 +11,6 @@
 #include "node/core/state/cells.h"
 
 #include <globalstate/json.h>
-#include <globalstate/json_document.h>
-
 #include <sodium.h>
 #include <string.h>
 
@@ -154,12 +152,7 @@ int gs_confirm_command(struct gs_core *core, struct gs_command *command, struct 
         return gs_away_answer(command, update);
     }
     command->error = gs_confirm_disk(core, &done, &command->problem);
-    if (command->error == 0) {
-        gs_json_object(&command->json, NULL);
-        gs_json_bool(&command->json, "done", done);
-        gs_json_end_object(&command->json);
-        command->error = command->json.failed;
-    }
+    command->result.confirm_disk.is_done = done;
     return gs_update_answer(update, command);
 }
 

@@ -7,9 +7,8 @@
 #include "node/core/log/away.h"
 #include "node/core/log/group.h"
 #include "node/core/replica.h"
+#include "node/core/show/report.h"
 #include "node/core/write/write.h"
-
-#include <globalstate/json_document.h>
 
 #include <sodium.h>
 #include <string.h>
@@ -143,11 +142,8 @@ int gs_retire_command(struct gs_core *core, struct gs_command *command, struct g
         (void)gs_update_answer(update, command);
         return error;
     }
-    gs_json_object(&command->json, NULL);
-    gs_json_slice(&command->json, "region", command->request.retire.region);
-    gs_json_text(&command->json, "state", "left");
-    gs_json_text(&command->json, "rightsTo", heir->region);
-    gs_json_end_object(&command->json);
-    command->error = command->json.failed;
+    struct gs_report report = {.core = core, .arena = &command->arena};
+    command->result.retire.heir = gs_report_text(&report, heir->region);
+    command->error = report.error;
     return gs_group_answer(core, command, core->log.open.number, update);
 }

@@ -13,6 +13,7 @@ struct gs_retire_request {
 };
 
 struct gs_retire_result {
+    const char *heir;          /* the region that receives the rights */
     struct gs_problem problem; /* GS_EINVAL or GS_ENOTFOUND if the request was rejected; otherwise the code is 0 */
 };
 

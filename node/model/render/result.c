@@ -58,6 +58,18 @@ void gs_render_result(const struct gs_command *command, struct gs_buffer *out) {
     case GS_COMMAND_LIST:
         write_list(&command->request.list, &command->result.list, out);
         break;
+    case GS_COMMAND_CONFIRM_DISK:
+        gs_json_object(out, NULL);
+        gs_json_bool(out, "done", command->result.confirm_disk.is_done);
+        gs_json_end_object(out);
+        break;
+    case GS_COMMAND_RETIRE:
+        gs_json_object(out, NULL);
+        gs_json_slice(out, "region", command->request.retire.region);
+        gs_json_text(out, "state", "left");
+        gs_json_text(out, "rightsTo", command->result.retire.heir);
+        gs_json_end_object(out);
+        break;
     default:
         gs_json_raw(out, NULL, gs_slice_make(command->json.bytes, command->json.length));
         break;
