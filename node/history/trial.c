@@ -3,6 +3,7 @@
 #include "node/base/clock.h"
 #include "node/core/rules/checks.h"
 #include "node/history/past.h"
+#include "node/model/render/render.h"
 #include "node/script/script.h"
 
 #include <stdlib.h>
@@ -217,7 +218,7 @@ static int add_found(struct walk *walk, uint32_t event, const struct gs_violatio
     if (trial->found_count >= trial->limit || walk->found_bytes > GS_TRIAL_FOUND_BYTES_MAX) {
         return 0;
     }
-    gs_rules_write(violations, &json);
+    gs_render_violations(violations, &json);
     const void *copy = json.failed != 0 ? NULL : gs_arena_copy(&trial->arena, json.bytes, json.length);
     struct gs_trial_found found = {
         .position = walk->position, .event = event, .violations = gs_slice_make(copy, json.length)};

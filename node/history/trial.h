@@ -26,7 +26,7 @@ enum {
 struct gs_trial_found {
     uint64_t position;          /* of its record */
     uint32_t event;             /* its number there */
-    struct gs_slice violations; /* as gs_rules_write has them; in the trial's arena */
+    struct gs_slice violations; /* as gs_render_violations has them; in the trial's arena */
 };
 
 struct gs_trial_actor {

@@ -1,6 +1,7 @@
 #include "node/verdicts/evaluate.h"
 
 #include "node/core/rules/checks.h"
+#include "node/model/render/render.h"
 #include "node/script/script.h"
 #include "node/verdicts/past_gains.h"
 
@@ -180,7 +181,7 @@ static void write_violations(struct gs_violations listed, size_t bytes_max, stru
     do {
         json->length = 0;
         gs_json_array(json, NULL);
-        gs_rules_write(&listed, json);
+        gs_render_violations(&listed, json);
         gs_json_end_array(json);
         listed.count /= 2;
     } while (json->length > bytes_max && listed.count > 0);

@@ -9,9 +9,18 @@
 #include "node/core/state/cells.h"
 #include "node/model/command.h"
 
-#include <globalstate/json_document.h>
-
 #include <string.h>
+
+static int add_item(struct gs_contradictions_result *result, struct gs_slice id, const struct gs_violations *violations,
+                    struct gs_arena *arena) {
+    struct gs_contradiction item = {.id = gs_slice_make(gs_arena_copy(arena, id.bytes, id.length), id.length)};
+    if (item.id.bytes == NULL || gs_violations_copy(violations, arena, &item.violations) != 0 ||
+        gs_arena_grow(arena, &result->items, result->count, &result->capacity, 8, sizeof item) != 0) {
+        return GS_ENOMEM;
+    }
+    result->items[result->count++] = item;
+    return 0;
+}
 
 static int judge(struct gs_command *command, const struct gs_schema *schema, struct gs_slice id,
                  const struct gs_aggregate *aggregate) {
@@ -19,13 +28,7 @@ static int judge(struct gs_command *command, const struct gs_schema *schema, str
     struct gs_violations violations = {.arena = &arena};
     int error = gs_schema_judge_state(schema, aggregate, &violations);
     if (violations.count > 0 && command->result.contradictions.found++ < command->request.contradictions.show) {
-        struct gs_buffer *out = &command->json;
-        gs_json_object(out, NULL);
-        gs_json_slice(out, "aggregateId", id);
-        gs_json_array(out, "violations");
-        gs_rules_write(&violations, out);
-        gs_json_end_array(out);
-        gs_json_end_object(out);
+        error = error != 0 ? error : add_item(&command->result.contradictions, id, &violations, &command->arena);
     }
     gs_arena_close(&arena);
     return error;
@@ -105,7 +108,7 @@ static int look(struct gs_core *core, struct gs_command *command, struct gs_slic
     if (error == 0 && id.length > 0 && command->request.contradictions.is_last) {
         error = check_renames(core, command, &rules.schema, id, NULL);
     }
-    return error != 0 ? error : command->json.failed;
+    return error;
 }
 
 int gs_contradictions_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {

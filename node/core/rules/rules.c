@@ -10,8 +10,6 @@
 
 #include <globalstate/fields.h>
 #include <globalstate/json.h>
-#include <globalstate/json_document.h>
-
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -344,28 +342,8 @@ int gs_rules_judge(const struct gs_core *core, const struct gs_write_change *cha
     return error;
 }
 
-void gs_rules_write(const struct gs_violations *violations, struct gs_buffer *out) {
-    struct gs_buffer path = {0};
-    for (uint32_t i = 0; i < violations->count; i++) {
-        const struct gs_violation *violation = &violations->items[i];
-        path.length = 0;
-        gs_path_write(&violation->path, &path);
-        gs_json_object(out, NULL);
-        gs_json_text(out, "rule", violation->rule);
-        gs_json_slice(out, "path", gs_slice_make(path.bytes, path.length));
-        gs_json_text(out, "detail", violation->detail);
-        gs_json_end_object(out);
-    }
-    out->failed = out->failed != 0 ? out->failed : path.failed;
-    gs_buffer_close(&path);
-}
-
 int gs_rules_refuse(const struct gs_violations *violations, struct gs_write_result *result) {
-    struct gs_buffer json = {0};
     struct gs_buffer path = {0};
-    gs_json_array(&json, NULL);
-    gs_rules_write(violations, &json);
-    gs_json_end_array(&json);
     gs_path_write(&violations->items[0].path, &path);
     gs_buffer_byte(&path, '\0');
     bool of_all = violations->items[0].path.depth == 0; /* by a check */
@@ -373,15 +351,11 @@ int gs_rules_refuse(const struct gs_violations *violations, struct gs_write_resu
     if (violations->count > 1) {
         snprintf(more, sizeof more, "; and %u more", (unsigned)violations->count - 1);
     }
-    bool failed = json.failed != 0 || path.failed != 0;
-    const void *copy = failed ? NULL : gs_arena_copy(result->arena, json.bytes, json.length);
     int error = GS_ENOMEM;
-    if (copy != NULL) {
-        result->violations = gs_slice_make(copy, json.length);
+    if (path.failed == 0 && gs_violations_copy(violations, result->arena, &result->violations) == 0) {
         error = gs_problem_set(&result->problem, GS_ERULE, (const char *)path.bytes, "%s%s%s%s%s", of_all ? "" : "\"",
                                (const char *)path.bytes, of_all ? "" : "\" ", violations->items[0].detail, more);
     }
-    gs_buffer_close(&json);
     gs_buffer_close(&path);
     return error;
 }

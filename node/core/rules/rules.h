@@ -85,8 +85,6 @@ void gs_rules_close(struct gs_core *core);
 int gs_rules_judge(const struct gs_core *core, const struct gs_write_change *change,
                    const struct gs_aggregate *aggregate, const struct gs_delta *delta, const struct gs_gains *rehearsed,
                    struct gs_violations *violations);
-/* One violation after the other, as JSON objects. */
-void gs_rules_write(const struct gs_violations *violations, struct gs_buffer *out);
 /* The refusal of a write that breaks rules: GS_ERULE, with all of them in the result. */
 int gs_rules_refuse(const struct gs_violations *violations, struct gs_write_result *result);
 

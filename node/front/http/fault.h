@@ -7,6 +7,7 @@
 #define GS_NODE_HTTP_FAULT_H
 
 #include "node/model/command.h"
+#include "node/model/violations.h"
 #include "node/runtime/gateway/causal_gate.h"
 
 #include <globalstate/error.h>
@@ -60,9 +61,9 @@ struct gs_http_fault {
     const char *current_tag; /* the ETag of that, in the request's arena; or NULL */
     uint32_t retry_s;        /* Retry-After, if it is not GS_RETRY_AFTER_S */
     struct gs_http_oldest oldest;
-    struct gs_rights_shown others; /* GS_EBOUND: who holds how many */
-    struct gs_slice violations;    /* GS_ERULE: a JSON array, in the request's arena */
-    struct gs_home_shown home;     /* GS_EHOME; the region empty: it is not known */
+    struct gs_rights_shown others;   /* GS_EBOUND: who holds how many */
+    struct gs_violations violations; /* GS_ERULE: in the request's arena */
+    struct gs_home_shown home;       /* GS_EHOME; the region empty: it is not known */
     bool has_stored;
     uint32_t stored_count; /* GS_ENOTSTORED: regions */
     bool has_lag;

@@ -1,4 +1,5 @@
 #include "node/front/http/problem.h"
+#include "node/model/render/render.h"
 
 #include <globalstate/json_document.h>
 
@@ -90,8 +91,10 @@ void gs_http_problem_write(const struct gs_http_fault *fault, const char *reques
     if (fault->has_lag) {
         write_lag(&fault->lag, out);
     }
-    if (fault->violations.length > 0) {
-        gs_json_raw(out, "violations", fault->violations);
+    if (fault->violations.count > 0) {
+        gs_json_array(out, "violations");
+        gs_render_violations(&fault->violations, out);
+        gs_json_end_array(out);
     } else if (info.status == 422) {
         write_violation(problem, info, detail, out);
     }

@@ -2,9 +2,7 @@
 #ifndef GS_NODE_MODEL_COMMANDS_CONTRADICTIONS_H
 #define GS_NODE_MODEL_COMMANDS_CONTRADICTIONS_H
 
-#include <globalstate/memory.h>
-
-#include <stdbool.h>
+#include "node/model/violations.h"
 
 struct gs_contradictions_request {
     struct gs_slice type;
@@ -16,7 +14,14 @@ struct gs_contradictions_request {
     bool is_last;             /* no page follows, so the aggregates after this page are not scanned */
 };
 
+struct gs_contradiction {
+    struct gs_slice id;
+    struct gs_violations violations;
+};
+
 struct gs_contradictions_result {
+    struct gs_contradiction *items; /* at most `show` */
+    uint32_t count, capacity;
     uint32_t scanned;
     uint32_t found;        /* aggregates that violate the schema */
     uint64_t version;      /* of the current schema's aggregate */

@@ -6,6 +6,7 @@
 #include "node/model/commands/home.h"
 #include "node/model/names.h"
 #include "node/model/view.h"
+#include "node/model/violations.h"
 
 struct gs_home_need;
 struct gs_idempotency_entry;
@@ -96,9 +97,9 @@ struct gs_write_result {
     struct gs_problem problem;
     bool has_current_version; /* 409, 412: what the aggregate is at */
     uint64_t current_version;
-    struct gs_rights_shown *others; /* GS_EBOUND: in the command's arena; NULL: nobody, or it is not known */
-    struct gs_slice violations;     /* GS_ERULE: all that is broken, as a JSON array; in `arena` */
-    struct gs_arena *arena;         /* the command's */
+    struct gs_rights_shown *others;  /* GS_EBOUND: in the command's arena; NULL: nobody, or it is not known */
+    struct gs_violations violations; /* GS_ERULE: all of them; in `arena` */
+    struct gs_arena *arena;          /* the command's */
     const char *current_tag;   /* 409, 412: the ETag of what is there, if the write is about it alone; in the arena */
     bool replayed;             /* the idempotency key was known: this is the earlier event */
     bool is_volatile;          /* nothing of it is stored: seq is 0 */

@@ -18,6 +18,9 @@ void gs_render_statement(const gs_cluster *cluster, const struct gs_attestation 
 /* `page` supplies the names. */
 void gs_render_conflict(const struct gs_conflict_item *entry, const struct gs_conflicts_result *page,
                         struct gs_buffer *out);
+/* These two write the elements of an array, without its brackets. */
+void gs_render_violations(const struct gs_violations *violations, struct gs_buffer *out);
+void gs_render_contradictions(const struct gs_contradictions_result *result, struct gs_buffer *out);
 void gs_render_peer(const struct gs_peer_report *peer, struct gs_buffer *out);
 
 /* The body of GET /peers. */

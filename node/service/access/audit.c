@@ -21,19 +21,11 @@ static enum gs_audit_kind kind_of(const struct gs_http_route *route, int status)
 }
 
 /* The rules that a write breaks, each once. Their names are few, whatever the write was: what is summed stays small. */
-static void name_rules(struct gs_slice violations, struct gs_buffer *out) {
-    struct gs_buffer list = {0};
-    struct gs_problem problem;
-    struct gs_reader reader;
+static void name_rules(const struct gs_violations *violations, struct gs_buffer *out) {
     struct gs_slice named[NAMED_MAX];
     uint32_t count = 0;
-    int error = gs_json_parse((const char *)violations.bytes, violations.length, 4, &list, &problem);
-    gs_reader_init(&reader, list.bytes, error == 0 ? list.length : 0);
-    for (uint32_t left = error == 0 ? gs_read_array(&reader, UINT32_MAX) : 0; left > 0; left--) {
-        struct gs_slice rule = gs_map_get(gs_read_value(&reader), "rule");
-        struct gs_reader text;
-        gs_reader_init(&text, rule.bytes, rule.length);
-        rule = gs_read_str(&text, SIZE_MAX);
+    for (uint32_t at = 0; at < violations->count; at++) {
+        struct gs_slice rule = gs_slice_make(violations->items[at].rule, strlen(violations->items[at].rule));
         bool is_new = count < NAMED_MAX;
         for (uint32_t i = 0; i < count; i++) {
             is_new = is_new && gs_slice_compare(named[i], rule) != 0;
@@ -45,7 +37,6 @@ static void name_rules(struct gs_slice violations, struct gs_buffer *out) {
         }
     }
     gs_buffer_text(out, count > 0 ? ")" : "");
-    gs_buffer_close(&list);
 }
 
 void gs_http_audit_remark(struct gs_http_request *request, struct gs_slice text) {
@@ -72,8 +63,8 @@ void gs_http_audit(const struct gs_http_request *request, int status, const stru
     struct gs_buffer action = {.memory = request->memory};
     char address[INET6_ADDRSTRLEN];
     gs_buffer_printf(&action, "%.16s %s", method, route != NULL ? route->path : "?");
-    if (fault != NULL && fault->violations.length > 0) {
-        name_rules(fault->violations, &action);
+    if (fault != NULL && fault->violations.count > 0) {
+        name_rules(&fault->violations, &action);
     } else if (status < 400 && request->remark.length > 0) {
         gs_buffer_printf(&action, " (%.*s)", (int)request->remark.length, (const char *)request->remark.bytes);
     }

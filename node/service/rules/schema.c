@@ -219,9 +219,7 @@ static int look(struct gs_http_request *request, struct against *against, struct
         against->looked += command->result.contradictions.scanned;
         against->found += command->result.contradictions.found;
         against->complete = last.length == 0;
-        if (command->json.length > 0) {
-            gs_json_raw(&against->shown, NULL, gs_slice_make(command->json.bytes, command->json.length));
-        }
+        gs_render_contradictions(&command->result.contradictions, &against->shown);
         *after = gs_slice_make(gs_arena_copy(&request->arena, last.bytes, last.length), last.length);
         error = after->bytes == NULL ? gs_fault_set(fault, GS_ENOMEM) : 0;
     }

@@ -323,9 +323,8 @@ int gs_http_result_fault(struct gs_http_request *request, const struct gs_write_
     if (result->others != NULL) {
         fault->others = *result->others;
     }
-    if (result->violations.length > 0) { /* the command ends before the answer is written */
-        const void *copy = gs_arena_copy(&request->arena, result->violations.bytes, result->violations.length);
-        fault->violations = gs_slice_make(copy, copy != NULL ? result->violations.length : 0);
+    if (result->violations.count > 0) { /* the command ends before the answer is written */
+        (void)gs_violations_copy(&result->violations, &request->arena, &fault->violations);
     }
     return result->error;
 }
