@@ -35,6 +35,7 @@ void gs_command_free(struct gs_command *command) {
         break;
     case GS_COMMAND_READ:
         release_views(command->result.read.views, command->request.read.count);
+        gs_buffer_close(&command->result.read.entries);
         break;
     case GS_COMMAND_LIST:
         release_views(command->result.list.views, command->result.list.view_count);
@@ -45,7 +46,6 @@ void gs_command_free(struct gs_command *command) {
     default: /* everything is in the arena */
         break;
     }
-    gs_buffer_close(&command->json);
     gs_arena_close(&command->arena);
     free(command);
 }

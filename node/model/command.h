@@ -61,7 +61,6 @@ struct gs_command {
     int error;
     struct gs_problem problem; /* the details, if its code equals `error` */
     struct gs_home_shown home; /* with GS_EHOME: the unreachable region */
-    struct gs_buffer json;     /* the response of the kinds that return JSON */
 
     union {
         struct gs_conflicts_request conflicts;

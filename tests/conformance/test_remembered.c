@@ -101,7 +101,6 @@ static void start_a_job(struct scene *scene) {
     char id[GS_SYNC_ID_SIZE];
     memcpy(id, command->result.sync.id, sizeof id);
     command->request.sync = (struct gs_sync_request){.ask = GS_SYNC_CANCEL, .id = gs_slice_make(id, strlen(id))};
-    command->json.length = 0;
     core_ask(&scene->core, command);
     assert_int_equal(command->error, 0);
     gs_command_free(command);

@@ -5,6 +5,7 @@
 #include "node/core/core.h"
 #include "node/core/replica.h"
 #include "node/model/command.h"
+#include "node/model/render/render.h"
 #include "tests/simulation/checks.h"
 
 #include <stdio.h>
@@ -136,8 +137,10 @@ static char *ask(struct sim_world *world, struct sim_node *node, const struct gs
     if (command->error != 0) {
         sim_fail(world, "verify: a sync job is answered with %s", gs_error_name(command->error));
     } else {
-        text = calloc(1, command->json.length + 1);
-        memcpy(text, command->json.bytes, command->json.length);
+        struct gs_buffer json = {0};
+        gs_render_result(command, &json);
+        gs_buffer_byte(&json, '\0');
+        text = (char *)json.bytes;
     }
     gs_command_free(command);
     return text;

@@ -38,8 +38,7 @@ static char *ask_jobs(struct core_fixture *fixture, const struct gs_sync_request
     assert_int_equal(answered, 1);
     assert_int_equal(command->error, 0);
     *ret_result = command->result.sync;
-    char *text = calloc(1, command->json.length + 1);
-    memcpy(text, command->json.bytes, command->json.length);
+    char *text = strdup(core_json(command));
     gs_command_free(command);
     return text;
 }

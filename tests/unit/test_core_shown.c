@@ -112,7 +112,7 @@ static void test_entries_wait_for_the_disk(void **state) {
     assert_int_equal(answered, 0);
     core_store(fixture, 0);
     assert_int_equal(answered, 1);
-    char *json = copy_json(gs_slice_make(read->json.bytes, read->json.length));
+    char *json = copy_json(gs_slice_make(read->result.read.entries.bytes, read->result.read.entries.length));
     assert_string_equal(json, "{\"total\":1,\"entries\":[{\"rank\":1,\"member\":\"ada\",\"score\":2}]}");
     assert_int_equal(read->result.read.views[0]->json.length, 0);
     assert_true(read->result.read.views[0]->exists);

@@ -2,7 +2,9 @@
 #include "node/core/jobs/jobs.h"
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
+#include "node/core/show/report.h"
 #include "node/core/snapshot/bootstrap.h"
+#include "node/model/render/render.h"
 
 #include <globalstate/json_document.h>
 
@@ -91,6 +93,14 @@ static void write_difference(const struct gs_difference *difference, struct gs_b
     gs_json_end_object(out);
 }
 
+static void write_vector(const struct gs_core *core, const struct gs_vector *vector, struct gs_buffer *out) {
+    struct gs_arena arena = {0};
+    struct gs_report report = {.core = core, .arena = &arena};
+    gs_render_vector("vector", gs_report_vector(&report, vector), out);
+    out->failed = report.error != 0 ? report.error : out->failed;
+    gs_arena_close(&arena);
+}
+
 static void write_findings(const struct gs_core *core, const struct gs_sync_peer *peer, struct gs_buffer *out) {
     const struct gs_verify *last = peer->recheck.has_roots ? &peer->recheck : &peer->found;
     gs_json_uint(out, "rangesCompared", peer->found.ranges + peer->recheck.ranges);
@@ -98,8 +108,7 @@ static void write_findings(const struct gs_core *core, const struct gs_sync_peer
     gs_json_uint(out, "aggregatesRepaired", peer->found.repaired);
     write_digest("localDigest", last->has_roots, &last->ours, out);
     write_digest("remoteDigest", last->has_roots, &last->theirs, out);
-    gs_json_name(out, "vector");
-    gs_registry_write_vector(core, &last->cut, out);
+    write_vector(core, &last->cut, out);
     gs_json_raw(out, "statement",
                 last->has_roots ? gs_slice_make(last->statement.bytes, last->statement.length) : (struct gs_slice){0});
     gs_json_array(out, "differences");

@@ -5,9 +5,8 @@
 #include "node/core/core.h"
 #include "node/core/exchange/update.h"
 #include "node/core/replica.h"
+#include "node/core/show/report.h"
 #include "node/core/snapshot/behind.h"
-
-#include <globalstate/json_document.h>
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -411,14 +410,22 @@ static int cancel(struct gs_core *core, struct gs_job *job, struct gs_update *up
     return close_job(core, job);
 }
 
-static void write_list(const struct gs_core *core, struct gs_buffer *out) {
-    gs_json_object(out, NULL);
-    gs_json_array(out, "items");
-    for (uint32_t i = core->jobs.count; i > 0; i--) {
-        gs_job_write(core, core->jobs.jobs[i - 1], out);
+/* Copies the documents of `count` jobs into the result, the last job first. */
+static int report_jobs(const struct gs_core *core, struct gs_job *const *jobs, uint32_t count,
+                       struct gs_command *command) {
+    struct gs_report report = {.core = core, .arena = &command->arena};
+    struct gs_sync_result *result = &command->result.sync;
+    struct gs_buffer document = {0};
+    result->documents = gs_report_array(&report, count, sizeof *result->documents);
+    result->count = count;
+    for (uint32_t i = 0; result->documents != NULL && i < count; i++) {
+        document.length = 0;
+        gs_job_write(core, jobs[count - 1 - i], &document);
+        result->documents[i] = gs_report_slice(&report, gs_slice_make(document.bytes, document.length));
     }
-    gs_json_end_array(out);
-    gs_json_end_object(out);
+    int error = document.failed != 0 ? document.failed : report.error;
+    gs_buffer_close(&document);
+    return error;
 }
 
 int gs_jobs_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
@@ -428,8 +435,7 @@ int gs_jobs_command(struct gs_core *core, struct gs_command *command, struct gs_
     struct gs_job *job = NULL;
     int error = 0;
     if (request->ask == GS_SYNC_LIST) {
-        write_list(core, &command->json);
-        command->error = command->json.failed;
+        command->error = report_jobs(core, core->jobs.jobs, core->jobs.count, command);
         return gs_update_answer(update, command);
     }
     if (request->ask == GS_SYNC_START) {
@@ -441,8 +447,7 @@ int gs_jobs_command(struct gs_core *core, struct gs_command *command, struct gs_
     if (error == 0) {
         memcpy(result->id, job->id, sizeof result->id);
         result->over = !is_active(job);
-        gs_job_write(core, job, &command->json);
-        error = command->json.failed;
+        error = report_jobs(core, &job, 1, command);
     }
     command->error = error;
     error = gs_update_answer(update, command);

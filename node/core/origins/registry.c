@@ -6,8 +6,6 @@
 #include "node/core/replica.h"
 #include "node/model/render/document.h"
 
-#include <globalstate/json_document.h>
-
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -144,24 +142,6 @@ void gs_core_write_name(const struct gs_core *core, const gs_origin *origin, cha
     } else {
         snprintf(ret_name, size, "%s~%02x%02x", region, origin->bytes[0], origin->bytes[1]);
     }
-}
-
-static void write_member(const struct gs_core *core, const gs_origin *origin, uint64_t seq, struct gs_buffer *out) {
-    gs_json_open_text(out, NULL);
-    gs_registry_write_name(core, origin, out);
-    gs_json_close_key(out);
-    gs_json_uint(out, NULL, seq);
-}
-
-void gs_registry_write_vector(const struct gs_core *core, const struct gs_vector *vector, struct gs_buffer *out) {
-    gs_json_object(out, NULL);
-    for (uint32_t i = 0; i < vector->count; i++) {
-        const struct gs_origin_state *state = gs_registry_find(core, &vector->heads[i].origin);
-        if (state == NULL || !state->folded) {
-            write_member(core, &vector->heads[i].origin, vector->heads[i].seq, out);
-        }
-    }
-    gs_json_end_object(out);
 }
 
 static void write_name(const void *context, const gs_origin *origin, struct gs_buffer *out) {

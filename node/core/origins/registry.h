@@ -87,8 +87,6 @@ uint64_t gs_events_witnessed(const struct gs_origin_state *origin, const struct 
                              const gs_origin *of);
 /* Appends the origin's name as the API prints it: region, or region~XXXX for an earlier incarnation. */
 void gs_registry_write_name(const struct gs_core *core, const gs_origin *origin, struct gs_buffer *out);
-/* {"eu-west":12,…} of a version vector, without what is folded, and of an aggregate's context. */
-void gs_registry_write_vector(const struct gs_core *core, const struct gs_vector *vector, struct gs_buffer *out);
 /* gs_registry_write_name for document.h; borrows the core. */
 struct gs_namer gs_registry_namer(const struct gs_core *core);
 void gs_registry_close(struct gs_core *core);

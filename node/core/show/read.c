@@ -90,7 +90,7 @@ static int read_entries(struct gs_core *core, struct gs_command *command, struct
     if (command->error == 0 && command->result.read.views[0]->exists) {
         command->error = gs_aggregate_write_entries(aggregate, rules != NULL ? &rules->schema : NULL,
                                                     &command->request.read.entries_path, command->request.read.entries,
-                                                    &command->json, &command->problem);
+                                                    &command->result.read.entries, &command->problem);
     }
     if (cell != NULL) {
         cell->warm->loaded_mono_ms = 0;

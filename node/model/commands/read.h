@@ -28,8 +28,9 @@ struct gs_read_request {
 };
 
 struct gs_read_result {
-    struct gs_view **views; /* one reference for each key; an aggregate that was never written has a view, too */
-    uint8_t level;          /* the slowest source of any state: 1 memory, 2 Redis, 3 the store */
+    struct gs_buffer entries; /* with the request's `entries`: their JSON; owned by the command */
+    struct gs_view **views;   /* one reference for each key; an aggregate that was never written has a view, too */
+    uint8_t level;            /* the slowest source of any state: 1 memory, 2 Redis, 3 the store */
 };
 
 /* The core's private record of a read that waits for the aggregate's home (node/core/home/newest.c). */

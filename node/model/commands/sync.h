@@ -30,6 +30,10 @@ struct gs_sync_request {
 };
 
 struct gs_sync_result {
+    /* The jobs in the JSON form in which they are stored: all of them, newest first, for GS_SYNC_LIST, and otherwise
+     * one. */
+    struct gs_slice *documents;
+    uint32_t count;
     char id[GS_SYNC_ID_SIZE];
     bool over;           /* the job has come to an end */
     uint32_t bad_region; /* START, GS_EINVAL: the number of a region that is not another one of the trust file */

@@ -31,6 +31,21 @@ static void write_list(const struct gs_list_request *request, const struct gs_li
     gs_json_end_object(out);
 }
 
+static void write_jobs(const struct gs_sync_request *request, const struct gs_sync_result *result,
+                       struct gs_buffer *out) {
+    if (request->ask != GS_SYNC_LIST) {
+        gs_json_raw(out, NULL, result->documents[0]);
+        return;
+    }
+    gs_json_object(out, NULL);
+    gs_json_array(out, "items");
+    for (uint32_t i = 0; i < result->count; i++) {
+        gs_json_raw(out, NULL, result->documents[i]);
+    }
+    gs_json_end_array(out);
+    gs_json_end_object(out);
+}
+
 void gs_render_result(const struct gs_command *command, struct gs_buffer *out) {
     GS_ASSERT(command->error == 0);
     switch (command->kind) {
@@ -70,8 +85,10 @@ void gs_render_result(const struct gs_command *command, struct gs_buffer *out) {
         gs_json_text(out, "rightsTo", command->result.retire.heir);
         gs_json_end_object(out);
         break;
-    default:
-        gs_json_raw(out, NULL, gs_slice_make(command->json.bytes, command->json.length));
+    case GS_COMMAND_SYNC:
+        write_jobs(&command->request.sync, &command->result.sync, out);
         break;
+    default:
+        GS_ASSERT(!"the kind has no body of its own");
     }
 }

@@ -3,6 +3,7 @@
 #include "node/base/clock.h"
 #include "node/front/http/event_stream.h"
 #include "node/model/command.h"
+#include "node/model/render/render.h"
 #include "node/service/access/patterns.h"
 #include "node/service/access/session.h"
 
@@ -28,14 +29,19 @@ static bool look(struct gs_http_request *request, struct gs_buffer *shown, bool 
     command->request.sync.ask = GS_SYNC_GET;
     command->request.sync.id = request->target.segments[1];
     int error = gs_sync_call(request, command, &fault);
-    error = error != 0 ? error : gs_patterns_filter(request, &command->json);
-    struct gs_slice json = gs_slice_make(command->json.bytes, command->json.length);
+    struct gs_buffer job = {0};
+    if (error == 0) {
+        gs_render_result(command, &job);
+        error = job.failed != 0 ? job.failed : gs_patterns_filter(request, &job);
+    }
+    struct gs_slice json = gs_slice_make(job.bytes, job.length);
     *ret_over = command->result.sync.over;
     *ret_changed = gs_slice_compare(json, gs_slice_make(shown->bytes, shown->length)) != 0;
     if (error == 0 && *ret_changed) {
         shown->length = 0;
         gs_buffer_append(shown, json.bytes, json.length);
     }
+    gs_buffer_close(&job);
     gs_command_free(command);
     return error == 0 && shown->failed == 0;
 }

@@ -90,7 +90,7 @@ struct gs_view *gs_entries_read(struct gs_http_request *request, struct gs_slice
     if (error == 0) {
         view = gs_view_retain(command->result.read.views[0]);
         *ret_level = command->result.read.level;
-        gs_buffer_append(out, command->json.bytes, command->json.length);
+        gs_buffer_append(out, command->result.read.entries.bytes, command->result.read.entries.length);
     }
     gs_command_free(command);
     return view;
