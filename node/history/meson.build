@@ -9,7 +9,7 @@ past_lib = static_library(
     'rollback_bounded.c', 'rollback_pick.c', 'rollback_plan.c',
   ),
   include_directories: [public_include, root_include],
-  dependencies: [core, gossip, crdt],
+  dependencies: [base, model, gossip, crdt],
 )
 history_lib = static_library(
   'gs_history',

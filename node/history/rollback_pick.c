@@ -4,9 +4,9 @@
  * back, by operations of an origin that nobody has, which later events merge with as with any region's. A later event
  * that builds on what goes (it overwrote that, or took it away) is done once more as it was asked for: what it wanted
  * is there, whatever it found. */
-#include "node/core/write/spend.h"
 #include "node/history/rollback_bounded.h"
 #include "node/history/rollback_planning.h"
+#include "node/model/commands/write.h"
 
 #include <globalstate/rights.h>
 

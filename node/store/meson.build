@@ -109,12 +109,12 @@ store_lib = static_library(
   sqlite_migrations,
   postgresql_migrations,
   include_directories: root_include,
-  dependencies: [core, gossip, crdt, sqlite, libpq, dependency('threads')],
+  dependencies: [base, model, gossip, crdt, sqlite, libpq, dependency('threads')],
 )
 store = declare_dependency(
   link_with: store_lib,
   include_directories: root_include,
-  dependencies: [core, gossip, crdt, sqlite, libpq, dependency('threads')],
+  dependencies: [base, model, gossip, crdt, sqlite, libpq, dependency('threads')],
 )
 
 libuv = dependency('libuv')

@@ -1,7 +1,7 @@
 #include "node/verdicts/survivors.h"
 
-#include "node/core/write/spend.h"
 #include "node/history/rollback_planning.h"
+#include "node/model/commands/write.h"
 
 enum { PAGE = 128 };
 

@@ -1,4 +1,4 @@
-/* Which states are kept beside the log (exchange/keep.h), and when. */
+/* Which states are kept beside the log (node/model/keep.h), and when. */
 #ifndef GS_NODE_CORE_LOG_KEEPING_H
 #define GS_NODE_CORE_LOG_KEEPING_H
 

@@ -1,4 +1,4 @@
-/* When records may go (exchange/truncation.h). */
+/* When records may go (node/model/truncation.h). */
 #ifndef GS_NODE_CORE_LOG_TRUNCATE_H
 #define GS_NODE_CORE_LOG_TRUNCATE_H
 

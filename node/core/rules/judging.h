@@ -27,7 +27,7 @@ struct gs_judging {
     uint64_t next_position;    /* ... once `position` has reached this; 0: none is chosen */
 };
 
-/* Fills in `command->request.origins.verdicts` (exchange/verdicts.h) and answers the command. 0 or GS_ENOMEM. */
+/* Fills in `command->request.origins.verdicts` (node/model/verdicts.h) and answers the command. 0 or GS_ENOMEM. */
 int gs_judging_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 /* Copies the note GS_NOTE_VERDICTS. 0 or GS_ENOMEM. */
 int gs_judging_restore(struct gs_judging *judging, struct gs_slice bytes);

@@ -11,9 +11,6 @@
 
 #include "node/model/command.h"
 
-/* The event in which a region gives up its share of counters that were dropped. */
-#define GS_SPENT_EVENT_TYPE "gs.rights.spent"
-
 struct gs_cell;
 struct gs_core;
 struct gs_update;

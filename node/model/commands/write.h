@@ -50,6 +50,9 @@ struct gs_write_change {
 /* Where named subscriptions stand: node/service/subscriptions/queues.h. */
 #define GS_SUBSCRIPTION_TYPE "gs.subscription"
 
+/* The event in which a region gives up its rights of dropped counters: node/core/write/spend.h. */
+#define GS_SPENT_EVENT_TYPE "gs.rights.spent"
+
 /* One event to be. */
 struct gs_write {
     struct gs_slice event_type;
