@@ -29,6 +29,13 @@ PURE = {
 }
 COMMANDS = {"v?f?printf|f?puts": "passes users' control characters to the terminal; use node/runtime/logging/terminal.h"}
 ASSERT = "vanishes with NDEBUG; return a GS_E… code, or use GS_ASSERT for a precondition (static_assert is welcome)"
+JSON_WRITERS = r"gs_json_(?!parse)\w+|gs_render_\w+|gs_document_write\w*|gs_\w+_write_(?:json|entries)"
+# node/model/render/README.md gives the reason for each of these.
+JSON_IN_CORE = tuple(
+    f"node/core/{name}.c"
+    for name in ("state/cell_view", "volatile/cells", "show/read", "jobs/job_json", "compare/verify",
+                 "compare/field_diff", "show/books", "rules/checks")
+)
 
 
 def check(tree):
@@ -38,6 +45,8 @@ def check(tree):
             bans.update(PURE)
         if path.startswith("node/cli/"):
             bans.update(COMMANDS)
+        if path.startswith("node/core/") and path not in JSON_IN_CORE:
+            bans[JSON_WRITERS] = "the core returns data; write JSON in node/model/render"
         if not path.startswith("tests/"):
             bans["assert"] = ASSERT
         for names, instead in bans.items():

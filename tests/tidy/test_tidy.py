@@ -167,6 +167,15 @@ class Calls(Sample):
             self.setUp()
             self.expect_source("gossip/transport_uv.c", self.in_function(call))
 
+    def test_json_in_the_core(self):
+        for call in ("gs_json_uint(a, b, 1)", "gs_render_result(a, b)", "gs_document_write(a, b, c)"):
+            self.setUp()
+            self.expect_source("node/core/bad.c", self.in_function(call), "node/core/bad.c:2: banned-call")
+        for path, call in (("node/core/good.c", "gs_json_parse(a)"), ("node/core/show/books.c", "gs_json_null(a, b)"),
+                           ("node/model/good.c", "gs_json_null(a, b)")):
+            self.setUp()
+            self.expect_source(path, self.in_function(call))
+
     def test_assert(self):
         self.expect_source("node/runtime/bad.c", self.in_function("assert(a)"), "node/runtime/bad.c:2: banned-call")
         self.setUp()
