@@ -19,7 +19,6 @@
 #include "node/runtime/loop/node.h"
 #include "node/runtime/loop/priority.h"
 #include "node/script/script.h"
-#include "node/service/subscriptions/queues.h"
 #include "node/store/audit/audit.h"
 #include "node/store/store.h"
 
@@ -52,6 +51,7 @@ struct service {
     struct gs_leftovers leftovers;
     uv_work_t http_stop;
     struct gs_node *node;
+    struct gs_service *api;
     struct gs_http_server *http;
     struct gs_stream_server *streams; /* NULL: there are none */
     struct gs_audit *audit;
@@ -145,7 +145,9 @@ static void on_node_closed(void *context) {
 static void stop_http(uv_work_t *work) {
     struct service *service = work->data;
     gs_stream_server_stop(service->streams);
+    gs_service_stop(service->api);
     gs_http_server_stop(service->http);
+    gs_service_free(service->api);
     gs_finding_end(service->finding);
 }
 
@@ -154,6 +156,7 @@ static void on_http_stopped(uv_work_t *work, int status) {
     (void)status;
     service->streams = NULL;
     service->http = NULL;
+    service->api = NULL;
     gs_node_stop(service->node, on_node_closed, service);
 }
 
@@ -222,7 +225,7 @@ static void reload_keys(struct service *service) {
     struct gs_problem problem = {0};
     int error = gs_token_keys_read(&service->config, &keys, &problem);
     if (error == 0) {
-        error = gs_http_server_set_keys(service->http, &keys.auth, &problem);
+        error = gs_service_set_keys(service->api, &keys.auth, &problem);
     }
     if (error != 0) {
         gs_log(GS_LOG_ERROR, "token_keys_refused", "the token keys were not reloaded: %s", problem.detail);
@@ -388,16 +391,17 @@ static int start_http(struct service *service, struct gs_problem *problem) {
     const struct gs_serve_config *config = &service->config;
     struct gs_token_keys keys;
     int error = gs_token_keys_read(config, &keys, problem);
-    struct gs_http_config http = {
-        .listen = config->server_addr,
-        .threads = config->http_threads,
+    struct gs_http_config http = {.listen = config->server_addr, .threads = config->http_threads};
+    struct gs_service_config api = {
+        .waits_max = gs_http_waits_max(&http),
+        .retention = &config->retention,
         .address_rate = config->rate_address,
         .subject_rate = config->rate_subject,
         .trusted_proxies = config->trusted_proxies,
         .cors_origins = config->cors_origins,
         .log = (enum gs_access_log_level)config->http_log,
         .auth = keys.auth,
-        .priority = service->request_priority,
+        .priority = &service->request_priority,
         .region = config->region,
         .version = GS_VERSION,
         .commit = gs_commit,
@@ -407,15 +411,16 @@ static int start_http(struct service *service, struct gs_problem *problem) {
     if (error == 0) {
         error = gs_audit_open(config->database_url, config->data_dir, config->audit_days * DAY_MS, &service->audit,
                               problem);
-        http.audit = service->audit;
+        api.audit = service->audit;
     }
     if (error == 0) {
         start_finding(service);
-        http.finding = service->finding;
-        error = gs_http_server_start(&http, &service->http, problem);
+        api.finding = service->finding;
+        error = gs_service_new(&api, &service->api, problem);
     }
     if (error == 0) {
-        gs_queues_set_retention(gs_http_server_context(service->http)->queues, &config->retention);
+        http.service = service->api;
+        error = gs_http_server_start(&http, &service->http, problem);
     }
     gs_token_keys_close(&keys);
     return error;
@@ -438,14 +443,14 @@ static void start_streams(struct service *service) {
     }
     write_stream_address(config, address, sizeof address);
     const struct gs_stream_config stream = {.listen = config->stream_addr[0] != '\0' ? config->stream_addr : address,
-                                            .http = gs_http_server_context(service->http),
+                                            .http = service->api,
                                             .clients = config->stream_clients};
     if (gs_stream_server_start(&stream, &service->streams, &problem) != 0) {
         gs_log(GS_LOG_WARNING, "no_streams",
                "live streams over WebSocket are unavailable: %s; set STREAM_ADDR to another address", problem.detail);
         return;
     }
-    atomic_store(&stream.http->stream_port, gs_stream_server_port(service->streams));
+    gs_service_set_stream_port(service->api, gs_stream_server_port(service->streams));
     gs_log(GS_LOG_INFO, "streams", "live streams over WebSocket on %s (port %u)", stream.listen,
            gs_stream_server_port(service->streams));
 }

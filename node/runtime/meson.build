@@ -34,6 +34,7 @@ serve_lib = static_library(
     'health/process.c',
     'gateway/public_types.c',
     'gateway/renames.c',
+    'gateway/signal.c',
     'jobs/purger.c',
     'repair/rebuilder.c',
     'idempotency/request_keeper.c',

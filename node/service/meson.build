@@ -1,8 +1,7 @@
-# The HTTP server. The core and the gateway it calls (command.h, view.h, gateway.h) are linked by the executable.
-civetweb = cc.find_library('civetweb', has_headers: 'civetweb.h')
+# The service. The executable links the core and the gateway that it calls.
 threads = dependency('threads')
 # What routes do, and what the API's document says of them. A new route is a line in each.
-http_route_sources = files(
+service_route_sources = files(
   'admin/analytics.c',
   'admin/audit_list.c',
   'admin/bans.c',
@@ -55,7 +54,7 @@ http_route_sources = files(
   'rules/violations.c',
   'state/writing.c',
 )
-http_route_documents = files(
+service_route_documents = files(
   'admin/analytics.yaml',
   'admin/audit.yaml',
   'admin/bans.yaml',
@@ -89,55 +88,51 @@ subdir('openapi')
 # The document as it is served, and what the program needs of it: handlers.h and the table of routes.
 openapi_document = custom_target(
   'openapi',
-  command: [find_program('python3'), openapi_assembler, '@OUTPUT@', openapi_parts, http_route_documents],
-  depend_files: [openapi_parts, http_route_documents, openapi_tools],
+  command: [find_program('python3'), openapi_assembler, '@OUTPUT@', openapi_parts, service_route_documents],
+  depend_files: [openapi_parts, service_route_documents, openapi_tools],
   output: ['openapi.json', 'openapi_document.c', 'handlers.h', 'routes.c'],
 )
-http_lib = static_library(
-  'gs_http',
+service_lib = static_library(
+  'gs_service',
   files(
+    'access/access_log.c',
+    'access/address.c',
     'access/audit.c',
   'access/audit_filter.c',
   'access/patterns.c',
     'access/audit_reason.c',
+    'access/caller.c',
     'access/causal.c',
     'access/client.c',
+    'access/cors.c',
+    'access/handshake.c',
     'access/keyring.c',
     'access/rate_limit.c',
-    'access/session.c',
     'access/tickets.c',
-    '../front/http/access_log.c',
-    '../front/http/address.c',
-    '../front/http/connections.c',
-    '../front/http/cors.c',
-    '../front/http/event_stream.c',
-    '../front/http/fault.c',
-    '../front/http/framing.c',
-    '../front/http/futex_slots.c',
-    '../front/http/ipv6_door.c',
-    '../front/http/listen.c',
-    '../front/http/metrics.c',
-    '../front/http/problem.c',
-    '../front/http/recycler.c',
-    '../front/http/request.c',
-    '../front/http/response.c',
-    '../front/http/server.c',
-    '../front/http/sockets.c',
-    '../front/http/target.c',
-    '../front/http/watchdog.c',
-    'state/entries.c',
+    'request/disk_pool.c',
+    'request/event_stream.c',
+    'request/fault.c',
     'request/fields.c',
     'request/json_walk.c',
+    'request/metrics.c',
     'request/outline.c',
+    'request/problem.c',
     'request/query.c',
     'request/query_patterns.c',
+    'request/request.c',
+    'request/response.c',
+    'request/steps.c',
+    'request/target.c',
+    'request/view.c',
     'router.c',
-  ) + http_route_sources + [openapi_document[1], openapi_document[2], openapi_document[3]],
+    'service.c',
+    'state/entries.c',
+  ) + service_route_sources + [openapi_document[1], openapi_document[2], openapi_document[3]],
   include_directories: [public_include, root_include],
-  dependencies: [auth, crdt, dashboard, gossip, history, insight, subscriptions, civetweb, sodium, threads],
+  dependencies: [auth, base, crdt, dashboard, gossip, history, insight, subscriptions, sodium, threads],
 )
-http = declare_dependency(
-  link_with: http_lib,
+service = declare_dependency(
+  link_with: service_lib,
   include_directories: root_include,
-  dependencies: [auth, crdt, dashboard, gossip, history, insight, subscriptions, civetweb, sodium, threads],
+  dependencies: [auth, base, crdt, dashboard, gossip, history, insight, subscriptions, sodium, threads],
 )

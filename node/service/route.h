@@ -1,25 +1,21 @@
 /* A route, as the API's document has it: node/service/openapi/routes.py makes the table at build time. */
-#ifndef GS_NODE_HTTP_ROUTE_H
-#define GS_NODE_HTTP_ROUTE_H
+#ifndef GS_NODE_SERVICE_ROUTE_H
+#define GS_NODE_SERVICE_ROUTE_H
 
-#include "node/front/http/response.h"
-
-/* Fills in `response` and returns 0, or returns a code with `fault` filled in. The query has been checked. */
-typedef int (*gs_http_handler_fn)(struct gs_http_request *request, struct gs_http_response *response,
-                                  struct gs_http_fault *fault);
+#include "node/service/request/request.h"
 
 enum gs_query_form {
     GS_QUERY_TEXT,
     GS_QUERY_INTEGER,         /* `min` to `max`, at most 18 digits */
     GS_QUERY_SCORE,           /* any integer of 64 bits */
     GS_QUERY_WORD,            /* one of those in `wanted`, blanks between */
-    GS_QUERY_PATTERN,         /* as gs_http_query_patterns[pattern] has it */
+    GS_QUERY_PATTERN,         /* as gs_route_patterns[pattern] has it */
     GS_QUERY_TIME,            /* as gs_time_parse reads it */
     GS_QUERY_VERSION_OR_TIME, /* an integer, or a time */
 };
 
 /* A query parameter. */
-struct gs_http_query {
+struct gs_query_parameter {
     const char *name;
     enum gs_query_form form;
     bool repeatable;
@@ -41,26 +37,26 @@ enum gs_pattern_policy {
     GS_PATTERNS_PUBLIC        /* it needs no token */
 };
 
-struct gs_http_route {
-    uint32_t methods; /* of enum gs_http_method */
+struct gs_route {
+    uint32_t methods; /* of enum gs_method */
     const char *path; /* "{}" stands for any one segment */
     uint32_t scopes;  /* one of these is needed; 0: no token either */
     bool takes_body;  /* a body is read before the handler is called */
     bool may_lack_it; /* without a body the handler gets an empty object */
     enum gs_pattern_policy patterns;
     const char *const *filters; /* `x-filter`: JSON Pointers with "*" for any element; ends with NULL, or is NULL */
-    const struct gs_http_query *parameters;
+    const struct gs_query_parameter *parameters;
     size_t parameter_count;
-    gs_http_handler_fn handle;
+    gs_step_fn handle; /* the first step; the query has been checked */
 };
 
 /* All of them; the first that fits a path and a method answers. */
-extern const struct gs_http_route gs_http_routes[];
-extern const size_t gs_http_route_count;
+extern const struct gs_route gs_routes[];
+extern const size_t gs_route_count;
 /* Every status that an answer may have, smallest first. */
-extern const uint16_t gs_http_codes[];
-extern const size_t gs_http_code_count;
+extern const uint16_t gs_status_codes[];
+extern const size_t gs_status_code_count;
 /* Extended regular expressions of POSIX; the last is NULL. */
-extern const char *const gs_http_query_patterns[];
+extern const char *const gs_route_patterns[];
 
 #endif

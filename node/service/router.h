@@ -1,10 +1,13 @@
-/* Finds the route of a request, and leads the request through everything that routes have in common. */
-#ifndef GS_NODE_HTTP_ROUTER_H
-#define GS_NODE_HTTP_ROUTER_H
+/* The router: finds the route of a request, and leads the request through the checks that all routes share. */
+#ifndef GS_NODE_SERVICE_ROUTER_H
+#define GS_NODE_SERVICE_ROUTER_H
 
 #include "node/service/route.h"
 
-/* Answers one request from its head to its last byte. Returns the status. */
-int gs_http_route_request(struct gs_http_context *context, struct mg_connection *connection);
+/* The first step of every request. */
+int gs_router_dispatch(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
+
+/* Adds the header Allow if the request was rejected for its method. */
+void gs_router_write_allow(struct gs_request *request);
 
 #endif

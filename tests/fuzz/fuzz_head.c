@@ -3,7 +3,7 @@
 #include "tests/fuzz/fuzz.h"
 
 #include "node/front/http/framing.h"
-#include "node/front/http/target.h"
+#include "node/service/request/target.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -148,16 +148,16 @@ static void require_unambiguous(const char *text, size_t size, const struct gs_h
 
 static void check_target(const struct mg_request_info *info) {
     struct gs_arena arena = {0};
-    struct gs_http_target target;
-    struct gs_http_fault fault = {0};
+    struct gs_target target;
+    struct gs_fault fault = {0};
     char *path = strdup(info->local_uri_raw);
     FUZZ_REQUIRE(path != NULL);
     char *query = strchr(path, '?');
     if (query != NULL) {
         *query++ = '\0';
     }
-    if (path[0] == '/' && gs_http_target_parse(path, query, &arena, &target, &fault) == 0) {
-        FUZZ_REQUIRE(target.segment_count >= 1 && target.segment_count <= GS_HTTP_SEGMENTS_MAX);
+    if (path[0] == '/' && gs_target_parse(path, query, &arena, &target, &fault) == 0) {
+        FUZZ_REQUIRE(target.segment_count >= 1 && target.segment_count <= GS_SEGMENTS_MAX);
         for (uint32_t i = 0; i < target.segment_count; i++) {
             struct gs_slice segment = target.segments[i];
             FUZZ_REQUIRE(segment.length == 0 || memchr(segment.bytes, '\0', segment.length) == NULL);
@@ -182,7 +182,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     char *text = calloc(1, size + SLACK);
     struct mg_request_info info = {0};
     struct gs_http_framing framing;
-    struct gs_http_fault fault = {0};
+    struct gs_fault fault = {0};
     FUZZ_REQUIRE(text != NULL);
     memcpy(text, raw, size);
     if (cut(text, &info) && gs_http_framing_check(&info, &framing, &fault) == 0) {

@@ -21,7 +21,7 @@ build_library() {
     flock 9
     local http=$root/node/front/http
     local -a sources=("$root/crdt" "$root/gossip" "$root/node/auth" "$root/node/sheet"
-        "$http/framing.c" "$http/target.c" "$http/fault.c")
+        "$http/framing.c" "$root/node/service/request/target.c" "$root/node/service/request/fault.c")
     local -a inputs=("${sources[@]}" "$root/include" "$root/tests/fuzz/run.sh")
     if [[ -f $out/library.a && -z $(find "${inputs[@]}" -newer "$out/library.a" -name '*.[chs]*') ]]; then
         return 0

@@ -259,6 +259,28 @@ void gs_gateway_call(struct gs_gateway *gateway, struct gs_command *command) {
     pthread_mutex_unlock(&gateway->lock);
 }
 
+bool gs_gateway_submit(struct gs_gateway *gateway, struct gs_command *command, struct gs_pending_command *pending) {
+    gs_gateway_call(gateway, command);
+    pending->done(pending->context);
+    return true;
+}
+
+bool gs_gateway_must_recall(struct gs_gateway *gateway, const struct gs_command *command) {
+    (void)gateway, (void)command;
+    return false;
+}
+
+void gs_gateway_recall(struct gs_gateway *gateway, struct gs_command *command) {
+    (void)gateway, (void)command;
+    abort();
+}
+
+struct gs_view *gs_gateway_cached_view(struct gs_gateway *gateway, struct gs_slice type, struct gs_slice id,
+                                       const struct gs_view_fields *fields) {
+    (void)gateway, (void)type, (void)id, (void)fields;
+    return NULL;
+}
+
 struct gs_view *gs_gateway_view(struct gs_gateway *gateway, struct gs_slice type, struct gs_slice id, int *ret_error) {
     uint8_t level = 0;
     return gs_gateway_view_from(gateway, type, id, &(struct gs_view_fields){.count = 0}, &level, ret_error);

@@ -10,6 +10,7 @@
 #include "node/front/http/server.h"
 #include "node/history/finding.h"
 #include "node/service/route.h"
+#include "node/store/audit/audit.h"
 #include "tests/support/fake_gateway.h"
 
 #include <sodium.h>
@@ -20,6 +21,7 @@
 
 struct options {
     struct gs_http_config http;
+    struct gs_service_config service;
     uint8_t public_key[GS_JWT_PUBLIC_KEY_SIZE];
 };
 
@@ -28,12 +30,13 @@ static bool set_key(struct options *options, const char *hex) {
     if (sodium_hex2bin(options->public_key, sizeof options->public_key, hex, strlen(hex), NULL, &length, NULL) != 0) {
         return false;
     }
-    options->http.auth.public_key = gs_slice_make(options->public_key, length);
+    options->service.auth.public_key = gs_slice_make(options->public_key, length);
     return true;
 }
 
 static bool set_option(struct options *options, const char *name, size_t length, const char *value) {
     struct gs_http_config *http = &options->http;
+    struct gs_service_config *service = &options->service;
 #define IS(text) (strlen(text) == length && memcmp(name, text, length) == 0)
     if (IS("listen")) {
         http->listen = value;
@@ -44,25 +47,25 @@ static bool set_option(struct options *options, const char *name, size_t length,
     } else if (IS("idle-timeout")) {
         http->idle_timeout_ms = (uint32_t)strtoul(value, NULL, 10);
     } else if (IS("rate-address")) {
-        http->address_rate = (uint32_t)strtoul(value, NULL, 10);
+        service->address_rate = (uint32_t)strtoul(value, NULL, 10);
     } else if (IS("rate-subject")) {
-        http->subject_rate = (uint32_t)strtoul(value, NULL, 10);
+        service->subject_rate = (uint32_t)strtoul(value, NULL, 10);
     } else if (IS("trusted-proxies")) {
-        http->trusted_proxies = value;
+        service->trusted_proxies = value;
     } else if (IS("cors-origins")) {
-        http->cors_origins = value;
+        service->cors_origins = value;
     } else if (IS("log")) {
-        http->log = strcmp(value, "all") == 0 ? GS_ACCESS_LOG_ALL : GS_ACCESS_LOG_ERRORS;
+        service->log = strcmp(value, "all") == 0 ? GS_ACCESS_LOG_ALL : GS_ACCESS_LOG_ERRORS;
     } else if (IS("secret")) {
-        http->auth.secret = gs_slice_make(value, strlen(value));
+        service->auth.secret = gs_slice_make(value, strlen(value));
     } else if (IS("public-key")) {
         return set_key(options, value);
     } else if (IS("issuer")) {
-        http->auth.issuer = value;
+        service->auth.issuer = value;
     } else if (IS("audience")) {
-        http->auth.audience = value;
+        service->auth.audience = value;
     } else if (IS("auth")) {
-        http->auth.off = strcmp(value, "off") == 0;
+        service->auth.off = strcmp(value, "off") == 0;
     } else {
         return false;
     }
@@ -72,8 +75,8 @@ static bool set_option(struct options *options, const char *name, size_t length,
 
 static void describe_routes(void) {
     printf("{\"routes\":[");
-    for (size_t i = 0; i < gs_http_route_count; i++) {
-        const struct gs_http_route *route = &gs_http_routes[i];
+    for (size_t i = 0; i < gs_route_count; i++) {
+        const struct gs_route *route = &gs_routes[i];
         printf("%s{\"methods\":%u,\"path\":\"%s\",\"scope\":\"%s\",\"body\":%s,\"parameters\":\"", i > 0 ? "," : "",
                (unsigned)route->methods, route->path, route->scopes != 0 ? gs_scope_name(route->scopes) : "",
                route->takes_body ? "true" : "false");
@@ -87,7 +90,7 @@ static void describe_routes(void) {
 static void describe_codes(void) {
     static const int codes[] = {
 #define CODE(id, ...) id,
-        GS_ERROR_TABLE(CODE) GS_HTTP_FAULT_TABLE(CODE)
+        GS_ERROR_TABLE(CODE) GS_FAULT_TABLE(CODE)
 #undef CODE
     };
     printf("],\"codes\":[");
@@ -104,7 +107,8 @@ int main(int argc, char **argv) {
         describe_codes();
         return 0;
     }
-    struct options options = {.http = {.listen = "127.0.0.1:0", .threads = 32, .region = argc > 1 ? argv[1] : ""}};
+    struct options options = {.http = {.listen = "127.0.0.1:0", .threads = 32},
+                              .service = {.region = argc > 1 ? argv[1] : ""}};
     for (int i = 2; i < argc; i++) {
         const char *equals = strchr(argv[i], '=');
         if (equals == NULL || !set_option(&options, argv[i], (size_t)(equals - argv[i]), equals + 1)) {
@@ -114,21 +118,24 @@ int main(int argc, char **argv) {
     }
     struct gs_problem problem = {0};
     struct gs_http_server *server = NULL;
-    options.http.gateway = fake_gateway_new(options.http.region);
-    if (gs_audit_open("memory:", NULL, 0, &options.http.audit, &problem) != 0) {
+    options.service.waits_max = gs_http_waits_max(&options.http);
+    options.service.gateway = fake_gateway_new(options.service.region);
+    if (gs_audit_open("memory:", NULL, 0, &options.service.audit, &problem) != 0) {
         fprintf(stderr, "%s\n", problem.detail);
         return 3;
     }
-    if (options.http.gateway != NULL &&
-        gs_finding_start(NULL, gs_gateway_history(options.http.gateway), &options.http.finding, &problem) != 0) {
+    if (options.service.gateway != NULL &&
+        gs_finding_start(NULL, gs_gateway_history(options.service.gateway), &options.service.finding, &problem) != 0) {
         fprintf(stderr, "%s\n", problem.detail);
         return 3;
     }
-    if (options.http.gateway == NULL || gs_http_server_start(&options.http, &server, &problem) != 0) {
+    if (options.service.gateway == NULL || gs_service_new(&options.service, &options.http.service, &problem) != 0 ||
+        gs_http_server_start(&options.http, &server, &problem) != 0) {
         fprintf(stderr, "%s: %s\n", gs_error_name(problem.code), problem.detail);
-        gs_finding_end(options.http.finding);
-        if (options.http.gateway != NULL) {
-            fake_gateway_free(options.http.gateway);
+        gs_service_free(options.http.service);
+        gs_finding_end(options.service.finding);
+        if (options.service.gateway != NULL) {
+            fake_gateway_free(options.service.gateway);
         }
         return 3;
     }
@@ -137,9 +144,11 @@ int main(int argc, char **argv) {
     char byte;
     while (read(STDIN_FILENO, &byte, 1) > 0) {
     }
+    gs_service_stop(options.http.service);
     gs_http_server_stop(server);
-    gs_finding_end(options.http.finding);
-    gs_audit_close(options.http.audit);
-    fake_gateway_free(options.http.gateway);
+    gs_service_free(options.http.service);
+    gs_finding_end(options.service.finding);
+    gs_audit_close(options.service.audit);
+    fake_gateway_free(options.service.gateway);
     return 0;
 }

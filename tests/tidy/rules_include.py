@@ -14,7 +14,7 @@ ADAPTERS = {
     "sqlite3.h": ("node/store/",),
     "libpq-fe.h": ("node/store/",),
     "hiredis/": ("node/cache/",),
-    "civetweb.h": ("node/front/http/", "node/service/"),
+    "civetweb.h": ("node/front/http/",),
     "curl/": ("clients/c/", "node/cli/", "node/runtime/jobs/purger.c", "node/runtime/config/url.c"),
     "lua.h": ("node/script/",),
     "lauxlib.h": ("node/script/",),

@@ -144,7 +144,7 @@ unit_tests = [
   ['last_run', files('test_last_run.c'), [serve]],
   ['old_requests', files('test_old_requests.c'), [serve]],
   ['rate_limit', files('test_rate_limit.c', '../../node/service/access/rate_limit.c'), [crdt, sodium, dependency('threads')]],
-  ['query', files('test_query.c', '../../node/service/request/query.c', '../../node/service/request/query_patterns.c', '../../node/front/http/target.c', '../../node/front/http/fault.c'), [history, crdt, auth]],
+  ['query', files('test_query.c', '../../node/service/request/query.c', '../../node/service/request/query_patterns.c', '../../node/service/request/target.c', '../../node/service/request/fault.c'), [history, crdt, auth]],
   ['client_json', files('test_client_json.c'), [client]],
   ['json_walk', files('test_json_walk.c', '../../node/service/request/json_walk.c'), [crdt]],
   ['jwt', files('test_jwt.c'), [auth]],

@@ -1,6 +1,7 @@
 /* Query parameters against a route's table: every form, what is missing, unknown, and there twice. */
-#include "node/front/http/text.h"
+#include "node/service/context.h"
 #include "node/service/request/query.h"
+#include "node/service/request/text.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -8,9 +9,9 @@
 
 #include <cmocka.h>
 
-const char *const gs_http_query_patterns[] = {"^v[1-9][0-9]{0,17}$", "^(now|[0-9]{1,3})?$", NULL};
+const char *const gs_route_patterns[] = {"^v[1-9][0-9]{0,17}$", "^(now|[0-9]{1,3})?$", NULL};
 
-static const struct gs_http_query parameters[] = {
+static const struct gs_query_parameter parameters[] = {
     {.name = "limit", .form = GS_QUERY_INTEGER, .min = 1, .max = 1000, .absent = 100},
     {.name = "order", .form = GS_QUERY_WORD, .wanted = "asc desc"},
     {.name = "cursor", .form = GS_QUERY_PATTERN, .pattern = 0, .wanted = "`next`"},
@@ -20,20 +21,20 @@ static const struct gs_http_query parameters[] = {
     {.name = "type", .repeatable = true},
     {.name = "key", .required = true},
 };
-static const struct gs_http_route route = {.parameters = parameters,
-                                           .parameter_count = sizeof parameters / sizeof parameters[0]};
+static const struct gs_route route = {.parameters = parameters,
+                                      .parameter_count = sizeof parameters / sizeof parameters[0]};
 
 struct fixture {
-    struct gs_http_context context;
-    struct gs_http_request request;
+    struct gs_service context;
+    struct gs_request request;
 };
 
 static int check(struct fixture *fixture, const char *query, const char **ret_field) {
-    static struct gs_http_fault fault;
-    fault = (struct gs_http_fault){0};
+    static struct gs_fault fault;
+    fault = (struct gs_fault){0};
     gs_arena_close(&fixture->request.arena);
-    fixture->request = (struct gs_http_request){.context = &fixture->context, .route = &route};
-    assert_int_equal(gs_http_target_parse("/x", query, &fixture->request.arena, &fixture->request.target, &fault), 0);
+    fixture->request = (struct gs_request){.service = &fixture->context, .route = &route};
+    assert_int_equal(gs_target_parse("/x", query, &fixture->request.arena, &fixture->request.target, &fault), 0);
     int error = gs_query_check(&fixture->request, &fault);
     assert_int_equal(error, fault.problem.code);
     *ret_field = fault.problem.field;
@@ -42,7 +43,7 @@ static int check(struct fixture *fixture, const char *query, const char **ret_fi
 
 static void test_good(void **state) {
     struct fixture *fixture = *state;
-    const struct gs_http_request *request = &fixture->request;
+    const struct gs_request *request = &fixture->request;
     const char *field = NULL;
     assert_int_equal(check(fixture, "key=&type=a+%2B&type=b&order=desc&cursor=v7&since=&from=12&at=10000", &field), 0);
     assert_int_equal(gs_query_uint(request, "limit"), 100);
@@ -81,7 +82,7 @@ static void test_bad(void **state) {
         {"key=k&at=noon", "at", GS_EINVAL},
         {"key=k&from=v1", "from", GS_EINVAL},
         {"key=k&colour=red", "", GS_EINVAL},
-        {"key=k&limit=1&limit=1", "", GS_HTTP_EREQUEST},
+        {"key=k&limit=1&limit=1", "", GS_EREQUEST},
         {"limit=1", "key", GS_EINVAL},
         {"", "key", GS_EINVAL},
     };

@@ -25,7 +25,7 @@ static inline uint32_t gs_connections_reserve(uint32_t threads) {
 }
 
 /* One connection: the first member of its session. */
-struct gs_http_connection { /* CivetWeb's user data of a connection begins with it (access/session.h) */
+struct gs_http_connection {
     struct gs_http_connection *next, *previous;
     struct gs_peer peer;
     atomic_bool known;           /* who `peer` is */

@@ -7,7 +7,7 @@
 #ifndef GS_NODE_HTTP_FRAMING_H
 #define GS_NODE_HTTP_FRAMING_H
 
-#include "node/front/http/fault.h"
+#include "node/service/request/fault.h"
 
 #include <globalstate/memory.h>
 
@@ -30,12 +30,8 @@ struct gs_http_framing {
     bool expects_continue;
 };
 
-/* 0, or a GS_HTTP_E… code with the fault filled in; the connection must then be closed. */
+/* 0, or a fault code with the fault filled in; the connection must then be closed. */
 int gs_http_framing_check(const struct mg_request_info *info, struct gs_http_framing *ret_framing,
-                          struct gs_http_fault *fault);
-
-/* The only value of a header: NULL bytes if absent. Two of them: GS_HTTP_EREQUEST. */
-int gs_http_header_single(const struct mg_request_info *info, const char *name, struct gs_slice *ret_value,
-                          struct gs_http_fault *fault);
+                          struct gs_fault *fault);
 
 #endif

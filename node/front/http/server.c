@@ -1,30 +1,15 @@
 #include "node/front/http/server.h"
 
-#include "node/base/clock.h"
-#include "node/front/http/cors.h"
+#include "node/front/http/exchange.h"
 #include "node/front/http/futex_slots.h"
 #include "node/front/http/listen.h"
-#include "node/front/http/problem.h"
-#include "node/service/access/audit_reason.h"
-#include "node/service/access/client.h"
-#include "node/service/access/session.h"
-#include "node/service/router.h"
-#include "node/service/rules/trial_jobs.h"
-#include "node/service/subscriptions/queues.h"
+#include "node/front/http/session.h"
+#include "node/service/request/metrics.h"
 
 #include <arpa/inet.h>
-#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-struct gs_http_server {
-    struct gs_http_context context;
-    struct gs_trusted_proxies proxies;
-    struct gs_cors cors;
-    struct mg_context *civetweb;
-    uint16_t port; /* as clients know it */
-};
 
 enum {
     CIVETWEB_WORKER = 1, /* a thread that serves connections, as init_thread calls it */
@@ -37,28 +22,28 @@ static int on_connect(const struct mg_connection *connection, void **ret_data) {
 }
 
 static void *on_thread(const struct mg_context *civetweb, int type) {
-    const struct gs_http_context *context = mg_get_user_data(civetweb);
+    const struct gs_http_server *server = mg_get_user_data(civetweb);
     if (type == CIVETWEB_WORKER) {
-        gs_priority_serve(&context->priority);
+        gs_service_adopt_thread(server->service);
     }
     return NULL;
 }
 
 static int on_request(struct mg_connection *connection) {
     struct gs_http_session *session = mg_get_user_connection_data(connection);
-    struct gs_http_context *context = mg_get_user_context_data(connection);
+    struct gs_http_server *server = mg_get_user_context_data(connection);
     const struct mg_request_info *info = mg_get_request_info(connection);
-    if (gs_ipv6_door_hand_over(&context->ipv6_door, info)) {
-        gs_http_session_await(context, session, info);
+    if (gs_ipv6_door_hand_over(&server->ipv6_door, info)) {
+        gs_http_session_await(server, session, info);
         return HANDLED;
     }
-    if (context->ipv6_only && strchr(info->remote_addr, ':') == NULL) {
+    if (server->ipv6_only && strchr(info->remote_addr, ':') == NULL) {
         mg_disable_connection_keep_alive(connection); /* somebody has found the port that is for the door */
         return HANDLED;
     }
-    gs_http_session_begin(context, session, info);
-    int status = gs_http_route_request(context, connection);
-    gs_http_session_end(context, session);
+    gs_http_session_begin(server, session, info);
+    int status = gs_http_exchange_serve(server, connection);
+    gs_http_session_end(server, session);
     return status;
 }
 
@@ -67,30 +52,22 @@ static int on_request(struct mg_connection *connection) {
 static int head_fault(const struct mg_connection *connection) {
     const struct mg_request_info *info = mg_get_request_info(connection);
     if (gs_http_session_head_is_late(mg_get_user_connection_data(connection))) {
-        return GS_HTTP_ETIMEOUT; /* CivetWeb reports an incomplete head as a malformed one */
+        return GS_ETIMEOUT; /* CivetWeb reports an incomplete head as a malformed one */
     }
     if (info == NULL || info->request_uri == NULL || info->http_version == NULL || info->num_headers != 0 ||
         info->http_version != info->request_uri + strlen(info->request_uri) + 1 + strlen("HTTP/")) {
-        return GS_HTTP_EREQUEST;
+        return GS_EREQUEST;
     }
-    return strncmp(info->http_version, "1.", 2) == 0 ? GS_HTTP_EUNKNOWNMETHOD : GS_HTTP_EVERSION;
+    return strncmp(info->http_version, "1.", 2) == 0 ? GS_EUNKNOWNMETHOD : GS_EHTTPVERSION;
 }
 
 /* CivetWeb could not make sense of the head, or its buffer is full. It closes the connection afterwards. */
 static int on_error(struct mg_connection *connection, int status, const char *message) {
-    struct gs_http_request request;
-    struct gs_http_response response = {0};
-    struct gs_http_fault fault = {0};
     (void)message;
-    gs_http_request_open_broken(&request, mg_get_user_context_data(connection), connection);
-    gs_fault_set(&fault, status == 413 ? GS_HTTP_EHEAD : status == 505 ? GS_HTTP_EVERSION : head_fault(connection));
-    gs_http_problem_answer(&request, &fault, NULL, &response);
-    int answered = response.status;
-    gs_http_response_send(&request, &response);
-    gs_metrics_count(&request.context->metrics, GS_METRIC_ROUTES, answered, 0);
-    gs_access_log_write(&request.context->access_log, &request, answered, gs_fault_info(fault.problem.code).name, 0);
-    gs_http_response_close(&response);
-    gs_http_request_close(&request);
+    gs_http_exchange_reject(mg_get_user_context_data(connection), connection,
+                            status == 413   ? GS_EHEAD
+                            : status == 505 ? GS_EHTTPVERSION
+                                            : head_fault(connection));
     return 0;
 }
 
@@ -103,8 +80,6 @@ static int on_log(const struct mg_connection *connection, const char *message) {
     (void)message;
     return 1; /* libraries do not log */
 }
-
-enum { WAITS_SHARE = 4 }; /* one thread in so many may wait for a causal token, as many for other regions */
 
 enum { NUMBER_SIZE = 16, PORT_SIZE = 32 };
 
@@ -152,8 +127,7 @@ static int start_civetweb(struct gs_http_server *server, const struct gs_http_co
         .log_message = on_log,
     };
     char text[160] = "";
-    struct mg_init_data init = {
-        .callbacks = &callbacks, .user_data = &server->context, .configuration_options = options};
+    struct mg_init_data init = {.callbacks = &callbacks, .user_data = server, .configuration_options = options};
     struct mg_error_data error = {.text = text, .text_buffer_size = sizeof text};
     server->civetweb = mg_start2(&init, &error);
     if (server->civetweb == NULL) {
@@ -166,22 +140,21 @@ static int start_civetweb(struct gs_http_server *server, const struct gs_http_co
 /* Listens at both doors, CivetWeb's and that for IPv6. */
 static int open_doors(struct gs_http_server *server, const struct gs_http_config *config, struct gs_listen *where,
                       struct gs_problem *problem) {
-    struct gs_http_context *context = &server->context;
     struct gs_listen_sockets sockets = {-1, -1};
     int error = gs_listen_open(where, config->listen, &sockets, problem);
     if (error != 0) {
         return error;
     }
     server->port = gs_listen_port(where);
-    atomic_store(&context->connections.server_port, server->port);
-    context->ipv6_only = where->ipv4_hidden;
+    atomic_store(&server->connections.server_port, server->port);
+    server->ipv6_only = where->ipv4_hidden;
     if (sockets.ipv6 >= 0) {
-        gs_ipv6_door_open(&context->ipv6_door, sockets.ipv6, where->ipv6.sin6_port, where->ipv4.sin_port);
+        gs_ipv6_door_open(&server->ipv6_door, sockets.ipv6, where->ipv6.sin6_port, where->ipv4.sin_port);
         sockets.ipv6 = -1;
     }
     error = start_civetweb(server, config, where, problem);
     gs_listen_close(&sockets);
-    if (error == 0 && context->ipv6_door.path[0] != '\0' && gs_ipv6_door_start(&context->ipv6_door) != 0) {
+    if (error == 0 && server->ipv6_door.path[0] != '\0' && gs_ipv6_door_start(&server->ipv6_door) != 0) {
         error = gs_problem_set(problem, GS_ENOMEM, NULL, "cannot start a thread for the HTTP server");
     }
     return error;
@@ -192,11 +165,8 @@ static int check_config(const struct gs_http_config *config, struct gs_listen *r
         return gs_problem_set(problem, GS_EINVAL, NULL, "%u HTTP threads are configured; the maximum is %d",
                               (unsigned)config->threads, GS_HTTP_THREADS_MAX);
     }
-    if (!gs_region_name_valid(config->region, strlen(config->region))) {
-        return gs_problem_set(problem, GS_EINVAL, NULL, "\"%s\" is not a valid region name", config->region);
-    }
     int error = gs_listen_parse(config->listen, ret_where, problem);
-    if (error == 0 && config->auth.off && !gs_listen_is_loopback(ret_where)) {
+    if (error == 0 && !gs_service_authenticates(config->service) && !gs_listen_is_loopback(ret_where)) {
         error = gs_problem_set(problem, GS_EINVAL, NULL,
                                "GS_AUTH=off requires a loopback address: listen on 127.0.0.1:%u instead of %s",
                                (unsigned)gs_listen_port(ret_where), config->listen);
@@ -208,69 +178,28 @@ static void relieve(void *context) {
     gs_connections_relieve(context);
 }
 
-/* Rate limits, proxies, origins, log: what guards requests. */
-static int open_guards(struct gs_http_server *server, const struct gs_http_config *config, struct gs_problem *problem) {
-    struct gs_http_context *context = &server->context;
-    uint8_t secret[16];
-    randombytes_buf(secret, sizeof secret);
-    context->access_log.level = config->log;
-    context->trusted_proxies = &server->proxies;
-    context->cors = &server->cors;
-    if (config->address_rate > 0) {
-        context->address_limit = gs_rate_limit_new(config->address_rate, secret);
-    }
-    if (config->subject_rate > 0) {
-        context->subject_limit = gs_rate_limit_new(config->subject_rate, secret);
-    }
-    context->reason_limit = gs_rate_limit_new(GS_AUDIT_REASON_RATE, secret);
-    if (context->reason_limit == NULL || (config->address_rate > 0 && context->address_limit == NULL) ||
-        (config->subject_rate > 0 && context->subject_limit == NULL)) {
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the rate limits");
-    }
-    int error = config->trusted_proxies == NULL
-                    ? 0
-                    : gs_trusted_proxies_parse(config->trusted_proxies, &server->proxies, problem);
-    return error != 0 || config->cors_origins == NULL ? error
-                                                      : gs_cors_parse(config->cors_origins, &server->cors, problem);
+static void write_metrics(void *context, struct gs_buffer *out) {
+    struct gs_connections *connections = context;
+    gs_metric_write(out, "gs_http_connections", "gauge", "HTTP connections that have a thread.",
+                    atomic_load(&connections->count));
+    gs_metric_write(out, "gs_http_connections_most", "gauge",
+                    "Number of HTTP connections above which idle connections are closed.", connections->most);
+    gs_metric_write(out, "gs_http_idle_ended_total", "counter",
+                    "Idle HTTP connections closed to free threads for other connections.",
+                    atomic_load(&connections->ended));
 }
 
-static int open_context(struct gs_http_server *server, const struct gs_http_config *config,
-                        struct gs_problem *problem) {
-    struct gs_http_context *context = &server->context;
-    uint32_t threads = config->threads != 0 ? config->threads : GS_HTTP_THREADS_DEFAULT;
-    context->gateway = config->gateway;
-    context->audit = config->audit;
-    context->finding = config->finding;
-    context->scripts = config->scripts;
-    context->priority = config->priority;
-    context->auth_off = config->auth.off;
-    context->request_timeout_ms =
+static int open_server(struct gs_http_server *server, const struct gs_http_config *config, struct gs_problem *problem) {
+    server->service = config->service;
+    server->request_timeout_ms =
         config->request_timeout_ms != 0 ? config->request_timeout_ms : GS_HTTP_REQUEST_TIMEOUT_MS;
-    context->idle_timeout_ms = config->idle_timeout_ms != 0 ? config->idle_timeout_ms : GS_HTTP_IDLE_TIMEOUT_MS;
-    context->waits_max = threads / WAITS_SHARE;
-    snprintf(context->region, sizeof context->region, "%s", config->region);
-    snprintf(context->version, sizeof context->version, "%s", config->version != NULL ? config->version : "");
-    snprintf(context->commit, sizeof context->commit, "%s", config->commit != NULL ? config->commit : "");
-    context->started_ms = gs_wall_ms();
-    gs_connections_open(&context->connections, threads);
-    if (sodium_init() < 0) {
-        return gs_problem_set(problem, GS_EIO, NULL, "libsodium could not be initialized");
-    }
-    randombytes_buf(&context->request_id_seed, sizeof context->request_id_seed);
-    context->trials = gs_trial_jobs_new();
-    context->tickets = gs_tickets_new();
-    context->queues = gs_queues_new(context->gateway, context->region);
-    if (context->trials == NULL || context->tickets == NULL || context->queues == NULL) {
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the HTTP server");
-    }
-    if (gs_watchdog_start(&context->watchdog, relieve, &context->connections) != 0) {
+    server->idle_timeout_ms = config->idle_timeout_ms != 0 ? config->idle_timeout_ms : GS_HTTP_IDLE_TIMEOUT_MS;
+    gs_connections_open(&server->connections, config->threads != 0 ? config->threads : GS_HTTP_THREADS_DEFAULT);
+    gs_service_set_front_metrics(server->service, write_metrics, &server->connections);
+    if (gs_watchdog_start(&server->watchdog, relieve, &server->connections) != 0) {
         return gs_problem_set(problem, GS_ENOMEM, NULL, "cannot start a thread for the HTTP server");
     }
-    int error = gs_query_patterns_open(&context->query_patterns, problem);
-    if (error == 0) {
-        error = open_guards(server, config, problem);
-    }
-    return error != 0 ? error : gs_http_keyring_open(&context->keyring, &config->auth, problem);
+    return 0;
 }
 
 int gs_http_server_start(const struct gs_http_config *config, struct gs_http_server **ret_server,
@@ -286,7 +215,7 @@ int gs_http_server_start(const struct gs_http_config *config, struct gs_http_ser
     }
     gs_futex_slots_widen(config->threads != 0 ? config->threads : GS_HTTP_THREADS_DEFAULT);
     mg_init_library(0);
-    error = open_context(server, config, problem);
+    error = open_server(server, config, problem);
     if (error == 0) {
         error = open_doors(server, config, &where, problem);
     }
@@ -298,39 +227,21 @@ int gs_http_server_start(const struct gs_http_config *config, struct gs_http_ser
     return 0;
 }
 
-int gs_http_server_set_keys(struct gs_http_server *server, const struct gs_auth_config *auth,
-                            struct gs_problem *problem) {
-    return gs_http_keyring_replace(&server->context.keyring, auth, problem);
-}
-
 uint16_t gs_http_server_port(const struct gs_http_server *server) {
     return server->port;
-}
-
-struct gs_http_context *gs_http_server_context(struct gs_http_server *server) {
-    return &server->context;
 }
 
 void gs_http_server_stop(struct gs_http_server *server) {
     if (server == NULL) {
         return;
     }
-    gs_trial_jobs_end(server->context.trials); /* or who waits for one would hold us up */
-    gs_queues_end(server->context.queues);
     if (server->civetweb != NULL) {
         mg_stop(server->civetweb);
     }
     mg_exit_library();
-    gs_trial_jobs_free(server->context.trials);
-    gs_queues_free(server->context.queues);
-    gs_tickets_free(server->context.tickets);
-    gs_ipv6_door_close(&server->context.ipv6_door);
-    gs_watchdog_stop(&server->context.watchdog);
-    gs_connections_close(&server->context.connections);
-    gs_rate_limit_free(server->context.address_limit);
-    gs_rate_limit_free(server->context.subject_limit);
-    gs_rate_limit_free(server->context.reason_limit);
-    gs_http_keyring_close(&server->context.keyring);
-    gs_query_patterns_close(&server->context.query_patterns);
+    gs_service_set_front_metrics(server->service, NULL, NULL);
+    gs_ipv6_door_close(&server->ipv6_door);
+    gs_watchdog_stop(&server->watchdog);
+    gs_connections_close(&server->connections);
     free(server);
 }

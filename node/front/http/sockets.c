@@ -1,6 +1,6 @@
 #include "node/front/http/sockets.h"
 
-#include "node/front/http/address.h"
+#include "node/service/access/address.h"
 
 #include <errno.h>
 #include <string.h>
@@ -18,7 +18,7 @@ union address {
 
 static bool to_peer(const union address *address, struct gs_peer *ret_peer) {
     if (address->any.sa_family == AF_INET) {
-        *ret_peer = (struct gs_peer){gs_http_client_from_ipv4(address->ipv4.sin_addr), address->ipv4.sin_port};
+        *ret_peer = (struct gs_peer){gs_client_address_from_ipv4(address->ipv4.sin_addr), address->ipv4.sin_port};
         return true;
     }
     if (address->any.sa_family == AF_INET6) {
@@ -30,7 +30,7 @@ static bool to_peer(const union address *address, struct gs_peer *ret_peer) {
 
 bool gs_peer_from_request(const struct mg_request_info *info, struct gs_peer *ret_peer) {
     struct in6_addr address;
-    if (!gs_http_client_parse(info->remote_addr, strlen(info->remote_addr), &address)) {
+    if (!gs_client_address_parse(info->remote_addr, strlen(info->remote_addr), &address)) {
         return false;
     }
     *ret_peer = (struct gs_peer){address, htons((uint16_t)info->remote_port)};
@@ -70,7 +70,7 @@ void gs_sockets_visit(uint16_t port, gs_socket_fn visit, void *context) {
 }
 
 int gs_sockets_find_local(in_port_t port, in_port_t own_port, int near) {
-    const struct in6_addr local = gs_http_client_from_ipv4((struct in_addr){.s_addr = htonl(INADDR_LOOPBACK)});
+    const struct in6_addr local = gs_client_address_from_ipv4((struct in_addr){.s_addr = htonl(INADDR_LOOPBACK)});
     const struct gs_peer wanted = {local, port};
     const struct gs_peer wanted_own = {local, own_port};
     const int most = (int)sysconf(_SC_OPEN_MAX);

@@ -1,15 +1,15 @@
 #include "node/front/websocket/server.h"
 
 #include "node/base/clock.h"
-#include "node/front/http/address.h"
 #include "node/front/http/listen.h"
-#include "node/front/http/problem.h"
-#include "node/front/http/text.h"
 #include "node/runtime/gateway/news.h"
 #include "node/runtime/health/process.h"
+#include "node/service/access/address.h"
 #include "node/service/access/audit_reason.h"
 #include "node/service/access/client.h"
 #include "node/service/live/session.h"
+#include "node/service/request/problem.h"
+#include "node/service/request/text.h"
 
 #include <arpa/inet.h>
 #include <stdio.h>
@@ -35,7 +35,7 @@ static const char protocol_name[] = "globalstate";
 struct gs_stream_server {
     uv_loop_t loop;
     struct lws_context *lws; /* NULL again when it has closed everything */
-    struct gs_http_context *http;
+    struct gs_service *http;
     struct gs_hub hub;
     pthread_t thread;
     bool has_thread;
@@ -167,12 +167,12 @@ static void on_nudge(uv_async_t *nudge) {
 }
 
 /* Instead of an upgrade; the connection is closed. */
-static int answer(struct lws *wsi, const struct gs_http_fault *fault) {
+static int answer(struct lws *wsi, const struct gs_fault *fault) {
     struct gs_buffer body = {0};
     struct gs_buffer text = {0};
     uint8_t room[LWS_PRE] = {0};
     struct gs_fault_info info = gs_fault_info(fault->problem.code);
-    gs_http_problem_write(fault, NULL, &body);
+    gs_fault_write(fault, NULL, &body);
     gs_buffer_append(&text, room, sizeof room);
     gs_buffer_printf(&text,
                      "HTTP/1.1 %d %s\r\nContent-Type: application/problem+json\r\nContent-Length: %zu\r\n"
@@ -191,18 +191,18 @@ static int answer(struct lws *wsi, const struct gs_http_fault *fault) {
 }
 
 static int refuse_request(struct lws *wsi) {
-    struct gs_http_fault fault = {0};
+    struct gs_fault fault = {0};
     (void)gs_problem_set(
-        &fault.problem, GS_HTTP_EROUTE, NULL,
+        &fault.problem, GS_EROUTE, NULL,
         "this port serves only WebSocket connections, at /stream (STREAM_ADDR); the REST API is at SERVER_ADDR");
     return answer(wsi, &fault);
 }
 
-static int check_path(struct lws *wsi, struct gs_http_fault *fault) {
+static int check_path(struct lws *wsi, struct gs_fault *fault) {
     char path[16] = "";
     return lws_hdr_copy(wsi, path, sizeof path, WSI_TOKEN_GET_URI) > 0 && strcmp(path, "/stream") == 0
                ? 0
-               : gs_fault_set(fault, GS_HTTP_EROUTE);
+               : gs_fault_set(fault, GS_EROUTE);
 }
 
 static bool offers_our_protocol(const char *list) {
@@ -218,32 +218,32 @@ static bool offers_our_protocol(const char *list) {
 
 /* libwebsockets would accept any version, and hang up without an answer on an unknown subprotocol. */
 static int confirm_upgrade(struct lws *wsi, const char *wanted) {
-    struct gs_http_fault fault = {0};
+    struct gs_fault fault = {0};
     char text[HEAD_MAX] = "";
     if (strcasecmp(wanted, "websocket") != 0) {
         return refuse_request(wsi);
     }
     if (lws_hdr_copy(wsi, text, sizeof text, WSI_TOKEN_VERSION) <= 0 || strcmp(text, "13") != 0) {
-        (void)gs_problem_set(&fault.problem, GS_HTTP_EUPGRADE, "Sec-WebSocket-Version", "must be 13");
+        (void)gs_problem_set(&fault.problem, GS_EUPGRADE, "Sec-WebSocket-Version", "must be 13");
     } else if (lws_hdr_copy(wsi, text, sizeof text, WSI_TOKEN_PROTOCOL) > 0 && !offers_our_protocol(text)) {
-        (void)gs_problem_set(&fault.problem, GS_HTTP_EREQUEST, "Sec-WebSocket-Protocol",
+        (void)gs_problem_set(&fault.problem, GS_EREQUEST, "Sec-WebSocket-Protocol",
                              "the only supported subprotocol is %s, and it is optional", protocol_name);
     }
     return fault.problem.code != 0 ? answer(wsi, &fault) : 0;
 }
 
 static int read_reason(const struct gs_session *session, const struct gs_principal *principal, struct gs_arena *arena,
-                       struct gs_slice *ret_reason, struct gs_http_fault *fault) {
+                       struct gs_slice *ret_reason, struct gs_fault *fault) {
     static const char name[] = "audit-reason:"; /* as libwebsockets stores the name of a header that it does not know */
     char text[HEAD_MAX];
     int length = lws_hdr_custom_copy(session->wsi, text, sizeof text, name, sizeof name - 1);
     struct gs_slice value = length >= 0 ? gs_slice_trim(gs_slice_make(text, (size_t)length)) : (struct gs_slice){0};
-    return gs_http_audit_reason_accept(session->http, principal, value, arena, ret_reason, fault);
+    return gs_audit_reason_accept(session->http, principal, value, arena, ret_reason, fault);
 }
 
 /* Who is let in becomes a client of the hub. */
 static int let_in(struct gs_stream_server *server, struct gs_session *session, struct gs_arena *arena,
-                  struct gs_slice *ret_reason, struct gs_http_fault *fault) {
+                  struct gs_slice *ret_reason, struct gs_fault *fault) {
     struct gs_principal principal = {0};
     int error = check_path(session->wsi, fault);
     error = error == 0 ? gs_session_admit(session, &principal, fault) : error;
@@ -262,7 +262,7 @@ static int let_in(struct gs_stream_server *server, struct gs_session *session, s
 
 /* Who was let in, or not, is in the audit log, as reads and refusals over HTTP are. */
 static void note_in_audit(const struct gs_stream_server *server, const struct gs_session *session,
-                          struct gs_slice reason, const struct gs_http_fault *fault) {
+                          struct gs_slice reason, const struct gs_fault *fault) {
     static const char action[] = "GET /stream";
     struct gs_fault_info info = gs_fault_info(fault->problem.code);
     char address[INET6_ADDRSTRLEN] = "";
@@ -271,8 +271,8 @@ static void note_in_audit(const struct gs_stream_server *server, const struct gs
     (void)lws_get_peer_simple(session->wsi, address, sizeof address);
     bool is_forwarded = lws_hdr_copy(session->wsi, forwarded, sizeof forwarded, WSI_TOKEN_X_FORWARDED_FOR) > 0;
     struct in6_addr client =
-        gs_http_client_behind(server->http->trusted_proxies, address, is_forwarded ? forwarded : NULL);
-    gs_http_client_text(&client, address);
+        gs_client_address_behind(&server->http->trusted_proxies, address, is_forwarded ? forwarded : NULL);
+    gs_client_address_text(&client, address);
     const struct gs_audit_entry entry = {
         .kind = refused ? GS_AUDIT_REFUSAL : GS_AUDIT_READ,
         .time_ms = gs_wall_ms(),
@@ -289,7 +289,7 @@ static void note_in_audit(const struct gs_stream_server *server, const struct gs
 
 /* A client asks for an upgrade. */
 static int admit(struct gs_stream_server *server, struct lws *wsi) {
-    struct gs_http_fault fault = {0};
+    struct gs_fault fault = {0};
     struct gs_session *session = calloc(1, sizeof *session);
     if (session == NULL) {
         return -1;

@@ -6,16 +6,16 @@
 #ifndef GS_NODE_STREAM_SERVER_H
 #define GS_NODE_STREAM_SERVER_H
 
-#include "node/front/http/context.h"
+#include "node/service/context.h"
 
 struct gs_stream_server;
 
 enum { GS_STREAM_CLIENTS_DEFAULT = 16384, GS_STREAM_CLIENTS_MAX = 1000000 };
 
 struct gs_stream_config {
-    const char *listen;           /* as node/front/http/listen.h has it */
-    struct gs_http_context *http; /* keys, tickets, origins, region; borrowed until gs_stream_server_stop returns */
-    uint32_t clients;             /* at once */
+    const char *listen;      /* as node/front/http/listen.h has it */
+    struct gs_service *http; /* keys, tickets, origins, region; borrowed until gs_stream_server_stop returns */
+    uint32_t clients;        /* at once */
 };
 
 /* `problem->detail` says in one line what is wrong: GS_EBUSY the port is taken, GS_EINVAL, GS_EIO, GS_ENOMEM. */

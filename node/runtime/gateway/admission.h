@@ -23,7 +23,7 @@ enum {
     GS_ADMISSION_COMMITS = 3        /* that a call may wait for: one under way, its own, and some room */
 };
 
-/* A call that waits; on the stack of its thread. */
+/* A call that waits; part of its gs_pending_command. */
 struct gs_admission_call {
     struct gs_admission_call *next, *previous;
     int64_t since_ms; /* CLOCK_MONOTONIC */

@@ -15,6 +15,7 @@ enum { FORMAT = 1, ENTRY_MAX = GS_ORIGIN_SIZE + 10, BASE64 = sodium_base64_VARIA
 struct gs_causal_gate {
     pthread_mutex_t lock;
     pthread_cond_t moved;
+    struct gs_signal opened_signal;
     struct gs_causal_head *announced; /* owned */
     struct gs_causal_head *opened;    /* owned */
     uint32_t announced_count, opened_count;
@@ -31,6 +32,7 @@ struct gs_causal_gate *gs_causal_gate_new(void) {
     }
     gs_mono_cond_init(&gate->moved);
     pthread_mutex_init(&gate->lock, NULL);
+    gs_signal_init(&gate->opened_signal);
     if (gs_causal_gate_announce(gate, NULL, 0) != 0) {
         gs_causal_gate_free(gate);
         return NULL;
@@ -44,6 +46,7 @@ void gs_causal_gate_free(struct gs_causal_gate *gate) {
     }
     pthread_cond_destroy(&gate->moved);
     pthread_mutex_destroy(&gate->lock);
+    gs_signal_destroy(&gate->opened_signal);
     free(gate->announced);
     free(gate->opened);
     free(gate);
@@ -99,6 +102,7 @@ void gs_causal_gate_open(struct gs_causal_gate *gate) {
         pthread_cond_broadcast(&gate->moved);
     }
     pthread_mutex_unlock(&gate->lock);
+    gs_signal_raise(&gate->opened_signal);
 }
 
 void gs_causal_gate_shut(struct gs_causal_gate *gate) {
@@ -106,6 +110,11 @@ void gs_causal_gate_shut(struct gs_causal_gate *gate) {
     gate->shut = true;
     pthread_cond_broadcast(&gate->moved);
     pthread_mutex_unlock(&gate->lock);
+    gs_signal_close(&gate->opened_signal);
+}
+
+struct gs_signal *gs_causal_gate_signal(struct gs_causal_gate *gate) {
+    return &gate->opened_signal;
 }
 
 void gs_causal_gate_write_token(struct gs_causal_gate *gate, struct gs_buffer *out) {

@@ -11,6 +11,8 @@
 #ifndef GS_NODE_SERVE_CAUSAL_GATE_H
 #define GS_NODE_SERVE_CAUSAL_GATE_H
 
+#include "node/runtime/gateway/signal.h"
+
 #include <globalstate/dot.h>
 #include <globalstate/error.h>
 #include <globalstate/memory.h>
@@ -62,6 +64,8 @@ int gs_causal_gate_announce(struct gs_causal_gate *gate, const struct gs_causal_
 void gs_causal_gate_open(struct gs_causal_gate *gate);
 /* Nobody waits any longer: those who do get GS_ESHUTDOWN. */
 void gs_causal_gate_shut(struct gs_causal_gate *gate);
+/* Raised by gs_causal_gate_open and closed by gs_causal_gate_shut. Borrowed. */
+struct gs_signal *gs_causal_gate_signal(struct gs_causal_gate *gate);
 
 /* Appends the token of now. */
 void gs_causal_gate_write_token(struct gs_causal_gate *gate, struct gs_buffer *out);

@@ -1,5 +1,6 @@
 #include "node/runtime/gateway/gateway.h"
 
+#include "node/base/assertion.h"
 #include "node/base/clock.h"
 #include "node/insight/feed.h"
 #include "node/runtime/gateway/admission.h"
@@ -35,13 +36,6 @@ struct gs_gateway {
     struct gs_insight_feed *insight;
     void (*wake)(void *context);
     void *context;
-};
-
-/* A command on its way to the loop and back; on the stack of the thread that waits for it. */
-struct call {
-    struct gs_admission_call waiting;
-    bool left; /* it waits for other regions, and counts no more */
-    sem_t answered;
 };
 
 struct gs_gateway *gs_gateway_new(size_t cache_bytes_max, const uint8_t secret[16], void (*wake)(void *context),
@@ -100,7 +94,7 @@ void gs_gateway_free(struct gs_gateway *gateway) {
 
 /* 0, or why the command is not taken. */
 static int enqueue(struct gs_gateway *gateway, struct gs_command *command, bool *ret_first) {
-    struct call *call = command->owner;
+    struct gs_pending_command *call = command->owner;
     int64_t now_ms = (int64_t)gs_mono_ms();
     int error = 0;
     pthread_mutex_lock(&gateway->lock);
@@ -118,28 +112,49 @@ static int enqueue(struct gs_gateway *gateway, struct gs_command *command, bool 
     return error;
 }
 
-void gs_gateway_call(struct gs_gateway *gateway, struct gs_command *command) {
-    struct call call = {0};
+bool gs_gateway_submit(struct gs_gateway *gateway, struct gs_command *command, struct gs_pending_command *pending) {
+    GS_ASSERT(pending->done != NULL);
     bool first = false;
-    sem_init(&call.answered, 0, 0);
-    command->owner = &call;
+    pending->left = false;
+    command->owner = pending;
     command->error = 0;
-    if (command->kind == GS_COMMAND_WRITE && gateway->old_requests != NULL) {
-        gs_old_requests_recall(gateway->old_requests, command);
-    }
     int error = enqueue(gateway, command, &first);
     if (error != 0) {
         command->error = error;
-    } else {
-        /* From here until the answer the command is the loop's: not even its error may be touched. */
-        /* The loop takes all there is whenever it is woken: only the first command of a run has to wake it. */
-        if (first) {
-            gateway->wake(gateway->context);
-        }
-        while (sem_wait(&call.answered) != 0) {
+        return false;
+    }
+    /* The command now belongs to the loop, which takes the whole queue whenever it is woken. */
+    if (first) {
+        gateway->wake(gateway->context);
+    }
+    return true;
+}
+
+bool gs_gateway_must_recall(struct gs_gateway *gateway, const struct gs_command *command) {
+    return command->kind == GS_COMMAND_WRITE && gateway->old_requests != NULL &&
+           gs_old_requests_may_hold(gateway->old_requests, command);
+}
+
+void gs_gateway_recall(struct gs_gateway *gateway, struct gs_command *command) {
+    gs_old_requests_recall(gateway->old_requests, command);
+}
+
+static void post(void *context) {
+    sem_post(context);
+}
+
+void gs_gateway_call(struct gs_gateway *gateway, struct gs_command *command) {
+    sem_t answered;
+    struct gs_pending_command pending = {.done = post, .context = &answered};
+    sem_init(&answered, 0, 0);
+    if (gs_gateway_must_recall(gateway, command)) {
+        gs_gateway_recall(gateway, command);
+    }
+    if (gs_gateway_submit(gateway, command, &pending)) {
+        while (sem_wait(&answered) != 0) {
         }
     }
-    sem_destroy(&call.answered);
+    sem_destroy(&answered);
 }
 
 int gs_gateway_start_pulse(struct gs_gateway *gateway, const struct gs_priority *priority) {
@@ -194,7 +209,7 @@ struct gs_command *gs_gateway_take(struct gs_gateway *gateway) {
 }
 
 void gs_gateway_leave(struct gs_gateway *gateway, struct gs_command *command) {
-    struct call *call = command->owner;
+    struct gs_pending_command *call = command->owner;
     if (!call->left) {
         pthread_mutex_lock(&gateway->lock);
         gs_admission_leave(&gateway->admission, &call->waiting);
@@ -204,12 +219,12 @@ void gs_gateway_leave(struct gs_gateway *gateway, struct gs_command *command) {
 }
 
 void gs_gateway_answer(struct gs_gateway *gateway, struct gs_command *command) {
-    struct call *call = command->owner;
+    struct gs_pending_command *call = command->owner;
     if (command->kind == GS_COMMAND_READ && command->error == 0) {
         atomic_fetch_add(&gateway->reads_from[command->result.read.level & 3], command->request.read.count);
     }
     gs_gateway_leave(gateway, command);
-    sem_post(&call->answered);
+    call->done(call->context);
 }
 
 void gs_gateway_shut(struct gs_gateway *gateway) {
@@ -236,19 +251,27 @@ static bool is_current(const struct gs_view *view) {
     return !view->is_expired && (view->expires_ms == 0 || gs_wall_ms() < view->expires_ms);
 }
 
-struct gs_view *gs_gateway_view_from(struct gs_gateway *gateway, struct gs_slice type, struct gs_slice id,
-                                     const struct gs_view_fields *fields, uint8_t *ret_level, int *ret_error) {
+struct gs_view *gs_gateway_cached_view(struct gs_gateway *gateway, struct gs_slice type, struct gs_slice id,
+                                       const struct gs_view_fields *fields) {
     uint8_t key[2 * GS_ID_BYTES_MAX + 1];
     memcpy(key, type.bytes, type.length);
     key[type.length] = '/';
     memcpy(key + type.length + 1, id.bytes, id.length);
     struct gs_view *view = gs_view_cache_get(gateway->cache, gs_slice_make(key, type.length + 1 + id.length));
-    *ret_level = 1;
     if (view != NULL && is_current(view) && (fields->count == 0 || view->json.length < GS_VIEW_LARGE)) {
         return view;
     }
     gs_view_release(view);
-    view = NULL;
+    return NULL;
+}
+
+struct gs_view *gs_gateway_view_from(struct gs_gateway *gateway, struct gs_slice type, struct gs_slice id,
+                                     const struct gs_view_fields *fields, uint8_t *ret_level, int *ret_error) {
+    struct gs_view *view = gs_gateway_cached_view(gateway, type, id, fields);
+    *ret_level = 1;
+    if (view != NULL) {
+        return view;
+    }
     struct gs_command *command = gs_command_new(GS_COMMAND_READ);
     if (command == NULL) {
         *ret_error = GS_ENOMEM;

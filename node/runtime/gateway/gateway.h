@@ -11,6 +11,7 @@
 #include "node/history/pool.h"
 #include "node/model/command.h"
 #include "node/runtime/gateway/causal_gate.h"
+#include "node/runtime/gateway/pending_command.h"
 #include "node/runtime/loading/loader.h"
 
 struct gs_gateway;
@@ -20,15 +21,26 @@ struct gs_rename_table;
 struct gs_news;
 struct gs_insight_feed;
 
-/* Hands the command to the core and waits until it is answered; the results are in it. Always returns with the command
- * owned by the caller again. `command->error` is GS_EOVERLOADED when the queue is full or others wait too long already
- * (admission.h), GS_ESHUTDOWN when the node stops. */
+/* Hands the command to the core without blocking. True: pending->done is called once the results are in the command,
+ * which until then belongs to the core. False: the command was rejected, and `done` is not called. `command->error` is
+ * GS_EOVERLOADED if the queue is full or too slow (admission.h), and GS_ESHUTDOWN if the node stops. */
+bool gs_gateway_submit(struct gs_gateway *gateway, struct gs_command *command, struct gs_pending_command *pending);
+
+/* True for a write whose idempotency keys may be in files. Call gs_gateway_recall, which reads the disk, before
+ * submitting it. */
+bool gs_gateway_must_recall(struct gs_gateway *gateway, const struct gs_command *command);
+void gs_gateway_recall(struct gs_gateway *gateway, struct gs_command *command);
+
+/* For background threads: recalls, submits, and blocks until the command is the caller's again. */
 void gs_gateway_call(struct gs_gateway *gateway, struct gs_command *command);
 
 /* Would a call be refused now? Then a request that needs one can be refused before its body is looked at: what is not
  * done for it is done for those that were let in. Counted as refused. */
 bool gs_gateway_is_overloaded(struct gs_gateway *gateway);
 
+/* A reference to the current view of an aggregate if the cache has one that serves these fields, otherwise NULL. */
+struct gs_view *gs_gateway_cached_view(struct gs_gateway *gateway, struct gs_slice type, struct gs_slice id,
+                                       const struct gs_view_fields *fields);
 /* The current view of an aggregate: a reference, or NULL with `*ret_error` set. Answers from the cache, else asks the
  * core. */
 struct gs_view *gs_gateway_view(struct gs_gateway *gateway, struct gs_slice type, struct gs_slice id, int *ret_error);

@@ -34,7 +34,7 @@ void gs_gateway_set_insight(struct gs_gateway *gateway, struct gs_insight_feed *
 struct gs_command *gs_gateway_take(struct gs_gateway *gateway);
 /* The command waits for other regions: how long it takes says nothing about this node's load. */
 void gs_gateway_leave(struct gs_gateway *gateway, struct gs_command *command);
-/* Hands an answered command back to its thread. */
+/* Hands an answered command back to its submitter. */
 void gs_gateway_answer(struct gs_gateway *gateway, struct gs_command *command);
 /* From now on calls fail at once with GS_ESHUTDOWN; what waits in the queue is answered so. */
 void gs_gateway_shut(struct gs_gateway *gateway);

@@ -8,6 +8,7 @@
 struct gs_news {
     pthread_mutex_t lock;
     pthread_cond_t told;
+    struct gs_signal signal; /* its count equals `count` whenever `lock` is free */
     uint64_t count;
     uint32_t waiting;
     bool shut;
@@ -22,6 +23,7 @@ struct gs_news *gs_news_new(void) {
     if (news != NULL) {
         pthread_mutex_init(&news->lock, NULL);
         gs_mono_cond_init(&news->told);
+        gs_signal_init(&news->signal);
     }
     return news;
 }
@@ -30,6 +32,7 @@ void gs_news_free(struct gs_news *news) {
     if (news != NULL) {
         pthread_cond_destroy(&news->told);
         pthread_mutex_destroy(&news->lock);
+        gs_signal_destroy(&news->signal);
         gs_buffer_close(&news->names);
         free(news);
     }
@@ -38,6 +41,7 @@ void gs_news_free(struct gs_news *news) {
 void gs_news_tell(struct gs_news *news) {
     pthread_mutex_lock(&news->lock);
     news->count++;
+    gs_signal_raise(&news->signal);
     if (news->waiting > 0) {
         pthread_cond_broadcast(&news->told);
     }
@@ -61,6 +65,7 @@ void gs_news_name(struct gs_news *news, struct gs_slice key) {
 void gs_news_shut(struct gs_news *news) {
     pthread_mutex_lock(&news->lock);
     news->shut = true;
+    gs_signal_close(&news->signal);
     pthread_cond_broadcast(&news->told);
     pthread_mutex_unlock(&news->lock);
 }
@@ -70,6 +75,10 @@ bool gs_news_is_shut(struct gs_news *news) {
     bool shut = news->shut;
     pthread_mutex_unlock(&news->lock);
     return shut;
+}
+
+struct gs_signal *gs_news_signal(struct gs_news *news) {
+    return &news->signal;
 }
 
 uint64_t gs_news_count(struct gs_news *news) {

@@ -8,6 +8,8 @@
 #ifndef GS_NODE_SERVE_NEWS_H
 #define GS_NODE_SERVE_NEWS_H
 
+#include "node/runtime/gateway/signal.h"
+
 #include <globalstate/memory.h>
 
 struct gs_news;
@@ -29,6 +31,8 @@ bool gs_news_is_shut(struct gs_news *news);
 
 /* How often something was told. */
 uint64_t gs_news_count(struct gs_news *news);
+/* A signal with that count, closed by gs_news_shut. Borrowed. */
+struct gs_signal *gs_news_signal(struct gs_news *news);
 /* Waits until the count is not `seen` any more: true. False after `wait_ms`, or when the node stops. */
 bool gs_news_await(struct gs_news *news, uint64_t seen, uint32_t wait_ms);
 

@@ -207,6 +207,20 @@ static const struct gs_idempotency_entry *find(const struct gs_old_requests *req
     return entry;
 }
 
+bool gs_old_requests_may_hold(struct gs_old_requests *requests, const struct gs_command *command) {
+    bool has_key = false;
+    for (uint32_t i = 0; i < command->request.write.count && !has_key; i++) {
+        has_key = command->request.write.writes[i].idempotency.present;
+    }
+    if (!has_key) {
+        return false;
+    }
+    pthread_rwlock_rdlock(&requests->lock);
+    bool has_files = requests->count > 0;
+    pthread_rwlock_unlock(&requests->lock);
+    return has_files;
+}
+
 void gs_old_requests_recall(struct gs_old_requests *requests, struct gs_command *command) {
     GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
     const struct gs_idempotency_entry **recalled = NULL;

@@ -21,6 +21,8 @@ void gs_old_requests_close(struct gs_old_requests *requests);
  * GS_ECORRUPT) nothing of the run is known. */
 int gs_old_requests_add(struct gs_old_requests *requests, struct gs_slice entries);
 
+/* False if no key of the WRITE can be in a file. It reads no file. Any thread. */
+bool gs_old_requests_may_hold(struct gs_old_requests *requests, const struct gs_command *command);
 /* Fills in `recalled` of a WRITE, if any of its keys is known. Any thread. When out of memory they stay unknown. */
 void gs_old_requests_recall(struct gs_old_requests *requests, struct gs_command *command);
 

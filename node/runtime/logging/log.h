@@ -3,8 +3,8 @@
  *     {"time":"2026-01-31T12:00:00.123Z","level":"info","event":"started","message":"region eu-west serves HTTP on …"}
  *     globalstate: region eu-west serves HTTP on …
  *
- * The lines of requests (node/front/http/access_log.h) have the same beginning, and their request id. Each line is one
- * write, so that lines of several threads do not mix. Never fails: there is nowhere to say so. */
+ * The lines of requests (node/service/access/access_log.h) have the same beginning, and their request id. Each line is
+ * one write, so that lines of several threads do not mix. Never fails: there is nowhere to say so. */
 #ifndef GS_NODE_SERVE_LOG_H
 #define GS_NODE_SERVE_LOG_H
 

@@ -1,16 +1,16 @@
 #include "node/service/access/audit.h"
 
 #include "node/base/clock.h"
-#include "node/front/http/address.h"
-#include "node/front/http/text.h"
+#include "node/service/access/address.h"
 #include "node/service/access/audit_reason.h"
+#include "node/service/request/text.h"
 
 #include <globalstate/json.h>
 
 enum { NAMED_MAX = 4 }; /* rules */
 enum { WRITING = GS_SCOPE_STATE_WRITE | GS_SCOPE_EVENTS_WRITE | GS_SCOPE_SYNC_WRITE };
 
-static enum gs_audit_kind kind_of(const struct gs_http_route *route, int status) {
+static enum gs_audit_kind kind_of(const struct gs_route *route, int status) {
     if (status >= 400) {
         return GS_AUDIT_REFUSAL;
     }
@@ -39,30 +39,30 @@ static void name_rules(const struct gs_violations *violations, struct gs_buffer 
     gs_buffer_text(out, count > 0 ? ")" : "");
 }
 
-void gs_http_audit_remark(struct gs_http_request *request, struct gs_slice text) {
+void gs_request_audit_remark(struct gs_request *request, struct gs_slice text) {
     const void *copy = text.length > 0 ? gs_arena_copy(&request->arena, text.bytes, text.length) : NULL;
     request->remark = gs_slice_make(copy, copy != NULL ? text.length : 0);
 }
 
-int gs_http_audit_read_reason(struct gs_http_request *request, struct gs_http_fault *fault) {
+int gs_request_read_reason(struct gs_request *request, struct gs_fault *fault) {
     struct gs_slice value = {0};
-    int error = gs_http_header_single(request->info, GS_AUDIT_REASON_HEADER, &value, fault);
+    int error = gs_request_header(request, GS_AUDIT_REASON_HEADER, &value, fault);
     return error != 0 ? error
-                      : gs_http_audit_reason_accept(request->context, request->principal, value, &request->arena,
-                                                    &request->reason, fault);
+                      : gs_audit_reason_accept(request->service, request->principal, value, &request->arena,
+                                               &request->reason, fault);
 }
 
-void gs_http_audit(const struct gs_http_request *request, int status, const struct gs_http_fault *fault) {
-    const struct gs_http_route *route = request->route;
-    struct gs_audit *audit = request->context->audit;
+void gs_request_audit(const struct gs_request *request, int status, const struct gs_fault *fault) {
+    const struct gs_route *route = request->route;
+    struct gs_audit *audit = request->service->audit;
     bool exempt = request->leaves_no_trace && status < 400 && request->reason.length == 0;
     if (audit == NULL || (route != NULL && route->scopes == 0) || exempt) {
         return; /* Not audited: routes that need no token, and successful volatile writes without a reason. */
     }
-    const char *method = request->info->request_method != NULL ? request->info->request_method : "?";
+    const char *path = request->head.audit_path != NULL ? request->head.audit_path : request->head.path;
     struct gs_buffer action = {.memory = request->memory};
     char address[INET6_ADDRSTRLEN];
-    gs_buffer_printf(&action, "%.16s %s", method, route != NULL ? route->path : "?");
+    gs_buffer_printf(&action, "%.16s %s", request->head.method, route != NULL ? route->path : "?");
     if (fault != NULL && fault->violations.count > 0) {
         name_rules(&fault->violations, &action);
     } else if (status < 400 && request->remark.length > 0) {
@@ -76,13 +76,13 @@ void gs_http_audit(const struct gs_http_request *request, int status, const stru
         .request_id = gs_text_slice(request->id),
         .reason = request->reason,
     };
-    gs_http_client_text(&request->client, address);
+    gs_client_address_text(&request->client, address);
     entry.address = gs_text_slice(address);
     if (request->principal != NULL) {
         entry.subject = request->principal->subject;
     }
-    if (request->info->local_uri != NULL) {
-        entry.target = gs_text_slice(request->info->local_uri);
+    if (path != NULL) {
+        entry.target = gs_text_slice(path);
     }
     if (fault != NULL) {
         entry.code = gs_text_slice(gs_fault_info(fault->problem.code).name);

@@ -1,8 +1,8 @@
 #include "node/service/access/audit_filter.h"
 
-#include "node/front/http/text.h"
 #include "node/service/request/json_walk.h"
 #include "node/service/request/query.h"
+#include "node/service/request/text.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>

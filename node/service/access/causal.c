@@ -1,11 +1,10 @@
 #include "node/service/access/causal.h"
 
-#include "node/front/http/text.h"
+#include "node/base/clock.h"
 
-int gs_http_wait_ms(const struct gs_http_request *request, const char *header, uint32_t *ret_ms,
-                    struct gs_http_fault *fault) {
+int gs_request_wait_ms(const struct gs_request *request, const char *header, uint32_t *ret_ms, struct gs_fault *fault) {
     struct gs_slice text = {0};
-    int error = gs_http_header_single(request->info, header, &text, fault);
+    int error = gs_request_header(request, header, &text, fault);
     if (error != 0 || text.bytes == NULL) {
         *ret_ms = GS_CAUSAL_WAIT_DEFAULT_MS;
         return error;
@@ -20,21 +19,116 @@ int gs_http_wait_ms(const struct gs_http_request *request, const char *header, u
     return valid ? 0 : gs_problem_set(&fault->problem, GS_EINVAL, header, "must be a number of milliseconds");
 }
 
-int gs_http_causal_wait(struct gs_http_request *request, struct gs_http_fault *fault) {
-    struct gs_slice text = {0};
-    struct gs_causal_token *token = NULL;
-    uint32_t wait_ms = 0;
-    int error = gs_http_header_single(request->info, "Causal-Token", &text, fault);
-    if (error == 0 && text.bytes != NULL) {
-        return gs_http_causal_await(request, "Causal-Token", text, &token, fault);
+struct causal_wait {
+    const struct gs_causal_token *token;
+    uint64_t deadline_ms;
+    atomic_uint *waiters; /* not NULL while the request is counted in it */
+};
+
+static void leave(void *state) {
+    struct causal_wait *wait = state;
+    if (wait->waiters != NULL) {
+        atomic_fetch_sub(wait->waiters, 1);
+        wait->waiters = NULL;
     }
-    return error != 0 ? error : gs_http_wait_ms(request, "Causal-Wait", &wait_ms, fault);
 }
 
-int gs_http_causal_await(struct gs_http_request *request, const char *header, struct gs_slice text,
-                         struct gs_causal_token **ret_token, struct gs_http_fault *fault) {
+static int check_gate(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct causal_wait *wait = request->state;
+    struct gs_service *service = request->service;
+    struct gs_causal_gate *gate = gs_gateway_causal_gate(service->gateway);
+    uint64_t seen = gs_signal_count(gs_causal_gate_signal(gate));
+    int error = gs_causal_gate_await(gate, wait->token, 0, 0, &fault->lag);
+    (void)response;
+    if (error == GS_EBUSY && request->woken == GS_WAKE_STOPPING) {
+        error = GS_ESHUTDOWN;
+    }
+    bool waits = error == GS_EBUSY && gs_mono_ms() < wait->deadline_ms;
+    if (waits && wait->waiters == NULL) {
+        wait->waiters = &service->causal_waiters;
+        error = atomic_fetch_add(wait->waiters, 1) >= service->waits_max ? GS_EOVERLOADED : error;
+    }
+    if (waits && error == GS_EBUSY) {
+        return gs_await_signal(request, gs_causal_gate_signal(gate), seen, wait->deadline_ms, check_gate);
+    }
+    leave(wait);
+    return error != 0 ? gs_fault_set(fault, error) : 0;
+}
+
+int gs_await_causal(struct gs_request *request, const struct gs_causal_token *token, uint32_t wait_ms,
+                    gs_step_fn next) {
+    gs_step_push(request, next);
+    struct causal_wait *wait = gs_step_state(request, sizeof *wait, leave);
+    if (wait == NULL) {
+        return gs_fault_set(&request->fault, GS_ENOMEM);
+    }
+    wait->token = token;
+    wait->deadline_ms = wait_ms > 0 ? gs_mono_ms() + wait_ms + 1 : 0; /* the clock's value is rounded down */
+    return gs_step_then(request, check_gate);
+}
+
+struct header_wait {
+    const char *header;
+    uint32_t wait_ms;
+};
+
+static int explain(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct header_wait *wait = request->state;
+    (void)response;
+    if (fault->problem.code == GS_EBUSY) {
+        fault->has_lag = true;
+        return gs_problem_set(
+            &fault->problem, GS_ENOTCAUGHTUP, wait->header,
+            "this region is still missing %llu events that the causal token requires, after waiting %u ms",
+            (unsigned long long)fault->lag.events, (unsigned)wait->wait_ms);
+    }
+    if (fault->problem.code == GS_EOVERLOADED) {
+        return gs_problem_set(&fault->problem, GS_EOVERLOADED, wait->header,
+                              "%u requests are already waiting for other regions",
+                              (unsigned)request->service->waits_max);
+    }
+    return fault->problem.code;
+}
+
+int gs_await_causal_text(struct gs_request *request, const char *header, struct gs_slice text,
+                         const struct gs_causal_token **ret_token, gs_step_fn next) {
+    struct gs_fault *fault = &request->fault;
     uint32_t wait_ms = 0;
-    int error = gs_http_wait_ms(request, "Causal-Wait", &wait_ms, fault);
+    int error = gs_request_wait_ms(request, "Causal-Wait", &wait_ms, fault);
+    if (error != 0) {
+        return error;
+    }
+    gs_step_push(request, next);
+    struct header_wait *wait = gs_step_state(request, sizeof *wait, NULL);
+    struct gs_causal_token *token = gs_arena_alloc(&request->arena, sizeof *token);
+    if (wait == NULL || token == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    if (gs_causal_token_parse(text, token) != 0) {
+        return gs_problem_set(&fault->problem, GS_EINVAL, header, "is not a token issued by a node");
+    }
+    *wait = (struct header_wait){.header = header, .wait_ms = wait_ms};
+    *ret_token = token;
+    gs_step_catch(request, explain);
+    return gs_await_causal(request, token, wait_ms, NULL);
+}
+
+int gs_await_causal_header(struct gs_request *request, gs_step_fn next) {
+    struct gs_slice text = {0};
+    const struct gs_causal_token *token = NULL;
+    uint32_t wait_ms = 0;
+    int error = gs_request_header(request, "Causal-Token", &text, &request->fault);
+    if (error == 0 && text.bytes != NULL) {
+        return gs_await_causal_text(request, "Causal-Token", text, &token, next);
+    }
+    error = error != 0 ? error : gs_request_wait_ms(request, "Causal-Wait", &wait_ms, &request->fault);
+    return error != 0 ? error : gs_step_then(request, next);
+}
+
+int gs_request_causal_await(struct gs_request *request, const char *header, struct gs_slice text,
+                            struct gs_causal_token **ret_token, struct gs_fault *fault) {
+    uint32_t wait_ms = 0;
+    int error = gs_request_wait_ms(request, "Causal-Wait", &wait_ms, fault);
     if (error != 0) {
         return error;
     }
@@ -45,19 +139,19 @@ int gs_http_causal_await(struct gs_http_request *request, const char *header, st
     if (gs_causal_token_parse(text, token) != 0) {
         return gs_problem_set(&fault->problem, GS_EINVAL, header, "is not a token issued by a node");
     }
-    struct gs_causal_gate *gate = gs_gateway_causal_gate(request->context->gateway);
+    struct gs_causal_gate *gate = gs_gateway_causal_gate(request->service->gateway);
     *ret_token = token;
-    error = gs_causal_gate_await(gate, token, wait_ms, request->context->waits_max, &fault->lag);
+    error = gs_causal_gate_await(gate, token, wait_ms, request->service->waits_max, &fault->lag);
     if (error == GS_EBUSY) {
         fault->has_lag = true;
         return gs_problem_set(
-            &fault->problem, GS_HTTP_ENOTCAUGHTUP, header,
+            &fault->problem, GS_ENOTCAUGHTUP, header,
             "this region is still missing %llu events that the causal token requires, after waiting %u ms",
             (unsigned long long)fault->lag.events, (unsigned)wait_ms);
     }
     if (error == GS_EOVERLOADED) {
         return gs_problem_set(&fault->problem, error, header, "%u requests are already waiting for other regions",
-                              (unsigned)request->context->waits_max);
+                              (unsigned)request->service->waits_max);
     }
     return error == 0 ? 0 : gs_fault_set(fault, error);
 }

@@ -1,26 +1,34 @@
-/* Causal tokens over HTTP: `Causal-Token` and `Causal-Wait` of a request, `Causal-Token` of an answer.
+/* Causal waits: the request headers Causal-Token and Causal-Wait.
  *
- * A request with the token of an earlier answer, from whatever region, is carried out when this node has all that the
- * token stands for (node/runtime/gateway/causal_gate.h); it waits for that up to `Causal-Wait` milliseconds. */
-#ifndef GS_NODE_HTTP_CAUSAL_H
-#define GS_NODE_HTTP_CAUSAL_H
+ * A request that carries the token of an earlier response, from any region, runs when this node has every event that
+ * the token stands for (node/runtime/gateway/causal_gate.h). It waits for up to Causal-Wait milliseconds. */
+#ifndef GS_NODE_SERVICE_CAUSAL_H
+#define GS_NODE_SERVICE_CAUSAL_H
 
-#include "node/front/http/request.h"
-#include "node/runtime/gateway/causal_gate.h"
+#include "node/service/context.h"
 
 enum {
     GS_CAUSAL_WAIT_DEFAULT_MS = 1000, /* without the header; the same for `Wait` */
-    GS_CAUSAL_WAIT_MAX_MS = 10000     /* more is cut to this */
+    GS_CAUSAL_WAIT_MAX_MS = 10000     /* larger values are reduced to this */
 };
 
-/* The milliseconds of a header that says how long a request may wait for other regions. GS_EINVAL. */
-int gs_http_wait_ms(const struct gs_http_request *request, const char *header, uint32_t *ret_ms,
-                    struct gs_http_fault *fault);
-/* 0 at once if the request has no token. GS_EINVAL: a header is malformed; GS_HTTP_ENOTCAUGHTUP, with how far behind;
- * GS_EOVERLOADED: as many requests wait as may; GS_ESHUTDOWN. */
-int gs_http_causal_wait(struct gs_http_request *request, struct gs_http_fault *fault);
-/* The same for a token that stands in another header, which is `*ret_token` (in the request's arena) then. */
-int gs_http_causal_await(struct gs_http_request *request, const char *header, struct gs_slice text,
-                         struct gs_causal_token **ret_token, struct gs_http_fault *fault);
+/* The milliseconds of a header that limits how long a request waits for other regions. GS_EINVAL. */
+int gs_request_wait_ms(const struct gs_request *request, const char *header, uint32_t *ret_ms, struct gs_fault *fault);
+
+/* Continues with `next` when the node has all events of the token, which must outlive the wait. Cancellable. Fails with
+ * GS_EBUSY after `wait_ms`, with the missing events in fault->lag; GS_EOVERLOADED if too many requests wait already;
+ * GS_ESHUTDOWN. */
+int gs_await_causal(struct gs_request *request, const struct gs_causal_token *token, uint32_t wait_ms, gs_step_fn next);
+
+/* The same for `text`, the value of a header, which is parsed into `*ret_token` in the request's arena. The time limit
+ * is Causal-Wait, and faults name the header: GS_EINVAL, GS_ENOTCAUGHTUP, GS_EOVERLOADED. */
+int gs_await_causal_text(struct gs_request *request, const char *header, struct gs_slice text,
+                         const struct gs_causal_token **ret_token, gs_step_fn next);
+/* The same for the header Causal-Token, if the request has it. */
+int gs_await_causal_header(struct gs_request *request, gs_step_fn next);
+
+/* gs_await_causal_text for a handler that blocks. */
+int gs_request_causal_await(struct gs_request *request, const char *header, struct gs_slice text,
+                            struct gs_causal_token **ret_token, struct gs_fault *fault);
 
 #endif

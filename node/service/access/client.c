@@ -1,8 +1,10 @@
 #include "node/service/access/client.h"
 
 #include "node/base/clock.h"
-#include "node/front/http/address.h"
-#include "node/front/http/text.h"
+#include "node/service/access/address.h"
+#include "node/service/access/caller.h"
+#include "node/service/context.h"
+#include "node/service/request/text.h"
 
 #include <arpa/inet.h>
 #include <stdio.h>
@@ -12,7 +14,7 @@ enum { IPV6_NETWORK_SIZE = 8 };
 static bool parse_proxy(const char *text, struct in6_addr *ret_address) {
     struct in_addr ipv4;
     if (inet_pton(AF_INET, text, &ipv4) == 1) {
-        *ret_address = gs_http_client_from_ipv4(ipv4);
+        *ret_address = gs_client_address_from_ipv4(ipv4);
         return true;
     }
     return inet_pton(AF_INET6, text, ret_address) == 1;
@@ -46,31 +48,32 @@ static bool is_trusted(const struct gs_trusted_proxies *proxies, const struct in
     return false;
 }
 
-struct in6_addr gs_http_client_behind(const struct gs_trusted_proxies *proxies, const char *peer,
-                                      const char *forwarded) {
-    struct in6_addr client = gs_http_client_from_ipv4((struct in_addr){0});
-    if (gs_http_client_parse(peer, strlen(peer), &client) && forwarded != NULL && is_trusted(proxies, &client)) {
+struct in6_addr gs_client_address_behind(const struct gs_trusted_proxies *proxies, const char *peer,
+                                         const char *forwarded) {
+    struct in6_addr client = gs_client_address_from_ipv4((struct in_addr){0});
+    if (gs_client_address_parse(peer, strlen(peer), &client) && forwarded != NULL && is_trusted(proxies, &client)) {
         const char *comma = strrchr(forwarded, ',');
         struct gs_slice last = gs_slice_trim(gs_text_slice(comma != NULL ? comma + 1 : forwarded));
-        (void)gs_http_client_parse((const char *)last.bytes, last.length, &client);
+        (void)gs_client_address_parse((const char *)last.bytes, last.length, &client);
     }
     return client;
 }
 
-void gs_http_client_find(struct gs_http_request *request) {
-    const struct mg_request_info *info = request->info;
-    const struct gs_trusted_proxies *proxies = request->context->trusted_proxies;
+void gs_request_find_client(struct gs_request *request) {
+    const struct gs_request_head *head = &request->head;
+    const struct gs_caller *caller = request->caller;
+    const struct gs_trusted_proxies *proxies = &request->service->trusted_proxies;
     const char *forwarded = NULL;
-    for (int i = 0; i < info->num_headers && proxies->count > 0; i++) {
-        if (strcasecmp(info->http_headers[i].name, "X-Forwarded-For") == 0) {
-            forwarded = info->http_headers[i].value;
+    for (uint32_t i = 0; i < head->header_count && proxies->count > 0; i++) {
+        if (strcasecmp(head->headers[i].name, "X-Forwarded-For") == 0) {
+            forwarded = head->headers[i].value;
         }
     }
-    request->client = gs_http_client_behind(proxies, info->remote_addr, forwarded);
+    request->client = caller->admitted ? caller->client : gs_client_address_behind(proxies, caller->peer, forwarded);
 }
 
-static int take(struct gs_http_request *request, struct gs_rate_limit *limit, struct gs_slice key, const char *whose,
-                struct gs_http_fault *fault) {
+static int take(struct gs_request *request, struct gs_rate_limit *limit, struct gs_slice key, const char *whose,
+                struct gs_fault *fault) {
     if (limit == NULL) {
         return 0;
     }
@@ -82,17 +85,17 @@ static int take(struct gs_http_request *request, struct gs_rate_limit *limit, st
         return 0;
     }
     fault->retry_s = answer.retry_s;
-    return gs_problem_set(&fault->problem, GS_HTTP_ERATE, NULL, "more than %u requests per second from this %s",
+    return gs_problem_set(&fault->problem, GS_ERATE, NULL, "more than %u requests per second from this %s",
                           (unsigned)answer.limit, whose);
 }
 
-int gs_http_client_limit_address(struct gs_http_request *request, struct gs_http_fault *fault) {
+int gs_request_limit_address(struct gs_request *request, struct gs_fault *fault) {
     /* Whoever has an IPv6 address has all that begin with the same 64 bits. */
     bool ipv4 = IN6_IS_ADDR_V4MAPPED(&request->client);
     struct gs_slice key = gs_slice_make(&request->client, ipv4 ? sizeof request->client : IPV6_NETWORK_SIZE);
-    return take(request, request->context->address_limit, key, "address", fault);
+    return take(request, request->service->address_limit, key, "address", fault);
 }
 
-int gs_http_client_limit_subject(struct gs_http_request *request, struct gs_http_fault *fault) {
-    return take(request, request->context->subject_limit, request->principal->subject, "subject", fault);
+int gs_request_limit_subject(struct gs_request *request, struct gs_fault *fault) {
+    return take(request, request->service->subject_limit, request->principal->subject, "subject", fault);
 }

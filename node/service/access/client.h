@@ -2,10 +2,10 @@
  *
  * The address is that of the connection; if that is a trusted proxy's, it is the last one of X-Forwarded-For, which the
  * proxy has put there. What a client itself sends as that header is believed from nobody else. */
-#ifndef GS_NODE_HTTP_CLIENT_H
-#define GS_NODE_HTTP_CLIENT_H
+#ifndef GS_NODE_SERVICE_CLIENT_H
+#define GS_NODE_SERVICE_CLIENT_H
 
-#include "node/front/http/request.h"
+#include "node/service/request/request.h"
 
 #include <netinet/in.h>
 
@@ -20,15 +20,15 @@ struct gs_trusted_proxies {
 int gs_trusted_proxies_parse(const char *text, struct gs_trusted_proxies *ret_proxies, struct gs_problem *problem);
 
 /* The client behind a connection from `peer`. `forwarded` is the last X-Forwarded-For header, or NULL. */
-struct in6_addr gs_http_client_behind(const struct gs_trusted_proxies *proxies, const char *peer,
-                                      const char *forwarded);
+struct in6_addr gs_client_address_behind(const struct gs_trusted_proxies *proxies, const char *peer,
+                                         const char *forwarded);
 
 /* Fills in request->client. */
-void gs_http_client_find(struct gs_http_request *request);
+void gs_request_find_client(struct gs_request *request);
 
 /* Takes one request from the bucket of the client's address, or of the token's subject (request->principal), whichever
- * limits there are; what is left goes to request->rate. GS_HTTP_ERATE with fault->retry_s. */
-int gs_http_client_limit_address(struct gs_http_request *request, struct gs_http_fault *fault);
-int gs_http_client_limit_subject(struct gs_http_request *request, struct gs_http_fault *fault);
+ * limits there are; what is left goes to request->rate. GS_ERATE with fault->retry_s. */
+int gs_request_limit_address(struct gs_request *request, struct gs_fault *fault);
+int gs_request_limit_subject(struct gs_request *request, struct gs_fault *fault);
 
 #endif

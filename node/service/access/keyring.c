@@ -1,7 +1,6 @@
 #include "node/service/access/keyring.h"
 
-int gs_http_keyring_open(struct gs_http_keyring *keyring, const struct gs_auth_config *config,
-                         struct gs_problem *problem) {
+int gs_keyring_open(struct gs_keyring *keyring, const struct gs_auth_config *config, struct gs_problem *problem) {
     int error = gs_auth_init(&keyring->auth, config, problem);
     if (error == 0) {
         pthread_rwlock_init(&keyring->lock, NULL);
@@ -10,15 +9,14 @@ int gs_http_keyring_open(struct gs_http_keyring *keyring, const struct gs_auth_c
     return error;
 }
 
-void gs_http_keyring_close(struct gs_http_keyring *keyring) {
+void gs_keyring_close(struct gs_keyring *keyring) {
     if (atomic_load(&keyring->generation) != 0) {
         pthread_rwlock_destroy(&keyring->lock);
         gs_auth_close(&keyring->auth);
     }
 }
 
-int gs_http_keyring_replace(struct gs_http_keyring *keyring, const struct gs_auth_config *config,
-                            struct gs_problem *problem) {
+int gs_keyring_replace(struct gs_keyring *keyring, const struct gs_auth_config *config, struct gs_problem *problem) {
     struct gs_auth fresh = {0};
     int error = config->off != keyring->auth.off
                     ? gs_problem_set(problem, GS_EINVAL, NULL, "turning authentication on or off requires a restart")
@@ -35,8 +33,8 @@ int gs_http_keyring_replace(struct gs_http_keyring *keyring, const struct gs_aut
     return 0;
 }
 
-int gs_http_keyring_authenticate(struct gs_http_keyring *keyring, struct gs_slice token, int64_t now_s,
-                                 struct gs_principal *ret_principal, unsigned *ret_generation) {
+int gs_keyring_authenticate(struct gs_keyring *keyring, struct gs_slice token, int64_t now_s,
+                            struct gs_principal *ret_principal, unsigned *ret_generation) {
     pthread_rwlock_rdlock(&keyring->lock);
     int error = gs_auth_authenticate(&keyring->auth, token, now_s, ret_principal);
     *ret_generation = atomic_load(&keyring->generation);
@@ -44,8 +42,8 @@ int gs_http_keyring_authenticate(struct gs_http_keyring *keyring, struct gs_slic
     return error;
 }
 
-int gs_keyring_fault(int error, struct gs_http_fault *fault) {
+int gs_keyring_fault(int error, struct gs_fault *fault) {
     const char *reason = gs_auth_reason(error);
-    return reason != NULL ? gs_problem_set(&fault->problem, GS_HTTP_ETOKEN, NULL, "%s", reason)
-                          : gs_fault_set(fault, error == GS_ENOMEM ? GS_ENOMEM : GS_HTTP_ETOKEN);
+    return reason != NULL ? gs_problem_set(&fault->problem, GS_ETOKEN, NULL, "%s", reason)
+                          : gs_fault_set(fault, error == GS_ENOMEM ? GS_ENOMEM : GS_ETOKEN);
 }

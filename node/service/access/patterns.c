@@ -1,14 +1,14 @@
 #include "node/service/access/patterns.h"
 
 #include "node/base/assertion.h"
-#include "node/front/http/text.h"
 #include "node/service/request/json_walk.h"
 #include "node/service/request/query.h"
+#include "node/service/request/text.h"
 
 #include <globalstate/json_document.h>
 
 static int reject(struct gs_slice type, struct gs_slice id, struct gs_problem *problem) {
-    return gs_problem_set(problem, GS_HTTP_EFORBIDDEN, NULL, "the token's aggregates do not include %.*s/%.*s",
+    return gs_problem_set(problem, GS_EFORBIDDEN, NULL, "the token's aggregates do not include %.*s/%.*s",
                           (int)type.length, (const char *)type.bytes, (int)id.length, (const char *)id.bytes);
 }
 
@@ -16,7 +16,7 @@ int gs_patterns_require_type(const struct gs_principal *principal, struct gs_sli
     return gs_principal_covers_type(principal, type) ? 0 : reject(type, gs_text_slice("*"), problem);
 }
 
-int gs_patterns_admit(struct gs_http_request *request, struct gs_http_fault *fault) {
+int gs_patterns_admit(struct gs_request *request, struct gs_fault *fault) {
     GS_ASSERT(request->route != NULL);
     const struct gs_principal *principal = request->principal;
     struct gs_slice type = {0};
@@ -27,10 +27,10 @@ int gs_patterns_admit(struct gs_http_request *request, struct gs_http_fault *fau
     }
     switch (request->route->patterns) {
     case GS_PATTERNS_AGGREGATE:
-        error = gs_http_request_aggregate(request, &type, &id, fault);
+        error = gs_request_aggregate(request, &type, &id, fault);
         return error != 0 || gs_principal_covers(principal, type, id) ? error : reject(type, id, &fault->problem);
     case GS_PATTERNS_TYPE:
-        error = gs_http_request_aggregate(request, &type, NULL, fault);
+        error = gs_request_aggregate(request, &type, NULL, fault);
         return error != 0 || gs_principal_covers_prefix(principal, type, gs_query_text(request, "prefix"))
                    ? error
                    : reject(type, gs_text_slice("*"), &fault->problem);
@@ -42,7 +42,7 @@ int gs_patterns_admit(struct gs_http_request *request, struct gs_http_fault *fau
     case GS_PATTERNS_UNRESTRICTED:
         break;
     }
-    return gs_problem_set(&fault->problem, GS_HTTP_EFORBIDDEN, NULL,
+    return gs_problem_set(&fault->problem, GS_EFORBIDDEN, NULL,
                           "this operation requires a token without aggregate patterns");
 }
 
@@ -88,7 +88,7 @@ static void write_filtered(const struct gs_principal *principal, struct gs_slice
     gs_buffer_byte(out, walk.is_map ? '}' : ']');
 }
 
-int gs_patterns_filter(const struct gs_http_request *request, struct gs_buffer *json) {
+int gs_patterns_filter(const struct gs_request *request, struct gs_buffer *json) {
     GS_ASSERT(request->route != NULL);
     const char *const *filter = request->route->filters;
     if (filter == NULL || !request->principal->limited || json->length == 0 || json->bytes[0] != '{') {

@@ -9,15 +9,15 @@
 #include "node/service/route.h"
 
 /* Applies the route's policy to an authenticated request whose query has been validated. The body is not needed.
- * GS_HTTP_EFORBIDDEN, or GS_EINVAL for an invalid name in the path. */
-int gs_patterns_admit(struct gs_http_request *request, struct gs_http_fault *fault);
+ * GS_EFORBIDDEN, or GS_EINVAL for an invalid name in the path. */
+int gs_patterns_admit(struct gs_request *request, struct gs_fault *fault);
 
-/* GS_HTTP_EFORBIDDEN unless the token covers every aggregate of the type. */
+/* GS_EFORBIDDEN unless the token covers every aggregate of the type. */
 int gs_patterns_require_type(const struct gs_principal *principal, struct gs_slice type, struct gs_problem *problem);
 
 /* Replaces `json`, a response document of the request's route, with a copy that lacks each value that the route lists
  * in `x-filter` and that the token does not cover. Text that is not a JSON object stays as it is. GS_ENOMEM, after
  * which `json` is empty. */
-int gs_patterns_filter(const struct gs_http_request *request, struct gs_buffer *json);
+int gs_patterns_filter(const struct gs_request *request, struct gs_buffer *json);
 
 #endif

@@ -4,8 +4,8 @@
  * live in a table of fixed size, several places to a key; a key that finds no place takes that of the fullest bucket,
  * which forgets least. Keys are hashed with a secret: nobody can choose names that share a place. Any thread may call;
  * what two threads do to one bucket is exact, for each row of places has a lock. */
-#ifndef GS_NODE_HTTP_RATE_LIMIT_H
-#define GS_NODE_HTTP_RATE_LIMIT_H
+#ifndef GS_NODE_SERVICE_RATE_LIMIT_H
+#define GS_NODE_SERVICE_RATE_LIMIT_H
 
 #include <globalstate/memory.h>
 

@@ -1,8 +1,8 @@
 /* Tickets: a token for those who cannot send a header, as browsers that open a WebSocket.
  *
  * A ticket stands for a token that was good when it was written, for GS_TICKET_MS, once. Any thread may call. */
-#ifndef GS_NODE_HTTP_TICKETS_H
-#define GS_NODE_HTTP_TICKETS_H
+#ifndef GS_NODE_SERVICE_TICKETS_H
+#define GS_NODE_SERVICE_TICKETS_H
 
 #include <globalstate/memory.h>
 

@@ -1,6 +1,6 @@
 /* What changes, how fast, and what is odd (node/insight). A token that is limited to some aggregates learns only of
  * types of which it may see every one: the counts of a type cannot be taken apart. */
-#include "node/front/http/context.h"
+#include "node/service/context.h"
 #include "node/service/handlers.h"
 #include "node/service/request/query.h"
 #include "node/service/state/writing.h"
@@ -18,7 +18,7 @@ static bool covers(const void *context, struct gs_slice type) {
     return !principal->limited || (type.length > 0 && gs_principal_covers_type(principal, type));
 }
 
-static struct gs_insight_question read_question(const struct gs_http_request *request) {
+static struct gs_insight_question read_question(const struct gs_request *request) {
     struct gs_insight_question question = {.cluster = gs_query_is(request, "scope", "cluster"),
                                            .type = gs_query_text(request, "type"),
                                            .covers = covers,
@@ -32,8 +32,7 @@ static struct gs_insight_question read_question(const struct gs_http_request *re
 }
 
 /* How many aggregates there are. Of several types that a limited token covers nobody has the sum. */
-static int count_aggregates(struct gs_http_request *request, struct gs_insight_question *question,
-                            struct gs_http_fault *fault) {
+static int count_aggregates(struct gs_request *request, struct gs_insight_question *question, struct gs_fault *fault) {
     if (request->principal->limited && question->type.length == 0) {
         return 0;
     }
@@ -43,18 +42,17 @@ static int count_aggregates(struct gs_http_request *request, struct gs_insight_q
     }
     command->request.list.type = question->type; /* in the request's arena, which outlives the command */
     command->request.list.count_only = true;
-    gs_gateway_call(request->context->gateway, command);
-    int error = gs_http_command_fault(command, fault);
+    gs_gateway_call(request->service->gateway, command);
+    int error = gs_command_fault(command, fault);
     question->has_total = error == 0;
     question->total = command->result.list.count;
     gs_command_free(command);
     return error;
 }
 
-int gs_handle_get_state_analytics(struct gs_http_request *request, struct gs_http_response *response,
-                                  struct gs_http_fault *fault) {
+int gs_handle_get_state_analytics(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_insight_question question = read_question(request);
-    struct gs_insight_feed *feed = gs_gateway_insight(request->context->gateway);
+    struct gs_insight_feed *feed = gs_gateway_insight(request->service->gateway);
     int error =
         question.type.length > 0 ? gs_patterns_require_type(request->principal, question.type, &fault->problem) : 0;
     error = error != 0 ? error : count_aggregates(request, &question, fault);
@@ -80,8 +78,8 @@ static bool note_conflict(struct gs_insight *insight, const struct gs_conflict_i
 
 /* The ledger is read on from where the last question left it, the newest first. What an error keeps from being read is
  * left out, rather than counted twice. */
-static int note_conflicts(struct gs_http_request *request, struct gs_insight_feed *feed, struct gs_insight *insight,
-                          struct gs_http_fault *fault) {
+static int note_conflicts(struct gs_request *request, struct gs_insight_feed *feed, struct gs_insight *insight,
+                          struct gs_fault *fault) {
     uint64_t *counted = gs_insight_feed_conflict(feed);
     uint64_t last = *counted;
     uint64_t since_ms = gs_windows_begin(GS_WINDOW_DAY, gs_wall_ms());
@@ -95,8 +93,8 @@ static int note_conflicts(struct gs_http_request *request, struct gs_insight_fee
         }
         command->request.conflicts.before = before;
         command->request.conflicts.limit = before == 0 ? 1 : PAGE; /* mostly there is no new one */
-        gs_gateway_call(request->context->gateway, command);
-        error = gs_http_command_fault(command, fault);
+        gs_gateway_call(request->service->gateway, command);
+        error = gs_command_fault(command, fault);
         bool fresh = error == 0 && command->result.conflicts.count > 0;
         for (uint32_t i = 0; fresh && i < command->result.conflicts.count; i++) {
             before = command->result.conflicts.items[i].number;
@@ -109,10 +107,9 @@ static int note_conflicts(struct gs_http_request *request, struct gs_insight_fee
     return error;
 }
 
-int gs_handle_get_event_analytics(struct gs_http_request *request, struct gs_http_response *response,
-                                  struct gs_http_fault *fault) {
+int gs_handle_get_event_analytics(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_insight_question question = read_question(request);
-    struct gs_insight_feed *feed = gs_gateway_insight(request->context->gateway);
+    struct gs_insight_feed *feed = gs_gateway_insight(request->service->gateway);
     struct gs_insight *insight = gs_insight_feed_look(feed);
     int error = note_conflicts(request, feed, insight, fault);
     question.now_ms = gs_wall_ms();

@@ -8,7 +8,7 @@
 #include <inttypes.h>
 
 /* A filter has the audit's name for it, or that of history and conflicts. Both at once leave a problem. */
-static const char *either(const struct gs_http_request *request, const char *name, const char *other,
+static const char *either(const struct gs_request *request, const char *name, const char *other,
                           struct gs_problem *problem) {
     bool has_other = gs_query_text(request, other).bytes != NULL;
     if (has_other && gs_query_text(request, name).bytes != NULL) {
@@ -17,8 +17,7 @@ static const char *either(const struct gs_http_request *request, const char *nam
     return has_other ? other : name;
 }
 
-int gs_handle_list_audit(struct gs_http_request *request, struct gs_http_response *response,
-                         struct gs_http_fault *fault) {
+int gs_handle_list_audit(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_slice kind = gs_query_text(request, "kind");
     const struct gs_audit_query query = {
         .kind = kind.bytes != NULL ? gs_audit_kind_parse(kind) : -1,
@@ -34,12 +33,12 @@ int gs_handle_list_audit(struct gs_http_request *request, struct gs_http_respons
     if (fault->problem.code != 0) {
         return fault->problem.code;
     }
-    if (request->context->audit == NULL) {
+    if (request->service->audit == NULL) {
         return gs_fault_set(fault, GS_EUNSUPPORTED);
     }
     gs_json_object(out, NULL);
     gs_json_name(out, "entries");
-    int error = gs_audit_query_covered(request->context->audit, request->principal, &query, out, &next);
+    int error = gs_audit_query_covered(request->service->audit, request->principal, &query, out, &next);
     if (error != 0) {
         return gs_fault_set(fault, error);
     }

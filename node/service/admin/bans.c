@@ -1,11 +1,11 @@
 /* Bans: a subject whose requests every region refuses (node/model/ban.h). A decision is an event on gs.ban/ID:
  * it travels to every region, and stays in the history with who made it. */
-#include "node/front/http/text.h"
 #include "node/service/admin/decision.h"
 #include "node/service/handlers.h"
 #include "node/service/history/subject.h"
 #include "node/service/request/members.h"
 #include "node/service/request/query.h"
+#include "node/service/request/text.h"
 
 #include "node/base/clock.h"
 #include "node/history/past.h"
@@ -37,7 +37,7 @@ static void write_ban(const struct gs_ban *ban, struct gs_buffer *out) {
     gs_json_end_object(out);
 }
 
-static int read_reason(struct gs_slice value, struct gs_slice *ret_reason, struct gs_http_fault *fault) {
+static int read_reason(struct gs_slice value, struct gs_slice *ret_reason, struct gs_fault *fault) {
     struct gs_reader reader;
     gs_reader_init(&reader, value.bytes, value.length);
     struct gs_slice text =
@@ -51,7 +51,7 @@ static int read_reason(struct gs_slice value, struct gs_slice *ret_reason, struc
 }
 
 /* Absent or null: for ever. */
-static int read_until(struct gs_slice value, uint64_t now_ms, uint64_t *ret_ms, struct gs_http_fault *fault) {
+static int read_until(struct gs_slice value, uint64_t now_ms, uint64_t *ret_ms, struct gs_fault *fault) {
     struct gs_reader reader;
     uint64_t ms = 0;
     if (value.length == 0 || gs_value_kind(value) == GS_KIND_NIL) {
@@ -70,11 +70,11 @@ static int read_until(struct gs_slice value, uint64_t now_ms, uint64_t *ret_ms, 
 }
 
 /* A ban needs a reason, and may have an end; a lifting may have a reason. */
-static int read_body(struct gs_http_request *request, bool bans, struct gs_arena *arena, struct gs_ban *ban,
-                     struct gs_http_fault *fault) {
+static int read_body(struct gs_request *request, bool bans, struct gs_arena *arena, struct gs_ban *ban,
+                     struct gs_fault *fault) {
     struct gs_slice body = {0};
     struct gs_slice values[MEMBERS] = {{0}};
-    int error = gs_http_request_parse_body(request, BODY_DEPTH_MAX, arena, &body, fault);
+    int error = gs_request_parse_body(request, BODY_DEPTH_MAX, arena, &body, fault);
     if (error == 0) {
         error = gs_members_read(body, "", member_names, bans ? MEMBERS : UNTIL, values, &fault->problem);
     }
@@ -84,28 +84,27 @@ static int read_body(struct gs_http_request *request, bool bans, struct gs_arena
     return error != 0 ? error : read_until(values[UNTIL], ban->at_ms, &ban->until_ms, fault);
 }
 
-static int decide(struct gs_http_request *request, const struct gs_ban *ban, struct gs_http_fault *fault) {
+static int decide(struct gs_request *request, const struct gs_ban *ban, struct gs_fault *fault) {
     char id[GS_BAN_ID_SIZE];
     struct gs_buffer value = {0};
     gs_ban_write(ban, &value);
-    const struct gs_http_decision decision = {.type = GS_BAN_TYPE,
-                                              .id = gs_ban_id(ban->subject, id),
-                                              .event_type = ban->banned ? "gs.ban" : "gs.unban",
-                                              .member = GS_BAN_MEMBER,
-                                              .value = gs_slice_make(value.bytes, value.length)};
-    int error = value.failed != 0 ? gs_fault_set(fault, GS_ENOMEM) : gs_http_decide(request, &decision, fault);
+    const struct gs_admin_decision decision = {.type = GS_BAN_TYPE,
+                                               .id = gs_ban_id(ban->subject, id),
+                                               .event_type = ban->banned ? "gs.ban" : "gs.unban",
+                                               .member = GS_BAN_MEMBER,
+                                               .value = gs_slice_make(value.bytes, value.length)};
+    int error = value.failed != 0 ? gs_fault_set(fault, GS_ENOMEM) : gs_admin_decide(request, &decision, fault);
     gs_buffer_close(&value);
     return error;
 }
 
 /* Whoever bans can still lift it: so nobody locks out all who could, alone and by mistake. */
-static int check_bannable(const struct gs_http_request *request, const struct gs_ban *ban,
-                          struct gs_http_fault *fault) {
+static int check_bannable(const struct gs_request *request, const struct gs_ban *ban, struct gs_fault *fault) {
     if (gs_slice_compare(ban->subject, ban->by) == 0) {
         return gs_problem_set(&fault->problem, GS_EINVAL, "subject",
                               "is the subject of the requesting token: a subject cannot ban itself");
     }
-    struct gs_bans *bans = gs_gateway_bans(request->context->gateway);
+    struct gs_bans *bans = gs_gateway_bans(request->service->gateway);
     if (gs_bans_until(bans, ban->subject) <= ban->at_ms && gs_bans_are_full(bans, ban->at_ms)) {
         return gs_problem_set(&fault->problem, GS_ETOOBIG, NULL, "%d subjects are already banned: lift some bans first",
                               GS_BANS_MAX);
@@ -113,8 +112,7 @@ static int check_bannable(const struct gs_http_request *request, const struct gs
     return 0;
 }
 
-int gs_handle_ban_subject(struct gs_http_request *request, struct gs_http_response *response,
-                          struct gs_http_fault *fault) {
+int gs_handle_ban_subject(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_ban ban = {.by = request->principal->subject, .at_ms = gs_wall_ms(), .banned = true};
     struct gs_arena arena = {0};
     int error = gs_subject_read(request, &ban.subject, fault);
@@ -129,22 +127,20 @@ int gs_handle_ban_subject(struct gs_http_request *request, struct gs_http_respon
     return error;
 }
 
-static int find(struct gs_http_request *request, struct gs_arena *arena, struct gs_ban *ret_ban,
-                struct gs_http_fault *fault) {
+static int find(struct gs_request *request, struct gs_arena *arena, struct gs_ban *ret_ban, struct gs_fault *fault) {
     struct gs_slice subject;
     int error = gs_subject_read(request, &subject, fault);
     if (error != 0) {
         return error;
     }
-    error = gs_bans_find(gs_gateway_bans(request->context->gateway), subject, gs_removal_clock_ms(), arena, ret_ban);
+    error = gs_bans_find(gs_gateway_bans(request->service->gateway), subject, gs_removal_clock_ms(), arena, ret_ban);
     if (error == GS_ENOTFOUND) {
         return gs_problem_set(&fault->problem, error, NULL, "the subject is not banned");
     }
     return error != 0 ? gs_fault_set(fault, error) : 0;
 }
 
-int gs_handle_unban_subject(struct gs_http_request *request, struct gs_http_response *response,
-                            struct gs_http_fault *fault) {
+int gs_handle_unban_subject(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_ban lifting = {.by = request->principal->subject, .at_ms = gs_wall_ms()};
     struct gs_ban ban = {0};
     struct gs_arena arena = {0};
@@ -157,7 +153,7 @@ int gs_handle_unban_subject(struct gs_http_request *request, struct gs_http_resp
     return error;
 }
 
-int gs_handle_get_ban(struct gs_http_request *request, struct gs_http_response *response, struct gs_http_fault *fault) {
+int gs_handle_get_ban(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_ban ban = {0};
     struct gs_arena arena = {0};
     int error = find(request, &arena, &ban, fault);
@@ -169,8 +165,7 @@ int gs_handle_get_ban(struct gs_http_request *request, struct gs_http_response *
     return error;
 }
 
-int gs_handle_list_bans(struct gs_http_request *request, struct gs_http_response *response,
-                        struct gs_http_fault *fault) {
+int gs_handle_list_bans(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_buffer *out = &response->body;
     struct gs_arena arena = {0};
     struct gs_ban *bans = NULL;
@@ -178,7 +173,7 @@ int gs_handle_list_bans(struct gs_http_request *request, struct gs_http_response
     uint32_t count = 0;
     bool more = false;
     int error =
-        gs_bans_list(gs_gateway_bans(request->context->gateway), gs_query_text(request, "cursor"),
+        gs_bans_list(gs_gateway_bans(request->service->gateway), gs_query_text(request, "cursor"),
                      (uint32_t)gs_query_uint(request, "limit"), gs_removal_clock_ms(), &arena, &bans, &count, &more);
     if (error == 0) {
         response->status = 200;

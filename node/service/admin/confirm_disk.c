@@ -4,7 +4,6 @@
 #include "node/service/handlers.h"
 #include "node/service/state/writing.h"
 
-int gs_handle_confirm_disk(struct gs_http_request *request, struct gs_http_response *response,
-                           struct gs_http_fault *fault) {
-    return gs_http_hand_on(request, gs_command_new(GS_COMMAND_CONFIRM_DISK), response, fault);
+int gs_handle_confirm_disk(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    return gs_request_forward(request, gs_command_new(GS_COMMAND_CONFIRM_DISK), response, fault);
 }

@@ -1,8 +1,8 @@
 /* The dashboard: a page, and the files that it loads. Anybody gets them; what they show needs a token, or none if the
  * node wants none. */
 #include "node/dashboard/dashboard.h"
-#include "node/front/http/text.h"
 #include "node/service/handlers.h"
+#include "node/service/request/text.h"
 #include "node/service/state/writing.h"
 
 #include <stdio.h>
@@ -11,11 +11,11 @@ enum { POLICY_SIZE = 512 };
 
 /* The name in the Host header without its port; empty if it has what a policy could misread (an IPv6 address, too,
  * which policies do not know). */
-static struct gs_slice find_host(const struct gs_http_request *request) {
+static struct gs_slice find_host(const struct gs_request *request) {
     struct gs_slice value = {0};
     struct gs_slice host = {0};
-    struct gs_http_fault ignored = {0};
-    (void)gs_http_header_single(request->info, "Host", &value, &ignored);
+    struct gs_fault ignored = {0};
+    (void)gs_request_header(request, "Host", &value, &ignored);
     if (!gs_slice_next(&value, ':', &host) || host.length > 253) {
         return (struct gs_slice){0};
     }
@@ -31,10 +31,10 @@ static struct gs_slice find_host(const struct gs_http_request *request) {
 
 /* Its own scripts and styles, and requests to this node's two ports: nothing else, whatever the state that it shows
  * may say. */
-static const char *write_policy(struct gs_http_request *request) {
+static const char *write_policy(struct gs_request *request) {
     char *text = gs_arena_alloc(&request->arena, POLICY_SIZE);
     struct gs_slice host = find_host(request);
-    unsigned port = atomic_load_explicit(&request->context->stream_port, memory_order_relaxed);
+    unsigned port = atomic_load_explicit(&request->service->stream_port, memory_order_relaxed);
     if (text == NULL) {
         return NULL;
     }
@@ -48,11 +48,11 @@ static const char *write_policy(struct gs_http_request *request) {
     return text;
 }
 
-static bool takes_gzip(const struct gs_http_request *request) {
+static bool takes_gzip(const struct gs_request *request) {
     struct gs_slice list = {0};
     struct gs_slice part;
-    struct gs_http_fault ignored = {0};
-    (void)gs_http_header_single(request->info, "Accept-Encoding", &list, &ignored);
+    struct gs_fault ignored = {0};
+    (void)gs_request_header(request, "Accept-Encoding", &list, &ignored);
     while (gs_slice_next(&list, ',', &part)) {
         if (part.length > 0 && gs_slice_is_nocase(part, "gzip")) {
             return true;
@@ -61,8 +61,8 @@ static bool takes_gzip(const struct gs_http_request *request) {
     return false;
 }
 
-static int answer(struct gs_http_request *request, struct gs_slice name, struct gs_http_response *response,
-                  struct gs_http_fault *fault) {
+static int answer(struct gs_request *request, struct gs_slice name, struct gs_response *response,
+                  struct gs_fault *fault) {
     const struct gs_dashboard_file *file = gs_dashboard_file(name);
     if (file == NULL) {
         return gs_problem_set(&fault->problem, GS_ENOTFOUND, NULL, "the dashboard has no such file");
@@ -73,26 +73,24 @@ static int answer(struct gs_http_request *request, struct gs_slice name, struct 
     }
     response->shared = "no-cache"; /* kept, and asked for again: a node that was upgraded has another page */
     response->content_type = file->type;
-    response->status = gs_http_none_match(request, file->etag) ? 304 : 200;
-    gs_http_response_header(response, "ETag", file->etag);
-    gs_http_response_header(response, "Vary", "Accept-Encoding");
+    response->status = gs_request_if_none_match(request, file->etag) ? 304 : 200;
+    gs_response_header(response, "ETag", file->etag);
+    gs_response_header(response, "Vary", "Accept-Encoding");
     if (response->status == 200) {
         bool packed = takes_gzip(request);
         struct gs_slice body = packed ? file->packed : file->text;
         if (packed) {
-            gs_http_response_header(response, "Content-Encoding", "gzip");
+            gs_response_header(response, "Content-Encoding", "gzip");
         }
         gs_buffer_append(&response->body, body.bytes, body.length);
     }
     return 0;
 }
 
-int gs_handle_get_dashboard(struct gs_http_request *request, struct gs_http_response *response,
-                            struct gs_http_fault *fault) {
+int gs_handle_get_dashboard(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     return answer(request, gs_text_slice("index.html"), response, fault);
 }
 
-int gs_handle_get_dashboard_file(struct gs_http_request *request, struct gs_http_response *response,
-                                 struct gs_http_fault *fault) {
+int gs_handle_get_dashboard_file(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     return answer(request, request->target.segments[1], response, fault);
 }

@@ -1,7 +1,7 @@
 #include "node/service/admin/decision.h"
 
-#include "node/front/http/context.h"
-#include "node/front/http/text.h"
+#include "node/service/context.h"
+#include "node/service/request/text.h"
 #include "node/service/state/writing.h"
 
 enum { OPS_MAX = GS_DECISION_BESIDE_MAX + 2 };
@@ -20,7 +20,7 @@ static int make_op(struct gs_arena *arena, const char *name, struct gs_slice val
 }
 
 /* What the event sets, in `ret_ops`, which has room for OPS_MAX. 0 or GS_ENOMEM. */
-static int make_ops(struct gs_arena *arena, const struct gs_http_decision *decision, struct gs_op *ret_ops,
+static int make_ops(struct gs_arena *arena, const struct gs_admin_decision *decision, struct gs_op *ret_ops,
                     uint32_t *ret_count) {
     uint32_t count = 1;
     int error = make_op(arena, decision->member, decision->value, &ret_ops[0]);
@@ -34,7 +34,7 @@ static int make_ops(struct gs_arena *arena, const struct gs_http_decision *decis
     return error;
 }
 
-static int make_write(const struct gs_http_request *request, const struct gs_http_decision *decision,
+static int make_write(const struct gs_request *request, const struct gs_admin_decision *decision,
                       struct gs_command *command) {
     struct gs_arena *arena = &command->arena;
     struct gs_op *ops = gs_arena_alloc(arena, OPS_MAX * sizeof *ops);
@@ -65,16 +65,15 @@ static int make_write(const struct gs_http_request *request, const struct gs_htt
     return 0;
 }
 
-int gs_http_decide(struct gs_http_request *request, const struct gs_http_decision *decision,
-                   struct gs_http_fault *fault) {
+int gs_admin_decide(struct gs_request *request, const struct gs_admin_decision *decision, struct gs_fault *fault) {
     struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
     if (command == NULL || make_write(request, decision, command) != 0) {
         gs_command_free(command);
         return gs_fault_set(fault, GS_ENOMEM);
     }
-    gs_gateway_call(request->context->gateway, command);
-    int error = gs_http_command_fault(command, fault);
-    error = error != 0 ? error : gs_http_result_fault(request, &command->result.write.items[0], fault);
+    gs_gateway_call(request->service->gateway, command);
+    int error = gs_command_fault(command, fault);
+    error = error != 0 ? error : gs_write_result_fault(request, &command->result.write.items[0], fault);
     gs_command_free(command);
     return error;
 }

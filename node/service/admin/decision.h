@@ -1,14 +1,14 @@
 /* What an operator decides for all regions: an event on one of the nodes' own aggregates, which no client may write. */
-#ifndef GS_NODE_HTTP_DECISION_H
-#define GS_NODE_HTTP_DECISION_H
+#ifndef GS_NODE_SERVICE_DECISION_H
+#define GS_NODE_SERVICE_DECISION_H
 
-#include "node/front/http/fault.h"
-#include "node/front/http/request.h"
 #include "node/model/command.h"
+#include "node/service/context.h"
+#include "node/service/request/fault.h"
 
 enum { GS_DECISION_BESIDE_MAX = 2 };
 
-struct gs_http_decision {
+struct gs_admin_decision {
     const char *type;   /* of the aggregate */
     struct gs_slice id; /* of the aggregate; borrowed, as all slices here, during the call */
     const char *event_type;
@@ -23,7 +23,6 @@ struct gs_http_decision {
 };
 
 /* Writes it in the name of who asks, and waits until it is stored. 0, or the fault of the write. */
-int gs_http_decide(struct gs_http_request *request, const struct gs_http_decision *decision,
-                   struct gs_http_fault *fault);
+int gs_admin_decide(struct gs_request *request, const struct gs_admin_decision *decision, struct gs_fault *fault);
 
 #endif

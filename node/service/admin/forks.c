@@ -2,9 +2,9 @@
  *
  * A decision is an ordinary event, written to the aggregate gs.fork/ORIGIN: it travels to every region, and stays in
  * the history with who made it. */
-#include "node/front/http/text.h"
 #include "node/service/admin/decision.h"
 #include "node/service/handlers.h"
+#include "node/service/request/text.h"
 #include "node/service/state/writing.h"
 
 #include "node/core/forks/fork.h"
@@ -28,8 +28,8 @@ struct wish {
     struct gs_slice importer; /* text; empty: whoever has it */
 };
 
-static int ask(struct gs_http_request *request, struct gs_slice id, struct gs_slice importer,
-               struct gs_command **ret_command, struct gs_http_fault *fault) {
+static int ask(struct gs_request *request, struct gs_slice id, struct gs_slice importer,
+               struct gs_command **ret_command, struct gs_fault *fault) {
     struct gs_command *command = gs_command_new(GS_COMMAND_FORKS);
     if (command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
@@ -38,8 +38,8 @@ static int ask(struct gs_http_request *request, struct gs_slice id, struct gs_sl
     command->request.forks.importer = importer;
     command->request.forks.with_changes =
         gs_principal_has(request->principal, GS_SCOPE_EVENTS_READ) && !request->principal->limited;
-    gs_gateway_call(request->context->gateway, command);
-    int error = gs_http_command_fault(command, fault);
+    gs_gateway_call(request->service->gateway, command);
+    int error = gs_command_fault(command, fault);
     if (error != 0) {
         gs_command_free(command);
         return error;
@@ -48,8 +48,7 @@ static int ask(struct gs_http_request *request, struct gs_slice id, struct gs_sl
     return 0;
 }
 
-static int show(struct gs_http_request *request, struct gs_slice id, struct gs_http_response *response,
-                struct gs_http_fault *fault) {
+static int show(struct gs_request *request, struct gs_slice id, struct gs_response *response, struct gs_fault *fault) {
     struct gs_command *command = NULL;
     int error = ask(request, id, (struct gs_slice){0}, &command, fault);
     if (error == 0) {
@@ -60,13 +59,11 @@ static int show(struct gs_http_request *request, struct gs_slice id, struct gs_h
     return error;
 }
 
-int gs_handle_list_forks(struct gs_http_request *request, struct gs_http_response *response,
-                         struct gs_http_fault *fault) {
+int gs_handle_list_forks(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     return show(request, (struct gs_slice){0}, response, fault);
 }
 
-int gs_handle_get_fork(struct gs_http_request *request, struct gs_http_response *response,
-                       struct gs_http_fault *fault) {
+int gs_handle_get_fork(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     return show(request, request->target.segments[1], response, fault);
 }
 
@@ -82,7 +79,7 @@ static bool says(struct gs_slice text, const char *word) {
 }
 
 /* Each member that is there must be a text, and one of ours. */
-static int check_members(struct gs_slice body, struct gs_http_fault *fault) {
+static int check_members(struct gs_slice body, struct gs_fault *fault) {
     static const char *const names[] = {"reason", "keep", "others", "importer"};
     struct gs_reader reader;
     uint32_t known = 0;
@@ -102,10 +99,10 @@ static int check_members(struct gs_slice body, struct gs_http_fault *fault) {
                                            "only the members reason, keep, others and importer are allowed");
 }
 
-static int read_wish(struct gs_http_request *request, struct gs_arena *arena, struct wish *ret_wish,
-                     struct gs_http_fault *fault) {
+static int read_wish(struct gs_request *request, struct gs_arena *arena, struct wish *ret_wish,
+                     struct gs_fault *fault) {
     struct gs_slice body;
-    int error = gs_http_request_parse_body(request, BODY_DEPTH_MAX, arena, &body, fault);
+    int error = gs_request_parse_body(request, BODY_DEPTH_MAX, arena, &body, fault);
     if (error != 0) {
         return error;
     }
@@ -137,7 +134,7 @@ static int read_wish(struct gs_http_request *request, struct gs_arena *arena, st
 
 /* The branch that is kept: 0 or 1. */
 static int choose_branch(const struct wish *wish, const struct gs_fork_choice *choice, int *ret_branch,
-                         struct gs_http_fault *fault) {
+                         struct gs_fault *fault) {
     char hashes[2][2 * GS_HASH_SIZE + 1];
     for (int i = 0; i < 2; i++) {
         sodium_bin2hex(hashes[i], sizeof hashes[i], choice->branches[i].bytes, GS_HASH_SIZE);
@@ -154,20 +151,20 @@ static int choose_branch(const struct wish *wish, const struct gs_fork_choice *c
 
 /* No region has the other branch: it can neither be kept nor written again. */
 static int choose_the_one(const struct wish *wish, const struct gs_fork_choice *choice, int *ret_branch,
-                          struct gs_http_fault *fault) {
+                          struct gs_fault *fault) {
     char hash[2 * GS_HASH_SIZE + 1];
     *ret_branch = choice->here[1] ? 1 : 0;
     sodium_bin2hex(hash, sizeof hash, choice->branches[*ret_branch].bytes, GS_HASH_SIZE);
     if (wish->imports || !says(wish->keep, hash)) {
         return gs_problem_set(
-            &fault->problem, GS_HTTP_ENOTLOCATED, "",
+            &fault->problem, GS_ENOTLOCATED, "",
             "no region has the other history: connect the machine that has it, or keep %s and drop the others", hash);
     }
     return 0;
 }
 
 static int choose_importer(const struct wish *wish, const struct gs_fork_choice *choice, int kept,
-                           struct gs_fork_verdict *verdict, struct gs_http_fault *fault) {
+                           struct gs_fork_verdict *verdict, struct gs_fault *fault) {
     if (!wish->imports) {
         return 0;
     }
@@ -188,8 +185,8 @@ static int choose_importer(const struct wish *wish, const struct gs_fork_choice 
     return 0;
 }
 
-static int make_verdict(struct gs_http_request *request, struct gs_slice id, const struct wish *wish,
-                        struct gs_fork_verdict *ret_verdict, struct gs_http_fault *fault) {
+static int make_verdict(struct gs_request *request, struct gs_slice id, const struct wish *wish,
+                        struct gs_fork_verdict *ret_verdict, struct gs_fault *fault) {
     struct gs_command *command = NULL;
     int error = ask(request, id, wish->importer, &command, fault);
     if (error != 0) {
@@ -198,11 +195,11 @@ static int make_verdict(struct gs_http_request *request, struct gs_slice id, con
     const struct gs_fork_choice *choice = command->result.forks.choice;
     int kept = 0;
     if (choice->decided) {
-        error = gs_fault_set(fault, GS_HTTP_EDECIDED);
+        error = gs_fault_set(fault, GS_EDECIDED);
     } else if (choice->alone) {
         error = choose_the_one(wish, choice, &kept, fault);
     } else if (!choice->located) {
-        error = gs_fault_set(fault, GS_HTTP_ENOTLOCATED);
+        error = gs_fault_set(fault, GS_ENOTLOCATED);
     } else {
         error = choose_branch(wish, choice, &kept, fault);
     }
@@ -215,17 +212,17 @@ static int make_verdict(struct gs_http_request *request, struct gs_slice id, con
     return error;
 }
 
-static int write_decision(struct gs_http_request *request, struct gs_slice id, const struct wish *wish,
-                          const struct gs_fork_verdict *verdict, struct gs_http_fault *fault) {
+static int write_decision(struct gs_request *request, struct gs_slice id, const struct wish *wish,
+                          const struct gs_fork_verdict *verdict, struct gs_fault *fault) {
     struct gs_buffer value = {0};
     gs_fork_verdict_write(verdict, &value);
-    const struct gs_http_decision decision = {.type = GS_FORK_TYPE,
-                                              .id = id,
-                                              .event_type = "gs.fork.decided",
-                                              .member = "decision",
-                                              .value = gs_slice_make(value.bytes, value.length),
-                                              .reason = wish->reason};
-    int error = value.failed != 0 ? gs_fault_set(fault, GS_ENOMEM) : gs_http_decide(request, &decision, fault);
+    const struct gs_admin_decision decision = {.type = GS_FORK_TYPE,
+                                               .id = id,
+                                               .event_type = "gs.fork.decided",
+                                               .member = "decision",
+                                               .value = gs_slice_make(value.bytes, value.length),
+                                               .reason = wish->reason};
+    int error = value.failed != 0 ? gs_fault_set(fault, GS_ENOMEM) : gs_admin_decide(request, &decision, fault);
     gs_buffer_close(&value);
     return error;
 }
@@ -243,8 +240,7 @@ static void answer(struct gs_slice id, const struct gs_fork_verdict *verdict, st
     gs_json_end_object(out);
 }
 
-int gs_handle_decide_fork(struct gs_http_request *request, struct gs_http_response *response,
-                          struct gs_http_fault *fault) {
+int gs_handle_decide_fork(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_slice id = request->target.segments[1];
     struct gs_arena arena = {0};
     struct gs_fork_verdict verdict = {0};

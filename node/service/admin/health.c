@@ -47,9 +47,9 @@ static bool has_harmful_problem(const struct gs_node_status *node) {
     return false;
 }
 
-static void look(struct gs_http_request *request, struct health *ret_health) {
+static void look(struct gs_request *request, struct health *ret_health) {
     struct health health = {0};
-    gs_gateway_status(request->context->gateway, &health.node);
+    gs_gateway_status(request->service->gateway, &health.node);
     const struct gs_node_status *node = &health.node;
     health.loop_age_ms = gs_health_loop_age_ms(node);
     health.live = health.loop_age_ms < GS_LOOP_STUCK_MS;
@@ -64,11 +64,11 @@ static const char *level(const struct health *health) {
     return !health->live ? "down" : health->degraded ? "degraded" : "ok";
 }
 
-static void write_head(const struct gs_http_request *request, const char *status, struct gs_buffer *out) {
+static void write_head(const struct gs_request *request, const char *status, struct gs_buffer *out) {
     gs_json_object(out, NULL);
     gs_json_text(out, "status", status);
-    gs_json_text(out, "region", request->context->region);
-    gs_json_text(out, "version", request->context->version);
+    gs_json_text(out, "region", request->service->region);
+    gs_json_text(out, "version", request->service->version);
 }
 
 static void write_store(const struct gs_node_status *node, struct gs_buffer *out) {
@@ -175,21 +175,19 @@ static void write_problems(const struct gs_node_status *node, bool unready_only,
     gs_json_end_array(out);
 }
 
-int gs_handle_get_health(struct gs_http_request *request, struct gs_http_response *response,
-                         struct gs_http_fault *fault) {
+int gs_handle_get_health(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct health health;
     (void)fault;
     look(request, &health);
     write_head(request, level(&health), &response->body);
-    write_checks(&health, atomic_load_explicit(&request->context->stream_port, memory_order_relaxed), &response->body);
+    write_checks(&health, atomic_load_explicit(&request->service->stream_port, memory_order_relaxed), &response->body);
     write_problems(&health.node, false, &response->body);
     gs_json_end_object(&response->body);
     response->status = health.live ? 200 : 503;
     return 0;
 }
 
-int gs_handle_get_health_live(struct gs_http_request *request, struct gs_http_response *response,
-                              struct gs_http_fault *fault) {
+int gs_handle_get_health_live(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct health health;
     (void)fault;
     look(request, &health);
@@ -199,8 +197,7 @@ int gs_handle_get_health_live(struct gs_http_request *request, struct gs_http_re
     return 0;
 }
 
-int gs_handle_get_health_ready(struct gs_http_request *request, struct gs_http_response *response,
-                               struct gs_http_fault *fault) {
+int gs_handle_get_health_ready(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct health health;
     (void)fault;
     look(request, &health);

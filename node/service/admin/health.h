@@ -1,6 +1,6 @@
 /* What /health says of a node's status; /metrics says the same. */
-#ifndef GS_NODE_HTTP_ROUTES_HEALTH_H
-#define GS_NODE_HTTP_ROUTES_HEALTH_H
+#ifndef GS_NODE_SERVICE_ROUTES_HEALTH_H
+#define GS_NODE_SERVICE_ROUTES_HEALTH_H
 
 #include "node/runtime/gateway/gateway.h"
 

@@ -2,10 +2,10 @@
  *
  * A function a subject. Names, types and labels stay as they are once published: rules and dashboards ask for them. */
 #include "node/core/cold/cold.h"
-#include "node/front/http/metrics.h"
 #include "node/insight/feed.h"
 #include "node/service/admin/health.h"
 #include "node/service/handlers.h"
+#include "node/service/request/metrics.h"
 #include "node/service/subscriptions/queues.h"
 
 #include <inttypes.h>
@@ -330,9 +330,8 @@ static void write_disk(const struct gs_node_status *node, struct gs_buffer *out)
     }
 }
 
-static void write_process(const struct gs_http_context *context, struct gs_buffer *out) {
+static void write_process(const struct gs_service *service, struct gs_buffer *out) {
     struct rusage usage = {0};
-    struct gs_connections *connections = (struct gs_connections *)(uintptr_t)&context->connections;
     getrusage(RUSAGE_SELF, &usage);
     gs_metric_write_head(out, "process_cpu_seconds_total", "counter", "User and system CPU time of the process.");
     gs_buffer_printf(out, "process_cpu_seconds_total %.3f\n",
@@ -340,34 +339,27 @@ static void write_process(const struct gs_http_context *context, struct gs_buffe
                          (double)(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) / 1e6);
     gs_metric_write_head(out, "process_start_time_seconds", "gauge",
                          "Time at which the process began to serve, in seconds since 1970.");
-    gs_buffer_printf(out, "process_start_time_seconds %.3f\n", (double)context->started_ms / 1e3);
-    const struct number numbers[] = {
-        {"gs_http_connections", "gauge", "HTTP connections that have a thread.", atomic_load(&connections->count)},
-        {"gs_http_connections_most", "gauge", "Number of HTTP connections above which idle connections are closed.",
-         connections->most},
-        {"gs_http_idle_ended_total", "counter", "Idle HTTP connections closed to free threads for other connections.",
-         atomic_load(&connections->ended)},
-    };
-    write_numbers(numbers, sizeof numbers / sizeof numbers[0], out);
+    gs_buffer_printf(out, "process_start_time_seconds %.3f\n", (double)service->started_ms / 1e3);
+    if (service->write_front_metrics != NULL) {
+        service->write_front_metrics(service->front_metrics_context, out);
+    }
 }
 
-static void write_names(const struct gs_http_context *context, const struct gs_node_status *node,
-                        struct gs_buffer *out) {
+static void write_names(const struct gs_service *service, const struct gs_node_status *node, struct gs_buffer *out) {
     gs_metric_write_head(out, "gs_info", "gauge", "Region, store and version of this node.");
-    gs_buffer_printf(out, "gs_info{region=\"%s\",store=\"%s\",version=\"%s\"} 1\n", context->region, node->store_name,
-                     context->version);
+    gs_buffer_printf(out, "gs_info{region=\"%s\",store=\"%s\",version=\"%s\"} 1\n", service->region, node->store_name,
+                     service->version);
     gs_metric_write_head(out, "gs_build_info", "gauge",
                          "Version of the program, and the commit that it was built from.");
-    gs_buffer_printf(out, "gs_build_info{version=\"%s\",commit=\"%s\"} 1\n", context->version, context->commit);
+    gs_buffer_printf(out, "gs_build_info{version=\"%s\",commit=\"%s\"} 1\n", service->version, service->commit);
 }
 
-int gs_handle_get_metrics(struct gs_http_request *request, struct gs_http_response *response,
-                          struct gs_http_fault *fault) {
+int gs_handle_get_metrics(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_node_status node;
     struct gs_buffer *out = &response->body;
     (void)fault;
-    gs_gateway_status(request->context->gateway, &node);
-    write_names(request->context, &node, out);
+    gs_gateway_status(request->service->gateway, &node);
+    write_names(request->service, &node, out);
     write_readiness(&node, out);
     write_core(&node.core, out);
     write_checks(&node, out);
@@ -378,13 +370,13 @@ int gs_handle_get_metrics(struct gs_http_request *request, struct gs_http_respon
     gs_metric_write(
         out, "gs_anomalies_total", "counter",
         "Anomalies detected in this region: unusually large gains or change rates. GET /analytics/state lists them.",
-        gs_insight_feed_alarms(gs_gateway_insight(request->context->gateway)));
+        gs_insight_feed_alarms(gs_gateway_insight(request->service->gateway)));
     write_waits(&node, out);
     write_breakers(&node, out);
     write_disk(&node, out);
-    gs_queues_write_metrics(request->context->queues, out);
-    write_process(request->context, out);
-    gs_metrics_write(&request->context->metrics, out);
+    gs_queues_write_metrics(request->service->queues, out);
+    write_process(request->service, out);
+    gs_metrics_write(&request->service->metrics, out);
     response->status = 200;
     response->content_type = "text/plain; version=0.0.4; charset=utf-8";
     return 0;

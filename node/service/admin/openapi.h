@@ -1,6 +1,6 @@
 /* The OpenAPI document, as assembled at build time from node/service/openapi/. */
-#ifndef GS_NODE_HTTP_OPENAPI_H
-#define GS_NODE_HTTP_OPENAPI_H
+#ifndef GS_NODE_SERVICE_OPENAPI_H
+#define GS_NODE_SERVICE_OPENAPI_H
 
 #include <stddef.h>
 

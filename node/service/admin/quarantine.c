@@ -2,9 +2,9 @@
  *
  * A release is an ordinary event, written to the aggregate gs.quarantine/ID: it travels to every region, and stays in
  * the history with who did it. */
-#include "node/front/http/text.h"
 #include "node/service/admin/decision.h"
 #include "node/service/handlers.h"
+#include "node/service/request/text.h"
 #include "node/service/state/writing.h"
 
 #include "node/model/command.h"
@@ -15,15 +15,15 @@
 
 enum { BODY_DEPTH_MAX = 4, REASON_BYTES_MAX = 1024 };
 
-static int ask(struct gs_http_request *request, struct gs_slice id, struct gs_command **ret_command,
-               struct gs_http_fault *fault) {
+static int ask(struct gs_request *request, struct gs_slice id, struct gs_command **ret_command,
+               struct gs_fault *fault) {
     struct gs_command *command = gs_command_new(GS_COMMAND_QUARANTINE);
     if (command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
     command->request.quarantine.id = id;
-    gs_gateway_call(request->context->gateway, command);
-    int error = gs_http_command_fault(command, fault);
+    gs_gateway_call(request->service->gateway, command);
+    int error = gs_command_fault(command, fault);
     if (error != 0) {
         gs_command_free(command);
         return error;
@@ -32,8 +32,7 @@ static int ask(struct gs_http_request *request, struct gs_slice id, struct gs_co
     return 0;
 }
 
-static int show(struct gs_http_request *request, struct gs_slice id, struct gs_http_response *response,
-                struct gs_http_fault *fault) {
+static int show(struct gs_request *request, struct gs_slice id, struct gs_response *response, struct gs_fault *fault) {
     struct gs_command *command = NULL;
     int error = ask(request, id, &command, fault);
     if (error == 0) {
@@ -44,21 +43,19 @@ static int show(struct gs_http_request *request, struct gs_slice id, struct gs_h
     return error;
 }
 
-int gs_handle_list_quarantine(struct gs_http_request *request, struct gs_http_response *response,
-                              struct gs_http_fault *fault) {
+int gs_handle_list_quarantine(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     return show(request, (struct gs_slice){0}, response, fault);
 }
 
-int gs_handle_get_quarantined(struct gs_http_request *request, struct gs_http_response *response,
-                              struct gs_http_fault *fault) {
+int gs_handle_get_quarantined(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     return show(request, request->target.segments[1], response, fault);
 }
 
 /* {"reason": "…"}: a person's, for the history. */
-static int read_reason(struct gs_http_request *request, struct gs_arena *arena, struct gs_slice *ret_reason,
-                       struct gs_http_fault *fault) {
+static int read_reason(struct gs_request *request, struct gs_arena *arena, struct gs_slice *ret_reason,
+                       struct gs_fault *fault) {
     struct gs_slice body;
-    int error = gs_http_request_parse_body(request, BODY_DEPTH_MAX, arena, &body, fault);
+    int error = gs_request_parse_body(request, BODY_DEPTH_MAX, arena, &body, fault);
     if (error != 0) {
         return error;
     }
@@ -81,31 +78,30 @@ static int read_reason(struct gs_http_request *request, struct gs_arena *arena, 
     return 0;
 }
 
-static int write_release(struct gs_http_request *request, struct gs_slice id, struct gs_slice reason,
-                         struct gs_http_fault *fault) {
+static int write_release(struct gs_request *request, struct gs_slice id, struct gs_slice reason,
+                         struct gs_fault *fault) {
     static const uint8_t yes[] = {0xc3};
-    const struct gs_http_decision decision = {.type = "gs.quarantine",
-                                              .id = id,
-                                              .event_type = "gs.release",
-                                              .member = "released",
-                                              .value = gs_slice_make(yes, sizeof yes),
-                                              .reason = reason};
-    return gs_http_decide(request, &decision, fault);
+    const struct gs_admin_decision decision = {.type = "gs.quarantine",
+                                               .id = id,
+                                               .event_type = "gs.release",
+                                               .member = "released",
+                                               .value = gs_slice_make(yes, sizeof yes),
+                                               .reason = reason};
+    return gs_admin_decide(request, &decision, fault);
 }
 
-static int check_releasable(struct gs_http_request *request, struct gs_slice id, struct gs_http_fault *fault) {
+static int check_releasable(struct gs_request *request, struct gs_slice id, struct gs_fault *fault) {
     struct gs_command *command = NULL;
     int error = ask(request, id, &command, fault);
     if (error == 0 && !command->result.quarantine.items[0].is_releasable) {
-        error = gs_problem_set(&fault->problem, GS_HTTP_ENOTRELEASABLE, NULL, "the batch is quarantined because %s",
+        error = gs_problem_set(&fault->problem, GS_ENOTRELEASABLE, NULL, "the batch is quarantined because %s",
                                gs_error_message(command->result.quarantine.items[0].reason));
     }
     gs_command_free(command);
     return error;
 }
 
-int gs_handle_release_quarantined(struct gs_http_request *request, struct gs_http_response *response,
-                                  struct gs_http_fault *fault) {
+int gs_handle_release_quarantined(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_slice id = request->target.segments[1];
     struct gs_arena arena = {0};
     struct gs_slice reason = {0};

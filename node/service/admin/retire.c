@@ -1,9 +1,9 @@
 /* POST /peers/{region}/retire: a region is retired for good. The decision is an event on gs.member/KEY: it travels to
  * every region, and stays in the history with who made it. */
-#include "node/front/http/text.h"
 #include "node/service/access/audit.h"
 #include "node/service/handlers.h"
 #include "node/service/request/members.h"
+#include "node/service/request/text.h"
 #include "node/service/state/writing.h"
 
 #include "node/model/command.h"
@@ -18,7 +18,7 @@ enum { RIGHTS_TO, REASON, MEMBERS };
 static const char *const member_names[MEMBERS] = {"rightsTo", "reason"};
 
 static int read_text(struct gs_slice value, const char *field, size_t max, struct gs_slice *ret_text,
-                     struct gs_http_fault *fault) {
+                     struct gs_fault *fault) {
     struct gs_reader reader;
     if (value.length == 0) {
         return 0;
@@ -33,11 +33,11 @@ static int read_text(struct gs_slice value, const char *field, size_t max, struc
 }
 
 /* {"rightsTo": "REGION", "reason": "…"}, both optional. */
-static int read_body(struct gs_http_request *request, struct gs_command *command, struct gs_http_fault *fault) {
+static int read_body(struct gs_request *request, struct gs_command *command, struct gs_fault *fault) {
     struct gs_slice body = {0};
     struct gs_slice values[MEMBERS] = {{0}};
     struct gs_slice reason = {0};
-    int error = gs_http_request_parse_body(request, BODY_DEPTH_MAX, &command->arena, &body, fault);
+    int error = gs_request_parse_body(request, BODY_DEPTH_MAX, &command->arena, &body, fault);
     if (error == 0) {
         error = gs_members_read(body, "", member_names, MEMBERS, values, &fault->problem);
     }
@@ -47,13 +47,12 @@ static int read_body(struct gs_http_request *request, struct gs_command *command
     if (error == 0) {
         error = read_text(values[REASON], "/reason", REASON_BYTES_MAX, &reason, fault);
     }
-    gs_http_audit_remark(request, reason);
+    gs_request_audit_remark(request, reason);
     command->request.retire.reason = values[REASON];
     return error;
 }
 
-int gs_handle_retire_peer(struct gs_http_request *request, struct gs_http_response *response,
-                          struct gs_http_fault *fault) {
+int gs_handle_retire_peer(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_command *command = gs_command_new(GS_COMMAND_RETIRE);
     if (command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
@@ -62,8 +61,8 @@ int gs_handle_retire_peer(struct gs_http_request *request, struct gs_http_respon
     if (error == 0) {
         command->request.retire.region = request->target.segments[1];
         command->request.retire.actor = request->principal->subject;
-        gs_gateway_call(request->context->gateway, command);
-        error = gs_http_command_fault(command, fault);
+        gs_gateway_call(request->service->gateway, command);
+        error = gs_command_fault(command, fault);
     }
     if (error == 0 && command->result.retire.problem.code != 0) {
         fault->problem = command->result.retire.problem;

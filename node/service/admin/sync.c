@@ -1,9 +1,9 @@
 /* Sync jobs: POST /sync starts one, GET /sync lists them, GET /sync/{id} shows one (?watch: as it goes on, as
  * server-sent events), DELETE /sync/{id} cancels it. The jobs are the core's (node/core/jobs/jobs.h). */
-#include "node/front/http/text.h"
 #include "node/service/handlers.h"
 #include "node/service/request/members.h"
 #include "node/service/request/query.h"
+#include "node/service/request/text.h"
 #include "node/service/state/writing.h"
 
 #include "node/model/command.h"
@@ -16,8 +16,8 @@
 
 enum { BODY_DEPTH_MAX = 4, REGIONS_MAX = 256 };
 
-int gs_sync_call(struct gs_http_request *request, struct gs_command *command, struct gs_http_fault *fault) {
-    gs_gateway_call(request->context->gateway, command);
+int gs_sync_call(struct gs_request *request, struct gs_command *command, struct gs_fault *fault) {
+    gs_gateway_call(request->service->gateway, command);
     if (command->error == GS_EINVAL) {
         char field[GS_FIELD_SIZE];
         snprintf(field, sizeof field, "/regions/%u", command->result.sync.bad_region);
@@ -29,7 +29,7 @@ int gs_sync_call(struct gs_http_request *request, struct gs_command *command, st
     if (command->error == GS_EOVERLOADED) {
         return gs_problem_set(&fault->problem, GS_EOVERLOADED, NULL, "too many syncs are already queued or running");
     }
-    return gs_http_command_fault(command, fault);
+    return gs_command_fault(command, fault);
 }
 
 static int read_mode(struct gs_slice value, enum gs_sync_mode *ret_mode, struct gs_problem *problem) {
@@ -73,11 +73,11 @@ static int read_names(struct gs_slice value, const char *member, uint32_t max, s
     return error;
 }
 
-static int read_request(struct gs_http_request *request, struct gs_command *command, struct gs_http_fault *fault) {
+static int read_request(struct gs_request *request, struct gs_command *command, struct gs_fault *fault) {
     static const char *const names[] = {"mode", "regions", "aggregateTypes", "dryRun", "rateBytesPerSecond"};
     struct gs_slice body, members[5];
     struct gs_sync_request *sync = &command->request.sync;
-    int error = gs_http_request_parse_body(request, BODY_DEPTH_MAX, &command->arena, &body, fault);
+    int error = gs_request_parse_body(request, BODY_DEPTH_MAX, &command->arena, &body, fault);
     if (error == 0) {
         error = gs_members_read(body, "", names, 5, members, &fault->problem);
     }
@@ -118,8 +118,7 @@ static int check_covered(const struct gs_principal *principal, const struct gs_s
     return error;
 }
 
-int gs_handle_post_sync(struct gs_http_request *request, struct gs_http_response *response,
-                        struct gs_http_fault *fault) {
+int gs_handle_post_sync(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_command *command = gs_command_new(GS_COMMAND_SYNC);
     char location[8 + GS_SYNC_ID_SIZE];
     if (command == NULL) {
@@ -134,15 +133,15 @@ int gs_handle_post_sync(struct gs_http_request *request, struct gs_http_response
     if (error == 0) {
         response->status = 202;
         snprintf(location, sizeof location, "/sync/%s", command->result.sync.id);
-        gs_http_response_header(response, "Location", location);
+        gs_response_header(response, "Location", location);
         gs_render_result(command, &response->body);
     }
     gs_command_free(command);
     return error;
 }
 
-static int answer(struct gs_http_request *request, enum gs_sync_ask ask, struct gs_http_response *response,
-                  struct gs_http_fault *fault) {
+static int answer(struct gs_request *request, enum gs_sync_ask ask, struct gs_response *response,
+                  struct gs_fault *fault) {
     struct gs_command *command = gs_command_new(GS_COMMAND_SYNC);
     if (command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
@@ -158,19 +157,16 @@ static int answer(struct gs_http_request *request, enum gs_sync_ask ask, struct 
     return error;
 }
 
-int gs_handle_list_syncs(struct gs_http_request *request, struct gs_http_response *response,
-                         struct gs_http_fault *fault) {
+int gs_handle_list_syncs(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     return answer(request, GS_SYNC_LIST, response, fault);
 }
 
-int gs_handle_get_sync(struct gs_http_request *request, struct gs_http_response *response,
-                       struct gs_http_fault *fault) {
+int gs_handle_get_sync(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     int error = answer(request, GS_SYNC_GET, response, fault);
     bool watch = gs_query_text(request, "watch").bytes != NULL && !gs_query_is(request, "watch", "false");
-    return error == 0 && watch && request->method == GS_HTTP_GET ? gs_sync_watch(request, response, fault) : error;
+    return error == 0 && watch && request->method == GS_METHOD_GET ? gs_sync_watch(request, response, fault) : error;
 }
 
-int gs_handle_delete_sync(struct gs_http_request *request, struct gs_http_response *response,
-                          struct gs_http_fault *fault) {
+int gs_handle_delete_sync(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     return answer(request, GS_SYNC_CANCEL, response, fault);
 }

@@ -1,17 +1,17 @@
 #include "node/service/admin/sync_watch.h"
 
 #include "node/base/clock.h"
-#include "node/front/http/event_stream.h"
 #include "node/model/command.h"
 #include "node/model/render/render.h"
+#include "node/service/access/caller.h"
 #include "node/service/access/patterns.h"
-#include "node/service/access/session.h"
+#include "node/service/request/event_stream.h"
 
 #include <time.h>
 
 enum { LOOK_MS = 200, WATCH_MS_MAX = 3600 * 1000 };
 
-static bool write_event(struct gs_http_request *request, const char *name, struct gs_slice json) {
+static bool write_event(struct gs_request *request, const char *name, struct gs_slice json) {
     struct gs_buffer text = {0};
     gs_event_stream_add(&text, (struct gs_slice){0}, name, json);
     bool ok = gs_event_stream_write(request, &text);
@@ -20,9 +20,9 @@ static bool write_event(struct gs_http_request *request, const char *name, struc
 }
 
 /* The sync as it is now, in `shown` if it has changed. True while there is more to come. */
-static bool look(struct gs_http_request *request, struct gs_buffer *shown, bool *ret_changed, bool *ret_over) {
+static bool look(struct gs_request *request, struct gs_buffer *shown, bool *ret_changed, bool *ret_over) {
     struct gs_command *command = gs_command_new(GS_COMMAND_SYNC);
-    struct gs_http_fault fault = {0};
+    struct gs_fault fault = {0};
     if (command == NULL) {
         return false;
     }
@@ -46,7 +46,7 @@ static bool look(struct gs_http_request *request, struct gs_buffer *shown, bool 
     return error == 0 && shown->failed == 0;
 }
 
-static void follow(struct gs_http_request *request, struct gs_http_response *response) {
+static void follow(struct gs_request *request, struct gs_response *response) {
     static const struct timespec pause = {.tv_nsec = LOOK_MS * 1000000L};
     struct gs_buffer *shown = &response->body;
     uint32_t quiet_ms = 0;
@@ -56,7 +56,7 @@ static void follow(struct gs_http_request *request, struct gs_http_response *res
               write_event(request, over ? "done" : "progress", gs_slice_make(shown->bytes, shown->length));
     for (uint32_t ms = 0; ok && !over && ms < WATCH_MS_MAX; ms += LOOK_MS) {
         nanosleep(&pause, NULL);
-        if (!gs_http_session_still_good(request)) {
+        if (!gs_request_is_authorized(request)) {
             gs_event_stream_end(request);
             break;
         }
@@ -71,14 +71,14 @@ static void follow(struct gs_http_request *request, struct gs_http_response *res
     }
 }
 
-int gs_sync_watch(struct gs_http_request *request, struct gs_http_response *response, struct gs_http_fault *fault) {
-    if (atomic_fetch_add(&request->context->sync_watchers, 1) >= GS_SYNC_WATCHERS_MAX) {
-        atomic_fetch_sub(&request->context->sync_watchers, 1);
+int gs_sync_watch(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    if (atomic_fetch_add(&request->service->sync_watchers, 1) >= GS_SYNC_WATCHERS_MAX) {
+        atomic_fetch_sub(&request->service->sync_watchers, 1);
         return gs_problem_set(&fault->problem, GS_EOVERLOADED, NULL, "%d clients are already watching syncs",
                               GS_SYNC_WATCHERS_MAX);
     }
     response->body.length = 0;
     follow(request, response);
-    atomic_fetch_sub(&request->context->sync_watchers, 1);
+    atomic_fetch_sub(&request->service->sync_watchers, 1);
     return 0;
 }

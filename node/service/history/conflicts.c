@@ -59,7 +59,7 @@ static int look_at_writers(struct page *page, const struct gs_conflict_item *ite
     return error;
 }
 
-static int write_items(const struct gs_http_request *request, const struct gs_command *command, struct page *page,
+static int write_items(const struct gs_request *request, const struct gs_command *command, struct page *page,
                        struct gs_buffer *out, struct gs_problem *problem) {
     int error = 0;
     page->more = command->result.conflicts.has_more;
@@ -84,7 +84,7 @@ static int write_items(const struct gs_http_request *request, const struct gs_co
 }
 
 /* One question to the core. Who may see only some aggregates, or looks for a writer, needs more of them for a page. */
-static int ask(struct gs_http_request *request, struct page *page, struct gs_buffer *out, struct gs_http_fault *fault) {
+static int ask(struct gs_request *request, struct page *page, struct gs_buffer *out, struct gs_fault *fault) {
     struct gs_command *command = gs_command_new(GS_COMMAND_CONFLICTS);
     if (command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
@@ -96,8 +96,8 @@ static int ask(struct gs_http_request *request, struct page *page, struct gs_buf
     command->request.conflicts.to_ms = gs_query_time(request, "to", UINT64_MAX);
     bool passes_over = request->principal->limited || page->actor.length > 0 || page->event_type.length > 0;
     command->request.conflicts.limit = passes_over ? GS_LEDGER_PAGE_MAX : page->limit;
-    gs_gateway_call(request->context->gateway, command);
-    int error = gs_http_command_fault(command, fault);
+    gs_gateway_call(request->service->gateway, command);
+    int error = gs_command_fault(command, fault);
     if (error == 0) {
         error = write_items(request, command, page, out, &fault->problem);
         error = error != 0 && fault->problem.code == 0 ? gs_fault_set(fault, error) : error;
@@ -106,8 +106,7 @@ static int ask(struct gs_http_request *request, struct page *page, struct gs_buf
     return error;
 }
 
-static int answer(struct gs_http_request *request, struct page *page, struct gs_http_response *response,
-                  struct gs_http_fault *fault) {
+static int answer(struct gs_request *request, struct page *page, struct gs_response *response, struct gs_fault *fault) {
     struct gs_buffer *out = &response->body;
     int error = 0;
     page->limit = (uint32_t)gs_query_uint(request, "limit");
@@ -116,7 +115,7 @@ static int answer(struct gs_http_request *request, struct page *page, struct gs_
     page->event_type = gs_query_text(request, "eventType");
     bool names = page->actor.length > 0 || page->event_type.length > 0;
     if (names && !gs_principal_has(request->principal, GS_SCOPE_EVENTS_READ)) { /* who wrote what is history */
-        return gs_problem_set(&fault->problem, GS_HTTP_EFORBIDDEN, page->actor.length > 0 ? "actor" : "eventType",
+        return gs_problem_set(&fault->problem, GS_EFORBIDDEN, page->actor.length > 0 ? "actor" : "eventType",
                               "also requires the scope events:read");
     }
     if (names) {
@@ -144,16 +143,14 @@ static int answer(struct gs_http_request *request, struct page *page, struct gs_
     return 0;
 }
 
-int gs_handle_list_conflicts(struct gs_http_request *request, struct gs_http_response *response,
-                             struct gs_http_fault *fault) {
+int gs_handle_list_conflicts(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct page page = {.type = gs_query_text(request, "type")};
     return answer(request, &page, response, fault);
 }
 
-int gs_handle_get_state_conflicts(struct gs_http_request *request, struct gs_http_response *response,
-                                  struct gs_http_fault *fault) {
+int gs_handle_get_state_conflicts(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct page page = {0};
-    int error = gs_http_request_aggregate(request, &page.type, &page.id, fault);
+    int error = gs_request_aggregate(request, &page.type, &page.id, fault);
     error = error != 0 ? error : answer(request, &page, response, fault);
     if (error == 0 && page.count == 0 &&
         gs_look_volatile(request, page.type, page.id, GS_ENOTFOUND, fault) == GS_EVOLATILE) {

@@ -1,8 +1,8 @@
 #include "node/service/history/feed.h"
 
-#include "node/front/http/text.h"
 #include "node/runtime/gateway/cursor.h"
 #include "node/service/request/query.h"
+#include "node/service/request/text.h"
 
 enum { RECORDS_MAX = 20000 /* looked through by one request: none of their events may be wanted */ };
 
@@ -40,7 +40,7 @@ static void pass_event(struct gs_feed *feed) {
 }
 
 /* Events of the record at the place; moves it. */
-static int show_record(struct gs_feed *feed, struct gs_http_fault *fault) {
+static int show_record(struct gs_feed *feed, struct gs_fault *fault) {
     const struct gs_past_filter filter = {.covers = covers, .context = feed};
     int error = gs_past_record_load(&feed->look->past, feed->place.position, &feed->record, &fault->problem);
     if (error == GS_ENOTFOUND && feed->skips_gone) {
@@ -69,7 +69,7 @@ static int show_record(struct gs_feed *feed, struct gs_http_fault *fault) {
     return error;
 }
 
-int gs_feed_write(struct gs_feed *feed, uint64_t last, struct gs_http_fault *fault) {
+int gs_feed_write(struct gs_feed *feed, uint64_t last, struct gs_fault *fault) {
     int error = 0;
     uint32_t records = 0;
     while (error == 0 && feed->place.position <= last && feed->shown < feed->limit && records++ < RECORDS_MAX &&

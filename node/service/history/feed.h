@@ -1,6 +1,6 @@
 /* Events of the region's whole feed, in the order in which it applied them, from one place to another. */
-#ifndef GS_NODE_HTTP_FEED_H
-#define GS_NODE_HTTP_FEED_H
+#ifndef GS_NODE_SERVICE_FEED_H
+#define GS_NODE_SERVICE_FEED_H
 
 #include "node/service/history/look.h"
 
@@ -15,7 +15,7 @@ bool gs_feed_place_parse(struct gs_slice text, struct gs_feed_place *ret_place);
 
 /* Zero-initialise, fill in, gs_feed_close. */
 struct gs_feed {
-    struct gs_http_request *request; /* its principal sees what it may */
+    struct gs_request *request; /* its principal sees what it may */
     const struct gs_look *look;
     struct gs_buffer *out;
     struct gs_feed_place place; /* where it stands */
@@ -34,7 +34,7 @@ struct gs_feed {
 
 /* Appends events up to the record `last` as JSON values with commas between, and moves the place: it ends at the limit,
  * at GS_LOOK_BODY_MAX, after a bounded number of records, or after `last`. Errors as gs_past_record_load. */
-int gs_feed_write(struct gs_feed *feed, uint64_t last, struct gs_http_fault *fault);
+int gs_feed_write(struct gs_feed *feed, uint64_t last, struct gs_fault *fault);
 void gs_feed_close(struct gs_feed *feed);
 
 #endif

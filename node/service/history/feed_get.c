@@ -9,11 +9,11 @@
  *
  * wait=MS: an answer without events is held back until there is one. Accept: text/event-stream: the answer goes on. */
 #include "node/base/clock.h"
-#include "node/front/http/event_stream.h"
 #include "node/runtime/gateway/news.h"
-#include "node/service/access/session.h"
+#include "node/service/access/caller.h"
 #include "node/service/handlers.h"
 #include "node/service/live/feed_follow.h"
+#include "node/service/request/event_stream.h"
 #include "node/service/request/query.h"
 
 #include <globalstate/json_document.h>
@@ -33,9 +33,9 @@ static void add_cursor(void *context) {
     gs_buffer_byte(&cursors->json, '"');
 }
 
-static int write_page_events(struct gs_feed_follow *follow, struct gs_buffer *out, struct gs_http_fault *fault) {
+static int write_page_events(struct gs_feed_follow *follow, struct gs_buffer *out, struct gs_fault *fault) {
     struct cursors cursors = {.follow = follow};
-    bool wanted = gs_http_prefers(follow->request, "cursors");
+    bool wanted = gs_request_prefers(follow->request, "cursors");
     follow->feed.after_event = wanted ? add_cursor : NULL;
     follow->feed.context = &cursors;
     gs_buffer_byte(&cursors.json, '[');
@@ -53,7 +53,7 @@ static int write_page_events(struct gs_feed_follow *follow, struct gs_buffer *ou
     return error;
 }
 
-static int write_page(struct gs_feed_follow *follow, struct gs_buffer *out, struct gs_http_fault *fault) {
+static int write_page(struct gs_feed_follow *follow, struct gs_buffer *out, struct gs_fault *fault) {
     struct gs_buffer cursor = {0};
     out->length = 0;
     gs_json_object(out, NULL);
@@ -67,7 +67,7 @@ static int write_page(struct gs_feed_follow *follow, struct gs_buffer *out, stru
     return error != 0 && fault->problem.code == 0 ? gs_fault_set(fault, error) : error;
 }
 
-static int look_once(struct gs_feed_follow *follow, struct gs_buffer *out, struct gs_http_fault *fault) {
+static int look_once(struct gs_feed_follow *follow, struct gs_buffer *out, struct gs_fault *fault) {
     int error = gs_feed_follow_look(follow, fault);
     error = error == 0 ? write_page(follow, out, fault) : error;
     gs_feed_follow_rest(follow);
@@ -76,9 +76,9 @@ static int look_once(struct gs_feed_follow *follow, struct gs_buffer *out, struc
 
 /* Until there is something, or the time is up. */
 static int wait_for_events(struct gs_feed_follow *follow, uint64_t until_ms, struct gs_buffer *out,
-                           struct gs_http_fault *fault) {
-    struct gs_news *news = gs_gateway_news(follow->request->context->gateway);
-    int error = gs_http_follower_enter(follow->request, fault);
+                           struct gs_fault *fault) {
+    struct gs_news *news = gs_gateway_news(follow->request->service->gateway);
+    int error = gs_follower_enter(follow->request, fault);
     if (error != 0) {
         return error;
     }
@@ -89,16 +89,16 @@ static int wait_for_events(struct gs_feed_follow *follow, uint64_t until_ms, str
         if (more || gs_feed_follow_await(follow, left < CHECK_MS ? (uint32_t)left : CHECK_MS)) {
             error = look_once(follow, out, fault);
         }
-        if (error == 0 && !follow->request->context->auth_off && !gs_http_session_still_good(follow->request)) {
-            error = gs_fault_set(fault, GS_HTTP_ETOKEN);
+        if (error == 0 && !follow->request->service->auth_off && !gs_request_is_authorized(follow->request)) {
+            error = gs_fault_set(fault, GS_ETOKEN);
         }
     }
-    gs_http_follower_leave(follow->request);
+    gs_follower_leave(follow->request);
     return error;
 }
 
 /* Each event with the cursor after it. */
-static int write_events(struct gs_feed_follow *follow, struct gs_buffer *text, struct gs_http_fault *fault) {
+static int write_events(struct gs_feed_follow *follow, struct gs_buffer *text, struct gs_fault *fault) {
     struct gs_buffer cursor = {0};
     int error = 0;
     while (error == 0 && follow->feed.place.position <= follow->last && text->length < WRITE_BYTES) {
@@ -122,14 +122,14 @@ static int write_events(struct gs_feed_follow *follow, struct gs_buffer *text, s
 }
 
 /* The past may be long, and the token end before it does: the caller says so. */
-static bool may_go_on(struct gs_http_request *request) {
-    return !gs_news_is_shut(gs_gateway_news(request->context->gateway)) &&
-           (request->context->auth_off || gs_http_session_still_good(request));
+static bool may_go_on(struct gs_request *request) {
+    return !gs_news_is_shut(gs_gateway_news(request->service->gateway)) &&
+           (request->service->auth_off || gs_request_is_authorized(request));
 }
 
 /* False: the client is gone, or what comes next cannot be told: it connects again, and hears why. */
 static bool send_events(struct gs_feed_follow *follow) {
-    struct gs_http_fault ignored = {0};
+    struct gs_fault ignored = {0};
     struct gs_buffer text = {0};
     bool more = true;
     bool ok = true;
@@ -145,17 +145,17 @@ static bool send_events(struct gs_feed_follow *follow) {
 }
 
 static void stream(struct gs_feed_follow *follow) {
-    struct gs_http_request *request = follow->request;
+    struct gs_request *request = follow->request;
     uint64_t quiet_ms = gs_mono_ms();
     bool ok = send_events(follow);
     while (ok) {
         uint32_t shown = follow->feed.shown;
         if (gs_feed_follow_await(follow, CHECK_MS)) {
             ok = send_events(follow);
-        } else if (gs_news_is_shut(gs_gateway_news(request->context->gateway))) {
+        } else if (gs_news_is_shut(gs_gateway_news(request->service->gateway))) {
             return;
         }
-        if (!request->context->auth_off && !gs_http_session_still_good(request)) {
+        if (!request->service->auth_off && !gs_request_is_authorized(request)) {
             gs_event_stream_end(request);
             return;
         }
@@ -169,7 +169,7 @@ static void stream(struct gs_feed_follow *follow) {
 }
 
 /* "now" is another place after a lost connection: an id without an event tells the client which one it was. */
-static int write_beginning(struct gs_feed_follow *follow, struct gs_buffer *text, struct gs_http_fault *fault) {
+static int write_beginning(struct gs_feed_follow *follow, struct gs_buffer *text, struct gs_fault *fault) {
     gs_buffer_text(text, "id: ");
     gs_feed_follow_write_cursor(follow, text);
     gs_buffer_text(text, "\n\n");
@@ -177,8 +177,8 @@ static int write_beginning(struct gs_feed_follow *follow, struct gs_buffer *text
 }
 
 /* What is wrong with the cursor is said before the answer begins. */
-static int begin_stream(struct gs_feed_follow *follow, struct gs_http_response *response, struct gs_http_fault *fault) {
-    int error = gs_http_follower_enter(follow->request, fault);
+static int begin_stream(struct gs_feed_follow *follow, struct gs_response *response, struct gs_fault *fault) {
+    int error = gs_follower_enter(follow->request, fault);
     if (error != 0) {
         return error;
     }
@@ -191,12 +191,11 @@ static int begin_stream(struct gs_feed_follow *follow, struct gs_http_response *
         stream(follow);
     }
     gs_buffer_close(&text);
-    gs_http_follower_leave(follow->request);
+    gs_follower_leave(follow->request);
     return error;
 }
 
-int gs_handle_get_feed(struct gs_http_request *request, struct gs_http_response *response,
-                       struct gs_http_fault *fault) {
+int gs_handle_get_feed(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_feed_follow follow = {.request = request,
                                     .feed = {.out = &response->body,
                                              .limit = (uint32_t)gs_query_uint(request, "limit"),
@@ -216,7 +215,7 @@ int gs_handle_get_feed(struct gs_http_request *request, struct gs_http_response 
         error = begin_stream(&follow, response, fault);
     } else if (error == 0) {
         error = look_once(&follow, &response->body, fault);
-        bool waits = error == 0 && follow.feed.shown == 0 && request->method == GS_HTTP_GET;
+        bool waits = error == 0 && follow.feed.shown == 0 && request->method == GS_METHOD_GET;
         error = waits && gs_mono_ms() < until_ms ? wait_for_events(&follow, until_ms, &response->body, fault) : error;
         response->status = 200;
     }

@@ -15,7 +15,7 @@
 enum { RECORDS_MAX = 5000 };
 
 struct search {
-    struct gs_http_request *request;
+    struct gs_request *request;
     const struct gs_look *look;
     struct gs_finder *finder;
     struct gs_finder_question question;
@@ -42,7 +42,7 @@ static bool is_wanted(const struct gs_finder_question *question, const struct gs
 }
 
 /* Shows the event, if it is wanted and there is room; else it is where the next page begins. */
-static int show_event(struct search *search, uint32_t number, struct gs_http_fault *fault) {
+static int show_event(struct search *search, uint32_t number, struct gs_fault *fault) {
     const struct gs_past_filter filter = {.covers = covers, .context = search};
     size_t length = search->out->length;
     bool shown = false;
@@ -64,7 +64,7 @@ static int show_event(struct search *search, uint32_t number, struct gs_http_fau
 }
 
 /* Of a record that is gone nothing is shown. */
-static int show_record(struct search *search, struct gs_http_fault *fault) {
+static int show_record(struct search *search, struct gs_fault *fault) {
     int error = gs_past_record_load(&search->look->past, search->place.position, &search->record, &fault->problem);
     uint32_t count = error == 0 ? search->record.head.count : 0;
     uint64_t from = search->place.event;
@@ -82,7 +82,7 @@ static int show_record(struct search *search, struct gs_http_fault *fault) {
     return error;
 }
 
-static int find_events(struct search *search, struct gs_http_fault *fault) {
+static int find_events(struct search *search, struct gs_fault *fault) {
     int error = 0;
     for (uint32_t records = 0; error == 0 && !search->more; records++) {
         uint64_t position = 0;
@@ -114,7 +114,7 @@ static void write_cursor(const struct search *search) {
 }
 
 /* A position alone stands for all of its record. */
-static struct gs_feed_place read_cursor(const struct gs_http_request *request, bool back) {
+static struct gs_feed_place read_cursor(const struct gs_request *request, bool back) {
     struct gs_slice text = gs_query_text(request, "cursor");
     struct gs_feed_place place = {.position = back ? INT64_MAX : 1, .event = back ? UINT64_MAX : 0};
     if (text.length > 0 && !gs_feed_place_parse(text, &place)) {
@@ -123,8 +123,7 @@ static struct gs_feed_place read_cursor(const struct gs_http_request *request, b
     return place;
 }
 
-int gs_handle_find_history(struct gs_http_request *request, struct gs_http_response *response,
-                           struct gs_http_fault *fault) {
+int gs_handle_find_history(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_look look = {0};
     struct search search = {.request = request,
                             .look = &look,

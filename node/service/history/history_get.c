@@ -29,14 +29,14 @@ struct query {
 };
 
 /* The document lets a bound be a version or a time. */
-static void read_bound(const struct gs_http_request *request, const char *name, uint64_t *version, uint64_t *ms) {
+static void read_bound(const struct gs_request *request, const char *name, uint64_t *version, uint64_t *ms) {
     if (!gs_digits_parse(gs_query_text(request, name), version)) {
         *ms = gs_query_time(request, name, *ms);
     }
 }
 
 /* A cursor is the version at which the next page begins: "v17". */
-static void read_cursor(const struct gs_http_request *request, struct gs_history_range *range) {
+static void read_cursor(const struct gs_request *request, struct gs_history_range *range) {
     struct gs_slice text = gs_query_text(request, "cursor");
     uint64_t version = 0;
     if (text.length > 0 && gs_digits_parse(gs_slice_make(text.bytes + 1, text.length - 1), &version)) {
@@ -46,7 +46,7 @@ static void read_cursor(const struct gs_http_request *request, struct gs_history
     }
 }
 
-static int read_query(struct gs_http_request *request, struct query *query, struct gs_http_fault *fault) {
+static int read_query(struct gs_request *request, struct query *query, struct gs_fault *fault) {
     *query = (struct query){.range = {.first = 1, .last = UINT64_MAX},
                             .wanted = {.actor = gs_query_text(request, "actor"),
                                        .event_type = gs_query_text(request, "eventType"),
@@ -56,11 +56,11 @@ static int read_query(struct gs_http_request *request, struct query *query, stru
     query->limit = (uint32_t)gs_query_uint(request, "limit");
     query->range.descending = gs_query_is(request, "order", "desc");
     read_cursor(request, &query->range);
-    return gs_http_request_aggregate(request, &query->only.type, &query->only.id, fault);
+    return gs_request_aggregate(request, &query->only.type, &query->only.id, fault);
 }
 
 struct page {
-    struct gs_http_request *request;
+    struct gs_request *request;
     const struct gs_look *look;
     const struct query *query;
     struct gs_finder *finder; /* NULL: each event is looked at */
@@ -78,7 +78,7 @@ static bool is_before(const struct page *page, uint64_t position, uint64_t other
 }
 
 /* Finds out which record may be the next one, from `position` on. GS_ENOTFOUND: none is. */
-static int look_ahead(struct page *page, uint64_t position, struct gs_http_fault *fault) {
+static int look_ahead(struct page *page, uint64_t position, struct gs_fault *fault) {
     if (page->finder == NULL || (page->candidate != 0 && !is_before(page, page->candidate, position))) {
         return 0;
     }
@@ -97,7 +97,7 @@ static bool is_full(const struct page *page) {
     return page->shown == page->query->limit || page->out->length > GS_LOOK_BODY_MAX || page->jumps > JUMPS_MAX;
 }
 
-static int show(struct page *page, const struct gs_history_entry *entry, struct gs_http_fault *fault) {
+static int show(struct page *page, const struct gs_history_entry *entry, struct gs_fault *fault) {
     const struct gs_finder_question *wanted = &page->query->wanted;
     struct gs_past_filter filter = gs_look_filter(page->request);
     uint64_t ms = gs_hlc_ms(entry->clock);
@@ -164,7 +164,7 @@ static int jump(struct page *page, struct gs_history_range *range) {
     return error;
 }
 
-static int write_page(struct page *page, struct gs_http_fault *fault) {
+static int write_page(struct page *page, struct gs_fault *fault) {
     struct gs_history_reader *reader = page->look->past.reader;
     struct gs_history_range range = page->query->range;
     struct gs_history_entry *entries = malloc(PAGE * sizeof *entries);
@@ -189,7 +189,7 @@ static int write_page(struct page *page, struct gs_http_fault *fault) {
 }
 
 /* By time alone they are found without the finder, too, while it has a long way to go. */
-static int open_finder(struct page *page, struct gs_http_fault *fault) {
+static int open_finder(struct page *page, struct gs_fault *fault) {
     const struct gs_finder_question *wanted = &page->query->wanted;
     bool names = wanted->actor.length > 0 || wanted->event_type.length > 0;
     if (!names && wanted->from_ms == 0 && wanted->to_ms == UINT64_MAX) {
@@ -204,8 +204,8 @@ static int open_finder(struct page *page, struct gs_http_fault *fault) {
     return error;
 }
 
-static int answer(struct gs_http_request *request, const struct gs_look *look, const struct query *query,
-                  struct gs_http_response *response, struct gs_http_fault *fault) {
+static int answer(struct gs_request *request, const struct gs_look *look, const struct query *query,
+                  struct gs_response *response, struct gs_fault *fault) {
     struct gs_history_reader *reader = look->past.reader;
     uint64_t version = 0;
     int error = reader->methods->version(reader, query->only.type, query->only.id, &version);
@@ -249,8 +249,7 @@ static int answer(struct gs_http_request *request, const struct gs_look *look, c
     return 0;
 }
 
-int gs_handle_get_history(struct gs_http_request *request, struct gs_http_response *response,
-                          struct gs_http_fault *fault) {
+int gs_handle_get_history(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct query query;
     struct gs_look look = {0};
     int error = read_query(request, &query, fault);

@@ -3,21 +3,40 @@
 #include "node/history/finding.h"
 #include "node/service/state/writing.h"
 
-int gs_look_open(struct gs_http_request *request, struct gs_look *look, struct gs_http_fault *fault) {
-    struct gs_gateway *gateway = request->context->gateway;
-    look->names = gs_command_new(GS_COMMAND_ORIGINS);
-    if (look->names == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
+static int read_store(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)response, (void)fault;
+    return gs_await_disk(request, NULL);
+}
+
+int gs_await_look(struct gs_request *request, gs_step_fn step) {
+    gs_command_free(request->origins);
+    request->origins = gs_command_new(GS_COMMAND_ORIGINS);
+    if (request->origins == NULL) {
+        return gs_fault_set(&request->fault, GS_ENOMEM);
     }
-    gs_gateway_call(gateway, look->names);
-    int error = gs_http_command_fault(look->names, fault);
+    gs_step_push(request, step);
+    return gs_await_success(request, request->origins, read_store);
+}
+
+int gs_look_open(struct gs_request *request, struct gs_look *look, struct gs_fault *fault) {
+    struct gs_gateway *gateway = request->service->gateway;
+    look->names = request->origins;
+    request->origins = NULL;
+    if (look->names == NULL) { /* a handler that blocks */
+        look->names = gs_command_new(GS_COMMAND_ORIGINS);
+        if (look->names == NULL) {
+            return gs_fault_set(fault, GS_ENOMEM);
+        }
+        gs_gateway_call(gateway, look->names);
+    }
+    int error = gs_command_fault(look->names, fault);
     if (error != 0) {
         return error;
     }
     look->final_ms = look->names->result.origins.final_ms;
     look->past.origins = look->names->result.origins.names;
     look->past.origin_count = look->names->result.origins.count;
-    look->past.region = request->context->region;
+    look->past.region = request->service->region;
     look->pool = gs_gateway_history(gateway);
     if (look->pool == NULL) {
         return gs_fault_set(fault, GS_EUNSUPPORTED);
@@ -33,13 +52,13 @@ void gs_look_close(struct gs_look *look) {
     gs_command_free(look->names);
 }
 
-int gs_look_settle(const struct gs_http_request *request, const struct gs_look *look, struct gs_finder **ret_finder,
-                   struct gs_http_fault *fault) {
+int gs_look_settle(const struct gs_request *request, const struct gs_look *look, struct gs_finder **ret_finder,
+                   struct gs_fault *fault) {
     uint64_t left = 0;
-    if (request->context->finding == NULL) {
+    if (request->service->finding == NULL) {
         return gs_fault_set(fault, GS_EUNSUPPORTED);
     }
-    int error = gs_finding_settle(request->context->finding, look->past.reader, ret_finder, &left);
+    int error = gs_finding_settle(request->service->finding, look->past.reader, ret_finder, &left);
     return error == 0 ? 0
            : error != GS_EINDEXING
                ? gs_fault_set(fault, error)
@@ -52,23 +71,22 @@ static bool covers(const void *context, struct gs_slice type, struct gs_slice id
     return gs_principal_covers(context, type, id);
 }
 
-struct gs_past_filter gs_look_filter(const struct gs_http_request *request) {
+struct gs_past_filter gs_look_filter(const struct gs_request *request) {
     return (struct gs_past_filter){.covers = covers, .context = request->principal};
 }
 
-int gs_look_gone(const struct gs_look *look, struct gs_slice type, struct gs_slice id, struct gs_http_fault *fault) {
+int gs_look_gone(const struct gs_look *look, struct gs_slice type, struct gs_slice id, struct gs_fault *fault) {
     struct gs_past_oldest oldest = {0};
     if (gs_past_oldest(&look->past, type, id, &oldest) == 0 && oldest.gone > 0) {
-        fault->oldest =
-            (struct gs_http_oldest){.present = true, .version = oldest.version, .ms = gs_hlc_ms(oldest.updated)};
+        fault->oldest = (struct gs_oldest){.present = true, .version = oldest.version, .ms = gs_hlc_ms(oldest.updated)};
     }
     return GS_EGONE;
 }
 
-int gs_look_volatile(const struct gs_http_request *request, struct gs_slice type, struct gs_slice id, int error,
-                     struct gs_http_fault *fault) {
+int gs_look_volatile(const struct gs_request *request, struct gs_slice type, struct gs_slice id, int error,
+                     struct gs_fault *fault) {
     int failed = 0;
-    struct gs_view *view = error == GS_ENOTFOUND ? gs_gateway_view(request->context->gateway, type, id, &failed) : NULL;
+    struct gs_view *view = error == GS_ENOTFOUND ? gs_gateway_view(request->service->gateway, type, id, &failed) : NULL;
     if (view != NULL && view->is_volatile) {
         error = gs_problem_set(&fault->problem, GS_EVOLATILE, NULL,
                                "aggregates of type %.*s are volatile: they have no history", (int)type.length,
@@ -78,9 +96,8 @@ int gs_look_volatile(const struct gs_http_request *request, struct gs_slice type
     return error;
 }
 
-int gs_look_feed_gone(const struct gs_base *base, struct gs_http_fault *fault) {
-    fault->oldest =
-        (struct gs_http_oldest){.present = true, .position = base->position + 1, .ms = gs_hlc_ms(base->clock)};
+int gs_look_feed_gone(const struct gs_base *base, struct gs_fault *fault) {
+    fault->oldest = (struct gs_oldest){.present = true, .position = base->position + 1, .ms = gs_hlc_ms(base->clock)};
     return gs_problem_set(&fault->problem, GS_EGONE, "since",
                           "events from that position are no longer retained: the feed is complete from %llu.0",
                           (unsigned long long)base->position + 1);

@@ -1,9 +1,9 @@
 /* A look at the past, for handlers: a reader that stands in a cut of the log, and the names that origins go by. */
-#ifndef GS_NODE_HTTP_LOOK_H
-#define GS_NODE_HTTP_LOOK_H
+#ifndef GS_NODE_SERVICE_LOOK_H
+#define GS_NODE_SERVICE_LOOK_H
 
-#include "node/front/http/response.h"
 #include "node/history/past.h"
+#include "node/service/context.h"
 
 enum { GS_LOOK_BODY_MAX = 4 * 1024 * 1024 /* a page ends when its text is this long */ };
 
@@ -15,24 +15,27 @@ struct gs_look {
     uint64_t final_ms; /* no event stamped before this millisecond can still arrive here */
 };
 
+/* Asks the core for the origins, then runs `step` as a disk step, which may call gs_look_open once. A loop may repeat
+ * the call. */
+int gs_await_look(struct gs_request *request, gs_step_fn step);
 /* GS_EUNSUPPORTED (there is no store to read), GS_EOVERLOADED, GS_ESTORE, GS_ECORRUPT …, with `fault` filled in. */
-int gs_look_open(struct gs_http_request *request, struct gs_look *look, struct gs_http_fault *fault);
+int gs_look_open(struct gs_request *request, struct gs_look *look, struct gs_fault *fault);
 void gs_look_close(struct gs_look *look);
 
 /* The finder, with all that the look has. GS_EINDEXING: it has a long way to go; GS_EUNSUPPORTED: there is none. */
 struct gs_finder;
-int gs_look_settle(const struct gs_http_request *request, const struct gs_look *look, struct gs_finder **ret_finder,
-                   struct gs_http_fault *fault);
+int gs_look_settle(const struct gs_request *request, const struct gs_look *look, struct gs_finder **ret_finder,
+                   struct gs_fault *fault);
 
 /* After GS_EGONE: says in the fault from where on the past of the aggregate, or the feed, is kept. Returns GS_EGONE. */
-int gs_look_gone(const struct gs_look *look, struct gs_slice type, struct gs_slice id, struct gs_http_fault *fault);
-int gs_look_feed_gone(const struct gs_base *base, struct gs_http_fault *fault);
+int gs_look_gone(const struct gs_look *look, struct gs_slice type, struct gs_slice id, struct gs_fault *fault);
+int gs_look_feed_gone(const struct gs_base *base, struct gs_fault *fault);
 
 /* After GS_ENOTFOUND: a volatile aggregate has no past at all, GS_EVOLATILE. Else returns `error`. */
-int gs_look_volatile(const struct gs_http_request *request, struct gs_slice type, struct gs_slice id, int error,
-                     struct gs_http_fault *fault);
+int gs_look_volatile(const struct gs_request *request, struct gs_slice type, struct gs_slice id, int error,
+                     struct gs_fault *fault);
 
 /* What the request's principal may see. */
-struct gs_past_filter gs_look_filter(const struct gs_http_request *request);
+struct gs_past_filter gs_look_filter(const struct gs_request *request);
 
 #endif

@@ -4,7 +4,6 @@
  * The event names what it cancels, and can itself be rolled back; where nothing is to change, the request is refused.
  * ?dryRun=true shows what would change, the events that would be cancelled, those that build on single ones, and which
  * other aggregates share an event with them: those are not rolled back. */
-#include "node/front/http/text.h"
 #include "node/runtime/gateway/renames.h"
 #include "node/service/handlers.h"
 #include "node/service/history/look.h"
@@ -12,6 +11,7 @@
 #include "node/service/history/rollback_turn.h"
 #include "node/service/request/members.h"
 #include "node/service/request/query.h"
+#include "node/service/request/text.h"
 #include "node/service/state/home.h"
 #include "node/service/state/writing.h"
 
@@ -25,7 +25,7 @@
 enum { BODY_DEPTH_MAX = 4, REASON_BYTES_MAX = 1000, ATTEMPTS_MAX = 5 };
 
 struct rollback {
-    struct gs_http_request *request;
+    struct gs_request *request;
     struct gs_slice type;
     struct gs_slice id;
     struct gs_slice body; /* canonical */
@@ -107,12 +107,12 @@ static int read_goal(const struct gs_slice *members, struct rollback *rollback, 
                                     : read_events(members[2], rollback, problem);
 }
 
-static int read_body(struct rollback *rollback, struct gs_http_fault *fault) {
+static int read_body(struct rollback *rollback, struct gs_fault *fault) {
     static const char *const names[] = {"toVersion", "to", "events", "reason"};
     struct gs_slice members[4];
     struct gs_problem *problem = &fault->problem;
-    int error = gs_http_request_parse_body(rollback->request, BODY_DEPTH_MAX, &rollback->command->arena,
-                                           &rollback->body, fault);
+    int error =
+        gs_request_parse_body(rollback->request, BODY_DEPTH_MAX, &rollback->command->arena, &rollback->body, fault);
     if (error == 0) {
         error = gs_members_read(rollback->body, "", names, 4, members, problem);
     }
@@ -132,22 +132,23 @@ static int write_detached(const struct rollback *rollback, struct gs_slice *ret_
 
 /* The same key for another aggregate or another goal is another request. */
 static int make_idempotency(const struct rollback *rollback, struct gs_idempotency *ret_idempotency,
-                            struct gs_http_fault *fault) {
+                            struct gs_fault *fault) {
     struct gs_buffer value = {0};
     gs_write_array(&value, 4);
     gs_write_str(&value, "rollback", 8);
     gs_write_str(&value, rollback->type.bytes, rollback->type.length);
     gs_write_str(&value, rollback->id.bytes, rollback->id.length);
     gs_buffer_append(&value, rollback->body.bytes, rollback->body.length);
-    int error = value.failed != 0 ? gs_fault_set(fault, value.failed)
-                                  : gs_http_idempotency(rollback->request, 0, gs_slice_make(value.bytes, value.length),
-                                                        ret_idempotency, fault);
+    int error = value.failed != 0
+                    ? gs_fault_set(fault, value.failed)
+                    : gs_request_idempotency(rollback->request, 0, gs_slice_make(value.bytes, value.length),
+                                             ret_idempotency, fault);
     gs_buffer_close(&value);
     return error;
 }
 
 /* Nothing may have happened since the plan was made. */
-static int make_write(struct rollback *rollback, struct gs_http_fault *fault) {
+static int make_write(struct rollback *rollback, struct gs_fault *fault) {
     struct gs_arena *arena = &rollback->command->arena;
     struct gs_write *write = gs_arena_alloc(arena, sizeof *write);
     struct gs_write_change *change = gs_arena_alloc(arena, sizeof *change);
@@ -175,11 +176,11 @@ static int make_write(struct rollback *rollback, struct gs_http_fault *fault) {
     return error != 0 ? gs_fault_set(fault, error) : make_idempotency(rollback, &write->idempotency, fault);
 }
 
-static int refuse_unchanged(struct gs_http_fault *fault) {
-    return gs_problem_set(&fault->problem, GS_HTTP_EROLLEDBACK, NULL, "the rollback would not change the state");
+static int refuse_unchanged(struct gs_fault *fault) {
+    return gs_problem_set(&fault->problem, GS_EROLLEDBACK, NULL, "the rollback would not change the state");
 }
 
-static int write_plan(const struct rollback *rollback, struct gs_buffer *out, struct gs_http_fault *fault) {
+static int write_plan(const struct rollback *rollback, struct gs_buffer *out, struct gs_fault *fault) {
     const struct gs_rollback_plan *plan = &rollback->plan;
     struct gs_past_filter filter = gs_look_filter(rollback->request);
     if (plan->op_count == 0) {
@@ -198,7 +199,7 @@ static int write_plan(const struct rollback *rollback, struct gs_buffer *out, st
                                  out);
     }
     struct gs_schema renames;
-    int error = gs_rename_table_find(gs_gateway_renames(rollback->request->context->gateway), rollback->type,
+    int error = gs_rename_table_find(gs_gateway_renames(rollback->request->service->gateway), rollback->type,
                                      &rollback->request->arena, &renames);
     gs_json_name(out, "before");
     error = error != 0 ? error : gs_schema_write_json(&renames, plan->before, out);
@@ -211,7 +212,7 @@ static int write_plan(const struct rollback *rollback, struct gs_buffer *out, st
 }
 
 /* The event as history shows it. A replayed request is answered with its earlier event. */
-static int answer_event(struct rollback *rollback, struct gs_http_response *response, struct gs_http_fault *fault) {
+static int answer_event(struct rollback *rollback, struct gs_response *response, struct gs_fault *fault) {
     const struct gs_write_result *result = &rollback->command->result.write.items[0];
     struct gs_look look = {0};
     struct gs_past_record record = {0};
@@ -235,18 +236,18 @@ static int answer_event(struct rollback *rollback, struct gs_http_response *resp
     gs_look_close(&look);
     response->status = result->replayed ? 200 : 201;
     if (result->replayed) {
-        gs_http_response_header(response, "Idempotency-Replayed", "true");
+        gs_response_header(response, "Idempotency-Replayed", "true");
     }
     return error;
 }
 
-static int carry_out(struct rollback *rollback, struct gs_http_response *response, struct gs_http_fault *fault) {
+static int carry_out(struct rollback *rollback, struct gs_response *response, struct gs_fault *fault) {
     int error = make_write(rollback, fault);
     if (error == 0) {
-        error = gs_http_write(rollback->request, rollback->command, fault);
+        error = gs_request_write(rollback->request, rollback->command, fault);
     }
     if (error == 0) {
-        error = gs_http_result_fault(rollback->request, &rollback->command->result.write.items[0], fault);
+        error = gs_write_result_fault(rollback->request, &rollback->command->result.write.items[0], fault);
     }
     if (error == 0 && rollback->command->result.write.items[0].unchanged) {
         error = refuse_unchanged(fault);
@@ -254,7 +255,7 @@ static int carry_out(struct rollback *rollback, struct gs_http_response *respons
     return error != 0 ? error : answer_event(rollback, response, fault);
 }
 
-static int make_plan(struct rollback *rollback, struct gs_http_fault *fault) {
+static int make_plan(struct rollback *rollback, struct gs_fault *fault) {
     struct gs_rollback_plan *plan = &rollback->plan;
     gs_rollback_plan_close(plan);
     int error = gs_look_open(rollback->request, &rollback->look, fault);
@@ -264,7 +265,7 @@ static int make_plan(struct rollback *rollback, struct gs_http_fault *fault) {
     error = gs_rollback_plan_make(&rollback->look.past, rollback->type, rollback->id, &rollback->goal, plan,
                                   &fault->problem);
     if (error == 0 && !plan->picks && plan->to_version == plan->current) {
-        error = gs_problem_set(&fault->problem, GS_HTTP_EROLLEDBACK, rollback->goal.has_time ? "/to" : "/toVersion",
+        error = gs_problem_set(&fault->problem, GS_EROLLEDBACK, rollback->goal.has_time ? "/to" : "/toVersion",
                                "the aggregate has no events after that point");
     }
     return error == GS_EGONE ? gs_look_gone(&rollback->look, rollback->type, rollback->id, fault) : error;
@@ -277,18 +278,17 @@ static void end_look(struct rollback *rollback) {
 }
 
 /* What the plan refuses may have been done by this very request, whose answer was lost: its key says so. */
-static int recognise(struct rollback *rollback, int refusal, struct gs_http_response *response,
-                     struct gs_http_fault *fault) {
-    struct gs_http_fault ignored = {0};
+static int recognise(struct rollback *rollback, int refusal, struct gs_response *response, struct gs_fault *fault) {
+    struct gs_fault ignored = {0};
     rollback->plan.current = UINT64_MAX; /* no aggregate is at it: only a known key is answered */
     int error = make_write(rollback, &ignored);
     if (error == 0 && rollback->command->request.write.writes[0].idempotency.present) {
-        gs_gateway_call(rollback->request->context->gateway, rollback->command);
+        gs_gateway_call(rollback->request->service->gateway, rollback->command);
         /* A key is also remembered for a rollback that had nothing to do, and so has no event. */
         if (rollback->command->error == 0 && rollback->command->result.write.items[0].replayed &&
             !rollback->command->result.write.items[0].unchanged) {
             *fault = ignored;
-            gs_http_name_homes(rollback->request, rollback->command);
+            gs_request_name_homes(rollback->request, rollback->command);
             return answer_event(rollback, response, fault);
         }
     }
@@ -297,8 +297,8 @@ static int recognise(struct rollback *rollback, int refusal, struct gs_http_resp
 
 /* A plan is made from the log, which has to hold the deletion of an aggregate that has expired. The core writes that
  * before any write to the aggregate, also before this one, whose precondition never holds. */
-static int await_expiry(struct rollback *rollback, struct gs_http_fault *fault) {
-    struct gs_gateway *gateway = rollback->request->context->gateway;
+static int await_expiry(struct rollback *rollback, struct gs_fault *fault) {
+    struct gs_gateway *gateway = rollback->request->service->gateway;
     int error = 0;
     struct gs_view *view = gs_gateway_view(gateway, rollback->type, rollback->id, &error);
     bool expired = view != NULL && view->is_expired;
@@ -320,8 +320,8 @@ static int await_expiry(struct rollback *rollback, struct gs_http_fault *fault) 
 }
 
 /* Plans and writes until nothing came in between. */
-static int roll_back(struct rollback *rollback, struct gs_http_response *response, struct gs_http_fault *fault) {
-    int error = gs_http_await_newest(rollback->request, rollback->type, rollback->id, fault);
+static int roll_back(struct rollback *rollback, struct gs_response *response, struct gs_fault *fault) {
+    int error = gs_request_await_newest(rollback->request, rollback->type, rollback->id, fault);
     if (error == GS_EHOME && !rollback->dry) {
         gs_problem_set(&fault->problem, error, NULL, "the aggregate was not changed: its home does not respond");
         return recognise(rollback, error, response, fault);
@@ -331,7 +331,7 @@ static int roll_back(struct rollback *rollback, struct gs_http_response *respons
     }
     error = GS_EVERSIONCONFLICT;
     for (int i = 0; error == GS_EVERSIONCONFLICT && i < ATTEMPTS_MAX; i++) {
-        *fault = (struct gs_http_fault){0};
+        *fault = (struct gs_fault){0};
         error = make_plan(rollback, fault);
         if (error == 0 && rollback->dry) {
             response->status = 200;
@@ -349,11 +349,11 @@ static int roll_back(struct rollback *rollback, struct gs_http_response *respons
     if (error == GS_EVERSIONCONFLICT) {
         return gs_fault_set(fault, GS_EOVERLOADED);
     }
-    return error == GS_HTTP_EROLLEDBACK && !rollback->dry ? recognise(rollback, error, response, fault) : error;
+    return error == GS_EROLLEDBACK && !rollback->dry ? recognise(rollback, error, response, fault) : error;
 }
 
-static int run(struct rollback *rollback, struct gs_http_response *response, struct gs_http_fault *fault) {
-    int error = gs_http_request_aggregate(rollback->request, &rollback->type, &rollback->id, fault);
+static int run(struct rollback *rollback, struct gs_response *response, struct gs_fault *fault) {
+    int error = gs_request_aggregate(rollback->request, &rollback->type, &rollback->id, fault);
     rollback->dry = gs_query_is(rollback->request, "dryRun", "true");
     if (error == 0) {
         error = read_body(rollback, fault);
@@ -363,8 +363,7 @@ static int run(struct rollback *rollback, struct gs_http_response *response, str
     return gs_look_volatile(rollback->request, rollback->type, rollback->id, error, fault);
 }
 
-int gs_handle_roll_back_state(struct gs_http_request *request, struct gs_http_response *response,
-                              struct gs_http_fault *fault) {
+int gs_handle_roll_back_state(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct rollback rollback = {
         .request = request, .goal.releases_names = true, .command = gs_command_new(GS_COMMAND_WRITE)};
     if (rollback.command == NULL) {

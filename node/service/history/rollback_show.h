@@ -1,6 +1,6 @@
 /* A planned rollback, as a dry run shows it. */
-#ifndef GS_NODE_HTTP_ROLLBACK_SHOW_H
-#define GS_NODE_HTTP_ROLLBACK_SHOW_H
+#ifndef GS_NODE_SERVICE_ROLLBACK_SHOW_H
+#define GS_NODE_SERVICE_ROLLBACK_SHOW_H
 
 #include "node/history/rollback_plan.h"
 

@@ -2,7 +2,7 @@
 
 #include "gossip/identity.h"
 #include "node/base/clock.h"
-#include "node/front/http/text.h"
+#include "node/service/request/text.h"
 #include "node/service/state/writing.h"
 
 #include <globalstate/json.h>
@@ -30,9 +30,9 @@ bool gs_turn_is_needed(const struct gs_rollback_plan *plan) {
 }
 
 /* Sets or unsets what our region says. */
-static int say(struct gs_http_request *request, const struct gs_turn *turn, bool ours, uint32_t regions,
-               struct gs_http_fault *fault) {
-    const struct gs_slice name = gs_text_slice(request->context->region);
+static int say(struct gs_request *request, const struct gs_turn *turn, bool ours, uint32_t regions,
+               struct gs_fault *fault) {
+    const struct gs_slice name = gs_text_slice(request->service->region);
     struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
     if (command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
@@ -58,10 +58,10 @@ static int say(struct gs_http_request *request, const struct gs_turn *turn, bool
         command->request.write.count = 1;
         command->request.write.stored_in = regions;
         command->wait_ms = regions > 1 ? STORED_MS : 0;
-        command->waits_max = request->context->waits_max;
-        gs_gateway_call(request->context->gateway, command);
-        error = command->error == GS_ENOTSTORED ? 0 : gs_http_command_fault(command, fault);
-        error = error == 0 ? gs_http_result_fault(request, &command->result.write.items[0], fault) : error;
+        command->waits_max = request->service->waits_max;
+        gs_gateway_call(request->service->gateway, command);
+        error = command->error == GS_ENOTSTORED ? 0 : gs_command_fault(command, fault);
+        error = error == 0 ? gs_write_result_fault(request, &command->result.write.items[0], fault) : error;
     }
     gs_command_free(command);
     gs_buffer_close(&now);
@@ -69,13 +69,13 @@ static int say(struct gs_http_request *request, const struct gs_turn *turn, bool
 }
 
 /* True if a region that goes before us has said so, and not long ago. */
-static bool others_first(const struct gs_http_request *request, const struct gs_turn *turn) {
+static bool others_first(const struct gs_request *request, const struct gs_turn *turn) {
     int error = 0;
     bool first = false;
     struct gs_buffer document = {0};
     struct gs_problem ignored;
     struct gs_view *view =
-        gs_gateway_view(request->context->gateway, gs_text_slice(GS_TURN_TYPE), gs_text_slice(turn->id), &error);
+        gs_gateway_view(request->service->gateway, gs_text_slice(GS_TURN_TYPE), gs_text_slice(turn->id), &error);
     if (view != NULL && gs_json_parse((const char *)view->json.bytes, view->json.length, GS_VALUE_DEPTH_MAX, &document,
                                       &ignored) == 0) {
         struct gs_slice state = gs_map_get(gs_slice_make(document.bytes, document.length), "state");
@@ -84,7 +84,7 @@ static bool others_first(const struct gs_http_request *request, const struct gs_
         for (uint32_t left = gs_read_map(&reader, UINT32_MAX); left > 0 && reader.error == 0; left--) {
             struct gs_slice region = gs_read_str(&reader, SIZE_MAX);
             uint64_t since_ms = gs_read_uint(&reader);
-            first = first || (gs_slice_compare(region, gs_text_slice(request->context->region)) < 0 &&
+            first = first || (gs_slice_compare(region, gs_text_slice(request->service->region)) < 0 &&
                               since_ms + PATIENCE_MS > gs_wall_ms());
         }
     }
@@ -93,12 +93,12 @@ static bool others_first(const struct gs_http_request *request, const struct gs_
     return first;
 }
 
-int gs_turn_take(struct gs_http_request *request, struct gs_slice type, struct gs_slice id, struct gs_turn *turn,
-                 struct gs_http_fault *fault) {
+int gs_turn_take(struct gs_request *request, struct gs_slice type, struct gs_slice id, struct gs_turn *turn,
+                 struct gs_fault *fault) {
     const struct timespec pause = {.tv_nsec = LOOK_MS * 1000000L};
     struct gs_node_status status;
     uint8_t hash[16];
-    gs_gateway_status(request->context->gateway, &status);
+    gs_gateway_status(request->service->gateway, &status);
     turn->taken = true;
     gs_hash16("gs-turn-v1", type.bytes, type.length, id.bytes, id.length, hash);
     sodium_bin2hex(turn->id, sizeof turn->id, hash, sizeof hash);
@@ -113,8 +113,8 @@ int gs_turn_take(struct gs_http_request *request, struct gs_slice type, struct g
     return error;
 }
 
-void gs_turn_end(struct gs_http_request *request, struct gs_turn *turn) {
-    struct gs_http_fault ignored = {0};
+void gs_turn_end(struct gs_request *request, struct gs_turn *turn) {
+    struct gs_fault ignored = {0};
     if (turn->taken) {
         (void)say(request, turn, false, 1, &ignored); /* or others wait for as long as they have patience */
     }

@@ -4,11 +4,11 @@
  * a bounded counter, or put back into a list, does not. So whoever is about to do that says so in the log first, waits
  * until the regions in reach have it, and lets the one with the least name go before. A region that is out of reach is
  * not waited for: then both count. */
-#ifndef GS_NODE_HTTP_ROLLBACK_TURN_H
-#define GS_NODE_HTTP_ROLLBACK_TURN_H
+#ifndef GS_NODE_SERVICE_ROLLBACK_TURN_H
+#define GS_NODE_SERVICE_ROLLBACK_TURN_H
 
-#include "node/front/http/request.h"
 #include "node/history/rollback_plan.h"
+#include "node/service/context.h"
 
 struct gs_turn {
     bool taken;
@@ -19,9 +19,9 @@ struct gs_turn {
 bool gs_turn_is_needed(const struct gs_rollback_plan *plan);
 /* Waits for our turn to change the aggregate, for a few seconds at most: what others have done meanwhile is here then.
  * 0, or a fault: nothing was said, or it is not known. */
-int gs_turn_take(struct gs_http_request *request, struct gs_slice type, struct gs_slice id, struct gs_turn *turn,
-                 struct gs_http_fault *fault);
+int gs_turn_take(struct gs_request *request, struct gs_slice type, struct gs_slice id, struct gs_turn *turn,
+                 struct gs_fault *fault);
 /* Others may go on. Does nothing to one that was not taken. */
-void gs_turn_end(struct gs_http_request *request, struct gs_turn *turn);
+void gs_turn_end(struct gs_request *request, struct gs_turn *turn);
 
 #endif

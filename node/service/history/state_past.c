@@ -1,10 +1,10 @@
 #include "node/service/history/state_past.h"
 
-#include "node/front/http/text.h"
 #include "node/runtime/gateway/renames.h"
 #include "node/service/history/look.h"
 #include "node/service/request/outline.h"
 #include "node/service/request/query.h"
+#include "node/service/request/text.h"
 
 #include <globalstate/json_document.h>
 
@@ -21,12 +21,12 @@ struct wanted {
     uint64_t outline;         /* 0: none is asked for */
 };
 
-bool gs_state_past_wanted(const struct gs_http_request *request) {
+bool gs_state_past_wanted(const struct gs_request *request) {
     return gs_query_text(request, "at").bytes != NULL || gs_query_text(request, "atVersion").bytes != NULL ||
            gs_query_text(request, "as").bytes != NULL;
 }
 
-static int read_wanted(const struct gs_http_request *request, struct wanted *wanted, struct gs_http_fault *fault) {
+static int read_wanted(const struct gs_request *request, struct wanted *wanted, struct gs_fault *fault) {
     bool by_time = gs_query_text(request, "at").bytes != NULL;
     bool by_version = gs_query_text(request, "atVersion").bytes != NULL;
     wanted->as = gs_query_text(request, "as");
@@ -57,7 +57,7 @@ static const struct gs_origin_name *find_region(const struct gs_past *past, stru
 
 /* Turns "as REGION at TIME" into a cut. A region that had written nothing by then had the empty cut, as far as anybody
  * can know. */
-static int resolve_region(const struct gs_look *look, struct wanted *wanted, struct gs_http_fault *fault) {
+static int resolve_region(const struct gs_look *look, struct wanted *wanted, struct gs_fault *fault) {
     const struct gs_origin_name *origin = find_region(&look->past, wanted->as);
     if (origin == NULL) {
         return gs_problem_set(&fault->problem, GS_ENOTFOUND, "as",
@@ -76,7 +76,7 @@ static int resolve_region(const struct gs_look *look, struct wanted *wanted, str
 }
 
 static int write_state(const struct gs_look *look, const struct wanted *wanted, const struct gs_past_state *state,
-                       struct gs_http_response *response) {
+                       struct gs_response *response) {
     struct gs_buffer *out = &response->body;
     const struct gs_document document = {
         .type = wanted->type,
@@ -110,8 +110,8 @@ static int write_state(const struct gs_look *look, const struct wanted *wanted, 
     return error != 0 ? error : out->failed;
 }
 
-static int answer(const struct gs_look *look, struct wanted *wanted, struct gs_http_response *response,
-                  struct gs_http_fault *fault) {
+static int answer(const struct gs_look *look, struct wanted *wanted, struct gs_response *response,
+                  struct gs_fault *fault) {
     struct gs_past_state state = {0};
     int error = wanted->as.bytes != NULL ? resolve_region(look, wanted, fault) : 0;
     if (error != 0) {
@@ -135,12 +135,12 @@ static int answer(const struct gs_look *look, struct wanted *wanted, struct gs_h
     return error == 0 || fault->problem.code != 0 ? error : gs_fault_set(fault, error);
 }
 
-int gs_state_past_answer(struct gs_http_request *request, struct gs_slice type, struct gs_slice id,
-                         struct gs_http_response *response, struct gs_http_fault *fault) {
+int gs_state_past_answer(struct gs_request *request, struct gs_slice type, struct gs_slice id,
+                         struct gs_response *response, struct gs_fault *fault) {
     struct wanted wanted = {.type = type, .id = id};
     struct gs_look look = {0};
     int error = read_wanted(request, &wanted, fault);
-    if (error == 0 && gs_rename_table_find(gs_gateway_renames(request->context->gateway), type, &request->arena,
+    if (error == 0 && gs_rename_table_find(gs_gateway_renames(request->service->gateway), type, &request->arena,
                                            &wanted.renames) != 0) {
         error = gs_fault_set(fault, GS_ENOMEM);
     }

@@ -4,12 +4,12 @@
  * A request looks through a bounded number of records, has the store's thread rewrite those that hold something of the
  * subject, and says where the next one goes on: between two of them everything else goes on, too. The last one sees to
  * it that what was taken out is gone from the engine's files. */
-#include "node/front/http/text.h"
 #include "node/service/handlers.h"
 #include "node/service/history/look.h"
 #include "node/service/history/subject.h"
 #include "node/service/request/members.h"
 #include "node/service/request/query.h"
+#include "node/service/request/text.h"
 #include "node/service/state/writing.h"
 
 #include "node/history/erase.h"
@@ -29,7 +29,7 @@ enum {
     SCRUB_PAUSE_MS = 20
 };
 
-int gs_subject_read(const struct gs_http_request *request, struct gs_slice *ret_subject, struct gs_http_fault *fault) {
+int gs_subject_read(const struct gs_request *request, struct gs_slice *ret_subject, struct gs_fault *fault) {
     struct gs_slice subject = request->target.segments[1];
     if (subject.length == 0 || subject.length > GS_SUBJECT_BYTES_MAX || !gs_utf8_valid(subject.bytes, subject.length)) {
         return gs_problem_set(&fault->problem, GS_EINVAL, "subject", "must be a string of 1 to %d bytes",
@@ -48,13 +48,13 @@ struct piece {
 };
 
 /* {"cursor"?: "POSITION"} */
-static int read_cursor(struct gs_http_request *request, uint64_t *ret_position, struct gs_http_fault *fault) {
+static int read_cursor(struct gs_request *request, uint64_t *ret_position, struct gs_fault *fault) {
     static const char *const names[] = {"cursor"};
     struct gs_arena arena = {0};
     struct gs_slice body;
     struct gs_slice cursor;
     struct gs_reader reader;
-    int error = gs_http_request_parse_body(request, BODY_DEPTH_MAX, &arena, &body, fault);
+    int error = gs_request_parse_body(request, BODY_DEPTH_MAX, &arena, &body, fault);
     if (error == 0) {
         error = gs_members_read(body, "", names, 1, &cursor, &fault->problem);
     }
@@ -95,8 +95,8 @@ static int look_at(struct gs_history_reader *reader, struct gs_slice subject, st
 }
 
 /* Records that hold something of the subject, without it. */
-static int look_through(struct gs_http_request *request, struct gs_slice subject, struct piece *piece,
-                        struct gs_http_fault *fault) {
+static int look_through(struct gs_request *request, struct gs_slice subject, struct piece *piece,
+                        struct gs_fault *fault) {
     struct gs_look look = {0};
     struct gs_buffer record = {0};
     struct gs_buffer rewritten = {0};
@@ -116,7 +116,7 @@ static int look_through(struct gs_http_request *request, struct gs_slice subject
     return error == 0 || fault->problem.code != 0 ? error : gs_fault_set(fault, error);
 }
 
-static int rewrite(struct gs_http_request *request, struct gs_buffer *rewrites, bool scrub) {
+static int rewrite(struct gs_request *request, struct gs_buffer *rewrites, bool scrub) {
     struct gs_command *command = gs_command_new(GS_COMMAND_REWRITE);
     if (command == NULL) {
         return GS_ENOMEM;
@@ -124,14 +124,14 @@ static int rewrite(struct gs_http_request *request, struct gs_buffer *rewrites, 
     command->request.rewrite.records = *rewrites;
     *rewrites = (struct gs_buffer){0};
     command->request.rewrite.scrub = scrub;
-    gs_gateway_call(request->context->gateway, command);
+    gs_gateway_call(request->service->gateway, command);
     int error = command->error;
     gs_command_free(command);
     return error;
 }
 
 /* A reader of history may hold the old pages for a moment. */
-static int carry_out(struct gs_http_request *request, struct piece *piece, struct gs_http_fault *fault) {
+static int carry_out(struct gs_request *request, struct piece *piece, struct gs_fault *fault) {
     bool at_end = piece->position > piece->last;
     int error = piece->rewrites.length > 0 ? rewrite(request, &piece->rewrites, false) : 0;
     if (error == 0 && at_end) {
@@ -166,8 +166,7 @@ static void write_answer(struct gs_slice subject, const struct piece *piece, str
     gs_json_end_object(out);
 }
 
-int gs_handle_erase_subject(struct gs_http_request *request, struct gs_http_response *response,
-                            struct gs_http_fault *fault) {
+int gs_handle_erase_subject(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_slice subject;
     struct piece piece = {0};
     int error = gs_subject_read(request, &subject, fault);

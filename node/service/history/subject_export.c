@@ -21,7 +21,7 @@ struct place {
     uint64_t before; /* entries with a lesser number; 0: from the newest */
 };
 
-static struct place read_cursor(const struct gs_http_request *request) {
+static struct place read_cursor(const struct gs_request *request) {
     struct gs_slice text = gs_query_text(request, "cursor");
     struct place place = {.events = {.position = 1}};
     if (text.length > 0) {
@@ -32,8 +32,8 @@ static struct place read_cursor(const struct gs_http_request *request) {
     return place;
 }
 
-static int write_events(struct gs_http_request *request, struct gs_slice subject, uint32_t limit, struct place *place,
-                        struct gs_buffer *out, struct gs_http_fault *fault) {
+static int write_events(struct gs_request *request, struct gs_slice subject, uint32_t limit, struct place *place,
+                        struct gs_buffer *out, struct gs_fault *fault) {
     struct gs_look look = {0};
     struct gs_feed feed = {.request = request,
                            .look = &look,
@@ -59,22 +59,22 @@ static int write_events(struct gs_http_request *request, struct gs_slice subject
 }
 
 /* The array of entries; false in `ret_more` at the end. */
-static int write_audit(const struct gs_http_request *request, struct gs_slice subject, uint32_t limit,
-                       struct place *place, bool *ret_more, struct gs_buffer *out, struct gs_http_fault *fault) {
+static int write_audit(const struct gs_request *request, struct gs_slice subject, uint32_t limit, struct place *place,
+                       bool *ret_more, struct gs_buffer *out, struct gs_fault *fault) {
     const struct gs_audit_query query = {
         .kind = -1, .subject = subject, .until_ms = UINT64_MAX, .before = place->before, .limit = limit};
     *ret_more = false;
-    if (request->context->audit == NULL) {
+    if (request->service->audit == NULL) {
         gs_buffer_text(out, "[]");
         return 0;
     }
-    int error = gs_audit_query_covered(request->context->audit, request->principal, &query, out, &place->before);
+    int error = gs_audit_query_covered(request->service->audit, request->principal, &query, out, &place->before);
     *ret_more = place->before != 0;
     return error != 0 ? gs_fault_set(fault, error) : 0;
 }
 
-static int write_page(struct gs_http_request *request, struct gs_slice subject, uint32_t limit, struct place *place,
-                      struct gs_buffer *out, struct gs_http_fault *fault) {
+static int write_page(struct gs_request *request, struct gs_slice subject, uint32_t limit, struct place *place,
+                      struct gs_buffer *out, struct gs_fault *fault) {
     bool was_in_audit = place->in_audit;
     bool more = true;
     gs_json_object(out, NULL);
@@ -99,8 +99,7 @@ static int write_page(struct gs_http_request *request, struct gs_slice subject, 
     return error;
 }
 
-int gs_handle_export_subject(struct gs_http_request *request, struct gs_http_response *response,
-                             struct gs_http_fault *fault) {
+int gs_handle_export_subject(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_slice subject;
     struct place place = read_cursor(request);
     uint32_t limit = (uint32_t)gs_query_uint(request, "limit");

@@ -1,9 +1,9 @@
 /* What a client says, and whose turn it is among its subscriptions. */
 #include "node/service/live/catch_up.h"
 
-#include "node/front/http/problem.h"
 #include "node/service/live/resume.h"
 #include "node/service/request/members.h"
+#include "node/service/request/problem.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
@@ -16,10 +16,10 @@ enum { DEPTH_MAX = 8 };
 
 /* `{"error":{"id":…, problem}}`. */
 static void refuse(struct gs_client *client, const char *id, const struct gs_problem *problem) {
-    struct gs_http_fault fault = {.problem = *problem};
+    struct gs_fault fault = {.problem = *problem};
     struct gs_buffer text = {0};
     struct gs_buffer document = {0};
-    gs_http_problem_write(&fault, NULL, &document);
+    gs_fault_write(&fault, NULL, &document);
     gs_buffer_text(&text, "{\"error\":{");
     if (id[0] != '\0') {
         gs_json_text(&text, "id", id);
@@ -188,9 +188,9 @@ int gs_hub_next(struct gs_hub *hub, struct gs_client *client, struct gs_buffer *
             return error;
         }
         out->length = 0;
-        if (error == GS_HTTP_ENOTCAUGHTUP && waits == GS_WAITS_NOT) {
+        if (error == GS_ENOTCAUGHTUP && waits == GS_WAITS_NOT) {
             waits = GS_WAITS_FOR_REGIONS;
-        } else if (error != 0 && error != GS_HTTP_ENOTCAUGHTUP) {
+        } else if (error != 0 && error != GS_ENOTCAUGHTUP) {
             waits = GS_WAITS_A_MOMENT; /* a store or a core that does not answer will do so again */
         }
     }

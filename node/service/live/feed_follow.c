@@ -8,23 +8,23 @@
 
 enum { GATHER_MS = 10 /* after news: what comes at once is one look */ };
 
-static int await_cut(struct gs_feed_follow *follow, const char *parameter, struct gs_http_fault *fault) {
-    struct gs_http_request *request = follow->request;
+static int await_cut(struct gs_feed_follow *follow, const char *parameter, struct gs_fault *fault) {
+    struct gs_request *request = follow->request;
     uint32_t wait_ms = 0;
-    int error = gs_http_wait_ms(request, "Causal-Wait", &wait_ms, fault);
+    int error = gs_request_wait_ms(request, "Causal-Wait", &wait_ms, fault);
     if (error != 0 || !follow->since->has_cut) {
         return error;
     }
-    struct gs_causal_gate *gate = gs_gateway_causal_gate(request->context->gateway);
-    error = gs_causal_gate_await(gate, &follow->since->cut, wait_ms, request->context->waits_max, &fault->lag);
-    if (error == GS_EBUSY && gs_cursor_is_lost(follow->since, request->context->gateway)) {
+    struct gs_causal_gate *gate = gs_gateway_causal_gate(request->service->gateway);
+    error = gs_causal_gate_await(gate, &follow->since->cut, wait_ms, request->service->waits_max, &fault->lag);
+    if (error == GS_EBUSY && gs_cursor_is_lost(follow->since, request->service->gateway)) {
         return gs_problem_set(&fault->problem, GS_EGONE, parameter,
                               "the cursor refers to events that were lost with a region's disk: read the current "
                               "states, then resume from \"now\"");
     }
     if (error == GS_EBUSY) {
         fault->has_lag = true;
-        return gs_problem_set(&fault->problem, GS_HTTP_ENOTCAUGHTUP, parameter,
+        return gs_problem_set(&fault->problem, GS_ENOTCAUGHTUP, parameter,
                               "this region is still missing %llu events that the cursor requires, after waiting %u ms",
                               (unsigned long long)fault->lag.events, (unsigned)wait_ms);
     }
@@ -32,7 +32,7 @@ static int await_cut(struct gs_feed_follow *follow, const char *parameter, struc
 }
 
 int gs_feed_follow_open(struct gs_feed_follow *follow, struct gs_slice since, const char *parameter,
-                        struct gs_http_fault *fault) {
+                        struct gs_fault *fault) {
     struct gs_arena *arena = &follow->request->arena;
     follow->feed.request = follow->request;
     follow->feed.look = &follow->look;
@@ -80,7 +80,7 @@ static uint64_t floor_of(const struct gs_feed_follow *follow, const struct gs_ba
     return follow->feed.type.length > 0 ? gs_base_floor(base, follow->feed.type) : base->position;
 }
 
-static int find_place(struct gs_feed_follow *follow, const struct gs_base *base, struct gs_http_fault *fault) {
+static int find_place(struct gs_feed_follow *follow, const struct gs_base *base, struct gs_fault *fault) {
     struct gs_feed_place *place = &follow->feed.place;
     if (follow->since == NULL) {
         *place = (struct gs_feed_place){.position = follow->at_end ? follow->last + 1 : base->position + 1};
@@ -107,7 +107,7 @@ static int find_place(struct gs_feed_follow *follow, const struct gs_base *base,
     return 0;
 }
 
-static int look(struct gs_feed_follow *follow, struct gs_http_fault *fault) {
+static int look(struct gs_feed_follow *follow, struct gs_fault *fault) {
     struct gs_base base = {0};
     uint64_t last = 0;
     struct gs_history_reader *reader = follow->look.past.reader;
@@ -129,11 +129,11 @@ static int look(struct gs_feed_follow *follow, struct gs_http_fault *fault) {
     return error;
 }
 
-int gs_feed_follow_look(struct gs_feed_follow *follow, struct gs_http_fault *fault) {
-    struct gs_http_context *context = follow->request->context;
+int gs_feed_follow_look(struct gs_feed_follow *follow, struct gs_fault *fault) {
+    struct gs_service *service = follow->request->service;
     struct gs_buffer text = {0};
-    follow->news = gs_news_count(gs_gateway_news(context->gateway));
-    gs_causal_gate_write_token(gs_gateway_causal_gate(context->gateway), &text);
+    follow->news = gs_news_count(gs_gateway_news(service->gateway));
+    gs_causal_gate_write_token(gs_gateway_causal_gate(service->gateway), &text);
     int error = text.failed;
     error = error == 0 ? gs_causal_token_parse(gs_slice_make(text.bytes, text.length), follow->stored) : error;
     gs_buffer_close(&text);
@@ -144,13 +144,13 @@ int gs_feed_follow_look(struct gs_feed_follow *follow, struct gs_http_fault *fau
     if (error != 0) {
         return error;
     }
-    follow->log = gs_cursor_log_of(context->region, follow->look.past.origins, follow->look.past.origin_count);
+    follow->log = gs_cursor_log_of(service->region, follow->look.past.origins, follow->look.past.origin_count);
     return look(follow, fault);
 }
 
 bool gs_feed_follow_await(struct gs_feed_follow *follow, uint32_t ms) {
     static const struct timespec gather = {.tv_nsec = GATHER_MS * 1000000L};
-    struct gs_news *news = gs_gateway_news(follow->request->context->gateway);
+    struct gs_news *news = gs_gateway_news(follow->request->service->gateway);
     if (!gs_news_await(news, follow->news, ms)) {
         return false;
     }

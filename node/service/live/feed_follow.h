@@ -1,13 +1,13 @@
 /* The feed from a cursor on, for as long as somebody reads: pages, a wait for the next event, server-sent events. */
-#ifndef GS_NODE_HTTP_FEED_FOLLOW_H
-#define GS_NODE_HTTP_FEED_FOLLOW_H
+#ifndef GS_NODE_SERVICE_FEED_FOLLOW_H
+#define GS_NODE_SERVICE_FEED_FOLLOW_H
 
 #include "node/runtime/gateway/cursor.h"
 #include "node/service/history/feed.h"
 
 /* Zero-initialise but for the request; gs_feed_follow_close. */
 struct gs_feed_follow {
-    struct gs_http_request *request;
+    struct gs_request *request;
     struct gs_feed feed;
     struct gs_look look; /* while the feed is looked at */
     struct gs_cursor_log log;
@@ -21,13 +21,13 @@ struct gs_feed_follow {
 };
 
 /* Reads where to begin: a cursor of any region, "now", or nothing. Waits, as long as `Causal-Wait` says, until this
- * region has what the cursor stands for. GS_EINVAL, GS_HTTP_ENOTCAUGHTUP, GS_EGONE (it never will), GS_ENOMEM. */
+ * region has what the cursor stands for. GS_EINVAL, GS_ENOTCAUGHTUP, GS_EGONE (it never will), GS_ENOMEM. */
 int gs_feed_follow_open(struct gs_feed_follow *follow, struct gs_slice since, const char *parameter,
-                        struct gs_http_fault *fault);
+                        struct gs_fault *fault);
 void gs_feed_follow_close(struct gs_feed_follow *follow);
 
 /* A look at the feed of now; gs_feed_write goes on in it. GS_EGONE and others, as gs_look_open. */
-int gs_feed_follow_look(struct gs_feed_follow *follow, struct gs_http_fault *fault);
+int gs_feed_follow_look(struct gs_feed_follow *follow, struct gs_fault *fault);
 void gs_feed_follow_rest(struct gs_feed_follow *follow);
 /* Waits until there may be more than the last look showed; false after `ms`. */
 bool gs_feed_follow_await(struct gs_feed_follow *follow, uint32_t ms);

@@ -1,8 +1,8 @@
 #include "node/service/live/resume.h"
 
-#include "node/front/http/fault.h"
 #include "node/service/live/catch_up.h"
 #include "node/service/live/scan.h"
+#include "node/service/request/fault.h"
 
 #include <globalstate/codec.h>
 
@@ -268,7 +268,7 @@ int gs_resume_from_cursor(struct gs_hub *hub, struct gs_subscription *subscripti
     if (!gs_cursor_is_of(since, &tail->log) &&
         gs_causal_gate_await(gs_gateway_causal_gate(tail->gateway), &since->cut, 0, 0, &lag) != 0) {
         if (!gs_cursor_is_lost(since, tail->gateway)) {
-            return GS_HTTP_ENOTCAUGHTUP;
+            return GS_ENOTCAUGHTUP;
         }
         gs_subscription_reset(subscription, "history_gone");
         return 0;

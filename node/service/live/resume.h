@@ -21,7 +21,7 @@ void gs_resume_write_cursor(struct gs_hub *hub, const struct gs_subscription *su
 int gs_resume_from_place(struct gs_hub *hub, struct gs_subscription *subscription);
 
 /* Finds `since` in this region's log and sets the subscription's next step, which may be a reset.
- * GS_HTTP_ENOTCAUGHTUP: the region lacks some of what the cursor stands for. GS_ENOMEM. Others: ask again soon. */
+ * GS_ENOTCAUGHTUP: the region lacks some of what the cursor stands for. GS_ENOMEM. Others: ask again soon. */
 int gs_resume_from_cursor(struct gs_hub *hub, struct gs_subscription *subscription);
 
 #endif

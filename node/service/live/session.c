@@ -1,9 +1,9 @@
 #include "node/service/live/session.h"
 
 #include "node/base/clock.h"
-#include "node/front/http/cors.h"
-#include "node/front/http/text.h"
 #include "node/runtime/gateway/bans.h"
+#include "node/service/access/cors.h"
+#include "node/service/request/text.h"
 #include "node/store/removal_clock.h"
 
 #include <globalstate/codec.h>
@@ -71,11 +71,11 @@ static bool is_same_host(struct gs_slice origin, struct gs_slice host) {
 
 /* A page of another host may only connect if it is named, as for HTTP requests: browsers ask nobody before. Without
  * tokens this is all that keeps a foreign page out, so that the host has to be this machine, too. */
-static int check_origin(const struct gs_session *session, struct gs_buffer *scratch, struct gs_http_fault *fault) {
-    const struct gs_cors *cors = session->http->cors;
+static int check_origin(const struct gs_session *session, struct gs_buffer *scratch, struct gs_fault *fault) {
+    const struct gs_cors *cors = &session->http->cors;
     struct gs_slice host = header(session->wsi, WSI_TOKEN_HOST, scratch);
     if (session->http->auth_off && !is_local(host)) {
-        return gs_problem_set(&fault->problem, GS_HTTP_EFORBIDDEN, "Host",
+        return gs_problem_set(&fault->problem, GS_EFORBIDDEN, "Host",
                               "when authentication is off, the host must be localhost, 127.0.0.1 or [::1]");
     }
     struct gs_buffer page = {0};
@@ -86,12 +86,12 @@ static int check_origin(const struct gs_session *session, struct gs_buffer *scra
     }
     gs_buffer_close(&page);
     return allowed ? 0
-                   : gs_problem_set(&fault->problem, GS_HTTP_EFORBIDDEN, "Origin",
+                   : gs_problem_set(&fault->problem, GS_EFORBIDDEN, "Origin",
                                     "this origin is not listed in GS_CORS_ORIGINS");
 }
 
 /* From the header, or for a ticket. */
-static int find_token(struct gs_session *session, struct gs_buffer *scratch, struct gs_http_fault *fault) {
+static int find_token(struct gs_session *session, struct gs_buffer *scratch, struct gs_fault *fault) {
     static const char scheme[] = "bearer ";
     struct gs_buffer token = {0};
     char ticket[GS_TICKET_SIZE * 2];
@@ -99,7 +99,7 @@ static int find_token(struct gs_session *session, struct gs_buffer *scratch, str
     struct gs_slice value = header(session->wsi, WSI_TOKEN_HTTP_AUTHORIZATION, scratch);
     if (given != NULL) {
         if (!gs_tickets_take(session->http->tickets, gs_text_slice(given), &token)) {
-            return gs_problem_set(&fault->problem, GS_HTTP_ETOKEN, "ticket",
+            return gs_problem_set(&fault->problem, GS_ETOKEN, "ticket",
                                   "the ticket is unknown, already used or expired");
         }
     } else if (value.length >= sizeof scheme - 1 &&
@@ -111,7 +111,7 @@ static int find_token(struct gs_session *session, struct gs_buffer *scratch, str
     return token.failed != 0 ? gs_fault_set(fault, GS_ENOMEM) : 0;
 }
 
-int gs_session_admit(struct gs_session *session, struct gs_principal *ret_principal, struct gs_http_fault *fault) {
+int gs_session_admit(struct gs_session *session, struct gs_principal *ret_principal, struct gs_fault *fault) {
     struct gs_buffer scratch = {0};
     int64_t now_s = (int64_t)(gs_wall_ms() / 1000);
     int error = check_origin(session, &scratch, fault);
@@ -120,8 +120,7 @@ int gs_session_admit(struct gs_session *session, struct gs_principal *ret_princi
     if (error != 0) {
         return error;
     }
-    error = gs_http_keyring_authenticate(&session->http->keyring, session->token, now_s, ret_principal,
-                                         &session->keys_seen);
+    error = gs_keyring_authenticate(&session->http->keyring, session->token, now_s, ret_principal, &session->keys_seen);
     if (error != 0) {
         return gs_keyring_fault(error, fault);
     }
@@ -130,7 +129,7 @@ int gs_session_admit(struct gs_session *session, struct gs_principal *ret_princi
     session->banned_until_ms = session->http->auth_off ? 0 : gs_bans_until(bans, ret_principal->subject);
     if (session->banned_until_ms > gs_removal_clock_ms()) {
         gs_principal_close(ret_principal);
-        return gs_fault_set(fault, GS_HTTP_EBANNED);
+        return gs_fault_set(fault, GS_EBANNED);
     }
     return 0;
 }
@@ -156,8 +155,8 @@ void gs_session_end(struct gs_session *session, int code, const char *reason) {
 /* With other keys, or another list of tokens that are refused. */
 static bool is_still_known(struct gs_session *session, uint64_t wall_ms) {
     struct gs_principal principal = {0};
-    int error = gs_http_keyring_authenticate(&session->http->keyring, session->token, (int64_t)(wall_ms / 1000),
-                                             &principal, &session->keys_seen);
+    int error = gs_keyring_authenticate(&session->http->keyring, session->token, (int64_t)(wall_ms / 1000), &principal,
+                                        &session->keys_seen);
     gs_principal_close(&principal);
     return error == 0 || error == GS_ENOMEM;
 }

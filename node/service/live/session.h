@@ -2,9 +2,9 @@
 #ifndef GS_NODE_STREAM_SESSION_H
 #define GS_NODE_STREAM_SESSION_H
 
-#include "node/front/http/context.h"
-#include "node/front/http/fault.h"
+#include "node/service/context.h"
 #include "node/service/live/hub.h"
+#include "node/service/request/fault.h"
 
 #include <libwebsockets.h>
 
@@ -19,7 +19,7 @@ enum {
 struct gs_session {
     struct lws *wsi;
     struct gs_session *next, **link; /* among those that may write something; link NULL: it is not */
-    struct gs_http_context *http;
+    struct gs_service *http;
     struct gs_hub *hub;
     struct gs_client *client;
     struct gs_slice token; /* owned: keys may change */
@@ -38,7 +38,7 @@ struct gs_session {
 
 /* Who asks to be let in; 0, and `session` knows its token. Else a fault to answer. `ret_principal` is owned by the
  * caller. */
-int gs_session_admit(struct gs_session *session, struct gs_principal *ret_principal, struct gs_http_fault *fault);
+int gs_session_admit(struct gs_session *session, struct gs_principal *ret_principal, struct gs_fault *fault);
 /* Would it still be let in? Else it is ended. Cheap while nothing has changed. */
 bool gs_session_check(struct gs_session *session, uint64_t wall_ms);
 /* Once a second: the token's end, and signs of life. */

@@ -1,10 +1,10 @@
 #include "node/service/live/state_follow.h"
 
 #include "node/base/clock.h"
-#include "node/front/http/event_stream.h"
 #include "node/runtime/gateway/news.h"
-#include "node/service/access/session.h"
+#include "node/service/access/caller.h"
 #include "node/service/live/feed_follow.h"
+#include "node/service/request/event_stream.h"
 #include "node/service/request/fields.h"
 #include "node/service/request/json_walk.h"
 
@@ -23,9 +23,9 @@ struct following {
 };
 
 static struct gs_view *take_view(const struct following *following, int *ret_error) {
-    const struct gs_http_request *request = following->feed.request;
+    const struct gs_request *request = following->feed.request;
     uint8_t level = 0;
-    return gs_gateway_view_from(request->context->gateway, following->type, following->id, &request->fields, &level,
+    return gs_gateway_view_from(request->service->gateway, following->type, following->id, &request->fields, &level,
                                 ret_error);
 }
 
@@ -45,7 +45,7 @@ static int write_view(struct following *following, const struct gs_view *view, s
         gs_event_stream_add(text, cursor, "", document);
         return text->failed;
     }
-    gs_fields_write_document(&following->fields, following->feed.request->context->gateway, document, &cut);
+    gs_fields_write_document(&following->fields, following->feed.request->service->gateway, document, &cut);
     struct gs_slice whole = gs_slice_make(cut.bytes, cut.length);
     struct gs_slice state = view->exists ? gs_json_member(whole, "state") : whole;
     struct gs_buffer *shown = &following->shown;
@@ -61,7 +61,7 @@ static int write_view(struct following *following, const struct gs_view *view, s
 
 /* The state, if it is not the one that was sent last. Its cursor is of before it was looked at: who goes on from there
  * misses nothing. */
-static int write_state(struct following *following, struct gs_buffer *text, struct gs_http_fault *fault) {
+static int write_state(struct following *following, struct gs_buffer *text, struct gs_fault *fault) {
     struct gs_feed_follow *feed = &following->feed;
     struct gs_buffer cursor = {0};
     int error = 0;
@@ -87,17 +87,17 @@ static int write_state(struct following *following, struct gs_buffer *text, stru
 }
 
 static void stream(struct following *following, struct gs_buffer *text) {
-    struct gs_http_request *request = following->feed.request;
-    struct gs_news *news = gs_gateway_news(request->context->gateway);
+    struct gs_request *request = following->feed.request;
+    struct gs_news *news = gs_gateway_news(request->service->gateway);
     uint64_t quiet_ms = gs_mono_ms();
     bool ok = gs_event_stream_write(request, text);
     while (ok && !gs_news_is_shut(news)) {
-        struct gs_http_fault ignored = {0};
+        struct gs_fault ignored = {0};
         text->length = 0;
         if (gs_feed_follow_await(&following->feed, CHECK_MS)) {
             ok = write_state(following, text, &ignored) == 0;
         }
-        if (!request->context->auth_off && !gs_http_session_still_good(request)) {
+        if (!request->service->auth_off && !gs_request_is_authorized(request)) {
             gs_event_stream_end(request);
             return;
         }
@@ -111,12 +111,12 @@ static void stream(struct following *following, struct gs_buffer *text) {
     }
 }
 
-int gs_state_follow(struct gs_http_request *request, struct gs_slice type, struct gs_slice id,
-                    struct gs_http_response *response, struct gs_http_fault *fault) {
+int gs_state_follow(struct gs_request *request, struct gs_slice type, struct gs_slice id, struct gs_response *response,
+                    struct gs_fault *fault) {
     struct following following = {.feed = {.request = request}, .type = type, .id = id};
     struct gs_buffer text = {0};
     int error = gs_fields_read(request, &following.fields, fault);
-    error = error == 0 ? gs_http_follower_enter(request, fault) : error;
+    error = error == 0 ? gs_follower_enter(request, fault) : error;
     if (error != 0) {
         return error;
     }
@@ -132,6 +132,6 @@ int gs_state_follow(struct gs_http_request *request, struct gs_slice type, struc
     gs_feed_follow_close(&following.feed);
     gs_buffer_close(&following.shown);
     gs_buffer_close(&text);
-    gs_http_follower_leave(request);
+    gs_follower_leave(request);
     return error;
 }

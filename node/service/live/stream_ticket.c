@@ -1,15 +1,14 @@
 /* A ticket stands for the request's token when a browser opens a WebSocket, to which it cannot add a header. */
-#include "node/service/access/session.h"
+#include "node/service/access/caller.h"
 #include "node/service/handlers.h"
 
 #include "node/base/clock.h"
 
 #include <globalstate/json_document.h>
 
-int gs_handle_post_stream_ticket(struct gs_http_request *request, struct gs_http_response *response,
-                                 struct gs_http_fault *fault) {
+int gs_handle_post_stream_ticket(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     char ticket[GS_TICKET_SIZE];
-    int error = gs_tickets_write(request->context->tickets, gs_http_session_token(request), ticket);
+    int error = gs_tickets_write(request->service->tickets, gs_request_token(request), ticket);
     if (error == GS_EOVERLOADED) {
         return gs_problem_set(&fault->problem, error, NULL, "too many unused tickets: the limit is %d", GS_TICKETS_MAX);
     }

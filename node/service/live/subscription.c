@@ -1,7 +1,7 @@
 #include "node/service/live/subscription.h"
 
-#include "node/front/http/fault.h"
 #include "node/service/live/hub.h"
+#include "node/service/request/fault.h"
 #include "node/service/request/members.h"
 
 #include <globalstate/json.h>
@@ -123,8 +123,7 @@ static int read_selector(struct gs_slice value, uint32_t index, const struct gs_
     error = error == 0 ? keep(subscription, selector->type, &selector->type) : error;
     error = error == 0 ? keep(subscription, selector->id, &selector->id) : error;
     if (error == 0 && !covers(principal, selector)) {
-        error =
-            gs_problem_set(problem, GS_HTTP_EFORBIDDEN, prefix, "the token's aggregates do not include this aggregate");
+        error = gs_problem_set(problem, GS_EFORBIDDEN, prefix, "the token's aggregates do not include this aggregate");
     }
     selector->subscription = subscription;
     subscription->by_hash[index] = selector;
@@ -234,7 +233,7 @@ static int read_content(struct gs_slice value, const struct gs_principal *princi
             subscription->content = (enum gs_subscription_content)i;
             return gs_principal_has(principal, scopes[i])
                        ? 0
-                       : gs_problem_set(problem, GS_HTTP_EFORBIDDEN, "/content", "the token does not have the scope %s",
+                       : gs_problem_set(problem, GS_EFORBIDDEN, "/content", "the token does not have the scope %s",
                                         gs_scope_name(i == 1 ? GS_SCOPE_EVENTS_READ : GS_SCOPE_STATE_READ));
         }
     }

@@ -106,7 +106,7 @@ struct gs_subscription {
     char page_after[GS_ID_BYTES_MAX + 1]; /* … and the last id of the page before */
 };
 
-/* Reads what stands after "subscribe". The client's rights are checked: GS_HTTP_EFORBIDDEN. GS_EINVAL with the field.
+/* Reads what stands after "subscribe". The client's rights are checked: GS_EFORBIDDEN. GS_EINVAL with the field.
  * `ret_subscription` is owned by the caller. */
 int gs_subscription_read(struct gs_slice value, const struct gs_principal *principal,
                          struct gs_subscription **ret_subscription, struct gs_problem *problem);

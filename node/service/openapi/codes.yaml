@@ -1,4 +1,4 @@
-# Every problem code: [status, advice for the client]. A test compares this list with node/front/http/fault.c and
+# Every problem code: [status, advice for the client]. A test compares this list with node/service/request/fault.c and
 # include/globalstate/error.h.
 bad_request: [400, "Send well-formed HTTP. `detail` names the error."]
 invalid_argument: [400, "Correct the member, header or parameter that `field` names."]

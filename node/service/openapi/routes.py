@@ -109,7 +109,7 @@ def check_patterns(document: dict[str, Any], route: Route) -> None:
 
 def write_row(route: Route, parameters: str) -> str:
     filters = "".join(text(path) + ", " for path in route.operation.get("x-filter", []))
-    methods = "GS_HTTP_GET | GS_HTTP_HEAD" if route.method == "get" else "GS_HTTP_" + route.method.upper()
+    methods = "GS_METHOD_GET | GS_METHOD_HEAD" if route.method == "get" else "GS_METHOD_" + route.method.upper()
     scope = route.operation.get("x-scope")
     # DELETE may come with an empty body: that it takes none is the framing's to say.
     body = "requestBody" in route.operation or route.method == "delete"
@@ -140,26 +140,28 @@ def write_source(document: dict[str, Any]) -> str:
             name = route.handler + "_query"
             where = f"{route.method} {route.path}"
             lines = [write_parameter(document, one, where, patterns) for one in route.parameters]
-            tables.append(f"static const struct gs_http_query {name}[] = {{\n    " + ",\n    ".join(lines) + "};\n")
+            tables.append(f"static const struct gs_query_parameter {name}[] = {{\n    "
+                          + ",\n    ".join(lines) + "};\n")
         rows.append(write_row(route, name))
     return ("/* Made by node/service/openapi/routes.py from the API's document. */\n"
             '#include "node/service/handlers.h"\n#include "node/service/route.h"\n\n#include <assert.h>\n\n'
-            + "\n".join(tables) + "\nconst struct gs_http_route gs_http_routes[] = {\n" + "".join(rows) + "};\n\n"
-            "const size_t gs_http_route_count = sizeof gs_http_routes / sizeof gs_http_routes[0];\n"
-            "static_assert(sizeof gs_http_routes / sizeof gs_http_routes[0] <= GS_METRIC_ROUTES,\n"
+            + "\n".join(tables) + "\nconst struct gs_route gs_routes[] = {\n" + "".join(rows) + "};\n\n"
+            "const size_t gs_route_count = sizeof gs_routes / sizeof gs_routes[0];\n"
+            "static_assert(sizeof gs_routes / sizeof gs_routes[0] <= GS_METRIC_ROUTES,\n"
             "              \"each route has its metrics\");\n\n"
-            "const uint16_t gs_http_codes[] = {" + ", ".join(find_codes(document)) + "};\n"
-            "const size_t gs_http_code_count = sizeof gs_http_codes / sizeof gs_http_codes[0];\n"
-            "static_assert(sizeof gs_http_codes / sizeof gs_http_codes[0] <= GS_METRIC_CODES, \"and each status\");\n\n"
-            "const char *const gs_http_query_patterns[] = {" + ", ".join(map(text, patterns)) + ", NULL};\n")
+            "const uint16_t gs_status_codes[] = {" + ", ".join(find_codes(document)) + "};\n"
+            "const size_t gs_status_code_count = sizeof gs_status_codes / sizeof gs_status_codes[0];\n"
+            "static_assert(sizeof gs_status_codes / sizeof gs_status_codes[0] <= GS_METRIC_CODES,\n"
+            "              \"and each status\");\n\n"
+            "const char *const gs_route_patterns[] = {" + ", ".join(map(text, patterns)) + ", NULL};\n")
 
 
 def write_header(document: dict[str, Any]) -> str:
     """The prototypes of the handlers."""
     lines = [f"/* {route.method.upper()} {route.path}: {route.operation['summary']} */\n"
-             f"int {route.handler}(struct gs_http_request *request, struct gs_http_response *response,\n"
-             f"{' ' * (5 + len(route.handler))}struct gs_http_fault *fault);\n" for route in find_routes(document)]
-    return ("/* The handlers of all routes; their contract is gs_http_handler_fn (node/service/route.h).\n"
+             f"int {route.handler}(struct gs_request *request, struct gs_response *response,\n"
+             f"{' ' * (5 + len(route.handler))}struct gs_fault *fault);\n" for route in find_routes(document)]
+    return ("/* The handlers of all routes; their contract is gs_step_fn (node/service/route.h).\n"
             " * Made by node/service/openapi/routes.py from the API's document. */\n"
-            "#ifndef GS_NODE_HTTP_HANDLERS_H\n#define GS_NODE_HTTP_HANDLERS_H\n\n"
-            '#include "node/front/http/response.h"\n\n' + "\n".join(lines) + "\n#endif\n")
+            "#ifndef GS_NODE_SERVICE_HANDLERS_H\n#define GS_NODE_SERVICE_HANDLERS_H\n\n"
+            '#include "node/service/context.h"\n\n' + "\n".join(lines) + "\n#endif\n")

@@ -1,9 +1,9 @@
 #include "node/service/request/fields.h"
 
-#include "node/front/http/text.h"
 #include "node/runtime/gateway/renames.h"
 #include "node/service/request/json_walk.h"
 #include "node/service/request/query.h"
+#include "node/service/request/text.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
@@ -45,7 +45,7 @@ struct gs_slice gs_field_open(const struct gs_shown_field *field, struct gs_slic
 }
 
 static int read_field(struct gs_slice text, struct gs_arena *arena, struct gs_shown_field *ret_field,
-                      struct gs_http_fault *fault) {
+                      struct gs_fault *fault) {
     int error = gs_field_parse(text, arena, ret_field);
     if (error == GS_ENOMEM) {
         return gs_fault_set(fault, error);
@@ -56,7 +56,7 @@ static int read_field(struct gs_slice text, struct gs_arena *arena, struct gs_sh
                                 "must be a comma-separated list of JSON Pointers, like /name,/bag/iron");
 }
 
-int gs_fields_read(struct gs_http_request *request, struct gs_fields *ret_fields, struct gs_http_fault *fault) {
+int gs_fields_read(struct gs_request *request, struct gs_fields *ret_fields, struct gs_fault *fault) {
     struct gs_slice rest = gs_query_text(request, "fields");
     struct gs_slice text;
     uint32_t capacity = 0;
@@ -247,9 +247,9 @@ static void write_list(const struct gs_fields *fields, struct gs_gateway *gatewa
     gs_buffer_byte(out, '}');
 }
 
-int gs_fields_cut(const struct gs_fields *fields, struct gs_gateway *gateway, struct gs_http_response *response) {
+int gs_fields_cut(const struct gs_fields *fields, struct gs_gateway *gateway, struct gs_response *response) {
     struct gs_buffer cut = {0};
-    struct gs_slice whole = gs_http_response_body(response);
+    struct gs_slice whole = gs_response_body(response);
     if (response->shared != NULL || whole.length == 0 || (response->status != 200 && response->status != 201)) {
         return 0;
     }

@@ -4,10 +4,10 @@
  * cuts the answer afterwards: a route takes part by naming the parameter in its document. Whatever else a `state`
  * document has stays, but for conflicts and rights of other fields. Its ETag is that of the whole aggregate. Handlers
  * hand `request->fields` on to the core, which then writes no more than that of a large aggregate. */
-#ifndef GS_NODE_HTTP_FIELDS_H
-#define GS_NODE_HTTP_FIELDS_H
+#ifndef GS_NODE_SERVICE_FIELDS_H
+#define GS_NODE_SERVICE_FIELDS_H
 
-#include "node/front/http/response.h"
+#include "node/service/context.h"
 
 #include <globalstate/delta.h>
 
@@ -33,7 +33,7 @@ struct gs_fields {
 };
 
 /* GS_EINVAL or GS_ETOOBIG, and the parameter's name in the fault; GS_ENOMEM. */
-int gs_fields_read(struct gs_http_request *request, struct gs_fields *ret_fields, struct gs_http_fault *fault);
+int gs_fields_read(struct gs_request *request, struct gs_fields *ret_fields, struct gs_fault *fault);
 
 /* Appends the object `state`, which may be open, with what was asked for. */
 void gs_fields_write_state(const struct gs_fields *fields, struct gs_slice state, struct gs_buffer *out);
@@ -44,6 +44,6 @@ void gs_fields_write_document(const struct gs_fields *fields, struct gs_gateway 
 
 /* Cuts a successful answer: a state document, or a list whose `items` are some. Answers for caches are their handler's
  * to cut, as their ETag names the bytes. GS_ENOMEM. */
-int gs_fields_cut(const struct gs_fields *fields, struct gs_gateway *gateway, struct gs_http_response *response);
+int gs_fields_cut(const struct gs_fields *fields, struct gs_gateway *gateway, struct gs_response *response);
 
 #endif

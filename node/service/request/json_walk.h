@@ -8,8 +8,8 @@
  * value does.
  *
  * Never for text that a client sent: it is not checked. */
-#ifndef GS_NODE_HTTP_JSON_WALK_H
-#define GS_NODE_HTTP_JSON_WALK_H
+#ifndef GS_NODE_SERVICE_JSON_WALK_H
+#define GS_NODE_SERVICE_JSON_WALK_H
 
 #include <globalstate/memory.h>
 

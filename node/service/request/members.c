@@ -1,6 +1,6 @@
 #include "node/service/request/members.h"
 
-#include "node/front/http/text.h"
+#include "node/service/request/text.h"
 
 #include "node/model/command.h"
 

@@ -1,6 +1,6 @@
 /* Members of canonical maps, as requests have them: known by name, and no others. */
-#ifndef GS_NODE_HTTP_MEMBERS_H
-#define GS_NODE_HTTP_MEMBERS_H
+#ifndef GS_NODE_SERVICE_MEMBERS_H
+#define GS_NODE_SERVICE_MEMBERS_H
 
 #include <globalstate/codec.h>
 

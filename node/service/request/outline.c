@@ -16,7 +16,7 @@ struct outline {
     struct gs_buffer sizes;   /* the object, of the document that is written */
 };
 
-bool gs_outline_is_wanted(const struct gs_http_request *request) {
+bool gs_outline_is_wanted(const struct gs_request *request) {
     return gs_query_text(request, "outline").bytes != NULL;
 }
 
@@ -109,9 +109,9 @@ static void write_document(struct outline *outline, struct gs_slice document) {
     gs_buffer_text(out, walk.is_map ? "}" : "");
 }
 
-int gs_outline_cut(const struct gs_http_request *request, struct gs_http_response *response) {
+int gs_outline_cut(const struct gs_request *request, struct gs_response *response) {
     struct outline outline = {.most = gs_query_uint(request, "outline")};
-    struct gs_slice whole = gs_http_response_body(response);
+    struct gs_slice whole = gs_response_body(response);
     if (whole.length == 0 || response->status != 200) {
         return 0;
     }

@@ -1,7 +1,8 @@
 #include "node/service/request/query.h"
 
-#include "node/front/http/text.h"
 #include "node/history/past.h"
+#include "node/service/context.h"
+#include "node/service/request/text.h"
 
 enum { DIGITS_MAX = 18, NAME_SHOWN_MAX = 64, TIME_MAX = 64, OFFSET_SIZE = 6 /* "+02:00" */ };
 
@@ -31,7 +32,7 @@ static bool read_score(struct gs_slice text, int64_t *ret_score) {
     return ok;
 }
 
-static const struct gs_http_query *find(const struct gs_http_route *route, struct gs_slice name) {
+static const struct gs_query_parameter *find(const struct gs_route *route, struct gs_slice name) {
     for (size_t i = 0; i < route->parameter_count; i++) {
         if (gs_slice_is(name, route->parameters[i].name)) {
             return &route->parameters[i];
@@ -66,7 +67,7 @@ static bool read_time(struct gs_slice text, uint64_t *ret_ms) {
     return gs_time_parse(gs_slice_make(copy, text.length), ret_ms) == 0;
 }
 
-static int check_value(const struct gs_query_patterns *patterns, const struct gs_http_query *query,
+static int check_value(const struct gs_query_patterns *patterns, const struct gs_query_parameter *query,
                        struct gs_slice value, struct gs_problem *problem) {
     uint64_t number = 0;
     int64_t score = 0;
@@ -101,7 +102,7 @@ static int check_value(const struct gs_query_patterns *patterns, const struct gs
     return 0;
 }
 
-static bool is_repeated(const struct gs_http_target *target, uint32_t index) {
+static bool is_repeated(const struct gs_target *target, uint32_t index) {
     for (uint32_t i = 0; i < index; i++) {
         if (gs_slice_compare(target->parameters[i].name, target->parameters[index].name) == 0) {
             return true;
@@ -110,23 +111,23 @@ static bool is_repeated(const struct gs_http_target *target, uint32_t index) {
     return false;
 }
 
-static int check_one(const struct gs_http_request *request, uint32_t index, struct gs_problem *problem) {
-    const struct gs_http_parameter *parameter = &request->target.parameters[index];
-    const struct gs_http_query *query = find(request->route, parameter->name);
+static int check_one(const struct gs_request *request, uint32_t index, struct gs_problem *problem) {
+    const struct gs_parameter *parameter = &request->target.parameters[index];
+    const struct gs_query_parameter *query = find(request->route, parameter->name);
     int shown = (int)(parameter->name.length > NAME_SHOWN_MAX ? NAME_SHOWN_MAX : parameter->name.length);
     if ((query == NULL || !query->repeatable) && is_repeated(&request->target, index)) {
-        return gs_problem_set(problem, GS_HTTP_EREQUEST, NULL, "the query parameter \"%.*s\" appears more than once",
-                              shown, (const char *)parameter->name.bytes);
+        return gs_problem_set(problem, GS_EREQUEST, NULL, "the query parameter \"%.*s\" appears more than once", shown,
+                              (const char *)parameter->name.bytes);
     }
     if (query == NULL) {
         return gs_problem_set(problem, GS_EINVAL, NULL, "the query parameter \"%.*s\" is not supported by this route",
                               shown, (const char *)parameter->name.bytes);
     }
-    return check_value(&request->context->query_patterns, query, parameter->value, problem);
+    return check_value(&request->service->query_patterns, query, parameter->value, problem);
 }
 
-int gs_query_check(const struct gs_http_request *request, struct gs_http_fault *fault) {
-    const struct gs_http_route *route = request->route;
+int gs_query_check(const struct gs_request *request, struct gs_fault *fault) {
+    const struct gs_route *route = request->route;
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < request->target.parameter_count; i++) {
         error = check_one(request, i, &fault->problem);
@@ -139,30 +140,30 @@ int gs_query_check(const struct gs_http_request *request, struct gs_http_fault *
     return error;
 }
 
-struct gs_slice gs_query_text(const struct gs_http_request *request, const char *name) {
-    return gs_http_target_parameter(&request->target, name);
+struct gs_slice gs_query_text(const struct gs_request *request, const char *name) {
+    return gs_target_parameter(&request->target, name);
 }
 
-bool gs_query_is(const struct gs_http_request *request, const char *name, const char *word) {
+bool gs_query_is(const struct gs_request *request, const char *name, const char *word) {
     return gs_slice_is(gs_query_text(request, name), word);
 }
 
-uint64_t gs_query_uint(const struct gs_http_request *request, const char *name) {
+uint64_t gs_query_uint(const struct gs_request *request, const char *name) {
     uint64_t number = 0;
     if (!gs_digits_parse(gs_query_text(request, name), &number)) {
-        const struct gs_http_query *query = find(request->route, gs_text_slice(name));
+        const struct gs_query_parameter *query = find(request->route, gs_text_slice(name));
         number = query != NULL ? query->absent : 0;
     }
     return number;
 }
 
-int64_t gs_query_score(const struct gs_http_request *request, const char *name, int64_t absent) {
+int64_t gs_query_score(const struct gs_request *request, const char *name, int64_t absent) {
     int64_t score = absent;
     (void)read_score(gs_query_text(request, name), &score);
     return score;
 }
 
-uint64_t gs_query_time(const struct gs_http_request *request, const char *name, uint64_t absent) {
+uint64_t gs_query_time(const struct gs_request *request, const char *name, uint64_t absent) {
     struct gs_slice text = gs_query_text(request, name);
     uint64_t ms = 0;
     return text.bytes != NULL && read_time(text, &ms) ? ms : absent;

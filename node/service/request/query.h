@@ -2,23 +2,23 @@
  *
  * Names are literals that the route's part of the document has; the value of an unknown one is that of an absent one.
  */
-#ifndef GS_NODE_HTTP_QUERY_H
-#define GS_NODE_HTTP_QUERY_H
+#ifndef GS_NODE_SERVICE_QUERY_H
+#define GS_NODE_SERVICE_QUERY_H
 
 #include "node/service/route.h"
 
-/* Unknown, malformed, missing or repeated parameters: GS_EINVAL or GS_HTTP_EREQUEST, with `fault` filled in. */
-int gs_query_check(const struct gs_http_request *request, struct gs_http_fault *fault);
+/* Unknown, malformed, missing or repeated parameters: GS_EINVAL or GS_EREQUEST, with `fault` filled in. */
+int gs_query_check(const struct gs_request *request, struct gs_fault *fault);
 
 /* The value of the first parameter of this name; {NULL, 0} where there is none. */
-struct gs_slice gs_query_text(const struct gs_http_request *request, const char *name);
-bool gs_query_is(const struct gs_http_request *request, const char *name, const char *word);
+struct gs_slice gs_query_text(const struct gs_request *request, const char *name);
+bool gs_query_is(const struct gs_request *request, const char *name, const char *word);
 /* Where there is none: the document's default, or 0. */
-uint64_t gs_query_uint(const struct gs_http_request *request, const char *name);
+uint64_t gs_query_uint(const struct gs_request *request, const char *name);
 /* Of a score; `absent` where there is none. */
-int64_t gs_query_score(const struct gs_http_request *request, const char *name, int64_t absent);
+int64_t gs_query_score(const struct gs_request *request, const char *name, int64_t absent);
 /* Milliseconds since 1970; `absent` where there is none. */
-uint64_t gs_query_time(const struct gs_http_request *request, const char *name, uint64_t absent);
+uint64_t gs_query_time(const struct gs_request *request, const char *name, uint64_t absent);
 
 /* A number of 1 to 18 digits. */
 bool gs_digits_parse(struct gs_slice text, uint64_t *ret_number);

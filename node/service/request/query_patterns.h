@@ -1,6 +1,6 @@
 /* The regular expressions that the API's document has for query parameters, compiled once a server. */
-#ifndef GS_NODE_HTTP_QUERY_PATTERNS_H
-#define GS_NODE_HTTP_QUERY_PATTERNS_H
+#ifndef GS_NODE_SERVICE_QUERY_PATTERNS_H
+#define GS_NODE_SERVICE_QUERY_PATTERNS_H
 
 #include <globalstate/error.h>
 #include <globalstate/memory.h>

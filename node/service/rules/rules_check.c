@@ -1,12 +1,12 @@
 /* POST /rules/check: what rules would have refused of the past. A short check is answered at once, a long one goes on
  * as a job: GET and DELETE /rules/checks/{id}. What is found names places in the log; the events are shown to each
  * reader as the feed shows them to him. */
-#include "node/front/http/context.h"
-#include "node/front/http/text.h"
 #include "node/service/access/patterns.h"
+#include "node/service/context.h"
 #include "node/service/handlers.h"
 #include "node/service/history/look.h"
 #include "node/service/request/members.h"
+#include "node/service/request/text.h"
 #include "node/service/rules/schema_names.h"
 #include "node/service/rules/trial_jobs.h"
 
@@ -29,7 +29,7 @@ enum { TYPE, SCHEMA, SINCE, UNTIL, SHOW, MEMBERS };
 
 static const char *const member_names[MEMBERS] = {"type", "schema", "since", "until", "limit"};
 
-static int read_time(struct gs_slice value, const char *field, uint64_t *ret_ms, struct gs_http_fault *fault) {
+static int read_time(struct gs_slice value, const char *field, uint64_t *ret_ms, struct gs_fault *fault) {
     struct gs_reader reader;
     gs_reader_init(&reader, value.bytes, value.length);
     if (value.length == 0 || gs_value_kind(value) == GS_KIND_NIL) {
@@ -40,8 +40,8 @@ static int read_time(struct gs_slice value, const char *field, uint64_t *ret_ms,
                : gs_problem_set(&fault->problem, GS_EINVAL, field, "must be a time like 2026-01-31T12:00:00Z");
 }
 
-static int read_type(const struct gs_http_request *request, struct gs_slice value, struct gs_slice *ret_type,
-                     struct gs_http_fault *fault) {
+static int read_type(const struct gs_request *request, struct gs_slice value, struct gs_slice *ret_type,
+                     struct gs_fault *fault) {
     int error = gs_member_name(value, "", "type", ret_type, &fault->problem);
     if (error == 0 && ret_type->length > 3 && memcmp(ret_type->bytes, "gs.", 3) == 0) {
         return gs_problem_set(&fault->problem, GS_EINVAL, "/type",
@@ -51,7 +51,7 @@ static int read_type(const struct gs_http_request *request, struct gs_slice valu
 }
 
 /* Its errors name members of the schema, which is one of the body. */
-static int read_schema(struct gs_slice value, struct gs_trial_job *job, struct gs_http_fault *fault) {
+static int read_schema(struct gs_slice value, struct gs_trial_job *job, struct gs_fault *fault) {
     struct gs_problem problem = {0};
     if (value.length == 0) {
         return gs_problem_set(&fault->problem, GS_EINVAL, "/schema",
@@ -68,11 +68,11 @@ static int read_schema(struct gs_slice value, struct gs_trial_job *job, struct g
 }
 
 /* Events have the stored names of fields, so the schema inherits them as it would by PUT. */
-static int inherit_names(struct gs_http_request *request, struct gs_trial_job *job, struct gs_http_fault *fault) {
+static int inherit_names(struct gs_request *request, struct gs_trial_job *job, struct gs_fault *fault) {
     struct gs_schema_names names;
     int error = 0;
     struct gs_view *view =
-        gs_gateway_view(request->context->gateway, gs_text_slice(GS_SCHEMA_TYPE), job->trial.type, &error);
+        gs_gateway_view(request->service->gateway, gs_text_slice(GS_SCHEMA_TYPE), job->trial.type, &error);
     if (view == NULL) {
         return gs_fault_set(fault, error != 0 ? error : GS_ENOMEM);
     }
@@ -82,18 +82,18 @@ static int inherit_names(struct gs_http_request *request, struct gs_trial_job *j
     return error != 0 ? gs_fault_set(fault, error) : 0;
 }
 
-static int read_body(struct gs_http_request *request, struct gs_trial_job *job, struct gs_http_fault *fault) {
+static int read_body(struct gs_request *request, struct gs_trial_job *job, struct gs_fault *fault) {
     struct gs_slice body = {0};
     struct gs_slice values[MEMBERS] = {{0}};
     struct gs_trial *trial = &job->trial;
     uint64_t limit = LIMIT;
-    int error = gs_http_request_parse_body(request, BODY_DEPTH_MAX, &job->arena, &body, fault);
+    int error = gs_request_parse_body(request, BODY_DEPTH_MAX, &job->arena, &body, fault);
     error = error != 0 ? error : gs_members_read(body, "", member_names, MEMBERS, values, &fault->problem);
     error = error != 0 ? error : read_type(request, values[TYPE], &trial->type, fault);
     error = error != 0 ? error : read_schema(values[SCHEMA], job, fault);
     error = error != 0 ? error : inherit_names(request, job, fault);
     trial->rules = &job->rules;
-    trial->scripts = request->context->scripts;
+    trial->scripts = request->service->scripts;
     trial->until_ms = UINT64_MAX;
     error = error != 0 ? error : read_time(values[SINCE], "/since", &trial->since_ms, fault);
     error = error != 0 ? error : read_time(values[UNTIL], "/until", &trial->until_ms, fault);
@@ -111,7 +111,7 @@ static int read_body(struct gs_http_request *request, struct gs_trial_job *job, 
 }
 
 /* Finds out, too, whether there is a past to look at. */
-static int read_origins(struct gs_http_request *request, struct gs_trial_job *job, struct gs_http_fault *fault) {
+static int read_origins(struct gs_request *request, struct gs_trial_job *job, struct gs_fault *fault) {
     struct gs_trial *trial = &job->trial;
     struct gs_look look = {0};
     int error = gs_look_open(request, &look, fault);
@@ -152,8 +152,8 @@ static int write_found(const struct gs_past *past, struct gs_past_record *record
     return error == GS_ENOTFOUND ? 0 : error; /* forgotten since then (GS_RETENTION) */
 }
 
-static int write_first(struct gs_http_request *request, const struct gs_trial *trial, struct gs_buffer *out,
-                       struct gs_http_fault *fault) {
+static int write_first(struct gs_request *request, const struct gs_trial *trial, struct gs_buffer *out,
+                       struct gs_fault *fault) {
     struct gs_look look = {0};
     struct gs_past_record record = {0};
     struct gs_past_filter filter = gs_look_filter(request);
@@ -187,8 +187,8 @@ static const char *status_of(const struct gs_trial_job *job, bool over) {
 }
 
 /* The check as it is now. */
-static int write_job(struct gs_http_request *request, struct gs_trial_job *job, struct gs_buffer *out,
-                     struct gs_http_fault *fault) {
+static int write_job(struct gs_request *request, struct gs_trial_job *job, struct gs_buffer *out,
+                     struct gs_fault *fault) {
     static const struct gs_trial nothing;
     struct gs_trial *trial = &job->trial;
     bool over = gs_trial_jobs_wait(job, 0);
@@ -214,26 +214,25 @@ static int write_job(struct gs_http_request *request, struct gs_trial_job *job, 
 }
 
 /* The answer to who has started it. */
-static int answer_start(struct gs_http_request *request, struct gs_trial_job *job, struct gs_http_response *response,
-                        struct gs_http_fault *fault) {
+static int answer_start(struct gs_request *request, struct gs_trial_job *job, struct gs_response *response,
+                        struct gs_fault *fault) {
     bool over = gs_trial_jobs_wait(job, ANSWER_MS);
     if (over && job->problem.code != 0) {
         fault->problem = job->problem;
-        fault->oldest = (struct gs_http_oldest){
+        fault->oldest = (struct gs_oldest){
             .present = job->problem.code == GS_EGONE, .position = job->trial.kept_position, .ms = job->trial.kept_ms};
         return job->problem.code;
     }
     if (!over) {
         char location[16 + GS_TRIAL_JOB_ID_SIZE];
         snprintf(location, sizeof location, "/rules/checks/%s", job->id);
-        gs_http_response_header(response, "Location", location);
+        gs_response_header(response, "Location", location);
     }
     response->status = over ? 200 : 202;
     return write_job(request, job, &response->body, fault);
 }
 
-int gs_handle_check_rules(struct gs_http_request *request, struct gs_http_response *response,
-                          struct gs_http_fault *fault) {
+int gs_handle_check_rules(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_trial_job *job = gs_trial_job_new();
     if (job == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
@@ -241,7 +240,7 @@ int gs_handle_check_rules(struct gs_http_request *request, struct gs_http_respon
     int error = read_body(request, job, fault);
     error = error != 0 ? error : read_origins(request, job, fault);
     if (error == 0) {
-        error = gs_trial_jobs_start(request->context->trials, job);
+        error = gs_trial_jobs_start(request->service->trials, job);
         if (error == GS_EOVERLOADED) {
             gs_problem_set(&fault->problem, error, NULL,
                            "%d backtests are already running: wait for one to finish, or cancel one",
@@ -260,16 +259,15 @@ int gs_handle_check_rules(struct gs_http_request *request, struct gs_http_respon
 }
 
 /* `cancels`: first. */
-static int answer(struct gs_http_request *request, bool cancels, struct gs_http_response *response,
-                  struct gs_http_fault *fault) {
-    struct gs_trial_job *job = gs_trial_jobs_find(request->context->trials, request->target.segments[2]);
+static int answer(struct gs_request *request, bool cancels, struct gs_response *response, struct gs_fault *fault) {
+    struct gs_trial_job *job = gs_trial_jobs_find(request->service->trials, request->target.segments[2]);
     int error = 0;
     if (job == NULL) {
         return gs_problem_set(&fault->problem, GS_ENOTFOUND, "checkId",
                               "the backtest does not exist, or is no longer retained");
     }
     if (!gs_principal_covers_type(request->principal, job->trial.type)) {
-        error = gs_problem_set(&fault->problem, GS_HTTP_EFORBIDDEN, NULL,
+        error = gs_problem_set(&fault->problem, GS_EFORBIDDEN, NULL,
                                "the token's aggregates do not include those of the backtest");
     }
     if (error == 0 && cancels) {
@@ -282,12 +280,10 @@ static int answer(struct gs_http_request *request, bool cancels, struct gs_http_
     return error;
 }
 
-int gs_handle_get_check(struct gs_http_request *request, struct gs_http_response *response,
-                        struct gs_http_fault *fault) {
+int gs_handle_get_check(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     return answer(request, false, response, fault);
 }
 
-int gs_handle_delete_check(struct gs_http_request *request, struct gs_http_response *response,
-                           struct gs_http_fault *fault) {
+int gs_handle_delete_check(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     return answer(request, true, response, fault);
 }

@@ -1,10 +1,10 @@
 /* Schemas of types: replicated state, one register a type in the node's own aggregates. What a schema would refuse of
  * the state that is there is listed before it takes effect. */
-#include "node/front/http/context.h"
-#include "node/front/http/text.h"
 #include "node/service/admin/decision.h"
+#include "node/service/context.h"
 #include "node/service/handlers.h"
 #include "node/service/request/query.h"
+#include "node/service/request/text.h"
 #include "node/service/rules/schema_names.h"
 #include "node/service/rules/schema_warnings.h"
 #include "node/service/state/writing.h"
@@ -29,8 +29,8 @@ enum {
 };
 
 /* The type in the address, which may be any but the node's own. */
-static int read_type(struct gs_http_request *request, struct gs_slice *ret_type, struct gs_http_fault *fault) {
-    int error = gs_http_request_aggregate(request, ret_type, NULL, fault);
+static int read_type(struct gs_request *request, struct gs_slice *ret_type, struct gs_fault *fault) {
+    int error = gs_request_aggregate(request, ret_type, NULL, fault);
     bool own = error == 0 && ret_type->length > 3 && memcmp(ret_type->bytes, "gs.", 3) == 0;
     return own ? gs_problem_set(&fault->problem, GS_EINVAL, "aggregateType",
                                 "types that begin with gs. are reserved for internal use")
@@ -55,8 +55,8 @@ static int write_schema(struct gs_slice state, struct gs_buffer *out) {
 }
 
 /* How far the type's indexes or homes are, as the last member of the schema (gs_schema_adds). */
-static int add_progress(struct gs_http_request *request, enum gs_command_kind kind, struct gs_slice type,
-                        struct gs_buffer *out, struct gs_http_fault *fault) {
+static int add_progress(struct gs_request *request, enum gs_command_kind kind, struct gs_slice type,
+                        struct gs_buffer *out, struct gs_fault *fault) {
     struct gs_command *command = gs_command_new(kind);
     if (command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
@@ -66,9 +66,9 @@ static int add_progress(struct gs_http_request *request, enum gs_command_kind ki
     } else {
         command->request.home.type = type;
     }
-    gs_gateway_call(request->context->gateway, command);
+    gs_gateway_call(request->service->gateway, command);
     bool gone = command->error == GS_ENOTFOUND; /* the schema is another one by now */
-    int error = gone ? 0 : gs_http_command_fault(command, fault);
+    int error = gone ? 0 : gs_command_fault(command, fault);
     if (error == 0 && !gone && out->length > 0) {
         out->length--; /* the object goes on */
         gs_json_name(out, kind == GS_COMMAND_INDEXES ? "indexes" : "homes");
@@ -80,8 +80,8 @@ static int add_progress(struct gs_http_request *request, enum gs_command_kind ki
 }
 
 /* Names that the schema has inherited, as its last member (gs_schema_adds). */
-static int add_names(struct gs_http_request *request, const struct gs_view *view, struct gs_buffer *out,
-                     struct gs_http_fault *fault) {
+static int add_names(struct gs_request *request, const struct gs_view *view, struct gs_buffer *out,
+                     struct gs_fault *fault) {
     struct gs_schema_names names;
     if (gs_schema_names_read(view, &request->arena, &names) != 0) {
         return gs_fault_set(fault, GS_ENOMEM);
@@ -94,14 +94,13 @@ static int add_names(struct gs_http_request *request, const struct gs_view *view
     return 0;
 }
 
-int gs_handle_get_schema(struct gs_http_request *request, struct gs_http_response *response,
-                         struct gs_http_fault *fault) {
+int gs_handle_get_schema(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_slice type = {0};
     int error = read_type(request, &type, fault);
     if (error != 0) {
         return error;
     }
-    struct gs_view *view = gs_gateway_view(request->context->gateway, gs_text_slice(GS_SCHEMA_TYPE), type, &error);
+    struct gs_view *view = gs_gateway_view(request->service->gateway, gs_text_slice(GS_SCHEMA_TYPE), type, &error);
     struct gs_buffer state = {0};
     if (view != NULL && !view->exists) {
         error = gs_problem_set(&fault->problem, GS_ENOTFOUND, "aggregateType", "the type has no schema");
@@ -112,7 +111,7 @@ int gs_handle_get_schema(struct gs_http_request *request, struct gs_http_respons
         if (tag != NULL) {
             memcpy(tag, view->tag.bytes, view->tag.length);
             tag[view->tag.length] = '\0';
-            gs_http_response_header(response, "ETag", tag);
+            gs_response_header(response, "ETag", tag);
         }
         response->status = 200;
         struct gs_slice all = gs_slice_make(state.bytes, state.length);
@@ -131,8 +130,8 @@ int gs_handle_get_schema(struct gs_http_request *request, struct gs_http_respons
 }
 
 /* A page of schemas, behind those before it; `*ret_next` is the cursor, in the request's arena, or empty. */
-static int write_page(struct gs_http_request *request, struct gs_slice after, struct gs_slice *ret_next,
-                      struct gs_buffer *out, struct gs_http_fault *fault) {
+static int write_page(struct gs_request *request, struct gs_slice after, struct gs_slice *ret_next,
+                      struct gs_buffer *out, struct gs_fault *fault) {
     struct gs_command *command = gs_command_new(GS_COMMAND_LIST);
     *ret_next = (struct gs_slice){0};
     if (command == NULL) {
@@ -141,8 +140,8 @@ static int write_page(struct gs_http_request *request, struct gs_slice after, st
     command->request.list.type = gs_text_slice(GS_SCHEMA_TYPE);
     command->request.list.after = after;
     command->request.list.limit = PAGE;
-    gs_gateway_call(request->context->gateway, command);
-    int error = gs_http_command_fault(command, fault);
+    gs_gateway_call(request->service->gateway, command);
+    int error = gs_command_fault(command, fault);
     const struct gs_list_result *page = &command->result.list;
     for (uint32_t i = 0; error == 0 && i < page->view_count; i++) {
         struct gs_buffer item = {0};
@@ -164,8 +163,7 @@ static int write_page(struct gs_http_request *request, struct gs_slice after, st
     return error;
 }
 
-int gs_handle_list_schemas(struct gs_http_request *request, struct gs_http_response *response,
-                           struct gs_http_fault *fault) {
+int gs_handle_list_schemas(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_slice next = {0};
     int error = 0;
     gs_json_object(&response->body, NULL);
@@ -193,8 +191,8 @@ struct against {
 };
 
 /* One step: up to LOOKED_AT_ONCE aggregates behind `*after`, which goes on. */
-static int look(struct gs_http_request *request, struct against *against, struct gs_slice *after, bool is_last,
-                struct gs_http_fault *fault) {
+static int look(struct gs_request *request, struct against *against, struct gs_slice *after, bool is_last,
+                struct gs_fault *fault) {
     struct gs_command *command = gs_command_new(GS_COMMAND_CONTRADICTIONS);
     if (command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
@@ -206,8 +204,8 @@ static int look(struct gs_http_request *request, struct against *against, struct
     command->request.contradictions.force = against->force;
     command->request.contradictions.is_last = is_last;
     command->request.contradictions.show = against->found < SHOWN_MAX ? SHOWN_MAX - against->found : 0;
-    gs_gateway_call(request->context->gateway, command);
-    int error = gs_http_command_fault(command, fault);
+    gs_gateway_call(request->service->gateway, command);
+    int error = gs_command_fault(command, fault);
     if (error == 0 && after->length == 0) { /* of the first page: a later change of the schema fails the write */
         struct gs_slice links = command->result.contradictions.links;
         against->version = command->result.contradictions.version;
@@ -227,7 +225,7 @@ static int look(struct gs_http_request *request, struct against *against, struct
     return error;
 }
 
-static int scan(struct gs_http_request *request, struct against *against, struct gs_http_fault *fault) {
+static int scan(struct gs_request *request, struct against *against, struct gs_fault *fault) {
     struct gs_slice after = {0};
     bool is_last = false;
     int error = 0;
@@ -265,56 +263,56 @@ static void write_answer(const struct against *against, bool dry, const struct g
 }
 
 /* `document` empty: the schema goes. */
-static int decide(struct gs_http_request *request, const struct against *against, struct gs_slice document,
-                  struct gs_http_fault *fault) {
+static int decide(struct gs_request *request, const struct against *against, struct gs_slice document,
+                  struct gs_fault *fault) {
     struct gs_buffer value = {0};
     struct gs_buffer index = {0};
     if (document.length > 0) { /* an object would become fields; an element of an array stays one value */
         gs_write_array(&value, 1);
         gs_schema_part(document, &value, &index);
     }
-    struct gs_http_decision decision = {
+    struct gs_admin_decision decision = {
         .type = GS_SCHEMA_TYPE,
         .id = against->type,
         .event_type = "gs.schema",
         .member = "schema",
         .value = gs_slice_make(value.bytes, value.length),
         .beside = {{"index", gs_slice_make(index.bytes, index.length)}, {GS_SCHEMA_LINKS, against->links}}};
-    int error = value.failed != 0 || index.failed != 0 ? gs_fault_set(fault, GS_ENOMEM)
-                                                       : gs_http_precondition(request, &decision.precondition, fault);
+    int error = value.failed != 0 || index.failed != 0
+                    ? gs_fault_set(fault, GS_ENOMEM)
+                    : gs_request_precondition(request, &decision.precondition, fault);
     decision.precondition.has_version = true;
     decision.precondition.version = against->version;
-    error = error != 0 ? error : gs_http_decide(request, &decision, fault);
+    error = error != 0 ? error : gs_admin_decide(request, &decision, fault);
     gs_buffer_close(&value);
     gs_buffer_close(&index);
     return error;
 }
 
 /* Scans and writes until no other change of the schema came in between. `document` as for decide. */
-static int replace(struct gs_http_request *request, struct against *against, struct gs_slice document,
-                   struct gs_http_fault *fault) {
+static int replace(struct gs_request *request, struct against *against, struct gs_slice document,
+                   struct gs_fault *fault) {
     int error = GS_EVERSIONCONFLICT;
     for (int i = 0; i < ATTEMPTS_MAX && error == GS_EVERSIONCONFLICT; i++) {
-        *fault = (struct gs_http_fault){0};
+        *fault = (struct gs_fault){0};
         error = scan(request, against, fault);
         error = error != 0 ? error : decide(request, against, document, fault);
     }
     if (error == GS_EVERSIONCONFLICT) {
-        *fault = (struct gs_http_fault){0};
+        *fault = (struct gs_fault){0};
         return gs_fault_set(fault, GS_EOVERLOADED);
     }
     return error;
 }
 
-int gs_handle_put_schema(struct gs_http_request *request, struct gs_http_response *response,
-                         struct gs_http_fault *fault) {
+int gs_handle_put_schema(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct against against = {.force = gs_query_is(request, "force", "true"), .end_mono_ms = gs_mono_ms() + LOOK_MS};
     struct gs_rules rules;
     struct gs_buffer warnings = {0};
     bool dry = gs_query_is(request, "dryRun", "true");
     int error = read_type(request, &against.type, fault);
     if (error == 0) {
-        error = gs_http_request_parse_body(request, BODY_DEPTH_MAX, &request->arena, &against.document, fault);
+        error = gs_request_parse_body(request, BODY_DEPTH_MAX, &request->arena, &against.document, fault);
     }
     if (error == 0) {
         error = gs_rules_read(against.document, &request->arena, &rules, &fault->problem);
@@ -332,12 +330,11 @@ int gs_handle_put_schema(struct gs_http_request *request, struct gs_http_respons
     return error;
 }
 
-int gs_handle_delete_schema(struct gs_http_request *request, struct gs_http_response *response,
-                            struct gs_http_fault *fault) {
+int gs_handle_delete_schema(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_slice type = {0};
     int error = read_type(request, &type, fault);
     struct gs_view *view =
-        error == 0 ? gs_gateway_view(request->context->gateway, gs_text_slice(GS_SCHEMA_TYPE), type, &error) : NULL;
+        error == 0 ? gs_gateway_view(request->service->gateway, gs_text_slice(GS_SCHEMA_TYPE), type, &error) : NULL;
     if (view != NULL && !view->exists) {
         error = gs_problem_set(&fault->problem, GS_ENOTFOUND, "aggregateType", "the type has no schema");
     } else if (view == NULL && fault->problem.code == 0) {

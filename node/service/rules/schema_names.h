@@ -1,6 +1,6 @@
 /* The renamed fields of a type's current schema, for routes. */
-#ifndef GS_NODE_HTTP_SCHEMA_NAMES_H
-#define GS_NODE_HTTP_SCHEMA_NAMES_H
+#ifndef GS_NODE_SERVICE_SCHEMA_NAMES_H
+#define GS_NODE_SERVICE_SCHEMA_NAMES_H
 
 #include "node/model/view.h"
 

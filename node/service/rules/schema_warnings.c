@@ -1,6 +1,6 @@
 #include "node/service/rules/schema_warnings.h"
 
-#include "node/front/http/context.h"
+#include "node/service/context.h"
 #include "node/service/state/writing.h"
 
 #include <globalstate/json_document.h>
@@ -19,13 +19,13 @@ static void write_warnings(const struct gs_status_result *status, struct gs_buff
     }
 }
 
-int gs_schema_warnings_write(struct gs_http_request *request, struct gs_buffer *out, struct gs_http_fault *fault) {
+int gs_schema_warnings_write(struct gs_request *request, struct gs_buffer *out, struct gs_fault *fault) {
     struct gs_command *command = gs_command_new(GS_COMMAND_STATUS);
     if (command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
-    gs_gateway_call(request->context->gateway, command);
-    int error = gs_http_command_fault(command, fault);
+    gs_gateway_call(request->service->gateway, command);
+    int error = gs_command_fault(command, fault);
     if (error == 0) {
         write_warnings(&command->result.status, out);
         error = out->failed != 0 ? gs_fault_set(fault, out->failed) : 0;

@@ -1,8 +1,8 @@
 /* Trials of rules on the past (node/history/trial.h), each on a thread of its own, which gives way to those that serve
  * requests. What they found is kept until GS_TRIAL_JOBS_KEPT others have come, or the node ends. Any thread may call.
  */
-#ifndef GS_NODE_HTTP_TRIAL_JOBS_H
-#define GS_NODE_HTTP_TRIAL_JOBS_H
+#ifndef GS_NODE_SERVICE_TRIAL_JOBS_H
+#define GS_NODE_SERVICE_TRIAL_JOBS_H
 
 #include "node/history/trial.h"
 

@@ -1,9 +1,9 @@
 /* Verdicts on events that broke rules once regions had merged (node/verdicts): aggregates whose names are in
  * the order of time. */
-#include "node/front/http/context.h"
-#include "node/front/http/text.h"
+#include "node/service/context.h"
 #include "node/service/handlers.h"
 #include "node/service/request/query.h"
+#include "node/service/request/text.h"
 #include "node/service/state/writing.h"
 
 #include "node/core/rules/rules.h"
@@ -17,7 +17,7 @@
 enum { LOOKED_AT_ONCE = 1000, LOOKED_AT_MAX = 100000 };
 
 struct page {
-    struct gs_http_request *request;
+    struct gs_request *request;
     struct gs_buffer *out;
     uint64_t shown, limit;
     uint32_t looked;
@@ -25,7 +25,7 @@ struct page {
     bool more;
 };
 
-static bool fits(const struct gs_http_request *request, struct gs_slice verdict) {
+static bool fits(const struct gs_request *request, struct gs_slice verdict) {
     static const char *const members[][2] = {
         {"type", "aggregateType"}, {"id", "aggregateId"}, {"region", "region"}, {"actor", "actor"}};
     struct gs_slice type = gs_map_text(verdict, "aggregateType");
@@ -63,7 +63,7 @@ static int show_items(struct page *page, const struct gs_list_result *list, stru
 }
 
 /* The next aggregates behind `last`; `*ret_end`: there are no more. */
-static int look(struct page *page, bool *ret_end, struct gs_http_fault *fault) {
+static int look(struct page *page, bool *ret_end, struct gs_fault *fault) {
     struct gs_command *command = gs_command_new(GS_COMMAND_LIST);
     struct gs_buffer value = {0};
     if (command == NULL) {
@@ -72,8 +72,8 @@ static int look(struct page *page, bool *ret_end, struct gs_http_fault *fault) {
     command->request.list.type = gs_text_slice(GS_VIOLATION_TYPE);
     command->request.list.after = page->last;
     command->request.list.limit = LOOKED_AT_ONCE;
-    gs_gateway_call(page->request->context->gateway, command);
-    int error = gs_http_command_fault(command, fault);
+    gs_gateway_call(page->request->service->gateway, command);
+    int error = gs_command_fault(command, fault);
     if (error == 0 && show_items(page, &command->result.list, &value) != 0) {
         error = gs_fault_set(fault, GS_ENOMEM);
     }
@@ -84,7 +84,7 @@ static int look(struct page *page, bool *ret_end, struct gs_http_fault *fault) {
 }
 
 /* Where a page begins: behind its cursor, or before the first verdict of a time. */
-static struct gs_slice begin_after(struct gs_http_request *request) {
+static struct gs_slice begin_after(struct gs_request *request) {
     struct gs_slice cursor = gs_query_text(request, "cursor");
     struct gs_slice since = gs_query_text(request, "since");
     uint64_t ms = 0;
@@ -97,8 +97,7 @@ static struct gs_slice begin_after(struct gs_http_request *request) {
     return gs_slice_make(gs_arena_copy(&request->arena, name.bytes, name.length), name.length);
 }
 
-int gs_handle_list_violations(struct gs_http_request *request, struct gs_http_response *response,
-                              struct gs_http_fault *fault) {
+int gs_handle_list_violations(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct page page = {.request = request, .out = &response->body, .limit = gs_query_uint(request, "limit")};
     bool end = false;
     int error = 0;

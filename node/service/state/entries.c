@@ -1,13 +1,13 @@
 #include "node/service/state/entries.h"
 
-#include "node/front/http/text.h"
 #include "node/service/request/query.h"
+#include "node/service/request/text.h"
 #include "node/service/state/writing.h"
 
 #include <globalstate/entries.h>
 
 /* One way to say which entries. */
-static int check_choice(const struct gs_http_request *request, struct gs_http_fault *fault) {
+static int check_choice(const struct gs_request *request, struct gs_fault *fault) {
     static const char *const ways[] = {"top", "around", "members", "from"};
     const char *chosen = NULL;
     for (size_t i = 0; i < sizeof ways / sizeof ways[0]; i++) {
@@ -23,8 +23,7 @@ static int check_choice(const struct gs_http_request *request, struct gs_http_fa
 }
 
 /* Names are as they come, blanks included. */
-static int read_members(struct gs_http_request *request, struct gs_entries_wanted *wanted,
-                        struct gs_http_fault *fault) {
+static int read_members(struct gs_request *request, struct gs_entries_wanted *wanted, struct gs_fault *fault) {
     struct gs_slice rest = gs_query_text(request, "members");
     struct gs_slice *members = NULL;
     uint32_t capacity = 0;
@@ -45,8 +44,8 @@ static int read_members(struct gs_http_request *request, struct gs_entries_wante
 }
 
 /* `around` must live as long as `wanted`. */
-static int read_wanted(struct gs_http_request *request, struct gs_slice *around, struct gs_entries_wanted *wanted,
-                       struct gs_http_fault *fault) {
+static int read_wanted(struct gs_request *request, struct gs_slice *around, struct gs_entries_wanted *wanted,
+                       struct gs_fault *fault) {
     int error = check_choice(request, fault);
     bool has_top = gs_query_text(request, "top").bytes != NULL;
     *around = gs_query_text(request, "around");
@@ -64,8 +63,8 @@ static int read_wanted(struct gs_http_request *request, struct gs_slice *around,
     return error != 0 ? error : read_members(request, wanted, fault);
 }
 
-struct gs_view *gs_entries_read(struct gs_http_request *request, struct gs_slice type, struct gs_slice id,
-                                struct gs_buffer *out, uint8_t *ret_level, struct gs_http_fault *fault) {
+struct gs_view *gs_entries_read(struct gs_request *request, struct gs_slice type, struct gs_slice id,
+                                struct gs_buffer *out, uint8_t *ret_level, struct gs_fault *fault) {
     struct gs_command *command = gs_command_new(GS_COMMAND_READ);
     struct gs_read_key key = {.aggregate_type = type, .aggregate_id = id};
     struct gs_entries_wanted wanted;
@@ -84,8 +83,8 @@ struct gs_view *gs_entries_read(struct gs_http_request *request, struct gs_slice
         command->request.read.keys = &key;
         command->request.read.count = 1;
         command->request.read.entries = &wanted;
-        gs_gateway_call(request->context->gateway, command);
-        error = gs_http_command_fault(command, fault);
+        gs_gateway_call(request->service->gateway, command);
+        error = gs_command_fault(command, fault);
     }
     if (error == 0) {
         view = gs_view_retain(command->result.read.views[0]);

@@ -1,7 +1,7 @@
 #include "node/service/state/event_item.h"
 
-#include "node/front/http/text.h"
 #include "node/service/request/members.h"
+#include "node/service/request/text.h"
 #include "node/service/state/writing.h"
 
 #include <stdio.h>
@@ -15,7 +15,7 @@ enum member { TYPE, ID, OPS, EXPECTED_VERSION, EVENT_TYPE, CHANGES, DATA, METADA
 enum { CHANGE_MEMBER_COUNT = EXPECTED_VERSION + 1 };
 
 struct parsing {
-    const struct gs_http_request *request;
+    const struct gs_request *request;
     struct gs_arena *arena;
     struct gs_problem *problem;
 };
@@ -50,7 +50,7 @@ static int parse_change(const struct parsing *parsing, const struct gs_slice mem
         error = gs_member_name(members[ID], prefix, member_names[ID], &change->aggregate_id, problem);
     }
     if (error == 0 && !gs_principal_covers(parsing->request->principal, change->aggregate_type, change->aggregate_id)) {
-        error = gs_problem_set(problem, GS_HTTP_EFORBIDDEN, prefix, "the token's aggregates do not include %.*s/%.*s",
+        error = gs_problem_set(problem, GS_EFORBIDDEN, prefix, "the token's aggregates do not include %.*s/%.*s",
                                (int)change->aggregate_type.length, (const char *)change->aggregate_type.bytes,
                                (int)change->aggregate_id.length, (const char *)change->aggregate_id.bytes);
     }
@@ -137,7 +137,7 @@ static int parse_item(const struct parsing *parsing, struct gs_event_item *item,
     struct gs_slice members[MEMBER_COUNT];
     int error = gs_members_read(item->value, item->prefix, member_names, MEMBER_COUNT, members, parsing->problem);
     if (error == 0) {
-        error = gs_http_event_type(members[EVENT_TYPE], item->prefix, &write->event_type, parsing->problem);
+        error = gs_event_type_read(members[EVENT_TYPE], item->prefix, &write->event_type, parsing->problem);
     }
     if (error != 0) {
         return error;
@@ -160,12 +160,12 @@ static int parse_item(const struct parsing *parsing, struct gs_event_item *item,
     item->data = members[DATA];
     item->metadata = members[METADATA];
     return error != 0 ? error
-                      : gs_http_detached(item->data, item->metadata, item->prefix, parsing->arena, &write->detached,
-                                         parsing->problem);
+                      : gs_detached_build(item->data, item->metadata, item->prefix, parsing->arena, &write->detached,
+                                          parsing->problem);
 }
 
-int gs_event_item_parse(const struct gs_http_request *request, struct gs_event_item *item, struct gs_arena *arena,
-                        struct gs_write *ret_write, struct gs_http_fault *fault) {
+int gs_event_item_parse(const struct gs_request *request, struct gs_event_item *item, struct gs_arena *arena,
+                        struct gs_write *ret_write, struct gs_fault *fault) {
     const struct parsing parsing = {.request = request, .arena = arena, .problem = &fault->problem};
     struct gs_write write = {0};
     int error = parse_item(&parsing, item, &write);

@@ -39,7 +39,7 @@ static int compare(const struct gs_write *write, const struct gs_event *event, s
     return error;
 }
 
-int gs_replayed_find_skipped(struct gs_http_request *request, struct gs_command *command, struct gs_http_fault *fault) {
+int gs_replayed_find_skipped(struct gs_request *request, struct gs_command *command, struct gs_fault *fault) {
     struct gs_look look = {0};
     struct gs_past_record record = {0};
     int error = 0;

@@ -1,7 +1,7 @@
 #include "node/service/state/event_item.h"
 
-#include "node/front/http/text.h"
 #include "node/model/render/render.h"
+#include "node/service/request/text.h"
 
 #include <globalstate/json_document.h>
 
@@ -65,7 +65,7 @@ static void write_id(const struct gs_write_result *result, struct gs_buffer *out
     gs_json_close_text(out);
 }
 
-void gs_event_item_write(const struct gs_http_request *request, const struct gs_event_item *item,
+void gs_event_item_write(const struct gs_request *request, const struct gs_event_item *item,
                          const struct gs_write *write, const struct gs_write_result *result, struct gs_buffer *out) {
     gs_json_object(out, NULL);
     write_id(result, out);
@@ -76,7 +76,7 @@ void gs_event_item_write(const struct gs_http_request *request, const struct gs_
         write_aggregate(&write->changes[0], out);
         write_change(&result->changes[0], item->ops[0], out);
     }
-    gs_json_text(out, "region", result->region != NULL ? result->region : request->context->region);
+    gs_json_text(out, "region", result->region != NULL ? result->region : request->service->region);
     gs_json_uint(out, "seq", result->seq);
     gs_json_clock(out, "timestamp", result->clock);
     gs_json_slice(out, "actor", write->actor);

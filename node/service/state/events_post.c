@@ -2,9 +2,9 @@
  *
  * A batch is applied in order, each event on its own: an item that is refused carries {"error":{problem}} in its place
  * and the answer is 207. With "atomic":true it is all or nothing, and the fault's field says which item it was. */
-#include "node/front/http/problem.h"
 #include "node/service/handlers.h"
 #include "node/service/request/members.h"
+#include "node/service/request/problem.h"
 #include "node/service/state/event_item.h"
 #include "node/service/state/event_replayed.h"
 #include "node/service/state/writing.h"
@@ -21,7 +21,7 @@ enum {
 };
 
 struct posting {
-    struct gs_http_request *request;
+    struct gs_request *request;
     struct gs_command *command;
     bool batch;
     uint32_t count;
@@ -29,7 +29,7 @@ struct posting {
     struct gs_write *writes;
 };
 
-static int posting_reserve(struct posting *posting, uint32_t count, struct gs_http_fault *fault) {
+static int posting_reserve(struct posting *posting, uint32_t count, struct gs_fault *fault) {
     struct gs_arena *arena = &posting->command->arena;
     posting->items = gs_arena_alloc(arena, count * sizeof *posting->items);
     posting->writes = gs_arena_alloc(arena, count * sizeof *posting->writes);
@@ -42,7 +42,7 @@ static int posting_reserve(struct posting *posting, uint32_t count, struct gs_ht
 }
 
 /* The items, not yet looked into. */
-static int split_batch(struct posting *posting, struct gs_slice body, struct gs_http_fault *fault) {
+static int split_batch(struct posting *posting, struct gs_slice body, struct gs_fault *fault) {
     static const char *const names[] = {"events", "atomic"};
     struct gs_slice members[2];
     struct gs_reader reader;
@@ -69,9 +69,9 @@ static int split_batch(struct posting *posting, struct gs_slice body, struct gs_
     return error;
 }
 
-static int split(struct posting *posting, struct gs_http_fault *fault) {
+static int split(struct posting *posting, struct gs_fault *fault) {
     struct gs_slice body;
-    int error = gs_http_request_parse_body(posting->request, BODY_DEPTH_MAX, &posting->command->arena, &body, fault);
+    int error = gs_request_parse_body(posting->request, BODY_DEPTH_MAX, &posting->command->arena, &body, fault);
     if (error != 0) {
         return error;
     }
@@ -85,14 +85,14 @@ static int split(struct posting *posting, struct gs_http_fault *fault) {
     return error;
 }
 
-static int parse_item(struct posting *posting, uint32_t index, struct gs_http_fault *fault) {
+static int parse_item(struct posting *posting, uint32_t index, struct gs_fault *fault) {
     struct gs_command *command = posting->command;
     struct gs_event_item *item = &posting->items[index];
     struct gs_write *write = &posting->writes[command->request.write.count];
     *write = (struct gs_write){0};
     int error = gs_event_item_parse(posting->request, item, &command->arena, write, fault);
     if (error == 0) {
-        error = gs_http_idempotency(posting->request, index, item->value, &write->idempotency, fault);
+        error = gs_request_idempotency(posting->request, index, item->value, &write->idempotency, fault);
     }
     if (error == 0) {
         item->write = command->request.write.count++;
@@ -101,19 +101,19 @@ static int parse_item(struct posting *posting, uint32_t index, struct gs_http_fa
 }
 
 /* Keeps the fault of one item of a batch for its place in the answer. */
-static int refuse_item(struct posting *posting, uint32_t index, const struct gs_http_fault *fault) {
-    struct gs_http_fault *copy = gs_arena_copy(&posting->command->arena, fault, sizeof *fault);
+static int refuse_item(struct posting *posting, uint32_t index, const struct gs_fault *fault) {
+    struct gs_fault *copy = gs_arena_copy(&posting->command->arena, fault, sizeof *fault);
     posting->items[index].fault = copy;
     return copy == NULL ? GS_ENOMEM : 0;
 }
 
 static bool stands_alone(const struct posting *posting, int error) {
-    return posting->batch && !posting->command->request.write.atomic && error != GS_ENOMEM && error != GS_HTTP_EREQUEST;
+    return posting->batch && !posting->command->request.write.atomic && error != GS_ENOMEM && error != GS_EREQUEST;
 }
 
-static int parse_items(struct posting *posting, struct gs_http_fault *fault) {
+static int parse_items(struct posting *posting, struct gs_fault *fault) {
     for (uint32_t i = 0; i < posting->count; i++) {
-        struct gs_http_fault item_fault = {0};
+        struct gs_fault item_fault = {0};
         int error = parse_item(posting, i, &item_fault);
         if (error != 0 && stands_alone(posting, error)) {
             error = refuse_item(posting, i, &item_fault);
@@ -129,7 +129,7 @@ static int parse_items(struct posting *posting, struct gs_http_fault *fault) {
 
 /* The core knows the place of ops ("/events/3/ops/0"), and of other members within the event ("/expectedVersion"); a
  * header's name it leaves alone. */
-static void point_at_item(const struct gs_event_item *item, struct gs_http_fault *fault) {
+static void point_at_item(const struct gs_event_item *item, struct gs_fault *fault) {
     char *field = fault->problem.field;
     size_t length = strlen(item->prefix);
     bool known = field[0] != '\0' && (field[0] != '/' || strncmp(field, item->prefix, length) == 0);
@@ -140,14 +140,14 @@ static void point_at_item(const struct gs_event_item *item, struct gs_http_fault
     }
 }
 
-static int collect_faults(struct posting *posting, struct gs_http_fault *fault) {
+static int collect_faults(struct posting *posting, struct gs_fault *fault) {
     for (uint32_t i = 0; i < posting->count; i++) {
         struct gs_event_item *item = &posting->items[i];
-        struct gs_http_fault item_fault = {0};
+        struct gs_fault item_fault = {0};
         int error = item->fault != NULL
                         ? 0
-                        : gs_http_result_fault(posting->request, &posting->command->result.write.items[item->write],
-                                               &item_fault);
+                        : gs_write_result_fault(posting->request, &posting->command->result.write.items[item->write],
+                                                &item_fault);
         if (error == 0) {
             continue;
         }
@@ -169,7 +169,7 @@ static void write_item(const struct posting *posting, const struct gs_event_item
     if (item->fault != NULL) {
         gs_json_object(out, NULL);
         gs_json_name(out, "error");
-        gs_http_problem_write(item->fault, posting->request->id, out);
+        gs_fault_write(item->fault, posting->request->id, out);
         gs_json_end_object(out);
         *refused += 1;
         return;
@@ -179,7 +179,7 @@ static void write_item(const struct posting *posting, const struct gs_event_item
     *replayed += result->replayed ? 1 : 0;
 }
 
-static void write_answer(const struct posting *posting, struct gs_http_response *response) {
+static void write_answer(const struct posting *posting, struct gs_response *response) {
     uint32_t refused = 0;
     uint32_t replayed = 0;
     struct gs_buffer *out = &response->body;
@@ -196,21 +196,21 @@ static void write_answer(const struct posting *posting, struct gs_http_response 
     }
     response->status = refused > 0 ? 207 : replayed == posting->count ? 200 : 201;
     if (replayed > 0) {
-        gs_http_response_header(response, "Idempotency-Replayed", "true");
+        gs_response_header(response, "Idempotency-Replayed", "true");
     }
     if (replayed > 0 && replayed + refused < posting->count) {
         gs_buffer_printf(&response->headers, "Newly-Written: %u\r\n", (unsigned)(posting->count - replayed - refused));
     }
 }
 
-static int post(struct posting *posting, struct gs_http_response *response, struct gs_http_fault *fault) {
+static int post(struct posting *posting, struct gs_response *response, struct gs_fault *fault) {
     struct gs_command *command = posting->command;
     int error = split(posting, fault);
     if (error == 0) {
         error = parse_items(posting, fault);
     }
     if (error == 0 && command->request.write.count > 0) {
-        error = gs_http_write(posting->request, command, fault);
+        error = gs_request_write(posting->request, command, fault);
     }
     if (error == 0) {
         error = collect_faults(posting, fault);
@@ -224,8 +224,7 @@ static int post(struct posting *posting, struct gs_http_response *response, stru
     return error;
 }
 
-int gs_handle_post_events(struct gs_http_request *request, struct gs_http_response *response,
-                          struct gs_http_fault *fault) {
+int gs_handle_post_events(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct posting posting = {.request = request, .command = gs_command_new(GS_COMMAND_WRITE)};
     if (posting.command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);

@@ -3,11 +3,11 @@
  * An answer has nothing that differs between readers or regions, so that a cache may give it to everybody, and equal
  * states have equal bytes. What is not public is answered like what is not there. */
 #include "node/base/clock.h"
-#include "node/front/http/text.h"
 #include "node/runtime/gateway/public_types.h"
 #include "node/service/handlers.h"
 #include "node/service/request/fields.h"
 #include "node/service/request/json_walk.h"
+#include "node/service/request/text.h"
 #include "node/service/state/entries.h"
 #include "node/service/state/writing.h"
 
@@ -36,8 +36,8 @@ static void write_keys(const char *header, const char *separator, struct gs_slic
 
 /* A fifth of the time that an answer may be old, caches give it out while they fetch a new one, so that nobody waits.
  * must-revalidate forbids that to browsers; CDNs that obey it have CDN-Cache-Control instead. */
-static int write_headers(struct gs_http_request *request, struct gs_slice key, uint32_t seconds, const char *etag,
-                         struct gs_http_response *response) {
+static int write_headers(struct gs_request *request, struct gs_slice key, uint32_t seconds, const char *etag,
+                         struct gs_response *response) {
     uint32_t stale = seconds > 1 ? (seconds + 4) / 5 : 0;
     uint32_t fresh = seconds - stale;
     char *text = gs_arena_alloc(&request->arena, CACHE_CONTROL_SIZE);
@@ -47,7 +47,7 @@ static int write_headers(struct gs_http_request *request, struct gs_slice key, u
     snprintf(text, CACHE_CONTROL_SIZE, "public, s-maxage=%u, stale-while-revalidate=%u, max-age=0, must-revalidate",
              (unsigned)fresh, (unsigned)stale);
     response->shared = text;
-    gs_http_response_header(response, "ETag", etag);
+    gs_response_header(response, "ETag", etag);
     struct gs_slice type = request->target.segments[1];
     gs_buffer_printf(&response->headers,
                      "CDN-Cache-Control: max-age=%u, stale-while-revalidate=%u\r\nAccess-Control-Allow-Origin: *\r\n",
@@ -58,11 +58,9 @@ static int write_headers(struct gs_http_request *request, struct gs_slice key, u
 }
 
 /* Appends the body; the view that it is of, which may say that there is nothing, or NULL with the fault. */
-typedef struct gs_view *(*write_fn)(struct gs_http_request *request, struct gs_buffer *out,
-                                    struct gs_http_fault *fault);
+typedef struct gs_view *(*write_fn)(struct gs_request *request, struct gs_buffer *out, struct gs_fault *fault);
 
-static struct gs_view *write_state(struct gs_http_request *request, struct gs_buffer *out,
-                                   struct gs_http_fault *fault) {
+static struct gs_view *write_state(struct gs_request *request, struct gs_buffer *out, struct gs_fault *fault) {
     struct gs_fields fields = {0};
     int error = gs_fields_read(request, &fields, fault);
     if (error != 0) {
@@ -70,7 +68,7 @@ static struct gs_view *write_state(struct gs_http_request *request, struct gs_bu
     }
     uint8_t level = 0;
     struct gs_view *view =
-        gs_gateway_view_from(request->context->gateway, request->target.segments[1], request->target.segments[2],
+        gs_gateway_view_from(request->service->gateway, request->target.segments[1], request->target.segments[2],
                              &(struct gs_view_fields){.paths = fields.paths, .count = fields.count}, &level, &error);
     if (view == NULL) {
         gs_fault_set(fault, error != 0 ? error : GS_ENOMEM);
@@ -94,8 +92,7 @@ static struct gs_view *write_state(struct gs_http_request *request, struct gs_bu
     return view;
 }
 
-static struct gs_view *write_entries(struct gs_http_request *request, struct gs_buffer *out,
-                                     struct gs_http_fault *fault) {
+static struct gs_view *write_entries(struct gs_request *request, struct gs_buffer *out, struct gs_fault *fault) {
     uint8_t level = 0;
     return gs_entries_read(request, request->target.segments[1], request->target.segments[2], out, &level, fault);
 }
@@ -110,11 +107,10 @@ static uint32_t cap_seconds(const struct gs_view *view, uint32_t seconds) {
     return left < seconds ? (uint32_t)left : seconds;
 }
 
-static int answer(struct gs_http_request *request, write_fn write, struct gs_http_response *response,
-                  struct gs_http_fault *fault) {
+static int answer(struct gs_request *request, write_fn write, struct gs_response *response, struct gs_fault *fault) {
     char etag[GS_ETAG_SIZE];
     uint32_t seconds =
-        gs_public_types_seconds(gs_gateway_public_types(request->context->gateway), request->target.segments[1]);
+        gs_public_types_seconds(gs_gateway_public_types(request->service->gateway), request->target.segments[1]);
     bool may_be = seconds > 0 && gs_id_valid(request->target.segments[2]);
     struct gs_view *view = may_be ? write(request, &response->body, fault) : NULL;
     int error = may_be && view == NULL ? fault->problem.code : 0;
@@ -124,18 +120,16 @@ static int answer(struct gs_http_request *request, write_fn write, struct gs_htt
         write_etag(&response->body, etag);
         seconds = cap_seconds(view, seconds);
         error = write_headers(request, view->key, seconds, etag, response) == 0 ? 0 : gs_fault_set(fault, GS_ENOMEM);
-        response->status = gs_http_none_match(request, etag) ? 304 : 200;
+        response->status = gs_request_if_none_match(request, etag) ? 304 : 200;
     }
     gs_view_release(view);
     return error;
 }
 
-int gs_handle_get_public(struct gs_http_request *request, struct gs_http_response *response,
-                         struct gs_http_fault *fault) {
+int gs_handle_get_public(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     return answer(request, write_state, response, fault);
 }
 
-int gs_handle_get_public_entries(struct gs_http_request *request, struct gs_http_response *response,
-                                 struct gs_http_fault *fault) {
+int gs_handle_get_public_entries(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     return answer(request, write_entries, response, fault);
 }

@@ -5,10 +5,9 @@
 
 #include "node/model/command.h"
 
-int gs_handle_get_state_stability(struct gs_http_request *request, struct gs_http_response *response,
-                                  struct gs_http_fault *fault) {
+int gs_handle_get_state_stability(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_read_key key = {0};
-    int error = gs_http_request_aggregate(request, &key.aggregate_type, &key.aggregate_id, fault);
+    int error = gs_request_aggregate(request, &key.aggregate_type, &key.aggregate_id, fault);
     if (error != 0) {
         return error;
     }
@@ -16,6 +15,6 @@ int gs_handle_get_state_stability(struct gs_http_request *request, struct gs_htt
     if (command != NULL) {
         command->request.stability.key = key;
     }
-    error = gs_http_hand_on(request, command, response, fault);
+    error = gs_request_forward(request, command, response, fault);
     return gs_look_volatile(request, key.aggregate_type, key.aggregate_id, error, fault);
 }

@@ -1,8 +1,8 @@
 #include "node/service/state/state_base.h"
 
-#include "node/front/http/text.h"
 #include "node/service/access/causal.h"
 #include "node/service/history/look.h"
+#include "node/service/request/text.h"
 #include "node/service/state/writing.h"
 
 #include <stdio.h>
@@ -28,7 +28,7 @@ static bool read_tag(struct gs_slice text, struct gs_state_base *base) {
     if (text.length <= NAME_LENGTH || text.bytes[0] != '"' || text.bytes[text.length - 1] != '"') {
         return false;
     }
-    gs_http_tag_name(text, base->etag);
+    gs_etag_name(text, base->etag);
     bool has_token = text.bytes[NAME_LENGTH] == '.';
     base->is_tag = true;
     base->token =
@@ -36,11 +36,11 @@ static bool read_tag(struct gs_slice text, struct gs_state_base *base) {
     return has_token || text.length == NAME_LENGTH + 1;
 }
 
-int gs_state_base_read(struct gs_http_request *request, struct gs_state_base *ret_base,
-                       struct gs_precondition *precondition, struct gs_http_fault *fault) {
+int gs_state_base_read(struct gs_request *request, struct gs_state_base *ret_base, struct gs_precondition *precondition,
+                       struct gs_fault *fault) {
     struct gs_slice text = {0};
     struct gs_state_base base = {.present = true};
-    int error = gs_http_header_single(request->info, "Base-Version", &text, fault);
+    int error = gs_request_header(request, "Base-Version", &text, fault);
     if (error != 0 || text.bytes == NULL) {
         return error;
     }
@@ -56,8 +56,8 @@ int gs_state_base_read(struct gs_http_request *request, struct gs_state_base *re
     return 0;
 }
 
-static int rebuild(struct gs_http_request *request, struct gs_slice type, struct gs_slice id,
-                   const struct gs_past_point *point, struct gs_past_state *ret_state, struct gs_http_fault *fault) {
+static int rebuild(struct gs_request *request, struct gs_slice type, struct gs_slice id,
+                   const struct gs_past_point *point, struct gs_past_state *ret_state, struct gs_fault *fault) {
     struct gs_look look = {0};
     int error = gs_look_open(request, &look, fault);
     if (error == 0) {
@@ -80,11 +80,11 @@ static bool is_named(const struct gs_past_state *state, struct gs_slice type, st
 }
 
 /* The events that the tag's reader had seen are a cut of the log, in whatever order they came here. */
-static int open_cut(struct gs_http_request *request, struct gs_slice type, struct gs_slice id,
-                    const struct gs_state_base *base, struct gs_past_state *ret_state, struct gs_http_fault *fault) {
+static int open_cut(struct gs_request *request, struct gs_slice type, struct gs_slice id,
+                    const struct gs_state_base *base, struct gs_past_state *ret_state, struct gs_fault *fault) {
     struct gs_causal_token *token = NULL;
     struct gs_vector cut = {0};
-    int error = gs_http_causal_await(request, "Base-Version", base->token, &token, fault);
+    int error = gs_request_causal_await(request, "Base-Version", base->token, &token, fault);
     if (error == 0 && token->count == 1 && token->heads[0].seq == 0) {
         return GS_ENOTFOUND; /* the tag has aliases and no context: gs_document_tag */
     }
@@ -104,8 +104,8 @@ static int open_cut(struct gs_http_request *request, struct gs_slice type, struc
     return error;
 }
 
-int gs_state_base_open(struct gs_http_request *request, struct gs_slice type, struct gs_slice id,
-                       const struct gs_state_base *base, struct gs_past_state *ret_state, struct gs_http_fault *fault) {
+int gs_state_base_open(struct gs_request *request, struct gs_slice type, struct gs_slice id,
+                       const struct gs_state_base *base, struct gs_past_state *ret_state, struct gs_fault *fault) {
     if (base->is_tag) {
         return base->token.length > 0 ? open_cut(request, type, id, base, ret_state, fault) : GS_ENOTFOUND;
     }

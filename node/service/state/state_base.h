@@ -4,11 +4,11 @@
  * others wrote since is none of its business, and the core merges the two as if they had been written at once
  * (gs_write_change.base). The state that it read is rebuilt from the log: of a version, which counts in this region, or
  * of an ETag, which says in every region what its reader had seen. */
-#ifndef GS_NODE_HTTP_STATE_BASE_H
-#define GS_NODE_HTTP_STATE_BASE_H
+#ifndef GS_NODE_SERVICE_STATE_BASE_H
+#define GS_NODE_SERVICE_STATE_BASE_H
 
-#include "node/front/http/response.h"
 #include "node/history/past.h"
+#include "node/service/context.h"
 
 struct gs_state_base {
     bool present;
@@ -20,14 +20,14 @@ struct gs_state_base {
 
 /* From the header, if there is one, and as a precondition: the core needs no base if the aggregate is still there.
  * GS_EINVAL. */
-int gs_state_base_read(struct gs_http_request *request, struct gs_state_base *ret_base,
-                       struct gs_precondition *precondition, struct gs_http_fault *fault);
+int gs_state_base_read(struct gs_request *request, struct gs_state_base *ret_base, struct gs_precondition *precondition,
+                       struct gs_fault *fault);
 
 /* The state that the base names; gs_past_state_close frees it. Waits, as for a causal token, until this region has all
- * that was seen: GS_HTTP_ENOTCAUGHTUP. GS_ENOTFOUND: the aggregate has not come to this version, or the tag does not
+ * that was seen: GS_ENOTCAUGHTUP. GS_ENOTFOUND: the aggregate has not come to this version, or the tag does not
  * say what was seen. GS_EINVAL: the tag is of another aggregate. Errors of gs_look_open and gs_past_rebuild. `fault` is
  * filled in, but for GS_ENOTFOUND. */
-int gs_state_base_open(struct gs_http_request *request, struct gs_slice type, struct gs_slice id,
-                       const struct gs_state_base *base, struct gs_past_state *ret_state, struct gs_http_fault *fault);
+int gs_state_base_open(struct gs_request *request, struct gs_slice type, struct gs_slice id,
+                       const struct gs_state_base *base, struct gs_past_state *ret_state, struct gs_fault *fault);
 
 #endif

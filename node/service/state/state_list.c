@@ -21,8 +21,8 @@ static bool copy(struct gs_arena *arena, struct gs_slice slice, struct gs_slice 
     return ret_copy->bytes != NULL;
 }
 
-static bool copy_where(const struct gs_http_target *target, struct gs_command *command) {
-    struct gs_slice *where = gs_arena_alloc(&command->arena, GS_HTTP_PARAMETERS_MAX * sizeof *where);
+static bool copy_where(const struct gs_target *target, struct gs_command *command) {
+    struct gs_slice *where = gs_arena_alloc(&command->arena, GS_PARAMETERS_MAX * sizeof *where);
     bool complete = where != NULL;
     for (uint32_t i = 0; complete && i < target->parameter_count; i++) {
         if (gs_slice_is(target->parameters[i].name, "where")) {
@@ -34,7 +34,7 @@ static bool copy_where(const struct gs_http_target *target, struct gs_command *c
 }
 
 /* The question of the request; NULL: no memory. */
-static struct gs_command *make_command(const struct gs_http_request *request, struct gs_slice type) {
+static struct gs_command *make_command(const struct gs_request *request, struct gs_slice type) {
     struct gs_command *command = gs_command_new(GS_COMMAND_LIST);
     if (command == NULL) {
         return NULL;
@@ -54,33 +54,32 @@ static struct gs_command *make_command(const struct gs_http_request *request, st
 }
 
 /* Asks again while the index is being built, for a while. NULL: no memory. */
-static struct gs_command *ask(struct gs_http_request *request, struct gs_slice type) {
-    struct gs_http_context *context = request->context;
+static struct gs_command *ask(struct gs_request *request, struct gs_slice type) {
+    struct gs_service *service = request->service;
     uint64_t end = gs_mono_ms() + INDEX_WAIT_MS;
     struct gs_command *command = make_command(request, type);
     if (command != NULL) {
-        gs_gateway_call(context->gateway, command);
+        gs_gateway_call(service->gateway, command);
     }
     bool waits = command != NULL && command->error == GS_EINDEXING;
-    bool may_wait = waits && atomic_fetch_add(&context->index_waiters, 1) < context->waits_max;
+    bool may_wait = waits && atomic_fetch_add(&service->index_waiters, 1) < service->waits_max;
     while (may_wait && command != NULL && command->error == GS_EINDEXING && gs_mono_ms() < end) {
         nanosleep(&(struct timespec){.tv_nsec = INDEX_LOOK_MS * 1000000}, NULL);
         gs_command_free(command);
         command = make_command(request, type);
         if (command != NULL) {
-            gs_gateway_call(context->gateway, command);
+            gs_gateway_call(service->gateway, command);
         }
     }
     if (waits) {
-        atomic_fetch_sub(&context->index_waiters, 1);
+        atomic_fetch_sub(&service->index_waiters, 1);
     }
     return command;
 }
 
-int gs_handle_list_states(struct gs_http_request *request, struct gs_http_response *response,
-                          struct gs_http_fault *fault) {
+int gs_handle_list_states(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_slice type = {0};
-    int error = gs_http_request_aggregate(request, &type, NULL, fault);
+    int error = gs_request_aggregate(request, &type, NULL, fault);
     if (error != 0) {
         return error;
     }
@@ -88,7 +87,7 @@ int gs_handle_list_states(struct gs_http_request *request, struct gs_http_respon
     if (command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
-    error = gs_http_command_fault(command, fault);
+    error = gs_command_fault(command, fault);
     response->status = 200;
     if (error == 0 && command->request.list.count_only) {
         gs_json_object(&response->body, NULL);
@@ -121,15 +120,14 @@ static void write_types(const struct gs_principal *principal, const struct gs_co
     gs_json_end_object(out);
 }
 
-int gs_handle_list_types(struct gs_http_request *request, struct gs_http_response *response,
-                         struct gs_http_fault *fault) {
+int gs_handle_list_types(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_command *command = gs_command_new(GS_COMMAND_LIST);
     if (command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
     command->request.list.types_only = true;
-    gs_gateway_call(request->context->gateway, command);
-    int error = gs_http_command_fault(command, fault);
+    gs_gateway_call(request->service->gateway, command);
+    int error = gs_command_fault(command, fault);
     if (error == 0) {
         response->status = 200;
         write_types(request->principal, command, &response->body);

@@ -1,9 +1,9 @@
 /* Writes to one aggregate by its address: PUT (the whole state), PATCH (ops), DELETE.
  *
  * Event types are "state.put", "state.patch" (unless the client names one) and "state.delete". */
-#include "node/front/http/text.h"
 #include "node/service/handlers.h"
 #include "node/service/request/members.h"
+#include "node/service/request/text.h"
 #include "node/service/state/state_base.h"
 #include "node/service/state/writing.h"
 
@@ -29,11 +29,11 @@ static int copy_slice(struct gs_arena *arena, struct gs_slice slice, struct gs_s
 }
 
 /* Address, actor and preconditions. `fault` is filled in on failure. */
-static int make_write(struct gs_http_request *request, struct gs_command *command, struct making *ret_making,
-                      struct gs_http_fault *fault) {
+static int make_write(struct gs_request *request, struct gs_command *command, struct making *ret_making,
+                      struct gs_fault *fault) {
     struct gs_slice type;
     struct gs_slice id;
-    int error = gs_http_request_aggregate(request, &type, &id, fault);
+    int error = gs_request_aggregate(request, &type, &id, fault);
     if (error != 0) {
         return error;
     }
@@ -52,15 +52,15 @@ static int make_write(struct gs_http_request *request, struct gs_command *comman
     command->request.write.writes = write;
     command->request.write.count = 1;
     *ret_making = (struct making){.command = command, .write = write, .change = change};
-    return gs_http_precondition(request, &change->precondition, fault);
+    return gs_request_precondition(request, &change->precondition, fault);
 }
 
 /* The same key with another method, address or body is another request. */
-static int make_idempotency(struct gs_http_request *request, const struct making *making, struct gs_slice body,
-                            struct gs_http_fault *fault) {
+static int make_idempotency(struct gs_request *request, const struct making *making, struct gs_slice body,
+                            struct gs_fault *fault) {
     struct gs_buffer value = {0};
     const struct gs_write_change *change = making->change;
-    const char *method = request->info->request_method;
+    const char *method = request->head.method;
     gs_write_array(&value, 4);
     gs_write_str(&value, method, strlen(method));
     gs_write_str(&value, change->aggregate_type.bytes, change->aggregate_type.length);
@@ -68,16 +68,16 @@ static int make_idempotency(struct gs_http_request *request, const struct making
     gs_buffer_append(&value, body.bytes, body.length);
     int error = value.failed != 0 ? gs_fault_set(fault, value.failed) : 0;
     if (error == 0) {
-        error = gs_http_idempotency(request, 0, gs_slice_make(value.bytes, value.length), &making->write->idempotency,
-                                    fault);
+        error = gs_request_idempotency(request, 0, gs_slice_make(value.bytes, value.length),
+                                       &making->write->idempotency, fault);
     }
     gs_buffer_close(&value);
     return error;
 }
 
-static int make_put(struct gs_http_request *request, struct making *making, struct gs_http_fault *fault) {
+static int make_put(struct gs_request *request, struct making *making, struct gs_fault *fault) {
     struct gs_slice document;
-    int error = gs_http_request_parse_body(request, GS_VALUE_DEPTH_MAX, &making->command->arena, &document, fault);
+    int error = gs_request_parse_body(request, GS_VALUE_DEPTH_MAX, &making->command->arena, &document, fault);
     if (error == 0 && gs_value_kind(document) != GS_KIND_MAP) {
         error = gs_problem_set(&fault->problem, GS_EINVAL, NULL, "a state must be an object");
     }
@@ -107,27 +107,27 @@ static int read_patch(struct gs_slice body, const struct making *making, struct 
     }
     making->write->event_type = gs_text_slice("state.patch");
     if (error == 0 && members[1].bytes != NULL) {
-        error = gs_http_event_type(members[1], "", &making->write->event_type, problem);
+        error = gs_event_type_read(members[1], "", &making->write->event_type, problem);
     }
     if (error == 0 && members[4].bytes != NULL) {
         change->precondition.has_version = true;
         error = gs_member_uint(members[4], "", names[4], &change->precondition.version, problem);
     }
     return error != 0 ? error
-                      : gs_http_detached(members[2], members[3], "", &making->command->arena, &making->write->detached,
-                                         problem);
+                      : gs_detached_build(members[2], members[3], "", &making->command->arena, &making->write->detached,
+                                          problem);
 }
 
-static int make_patch(struct gs_http_request *request, struct making *making, struct gs_http_fault *fault) {
+static int make_patch(struct gs_request *request, struct making *making, struct gs_fault *fault) {
     struct gs_slice body;
-    int error = gs_http_request_parse_body(request, PATCH_DEPTH_MAX, &making->command->arena, &body, fault);
+    int error = gs_request_parse_body(request, PATCH_DEPTH_MAX, &making->command->arena, &body, fault);
     if (error == 0) {
         error = read_patch(body, making, &fault->problem);
     }
     return error != 0 ? error : make_idempotency(request, making, body, fault);
 }
 
-static int make_delete(struct gs_http_request *request, struct making *making, struct gs_http_fault *fault) {
+static int make_delete(struct gs_request *request, struct making *making, struct gs_fault *fault) {
     if (request->body.length > 0) {
         return gs_problem_set(&fault->problem, GS_EINVAL, NULL, "a DELETE request must not have a body");
     }
@@ -138,20 +138,20 @@ static int make_delete(struct gs_http_request *request, struct making *making, s
 }
 
 /* Whether the client has asked for less (RFC 7240): Prefer: return=minimal. */
-static bool prefers_minimal(const struct gs_http_request *request) {
-    return gs_http_prefers(request, "return=minimal") || gs_http_prefers(request, "return=\"minimal\"");
+static bool prefers_minimal(const struct gs_request *request) {
+    return gs_request_prefers(request, "return=minimal") || gs_request_prefers(request, "return=\"minimal\"");
 }
 
 /* The state after the write; 204 if that is none. A replayed answer comes without one: then it is the state now. */
-static int answer_view(struct gs_http_request *request, const struct making *making, struct gs_http_response *response,
-                       struct gs_http_fault *fault) {
+static int answer_view(struct gs_request *request, const struct making *making, struct gs_response *response,
+                       struct gs_fault *fault) {
     const struct gs_change_result *result = &making->command->result.write.items[0].changes[0];
     const struct gs_write_change *change = making->change;
     uint8_t level = 0;
     int error = 0;
     struct gs_view *view = result->view != NULL
                                ? gs_view_retain(result->view)
-                               : gs_gateway_view_from(request->context->gateway, change->aggregate_type,
+                               : gs_gateway_view_from(request->service->gateway, change->aggregate_type,
                                                       change->aggregate_id, &request->fields, &level, &error);
     if (view == NULL) {
         return gs_fault_set(fault, error != 0 ? error : GS_ENOMEM);
@@ -161,19 +161,19 @@ static int answer_view(struct gs_http_request *request, const struct making *mak
         response->status = 204;
         return 0;
     }
-    bool created = result->created && request->method == GS_HTTP_PUT;
-    gs_http_response_view(response, created ? 201 : 200, view);
+    bool created = result->created && request->method == GS_METHOD_PUT;
+    gs_response_view(response, created ? 201 : 200, view);
     if (making->command->request.write.want_tags) {
         response->status = 204; /* with the ETag of what is there now */
-        gs_http_response_header(response, "Preference-Applied", "return=minimal");
+        gs_response_header(response, "Preference-Applied", "return=minimal");
     }
     return 0;
 }
 
-static int call(struct gs_http_request *request, const struct making *making, struct gs_http_fault *fault) {
+static int call(struct gs_request *request, const struct making *making, struct gs_fault *fault) {
     struct gs_command *command = making->command;
-    int error = gs_http_write(request, command, fault);
-    error = error == 0 ? gs_http_result_fault(request, &command->result.write.items[0], fault) : error;
+    int error = gs_request_write(request, command, fault);
+    error = error == 0 ? gs_write_result_fault(request, &command->result.write.items[0], fault) : error;
     const char *tag =
         error != 0 && command->result.write.items != NULL ? command->result.write.items[0].current_tag : NULL;
     fault->current_tag = tag != NULL ? gs_arena_copy(&request->arena, tag, strlen(tag) + 1) : NULL;
@@ -181,10 +181,10 @@ static int call(struct gs_http_request *request, const struct making *making, st
 }
 
 /* The aggregate has gone on since the client read it: the core merges what the client changed with what others did. */
-static int write_beside(struct gs_http_request *request, const struct making *making, struct gs_http_fault *fault) {
+static int write_beside(struct gs_request *request, const struct making *making, struct gs_fault *fault) {
     struct gs_write_change *change = making->change;
     struct gs_past_state state = {0};
-    struct gs_http_fault cause = {0};
+    struct gs_fault cause = {0};
     int error =
         gs_state_base_open(request, change->aggregate_type, change->aggregate_id, &making->base, &state, &cause);
     if (error == GS_ENOTFOUND) {
@@ -202,7 +202,7 @@ static int write_beside(struct gs_http_request *request, const struct making *ma
     return error;
 }
 
-static int carry_out(struct gs_http_request *request, const struct making *making, struct gs_http_fault *fault) {
+static int carry_out(struct gs_request *request, const struct making *making, struct gs_fault *fault) {
     int error = call(request, making, fault);
     const struct gs_state_base *base = &making->base;
     if (error == GS_EVERSIONCONFLICT && base->present && (base->is_tag || base->version < fault->current_version)) {
@@ -214,8 +214,8 @@ static int carry_out(struct gs_http_request *request, const struct making *makin
     return error;
 }
 
-static int answer_write(struct gs_http_request *request, const struct making *making, struct gs_http_response *response,
-                        struct gs_http_fault *fault) {
+static int answer_write(struct gs_request *request, const struct making *making, struct gs_response *response,
+                        struct gs_fault *fault) {
     struct gs_command *command = making->command;
     int error = carry_out(request, making, fault);
     if (error != 0) {
@@ -231,14 +231,14 @@ static int answer_write(struct gs_http_request *request, const struct making *ma
         error = answer_view(request, making, response, fault);
     }
     if (error == 0 && result->replayed) {
-        gs_http_response_header(response, "Idempotency-Replayed", "true");
+        gs_response_header(response, "Idempotency-Replayed", "true");
     }
     return error;
 }
 
-typedef int (*make_fn)(struct gs_http_request *request, struct making *making, struct gs_http_fault *fault);
+typedef int (*make_fn)(struct gs_request *request, struct making *making, struct gs_fault *fault);
 
-static int handle_write(struct gs_http_request *request, struct gs_http_response *response, struct gs_http_fault *fault,
+static int handle_write(struct gs_request *request, struct gs_response *response, struct gs_fault *fault,
                         make_fn make) {
     struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
     if (command == NULL) {
@@ -261,17 +261,14 @@ static int handle_write(struct gs_http_request *request, struct gs_http_response
     return error;
 }
 
-int gs_handle_put_state(struct gs_http_request *request, struct gs_http_response *response,
-                        struct gs_http_fault *fault) {
+int gs_handle_put_state(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     return handle_write(request, response, fault, make_put);
 }
 
-int gs_handle_patch_state(struct gs_http_request *request, struct gs_http_response *response,
-                          struct gs_http_fault *fault) {
+int gs_handle_patch_state(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     return handle_write(request, response, fault, make_patch);
 }
 
-int gs_handle_delete_state(struct gs_http_request *request, struct gs_http_response *response,
-                           struct gs_http_fault *fault) {
+int gs_handle_delete_state(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     return handle_write(request, response, fault, make_delete);
 }

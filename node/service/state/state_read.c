@@ -13,8 +13,8 @@
 
 enum { KEYS_MAX = 1000, BODY_DEPTH_MAX = 4 };
 
-static int read_key(const struct gs_http_request *request, struct gs_slice value, uint32_t index,
-                    struct gs_read_key *ret_key, struct gs_http_fault *fault) {
+static int read_key(const struct gs_request *request, struct gs_slice value, uint32_t index,
+                    struct gs_read_key *ret_key, struct gs_fault *fault) {
     /* The long names are those of the state document: both are taken. */
     static const char *const names[] = {"type", "id", "aggregateType", "aggregateId"};
     char prefix[GS_FIELD_SIZE];
@@ -31,19 +31,18 @@ static int read_key(const struct gs_http_request *request, struct gs_slice value
         error = gs_member_name(members[id], prefix, names[id], &ret_key->aggregate_id, problem);
     }
     if (error == 0 && !gs_principal_covers(request->principal, ret_key->aggregate_type, ret_key->aggregate_id)) {
-        error =
-            gs_problem_set(problem, GS_HTTP_EFORBIDDEN, prefix, "the token's aggregates do not include this aggregate");
+        error = gs_problem_set(problem, GS_EFORBIDDEN, prefix, "the token's aggregates do not include this aggregate");
     }
     return error;
 }
 
-static int read_keys(struct gs_http_request *request, struct gs_command *command, struct gs_http_fault *fault) {
+static int read_keys(struct gs_request *request, struct gs_command *command, struct gs_fault *fault) {
     static const char *const names[] = {"aggregates"};
     struct gs_slice value;
     struct gs_slice member;
     struct gs_reader reader;
     uint32_t count = 0;
-    int error = gs_http_request_parse_body(request, BODY_DEPTH_MAX, &command->arena, &value, fault);
+    int error = gs_request_parse_body(request, BODY_DEPTH_MAX, &command->arena, &value, fault);
     if (error == 0) {
         error = gs_members_read(value, "", names, 1, &member, &fault->problem);
     }
@@ -80,8 +79,7 @@ static void write_items(const struct gs_command *command, struct gs_buffer *out)
     gs_json_end_object(out);
 }
 
-int gs_handle_read_states(struct gs_http_request *request, struct gs_http_response *response,
-                          struct gs_http_fault *fault) {
+int gs_handle_read_states(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_command *command = gs_command_new(GS_COMMAND_READ);
     if (command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
@@ -89,8 +87,8 @@ int gs_handle_read_states(struct gs_http_request *request, struct gs_http_respon
     int error = read_keys(request, command, fault);
     command->request.read.fields = request->fields;
     if (error == 0 && command->request.read.count > 0) {
-        gs_gateway_call(request->context->gateway, command);
-        error = gs_http_command_fault(command, fault);
+        gs_gateway_call(request->service->gateway, command);
+        error = gs_command_fault(command, fault);
     }
     if (error == 0) {
         response->status = 200;

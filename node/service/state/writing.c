@@ -1,17 +1,17 @@
 #include "node/service/state/writing.h"
 
-#include "node/front/http/text.h"
 #include "node/model/render/render.h"
 #include "node/service/access/causal.h"
 #include "node/service/request/members.h"
+#include "node/service/request/text.h"
 #include "node/service/state/home.h"
 
 #include <globalstate/json.h>
 
-int gs_http_idempotency(const struct gs_http_request *request, uint32_t item, struct gs_slice value,
-                        struct gs_idempotency *ret_idempotency, struct gs_http_fault *fault) {
+int gs_request_idempotency(const struct gs_request *request, uint32_t item, struct gs_slice value,
+                           struct gs_idempotency *ret_idempotency, struct gs_fault *fault) {
     struct gs_slice key;
-    int error = gs_http_header_single(request->info, "Idempotency-Key", &key, fault);
+    int error = gs_request_header(request, "Idempotency-Key", &key, fault);
     if (error != 0 || key.bytes == NULL) {
         return error;
     }
@@ -52,7 +52,7 @@ static bool tag_names(struct gs_slice tag, const char *etag) {
            (tag.bytes[length] == '"' || tag.bytes[length] == '.');
 }
 
-void gs_http_tag_name(struct gs_slice tag, char ret_etag[GS_ETAG_SIZE]) {
+void gs_etag_name(struct gs_slice tag, char ret_etag[GS_ETAG_SIZE]) {
     size_t length = GS_ETAG_SIZE - 2;
     bool ours = tag.length > length && (tag.bytes[length] == '"' || tag.bytes[length] == '.');
     snprintf(ret_etag, GS_ETAG_SIZE, "%.*s\"", ours ? (int)length : 2, ours ? (const char *)tag.bytes : "\"?");
@@ -67,7 +67,7 @@ static bool strip_weak(struct gs_slice *tag) {
 }
 
 /* The one of several tags that the aggregate is at now, or the first. The core looks again when it writes. */
-static int choose_tag(struct gs_http_request *request, struct gs_slice list, struct gs_slice *ret_tag) {
+static int choose_tag(struct gs_request *request, struct gs_slice list, struct gs_slice *ret_tag) {
     int error = 0;
     struct gs_slice tag;
     (void)gs_slice_next(&list, ',', ret_tag);
@@ -75,11 +75,11 @@ static int choose_tag(struct gs_http_request *request, struct gs_slice list, str
         return 0;
     }
     if (gs_slice_is(request->target.segments[0], "state")) {
-        struct gs_http_fault ignored = {0}; /* the write is refused for it, unless it is a repetition */
-        (void)gs_http_await_newest(request, request->target.segments[1], request->target.segments[2], &ignored);
+        struct gs_fault ignored = {0}; /* the write is refused for it, unless it is a repetition */
+        (void)gs_request_await_newest(request, request->target.segments[1], request->target.segments[2], &ignored);
     }
     struct gs_view *view =
-        gs_gateway_view(request->context->gateway, request->target.segments[1], request->target.segments[2], &error);
+        gs_gateway_view(request->service->gateway, request->target.segments[1], request->target.segments[2], &error);
     if (view == NULL) {
         return error != 0 ? error : GS_ENOMEM;
     }
@@ -92,8 +92,8 @@ static int choose_tag(struct gs_http_request *request, struct gs_slice list, str
 
 /* A tag that cannot be ours (another length, or weak: If-Match compares strongly) never matches; the core is asked
  * nevertheless, for the current version that goes into the refusal. */
-static int read_if_match(struct gs_http_request *request, struct gs_slice list, struct gs_precondition *precondition,
-                         struct gs_http_fault *fault) {
+static int read_if_match(struct gs_request *request, struct gs_slice list, struct gs_precondition *precondition,
+                         struct gs_fault *fault) {
     if (gs_slice_is(list, "*")) {
         precondition->must_exist = true;
         return 0;
@@ -111,18 +111,18 @@ static int read_if_match(struct gs_http_request *request, struct gs_slice list, 
         return gs_fault_set(fault, error);
     }
     precondition->has_etag = true;
-    gs_http_tag_name(value, precondition->etag);
+    gs_etag_name(value, precondition->etag);
     return 0;
 }
 
-int gs_http_precondition(struct gs_http_request *request, struct gs_precondition *ret_precondition,
-                         struct gs_http_fault *fault) {
+int gs_request_precondition(struct gs_request *request, struct gs_precondition *ret_precondition,
+                            struct gs_fault *fault) {
     struct gs_precondition precondition = {0};
     struct gs_slice match = {0};
     struct gs_slice none_match = {0};
-    int error = gs_http_header_single(request->info, "If-Match", &match, fault);
+    int error = gs_request_header(request, "If-Match", &match, fault);
     if (error == 0) {
-        error = gs_http_header_single(request->info, "If-None-Match", &none_match, fault);
+        error = gs_request_header(request, "If-None-Match", &none_match, fault);
     }
     if (error == 0 && match.bytes != NULL) {
         error = read_if_match(request, match, &precondition, fault);
@@ -139,11 +139,11 @@ int gs_http_precondition(struct gs_http_request *request, struct gs_precondition
     return error;
 }
 
-bool gs_http_match(const struct gs_http_request *request, const char *etag) {
+bool gs_request_if_match(const struct gs_request *request, const char *etag) {
     bool any = false;
-    for (int i = 0; i < request->info->num_headers; i++) {
-        if (strcasecmp(request->info->http_headers[i].name, "If-Match") == 0) {
-            struct gs_slice rest = gs_text_slice(request->info->http_headers[i].value);
+    for (uint32_t i = 0; i < request->head.header_count; i++) {
+        if (strcasecmp(request->head.headers[i].name, "If-Match") == 0) {
+            struct gs_slice rest = gs_text_slice(request->head.headers[i].value);
             struct gs_slice tag;
             any = true;
             while (gs_slice_next(&rest, ',', &tag)) {
@@ -156,12 +156,12 @@ bool gs_http_match(const struct gs_http_request *request, const char *etag) {
     return !any;
 }
 
-bool gs_http_none_match(const struct gs_http_request *request, const char *etag) {
-    for (int i = 0; i < request->info->num_headers; i++) {
-        if (strcasecmp(request->info->http_headers[i].name, "If-None-Match") != 0) {
+bool gs_request_if_none_match(const struct gs_request *request, const char *etag) {
+    for (uint32_t i = 0; i < request->head.header_count; i++) {
+        if (strcasecmp(request->head.headers[i].name, "If-None-Match") != 0) {
             continue;
         }
-        struct gs_slice rest = gs_text_slice(request->info->http_headers[i].value);
+        struct gs_slice rest = gs_text_slice(request->head.headers[i].value);
         struct gs_slice tag;
         while (gs_slice_next(&rest, ',', &tag)) {
             strip_weak(&tag);
@@ -173,7 +173,7 @@ bool gs_http_none_match(const struct gs_http_request *request, const char *etag)
     return false;
 }
 
-int gs_http_event_type(struct gs_slice value, const char *prefix, struct gs_slice *ret_type,
+int gs_event_type_read(struct gs_slice value, const char *prefix, struct gs_slice *ret_type,
                        struct gs_problem *problem) {
     struct gs_slice type;
     int error = gs_member_name(value, prefix, "eventType", &type, problem);
@@ -208,8 +208,8 @@ static int detached_problem(int error, struct gs_slice data, const char *prefix,
     return gs_problem_set(problem, error, field, "%s", gs_error_message(error));
 }
 
-int gs_http_detached(struct gs_slice data, struct gs_slice metadata, const char *prefix, struct gs_arena *arena,
-                     struct gs_slice *ret_detached, struct gs_problem *problem) {
+int gs_detached_build(struct gs_slice data, struct gs_slice metadata, const char *prefix, struct gs_arena *arena,
+                      struct gs_slice *ret_detached, struct gs_problem *problem) {
     if (data.bytes == NULL && metadata.bytes == NULL) {
         *ret_detached = (struct gs_slice){0};
         return 0;
@@ -247,23 +247,10 @@ int gs_http_detached(struct gs_slice data, struct gs_slice metadata, const char 
     return error == 0 ? 0 : detached_problem(error, data, prefix, problem);
 }
 
-int gs_http_command_fault(const struct gs_command *command, struct gs_http_fault *fault) {
-    if (command->error == 0) {
-        return 0;
-    }
-    gs_fault_set(fault, command->error);
-    if (command->problem.code == command->error) {
-        fault->problem = command->problem;
-    }
-    fault->has_stored = command->error == GS_ENOTSTORED;
-    fault->stored_count = command->kind == GS_COMMAND_WRITE ? command->result.write.stored_count : 0;
-    return command->error;
-}
-
 /* How many regions are to have the write on disk. */
-static int read_stored_in(const struct gs_http_request *request, uint32_t *ret_regions, struct gs_http_fault *fault) {
+static int read_stored_in(const struct gs_request *request, uint32_t *ret_regions, struct gs_fault *fault) {
     struct gs_slice text = {0};
-    int error = gs_http_header_single(request->info, "Stored-In", &text, fault);
+    int error = gs_request_header(request, "Stored-In", &text, fault);
     uint32_t regions = 0;
     bool valid = text.length >= 1 && text.length <= 3;
     for (size_t i = 0; i < text.length && valid; i++) {
@@ -277,29 +264,29 @@ static int read_stored_in(const struct gs_http_request *request, uint32_t *ret_r
     return gs_problem_set(&fault->problem, GS_EINVAL, "Stored-In", "must be a positive number of regions");
 }
 
-int gs_http_write(struct gs_http_request *request, struct gs_command *command, struct gs_http_fault *fault) {
-    int error = gs_http_wait_ms(request, "Wait", &command->wait_ms, fault);
+int gs_request_write(struct gs_request *request, struct gs_command *command, struct gs_fault *fault) {
+    int error = gs_request_wait_ms(request, "Wait", &command->wait_ms, fault);
     error = error != 0 ? error : read_stored_in(request, &command->request.write.stored_in, fault);
     if (error != 0) {
         return error;
     }
-    command->waits_max = request->context->waits_max;
-    gs_gateway_call(request->context->gateway, command);
-    gs_http_name_homes(request, command);
+    command->waits_max = request->service->waits_max;
+    gs_gateway_call(request->service->gateway, command);
+    gs_request_name_homes(request, command);
     request->leaves_no_trace = command->error == 0 && command->request.write.count > 0;
     for (uint32_t i = 0; i < command->request.write.count && request->leaves_no_trace; i++) {
         request->leaves_no_trace = command->result.write.items[i].is_volatile;
     }
-    return gs_http_command_fault(command, fault);
+    return gs_command_fault(command, fault);
 }
 
-int gs_http_hand_on(struct gs_http_request *request, struct gs_command *command, struct gs_http_response *response,
-                    struct gs_http_fault *fault) {
+int gs_request_forward(struct gs_request *request, struct gs_command *command, struct gs_response *response,
+                       struct gs_fault *fault) {
     if (command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
-    gs_gateway_call(request->context->gateway, command);
-    int error = gs_http_command_fault(command, fault);
+    gs_gateway_call(request->service->gateway, command);
+    int error = gs_command_fault(command, fault);
     if (error == 0) {
         response->status = 200;
         gs_render_result(command, &response->body);
@@ -308,8 +295,7 @@ int gs_http_hand_on(struct gs_http_request *request, struct gs_command *command,
     return error;
 }
 
-int gs_http_result_fault(struct gs_http_request *request, const struct gs_write_result *result,
-                         struct gs_http_fault *fault) {
+int gs_write_result_fault(struct gs_request *request, const struct gs_write_result *result, struct gs_fault *fault) {
     if (result->error == 0) {
         return 0;
     }

@@ -1,10 +1,10 @@
 /* Named subscriptions (node/service/subscriptions/queues.h). */
 #include "node/service/subscriptions/queues.h"
 
-#include "node/front/http/context.h"
-#include "node/front/http/event_stream.h"
-#include "node/service/access/session.h"
+#include "node/service/access/caller.h"
+#include "node/service/context.h"
 #include "node/service/handlers.h"
+#include "node/service/request/event_stream.h"
 #include "node/service/request/members.h"
 
 #include <string.h>
@@ -12,14 +12,14 @@
 enum { BODY_DEPTH_MAX = 4 };
 
 /* What is common to all; the name in the address is checked. */
-static int begin(struct gs_http_request *request, struct gs_http_response *response, struct gs_http_fault *fault,
+static int begin(struct gs_request *request, struct gs_response *response, struct gs_fault *fault,
                  struct gs_queue_call *ret_call) {
     struct gs_slice name = request->target.segments[1];
     if (!gs_id_valid(name)) {
         return gs_problem_set(&fault->problem, GS_EINVAL, "subscription",
                               "must be 1 to 128 of the characters A-Z a-z 0-9 _ . : -");
     }
-    *ret_call = (struct gs_queue_call){.queues = request->context->queues,
+    *ret_call = (struct gs_queue_call){.queues = request->service->queues,
                                        .name = name,
                                        .who = request->principal,
                                        .out = &response->body,
@@ -27,30 +27,28 @@ static int begin(struct gs_http_request *request, struct gs_http_response *respo
     return 0;
 }
 
-static int end(const struct gs_queue_call *call, int error, struct gs_http_response *response,
-               struct gs_http_fault *fault) {
+static int end(const struct gs_queue_call *call, int error, struct gs_response *response, struct gs_fault *fault) {
     response->status = error == 0 && response->status == 0 ? 200 : response->status;
     if (call->forbidden) {
-        return gs_problem_set(&fault->problem, GS_HTTP_EFORBIDDEN, "subscription",
+        return gs_problem_set(&fault->problem, GS_EFORBIDDEN, "subscription",
                               "the token is not allowed to read all the events that this subscription covers");
     }
     return error == 0 || fault->problem.code == error ? error : gs_fault_set(fault, error);
 }
 
-static int read_body(struct gs_http_request *request, const char *const *names, uint32_t count, struct gs_slice *values,
-                     struct gs_http_fault *fault) {
+static int read_body(struct gs_request *request, const char *const *names, uint32_t count, struct gs_slice *values,
+                     struct gs_fault *fault) {
     struct gs_slice body = {0};
-    int error = gs_http_request_parse_body(request, BODY_DEPTH_MAX, &request->arena, &body, fault);
+    int error = gs_request_parse_body(request, BODY_DEPTH_MAX, &request->arena, &body, fault);
     return error != 0 ? error : gs_members_read(body, "", names, count, values, &fault->problem);
 }
 
-int gs_handle_put_subscription(struct gs_http_request *request, struct gs_http_response *response,
-                               struct gs_http_fault *fault) {
+int gs_handle_put_subscription(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_queue_call call;
     struct gs_slice document = {0};
     bool created = false;
     int error = begin(request, response, fault, &call);
-    error = error != 0 ? error : gs_http_request_parse_body(request, BODY_DEPTH_MAX, &request->arena, &document, fault);
+    error = error != 0 ? error : gs_request_parse_body(request, BODY_DEPTH_MAX, &request->arena, &document, fault);
     if (error != 0) {
         return error;
     }
@@ -59,24 +57,21 @@ int gs_handle_put_subscription(struct gs_http_request *request, struct gs_http_r
     return end(&call, error, response, fault);
 }
 
-int gs_handle_get_subscription(struct gs_http_request *request, struct gs_http_response *response,
-                               struct gs_http_fault *fault) {
+int gs_handle_get_subscription(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_queue_call call;
     int error = begin(request, response, fault, &call);
     return error != 0 ? error : end(&call, gs_queues_show(&call), response, fault);
 }
 
-int gs_handle_delete_subscription(struct gs_http_request *request, struct gs_http_response *response,
-                                  struct gs_http_fault *fault) {
+int gs_handle_delete_subscription(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_queue_call call;
     int error = begin(request, response, fault, &call);
     response->status = 204;
     return error != 0 ? error : end(&call, gs_queues_remove(&call), response, fault);
 }
 
-int gs_handle_list_subscriptions(struct gs_http_request *request, struct gs_http_response *response,
-                                 struct gs_http_fault *fault) {
-    struct gs_queue_call call = {.queues = request->context->queues,
+int gs_handle_list_subscriptions(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct gs_queue_call call = {.queues = request->service->queues,
                                  .who = request->principal,
                                  .out = &response->body,
                                  .problem = &fault->problem};
@@ -85,7 +80,7 @@ int gs_handle_list_subscriptions(struct gs_http_request *request, struct gs_http
 
 /* An optional number; more than `max` is an error where `cuts` is false, and `max` else. */
 static int read_number(struct gs_slice value, const char *name, uint64_t min, uint64_t max, bool cuts,
-                       uint32_t *ret_number, struct gs_http_fault *fault) {
+                       uint32_t *ret_number, struct gs_fault *fault) {
     uint64_t number = 0;
     if (value.bytes == NULL) {
         return 0;
@@ -103,17 +98,16 @@ static int read_number(struct gs_slice value, const char *name, uint64_t min, ui
 
 /* The token may end while a worker waits. */
 static int check_token(void *context) {
-    struct gs_http_request *request = context;
-    return request->context->auth_off || gs_http_session_still_good(request) ? 0 : GS_HTTP_ETOKEN;
+    struct gs_request *request = context;
+    return request->service->auth_off || gs_request_is_authorized(request) ? 0 : GS_ETOKEN;
 }
 
-int gs_handle_take_events(struct gs_http_request *request, struct gs_http_response *response,
-                          struct gs_http_fault *fault) {
+int gs_handle_take_events(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     static const char *const names[] = {"limit", "waitMs"};
     struct gs_slice values[2] = {{0}};
     struct gs_queue_call call;
     struct gs_queue_take take = {.limit = GS_QUEUE_TAKE_DEFAULT,
-                                 .waits_max = request->context->waits_max,
+                                 .waits_max = request->service->waits_max,
                                  .check = check_token,
                                  .context = request};
     int error = begin(request, response, fault, &call);
@@ -124,18 +118,17 @@ int gs_handle_take_events(struct gs_http_request *request, struct gs_http_respon
         return error;
     }
     /* All who wait for events share a quarter of the threads: others wait for regions, and some have to be left. */
-    struct gs_http_fault ignored = {0};
-    bool waits = take.wait_ms > 0 && gs_http_follower_enter(request, &ignored) == 0;
+    struct gs_fault ignored = {0};
+    bool waits = take.wait_ms > 0 && gs_follower_enter(request, &ignored) == 0;
     take.wait_ms = waits ? take.wait_ms : 0;
     error = gs_queues_take(&call, &take);
     if (waits) {
-        gs_http_follower_leave(request);
+        gs_follower_leave(request);
     }
     return end(&call, error, response, fault);
 }
 
-int gs_handle_finish_events(struct gs_http_request *request, struct gs_http_response *response,
-                            struct gs_http_fault *fault) {
+int gs_handle_finish_events(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     static const char *const names[] = {"lease", "failed"};
     struct gs_slice values[2] = {{0}};
     struct gs_slice lease = {0};
@@ -147,15 +140,13 @@ int gs_handle_finish_events(struct gs_http_request *request, struct gs_http_resp
     return error != 0 ? error : end(&call, gs_queues_done(&call, lease, values[1]), response, fault);
 }
 
-int gs_handle_list_parked_events(struct gs_http_request *request, struct gs_http_response *response,
-                                 struct gs_http_fault *fault) {
+int gs_handle_list_parked_events(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_queue_call call;
     int error = begin(request, response, fault, &call);
     return error != 0 ? error : end(&call, gs_queues_show_parked(&call), response, fault);
 }
 
-int gs_handle_retry_parked_events(struct gs_http_request *request, struct gs_http_response *response,
-                                  struct gs_http_fault *fault) {
+int gs_handle_retry_parked_events(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     static const char *const names[] = {"events"};
     struct gs_slice values[1] = {{0}};
     struct gs_queue_call call;

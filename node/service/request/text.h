@@ -1,6 +1,6 @@
 /* Small questions about bytes, for this folder. */
-#ifndef GS_NODE_HTTP_TEXT_H
-#define GS_NODE_HTTP_TEXT_H
+#ifndef GS_NODE_SERVICE_TEXT_H
+#define GS_NODE_SERVICE_TEXT_H
 
 #include <globalstate/memory.h>
 

@@ -1,7 +1,7 @@
-#include "node/front/http/target.h"
+#include "node/service/request/target.h"
 
 #include "node/core/write/dot_names.h"
-#include "node/front/http/text.h"
+#include "node/service/request/text.h"
 
 static int hex_digit(uint8_t c) {
     if (c >= '0' && c <= '9') {
@@ -15,7 +15,7 @@ static int hex_digit(uint8_t c) {
 
 /* `plus`: what a "+" stands for. A NUL follows what is decoded: regexec reads up to one, whatever length it has. */
 static int decode(struct gs_slice text, uint8_t plus, struct gs_arena *arena, struct gs_slice *ret_decoded,
-                  struct gs_http_fault *fault) {
+                  struct gs_fault *fault) {
     uint8_t *bytes = gs_arena_alloc(arena, text.length + 1);
     if (bytes == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
@@ -28,7 +28,7 @@ static int decode(struct gs_slice text, uint8_t plus, struct gs_arena *arena, st
             int high = room ? hex_digit(text.bytes[i + 1]) : -1;
             int low = room ? hex_digit(text.bytes[i + 2]) : -1;
             if (high < 0 || low < 0) {
-                return gs_problem_set(&fault->problem, GS_HTTP_EREQUEST, NULL,
+                return gs_problem_set(&fault->problem, GS_EREQUEST, NULL,
                                       "the URL has a \"%%\" that is not followed by two hexadecimal digits");
             }
             c = (uint8_t)(high << 4 | low);
@@ -36,11 +36,11 @@ static int decode(struct gs_slice text, uint8_t plus, struct gs_arena *arena, st
         } else if (c == '+') {
             c = plus;
         } else if (c <= ' ' || c >= 0x7f) {
-            return gs_problem_set(&fault->problem, GS_HTTP_EREQUEST, NULL,
+            return gs_problem_set(&fault->problem, GS_EREQUEST, NULL,
                                   "the URL has a byte that must be percent-encoded");
         }
         if (c == '\0') {
-            return gs_problem_set(&fault->problem, GS_HTTP_EREQUEST, NULL, "the URL has a NUL byte");
+            return gs_problem_set(&fault->problem, GS_EREQUEST, NULL, "the URL has a NUL byte");
         }
         bytes[length++] = c;
     }
@@ -49,12 +49,11 @@ static int decode(struct gs_slice text, uint8_t plus, struct gs_arena *arena, st
     return 0;
 }
 
-static int parse_path(const char *path, struct gs_arena *arena, struct gs_http_target *target,
-                      struct gs_http_fault *fault) {
+static int parse_path(const char *path, struct gs_arena *arena, struct gs_target *target, struct gs_fault *fault) {
     const char *at = path + 1;
     while (true) {
-        if (target->segment_count == GS_HTTP_SEGMENTS_MAX) {
-            return gs_fault_set(fault, GS_HTTP_EROUTE);
+        if (target->segment_count == GS_SEGMENTS_MAX) {
+            return gs_fault_set(fault, GS_EROUTE);
         }
         struct gs_slice *segment = &target->segments[target->segment_count++];
         size_t length = strcspn(at, "/");
@@ -66,7 +65,7 @@ static int parse_path(const char *path, struct gs_arena *arena, struct gs_http_t
         bool is_encoded_subject =
             target->segment_count == 2 && gs_slice_is(target->segments[0], "subjects") && length > segment->length;
         if (gs_is_dot_name(*segment) && !is_encoded_subject) {
-            return gs_problem_set(&fault->problem, GS_HTTP_EREQUEST, NULL,
+            return gs_problem_set(&fault->problem, GS_EREQUEST, NULL,
                                   "the path segments \".\" and \"..\" are not allowed");
         }
         if (at[length] == '\0') {
@@ -76,17 +75,17 @@ static int parse_path(const char *path, struct gs_arena *arena, struct gs_http_t
     }
 }
 
-static int add_parameter(struct gs_slice text, struct gs_arena *arena, struct gs_http_target *target,
-                         struct gs_http_fault *fault) {
-    if (target->parameter_count == GS_HTTP_PARAMETERS_MAX) {
-        return gs_problem_set(&fault->problem, GS_HTTP_EREQUEST, NULL, "the URL has more than %d query parameters",
-                              GS_HTTP_PARAMETERS_MAX);
+static int add_parameter(struct gs_slice text, struct gs_arena *arena, struct gs_target *target,
+                         struct gs_fault *fault) {
+    if (target->parameter_count == GS_PARAMETERS_MAX) {
+        return gs_problem_set(&fault->problem, GS_EREQUEST, NULL, "the URL has more than %d query parameters",
+                              GS_PARAMETERS_MAX);
     }
     const uint8_t *equals = text.length == 0 ? NULL : memchr(text.bytes, '=', text.length);
     size_t name_length = equals == NULL ? text.length : (size_t)(equals - text.bytes);
     struct gs_slice value =
         equals == NULL ? (struct gs_slice){text.bytes, 0} : gs_slice_make(equals + 1, text.length - name_length - 1);
-    struct gs_http_parameter parameter = {0};
+    struct gs_parameter parameter = {0};
     int error = decode(gs_slice_make(text.bytes, name_length), ' ', arena, &parameter.name, fault);
     if (error == 0) {
         error = decode(value, ' ', arena, &parameter.value, fault);
@@ -97,9 +96,9 @@ static int add_parameter(struct gs_slice text, struct gs_arena *arena, struct gs
     return error;
 }
 
-int gs_http_target_parse(const char *path, const char *query, struct gs_arena *arena, struct gs_http_target *ret_target,
-                         struct gs_http_fault *fault) {
-    struct gs_http_target target = {0};
+int gs_target_parse(const char *path, const char *query, struct gs_arena *arena, struct gs_target *ret_target,
+                    struct gs_fault *fault) {
+    struct gs_target target = {0};
     int error = parse_path(path, arena, &target, fault);
     const char *at = query;
     while (error == 0 && at != NULL && *at != '\0') {
@@ -115,7 +114,7 @@ int gs_http_target_parse(const char *path, const char *query, struct gs_arena *a
     return error;
 }
 
-struct gs_slice gs_http_target_parameter(const struct gs_http_target *target, const char *name) {
+struct gs_slice gs_target_parameter(const struct gs_target *target, const char *name) {
     for (uint32_t i = 0; i < target->parameter_count; i++) {
         if (gs_slice_is(target->parameters[i].name, name)) {
             return target->parameters[i].value;

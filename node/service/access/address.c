@@ -1,15 +1,15 @@
-#include "node/front/http/address.h"
+#include "node/service/access/address.h"
 
 #include <arpa/inet.h>
 #include <string.h>
 
-struct in6_addr gs_http_client_from_ipv4(struct in_addr address) {
+struct in6_addr gs_client_address_from_ipv4(struct in_addr address) {
     struct in6_addr client = {.s6_addr = {[10] = 0xff, [11] = 0xff}};
     memcpy(client.s6_addr + 12, &address, sizeof address);
     return client;
 }
 
-bool gs_http_client_parse(const char *text, size_t length, struct in6_addr *ret_client) {
+bool gs_client_address_parse(const char *text, size_t length, struct in6_addr *ret_client) {
     char copy[INET6_ADDRSTRLEN + 8]; /* with brackets and a port */
     if (length >= sizeof copy) {
         return false;
@@ -26,7 +26,7 @@ bool gs_http_client_parse(const char *text, size_t length, struct in6_addr *ret_
     }
     struct in_addr ipv4;
     if (inet_pton(AF_INET, host, &ipv4) == 1) {
-        *ret_client = gs_http_client_from_ipv4(ipv4);
+        *ret_client = gs_client_address_from_ipv4(ipv4);
         return true;
     }
     struct in6_addr ipv6;
@@ -37,7 +37,7 @@ bool gs_http_client_parse(const char *text, size_t length, struct in6_addr *ret_
     return true;
 }
 
-void gs_http_client_text(const struct in6_addr *client, char ret_text[INET6_ADDRSTRLEN]) {
+void gs_client_address_text(const struct in6_addr *client, char ret_text[INET6_ADDRSTRLEN]) {
     bool ipv4 = IN6_IS_ADDR_V4MAPPED(client) || IN6_IS_ADDR_UNSPECIFIED(client);
     const void *address = ipv4 ? client->s6_addr + 12 : client->s6_addr;
     if (inet_ntop(ipv4 ? AF_INET : AF_INET6, address, ret_text, INET6_ADDRSTRLEN) == NULL) {

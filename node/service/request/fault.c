@@ -1,4 +1,4 @@
-#include "node/front/http/fault.h"
+#include "node/service/request/fault.h"
 
 static int library_status(int code) {
     switch (code) {
@@ -58,7 +58,7 @@ struct gs_fault_info gs_fault_info(int code) {
 #define FAULT_CASE(id, value, status, name, message) \
     case id:                                         \
         return (struct gs_fault_info){status, name, message};
-        GS_HTTP_FAULT_TABLE(FAULT_CASE)
+        GS_FAULT_TABLE(FAULT_CASE)
 #undef FAULT_CASE
     case GS_EBUSY: /* the core says so while it waits to hear from its peers */
         return (struct gs_fault_info){503, "starting", "the node is starting and does not accept writes yet"};
@@ -69,7 +69,7 @@ struct gs_fault_info gs_fault_info(int code) {
     }
 }
 
-int gs_fault_set(struct gs_http_fault *fault, int code) {
+int gs_fault_set(struct gs_fault *fault, int code) {
     fault->problem = (struct gs_problem){.code = code};
     return code;
 }

@@ -1,10 +1,10 @@
-#include "node/front/http/access_log.h"
+#include "node/service/access/access_log.h"
 
 #include "node/base/clock.h"
-#include "node/front/http/address.h"
-#include "node/front/http/request.h"
-#include "node/front/http/text.h"
 #include "node/runtime/logging/log.h"
+#include "node/service/access/address.h"
+#include "node/service/context.h"
+#include "node/service/request/text.h"
 
 #include <globalstate/json_document.h>
 
@@ -30,9 +30,8 @@ static bool has_room(struct gs_access_log *log, int status, int64_t second) {
 }
 
 /* The path as it came, cut, with anything but printable ASCII replaced: it has not been checked yet, perhaps. */
-static void write_path(const struct mg_request_info *info, struct gs_buffer *out) {
+static void write_path(const char *raw, struct gs_buffer *out) {
     char path[PATH_MAX_SHOWN];
-    const char *raw = info->local_uri_raw != NULL ? info->local_uri_raw : "";
     size_t length = 0;
     for (; raw[length] != '\0' && length < sizeof path; length++) {
         path[length] = raw[length] >= ' ' && raw[length] < 0x7f ? raw[length] : '?';
@@ -40,16 +39,16 @@ static void write_path(const struct mg_request_info *info, struct gs_buffer *out
     gs_json_slice(out, "path", gs_slice_make(path, length));
 }
 
-static void write_line(const struct gs_http_request *request, int status, const char *code, uint64_t duration_us,
+static void write_line(const struct gs_request *request, int status, const char *code, uint64_t duration_us,
                        uint64_t omitted, struct gs_buffer *out) {
     gs_log_begin(status >= 500 ? GS_LOG_ERROR : status >= 400 ? GS_LOG_WARNING : GS_LOG_INFO, "request", out);
     gs_json_text(out, "requestId", request->id);
-    if (request->info != NULL) {
+    if (request->head.method != NULL) {
         char client[INET6_ADDRSTRLEN];
-        gs_http_client_text(&request->client, client);
-        const char *method = request->info->request_method;
+        gs_client_address_text(&request->client, client);
+        const char *method = request->head.method;
         gs_json_slice(out, "method", gs_slice_make(method, strnlen(method, 16)));
-        write_path(request->info, out);
+        write_path(request->head.path != NULL ? request->head.path : "", out);
         gs_json_text(out, "client", client);
     }
     gs_json_int(out, "status", status);
@@ -66,7 +65,7 @@ static void write_line(const struct gs_http_request *request, int status, const 
     gs_json_end_object(out);
 }
 
-void gs_access_log_write(struct gs_access_log *log, const struct gs_http_request *request, int status, const char *code,
+void gs_access_log_write(struct gs_access_log *log, const struct gs_request *request, int status, const char *code,
                          uint64_t duration_us) {
     if (!is_wanted(log, status) || !has_room(log, status, (int64_t)(gs_mono_ms() / 1000))) {
         return;

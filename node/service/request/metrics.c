@@ -1,4 +1,4 @@
-#include "node/front/http/metrics.h"
+#include "node/service/request/metrics.h"
 
 #include "node/service/route.h"
 
@@ -9,13 +9,13 @@ enum { LABELS_SIZE = 256 };
 
 static size_t place_of(int status) {
     size_t place = 0;
-    while (place < gs_http_code_count && gs_http_codes[place] != status) {
+    while (place < gs_status_code_count && gs_status_codes[place] != status) {
         place++;
     }
-    return place < gs_http_code_count ? place : GS_METRIC_CODES;
+    return place < gs_status_code_count ? place : GS_METRIC_CODES;
 }
 
-void gs_metrics_count(struct gs_http_metrics *metrics, size_t route, int status, uint64_t duration_us) {
+void gs_metrics_count(struct gs_request_metrics *metrics, size_t route, int status, uint64_t duration_us) {
     struct gs_route_metrics *one = &metrics->routes[route < GS_METRIC_ROUTES ? route : GS_METRIC_ROUTES];
     int class = status / 100 - 2;
     class = class < 0 ? 0 : class >= GS_METRIC_CLASSES ? GS_METRIC_CLASSES - 1 : class;
@@ -41,16 +41,16 @@ static uint64_t answers_of(const struct gs_route_metrics *one) {
 static const char *method_of(size_t index) {
     static const char *const names[] = {"GET", "HEAD", "POST", "PUT", "PATCH", "DELETE"};
     size_t method = 0;
-    while (index < gs_http_route_count && (gs_http_routes[index].methods >> method & 1) == 0) {
+    while (index < gs_route_count && (gs_routes[index].methods >> method & 1) == 0) {
         method++;
     }
-    return index < gs_http_route_count ? names[method] : "";
+    return index < gs_route_count ? names[method] : "";
 }
 
-static void write_answers(const struct gs_http_metrics *metrics, struct gs_buffer *out) {
+static void write_answers(const struct gs_request_metrics *metrics, struct gs_buffer *out) {
     gs_metric_write_head(out, "gs_http_requests_total", "counter", "HTTP requests completed (GET includes HEAD).");
     for (size_t i = 0; i <= GS_METRIC_ROUTES; i++) {
-        const char *path = i < gs_http_route_count ? gs_http_routes[i].path : "none";
+        const char *path = i < gs_route_count ? gs_routes[i].path : "none";
         for (int class = 0; class < GS_METRIC_CLASSES && answers_of(&metrics->routes[i]) > 0; class ++) {
             gs_buffer_printf(out, "gs_http_requests_total{route=\"%s\",method=\"%s\",status=\"%dxx\"} %" PRIu64 "\n",
                              path, method_of(i), class + 2, read_count(&metrics->routes[i].answers[class]));
@@ -58,17 +58,17 @@ static void write_answers(const struct gs_http_metrics *metrics, struct gs_buffe
     }
 }
 
-static void write_times(const struct gs_http_metrics *metrics, struct gs_buffer *out) {
+static void write_times(const struct gs_request_metrics *metrics, struct gs_buffer *out) {
     gs_metric_write_head(
         out, "gs_http_request_seconds", "histogram",
         "Time from receiving the request headers to sending the end of the response (GET includes HEAD).");
     for (size_t i = 0; i <= GS_METRIC_ROUTES; i++) {
-        const char *path = i < gs_http_route_count ? gs_http_routes[i].path : "none";
+        const char *path = i < gs_route_count ? gs_routes[i].path : "none";
         for (size_t k = 0; k <= GS_METRIC_CODES; k++) {
             struct gs_duration_counts took = gs_durations_read(&metrics->routes[i].took[k]);
             char labels[LABELS_SIZE], code[8] = "other";
-            if (k < gs_http_code_count) {
-                snprintf(code, sizeof code, "%u", gs_http_codes[k]);
+            if (k < gs_status_code_count) {
+                snprintf(code, sizeof code, "%u", gs_status_codes[k]);
             }
             if (took.all > 0) {
                 snprintf(labels, sizeof labels, "route=\"%s\",method=\"%s\",code=\"%s\"", path, method_of(i), code);
@@ -103,7 +103,7 @@ void gs_metric_write_durations(struct gs_buffer *out, const char *name, const ch
     gs_buffer_printf(out, "%s_count%s%s%s %" PRIu64 "\n", name, open, labels, close, durations->all);
 }
 
-void gs_metrics_write(const struct gs_http_metrics *metrics, struct gs_buffer *out) {
+void gs_metrics_write(const struct gs_request_metrics *metrics, struct gs_buffer *out) {
     write_answers(metrics, out);
     write_times(metrics, out);
     gs_metric_write(out, "gs_http_requests_under_way", "gauge", "HTTP requests in progress.",

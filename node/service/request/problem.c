@@ -1,5 +1,7 @@
-#include "node/front/http/problem.h"
+#include "node/service/request/problem.h"
+
 #include "node/model/render/render.h"
+#include "node/service/context.h"
 
 #include <globalstate/json_document.h>
 
@@ -46,7 +48,7 @@ static void write_home(const struct gs_home_shown *home, struct gs_buffer *out) 
     gs_json_end_object(out);
 }
 
-static void write_oldest(const struct gs_http_oldest *oldest, struct gs_buffer *out) {
+static void write_oldest(const struct gs_oldest *oldest, struct gs_buffer *out) {
     gs_json_object(out, "oldest");
     if (oldest->version > 0) {
         gs_json_uint(out, "version", oldest->version);
@@ -57,7 +59,7 @@ static void write_oldest(const struct gs_http_oldest *oldest, struct gs_buffer *
     gs_json_end_object(out);
 }
 
-void gs_http_problem_write(const struct gs_http_fault *fault, const char *request_id, struct gs_buffer *out) {
+void gs_fault_write(const struct gs_fault *fault, const char *request_id, struct gs_buffer *out) {
     const struct gs_problem *problem = &fault->problem;
     struct gs_fault_info info = gs_fault_info(problem->code);
     const char *detail = problem->detail[0] != '\0' ? problem->detail : info.title;
@@ -104,28 +106,24 @@ void gs_http_problem_write(const struct gs_http_fault *fault, const char *reques
     gs_json_end_object(out);
 }
 
-void gs_http_problem_answer(const struct gs_http_request *request, const struct gs_http_fault *fault, const char *allow,
-                            struct gs_http_response *response) {
-    struct gs_history_pool *history = gs_gateway_history(request->context->gateway);
+void gs_fault_respond(const struct gs_request *request, const struct gs_fault *fault, struct gs_response *response) {
+    struct gs_history_pool *history = gs_gateway_history(request->service->gateway);
     if (fault->problem.code == GS_ECORRUPT && history != NULL) {
         gs_history_pool_note_damage(history); /* whoever runs this region hears of it, too */
     }
-    gs_http_response_close(response);
+    gs_response_close(response);
     response->status = gs_fault_info(fault->problem.code).status;
     response->content_type = "application/problem+json";
     if (response->status == 503 || response->status == 429) {
         char seconds[12];
         snprintf(seconds, sizeof seconds, "%u", fault->retry_s != 0 ? (unsigned)fault->retry_s : GS_RETRY_AFTER_S);
-        gs_http_response_header(response, "Retry-After", seconds);
+        gs_response_header(response, "Retry-After", seconds);
     } else if (response->status == 401) {
-        bool sent = request->info != NULL && mg_get_header(request->connection, "Authorization") != NULL;
-        gs_http_response_header(response, "WWW-Authenticate", sent ? "Bearer error=\"invalid_token\"" : "Bearer");
+        bool sent = gs_request_find_header(request, "Authorization") != NULL;
+        gs_response_header(response, "WWW-Authenticate", sent ? "Bearer error=\"invalid_token\"" : "Bearer");
     }
     if (fault->current_tag != NULL) {
-        gs_http_response_header(response, "ETag", fault->current_tag);
+        gs_response_header(response, "ETag", fault->current_tag);
     }
-    if (allow != NULL) {
-        gs_http_response_header(response, "Allow", allow);
-    }
-    gs_http_problem_write(fault, request->id, &response->body);
+    gs_fault_write(fault, request->id, &response->body);
 }

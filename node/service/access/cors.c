@@ -1,6 +1,7 @@
-#include "node/front/http/cors.h"
+#include "node/service/access/cors.h"
 
-#include "node/front/http/text.h"
+#include "node/service/context.h"
+#include "node/service/request/text.h"
 
 #include <stdio.h>
 
@@ -41,12 +42,11 @@ int gs_cors_parse(const char *text, struct gs_cors *ret_cors, struct gs_problem 
 }
 
 /* The configured origin that the request comes from, or NULL. */
-static const char *origin_of(const struct gs_http_request *request) {
-    const struct gs_cors *cors = request->context->cors;
+static const char *origin_of(const struct gs_request *request) {
+    const struct gs_cors *cors = &request->service->cors;
     struct gs_slice value = {0};
-    struct gs_http_fault ignored = {0};
-    if (cors->count == 0 || request->info == NULL ||
-        gs_http_header_single(request->info, "Origin", &value, &ignored) != 0 || value.bytes == NULL) {
+    struct gs_fault ignored = {0};
+    if (cors->count == 0 || gs_request_header(request, "Origin", &value, &ignored) != 0 || value.bytes == NULL) {
         return NULL;
     }
     for (uint32_t i = 0; i < cors->count; i++) {
@@ -57,8 +57,8 @@ static const char *origin_of(const struct gs_http_request *request) {
     return NULL;
 }
 
-void gs_cors_write(const struct gs_http_request *request, struct gs_buffer *headers) {
-    if (request->context->cors->count == 0) {
+void gs_cors_write(const struct gs_request *request, struct gs_buffer *headers) {
+    if (request->service->cors.count == 0) {
         return;
     }
     gs_buffer_text(headers, "Vary: Origin\r\n");
@@ -72,19 +72,18 @@ void gs_cors_write(const struct gs_http_request *request, struct gs_buffer *head
     }
 }
 
-bool gs_cors_preflight(const struct gs_http_request *request, const char *methods, struct gs_http_response *response) {
+bool gs_cors_preflight(const struct gs_request *request, const char *methods, struct gs_response *response) {
     struct gs_slice wanted = {0};
-    struct gs_http_fault ignored = {0};
-    if (strcmp(request->info->request_method, "OPTIONS") != 0 || origin_of(request) == NULL ||
-        gs_http_header_single(request->info, "Access-Control-Request-Method", &wanted, &ignored) != 0 ||
-        wanted.bytes == NULL) {
+    struct gs_fault ignored = {0};
+    if (strcmp(request->head.method, "OPTIONS") != 0 || origin_of(request) == NULL ||
+        gs_request_header(request, "Access-Control-Request-Method", &wanted, &ignored) != 0 || wanted.bytes == NULL) {
         return false;
     }
     response->status = 204;
-    gs_http_response_header(response, "Access-Control-Allow-Methods", methods);
-    gs_http_response_header(response, "Access-Control-Allow-Headers",
-                            "Authorization, Content-Type, If-Match, If-None-Match, Idempotency-Key, Base-Version, "
-                            "Causal-Token, Causal-Wait, Wait, Stored-In, Prefer, X-Request-Id, Audit-Reason");
-    gs_http_response_header(response, "Access-Control-Max-Age", "600");
+    gs_response_header(response, "Access-Control-Allow-Methods", methods);
+    gs_response_header(response, "Access-Control-Allow-Headers",
+                       "Authorization, Content-Type, If-Match, If-None-Match, Idempotency-Key, Base-Version, "
+                       "Causal-Token, Causal-Wait, Wait, Stored-In, Prefer, X-Request-Id, Audit-Reason");
+    gs_response_header(response, "Access-Control-Max-Age", "600");
     return true;
 }

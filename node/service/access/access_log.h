@@ -6,8 +6,8 @@
  * Never the token, the query or the body. At most GS_ACCESS_LOG_RATE lines a second, of them a few of requests that
  * were refused for want of time (503): there are most of those when there is least of it. What is left out is counted
  * in the next line's "omitted". */
-#ifndef GS_NODE_HTTP_ACCESS_LOG_H
-#define GS_NODE_HTTP_ACCESS_LOG_H
+#ifndef GS_NODE_SERVICE_ACCESS_LOG_H
+#define GS_NODE_SERVICE_ACCESS_LOG_H
 
 #include <globalstate/memory.h>
 
@@ -31,10 +31,10 @@ struct gs_access_log {
     atomic_ullong omitted;
 };
 
-struct gs_http_request;
+struct gs_request;
 
 /* `code` is that of the problem document, or NULL. */
-void gs_access_log_write(struct gs_access_log *log, const struct gs_http_request *request, int status, const char *code,
+void gs_access_log_write(struct gs_access_log *log, const struct gs_request *request, int status, const char *code,
                          uint64_t duration_us);
 
 #endif

@@ -1,7 +1,7 @@
 /* What /metrics says of HTTP: requests by route and status, how long they took, how many are under way.
  * Counters that any thread adds to without a lock. */
-#ifndef GS_NODE_HTTP_METRICS_H
-#define GS_NODE_HTTP_METRICS_H
+#ifndef GS_NODE_SERVICE_METRICS_H
+#define GS_NODE_SERVICE_METRICS_H
 
 #include "node/base/durations.h"
 
@@ -14,21 +14,22 @@
 enum { GS_METRIC_ROUTES = 96, GS_METRIC_CLASSES = 4, GS_METRIC_CODES = 32 };
 
 struct gs_route_metrics {
-    atomic_ullong answers[GS_METRIC_CLASSES];      /* 2xx … 5xx */
-    struct gs_durations took[GS_METRIC_CODES + 1]; /* by place in gs_http_codes; the last: a status that is not there */
+    atomic_ullong answers[GS_METRIC_CLASSES]; /* 2xx … 5xx */
+    struct gs_durations
+        took[GS_METRIC_CODES + 1]; /* by place in gs_status_codes; the last: a status that is not there */
 };
 
-struct gs_http_metrics {
+struct gs_request_metrics {
     struct gs_route_metrics routes[GS_METRIC_ROUTES + 1]; /* by place in the table; the last: no route */
     atomic_uint under_way;
     atomic_ullong limited; /* answered 429 */
 };
 
 /* A request was answered. `route` GS_METRIC_ROUTES: it had none. */
-void gs_metrics_count(struct gs_http_metrics *metrics, size_t route, int status, uint64_t duration_us);
+void gs_metrics_count(struct gs_request_metrics *metrics, size_t route, int status, uint64_t duration_us);
 
 /* Appends all of them in the text format of Prometheus. */
-void gs_metrics_write(const struct gs_http_metrics *metrics, struct gs_buffer *out);
+void gs_metrics_write(const struct gs_request_metrics *metrics, struct gs_buffer *out);
 
 /* "# HELP" and "# TYPE". `type`: "counter", "gauge" or "histogram". */
 void gs_metric_write_head(struct gs_buffer *out, const char *name, const char *type, const char *help);

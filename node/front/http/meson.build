@@ -1,0 +1,23 @@
+# The HTTP front.
+civetweb = cc.find_library('civetweb', has_headers: 'civetweb.h')
+http_lib = static_library(
+  'gs_http',
+  files(
+    'body.c',
+    'connections.c',
+    'exchange.c',
+    'framing.c',
+    'futex_slots.c',
+    'ipv6_door.c',
+    'listen.c',
+    'recycler.c',
+    'response.c',
+    'server.c',
+    'session.c',
+    'sockets.c',
+    'watchdog.c',
+  ),
+  include_directories: [public_include, root_include],
+  dependencies: [service, civetweb],
+)
+http = declare_dependency(link_with: http_lib, dependencies: [service, civetweb])

@@ -1,0 +1,18 @@
+/* The gateway's record of a command that has been submitted and not yet answered. */
+#ifndef GS_NODE_RUNTIME_PENDING_COMMAND_H
+#define GS_NODE_RUNTIME_PENDING_COMMAND_H
+
+#include "node/runtime/gateway/admission.h"
+
+/* The submitter owns it, and keeps it in place until `done` is called. */
+struct gs_pending_command {
+    /* Called once, usually on the core's thread, when the command is the submitter's again. It must not block. */
+    void (*done)(void *context);
+    void *context;
+
+    /* The gateway's own. */
+    struct gs_admission_call waiting;
+    bool left; /* the command waits for other regions, and no longer counts as load */
+};
+
+#endif

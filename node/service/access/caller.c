@@ -1,0 +1,191 @@
+#include "node/service/access/caller.h"
+
+#include "node/base/assertion.h"
+#include "node/base/clock.h"
+#include "node/runtime/gateway/bans.h"
+#include "node/service/context.h"
+#include "node/service/request/text.h"
+#include "node/store/removal_clock.h"
+
+#include <globalstate/hlc.h>
+
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+/* A verified token. The token and the principal never change, so disk steps may read them. */
+struct gs_credentials {
+    uint32_t references;
+    unsigned keys_seen;       /* the generation of the keys that verified it */
+    unsigned bans_seen;       /* the generation of the bans that `banned_until_ms` reflects */
+    uint64_t banned_until_ms; /* 0: the subject is not banned */
+    struct gs_principal principal;
+    size_t token_length;
+    char token[];
+};
+
+void gs_credentials_release(struct gs_credentials *credentials) {
+    if (credentials != NULL && --credentials->references == 0) {
+        gs_principal_close(&credentials->principal);
+        free(credentials);
+    }
+}
+
+void gs_caller_close(struct gs_caller *caller) {
+    gs_credentials_release(caller->credentials);
+    caller->credentials = NULL;
+}
+
+const struct gs_principal *gs_caller_principal(const struct gs_caller *caller) {
+    GS_ASSERT(caller->admitted);
+    return &caller->credentials->principal;
+}
+
+static struct gs_slice token_of(const struct gs_credentials *credentials) {
+    return gs_slice_make(credentials->token, credentials->token_length);
+}
+
+/* A page in a browser that was lured to a name that resolves to this machine would send that name. */
+static int check_host(struct gs_request *request, struct gs_fault *fault) {
+    static const char *const names[] = {"localhost", "127.0.0.1", "[::1]"};
+    char with_port[32];
+    struct gs_slice host = {0};
+    int error = gs_request_header(request, "Host", &host, fault);
+    bool known = false;
+    for (size_t i = 0; i < sizeof names / sizeof names[0] && error == 0; i++) {
+        snprintf(with_port, sizeof with_port, "%s:%u", names[i], (unsigned)request->caller->port);
+        known = known || gs_slice_is_nocase(host, names[i]) || gs_slice_is_nocase(host, with_port);
+    }
+    if (error == 0 && !known) {
+        error = gs_problem_set(&fault->problem, GS_EFORBIDDEN, "Host",
+                               "when authentication is off, the host must be localhost, 127.0.0.1 or [::1]");
+    }
+    return error;
+}
+
+/* "Bearer TOKEN": the scheme in any case, and one or more spaces (RFC 9110 section 11.1). */
+int gs_request_bearer(const struct gs_request *request, struct gs_slice *ret_token, struct gs_fault *fault) {
+    static const char scheme[] = "bearer ";
+    const size_t length = sizeof scheme - 1;
+    struct gs_slice value = {0};
+    int error = gs_request_header(request, "Authorization", &value, fault);
+    bool is_bearer = value.length > length && strncasecmp((const char *)value.bytes, scheme, length) == 0;
+    *ret_token =
+        is_bearer ? gs_slice_trim(gs_slice_make(value.bytes + length, value.length - length)) : (struct gs_slice){0};
+    return error;
+}
+
+static bool is_cached(const struct gs_credentials *credentials, struct gs_keyring *keyring, struct gs_slice token,
+                      int64_t at_s) {
+    return credentials != NULL && credentials->keys_seen == atomic_load(&keyring->generation) &&
+           credentials->token_length == token.length &&
+           sodium_memcmp(credentials->token, token.bytes, token.length) == 0 && at_s < credentials->principal.expires_s;
+}
+
+/* Replaces the caller's credentials if the token is valid. */
+static int verify(struct gs_caller *caller, struct gs_keyring *keyring, struct gs_slice token, int64_t at_s) {
+    struct gs_credentials *credentials = calloc(1, sizeof *credentials + token.length);
+    if (credentials == NULL) {
+        return GS_ENOMEM;
+    }
+    int error = gs_keyring_authenticate(keyring, token, at_s, &credentials->principal, &credentials->keys_seen);
+    if (error != 0) {
+        free(credentials);
+        return error;
+    }
+    if (token.length > 0) {
+        memcpy(credentials->token, token.bytes, token.length);
+    }
+    credentials->token_length = token.length;
+    credentials->references = 1;
+    gs_credentials_release(caller->credentials);
+    caller->credentials = credentials;
+    return 0;
+}
+
+int gs_request_authenticate_token(struct gs_request *request, struct gs_slice token, struct gs_fault *fault) {
+    GS_ASSERT(request->credentials == NULL);
+    struct gs_keyring *keyring = &request->service->keyring;
+    struct gs_caller *caller = request->caller;
+    int64_t at_s = (int64_t)(gs_wall_ms() / 1000);
+    int error = is_cached(caller->credentials, keyring, token, at_s) ? 0 : verify(caller, keyring, token, at_s);
+    if (error != 0) {
+        return gs_keyring_fault(error, fault);
+    }
+    caller->credentials->references++;
+    request->credentials = caller->credentials;
+    request->principal = &caller->credentials->principal;
+    return 0;
+}
+
+int gs_request_authenticate(struct gs_request *request, struct gs_fault *fault) {
+    struct gs_slice token = {0};
+    if (request->caller->admitted) {
+        return gs_request_authenticate_token(request, token_of(request->caller->credentials), fault);
+    }
+    int error = request->service->auth_off ? check_host(request, fault) : gs_request_bearer(request, &token, fault);
+    return error != 0 ? error : gs_request_authenticate_token(request, token, fault);
+}
+
+struct gs_slice gs_request_token(const struct gs_request *request) {
+    return token_of(request->credentials);
+}
+
+/* The end of the subject's ban, which may have passed, or 0. The result is cached until the bans change. */
+static uint64_t banned_until(const struct gs_service *service, struct gs_credentials *credentials) {
+    struct gs_bans *bans = gs_gateway_bans(service->gateway);
+    unsigned generation = gs_bans_generation(bans);
+    if (credentials->bans_seen != generation) {
+        credentials->banned_until_ms = gs_bans_until(bans, credentials->principal.subject);
+        credentials->bans_seen = generation;
+    }
+    return credentials->banned_until_ms;
+}
+
+int gs_request_check_ban(struct gs_request *request, struct gs_fault *fault) {
+    uint64_t until_ms = request->service->auth_off ? 0 : banned_until(request->service, request->credentials);
+    char time[25];
+    if (until_ms == 0 || until_ms <= gs_removal_clock_ms()) {
+        return 0;
+    }
+    if (until_ms == GS_BAN_FOR_EVER) {
+        return gs_fault_set(fault, GS_EBANNED);
+    }
+    gs_hlc_format(gs_hlc_from_ms(until_ms), time);
+    return gs_problem_set(&fault->problem, GS_EBANNED, NULL, "the subject is banned until %s", time);
+}
+
+/* The keys or the list of revoked tokens have changed. Without memory, the check is repeated next time. */
+static bool is_revoked(struct gs_keyring *keyring, struct gs_credentials *credentials, int64_t at_s) {
+    struct gs_principal principal = {0};
+    unsigned generation = 0;
+    int error = gs_keyring_authenticate(keyring, token_of(credentials), at_s, &principal, &generation);
+    credentials->keys_seen = error == 0 ? generation : credentials->keys_seen;
+    gs_principal_close(&principal);
+    return error != 0 && error != GS_ENOMEM;
+}
+
+static enum gs_token_state check(struct gs_service *service, struct gs_credentials *credentials, uint64_t now_ms) {
+    GS_ASSERT(credentials != NULL);
+    int64_t at_s = (int64_t)(now_ms / 1000);
+    if (service->auth_off) {
+        return GS_TOKEN_VALID;
+    }
+    uint64_t until_ms = banned_until(service, credentials);
+    if (until_ms != 0 && until_ms > gs_removal_clock_cap(now_ms)) {
+        return GS_TOKEN_BANNED;
+    }
+    if (at_s >= credentials->principal.expires_s) {
+        return GS_TOKEN_EXPIRED;
+    }
+    bool keys_changed = credentials->keys_seen != atomic_load(&service->keyring.generation);
+    return keys_changed && is_revoked(&service->keyring, credentials, at_s) ? GS_TOKEN_REVOKED : GS_TOKEN_VALID;
+}
+
+enum gs_token_state gs_caller_check(struct gs_service *service, struct gs_caller *caller, uint64_t now_ms) {
+    return check(service, caller->credentials, now_ms);
+}
+
+enum gs_token_state gs_request_check_token(struct gs_request *request) {
+    return check(request->service, request->credentials, gs_wall_ms());
+}

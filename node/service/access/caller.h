@@ -1,0 +1,66 @@
+/* A caller: what the service keeps about one connection between requests.
+ *
+ * The last valid token is cached with its principal, because checking an Ed25519 signature takes longer than the rest
+ * of a request. Expiry, key changes and bans are checked every time. A front owns the struct, and all functions run on
+ * the front's thread. */
+#ifndef GS_NODE_SERVICE_CALLER_H
+#define GS_NODE_SERVICE_CALLER_H
+
+#include "node/auth/auth.h"
+#include "node/service/request/fault.h"
+
+#include <netinet/in.h>
+
+struct gs_credentials;
+struct gs_request;
+struct gs_service;
+
+/* Zero-initialize. */
+struct gs_caller {
+    /* Set by the front. */
+    const char *peer; /* the socket's remote IP address; borrowed, and not read after gs_service_admit */
+    uint16_t port;    /* the local port, which a Host header may name */
+    bool may_block;   /* disk reads may run on the front's thread; otherwise they run on the service's pool */
+
+    /* Set by the service. */
+    bool admitted;                      /* by gs_service_admit: requests carry no token and no X-Forwarded-For */
+    struct in6_addr client;             /* of an admitted caller, behind trusted proxies */
+    struct gs_credentials *credentials; /* a reference, or NULL */
+};
+
+/* Requests of the caller hold their own reference to the credentials. */
+void gs_caller_close(struct gs_caller *caller);
+
+/* The principal of an admitted caller; borrowed until the caller is closed or renewed. */
+const struct gs_principal *gs_caller_principal(const struct gs_caller *caller);
+
+enum gs_token_state { GS_TOKEN_VALID, GS_TOKEN_BANNED, GS_TOKEN_EXPIRED, GS_TOKEN_REVOKED };
+
+/* Whether the token of an admitted caller would still be accepted at the wall time `now_ms`. */
+enum gs_token_state gs_caller_check(struct gs_service *service, struct gs_caller *caller, uint64_t now_ms);
+
+/* The rest is for the service itself. */
+
+/* Sets request->principal from the request's bearer token, or from the token of an admitted caller. GS_ETOKEN for every
+ * kind of missing or invalid token; GS_ENOMEM. If tokens are not required: GS_EFORBIDDEN unless Host names this
+ * machine, which prevents DNS rebinding. */
+int gs_request_authenticate(struct gs_request *request, struct gs_fault *fault);
+/* The same with a token that the request does not carry in a header. */
+int gs_request_authenticate_token(struct gs_request *request, struct gs_slice token, struct gs_fault *fault);
+/* The bearer token in the Authorization header; empty if there is none. GS_EREQUEST if the header is repeated. */
+int gs_request_bearer(const struct gs_request *request, struct gs_slice *ret_token, struct gs_fault *fault);
+/* The token of an authenticated request, borrowed; empty if tokens are not required. */
+struct gs_slice gs_request_token(const struct gs_request *request);
+/* GS_EBANNED, with the end of the ban, if the subject is banned now. Never if tokens are not required. */
+int gs_request_check_ban(struct gs_request *request, struct gs_fault *fault);
+/* For an authenticated request that lasts: whether its token would still be accepted. Like gs_request_check_ban, it
+ * must not be called from a disk step. */
+enum gs_token_state gs_request_check_token(struct gs_request *request);
+
+static inline bool gs_request_is_authorized(struct gs_request *request) {
+    return gs_request_check_token(request) == GS_TOKEN_VALID;
+}
+
+void gs_credentials_release(struct gs_credentials *credentials);
+
+#endif

@@ -1,0 +1,70 @@
+/* The state of the service, which its use cases share. Fronts do not include this header. */
+#ifndef GS_NODE_SERVICE_CONTEXT_H
+#define GS_NODE_SERVICE_CONTEXT_H
+
+#include "node/runtime/gateway/gateway.h"
+#include "node/runtime/loop/priority.h"
+#include "node/service/access/access_log.h"
+#include "node/service/access/client.h"
+#include "node/service/access/cors.h"
+#include "node/service/access/keyring.h"
+#include "node/service/access/tickets.h"
+#include "node/service/request/metrics.h"
+#include "node/service/request/query_patterns.h"
+#include "node/service/request/request.h"
+#include "node/store/audit/audit.h"
+
+#include <stdatomic.h>
+
+struct gs_finding_log;
+struct gs_queues;
+struct gs_script_calls;
+struct gs_trial_jobs;
+
+struct gs_service {
+    /* Borrowed; see gs_service_config. */
+    struct gs_gateway *gateway;
+    struct gs_audit *audit;
+    struct gs_finding_log *finding;
+    const struct gs_script_calls *scripts;
+
+    char region[GS_REGION_NAME_MAX + 1];
+    char version[32];
+    char commit[48];
+    uint64_t started_ms;         /* wall clock */
+    struct gs_priority priority; /* of the threads that serve requests */
+    atomic_uint stream_port;     /* of the WebSocket front; 0: there is none */
+
+    /* Access. */
+    bool auth_off;
+    struct gs_keyring keyring;
+    struct gs_tickets *tickets;
+    struct gs_rate_limit *address_limit; /* NULL: none */
+    struct gs_rate_limit *subject_limit; /* NULL: none */
+    struct gs_rate_limit *reason_limit;  /* access/audit_reason.h */
+    struct gs_trusted_proxies trusted_proxies;
+    struct gs_cors cors;
+
+    /* Requests. */
+    struct gs_query_patterns query_patterns;
+    uint64_t request_id_seed;
+    atomic_uint_fast64_t request_count;
+    struct gs_request_metrics metrics;
+    struct gs_access_log access_log;
+    void (*write_front_metrics)(void *context, struct gs_buffer *out); /* may be NULL */
+    void *front_metrics_context;
+
+    /* Waits. */
+    struct gs_waits waits;
+    struct gs_disk_pool *disk_pool;
+    uint32_t waits_max;         /* for each kind of long wait */
+    atomic_uint causal_waiters; /* access/causal.h */
+    atomic_uint followers;      /* requests that wait for changes: request/event_stream.h */
+    atomic_uint sync_watchers;  /* admin/sync_watch.h */
+    atomic_uint index_waiters;  /* state/state_list.c */
+
+    struct gs_trial_jobs *trials; /* backtests: rules/trial_jobs.h */
+    struct gs_queues *queues;     /* subscriptions/queues.h */
+};
+
+#endif

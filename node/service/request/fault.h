@@ -1,0 +1,85 @@
+/* Faults: why a request is not answered as asked.
+ *
+ * A fault is a gs_problem whose code is one of the libraries' (negative, error.h) or one of HTTP's own (positive,
+ * below), and, where it helps, the version that the aggregate is at, or what the node has not got yet. gs_fault_info
+ * says how HTTP shows a code. */
+#ifndef GS_NODE_SERVICE_FAULT_H
+#define GS_NODE_SERVICE_FAULT_H
+
+#include "node/model/command.h"
+#include "node/model/violations.h"
+#include "node/runtime/gateway/causal_gate.h"
+
+#include <globalstate/error.h>
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define GS_FAULT_TABLE(X)                                                                                   \
+    X(GS_EREQUEST, 1, 400, "bad_request", "the request is not well-formed")                                 \
+    X(GS_ETOKEN, 2, 401, "unauthorized", "a valid bearer token is required")                                \
+    X(GS_EFORBIDDEN, 3, 403, "forbidden", "the token does not permit this request")                         \
+    X(GS_EBANNED, 16, 403, "banned", "the subject is banned")                                               \
+    X(GS_EROUTE, 4, 404, "unknown_route", "the route does not exist")                                       \
+    X(GS_EMETHOD, 5, 405, "method_not_allowed", "the route does not support this method")                   \
+    X(GS_ETIMEOUT, 6, 408, "request_timeout", "the request did not arrive in time")                         \
+    X(GS_ELENGTH, 7, 411, "length_required", "a body is required, with Content-Length or chunked encoding") \
+    X(GS_EBODY, 8, 413, "too_large", "a size or count exceeds its limit")                                   \
+    X(GS_EMEDIA, 9, 415, "unsupported_media_type", "the body must be application/json")                     \
+    X(GS_EEXPECT, 10, 417, "expectation_failed", "the only supported expectation is 100-continue")          \
+    X(GS_EUPGRADE, 34, 426, "upgrade_required", "this version of the WebSocket protocol is not supported")  \
+    X(GS_EHEAD, 11, 431, "head_too_large", "the request headers are too large or too many")                 \
+    X(GS_ERATE, 14, 429, "rate_limited", "too many requests")                                               \
+    X(GS_ENOTCAUGHTUP, 13, 409, "not_caught_up", "the region has not caught up with the causal token")      \
+    X(GS_ENOTRELEASABLE, 31, 409, "not_releasable", "the quarantined batch cannot be released")             \
+    X(GS_ENOTLOCATED, 32, 409, "not_located", "the point at which the histories diverge is not known yet")  \
+    X(GS_EDECIDED, 33, 409, "already_decided", "the fork has already been decided")                         \
+    X(GS_EROLLEDBACK, 30, 409, "already_rolled_back", "there is nothing left to roll back")                 \
+    X(GS_EUNKNOWNMETHOD, 15, 501, "unknown_method", "the method is not implemented")                        \
+    X(GS_EHTTPVERSION, 12, 505, "http_version_not_supported", "only HTTP/1.0 and HTTP/1.1 are supported")
+
+enum gs_fault_code {
+#define GS_FAULT_ENUM(id, value, status, name, message) id = value,
+    GS_FAULT_TABLE(GS_FAULT_ENUM)
+#undef GS_FAULT_ENUM
+};
+
+enum { GS_RETRY_AFTER_S = 1 }; /* of every 503 */
+
+/* GS_EGONE: from where on the past is kept. */
+struct gs_oldest {
+    bool present;
+    uint64_t version;  /* of the aggregate; 0: it is a feed that was asked for, … */
+    uint64_t position; /* … which begins at this record */
+    uint64_t ms;
+};
+
+struct gs_fault {
+    struct gs_problem problem;
+    bool has_current_version;
+    uint64_t current_version;
+    const char *current_tag; /* the ETag of that, in the request's arena; or NULL */
+    uint32_t retry_s;        /* Retry-After, if it is not GS_RETRY_AFTER_S */
+    struct gs_oldest oldest;
+    struct gs_rights_shown others;   /* GS_EBOUND: who holds how many */
+    struct gs_violations violations; /* GS_ERULE: in the request's arena */
+    struct gs_home_shown home;       /* GS_EHOME; the region empty: it is not known */
+    bool has_stored;
+    uint32_t stored_count; /* GS_ENOTSTORED: regions */
+    bool has_lag;
+    struct gs_causal_lag lag; /* GS_ENOTCAUGHTUP: what is missing */
+};
+
+struct gs_fault_info {
+    int status;
+    const char *name;  /* `code` of the problem document */
+    const char *title; /* one line, the same for every fault of the code */
+};
+
+/* Fills in `code` alone: the detail will be the code's title. Returns `code`. */
+int gs_fault_set(struct gs_fault *fault, int code);
+
+/* Unknown codes are a 500. */
+struct gs_fault_info gs_fault_info(int code);
+
+#endif

@@ -1,0 +1,138 @@
+#include "node/service/request/request.h"
+
+#include "node/base/clock.h"
+#include "node/service/context.h"
+#include "node/service/request/text.h"
+
+#include <globalstate/text.h>
+
+#include <stdio.h>
+#include <strings.h>
+
+static uint32_t parse_method(const char *name) {
+    static const struct {
+        const char *name;
+        uint32_t method;
+    } methods[] = {{"GET", GS_METHOD_GET}, {"HEAD", GS_METHOD_HEAD},   {"POST", GS_METHOD_POST},
+                   {"PUT", GS_METHOD_PUT}, {"PATCH", GS_METHOD_PATCH}, {"DELETE", GS_METHOD_DELETE}};
+    for (size_t i = 0; i < sizeof methods / sizeof methods[0]; i++) {
+        if (strcmp(methods[i].name, name) == 0) {
+            return methods[i].method;
+        }
+    }
+    return 0;
+}
+
+void gs_request_init(struct gs_request *request, const struct gs_request_head *head, struct gs_memory *memory) {
+    *request = (struct gs_request){.head = *head, .memory = memory, .begun_us = gs_mono_us()};
+    request->method = head->method != NULL ? parse_method(head->method) : 0;
+    request->arena.memory = request->response.headers.memory = request->response.body.memory = memory;
+}
+
+static bool id_valid(const char *id) {
+    size_t length = strlen(id);
+    if (length < 1 || length > GS_REQUEST_ID_MAX) {
+        return false;
+    }
+    for (size_t i = 0; i < length; i++) {
+        char c = id[i];
+        if (!((c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-' || c == '_' ||
+              c == '.')) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* A walk through all 64-bit numbers from a random start. */
+static void make_id(struct gs_request *request) {
+    uint64_t count = atomic_fetch_add_explicit(&request->service->request_count, 1, memory_order_relaxed);
+    uint64_t id = request->service->request_id_seed + count * UINT64_C(0x9E3779B97F4A7C15);
+    for (int i = 0; i < 16; i++) {
+        request->id[i] = "0123456789abcdef"[id >> (60 - 4 * i) & 15];
+    }
+    request->id[16] = '\0';
+}
+
+void gs_request_set_id(struct gs_request *request) {
+    for (uint32_t i = 0; i < request->head.header_count; i++) {
+        const struct gs_header *header = &request->head.headers[i];
+        if (strcasecmp(header->name, "X-Request-Id") == 0 && id_valid(header->value)) {
+            snprintf(request->id, sizeof request->id, "%s", header->value);
+            return;
+        }
+    }
+    make_id(request);
+}
+
+const char *gs_request_find_header(const struct gs_request *request, const char *name) {
+    for (uint32_t i = 0; i < request->head.header_count; i++) {
+        if (strcasecmp(request->head.headers[i].name, name) == 0) {
+            return request->head.headers[i].value;
+        }
+    }
+    return NULL;
+}
+
+int gs_request_header(const struct gs_request *request, const char *name, struct gs_slice *ret_value,
+                      struct gs_fault *fault) {
+    struct gs_slice value = {0};
+    for (uint32_t i = 0; i < request->head.header_count; i++) {
+        if (strcasecmp(request->head.headers[i].name, name) != 0) {
+            continue;
+        }
+        if (value.bytes != NULL) {
+            return gs_problem_set(&fault->problem, GS_EREQUEST, name, "the header appears more than once");
+        }
+        value = gs_slice_trim(gs_text_slice(request->head.headers[i].value));
+    }
+    *ret_value = value;
+    return 0;
+}
+
+bool gs_request_prefers(const struct gs_request *request, const char *preference) {
+    for (uint32_t i = 0; i < request->head.header_count; i++) {
+        struct gs_slice rest = gs_text_slice(request->head.headers[i].value);
+        struct gs_slice wish;
+        while (strcasecmp(request->head.headers[i].name, "Prefer") == 0 && gs_slice_next(&rest, ',', &wish)) {
+            if (gs_slice_is_nocase(wish, preference)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+int gs_request_parse_body(struct gs_request *request, int depth_max, struct gs_arena *arena, struct gs_slice *ret_value,
+                          struct gs_fault *fault) {
+    struct gs_buffer value = {0};
+    int error = gs_text_parse_json(request->body, depth_max, &value, &fault->problem);
+    if (error == 0 && value.failed != 0) {
+        error = gs_fault_set(fault, value.failed);
+    }
+    if (error == GS_ETOOBIG) { /* too many values; the same to a client as too many bytes */
+        fault->problem.code = error = GS_EBODY;
+    }
+    if (error == 0) {
+        const uint8_t *copy = gs_arena_copy(arena, value.bytes, value.length);
+        *ret_value = gs_slice_make(copy, copy == NULL ? 0 : value.length);
+        error = copy == NULL ? gs_fault_set(fault, GS_ENOMEM) : 0;
+    }
+    gs_buffer_close(&value);
+    return error;
+}
+
+int gs_request_aggregate(struct gs_request *request, struct gs_slice *ret_type, struct gs_slice *ret_id,
+                         struct gs_fault *fault) {
+    struct gs_slice type = request->target.segments[1];
+    struct gs_slice id = request->target.segments[2];
+    if (!gs_id_valid(type) || (ret_id != NULL && !gs_id_valid(id))) {
+        return gs_problem_set(&fault->problem, GS_EINVAL, gs_id_valid(type) ? "aggregateId" : "aggregateType",
+                              "must be 1 to 128 of the characters A-Z a-z 0-9 _ . : -");
+    }
+    *ret_type = type;
+    if (ret_id != NULL) {
+        *ret_id = id;
+    }
+    return 0;
+}

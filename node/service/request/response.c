@@ -1,0 +1,90 @@
+#include "node/service/request/response.h"
+
+#include "node/service/context.h"
+
+void gs_response_close(struct gs_response *response) {
+    gs_buffer_close(&response->headers);
+    gs_buffer_close(&response->body);
+    gs_view_release(response->view);
+    *response = (struct gs_response){0};
+}
+
+void gs_response_header(struct gs_response *response, const char *name, const char *value) {
+    gs_buffer_text(&response->headers, name);
+    gs_buffer_text(&response->headers, ": ");
+    gs_buffer_text(&response->headers, value);
+    gs_buffer_text(&response->headers, "\r\n");
+}
+
+void gs_response_view(struct gs_response *response, int status, struct gs_view *view) {
+    response->status = status;
+    response->view = view;
+}
+
+struct gs_slice gs_response_body(const struct gs_response *response) {
+    return response->view != NULL && response->body.length == 0
+               ? response->view->json
+               : gs_slice_make(response->body.bytes, response->body.length);
+}
+
+static void write_rate(const struct gs_rate_answer *rate, struct gs_buffer *out) {
+    gs_buffer_text(out, "RateLimit-Limit: ");
+    gs_buffer_number(out, rate->limit);
+    gs_buffer_text(out, "\r\nRateLimit-Remaining: ");
+    gs_buffer_number(out, rate->remaining);
+    gs_buffer_text(out, "\r\nRateLimit-Reset: ");
+    gs_buffer_number(out, rate->reset_s);
+    gs_buffer_text(out, "\r\n");
+}
+
+/* RFC 9211. What has gone out of memory comes from Redis or the store. */
+static void write_cache_status(uint8_t level, struct gs_buffer *out) {
+    static const char *const lines[] = {"", "Cache-Status: globalstate; hit; detail=l1\r\n",
+                                        "Cache-Status: globalstate; hit; detail=l2\r\n",
+                                        "Cache-Status: globalstate; hit; detail=l3\r\n"};
+    gs_buffer_text(out, lines[level & 3]);
+}
+
+/* The headers that describe a complete result, which a stream does not have. */
+static void write_result_headers(const struct gs_request *request, struct gs_buffer *out) {
+    const struct gs_response *response = &request->response;
+    if (response->view != NULL) {
+        gs_buffer_text(out, "ETag: ");
+        gs_buffer_append(out, response->view->tag.bytes, response->view->tag.length);
+        gs_buffer_text(out, "\r\n");
+    }
+    if (request->principal != NULL) { /* now, after all that the answer speaks of */
+        gs_buffer_text(out, "Causal-Token: ");
+        gs_causal_gate_write_token(gs_gateway_causal_gate(request->service->gateway), out);
+        gs_buffer_text(out, "\r\n");
+    }
+    if (request->homes.length > 0) {
+        gs_buffer_text(out, "Home: ");
+        gs_buffer_append(out, request->homes.bytes, request->homes.length);
+        gs_buffer_text(out, "\r\n");
+    }
+    write_cache_status(response->cache_level, out);
+    gs_buffer_append(out, response->headers.bytes, response->headers.length);
+    if (request->rate.limit != 0) {
+        write_rate(&request->rate, out);
+    }
+}
+
+void gs_response_write_headers(const struct gs_request *request, struct gs_buffer *out) {
+    const struct gs_response *response = &request->response;
+    if (!response->streamed) {
+        write_result_headers(request, out);
+    }
+    if (response->shared == NULL) {
+        gs_cors_write(request, out);
+        gs_buffer_text(out, "X-Request-Id: ");
+        gs_buffer_text(out, request->id);
+        gs_buffer_text(out, "\r\n");
+    }
+    gs_buffer_text(out, "Cache-Control: ");
+    gs_buffer_text(out, response->shared != NULL ? response->shared : "no-store");
+    gs_buffer_text(out,
+                   "\r\nX-Content-Type-Options: nosniff\r\nReferrer-Policy: no-referrer\r\nContent-Security-Policy: ");
+    gs_buffer_text(out, response->policy != NULL ? response->policy : GS_RESPONSE_POLICY);
+    gs_buffer_text(out, "\r\n");
+}

@@ -1,0 +1,40 @@
+#include "node/service/request/view.h"
+
+#include "node/service/context.h"
+
+void gs_request_set_view(struct gs_request *request, struct gs_view *view, uint8_t level) {
+    gs_view_release(request->view);
+    request->view = view;
+    request->view_level = level;
+}
+
+static int take_view(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct gs_command *command = gs_step_result(request);
+    int error = command->error;
+    (void)response;
+    if (error == 0) {
+        gs_request_set_view(request, gs_view_retain(command->result.read.views[0]), command->result.read.level);
+    }
+    gs_command_free(command);
+    return error != 0 ? gs_fault_set(fault, error) : 0;
+}
+
+int gs_await_view(struct gs_request *request, struct gs_slice type, struct gs_slice id,
+                  const struct gs_view_fields *fields, gs_step_fn next) {
+    static const struct gs_view_fields all;
+    fields = fields != NULL ? fields : &all;
+    gs_request_set_view(request, gs_gateway_cached_view(request->service->gateway, type, id, fields), 1);
+    if (request->view != NULL) {
+        return gs_step_then(request, next);
+    }
+    struct gs_command *command = gs_command_new(GS_COMMAND_READ);
+    if (command == NULL) {
+        return gs_fault_set(&request->fault, GS_ENOMEM);
+    }
+    request->view_key = (struct gs_read_key){.aggregate_type = type, .aggregate_id = id};
+    command->request.read.keys = &request->view_key;
+    command->request.read.count = 1;
+    command->request.read.fields = *fields;
+    gs_step_push(request, next);
+    return gs_await_command(request, command, take_view); /* which always runs, and frees the command */
+}

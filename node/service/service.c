@@ -1,0 +1,240 @@
+#include "node/service/service.h"
+
+#include "node/base/assertion.h"
+#include "node/base/clock.h"
+#include "node/service/access/audit.h"
+#include "node/service/access/audit_reason.h"
+#include "node/service/access/handshake.h"
+#include "node/service/context.h"
+#include "node/service/request/problem.h"
+#include "node/service/router.h"
+#include "node/service/rules/trial_jobs.h"
+#include "node/service/subscriptions/queues.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static int open_access(struct gs_service *service, const struct gs_service_config *config, struct gs_problem *problem) {
+    uint8_t secret[16];
+    randombytes_buf(secret, sizeof secret);
+    service->auth_off = config->auth.off;
+    service->access_log.level = config->log;
+    service->address_limit = config->address_rate > 0 ? gs_rate_limit_new(config->address_rate, secret) : NULL;
+    service->subject_limit = config->subject_rate > 0 ? gs_rate_limit_new(config->subject_rate, secret) : NULL;
+    service->reason_limit = gs_rate_limit_new(GS_AUDIT_REASON_RATE, secret);
+    if (service->reason_limit == NULL || (config->address_rate > 0 && service->address_limit == NULL) ||
+        (config->subject_rate > 0 && service->subject_limit == NULL)) {
+        return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the rate limits");
+    }
+    int error = config->trusted_proxies != NULL
+                    ? gs_trusted_proxies_parse(config->trusted_proxies, &service->trusted_proxies, problem)
+                    : 0;
+    if (error == 0 && config->cors_origins != NULL) {
+        error = gs_cors_parse(config->cors_origins, &service->cors, problem);
+    }
+    return error != 0 ? error : gs_keyring_open(&service->keyring, &config->auth, problem);
+}
+
+static int open_service(struct gs_service *service, const struct gs_service_config *config,
+                        struct gs_problem *problem) {
+    service->gateway = config->gateway;
+    service->audit = config->audit;
+    service->finding = config->finding;
+    service->scripts = config->scripts;
+    service->priority = config->priority != NULL ? *config->priority : (struct gs_priority){0};
+    service->waits_max = config->waits_max;
+    snprintf(service->region, sizeof service->region, "%s", config->region);
+    snprintf(service->version, sizeof service->version, "%s", config->version != NULL ? config->version : "");
+    snprintf(service->commit, sizeof service->commit, "%s", config->commit != NULL ? config->commit : "");
+    service->started_ms = gs_wall_ms();
+    randombytes_buf(&service->request_id_seed, sizeof service->request_id_seed);
+    gs_waits_init(&service->waits);
+    service->disk_pool = gs_disk_pool_new(&service->priority);
+    service->trials = gs_trial_jobs_new();
+    service->tickets = gs_tickets_new();
+    service->queues = gs_queues_new(service->gateway, service->region);
+    if (service->disk_pool == NULL || service->trials == NULL || service->tickets == NULL || service->queues == NULL) {
+        return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the service");
+    }
+    if (config->retention != NULL) {
+        gs_queues_set_retention(service->queues, config->retention);
+    }
+    int error = gs_query_patterns_open(&service->query_patterns, problem);
+    return error != 0 ? error : open_access(service, config, problem);
+}
+
+int gs_service_new(const struct gs_service_config *config, struct gs_service **ret_service,
+                   struct gs_problem *problem) {
+    GS_ASSERT(config->gateway != NULL);
+    if (!gs_region_name_valid(config->region, strlen(config->region))) {
+        return gs_problem_set(problem, GS_EINVAL, NULL, "\"%s\" is not a valid region name", config->region);
+    }
+    if (sodium_init() < 0) {
+        return gs_problem_set(problem, GS_EIO, NULL, "libsodium could not be initialized");
+    }
+    struct gs_service *service = calloc(1, sizeof *service);
+    if (service == NULL) {
+        return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the service");
+    }
+    int error = open_service(service, config, problem);
+    if (error != 0) {
+        gs_service_free(service);
+        return error;
+    }
+    *ret_service = service;
+    return 0;
+}
+
+void gs_service_stop(struct gs_service *service) {
+    if (service != NULL) {
+        gs_waits_stop(&service->waits);
+        gs_trial_jobs_end(service->trials);
+        gs_queues_end(service->queues);
+    }
+}
+
+void gs_service_free(struct gs_service *service) {
+    if (service == NULL) {
+        return;
+    }
+    GS_ASSERT(atomic_load(&service->metrics.under_way) == 0);
+    gs_service_stop(service);
+    gs_disk_pool_free(service->disk_pool);
+    gs_trial_jobs_free(service->trials);
+    gs_queues_free(service->queues);
+    gs_tickets_free(service->tickets);
+    gs_rate_limit_free(service->address_limit);
+    gs_rate_limit_free(service->subject_limit);
+    gs_rate_limit_free(service->reason_limit);
+    gs_keyring_close(&service->keyring);
+    gs_query_patterns_close(&service->query_patterns);
+    gs_waits_destroy(&service->waits);
+    free(service);
+}
+
+int gs_service_set_keys(struct gs_service *service, const struct gs_auth_config *auth, struct gs_problem *problem) {
+    return gs_keyring_replace(&service->keyring, auth, problem);
+}
+
+bool gs_service_authenticates(const struct gs_service *service) {
+    return !service->auth_off;
+}
+
+void gs_service_adopt_thread(const struct gs_service *service) {
+    gs_priority_serve(&service->priority);
+}
+
+void gs_service_set_stream_port(struct gs_service *service, uint16_t port) {
+    atomic_store(&service->stream_port, port);
+}
+
+void gs_service_set_front_metrics(struct gs_service *service, void (*write)(void *context, struct gs_buffer *out),
+                                  void *context) {
+    service->write_front_metrics = write;
+    service->front_metrics_context = context;
+}
+
+static void attach(struct gs_service *service, struct gs_caller *caller, struct gs_request *request) {
+    GS_ASSERT(request->service == NULL);
+    GS_ASSERT(request->head.method != NULL || request->fault.problem.code != 0);
+    request->service = service;
+    request->caller = caller;
+    gs_request_set_id(request);
+    gs_request_find_client(request);
+}
+
+static void detach(struct gs_request *request) {
+    gs_response_close(&request->response);
+    gs_credentials_release(request->credentials);
+    request->credentials = NULL;
+    request->principal = NULL;
+    gs_arena_close(&request->arena);
+}
+
+/* A stream that fails has sent its status already, so it just ends. */
+static void finish(struct gs_request *request, int error) {
+    if (error != 0 && request->response.streamed) {
+        request->fault = (struct gs_fault){0};
+    } else if (error != 0) {
+        gs_fault_respond(request, &request->fault, &request->response);
+        gs_router_write_allow(request);
+    }
+    if (request->head.method != NULL) {
+        gs_request_audit(request, request->response.status, request->fault.problem.code != 0 ? &request->fault : NULL);
+    }
+}
+
+static enum gs_request_status report(struct gs_request *request, int result) {
+    if (result != GS_PENDING) {
+        finish(request, result);
+        return GS_REQUEST_DONE;
+    }
+    enum gs_await_kind waiting = request->steps.waiting;
+    return waiting == GS_AWAIT_BODY     ? GS_REQUEST_NEEDS_BODY
+           : waiting == GS_AWAIT_OUTPUT ? GS_REQUEST_HAS_OUTPUT
+                                        : GS_REQUEST_SUSPENDED;
+}
+
+enum gs_request_status gs_service_submit(struct gs_service *service, struct gs_caller *caller,
+                                         struct gs_request *request, struct gs_completion completion) {
+    GS_ASSERT(completion.wake != NULL);
+    attach(service, caller, request);
+    request->steps.completion = completion;
+    atomic_fetch_add_explicit(&service->metrics.under_way, 1, memory_order_relaxed);
+    gs_step_push(request, gs_router_dispatch);
+    return report(request, gs_steps_run(request, request->fault.problem.code));
+}
+
+enum gs_request_status gs_service_resume(struct gs_request *request) {
+    return report(request, gs_steps_resume(request));
+}
+
+void gs_service_release(struct gs_request *request) {
+    GS_ASSERT(request->steps.waiting == GS_AWAIT_NONE);
+    struct gs_service *service = request->service;
+    uint64_t duration_us = gs_mono_us() - request->begun_us;
+    int status = request->response.status;
+    int error = request->fault.problem.code;
+    gs_metrics_count(&service->metrics,
+                     request->route != NULL ? (size_t)(request->route - gs_routes) : GS_METRIC_ROUTES, status,
+                     duration_us);
+    gs_access_log_write(&service->access_log, request, status, error != 0 ? gs_fault_info(error).name : NULL,
+                        duration_us);
+    detach(request);
+    atomic_fetch_sub_explicit(&service->metrics.under_way, 1, memory_order_relaxed);
+}
+
+void gs_service_cancel(struct gs_request *request) {
+    request->cancelled = true;
+    gs_steps_interrupt(request);
+}
+
+void gs_service_expire(struct gs_request *request) {
+    gs_steps_interrupt(request);
+}
+
+uint64_t gs_service_deadline(const struct gs_request *request) {
+    return gs_service_is_cancellable(request) ? request->steps.deadline_ms : 0;
+}
+
+bool gs_service_is_cancellable(const struct gs_request *request) {
+    return request->steps.waiting == GS_AWAIT_SIGNAL;
+}
+
+int gs_service_admit(struct gs_service *service, struct gs_caller *caller, struct gs_request *request,
+                     struct gs_slice ticket) {
+    GS_ASSERT(!caller->admitted && request->head.method != NULL);
+    attach(service, caller, request);
+    int error = request->fault.problem.code;
+    error = error != 0 ? error : gs_handshake_check(request, ticket, &request->fault);
+    caller->admitted = error == 0;
+    caller->client = request->client;
+    return error;
+}
+
+void gs_service_conclude_admission(struct gs_request *request) {
+    gs_handshake_audit(request);
+    detach(request);
+}
