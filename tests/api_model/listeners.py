@@ -4,7 +4,6 @@ import select
 import time
 from typing import Any, Optional
 
-import known
 from outcomes import Difference, Skip, expect, text
 from session import Session, Step, expect_status
 from world import KEYS, Event, type_of
@@ -26,6 +25,7 @@ class Listener:
         self.socket: Optional[WebSocket] = None
         self.cursor: Optional[str] = None
         self.has_moved = False  # it catches up in another region, which leaves out the events that it has heard
+        self.retargeted: set[str] = set()  # types in which a name of `fields` has begun or ceased to be an alias
         self.covered = self.world.known[self.region]  # events from before its snapshot
         self.heard: dict[tuple[Event, str], int] = {}  # each change of a client event, with its place in the order
         self.heard_ids: set[tuple[str, str]] = set()
@@ -155,11 +155,19 @@ class Listener:
         before, after = (self.world.state_of(key, among).document for among in (event.saw, event.saw | {event}))
         return text(self.stored(key, before)) != text(self.stored(key, after))
 
+    def targets(self, aliases: dict[str, str]) -> list[Optional[str]]:
+        return [aliases.get(pointer(field)[0]) for field in self.fields or []]
+
+    def has_fixed_filter(self, key: str) -> bool:
+        """A filter uses the names at the time of delivery, so a change of their meaning leaves the result open."""
+        return type_of(key) not in self.retargeted and (
+            self.targets(self.world.schema(key).aliases) == self.targets(self.session.aliases_ever[type_of(key)]))
+
     def check_complete(self) -> None:
         for key in self.keys:
             missing = [event for event in self.world.history(key, self.world.known[self.region])
                        if (event, key) not in self.heard and self.is_wanted(event, key)]
-            if missing:
+            if missing and self.has_fixed_filter(key):
                 raise Difference("listener: missed a change", f"{key} in {self.region}: {missing}")
 
     def check_order(self) -> None:
@@ -228,7 +236,7 @@ def hear(session: Session, step: Step) -> None:
     if listener.content in ("changes", "none"):
         listener.check_order()
     for key in listener.keys:
-        if listener.content == "state" and not listener.filters_by_new_name(key):
+        if listener.content == "state" and listener.has_fixed_filter(key):
             listener.check_copy(key)
         if resumes and (any(key == each for _, each in listener.heard.keys() - heard_before)
                         or listener.copy.get(key) != copy_before.get(key)):

@@ -2,7 +2,6 @@
 from typing import Any
 from urllib.parse import quote
 
-import known
 from outcomes import Skip, expect, text
 from session import Session, Step, Version, expect_refusal, expect_status
 from state import ABSENT, lookup

@@ -36,6 +36,9 @@ def set_schema(session: Session, step: Step) -> None:
         expect_refusal("schema", answer.status, answer.json if answer.body else {}, ["volatile_type"])
         return
     expect_status("schema", answer, 200 if step["schema"] else 204)
+    for listener in session.listeners.values():
+        if listener.targets(world.schemas[kind].aliases) != listener.targets(new.aliases):
+            listener.retargeted.add(kind)
     world.schemas[kind] = new
     session.aliases_ever[kind].update(new.aliases)
     session.regions.synchronise()

@@ -200,7 +200,8 @@ class Patterns(unittest.TestCase):
         queue = call(node, "GET", QUEUE.replace("<region>", node.region))
         foreign = [each for each in events if each["actor"] in ("ada", "server", "foreignoperator") and any(
             f"{part['aggregateType']}/{part['aggregateId']}" not in own for part in each.get("changes", [each]))]
-        return foreign, node.state("foreignsession/s"), node.state("foreigntype/foreignhot"), queue["leased"], queue["parked"]
+        states = [node.state(name) for name in ("foreignsession/s", "foreigntype/foreignhot")]
+        return foreign, states, queue["leased"], queue["parked"]
 
     def check_counts_and_own_data(self, node, identifiers):
         def get(path):
