@@ -124,34 +124,3 @@ int gs_await_causal_header(struct gs_request *request, gs_step_fn next) {
     error = error != 0 ? error : gs_request_wait_ms(request, "Causal-Wait", &wait_ms, &request->fault);
     return error != 0 ? error : gs_step_then(request, next);
 }
-
-int gs_request_causal_await(struct gs_request *request, const char *header, struct gs_slice text,
-                            struct gs_causal_token **ret_token, struct gs_fault *fault) {
-    uint32_t wait_ms = 0;
-    int error = gs_request_wait_ms(request, "Causal-Wait", &wait_ms, fault);
-    if (error != 0) {
-        return error;
-    }
-    struct gs_causal_token *token = gs_arena_alloc(&request->arena, sizeof *token);
-    if (token == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
-    if (gs_causal_token_parse(text, token) != 0) {
-        return gs_problem_set(&fault->problem, GS_EINVAL, header, "is not a token issued by a node");
-    }
-    struct gs_causal_gate *gate = gs_gateway_causal_gate(request->service->gateway);
-    *ret_token = token;
-    error = gs_causal_gate_await(gate, token, wait_ms, request->service->waits_max, &fault->lag);
-    if (error == GS_EBUSY) {
-        fault->has_lag = true;
-        return gs_problem_set(
-            &fault->problem, GS_ENOTCAUGHTUP, header,
-            "this region is still missing %llu events that the causal token requires, after waiting %u ms",
-            (unsigned long long)fault->lag.events, (unsigned)wait_ms);
-    }
-    if (error == GS_EOVERLOADED) {
-        return gs_problem_set(&fault->problem, error, header, "%u requests are already waiting for other regions",
-                              (unsigned)request->service->waits_max);
-    }
-    return error == 0 ? 0 : gs_fault_set(fault, error);
-}

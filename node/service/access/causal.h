@@ -27,8 +27,4 @@ int gs_await_causal_text(struct gs_request *request, const char *header, struct 
 /* The same for the header Causal-Token, if the request has it. */
 int gs_await_causal_header(struct gs_request *request, gs_step_fn next);
 
-/* gs_await_causal_text for a handler that blocks. */
-int gs_request_causal_await(struct gs_request *request, const char *header, struct gs_slice text,
-                            struct gs_causal_token **ret_token, struct gs_fault *fault);
-
 #endif

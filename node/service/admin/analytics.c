@@ -31,40 +31,47 @@ static struct gs_insight_question read_question(const struct gs_request *request
     return question;
 }
 
-/* How many aggregates there are. Of several types that a limited token covers nobody has the sum. */
-static int count_aggregates(struct gs_request *request, struct gs_insight_question *question, struct gs_fault *fault) {
-    if (request->principal->limited && question->type.length == 0) {
-        return 0;
-    }
-    struct gs_command *command = gs_command_new(GS_COMMAND_LIST);
-    if (command == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
-    command->request.list.type = question->type; /* in the request's arena, which outlives the command */
-    command->request.list.count_only = true;
-    gs_gateway_call(request->service->gateway, command);
-    int error = gs_command_fault(command, fault);
-    question->has_total = error == 0;
-    question->total = command->result.list.count;
-    gs_command_free(command);
-    return error;
+/* Steps that lock the feed are disk steps, because a background thread may hold the lock for long. The state is the
+ * command that has counted the aggregates, or NULL. */
+static int answer_state(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct gs_command *counted = request->state;
+    struct gs_insight_question question = read_question(request);
+    struct gs_insight_feed *feed = gs_gateway_insight(request->service->gateway);
+    question.has_total = counted != NULL;
+    question.total = counted != NULL ? counted->result.list.count : 0;
+    struct gs_insight *insight = gs_insight_feed_look(feed);
+    question.now_ms = gs_wall_ms();
+    int error = gs_insight_write_state(insight, &question, &response->body);
+    gs_insight_feed_end(feed);
+    response->status = 200;
+    return error == 0 ? 0 : gs_fault_set(fault, error);
+}
+
+static int after_count(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)response, (void)fault;
+    request->state = gs_step_result(request);
+    return gs_await_disk(request, answer_state);
 }
 
 int gs_handle_get_state_analytics(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_insight_question question = read_question(request);
-    struct gs_insight_feed *feed = gs_gateway_insight(request->service->gateway);
+    (void)response;
     int error =
         question.type.length > 0 ? gs_patterns_require_type(request->principal, question.type, &fault->problem) : 0;
-    error = error != 0 ? error : count_aggregates(request, &question, fault);
     if (error != 0) {
         return error;
     }
-    struct gs_insight *insight = gs_insight_feed_look(feed);
-    question.now_ms = gs_wall_ms();
-    error = gs_insight_write_state(insight, &question, &response->body);
-    gs_insight_feed_end(feed);
-    response->status = 200;
-    return error == 0 ? 0 : gs_fault_set(fault, error);
+    if (request->principal->limited && question.type.length == 0) { /* no total exists for a subset of the types */
+        request->state = NULL;
+        return gs_await_disk(request, answer_state);
+    }
+    struct gs_command *command = gs_step_command(request, GS_COMMAND_LIST);
+    if (command == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    command->request.list.type = question.type;
+    command->request.list.count_only = true;
+    return gs_await_success(request, command, after_count);
 }
 
 /* A conflict counts when it was detected; false: it is too old to. */
@@ -76,47 +83,69 @@ static bool note_conflict(struct gs_insight *insight, const struct gs_conflict_i
     return at_ms >= since_ms;
 }
 
-/* The ledger is read on from where the last question left it, the newest first. What an error keeps from being read is
- * left out, rather than counted twice. */
-static int note_conflicts(struct gs_request *request, struct gs_insight_feed *feed, struct gs_insight *insight,
-                          struct gs_fault *fault) {
-    uint64_t *counted = gs_insight_feed_conflict(feed);
-    uint64_t last = *counted;
-    uint64_t since_ms = gs_windows_begin(GS_WINDOW_DAY, gs_wall_ms());
-    uint64_t before = 0;
-    bool more = true;
-    int error = 0;
-    while (error == 0 && more) {
-        struct gs_command *command = gs_command_new(GS_COMMAND_CONFLICTS);
-        if (command == NULL) {
-            return gs_fault_set(fault, GS_ENOMEM);
-        }
-        command->request.conflicts.before = before;
-        command->request.conflicts.limit = before == 0 ? 1 : PAGE; /* mostly there is no new one */
-        gs_gateway_call(request->service->gateway, command);
-        error = gs_command_fault(command, fault);
-        bool fresh = error == 0 && command->result.conflicts.count > 0;
-        for (uint32_t i = 0; fresh && i < command->result.conflicts.count; i++) {
-            before = command->result.conflicts.items[i].number;
-            fresh = before > last && note_conflict(insight, &command->result.conflicts.items[i], since_ms);
-            *counted = before > *counted ? before : *counted;
-        }
-        more = fresh && command->result.conflicts.has_more;
-        gs_command_free(command);
-    }
-    return error;
+/* A scan of the ledger, newest first. With its first page, a request claims all conflicts that no earlier request has
+ * claimed, so none is counted twice. Those that an error keeps it from reading are left out. */
+struct ledger_scan {
+    uint64_t claimed_after; /* conflicts up to this number belong to earlier requests */
+    uint64_t before;        /* the number of the last conflict read; 0: none yet */
+    struct gs_command *command;
+};
+
+static void close_scan(void *state) {
+    gs_command_free(((struct ledger_scan *)state)->command);
 }
 
-int gs_handle_get_event_analytics(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+/* True if the next page may have more conflicts to count. */
+static bool note_page(struct ledger_scan *scan, struct gs_insight_feed *feed, struct gs_insight *insight) {
+    const struct gs_command *command = scan->command;
+    uint64_t *counted = gs_insight_feed_conflict(feed);
+    uint64_t since_ms = gs_windows_begin(GS_WINDOW_DAY, gs_wall_ms());
+    bool fresh = command->result.conflicts.count > 0;
+    scan->claimed_after = scan->before == 0 ? *counted : scan->claimed_after;
+    for (uint32_t i = 0; fresh && i < command->result.conflicts.count; i++) {
+        scan->before = command->result.conflicts.items[i].number;
+        fresh =
+            scan->before > scan->claimed_after && note_conflict(insight, &command->result.conflicts.items[i], since_ms);
+        *counted = scan->before > *counted ? scan->before : *counted;
+    }
+    return fresh && command->result.conflicts.has_more;
+}
+
+static int ask_conflicts(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
+
+static int answer_events(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_insight_question question = read_question(request);
     struct gs_insight_feed *feed = gs_gateway_insight(request->service->gateway);
     struct gs_insight *insight = gs_insight_feed_look(feed);
-    int error = note_conflicts(request, feed, insight, fault);
+    bool more = note_page(request->state, feed, insight);
     question.now_ms = gs_wall_ms();
-    if (error == 0 && gs_insight_write_events(insight, &question, &response->body) != 0) {
-        error = gs_fault_set(fault, GS_ENOMEM);
-    }
+    int error = !more && gs_insight_write_events(insight, &question, &response->body) != 0 ? GS_ENOMEM : 0;
     gs_insight_feed_end(feed);
     response->status = 200;
-    return error;
+    return error != 0 ? gs_fault_set(fault, error) : more ? gs_step_then(request, ask_conflicts) : 0;
+}
+
+static int after_conflicts(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)response, (void)fault;
+    return gs_await_disk(request, answer_events);
+}
+
+static int ask_conflicts(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct ledger_scan *scan = request->state;
+    (void)response;
+    gs_command_free(scan->command);
+    scan->command = gs_command_new(GS_COMMAND_CONFLICTS);
+    struct gs_command *command = scan->command;
+    if (command == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    command->request.conflicts.before = scan->before;
+    command->request.conflicts.limit = scan->before == 0 ? 1 : PAGE; /* usually there is no new conflict */
+    return gs_await_success(request, command, after_conflicts);
+}
+
+int gs_handle_get_event_analytics(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    return gs_step_state(request, sizeof(struct ledger_scan), close_scan) == NULL
+               ? gs_fault_set(fault, GS_ENOMEM)
+               : ask_conflicts(request, response, fault);
 }

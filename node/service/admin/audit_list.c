@@ -17,7 +17,7 @@ static const char *either(const struct gs_request *request, const char *name, co
     return has_other ? other : name;
 }
 
-int gs_handle_list_audit(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+static int read_audit_log(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_slice kind = gs_query_text(request, "kind");
     const struct gs_audit_query query = {
         .kind = kind.bytes != NULL ? gs_audit_kind_parse(kind) : -1,
@@ -50,4 +50,9 @@ int gs_handle_list_audit(struct gs_request *request, struct gs_response *respons
     gs_json_end_object(out);
     response->status = 200;
     return 0;
+}
+
+int gs_handle_list_audit(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)response, (void)fault;
+    return gs_await_disk(request, read_audit_log);
 }

@@ -93,7 +93,7 @@ static int decide(struct gs_request *request, const struct gs_ban *ban, struct g
                                                .event_type = ban->banned ? "gs.ban" : "gs.unban",
                                                .member = GS_BAN_MEMBER,
                                                .value = gs_slice_make(value.bytes, value.length)};
-    int error = value.failed != 0 ? gs_fault_set(fault, GS_ENOMEM) : gs_admin_decide(request, &decision, fault);
+    int error = value.failed != 0 ? gs_fault_set(fault, GS_ENOMEM) : gs_await_decision(request, &decision);
     gs_buffer_close(&value);
     return error;
 }
@@ -114,17 +114,14 @@ static int check_bannable(const struct gs_request *request, const struct gs_ban 
 
 int gs_handle_ban_subject(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_ban ban = {.by = request->principal->subject, .at_ms = gs_wall_ms(), .banned = true};
-    struct gs_arena arena = {0};
     int error = gs_subject_read(request, &ban.subject, fault);
-    error = error != 0 ? error : read_body(request, true, &arena, &ban, fault);
+    error = error != 0 ? error : read_body(request, true, &request->arena, &ban, fault);
     error = error != 0 ? error : check_bannable(request, &ban, fault);
-    error = error != 0 ? error : decide(request, &ban, fault);
     if (error == 0) {
         response->status = 200;
         write_ban(&ban, &response->body);
     }
-    gs_arena_close(&arena);
-    return error;
+    return error != 0 ? error : decide(request, &ban, fault);
 }
 
 static int find(struct gs_request *request, struct gs_arena *arena, struct gs_ban *ret_ban, struct gs_fault *fault) {
@@ -143,14 +140,11 @@ static int find(struct gs_request *request, struct gs_arena *arena, struct gs_ba
 int gs_handle_unban_subject(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_ban lifting = {.by = request->principal->subject, .at_ms = gs_wall_ms()};
     struct gs_ban ban = {0};
-    struct gs_arena arena = {0};
-    int error = read_body(request, false, &arena, &lifting, fault);
-    error = error != 0 ? error : find(request, &arena, &ban, fault);
+    int error = read_body(request, false, &request->arena, &lifting, fault);
+    error = error != 0 ? error : find(request, &request->arena, &ban, fault);
     lifting.subject = ban.subject;
-    error = error != 0 ? error : decide(request, &lifting, fault);
-    response->status = error == 0 ? 204 : response->status;
-    gs_arena_close(&arena);
-    return error;
+    response->status = 204;
+    return error != 0 ? error : decide(request, &lifting, fault);
 }
 
 int gs_handle_get_ban(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {

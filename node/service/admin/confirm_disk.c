@@ -5,5 +5,6 @@
 #include "node/service/state/writing.h"
 
 int gs_handle_confirm_disk(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    return gs_request_forward(request, gs_command_new(GS_COMMAND_CONFIRM_DISK), response, fault);
+    (void)response, (void)fault;
+    return gs_await_json(request, gs_step_command(request, GS_COMMAND_CONFIRM_DISK));
 }

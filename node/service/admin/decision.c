@@ -41,12 +41,13 @@ static int make_write(const struct gs_request *request, const struct gs_admin_de
     struct gs_write_change *change = gs_arena_alloc(arena, sizeof *change);
     struct gs_write *write = gs_arena_alloc(arena, sizeof *write);
     uint32_t count = 0;
-    if (ops == NULL || change == NULL || write == NULL || make_ops(arena, decision, ops, &count) != 0) {
+    const void *id = gs_arena_copy(arena, decision->id.bytes, decision->id.length);
+    if (id == NULL || ops == NULL || change == NULL || write == NULL || make_ops(arena, decision, ops, &count) != 0) {
         return GS_ENOMEM;
     }
     *change = (struct gs_write_change){
         .aggregate_type = gs_text_slice(decision->type),
-        .aggregate_id = decision->id,
+        .aggregate_id = gs_slice_make(id, decision->id.length),
         .kind = decision->value.length > 0 ? GS_WRITE_OPS : GS_WRITE_DELETE,
         .ops = ops,
         .op_count = count,
@@ -65,15 +66,20 @@ static int make_write(const struct gs_request *request, const struct gs_admin_de
     return 0;
 }
 
-int gs_admin_decide(struct gs_request *request, const struct gs_admin_decision *decision, struct gs_fault *fault) {
-    struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
-    if (command == NULL || make_write(request, decision, command) != 0) {
-        gs_command_free(command);
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
-    gs_gateway_call(request->service->gateway, command);
+static int check_decision(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct gs_command *command = gs_step_result(request);
     int error = gs_command_fault(command, fault);
+    (void)response;
     error = error != 0 ? error : gs_write_result_fault(request, &command->result.write.items[0], fault);
     gs_command_free(command);
     return error;
+}
+
+int gs_await_decision(struct gs_request *request, const struct gs_admin_decision *decision) {
+    struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
+    if (command == NULL || make_write(request, decision, command) != 0) {
+        gs_command_free(command);
+        return gs_fault_set(&request->fault, GS_ENOMEM);
+    }
+    return gs_await_command(request, command, check_decision);
 }

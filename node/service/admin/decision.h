@@ -22,7 +22,8 @@ struct gs_admin_decision {
     struct gs_precondition precondition;
 };
 
-/* Writes it in the name of who asks, and waits until it is stored. 0, or the fault of the write. */
-int gs_admin_decide(struct gs_request *request, const struct gs_admin_decision *decision, struct gs_fault *fault);
+/* Writes the decision in the name of the request's subject, and waits until it is stored. Its slices are copied, and
+ * its texts must be constants. A step may fill in the response first: a failure of the write replaces it. */
+int gs_await_decision(struct gs_request *request, const struct gs_admin_decision *decision);
 
 #endif

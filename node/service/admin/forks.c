@@ -28,43 +28,27 @@ struct wish {
     struct gs_slice importer; /* text; empty: whoever has it */
 };
 
-static int ask(struct gs_request *request, struct gs_slice id, struct gs_slice importer,
-               struct gs_command **ret_command, struct gs_fault *fault) {
-    struct gs_command *command = gs_command_new(GS_COMMAND_FORKS);
+/* NULL when out of memory. */
+static struct gs_command *ask(struct gs_request *request, struct gs_slice id, struct gs_slice importer) {
+    struct gs_command *command = gs_step_command(request, GS_COMMAND_FORKS);
     if (command == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
+        return NULL;
     }
     command->request.forks.id = id;
     command->request.forks.importer = importer;
     command->request.forks.with_changes =
         gs_principal_has(request->principal, GS_SCOPE_EVENTS_READ) && !request->principal->limited;
-    gs_gateway_call(request->service->gateway, command);
-    int error = gs_command_fault(command, fault);
-    if (error != 0) {
-        gs_command_free(command);
-        return error;
-    }
-    *ret_command = command;
-    return 0;
-}
-
-static int show(struct gs_request *request, struct gs_slice id, struct gs_response *response, struct gs_fault *fault) {
-    struct gs_command *command = NULL;
-    int error = ask(request, id, (struct gs_slice){0}, &command, fault);
-    if (error == 0) {
-        response->status = 200;
-        gs_render_result(command, &response->body);
-        gs_command_free(command);
-    }
-    return error;
+    return command;
 }
 
 int gs_handle_list_forks(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    return show(request, (struct gs_slice){0}, response, fault);
+    (void)response, (void)fault;
+    return gs_await_json(request, ask(request, (struct gs_slice){0}, (struct gs_slice){0}));
 }
 
 int gs_handle_get_fork(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    return show(request, request->target.segments[1], response, fault);
+    (void)response, (void)fault;
+    return gs_await_json(request, ask(request, request->target.segments[1], (struct gs_slice){0}));
 }
 
 static struct gs_slice text_of(struct gs_slice value) {
@@ -185,14 +169,9 @@ static int choose_importer(const struct wish *wish, const struct gs_fork_choice 
     return 0;
 }
 
-static int make_verdict(struct gs_request *request, struct gs_slice id, const struct wish *wish,
+static int make_verdict(const struct gs_fork_choice *choice, const struct wish *wish,
                         struct gs_fork_verdict *ret_verdict, struct gs_fault *fault) {
-    struct gs_command *command = NULL;
-    int error = ask(request, id, wish->importer, &command, fault);
-    if (error != 0) {
-        return error;
-    }
-    const struct gs_fork_choice *choice = command->result.forks.choice;
+    int error = 0;
     int kept = 0;
     if (choice->decided) {
         error = gs_fault_set(fault, GS_EDECIDED);
@@ -207,7 +186,6 @@ static int make_verdict(struct gs_request *request, struct gs_slice id, const st
     if (error == 0) {
         error = choose_importer(wish, choice, kept, &verdict, fault);
     }
-    gs_command_free(command);
     *ret_verdict = verdict;
     return error;
 }
@@ -222,7 +200,7 @@ static int write_decision(struct gs_request *request, struct gs_slice id, const 
                                                .member = "decision",
                                                .value = gs_slice_make(value.bytes, value.length),
                                                .reason = wish->reason};
-    int error = value.failed != 0 ? gs_fault_set(fault, GS_ENOMEM) : gs_admin_decide(request, &decision, fault);
+    int error = value.failed != 0 ? gs_fault_set(fault, GS_ENOMEM) : gs_await_decision(request, &decision);
     gs_buffer_close(&value);
     return error;
 }
@@ -240,22 +218,26 @@ static void answer(struct gs_slice id, const struct gs_fork_verdict *verdict, st
     gs_json_end_object(out);
 }
 
-int gs_handle_decide_fork(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+static int decide(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct wish *wish = request->state;
     struct gs_slice id = request->target.segments[1];
-    struct gs_arena arena = {0};
     struct gs_fork_verdict verdict = {0};
-    struct wish wish = {0};
-    int error = read_wish(request, &arena, &wish, fault);
-    if (error == 0) {
-        error = make_verdict(request, id, &wish, &verdict, fault);
+    int error = make_verdict(gs_step_result(request)->result.forks.choice, wish, &verdict, fault);
+    if (error != 0) {
+        return error;
     }
-    if (error == 0) {
-        error = write_decision(request, id, &wish, &verdict, fault);
+    response->status = 200;
+    answer(id, &verdict, &response->body);
+    return write_decision(request, id, wish, &verdict, fault);
+}
+
+int gs_handle_decide_fork(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct wish *wish = gs_step_state(request, sizeof *wish, NULL);
+    (void)response;
+    if (wish == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
     }
-    gs_arena_close(&arena);
-    if (error == 0) {
-        response->status = 200;
-        answer(id, &verdict, &response->body);
-    }
-    return error;
+    int error = read_wish(request, &request->arena, wish, fault);
+    return error != 0 ? error
+                      : gs_await_success(request, ask(request, request->target.segments[1], wish->importer), decide);
 }

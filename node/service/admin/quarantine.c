@@ -15,40 +15,23 @@
 
 enum { BODY_DEPTH_MAX = 4, REASON_BYTES_MAX = 1024 };
 
-static int ask(struct gs_request *request, struct gs_slice id, struct gs_command **ret_command,
-               struct gs_fault *fault) {
-    struct gs_command *command = gs_command_new(GS_COMMAND_QUARANTINE);
-    if (command == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
+/* NULL when out of memory. */
+static struct gs_command *ask(struct gs_request *request, struct gs_slice id) {
+    struct gs_command *command = gs_step_command(request, GS_COMMAND_QUARANTINE);
+    if (command != NULL) {
+        command->request.quarantine.id = id;
     }
-    command->request.quarantine.id = id;
-    gs_gateway_call(request->service->gateway, command);
-    int error = gs_command_fault(command, fault);
-    if (error != 0) {
-        gs_command_free(command);
-        return error;
-    }
-    *ret_command = command;
-    return 0;
-}
-
-static int show(struct gs_request *request, struct gs_slice id, struct gs_response *response, struct gs_fault *fault) {
-    struct gs_command *command = NULL;
-    int error = ask(request, id, &command, fault);
-    if (error == 0) {
-        response->status = 200;
-        gs_render_result(command, &response->body);
-        gs_command_free(command);
-    }
-    return error;
+    return command;
 }
 
 int gs_handle_list_quarantine(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    return show(request, (struct gs_slice){0}, response, fault);
+    (void)response, (void)fault;
+    return gs_await_json(request, ask(request, (struct gs_slice){0}));
 }
 
 int gs_handle_get_quarantined(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    return show(request, request->target.segments[1], response, fault);
+    (void)response, (void)fault;
+    return gs_await_json(request, ask(request, request->target.segments[1]));
 }
 
 /* {"reason": "…"}: a person's, for the history. */
@@ -78,8 +61,7 @@ static int read_reason(struct gs_request *request, struct gs_arena *arena, struc
     return 0;
 }
 
-static int write_release(struct gs_request *request, struct gs_slice id, struct gs_slice reason,
-                         struct gs_fault *fault) {
+static int write_release(struct gs_request *request, struct gs_slice id, struct gs_slice reason) {
     static const uint8_t yes[] = {0xc3};
     const struct gs_admin_decision decision = {.type = "gs.quarantine",
                                                .id = id,
@@ -87,38 +69,28 @@ static int write_release(struct gs_request *request, struct gs_slice id, struct 
                                                .member = "released",
                                                .value = gs_slice_make(yes, sizeof yes),
                                                .reason = reason};
-    return gs_admin_decide(request, &decision, fault);
+    return gs_await_decision(request, &decision);
 }
 
-static int check_releasable(struct gs_request *request, struct gs_slice id, struct gs_fault *fault) {
-    struct gs_command *command = NULL;
-    int error = ask(request, id, &command, fault);
-    if (error == 0 && !command->result.quarantine.items[0].is_releasable) {
-        error = gs_problem_set(&fault->problem, GS_ENOTRELEASABLE, NULL, "the batch is quarantined because %s",
-                               gs_error_message(command->result.quarantine.items[0].reason));
+static int release(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct gs_slice *reason = request->state;
+    const struct gs_command *command = gs_step_result(request);
+    struct gs_slice id = request->target.segments[1];
+    if (!command->result.quarantine.items[0].is_releasable) {
+        return gs_problem_set(&fault->problem, GS_ENOTRELEASABLE, NULL, "the batch is quarantined because %s",
+                              gs_error_message(command->result.quarantine.items[0].reason));
     }
-    gs_command_free(command);
-    return error;
+    response->status = 200;
+    gs_json_object(&response->body, NULL);
+    gs_json_slice(&response->body, "id", id);
+    gs_json_bool(&response->body, "released", true);
+    gs_json_end_object(&response->body);
+    return write_release(request, id, *reason);
 }
 
 int gs_handle_release_quarantined(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    struct gs_slice id = request->target.segments[1];
-    struct gs_arena arena = {0};
-    struct gs_slice reason = {0};
-    int error = read_reason(request, &arena, &reason, fault);
-    if (error == 0) {
-        error = check_releasable(request, id, fault);
-    }
-    if (error == 0) {
-        error = write_release(request, id, reason, fault);
-    }
-    gs_arena_close(&arena);
-    if (error == 0) {
-        response->status = 200;
-        gs_json_object(&response->body, NULL);
-        gs_json_slice(&response->body, "id", id);
-        gs_json_bool(&response->body, "released", true);
-        gs_json_end_object(&response->body);
-    }
-    return error;
+    struct gs_slice *reason = gs_step_state(request, sizeof *reason, NULL);
+    int error = reason == NULL ? gs_fault_set(fault, GS_ENOMEM) : read_reason(request, &request->arena, reason, fault);
+    (void)response;
+    return error != 0 ? error : gs_await_success(request, ask(request, request->target.segments[1]), release);
 }

@@ -52,26 +52,25 @@ static int read_body(struct gs_request *request, struct gs_command *command, str
     return error;
 }
 
+static int answer(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct gs_command *command = gs_step_result(request);
+    if (command->result.retire.problem.code != 0) {
+        fault->problem = command->result.retire.problem;
+        return fault->problem.code;
+    }
+    response->status = 200;
+    gs_render_result(command, &response->body);
+    return 0;
+}
+
 int gs_handle_retire_peer(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    struct gs_command *command = gs_command_new(GS_COMMAND_RETIRE);
+    struct gs_command *command = gs_step_command(request, GS_COMMAND_RETIRE);
+    (void)response;
     if (command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
+    command->request.retire.region = request->target.segments[1];
+    command->request.retire.actor = request->principal->subject;
     int error = read_body(request, command, fault);
-    if (error == 0) {
-        command->request.retire.region = request->target.segments[1];
-        command->request.retire.actor = request->principal->subject;
-        gs_gateway_call(request->service->gateway, command);
-        error = gs_command_fault(command, fault);
-    }
-    if (error == 0 && command->result.retire.problem.code != 0) {
-        fault->problem = command->result.retire.problem;
-        error = command->result.retire.problem.code;
-    }
-    if (error == 0) {
-        response->status = 200;
-        gs_render_result(command, &response->body);
-    }
-    gs_command_free(command);
-    return error;
+    return error != 0 ? error : gs_await_success(request, command, answer);
 }

@@ -16,8 +16,7 @@
 
 enum { BODY_DEPTH_MAX = 4, REGIONS_MAX = 256 };
 
-int gs_sync_call(struct gs_request *request, struct gs_command *command, struct gs_fault *fault) {
-    gs_gateway_call(request->service->gateway, command);
+int gs_sync_fault(const struct gs_command *command, struct gs_fault *fault) {
     if (command->error == GS_EINVAL) {
         char field[GS_FIELD_SIZE];
         snprintf(field, sizeof field, "/regions/%u", command->result.sync.bad_region);
@@ -118,55 +117,55 @@ static int check_covered(const struct gs_principal *principal, const struct gs_s
     return error;
 }
 
-int gs_handle_post_sync(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    struct gs_command *command = gs_command_new(GS_COMMAND_SYNC);
-    char location[8 + GS_SYNC_ID_SIZE];
-    if (command == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
+static int answer(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct gs_command *command = gs_step_result(request);
+    int error = gs_sync_fault(command, fault);
+    if (error != 0) {
+        return error;
     }
-    command->request.sync.ask = GS_SYNC_START;
-    int error = read_request(request, command, fault);
-    error = error != 0 ? error : check_covered(request->principal, &command->request.sync, &fault->problem);
-    if (error == 0) {
-        error = gs_sync_call(request, command, fault);
+    response->status = command->request.sync.ask == GS_SYNC_START ? 202 : 200;
+    if (command->request.sync.ask == GS_SYNC_START) {
+        gs_buffer_printf(&response->headers, "Location: /sync/%s\r\n", command->result.sync.id);
     }
-    if (error == 0) {
-        response->status = 202;
-        snprintf(location, sizeof location, "/sync/%s", command->result.sync.id);
-        gs_response_header(response, "Location", location);
-        gs_render_result(command, &response->body);
-    }
-    gs_command_free(command);
-    return error;
+    gs_render_result(command, &response->body);
+    return 0;
 }
 
-static int answer(struct gs_request *request, enum gs_sync_ask ask, struct gs_response *response,
-                  struct gs_fault *fault) {
-    struct gs_command *command = gs_command_new(GS_COMMAND_SYNC);
+static int submit(struct gs_request *request, enum gs_sync_ask ask, struct gs_fault *fault) {
+    struct gs_command *command = gs_step_command(request, GS_COMMAND_SYNC);
     if (command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
     command->request.sync.ask = ask;
-    command->request.sync.id = ask == GS_SYNC_LIST ? (struct gs_slice){0} : request->target.segments[1];
-    int error = gs_sync_call(request, command, fault);
-    if (error == 0) {
-        response->status = 200;
-        gs_render_result(command, &response->body);
+    command->request.sync.id = request->target.segment_count > 1 ? request->target.segments[1] : (struct gs_slice){0};
+    int error = 0;
+    if (ask == GS_SYNC_START) {
+        error = read_request(request, command, fault);
+        error = error != 0 ? error : check_covered(request->principal, &command->request.sync, &fault->problem);
     }
-    gs_command_free(command);
-    return error;
+    return error != 0 ? error : gs_await_command(request, command, answer);
+}
+
+int gs_handle_post_sync(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)response;
+    return submit(request, GS_SYNC_START, fault);
 }
 
 int gs_handle_list_syncs(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    return answer(request, GS_SYNC_LIST, response, fault);
+    (void)response;
+    return submit(request, GS_SYNC_LIST, fault);
 }
 
 int gs_handle_get_sync(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    int error = answer(request, GS_SYNC_GET, response, fault);
     bool watch = gs_query_text(request, "watch").bytes != NULL && !gs_query_is(request, "watch", "false");
-    return error == 0 && watch && request->method == GS_METHOD_GET ? gs_sync_watch(request, response, fault) : error;
+    (void)response;
+    if (watch && request->method == GS_METHOD_GET) {
+        gs_step_push(request, gs_sync_watch);
+    }
+    return submit(request, GS_SYNC_GET, fault);
 }
 
 int gs_handle_delete_sync(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    return answer(request, GS_SYNC_CANCEL, response, fault);
+    (void)response;
+    return submit(request, GS_SYNC_CANCEL, fault);
 }

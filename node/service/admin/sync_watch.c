@@ -28,7 +28,8 @@ static bool look(struct gs_request *request, struct gs_buffer *shown, bool *ret_
     }
     command->request.sync.ask = GS_SYNC_GET;
     command->request.sync.id = request->target.segments[1];
-    int error = gs_sync_call(request, command, &fault);
+    gs_gateway_call(request->service->gateway, command);
+    int error = gs_sync_fault(command, &fault);
     struct gs_buffer job = {0};
     if (error == 0) {
         gs_render_result(command, &job);

@@ -12,7 +12,7 @@ enum { GS_SYNC_WATCHERS_MAX = 32 };
  * ends, with an "end" event that says why, when its token would not be let in any more. */
 int gs_sync_watch(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
 
-/* sync.c: asks the core; its error as a fault. */
-int gs_sync_call(struct gs_request *request, struct gs_command *command, struct gs_fault *fault);
+/* The error of a SYNC command as a fault, or 0. Defined in sync.c. */
+int gs_sync_fault(const struct gs_command *command, struct gs_fault *fault);
 
 #endif

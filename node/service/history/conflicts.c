@@ -11,6 +11,7 @@
 #include "node/core/state/ledger.h"
 #include "node/model/command.h"
 #include "node/model/render/render.h"
+#include "node/service/request/view.h"
 
 #include <globalstate/json_document.h>
 
@@ -27,6 +28,7 @@ struct page {
     struct gs_slice actor, event_type; /* empty: any; else `look` is open */
     struct gs_look look;
     struct gs_past_records records;
+    struct gs_command *command; /* the last page of the ledger; owned */
 };
 
 static bool is_by(const struct page *page, const struct gs_event *event) {
@@ -83,53 +85,27 @@ static int write_items(const struct gs_request *request, const struct gs_command
     return error;
 }
 
-/* One question to the core. Who may see only some aggregates, or looks for a writer, needs more of them for a page. */
-static int ask(struct gs_request *request, struct page *page, struct gs_buffer *out, struct gs_fault *fault) {
-    struct gs_command *command = gs_command_new(GS_COMMAND_CONFLICTS);
-    if (command == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
-    command->request.conflicts.type = page->type; /* in the request's arena, which outlives the command */
-    command->request.conflicts.id = page->id;
-    command->request.conflicts.before = page->last != 0 ? page->last : page->before;
-    command->request.conflicts.from_ms = gs_query_time(request, "from", 0);
-    command->request.conflicts.to_ms = gs_query_time(request, "to", UINT64_MAX);
-    bool passes_over = request->principal->limited || page->actor.length > 0 || page->event_type.length > 0;
-    command->request.conflicts.limit = passes_over ? GS_LEDGER_PAGE_MAX : page->limit;
-    gs_gateway_call(request->service->gateway, command);
-    int error = gs_command_fault(command, fault);
-    if (error == 0) {
-        error = write_items(request, command, page, out, &fault->problem);
-        error = error != 0 && fault->problem.code == 0 ? gs_fault_set(fault, error) : error;
-    }
-    gs_command_free(command);
-    return error;
+static bool names_writer(const struct page *page) {
+    return page->actor.length > 0 || page->event_type.length > 0;
 }
 
-static int answer(struct gs_request *request, struct page *page, struct gs_response *response, struct gs_fault *fault) {
+static int ask(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
+
+/* A disk step if the request names a writer. The core is asked at most once for each page of the ledger. */
+static int take_items(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct page *page = request->state;
     struct gs_buffer *out = &response->body;
-    int error = 0;
-    page->limit = (uint32_t)gs_query_uint(request, "limit");
-    page->before = gs_query_uint(request, "cursor");
-    page->actor = gs_query_text(request, "actor");
-    page->event_type = gs_query_text(request, "eventType");
-    bool names = page->actor.length > 0 || page->event_type.length > 0;
-    if (names && !gs_principal_has(request->principal, GS_SCOPE_EVENTS_READ)) { /* who wrote what is history */
-        return gs_problem_set(&fault->problem, GS_EFORBIDDEN, page->actor.length > 0 ? "actor" : "eventType",
-                              "also requires the scope events:read");
-    }
-    if (names) {
-        error = gs_look_open(request, &page->look, fault);
-    }
-    gs_json_object(out, NULL);
-    gs_json_array(out, "conflicts");
-    do { /* as often as there are pages in the ledger, at most */
-        error = error == 0 ? ask(request, page, out, fault) : error;
-    } while (error == 0 && page->more && page->count < page->limit);
+    int error = names_writer(page) ? gs_look_open(request, &page->look, fault) : 0;
+    error = error != 0 ? error : write_items(request, page->command, page, out, &fault->problem);
     gs_past_records_close(&page->records);
     gs_look_close(&page->look);
+    page->records = (struct gs_past_records){0};
+    page->look = (struct gs_look){0};
     if (error != 0) {
         return error;
+    }
+    if (page->more && page->count < page->limit) {
+        return gs_step_then(request, ask);
     }
     gs_json_end_array(out);
     if (page->more) {
@@ -143,18 +119,82 @@ static int answer(struct gs_request *request, struct page *page, struct gs_respo
     return 0;
 }
 
+static int after_asking(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    return names_writer(request->state) ? gs_await_look(request, take_items) : take_items(request, response, fault);
+}
+
+/* One question to the core. Who may see only some aggregates, or looks for a writer, needs more of them for a page. */
+static int ask(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct page *page = request->state;
+    struct gs_command *command = gs_command_new(GS_COMMAND_CONFLICTS);
+    (void)response;
+    gs_command_free(page->command);
+    page->command = command;
+    if (command == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    command->request.conflicts.type = page->type; /* in the request's arena, which outlives the command */
+    command->request.conflicts.id = page->id;
+    command->request.conflicts.before = page->last != 0 ? page->last : page->before;
+    command->request.conflicts.from_ms = gs_query_time(request, "from", 0);
+    command->request.conflicts.to_ms = gs_query_time(request, "to", UINT64_MAX);
+    bool passes_over = request->principal->limited || names_writer(page);
+    command->request.conflicts.limit = passes_over ? GS_LEDGER_PAGE_MAX : page->limit;
+    return gs_await_success(request, command, after_asking);
+}
+
+static void close_page(void *state) {
+    gs_command_free(((struct page *)state)->command);
+}
+
+static int answer(struct gs_request *request, struct page *page, struct gs_response *response, struct gs_fault *fault) {
+    struct gs_buffer *out = &response->body;
+    page->limit = (uint32_t)gs_query_uint(request, "limit");
+    page->before = gs_query_uint(request, "cursor");
+    page->actor = gs_query_text(request, "actor");
+    page->event_type = gs_query_text(request, "eventType");
+    if (names_writer(page) &&
+        !gs_principal_has(request->principal, GS_SCOPE_EVENTS_READ)) { /* who wrote what is history */
+        return gs_problem_set(&fault->problem, GS_EFORBIDDEN, page->actor.length > 0 ? "actor" : "eventType",
+                              "also requires the scope events:read");
+    }
+    gs_json_object(out, NULL);
+    gs_json_array(out, "conflicts");
+    return ask(request, response, fault);
+}
+
 int gs_handle_list_conflicts(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    struct page page = {.type = gs_query_text(request, "type")};
-    return answer(request, &page, response, fault);
+    struct page *page = gs_step_state(request, sizeof *page, close_page);
+    if (page == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    page->type = gs_query_text(request, "type");
+    return answer(request, page, response, fault);
+}
+
+/* If the view could not be read, the empty list stands. */
+static int reject_volatile(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct page *page = request->state;
+    (void)response;
+    return request->view != NULL && request->view->is_volatile ? gs_volatile_fault(page->type, fault) : 0;
+}
+
+static int explain_empty_list(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct page *page = request->state;
+    (void)response, (void)fault;
+    if (page->count > 0) {
+        return 0;
+    }
+    gs_step_catch(request, reject_volatile);
+    return gs_await_view(request, page->type, page->id, NULL, NULL);
 }
 
 int gs_handle_get_state_conflicts(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    struct page page = {0};
-    int error = gs_request_aggregate(request, &page.type, &page.id, fault);
-    error = error != 0 ? error : answer(request, &page, response, fault);
-    if (error == 0 && page.count == 0 &&
-        gs_look_volatile(request, page.type, page.id, GS_ENOTFOUND, fault) == GS_EVOLATILE) {
-        return GS_EVOLATILE;
+    struct page *page = gs_step_state(request, sizeof *page, close_page);
+    if (page == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
     }
-    return error;
+    int error = gs_request_aggregate(request, &page->type, &page->id, fault);
+    gs_step_push(request, explain_empty_list);
+    return error != 0 ? error : answer(request, page, response, fault);
 }

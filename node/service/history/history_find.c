@@ -123,7 +123,7 @@ static struct gs_feed_place read_cursor(const struct gs_request *request, bool b
     return place;
 }
 
-int gs_handle_find_history(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+static int read_log(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_look look = {0};
     struct search search = {.request = request,
                             .look = &look,
@@ -148,4 +148,9 @@ int gs_handle_find_history(struct gs_request *request, struct gs_response *respo
     gs_past_record_close(&search.record);
     gs_look_close(&look);
     return error;
+}
+
+int gs_handle_find_history(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)response, (void)fault;
+    return gs_await_look(request, read_log);
 }

@@ -249,16 +249,21 @@ static int answer(struct gs_request *request, const struct gs_look *look, const 
     return 0;
 }
 
-int gs_handle_get_history(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    struct query query;
+static int read_log(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_look look = {0};
-    int error = read_query(request, &query, fault);
-    if (error == 0) {
-        error = gs_look_open(request, &look, fault);
-    }
-    if (error == 0) {
-        error = answer(request, &look, &query, response, fault);
-    }
+    int error = gs_look_open(request, &look, fault);
+    error = error != 0 ? error : answer(request, &look, request->state, response, fault);
     gs_look_close(&look);
-    return gs_look_volatile(request, query.only.type, query.only.id, error, fault);
+    return error;
+}
+
+int gs_handle_get_history(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct query *query = gs_step_state(request, sizeof *query, NULL);
+    (void)response;
+    if (query == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    int error = read_query(request, query, fault);
+    error = error != 0 ? error : gs_catch_volatile(request, query->only.type, query->only.id);
+    return error != 0 ? error : gs_await_look(request, read_log);
 }

@@ -1,6 +1,7 @@
 #include "node/service/history/look.h"
 
 #include "node/history/finding.h"
+#include "node/service/request/view.h"
 #include "node/service/state/writing.h"
 
 static int read_store(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -83,14 +84,57 @@ int gs_look_gone(const struct gs_look *look, struct gs_slice type, struct gs_sli
     return GS_EGONE;
 }
 
+int gs_volatile_fault(struct gs_slice type, struct gs_fault *fault) {
+    return gs_problem_set(&fault->problem, GS_EVOLATILE, NULL,
+                          "aggregates of type %.*s are volatile: they have no history", (int)type.length,
+                          (const char *)type.bytes);
+}
+
+struct volatile_check {
+    struct gs_slice type, id;
+    struct gs_problem not_found;
+};
+
+static int choose_fault(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct volatile_check *check = request->state;
+    (void)response;
+    if (request->view != NULL && request->view->is_volatile) {
+        return gs_volatile_fault(check->type, fault);
+    }
+    fault->problem = check->not_found;
+    return GS_ENOTFOUND;
+}
+
+static int check_volatile(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct volatile_check *check = request->state;
+    (void)response;
+    if (fault->problem.code != GS_ENOTFOUND) {
+        return fault->problem.code;
+    }
+    check->not_found = fault->problem;
+    gs_step_catch(request, choose_fault);
+    return gs_await_view(request, check->type, check->id, NULL, NULL);
+}
+
+int gs_catch_volatile(struct gs_request *request, struct gs_slice type, struct gs_slice id) {
+    void *state = request->state;
+    struct volatile_check *check = gs_step_state(request, sizeof *check, NULL);
+    if (check == NULL) {
+        return gs_fault_set(&request->fault, GS_ENOMEM);
+    }
+    check->type = type;
+    check->id = id;
+    gs_step_catch(request, check_volatile);
+    request->state = state;
+    return 0;
+}
+
 int gs_look_volatile(const struct gs_request *request, struct gs_slice type, struct gs_slice id, int error,
                      struct gs_fault *fault) {
     int failed = 0;
     struct gs_view *view = error == GS_ENOTFOUND ? gs_gateway_view(request->service->gateway, type, id, &failed) : NULL;
     if (view != NULL && view->is_volatile) {
-        error = gs_problem_set(&fault->problem, GS_EVOLATILE, NULL,
-                               "aggregates of type %.*s are volatile: they have no history", (int)type.length,
-                               (const char *)type.bytes);
+        error = gs_volatile_fault(type, fault);
     }
     gs_view_release(view);
     return error;

@@ -31,7 +31,12 @@ int gs_look_settle(const struct gs_request *request, const struct gs_look *look,
 int gs_look_gone(const struct gs_look *look, struct gs_slice type, struct gs_slice id, struct gs_fault *fault);
 int gs_look_feed_gone(const struct gs_base *base, struct gs_fault *fault);
 
-/* After GS_ENOTFOUND: a volatile aggregate has no past at all, GS_EVOLATILE. Else returns `error`. */
+/* GS_EVOLATILE, because aggregates of this type have no history. */
+int gs_volatile_fault(struct gs_slice type, struct gs_fault *fault);
+/* If the running step, or one that it schedules later, fails with GS_ENOTFOUND and the aggregate is volatile, the
+ * request fails with gs_volatile_fault instead. request->state is unchanged. Returns 0 or GS_ENOMEM. */
+int gs_catch_volatile(struct gs_request *request, struct gs_slice type, struct gs_slice id);
+/* The same for a handler that blocks, after it has failed with `error`. */
 int gs_look_volatile(const struct gs_request *request, struct gs_slice type, struct gs_slice id, int error,
                      struct gs_fault *fault);
 

@@ -135,22 +135,31 @@ static int answer(const struct gs_look *look, struct wanted *wanted, struct gs_r
     return error == 0 || fault->problem.code != 0 ? error : gs_fault_set(fault, error);
 }
 
-int gs_state_past_answer(struct gs_request *request, struct gs_slice type, struct gs_slice id,
-                         struct gs_response *response, struct gs_fault *fault) {
-    struct wanted wanted = {.type = type, .id = id};
+static int read_log(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_look look = {0};
-    int error = read_wanted(request, &wanted, fault);
-    if (error == 0 && gs_rename_table_find(gs_gateway_renames(request->service->gateway), type, &request->arena,
-                                           &wanted.renames) != 0) {
+    int error = gs_look_open(request, &look, fault);
+    error = error != 0 ? error : answer(&look, request->state, response, fault);
+    gs_look_close(&look);
+    return error;
+}
+
+static void close_wanted(void *state) {
+    gs_vector_close(&((struct wanted *)state)->cut);
+}
+
+int gs_state_past_answer(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct wanted *wanted = gs_step_state(request, sizeof *wanted, close_wanted);
+    (void)response;
+    if (wanted == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    wanted->type = request->target.segments[1];
+    wanted->id = request->target.segments[2];
+    int error = read_wanted(request, wanted, fault);
+    if (error == 0 && gs_rename_table_find(gs_gateway_renames(request->service->gateway), wanted->type, &request->arena,
+                                           &wanted->renames) != 0) {
         error = gs_fault_set(fault, GS_ENOMEM);
     }
-    if (error == 0) {
-        error = gs_look_open(request, &look, fault);
-    }
-    if (error == 0) {
-        error = answer(&look, &wanted, response, fault);
-    }
-    gs_look_close(&look);
-    gs_vector_close(&wanted.cut);
-    return gs_look_volatile(request, type, id, error, fault);
+    error = error != 0 ? error : gs_catch_volatile(request, wanted->type, wanted->id);
+    return error != 0 ? error : gs_await_look(request, read_log);
 }

@@ -6,8 +6,7 @@
 
 /* Does the request ask for the past? */
 bool gs_state_past_wanted(const struct gs_request *request);
-/* Contract: gs_step_fn. */
-int gs_state_past_answer(struct gs_request *request, struct gs_slice type, struct gs_slice id,
-                         struct gs_response *response, struct gs_fault *fault);
+/* A step that responds with the past state of the aggregate in the path, which has been checked. */
+int gs_state_past_answer(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
 
 #endif

@@ -19,7 +19,6 @@
 #include <globalstate/json_document.h>
 
 #include <inttypes.h>
-#include <time.h>
 
 enum {
     BODY_DEPTH_MAX = 4,
@@ -40,6 +39,8 @@ int gs_subject_read(const struct gs_request *request, struct gs_slice *ret_subje
 }
 
 struct piece {
+    struct gs_slice subject;
+    uint32_t scrub_tries;
     uint64_t position; /* the next record to be looked at */
     uint64_t last;     /* of the log */
     struct gs_erasable found;
@@ -116,40 +117,6 @@ static int look_through(struct gs_request *request, struct gs_slice subject, str
     return error == 0 || fault->problem.code != 0 ? error : gs_fault_set(fault, error);
 }
 
-static int rewrite(struct gs_request *request, struct gs_buffer *rewrites, bool scrub) {
-    struct gs_command *command = gs_command_new(GS_COMMAND_REWRITE);
-    if (command == NULL) {
-        return GS_ENOMEM;
-    }
-    command->request.rewrite.records = *rewrites;
-    *rewrites = (struct gs_buffer){0};
-    command->request.rewrite.scrub = scrub;
-    gs_gateway_call(request->service->gateway, command);
-    int error = command->error;
-    gs_command_free(command);
-    return error;
-}
-
-/* A reader of history may hold the old pages for a moment. */
-static int carry_out(struct gs_request *request, struct piece *piece, struct gs_fault *fault) {
-    bool at_end = piece->position > piece->last;
-    int error = piece->rewrites.length > 0 ? rewrite(request, &piece->rewrites, false) : 0;
-    if (error == 0 && at_end) {
-        error = GS_EBUSY;
-        for (int i = 0; error == GS_EBUSY && i < SCRUB_TRIES; i++) {
-            static const struct timespec pause = {.tv_nsec = SCRUB_PAUSE_MS * 1000000L};
-            struct gs_buffer nothing = {0};
-            error = rewrite(request, &nothing, true);
-            if (error == GS_EBUSY) {
-                nanosleep(&pause, NULL);
-            }
-        }
-    }
-    /* GS_EINVAL: another erasure came first. Whatever it was, asked again it goes on from there. */
-    error = error == GS_EBUSY || error == GS_EINVAL ? GS_EOVERLOADED : error;
-    return error != 0 ? gs_fault_set(fault, error) : 0;
-}
-
 static void write_answer(struct gs_slice subject, const struct piece *piece, struct gs_buffer *out) {
     gs_json_object(out, NULL);
     gs_json_slice(out, "subject", subject);
@@ -166,23 +133,64 @@ static void write_answer(struct gs_slice subject, const struct piece *piece, str
     gs_json_end_object(out);
 }
 
+static int rewrite(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
+
+/* A reader of history may hold the old pages for a moment, so scrubbing is retried. */
+static int after_rewrite(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct piece *piece = request->state;
+    struct gs_command *command = gs_step_result(request);
+    int error = command->error;
+    bool scrubbed = command->request.rewrite.scrub;
+    gs_command_free(command);
+    if (scrubbed && error == GS_EBUSY && ++piece->scrub_tries < SCRUB_TRIES) {
+        return gs_await_timer(request, SCRUB_PAUSE_MS, rewrite);
+    }
+    if (error == 0) {
+        return scrubbed ? 0 : rewrite(request, response, fault);
+    }
+    /* GS_EINVAL: another erasure came first. In either case, a repeated request continues from there. */
+    return gs_fault_set(fault, error == GS_EBUSY || error == GS_EINVAL ? GS_EOVERLOADED : error);
+}
+
+/* Hands the store the rewritten records; once there are none, and the log has ended, has it scrub its files. */
+static int rewrite(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct piece *piece = request->state;
+    (void)response;
+    if (piece->rewrites.length == 0 && piece->position <= piece->last) {
+        return 0;
+    }
+    struct gs_command *command = gs_command_new(GS_COMMAND_REWRITE);
+    if (command == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    command->request.rewrite.scrub = piece->rewrites.length == 0;
+    command->request.rewrite.records = piece->rewrites;
+    piece->rewrites = (struct gs_buffer){0};
+    return gs_await_command(request, command, after_rewrite);
+}
+
+static int read_log(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct piece *piece = request->state;
+    int error = look_through(request, piece->subject, piece, fault);
+    if (error != 0) {
+        return error;
+    }
+    response->status = 200; /* unless the rewrite fails */
+    write_answer(piece->subject, piece, &response->body);
+    return rewrite(request, response, fault);
+}
+
+static void close_piece(void *state) {
+    gs_buffer_close(&((struct piece *)state)->rewrites);
+}
+
 int gs_handle_erase_subject(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    struct gs_slice subject;
-    struct piece piece = {0};
-    int error = gs_subject_read(request, &subject, fault);
-    if (error == 0) {
-        error = read_cursor(request, &piece.position, fault);
+    struct piece *piece = gs_step_state(request, sizeof *piece, close_piece);
+    (void)response;
+    if (piece == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
     }
-    if (error == 0) {
-        error = look_through(request, subject, &piece, fault);
-    }
-    if (error == 0) {
-        error = carry_out(request, &piece, fault);
-    }
-    if (error == 0) {
-        write_answer(subject, &piece, &response->body);
-        response->status = 200;
-    }
-    gs_buffer_close(&piece.rewrites);
-    return error;
+    int error = gs_subject_read(request, &piece->subject, fault);
+    error = error != 0 ? error : read_cursor(request, &piece->position, fault);
+    return error != 0 ? error : gs_await_look(request, read_log);
 }

@@ -99,7 +99,7 @@ static int write_page(struct gs_request *request, struct gs_slice subject, uint3
     return error;
 }
 
-int gs_handle_export_subject(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+static int export_page(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_slice subject;
     struct place place = read_cursor(request);
     uint32_t limit = (uint32_t)gs_query_uint(request, "limit");
@@ -111,4 +111,9 @@ int gs_handle_export_subject(struct gs_request *request, struct gs_response *res
         response->status = 200;
     }
     return error;
+}
+
+int gs_handle_export_subject(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)response, (void)fault;
+    return read_cursor(request).in_audit ? gs_await_disk(request, export_page) : gs_await_look(request, export_page);
 }

@@ -8,6 +8,12 @@ void gs_request_set_view(struct gs_request *request, struct gs_view *view, uint8
     request->view_level = level;
 }
 
+struct gs_view *gs_request_take_view(struct gs_request *request) {
+    struct gs_view *view = request->view;
+    request->view = NULL;
+    return view;
+}
+
 static int take_view(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_command *command = gs_step_result(request);
     int error = command->error;

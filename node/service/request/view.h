@@ -12,5 +12,7 @@ int gs_await_view(struct gs_request *request, struct gs_slice type, struct gs_sl
 
 /* Replaces request->view, and takes over the reference. `level` is the cache level that had the view. */
 void gs_request_set_view(struct gs_request *request, struct gs_view *view, uint8_t level);
+/* Hands the reference in request->view over to the caller. */
+struct gs_view *gs_request_take_view(struct gs_request *request);
 
 #endif

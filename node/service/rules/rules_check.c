@@ -1,12 +1,14 @@
 /* POST /rules/check: what rules would have refused of the past. A short check is answered at once, a long one goes on
  * as a job: GET and DELETE /rules/checks/{id}. What is found names places in the log; the events are shown to each
  * reader as the feed shows them to him. */
+#include "node/base/clock.h"
 #include "node/service/access/patterns.h"
 #include "node/service/context.h"
 #include "node/service/handlers.h"
 #include "node/service/history/look.h"
 #include "node/service/request/members.h"
 #include "node/service/request/text.h"
+#include "node/service/request/view.h"
 #include "node/service/rules/schema_names.h"
 #include "node/service/rules/trial_jobs.h"
 
@@ -67,21 +69,6 @@ static int read_schema(struct gs_slice value, struct gs_trial_job *job, struct g
     return gs_problem_set(&fault->problem, error, field, "%s", problem.detail);
 }
 
-/* Events have the stored names of fields, so the schema inherits them as it would by PUT. */
-static int inherit_names(struct gs_request *request, struct gs_trial_job *job, struct gs_fault *fault) {
-    struct gs_schema_names names;
-    int error = 0;
-    struct gs_view *view =
-        gs_gateway_view(request->service->gateway, gs_text_slice(GS_SCHEMA_TYPE), job->trial.type, &error);
-    if (view == NULL) {
-        return gs_fault_set(fault, error != 0 ? error : GS_ENOMEM);
-    }
-    error = gs_schema_names_read(view, &job->arena, &names);
-    gs_view_release(view);
-    error = error != 0 ? error : gs_schema_inherit(&job->rules.schema, names.links, &job->arena);
-    return error != 0 ? gs_fault_set(fault, error) : 0;
-}
-
 static int read_body(struct gs_request *request, struct gs_trial_job *job, struct gs_fault *fault) {
     struct gs_slice body = {0};
     struct gs_slice values[MEMBERS] = {{0}};
@@ -91,7 +78,6 @@ static int read_body(struct gs_request *request, struct gs_trial_job *job, struc
     error = error != 0 ? error : gs_members_read(body, "", member_names, MEMBERS, values, &fault->problem);
     error = error != 0 ? error : read_type(request, values[TYPE], &trial->type, fault);
     error = error != 0 ? error : read_schema(values[SCHEMA], job, fault);
-    error = error != 0 ? error : inherit_names(request, job, fault);
     trial->rules = &job->rules;
     trial->scripts = request->service->scripts;
     trial->until_ms = UINT64_MAX;
@@ -187,11 +173,10 @@ static const char *status_of(const struct gs_trial_job *job, bool over) {
 }
 
 /* The check as it is now. */
-static int write_job(struct gs_request *request, struct gs_trial_job *job, struct gs_buffer *out,
+static int write_job(struct gs_request *request, struct gs_trial_job *job, bool over, struct gs_buffer *out,
                      struct gs_fault *fault) {
     static const struct gs_trial nothing;
     struct gs_trial *trial = &job->trial;
-    bool over = gs_trial_jobs_wait(job, 0);
     gs_json_object(out, NULL);
     gs_json_text(out, "checkId", job->id);
     gs_json_slice(out, "aggregateType", trial->type);
@@ -213,71 +198,135 @@ static int write_job(struct gs_request *request, struct gs_trial_job *job, struc
     return error;
 }
 
-/* The answer to who has started it. */
-static int answer_start(struct gs_request *request, struct gs_trial_job *job, struct gs_response *response,
-                        struct gs_fault *fault) {
-    bool over = gs_trial_jobs_wait(job, ANSWER_MS);
-    if (over && job->problem.code != 0) {
+/* A request's use of a job. */
+struct watch {
+    struct gs_trial_job *job;
+    bool started;    /* the job is in gs_trial_jobs; until then the request owns it */
+    bool over;       /* when it was last checked */
+    uint64_t end_ms; /* of the wait for the job, monotonic */
+};
+
+static void close_watch(void *state) {
+    struct watch *watch = state;
+    if (watch->started) {
+        gs_trial_jobs_release(watch->job);
+    } else {
+        gs_trial_job_free(watch->job);
+    }
+}
+
+static int write_response(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct watch *watch = request->state;
+    return write_job(request, watch->job, watch->over, &response->body, fault);
+}
+
+/* The events that a finished job has found are read from the log. */
+static int show_job(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct watch *watch = request->state;
+    return watch->over && watch->job->trial.found_count > 0 ? gs_await_look(request, write_response)
+                                                            : write_response(request, response, fault);
+}
+
+static int wait_for_job(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct watch *watch = request->state;
+    struct gs_signal *ended = gs_trial_jobs_signal(request->service->trials);
+    uint64_t seen = gs_signal_count(ended);
+    (void)response, (void)fault;
+    watch->over = gs_trial_job_is_over(watch->job);
+    return watch->over || gs_mono_ms() >= watch->end_ms
+               ? 0
+               : gs_await_signal(request, ended, seen, watch->end_ms, wait_for_job);
+}
+
+static int answer_start(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct watch *watch = request->state;
+    const struct gs_trial_job *job = watch->job;
+    if (watch->over && job->problem.code != 0) {
         fault->problem = job->problem;
         fault->oldest = (struct gs_oldest){
             .present = job->problem.code == GS_EGONE, .position = job->trial.kept_position, .ms = job->trial.kept_ms};
         return job->problem.code;
     }
-    if (!over) {
+    if (!watch->over) {
         char location[16 + GS_TRIAL_JOB_ID_SIZE];
         snprintf(location, sizeof location, "/rules/checks/%s", job->id);
         gs_response_header(response, "Location", location);
     }
-    response->status = over ? 200 : 202;
-    return write_job(request, job, &response->body, fault);
+    response->status = watch->over ? 200 : 202;
+    return show_job(request, response, fault);
+}
+
+static int start_job(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct watch *watch = request->state;
+    int error = read_origins(request, watch->job, fault);
+    (void)response;
+    if (error != 0) {
+        return error;
+    }
+    error = gs_trial_jobs_start(request->service->trials, watch->job);
+    if (error == GS_EOVERLOADED) {
+        return gs_problem_set(&fault->problem, error, NULL,
+                              "%d backtests are already running: wait for one to finish, or cancel one",
+                              GS_TRIAL_JOBS_RUNNING);
+    }
+    if (error != 0) {
+        return gs_fault_set(fault, error);
+    }
+    watch->started = true;
+    watch->end_ms = gs_mono_ms() + ANSWER_MS;
+    gs_step_push(request, answer_start);
+    return gs_step_then(request, wait_for_job);
+}
+
+/* Events have the stored names of fields, so the schema inherits them from request->view as it would by PUT. */
+static int inherit_names(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct gs_trial_job *job = ((const struct watch *)request->state)->job;
+    struct gs_schema_names names;
+    int error = gs_schema_names_read(request->view, &job->arena, &names);
+    (void)response;
+    error = error != 0 ? error : gs_schema_inherit(&job->rules.schema, names.links, &job->arena);
+    return error != 0 ? gs_fault_set(fault, error) : gs_await_look(request, start_job);
 }
 
 int gs_handle_check_rules(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    struct gs_trial_job *job = gs_trial_job_new();
-    if (job == NULL) {
+    struct watch *watch = gs_step_state(request, sizeof *watch, close_watch);
+    (void)response;
+    if (watch == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
-    int error = read_body(request, job, fault);
-    error = error != 0 ? error : read_origins(request, job, fault);
-    if (error == 0) {
-        error = gs_trial_jobs_start(request->service->trials, job);
-        if (error == GS_EOVERLOADED) {
-            gs_problem_set(&fault->problem, error, NULL,
-                           "%d backtests are already running: wait for one to finish, or cancel one",
-                           GS_TRIAL_JOBS_RUNNING);
-        } else if (error != 0) {
-            gs_fault_set(fault, error);
-        }
+    watch->job = gs_trial_job_new();
+    if (watch->job == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
     }
-    if (error != 0) {
-        gs_trial_job_free(job);
-        return error;
-    }
-    error = answer_start(request, job, response, fault);
-    gs_trial_jobs_release(job);
-    return error;
+    int error = read_body(request, watch->job, fault);
+    return error != 0
+               ? error
+               : gs_await_view(request, gs_text_slice(GS_SCHEMA_TYPE), watch->job->trial.type, NULL, inherit_names);
 }
 
-/* `cancels`: first. */
+/* `cancels`: the job is cancelled first. */
 static int answer(struct gs_request *request, bool cancels, struct gs_response *response, struct gs_fault *fault) {
+    struct watch *watch = gs_step_state(request, sizeof *watch, close_watch);
+    if (watch == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
     struct gs_trial_job *job = gs_trial_jobs_find(request->service->trials, request->target.segments[2]);
-    int error = 0;
+    *watch = (struct watch){.job = job, .started = true};
     if (job == NULL) {
         return gs_problem_set(&fault->problem, GS_ENOTFOUND, "checkId",
                               "the backtest does not exist, or is no longer retained");
     }
     if (!gs_principal_covers_type(request->principal, job->trial.type)) {
-        error = gs_problem_set(&fault->problem, GS_EFORBIDDEN, NULL,
-                               "the token's aggregates do not include those of the backtest");
+        return gs_problem_set(&fault->problem, GS_EFORBIDDEN, NULL,
+                              "the token's aggregates do not include those of the backtest");
     }
-    if (error == 0 && cancels) {
+    if (cancels) {
         atomic_store(&job->trial.cancelled, true);
-        (void)gs_trial_jobs_wait(job, CANCEL_MS);
+        watch->end_ms = gs_mono_ms() + CANCEL_MS;
     }
     response->status = 200;
-    error = error != 0 ? error : write_job(request, job, &response->body, fault);
-    gs_trial_jobs_release(job);
-    return error;
+    gs_step_push(request, show_job);
+    return gs_step_then(request, wait_for_job);
 }
 
 int gs_handle_get_check(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {

@@ -13,6 +13,7 @@
 #include "node/core/rules/parted.h"
 #include "node/core/rules/rules.h"
 #include "node/model/render/render.h"
+#include "node/service/request/view.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
@@ -54,29 +55,37 @@ static int write_schema(struct gs_slice state, struct gs_buffer *out) {
     return error;
 }
 
-/* How far the type's indexes or homes are, as the last member of the schema (gs_schema_adds). */
-static int add_progress(struct gs_request *request, enum gs_command_kind kind, struct gs_slice type,
-                        struct gs_buffer *out, struct gs_fault *fault) {
-    struct gs_command *command = gs_command_new(kind);
+/* Adds the progress of the type's indexes or homes as the last member of the schema (gs_schema_adds). */
+static int add_progress(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct gs_command *command = gs_step_result(request);
+    struct gs_buffer *out = &response->body;
+    bool replaced = command->error == GS_ENOTFOUND; /* the schema has changed in the meantime */
+    int error = replaced ? 0 : gs_command_fault(command, fault);
+    if (error == 0 && !replaced && out->length > 0) {
+        out->length--; /* the object goes on */
+        gs_json_name(out, command->kind == GS_COMMAND_INDEXES ? "indexes" : "homes");
+        gs_render_result(command, out);
+        gs_json_end_object(out);
+    }
+    return error;
+}
+
+static int ask_progress(struct gs_request *request, enum gs_command_kind kind, struct gs_fault *fault) {
+    struct gs_command *command = gs_step_command(request, kind);
     if (command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
     if (kind == GS_COMMAND_INDEXES) {
-        command->request.indexes.type = type;
+        command->request.indexes.type = request->target.segments[1];
     } else {
-        command->request.home.type = type;
+        command->request.home.type = request->target.segments[1];
     }
-    gs_gateway_call(request->service->gateway, command);
-    bool gone = command->error == GS_ENOTFOUND; /* the schema is another one by now */
-    int error = gone ? 0 : gs_command_fault(command, fault);
-    if (error == 0 && !gone && out->length > 0) {
-        out->length--; /* the object goes on */
-        gs_json_name(out, kind == GS_COMMAND_INDEXES ? "indexes" : "homes");
-        gs_render_result(command, out);
-        gs_json_end_object(out);
-    }
-    gs_command_free(command);
-    return error;
+    return gs_await_command(request, command, add_progress);
+}
+
+static int ask_homes(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)response;
+    return ask_progress(request, GS_COMMAND_HOME, fault);
 }
 
 /* Names that the schema has inherited, as its last member (gs_schema_adds). */
@@ -94,53 +103,63 @@ static int add_names(struct gs_request *request, const struct gs_view *view, str
     return 0;
 }
 
-int gs_handle_get_schema(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+static int require_schema(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)response;
+    return request->view->exists
+               ? 0
+               : gs_problem_set(&fault->problem, GS_ENOTFOUND, "aggregateType", "the type has no schema");
+}
+
+/* Continues with `next` if the type in the path has a schema; request->view is the schema's aggregate. */
+static int await_schema(struct gs_request *request, gs_step_fn next, struct gs_fault *fault) {
     struct gs_slice type = {0};
     int error = read_type(request, &type, fault);
-    if (error != 0) {
-        return error;
-    }
-    struct gs_view *view = gs_gateway_view(request->service->gateway, gs_text_slice(GS_SCHEMA_TYPE), type, &error);
+    gs_step_push(request, next);
+    return error != 0 ? error : gs_await_view(request, gs_text_slice(GS_SCHEMA_TYPE), type, NULL, require_schema);
+}
+
+static int show_schema(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct gs_view *view = request->view;
     struct gs_buffer state = {0};
-    if (view != NULL && !view->exists) {
-        error = gs_problem_set(&fault->problem, GS_ENOTFOUND, "aggregateType", "the type has no schema");
-    } else if (view == NULL || parse(view->json, &state) != 0) {
-        error = gs_fault_set(fault, error != 0 ? error : GS_ENOMEM);
-    } else {
-        char *tag = gs_arena_alloc(&request->arena, view->tag.length + 1);
-        if (tag != NULL) {
-            memcpy(tag, view->tag.bytes, view->tag.length);
-            tag[view->tag.length] = '\0';
-            gs_response_header(response, "ETag", tag);
-        }
-        response->status = 200;
-        struct gs_slice all = gs_slice_make(state.bytes, state.length);
-        error = write_schema(all, &response->body) != 0 ? gs_fault_set(fault, GS_ENOMEM) : 0;
-        error = error != 0 ? error : add_names(request, view, &response->body, fault);
-        if (error == 0 && gs_map_get(gs_map_get(all, "state"), "index").length > 0) {
-            error = add_progress(request, GS_COMMAND_INDEXES, type, &response->body, fault);
-        }
-        if (error == 0 && gs_slice_is(gs_map_text(gs_rules_entry(all, "schema"), "writes"), "home")) {
-            error = add_progress(request, GS_COMMAND_HOME, type, &response->body, fault);
-        }
+    int error = parse(view->json, &state);
+    struct gs_slice all = gs_slice_make(state.bytes, error == 0 ? state.length : 0);
+    error = error != 0 || write_schema(all, &response->body) != 0 ? gs_fault_set(fault, GS_ENOMEM) : 0;
+    error = error != 0 ? error : add_names(request, view, &response->body, fault);
+    response->status = 200;
+    gs_buffer_printf(&response->headers, "ETag: %.*s\r\n", (int)view->tag.length, (const char *)view->tag.bytes);
+    if (error == 0 && gs_slice_is(gs_map_text(gs_rules_entry(all, "schema"), "writes"), "home")) {
+        gs_step_push(request, ask_homes);
+    }
+    if (error == 0 && gs_map_get(gs_map_get(all, "state"), "index").length > 0) {
+        error = ask_progress(request, GS_COMMAND_INDEXES, fault);
     }
     gs_buffer_close(&state);
-    gs_view_release(view);
     return error;
 }
 
-/* A page of schemas, behind those before it; `*ret_next` is the cursor, in the request's arena, or empty. */
-static int write_page(struct gs_request *request, struct gs_slice after, struct gs_slice *ret_next,
-                      struct gs_buffer *out, struct gs_fault *fault) {
+int gs_handle_get_schema(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)response;
+    return await_schema(request, show_schema, fault);
+}
+
+static int write_page(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
+
+static int ask_page(struct gs_request *request, struct gs_slice after, struct gs_fault *fault) {
     struct gs_command *command = gs_command_new(GS_COMMAND_LIST);
-    *ret_next = (struct gs_slice){0};
     if (command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
     command->request.list.type = gs_text_slice(GS_SCHEMA_TYPE);
     command->request.list.after = after;
     command->request.list.limit = PAGE;
-    gs_gateway_call(request->service->gateway, command);
+    return gs_await_command(request, command, write_page);
+}
+
+/* Appends a page of schemas, and asks for the next one or ends the list. */
+static int write_page(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct gs_command *command = gs_step_result(request);
+    struct gs_buffer *out = &response->body;
+    struct gs_slice cursor = {0};
     int error = gs_command_fault(command, fault);
     const struct gs_list_result *page = &command->result.list;
     for (uint32_t i = 0; error == 0 && i < page->view_count; i++) {
@@ -155,33 +174,36 @@ static int write_page(struct gs_request *request, struct gs_slice after, struct 
         gs_buffer_close(&item);
     }
     if (error == 0 && page->next.length > 0) {
-        *ret_next =
-            gs_slice_make(gs_arena_copy(&request->arena, page->next.bytes, page->next.length), page->next.length);
-        error = ret_next->bytes == NULL ? gs_fault_set(fault, GS_ENOMEM) : 0;
+        cursor = gs_slice_make(gs_arena_copy(&request->arena, page->next.bytes, page->next.length), page->next.length);
+        error = cursor.bytes == NULL ? gs_fault_set(fault, GS_ENOMEM) : 0;
     }
     gs_command_free(command);
+    if (error == 0 && cursor.length > 0) {
+        return ask_page(request, cursor, fault);
+    }
+    gs_json_end_array(out);
+    gs_json_end_object(out);
+    response->status = 200;
     return error;
 }
 
 int gs_handle_list_schemas(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    struct gs_slice next = {0};
-    int error = 0;
     gs_json_object(&response->body, NULL);
     gs_json_array(&response->body, "items");
-    do {
-        error = write_page(request, next, &next, &response->body, fault);
-    } while (error == 0 && next.length > 0);
-    gs_json_end_array(&response->body);
-    gs_json_end_object(&response->body);
-    response->status = 200;
-    return error;
+    return ask_page(request, (struct gs_slice){0}, fault);
 }
 
 struct against {
     struct gs_slice type;
     struct gs_slice document;
     bool force;
+    bool deletes;         /* the schema is removed, and `document` is {} */
     uint64_t end_mono_ms; /* of the scan */
+    uint32_t attempts;
+    struct gs_buffer warnings;
+    struct gs_precondition precondition;
+    struct gs_slice after; /* the last id that the scan has reached; in the request's arena */
+    bool is_last;          /* the scan ends with the current page */
     /* The result of the scan. */
     uint32_t looked, found;
     bool complete;
@@ -190,23 +212,15 @@ struct against {
     struct gs_buffer shown; /* JSON objects, one after the other */
 };
 
-/* One step: up to LOOKED_AT_ONCE aggregates behind `*after`, which goes on. */
-static int look(struct gs_request *request, struct against *against, struct gs_slice *after, bool is_last,
-                struct gs_fault *fault) {
-    struct gs_command *command = gs_command_new(GS_COMMAND_CONTRADICTIONS);
-    if (command == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
-    command->request.contradictions.type = against->type;
-    command->request.contradictions.after = *after;
-    command->request.contradictions.limit = LOOKED_AT_ONCE;
-    command->request.contradictions.document = against->document;
-    command->request.contradictions.force = against->force;
-    command->request.contradictions.is_last = is_last;
-    command->request.contradictions.show = against->found < SHOWN_MAX ? SHOWN_MAX - against->found : 0;
-    gs_gateway_call(request->service->gateway, command);
+static int scan_page(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
+
+static int take_page(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct against *against = request->state;
+    struct gs_command *command = gs_step_result(request);
+    (void)response;
     int error = gs_command_fault(command, fault);
-    if (error == 0 && after->length == 0) { /* of the first page: a later change of the schema fails the write */
+    if (error == 0 &&
+        against->after.length == 0) { /* of the first page: a later change of the schema fails the write */
         struct gs_slice links = command->result.contradictions.links;
         against->version = command->result.contradictions.version;
         against->links = gs_slice_make(gs_arena_copy(&request->arena, links.bytes, links.length), links.length);
@@ -218,33 +232,51 @@ static int look(struct gs_request *request, struct against *against, struct gs_s
         against->found += command->result.contradictions.found;
         against->complete = last.length == 0;
         gs_render_contradictions(&command->result.contradictions, &against->shown);
-        *after = gs_slice_make(gs_arena_copy(&request->arena, last.bytes, last.length), last.length);
-        error = after->bytes == NULL ? gs_fault_set(fault, GS_ENOMEM) : 0;
+        against->after = gs_slice_make(gs_arena_copy(&request->arena, last.bytes, last.length), last.length);
+        error = against->after.bytes == NULL ? gs_fault_set(fault, GS_ENOMEM) : 0;
     }
     gs_command_free(command);
-    return error;
+    return error != 0 || against->complete || against->is_last ? error : gs_step_then(request, scan_page);
 }
 
-static int scan(struct gs_request *request, struct against *against, struct gs_fault *fault) {
-    struct gs_slice after = {0};
-    bool is_last = false;
-    int error = 0;
+/* Has the core check up to LOOKED_AT_ONCE aggregates. */
+static int scan_page(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct against *against = request->state;
+    struct gs_command *command = gs_command_new(GS_COMMAND_CONTRADICTIONS);
+    (void)response;
+    against->is_last = gs_mono_ms() >= against->end_mono_ms;
+    if (command == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    command->request.contradictions.type = against->type;
+    command->request.contradictions.after = against->after;
+    command->request.contradictions.limit = LOOKED_AT_ONCE;
+    command->request.contradictions.document = against->document;
+    command->request.contradictions.force = against->force;
+    command->request.contradictions.is_last = against->is_last;
+    command->request.contradictions.show = against->found < SHOWN_MAX ? SHOWN_MAX - against->found : 0;
+    return gs_await_command(request, command, take_page);
+}
+
+static int scan(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct against *against = request->state;
+    against->after = (struct gs_slice){0};
     against->looked = against->found = 0;
     against->complete = false;
     against->shown.length = 0;
-    while (error == 0 && !against->complete && !is_last) {
-        is_last = gs_mono_ms() >= against->end_mono_ms;
-        error = look(request, against, &after, is_last, fault);
-    }
-    return error;
+    return scan_page(request, response, fault);
 }
 
-static void write_answer(const struct against *against, bool dry, const struct gs_buffer *warnings,
-                         struct gs_buffer *out) {
+static int write_answer(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct against *against = request->state;
+    const struct gs_buffer *warnings = &against->warnings;
+    struct gs_buffer *out = &response->body;
+    (void)fault;
+    response->status = 200;
     gs_json_object(out, NULL);
     gs_json_slice(out, "aggregateType", against->type);
     gs_json_value(out, "schema", against->document);
-    gs_json_bool(out, "dryRun", dry);
+    gs_json_bool(out, "dryRun", gs_query_is(request, "dryRun", "true"));
     gs_json_uint(out, "checked", against->looked);
     gs_json_bool(out, "complete", against->complete);
     gs_json_uint(out, "contradicting", against->found);
@@ -260,16 +292,17 @@ static void write_answer(const struct against *against, bool dry, const struct g
     }
     gs_json_end_object(out);
     out->failed = out->failed != 0 ? out->failed : against->shown.failed;
+    return 0;
 }
 
-/* `document` empty: the schema goes. */
-static int decide(struct gs_request *request, const struct against *against, struct gs_slice document,
-                  struct gs_fault *fault) {
+static int decide(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct against *against = request->state;
+    (void)response;
     struct gs_buffer value = {0};
     struct gs_buffer index = {0};
-    if (document.length > 0) { /* an object would become fields; an element of an array stays one value */
+    if (!against->deletes) { /* an object would become fields; an element of an array stays one value */
         gs_write_array(&value, 1);
-        gs_schema_part(document, &value, &index);
+        gs_schema_part(against->document, &value, &index);
     }
     struct gs_admin_decision decision = {
         .type = GS_SCHEMA_TYPE,
@@ -278,73 +311,79 @@ static int decide(struct gs_request *request, const struct against *against, str
         .member = "schema",
         .value = gs_slice_make(value.bytes, value.length),
         .beside = {{"index", gs_slice_make(index.bytes, index.length)}, {GS_SCHEMA_LINKS, against->links}}};
-    int error = value.failed != 0 || index.failed != 0
-                    ? gs_fault_set(fault, GS_ENOMEM)
-                    : gs_request_precondition(request, &decision.precondition, fault);
+    decision.precondition = against->precondition;
     decision.precondition.has_version = true;
     decision.precondition.version = against->version;
-    error = error != 0 ? error : gs_admin_decide(request, &decision, fault);
+    int error =
+        value.failed != 0 || index.failed != 0 ? gs_fault_set(fault, GS_ENOMEM) : gs_await_decision(request, &decision);
     gs_buffer_close(&value);
     gs_buffer_close(&index);
     return error;
 }
 
-/* Scans and writes until no other change of the schema came in between. `document` as for decide. */
-static int replace(struct gs_request *request, struct against *against, struct gs_slice document,
-                   struct gs_fault *fault) {
-    int error = GS_EVERSIONCONFLICT;
-    for (int i = 0; i < ATTEMPTS_MAX && error == GS_EVERSIONCONFLICT; i++) {
-        *fault = (struct gs_fault){0};
-        error = scan(request, against, fault);
-        error = error != 0 ? error : decide(request, against, document, fault);
+static int after_scan(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct against *against = request->state;
+    (void)response, (void)fault;
+    return gs_await_precondition(request, gs_text_slice(GS_SCHEMA_TYPE), against->type, &against->precondition, decide);
+}
+
+static int replace(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
+
+static int retry_if_overtaken(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct against *against = request->state;
+    (void)response;
+    if (fault->problem.code != GS_EVERSIONCONFLICT) {
+        return fault->problem.code;
     }
-    if (error == GS_EVERSIONCONFLICT) {
-        *fault = (struct gs_fault){0};
-        return gs_fault_set(fault, GS_EOVERLOADED);
-    }
-    return error;
+    *fault = (struct gs_fault){0};
+    return ++against->attempts < ATTEMPTS_MAX ? gs_step_then(request, replace) : gs_fault_set(fault, GS_EOVERLOADED);
+}
+
+/* Scans and writes, again if another change of the schema came in between. */
+static int replace(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    gs_step_catch(request, retry_if_overtaken);
+    gs_step_push(request, after_scan);
+    return scan(request, response, fault);
+}
+
+static void close_against(void *state) {
+    struct against *against = state;
+    gs_buffer_close(&against->warnings);
+    gs_buffer_close(&against->shown);
 }
 
 int gs_handle_put_schema(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    struct against against = {.force = gs_query_is(request, "force", "true"), .end_mono_ms = gs_mono_ms() + LOOK_MS};
+    struct against *against = gs_step_state(request, sizeof *against, close_against);
     struct gs_rules rules;
-    struct gs_buffer warnings = {0};
-    bool dry = gs_query_is(request, "dryRun", "true");
-    int error = read_type(request, &against.type, fault);
+    (void)response;
+    if (against == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    against->force = gs_query_is(request, "force", "true");
+    against->end_mono_ms = gs_mono_ms() + LOOK_MS;
+    int error = read_type(request, &against->type, fault);
     if (error == 0) {
-        error = gs_request_parse_body(request, BODY_DEPTH_MAX, &request->arena, &against.document, fault);
+        error = gs_request_parse_body(request, BODY_DEPTH_MAX, &request->arena, &against->document, fault);
     }
     if (error == 0) {
-        error = gs_rules_read(against.document, &request->arena, &rules, &fault->problem);
+        error = gs_rules_read(against->document, &request->arena, &rules, &fault->problem);
     }
-    error = error != 0 ? error : gs_schema_warnings_write(request, &warnings, fault);
-    if (error == 0) {
-        error = dry ? scan(request, &against, fault) : replace(request, &against, against.document, fault);
+    if (error != 0) {
+        return error;
     }
-    if (error == 0) {
-        response->status = 200;
-        write_answer(&against, dry, &warnings, &response->body);
-    }
-    gs_buffer_close(&warnings);
-    gs_buffer_close(&against.shown);
-    return error;
+    gs_step_push(request, write_answer);
+    return gs_await_schema_warnings(request, &against->warnings,
+                                    gs_query_is(request, "dryRun", "true") ? scan : replace);
 }
 
 int gs_handle_delete_schema(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    struct gs_slice type = {0};
-    int error = read_type(request, &type, fault);
-    struct gs_view *view =
-        error == 0 ? gs_gateway_view(request->service->gateway, gs_text_slice(GS_SCHEMA_TYPE), type, &error) : NULL;
-    if (view != NULL && !view->exists) {
-        error = gs_problem_set(&fault->problem, GS_ENOTFOUND, "aggregateType", "the type has no schema");
-    } else if (view == NULL && fault->problem.code == 0) {
-        error = gs_fault_set(fault, error != 0 ? error : GS_ENOMEM);
+    struct against *against = gs_step_state(request, sizeof *against, close_against);
+    if (against == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
     }
     /* As if it were {}, and without a scan: the names of renamed fields end with the schema. */
-    struct against against = {.type = type, .document = gs_text_slice("\x80"), .force = true};
-    gs_view_release(view);
-    error = error != 0 ? error : replace(request, &against, (struct gs_slice){0}, fault);
-    gs_buffer_close(&against.shown);
+    *against = (struct against){
+        .type = request->target.segments[1], .document = gs_text_slice("\x80"), .force = true, .deletes = true};
     response->status = 204;
-    return error;
+    return await_schema(request, replace, fault);
 }

@@ -19,17 +19,16 @@ static void write_warnings(const struct gs_status_result *status, struct gs_buff
     }
 }
 
-int gs_schema_warnings_write(struct gs_request *request, struct gs_buffer *out, struct gs_fault *fault) {
-    struct gs_command *command = gs_command_new(GS_COMMAND_STATUS);
-    if (command == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
-    gs_gateway_call(request->service->gateway, command);
-    int error = gs_command_fault(command, fault);
-    if (error == 0) {
-        write_warnings(&command->result.status, out);
-        error = out->failed != 0 ? gs_fault_set(fault, out->failed) : 0;
-    }
-    gs_command_free(command);
-    return error;
+static int take_status(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct gs_command *command = gs_step_result(request);
+    struct gs_buffer *out = request->state;
+    (void)response;
+    write_warnings(&command->result.status, out);
+    return out->failed != 0 ? gs_fault_set(fault, out->failed) : 0;
+}
+
+int gs_await_schema_warnings(struct gs_request *request, struct gs_buffer *out, gs_step_fn next) {
+    gs_step_push(request, next);
+    request->state = out;
+    return gs_await_success(request, gs_step_command(request, GS_COMMAND_STATUS), take_status);
 }

@@ -4,7 +4,7 @@
 
 #include "node/service/handlers.h"
 
-/* Appends a JSON object for each such region to `out`, separated by commas. 0, or the error that `fault` describes. */
-int gs_schema_warnings_write(struct gs_request *request, struct gs_buffer *out, struct gs_fault *fault);
+/* Appends a JSON object for each such region to `out`, separated by commas, and continues with `next`. */
+int gs_await_schema_warnings(struct gs_request *request, struct gs_buffer *out, gs_step_fn next);
 
 #endif

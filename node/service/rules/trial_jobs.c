@@ -8,7 +8,7 @@
 
 struct gs_trial_jobs {
     pthread_mutex_t lock;
-    pthread_cond_t over; /* one of them */
+    struct gs_signal ended; /* raised when a job ends */
     struct gs_trial_job *kept[GS_TRIAL_JOBS_KEPT];
     bool ending;
 };
@@ -17,7 +17,7 @@ struct gs_trial_jobs *gs_trial_jobs_new(void) {
     struct gs_trial_jobs *jobs = calloc(1, sizeof *jobs);
     if (jobs != NULL) {
         pthread_mutex_init(&jobs->lock, NULL);
-        gs_mono_cond_init(&jobs->over);
+        gs_signal_init(&jobs->ended);
     }
     return jobs;
 }
@@ -59,7 +59,7 @@ void gs_trial_jobs_free(struct gs_trial_jobs *jobs) {
             gs_trial_job_free(jobs->kept[i]);
         }
     }
-    pthread_cond_destroy(&jobs->over);
+    gs_signal_destroy(&jobs->ended);
     pthread_mutex_destroy(&jobs->lock);
     free(jobs);
 }
@@ -73,8 +73,8 @@ static void *run(void *context) {
     job->problem = problem;
     job->finished_ms = gs_wall_ms();
     job->over = true;
-    pthread_cond_broadcast(&job->jobs->over);
     pthread_mutex_unlock(&job->jobs->lock);
+    gs_signal_raise(&job->jobs->ended);
     return NULL;
 }
 
@@ -139,14 +139,13 @@ void gs_trial_jobs_release(struct gs_trial_job *job) {
     }
 }
 
-bool gs_trial_jobs_wait(struct gs_trial_job *job, uint32_t ms) {
-    struct timespec until = gs_mono_after(ms);
-    int error = 0;
+bool gs_trial_job_is_over(struct gs_trial_job *job) {
     pthread_mutex_lock(&job->jobs->lock);
-    while (!job->over && error == 0) {
-        error = pthread_cond_timedwait(&job->jobs->over, &job->jobs->lock, &until);
-    }
     bool over = job->over;
     pthread_mutex_unlock(&job->jobs->lock);
     return over;
+}
+
+struct gs_signal *gs_trial_jobs_signal(struct gs_trial_jobs *jobs) {
+    return &jobs->ended;
 }

@@ -5,6 +5,7 @@
 #define GS_NODE_SERVICE_TRIAL_JOBS_H
 
 #include "node/history/trial.h"
+#include "node/runtime/gateway/signal.h"
 
 #include <pthread.h>
 
@@ -19,7 +20,7 @@ struct gs_trial_job {
     char id[GS_TRIAL_JOB_ID_SIZE];
     uint64_t started_ms; /* since 1970 */
 
-    /* To be read once gs_trial_jobs_wait has said that it is over; so may what the trial found. */
+    /* To be read once gs_trial_job_is_over has returned true; so may what the trial found. */
     uint64_t finished_ms;
     struct gs_problem problem; /* code 0: it went through */
 
@@ -49,7 +50,8 @@ int gs_trial_jobs_start(struct gs_trial_jobs *jobs, struct gs_trial_job *job);
 /* To be released. NULL: there is none of this id. */
 struct gs_trial_job *gs_trial_jobs_find(struct gs_trial_jobs *jobs, struct gs_slice id);
 void gs_trial_jobs_release(struct gs_trial_job *job);
-/* True if it is over, within `ms` at the latest. */
-bool gs_trial_jobs_wait(struct gs_trial_job *job, uint32_t ms);
+bool gs_trial_job_is_over(struct gs_trial_job *job);
+/* Raised whenever a job ends. Borrowed. */
+struct gs_signal *gs_trial_jobs_signal(struct gs_trial_jobs *jobs);
 
 #endif

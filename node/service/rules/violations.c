@@ -62,25 +62,44 @@ static int show_items(struct page *page, const struct gs_list_result *list, stru
     return 0;
 }
 
-/* The next aggregates behind `last`; `*ret_end`: there are no more. */
-static int look(struct page *page, bool *ret_end, struct gs_fault *fault) {
-    struct gs_command *command = gs_command_new(GS_COMMAND_LIST);
+static int ask(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
+
+static int take_items(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct page *page = request->state;
+    struct gs_command *command = gs_step_result(request);
     struct gs_buffer value = {0};
+    int error = gs_command_fault(command, fault);
+    if (error == 0 && show_items(page, &command->result.list, &value) != 0) {
+        error = gs_fault_set(fault, GS_ENOMEM);
+    }
+    bool end = command->result.list.next.length == 0;
+    gs_buffer_close(&value);
+    gs_command_free(command);
+    if (error == 0 && !end && !page->more && page->looked < LOOKED_AT_MAX) {
+        return gs_step_then(request, ask);
+    }
+    gs_json_end_array(page->out);
+    if (page->more || !end) {
+        gs_json_slice(page->out, "next", page->last);
+    } else {
+        gs_json_null(page->out, "next");
+    }
+    gs_json_end_object(page->out);
+    response->status = 200;
+    return error;
+}
+/* Asks for the next aggregates after `last`. */
+static int ask(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct page *page = request->state;
+    struct gs_command *command = gs_command_new(GS_COMMAND_LIST);
+    (void)response;
     if (command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
     command->request.list.type = gs_text_slice(GS_VIOLATION_TYPE);
     command->request.list.after = page->last;
     command->request.list.limit = LOOKED_AT_ONCE;
-    gs_gateway_call(page->request->service->gateway, command);
-    int error = gs_command_fault(command, fault);
-    if (error == 0 && show_items(page, &command->result.list, &value) != 0) {
-        error = gs_fault_set(fault, GS_ENOMEM);
-    }
-    *ret_end = command->result.list.next.length == 0;
-    gs_buffer_close(&value);
-    gs_command_free(command);
-    return error;
+    return gs_await_command(request, command, take_items);
 }
 
 /* Where a page begins: behind its cursor, or before the first verdict of a time. */
@@ -98,22 +117,13 @@ static struct gs_slice begin_after(struct gs_request *request) {
 }
 
 int gs_handle_list_violations(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    struct page page = {.request = request, .out = &response->body, .limit = gs_query_uint(request, "limit")};
-    bool end = false;
-    int error = 0;
-    page.last = begin_after(request);
-    gs_json_object(page.out, NULL);
-    gs_json_array(page.out, "items");
-    while (error == 0 && !end && !page.more && page.looked < LOOKED_AT_MAX) {
-        error = look(&page, &end, fault);
+    struct page *page = gs_step_state(request, sizeof *page, NULL);
+    if (page == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
     }
-    gs_json_end_array(page.out);
-    if (page.more || !end) {
-        gs_json_slice(page.out, "next", page.last);
-    } else {
-        gs_json_null(page.out, "next");
-    }
-    gs_json_end_object(page.out);
-    response->status = 200;
-    return error;
+    *page = (struct page){.request = request, .out = &response->body, .limit = gs_query_uint(request, "limit")};
+    page->last = begin_after(request);
+    gs_json_object(page->out, NULL);
+    gs_json_array(page->out, "items");
+    return ask(request, response, fault);
 }

@@ -2,6 +2,7 @@
 
 #include "node/service/request/query.h"
 #include "node/service/request/text.h"
+#include "node/service/request/view.h"
 #include "node/service/state/writing.h"
 
 #include <globalstate/entries.h>
@@ -63,34 +64,37 @@ static int read_wanted(struct gs_request *request, struct gs_slice *around, stru
     return error != 0 ? error : read_members(request, wanted, fault);
 }
 
-struct gs_view *gs_entries_read(struct gs_request *request, struct gs_slice type, struct gs_slice id,
-                                struct gs_buffer *out, uint8_t *ret_level, struct gs_fault *fault) {
-    struct gs_command *command = gs_command_new(GS_COMMAND_READ);
-    struct gs_read_key key = {.aggregate_type = type, .aggregate_id = id};
-    struct gs_entries_wanted wanted;
-    struct gs_slice around;
-    struct gs_view *view = NULL;
-    if (command == NULL) {
-        gs_fault_set(fault, GS_ENOMEM);
-        return NULL;
+static int take_entries(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct gs_command *command = gs_step_result(request);
+    (void)fault;
+    gs_request_set_view(request, gs_view_retain(command->result.read.views[0]), command->result.read.level);
+    gs_buffer_append(&response->body, command->result.read.entries.bytes, command->result.read.entries.length);
+    return 0;
+}
+
+int gs_await_entries(struct gs_request *request, struct gs_slice type, struct gs_slice id, gs_step_fn next) {
+    struct gs_fault *fault = &request->fault;
+    struct gs_command *command = gs_step_command(request, GS_COMMAND_READ);
+    struct {
+        struct gs_read_key key;
+        struct gs_entries_wanted wanted;
+        struct gs_slice around;
+    } *input = gs_arena_alloc(&request->arena, sizeof *input);
+    if (command == NULL || input == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
     }
-    int error = read_wanted(request, &around, &wanted, fault);
+    int error = read_wanted(request, &input->around, &input->wanted, fault);
     if (error == 0 &&
         gs_path_parse(gs_query_text(request, "path"), &command->arena, &command->request.read.entries_path) != 0) {
         error = gs_problem_set(&fault->problem, GS_EINVAL, "path", "must be a JSON Pointer, like /board");
     }
-    if (error == 0) {
-        command->request.read.keys = &key;
-        command->request.read.count = 1;
-        command->request.read.entries = &wanted;
-        gs_gateway_call(request->service->gateway, command);
-        error = gs_command_fault(command, fault);
+    if (error != 0) {
+        return error;
     }
-    if (error == 0) {
-        view = gs_view_retain(command->result.read.views[0]);
-        *ret_level = command->result.read.level;
-        gs_buffer_append(out, command->result.read.entries.bytes, command->result.read.entries.length);
-    }
-    gs_command_free(command);
-    return view;
+    input->key = (struct gs_read_key){.aggregate_type = type, .aggregate_id = id};
+    command->request.read.keys = &input->key;
+    command->request.read.count = 1;
+    command->request.read.entries = &input->wanted;
+    gs_step_push(request, next);
+    return gs_await_success(request, command, take_entries);
 }

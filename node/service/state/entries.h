@@ -5,10 +5,8 @@
 
 #include "node/service/context.h"
 
-/* Appends {"total":50000,"entries":[…],"next":11}. Returns a view of the aggregate without its document, a reference;
- * if that does not exist, nothing was appended. NULL with the fault filled in: what the request asks for cannot be
- * answered, or the command failed. */
-struct gs_view *gs_entries_read(struct gs_request *request, struct gs_slice type, struct gs_slice id,
-                                struct gs_buffer *out, uint8_t *ret_level, struct gs_fault *fault);
+/* Appends {"total":50000,"entries":[…],"next":11} to the response's body, and continues with `next`. request->view is
+ * then the aggregate's view without its document; if the aggregate does not exist, nothing was appended. */
+int gs_await_entries(struct gs_request *request, struct gs_slice type, struct gs_slice id, gs_step_fn next);
 
 #endif

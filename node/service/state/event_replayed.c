@@ -39,17 +39,18 @@ static int compare(const struct gs_write *write, const struct gs_event *event, s
     return error;
 }
 
-int gs_replayed_find_skipped(struct gs_request *request, struct gs_command *command, struct gs_fault *fault) {
+static int find_skipped(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct gs_command *command = request->state;
     struct gs_look look = {0};
     struct gs_past_record record = {0};
-    int error = 0;
+    int error = gs_look_open(request, &look, fault);
+    (void)response;
     for (uint32_t i = 0; error == 0 && i < command->request.write.count; i++) {
         struct gs_write_result *result = &command->result.write.items[i];
         if (!needs_event(&command->request.write.writes[i], result)) {
             continue;
         }
-        error = look.names == NULL ? gs_look_open(request, &look, fault) : 0;
-        if (error == 0 && find_event(&record, result) == NULL) {
+        if (find_event(&record, result) == NULL) {
             error = load_event(&look.past, result, &record, &fault->problem);
         }
         const struct gs_event *event = error == 0 ? find_event(&record, result) : NULL;
@@ -58,4 +59,15 @@ int gs_replayed_find_skipped(struct gs_request *request, struct gs_command *comm
     gs_past_record_close(&record);
     gs_look_close(&look);
     return error == 0 || fault->problem.code != 0 ? error : gs_fault_set(fault, error);
+}
+
+int gs_await_replayed_skips(struct gs_request *request, struct gs_command *command, gs_step_fn next) {
+    for (uint32_t i = 0; i < command->request.write.count; i++) {
+        if (needs_event(&command->request.write.writes[i], &command->result.write.items[i])) {
+            gs_step_push(request, next);
+            request->state = command;
+            return gs_await_look(request, find_skipped);
+        }
+    }
+    return gs_step_then(request, next);
 }

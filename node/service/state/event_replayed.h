@@ -5,8 +5,8 @@
 
 #include "node/service/context.h"
 
-/* Fills in `skipped` of the replayed results that have `once` increments; reads nothing if there are none. An event
- * that is no longer in this region's log leaves it NULL. 0, or an error of the history with `fault` filled in. */
-int gs_replayed_find_skipped(struct gs_request *request, struct gs_command *command, struct gs_fault *fault);
+/* Fills in `skipped` of the replayed results that have `once` increments, and continues with `next`. It reads the log
+ * only if there are such results. `skipped` stays NULL for an event that is no longer in this region's log. */
+int gs_await_replayed_skips(struct gs_request *request, struct gs_command *command, gs_step_fn next);
 
 #endif

@@ -179,7 +179,9 @@ static void write_item(const struct posting *posting, const struct gs_event_item
     *replayed += result->replayed ? 1 : 0;
 }
 
-static void write_answer(const struct posting *posting, struct gs_response *response) {
+static int write_answer(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct posting *posting = request->state;
+    (void)fault;
     uint32_t refused = 0;
     uint32_t replayed = 0;
     struct gs_buffer *out = &response->body;
@@ -201,35 +203,29 @@ static void write_answer(const struct posting *posting, struct gs_response *resp
     if (replayed > 0 && replayed + refused < posting->count) {
         gs_buffer_printf(&response->headers, "Newly-Written: %u\r\n", (unsigned)(posting->count - replayed - refused));
     }
+    return 0;
 }
 
-static int post(struct posting *posting, struct gs_response *response, struct gs_fault *fault) {
-    struct gs_command *command = posting->command;
-    int error = split(posting, fault);
-    if (error == 0) {
-        error = parse_items(posting, fault);
-    }
-    if (error == 0 && command->request.write.count > 0) {
-        error = gs_request_write(posting->request, command, fault);
-    }
-    if (error == 0) {
-        error = collect_faults(posting, fault);
-    }
-    if (error == 0) {
-        error = gs_replayed_find_skipped(posting->request, command, fault);
-    }
-    if (error == 0) {
-        write_answer(posting, response);
-    }
-    return error;
+static int collect(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct posting *posting = request->state;
+    int error = collect_faults(posting, fault);
+    (void)response;
+    return error != 0 ? error : gs_await_replayed_skips(request, posting->command, write_answer);
 }
 
 int gs_handle_post_events(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    struct posting posting = {.request = request, .command = gs_command_new(GS_COMMAND_WRITE)};
-    if (posting.command == NULL) {
+    struct posting *posting = gs_step_state(request, sizeof *posting, NULL);
+    struct gs_command *command = gs_step_command(request, GS_COMMAND_WRITE);
+    (void)response;
+    if (posting == NULL || command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
-    int error = post(&posting, response, fault);
-    gs_command_free(posting.command);
-    return error;
+    *posting = (struct posting){.request = request, .command = command};
+    int error = split(posting, fault);
+    error = error != 0 ? error : parse_items(posting, fault);
+    if (error != 0) {
+        return error;
+    }
+    return command->request.write.count > 0 ? gs_await_write(request, command, collect)
+                                            : gs_step_then(request, collect);
 }

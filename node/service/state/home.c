@@ -9,6 +9,7 @@
 #include "node/service/handlers.h"
 #include "node/service/request/members.h"
 #include "node/service/request/text.h"
+#include "node/service/request/view.h"
 #include "node/service/state/writing.h"
 
 #include <globalstate/json.h>
@@ -19,35 +20,41 @@ enum { BODY_DEPTH_MAX = 4 };
 
 static const char *const member_names[] = {"region"};
 
-struct gs_view *gs_request_newest_view(struct gs_request *request, struct gs_slice type, struct gs_slice id,
-                                       struct gs_fault *fault) {
-    const struct gs_read_key key = {.aggregate_type = type, .aggregate_id = id};
-    struct gs_command *command = gs_command_new(GS_COMMAND_READ);
-    struct gs_view *view = NULL;
-    if (command == NULL || gs_request_wait_ms(request, "Wait", &command->wait_ms, fault) != 0) {
-        gs_command_free(command);
-        if (fault->problem.code == 0) {
-            gs_fault_set(fault, GS_ENOMEM);
-        }
-        return NULL;
+static int take_newest_view(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct gs_command *command = gs_step_result(request);
+    int error = gs_command_fault(command, fault);
+    (void)response;
+    if (error != 0) {
+        fault->home = command->home;
+        return error;
     }
-    command->request.read.keys = &key;
+    gs_request_set_view(request, gs_view_retain(command->result.read.views[0]), 0);
+    return 0;
+}
+
+int gs_await_newest_view(struct gs_request *request, struct gs_slice type, struct gs_slice id, gs_step_fn next) {
+    struct gs_command *command = gs_step_command(request, GS_COMMAND_READ);
+    struct gs_read_key *key = gs_arena_alloc(&request->arena, sizeof *key);
+    if (command == NULL || key == NULL) {
+        return gs_fault_set(&request->fault, GS_ENOMEM);
+    }
+    int error = gs_request_wait_ms(request, "Wait", &command->wait_ms, &request->fault);
+    if (error != 0) {
+        return error;
+    }
+    *key = (struct gs_read_key){.aggregate_type = type, .aggregate_id = id};
+    command->request.read.keys = key;
     command->request.read.count = 1;
     command->request.read.fields = request->fields;
     command->request.read.newest = true;
     command->waits_max = request->service->waits_max;
-    gs_gateway_call(request->service->gateway, command);
-    if (gs_command_fault(command, fault) == 0) {
-        view = gs_view_retain(command->result.read.views[0]);
-    }
-    fault->home = command->home;
-    gs_command_free(command);
-    return view;
+    gs_step_push(request, next);
+    return gs_await_command(request, command, take_newest_view);
 }
 
 /* The command that says who decides about it. */
-static struct gs_command *ask_home(struct gs_slice type, struct gs_slice id) {
-    struct gs_command *command = gs_command_new(GS_COMMAND_HOME);
+static struct gs_command *ask_home(struct gs_request *request, struct gs_slice type, struct gs_slice id) {
+    struct gs_command *command = gs_step_command(request, GS_COMMAND_HOME);
     if (command != NULL) {
         command->request.home.type = type;
         command->request.home.id = id;
@@ -55,26 +62,31 @@ static struct gs_command *ask_home(struct gs_slice type, struct gs_slice id) {
     return command;
 }
 
-int gs_request_await_newest(struct gs_request *request, struct gs_slice type, struct gs_slice id,
-                            struct gs_fault *fault) {
-    struct gs_command *command = ask_home(type, (struct gs_slice){0});
-    if (command == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
+static int wait_if_type_has_homes(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct gs_read_key *key = request->state;
+    (void)response, (void)fault;
+    return gs_step_result(request)->error != 0
+               ? 0
+               : gs_await_newest_view(request, key->aggregate_type, key->aggregate_id, NULL);
+}
+
+int gs_await_newest(struct gs_request *request, struct gs_slice type, struct gs_slice id, gs_step_fn next) {
+    gs_step_push(request, next);
+    struct gs_read_key *key = gs_step_state(request, sizeof *key, NULL);
+    struct gs_command *command = ask_home(request, type, (struct gs_slice){0});
+    if (key == NULL || command == NULL) {
+        return gs_fault_set(&request->fault, GS_ENOMEM);
     }
-    gs_gateway_call(request->service->gateway, command);
-    bool has_homes = command->error == 0;
-    gs_command_free(command);
-    struct gs_view *view = has_homes ? gs_request_newest_view(request, type, id, fault) : NULL;
-    int error = has_homes && view == NULL ? fault->problem.code : 0;
-    gs_view_release(view);
-    return error;
+    *key = (struct gs_read_key){.aggregate_type = type, .aggregate_id = id};
+    return gs_await_command(request, command, wait_if_type_has_homes);
 }
 
 int gs_handle_get_state_home(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_slice type;
     struct gs_slice id;
     int error = gs_request_aggregate(request, &type, &id, fault);
-    return error != 0 ? error : gs_request_forward(request, ask_home(type, id), response, fault);
+    (void)response;
+    return error != 0 ? error : gs_await_json(request, ask_home(request, type, id));
 }
 
 static int read_region(struct gs_request *request, struct gs_arena *arena, struct gs_slice *ret_region,
@@ -95,47 +107,15 @@ static int read_region(struct gs_request *request, struct gs_arena *arena, struc
                : gs_problem_set(&fault->problem, GS_EINVAL, "/region", "must be the name of a region");
 }
 
-/* Whether the type has homes, and the region can take one. */
-static int admit_move(struct gs_request *request, struct gs_slice type, struct gs_slice region,
-                      struct gs_fault *fault) {
-    struct gs_command *command = ask_home(type, (struct gs_slice){0});
-    if (command == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
-    command->request.home.move_to = region;
-    gs_gateway_call(request->service->gateway, command);
-    int error = gs_command_fault(command, fault);
-    fault->home = command->home;
-    gs_command_free(command);
-    return error;
-}
-
-/* Conditions refer to the aggregate, whose ETag a move does not change. They are evaluated before the home is fetched,
- * so that a refusal moves nothing. */
-static int check_conditions(struct gs_request *request, struct gs_slice type, struct gs_slice id,
-                            struct gs_fault *fault) {
-    struct gs_precondition wanted = {0};
-    int error = gs_request_precondition(request, &wanted, fault);
-    if (error != 0 || !(wanted.has_etag || wanted.must_exist || wanted.must_not_exist)) {
-        return error;
-    }
-    struct gs_view *view = gs_request_newest_view(request, type, id, fault);
-    if (view == NULL) {
-        return fault->problem.code;
-    }
-    if (wanted.must_not_exist && view->exists) {
-        error = gs_problem_set(&fault->problem, GS_EPRECONDITION, "If-None-Match", "the aggregate already exists");
-    } else if ((wanted.must_exist || wanted.has_etag) && !view->exists) {
-        error = gs_problem_set(&fault->problem, GS_EPRECONDITION, "If-Match", "the aggregate does not exist");
-    } else if (wanted.has_etag && strcmp(wanted.etag, view->etag) != 0) {
-        error = gs_problem_set(&fault->problem, GS_EPRECONDITION, "If-Match",
-                               "the aggregate has changed: its ETag is %s", view->etag);
-    }
-    fault->has_current_version = error != 0;
-    fault->current_version = view->version;
-    gs_view_release(view);
-    return error;
-}
+/* An ownership transfer in progress. */
+struct move {
+    struct gs_slice type, id, region;
+    struct gs_precondition wanted;
+    char record[GS_ID_BYTES_MAX + 1]; /* the type of the aggregate that records the home */
+    struct gs_op op;
+    struct gs_write_change change;
+    struct gs_write write;
+};
 
 /* The one right that there is goes to the region; to ours it has come by then. */
 static void fill_move(struct gs_request *request, struct gs_slice region, struct gs_op *op,
@@ -151,47 +131,96 @@ static void fill_move(struct gs_request *request, struct gs_slice region, struct
     change->prefix = "";
 }
 
-static int move(struct gs_request *request, struct gs_slice type, struct gs_slice id, struct gs_fault *fault) {
-    struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
-    char record[GS_ID_BYTES_MAX + 1];
-    struct gs_slice region = {0};
-    struct gs_op op;
-    if (command == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
-    snprintf(record, sizeof record, "%s%.*s", GS_HOME_PREFIX, (int)type.length, (const char *)type.bytes);
-    struct gs_write_change change = {.aggregate_type = gs_text_slice(record), .aggregate_id = id};
-    const struct gs_write write = {.event_type = gs_text_slice("gs.home.moved"),
-                                   .actor = request->principal->subject,
-                                   .internal = true,
-                                   .change_count = 1,
-                                   .changes = &change};
-    command->request.write.writes = &write;
-    command->request.write.count = 1;
-    int error = read_region(request, &command->arena, &region, fault);
-    if (error == 0) {
-        gs_request_audit_remark(request, region);
-        error = admit_move(request, type, region, fault);
-    }
-    error = error != 0 ? error : check_conditions(request, type, id, fault);
-    if (error == 0) {
-        fill_move(request, region, &op, &change);
-        error = gs_request_write(request, command, fault);
-    }
-    error = error != 0 ? error : gs_write_result_fault(request, &command->result.write.items[0], fault);
+static int finish_move(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct move *move = request->state;
+    int error = gs_write_result_fault(request, &gs_step_result(request)->result.write.items[0], fault);
+    (void)response;
     if (error == GS_EINVAL && strcmp(fault->problem.field, "/0/to") == 0) {
         snprintf(fault->problem.field, sizeof fault->problem.field, "/region");
     }
-    gs_command_free(command);
-    return error;
+    return error != 0 ? error : gs_await_json(request, ask_home(request, move->type, move->id));
+}
+
+static int write_move(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct move *move = request->state;
+    struct gs_command *command = gs_step_command(request, GS_COMMAND_WRITE);
+    (void)response;
+    if (command == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    snprintf(move->record, sizeof move->record, "%s%.*s", GS_HOME_PREFIX, (int)move->type.length,
+             (const char *)move->type.bytes);
+    move->change = (struct gs_write_change){.aggregate_type = gs_text_slice(move->record), .aggregate_id = move->id};
+    fill_move(request, move->region, &move->op, &move->change);
+    move->write = (struct gs_write){.event_type = gs_text_slice("gs.home.moved"),
+                                    .actor = request->principal->subject,
+                                    .internal = true,
+                                    .change_count = 1,
+                                    .changes = &move->change};
+    command->request.write.writes = &move->write;
+    command->request.write.count = 1;
+    return gs_await_write(request, command, finish_move);
+}
+
+static int check_conditions(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct gs_precondition *wanted = &((const struct move *)request->state)->wanted;
+    const struct gs_view *view = request->view;
+    int error = 0;
+    (void)response;
+    if (wanted->must_not_exist && view->exists) {
+        error = gs_problem_set(&fault->problem, GS_EPRECONDITION, "If-None-Match", "the aggregate already exists");
+    } else if ((wanted->must_exist || wanted->has_etag) && !view->exists) {
+        error = gs_problem_set(&fault->problem, GS_EPRECONDITION, "If-Match", "the aggregate does not exist");
+    } else if (wanted->has_etag && strcmp(wanted->etag, view->etag) != 0) {
+        error = gs_problem_set(&fault->problem, GS_EPRECONDITION, "If-Match",
+                               "the aggregate has changed: its ETag is %s", view->etag);
+    }
+    fault->has_current_version = error != 0;
+    fault->current_version = view->version;
+    return error != 0 ? error : gs_step_then(request, write_move);
+}
+
+/* Preconditions refer to the aggregate, whose ETag a move does not change. They are evaluated before ownership is
+ * fetched, so that a rejected request moves nothing. */
+static int read_if_conditional(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct move *move = request->state;
+    (void)response, (void)fault;
+    return move->wanted.has_etag || move->wanted.must_exist || move->wanted.must_not_exist
+               ? gs_await_newest_view(request, move->type, move->id, check_conditions)
+               : gs_step_then(request, write_move);
+}
+
+/* The core has checked that the type has homes, and that the region can own one. */
+static int admit_move(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct move *move = request->state;
+    const struct gs_command *command = gs_step_result(request);
+    int error = gs_command_fault(command, fault);
+    (void)response;
+    if (error != 0) {
+        fault->home = command->home;
+        return error;
+    }
+    return gs_await_precondition(request, move->type, move->id, &move->wanted, read_if_conditional);
 }
 
 int gs_handle_move_state_home(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    struct gs_slice type;
-    struct gs_slice id;
-    int error = gs_request_aggregate(request, &type, &id, fault);
-    error = error != 0 ? error : move(request, type, id, fault);
-    return error != 0 ? error : gs_request_forward(request, ask_home(type, id), response, fault);
+    struct move *move = gs_step_state(request, sizeof *move, NULL);
+    (void)response;
+    if (move == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    int error = gs_request_aggregate(request, &move->type, &move->id, fault);
+    error = error != 0 ? error : read_region(request, &request->arena, &move->region, fault);
+    if (error != 0) {
+        return error;
+    }
+    gs_request_audit_remark(request, move->region);
+    struct gs_command *command = ask_home(request, move->type, (struct gs_slice){0});
+    if (command == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    command->request.home.move_to = move->region;
+    return gs_await_command(request, command, admit_move);
 }
 
 static bool is_named(struct gs_slice list, const char *region) {
@@ -220,4 +249,46 @@ void gs_request_name_homes(struct gs_request *request, const struct gs_command *
         request->homes = kept != NULL ? gs_slice_make(kept, list.length) : request->homes;
         gs_buffer_close(&list);
     }
+}
+
+static struct gs_view *newest_view(struct gs_request *request, struct gs_slice type, struct gs_slice id,
+                                   struct gs_fault *fault) {
+    const struct gs_read_key key = {.aggregate_type = type, .aggregate_id = id};
+    struct gs_command *command = gs_command_new(GS_COMMAND_READ);
+    struct gs_view *view = NULL;
+    if (command == NULL || gs_request_wait_ms(request, "Wait", &command->wait_ms, fault) != 0) {
+        gs_command_free(command);
+        if (fault->problem.code == 0) {
+            gs_fault_set(fault, GS_ENOMEM);
+        }
+        return NULL;
+    }
+    command->request.read.keys = &key;
+    command->request.read.count = 1;
+    command->request.read.fields = request->fields;
+    command->request.read.newest = true;
+    command->waits_max = request->service->waits_max;
+    gs_gateway_call(request->service->gateway, command);
+    if (gs_command_fault(command, fault) == 0) {
+        view = gs_view_retain(command->result.read.views[0]);
+    }
+    fault->home = command->home;
+    gs_command_free(command);
+    return view;
+}
+
+int gs_request_await_newest(struct gs_request *request, struct gs_slice type, struct gs_slice id,
+                            struct gs_fault *fault) {
+    struct gs_command *command = gs_command_new(GS_COMMAND_HOME);
+    if (command == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    command->request.home.type = type;
+    gs_gateway_call(request->service->gateway, command);
+    bool has_homes = command->error == 0;
+    gs_command_free(command);
+    struct gs_view *view = has_homes ? newest_view(request, type, id, fault) : NULL;
+    int error = has_homes && view == NULL ? fault->problem.code : 0;
+    gs_view_release(view);
+    return error;
 }

@@ -7,11 +7,12 @@
 
 struct gs_command;
 
-/* Asks the home, if the type has any, and waits for what it has written. The view is the caller's reference; NULL: the
- * fault says why. */
-struct gs_view *gs_request_newest_view(struct gs_request *request, struct gs_slice type, struct gs_slice id,
-                                       struct gs_fault *fault);
-/* The same for who reads the aggregate in another way, or before the core does. 0, or what the fault says. */
+/* Asks the aggregate's home, if its type has homes, and waits for what the home has written. Continues with `next` when
+ * request->view is that state. */
+int gs_await_newest_view(struct gs_request *request, struct gs_slice type, struct gs_slice id, gs_step_fn next);
+/* The same wait, for a use case that then reads the aggregate in another way. */
+int gs_await_newest(struct gs_request *request, struct gs_slice type, struct gs_slice id, gs_step_fn next);
+/* The same for a handler that blocks. */
 int gs_request_await_newest(struct gs_request *request, struct gs_slice type, struct gs_slice id,
                             struct gs_fault *fault);
 /* Adds the regions that have decided about the command's writes to the header Home of the answer. */

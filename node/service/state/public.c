@@ -8,6 +8,7 @@
 #include "node/service/request/fields.h"
 #include "node/service/request/json_walk.h"
 #include "node/service/request/text.h"
+#include "node/service/request/view.h"
 #include "node/service/state/entries.h"
 #include "node/service/state/writing.h"
 
@@ -57,44 +58,25 @@ static int write_headers(struct gs_request *request, struct gs_slice key, uint32
     return 0;
 }
 
-/* Appends the body; the view that it is of, which may say that there is nothing, or NULL with the fault. */
-typedef struct gs_view *(*write_fn)(struct gs_request *request, struct gs_buffer *out, struct gs_fault *fault);
+struct public_read {
+    uint32_t seconds; /* for which caches may serve the response */
+    struct gs_fields fields;
+};
 
-static struct gs_view *write_state(struct gs_request *request, struct gs_buffer *out, struct gs_fault *fault) {
-    struct gs_fields fields = {0};
-    int error = gs_fields_read(request, &fields, fault);
-    if (error != 0) {
-        return NULL;
-    }
-    uint8_t level = 0;
-    struct gs_view *view =
-        gs_gateway_view_from(request->service->gateway, request->target.segments[1], request->target.segments[2],
-                             &(struct gs_view_fields){.paths = fields.paths, .count = fields.count}, &level, &error);
-    if (view == NULL) {
-        gs_fault_set(fault, error != 0 ? error : GS_ENOMEM);
-        return NULL;
-    }
-    if (!view->exists) {
-        return view;
-    }
+static void write_state(const struct gs_request *request, const struct gs_fields *fields, struct gs_buffer *out) {
+    const struct gs_view *view = request->view;
     struct gs_slice state = gs_json_member(view->json, "state");
     gs_json_object(out, NULL);
     gs_json_slice(out, "aggregateType", request->target.segments[1]);
     gs_json_slice(out, "aggregateId", request->target.segments[2]);
     gs_json_name(out, "state");
-    if (fields.count > 0) {
-        gs_fields_write_state(&fields, state, out);
+    if (fields->count > 0) {
+        gs_fields_write_state(fields, state, out);
     } else {
         gs_buffer_append(out, state.bytes, state.length);
     }
     gs_json_raw(out, "updatedAt", gs_json_member(view->json, "updatedAt"));
     gs_json_end_object(out);
-    return view;
-}
-
-static struct gs_view *write_entries(struct gs_request *request, struct gs_buffer *out, struct gs_fault *fault) {
-    uint8_t level = 0;
-    return gs_entries_read(request, request->target.segments[1], request->target.segments[2], out, &level, fault);
 }
 
 /* No cache may show an aggregate after its expiry time. */
@@ -107,29 +89,53 @@ static uint32_t cap_seconds(const struct gs_view *view, uint32_t seconds) {
     return left < seconds ? (uint32_t)left : seconds;
 }
 
-static int answer(struct gs_request *request, write_fn write, struct gs_response *response, struct gs_fault *fault) {
+static int not_found(struct gs_fault *fault) {
+    return gs_problem_set(&fault->problem, GS_ENOTFOUND, NULL, "there is no such public aggregate");
+}
+
+/* The body is complete. */
+static int answer(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct public_read *read = request->state;
+    const struct gs_view *view = request->view;
     char etag[GS_ETAG_SIZE];
-    uint32_t seconds =
-        gs_public_types_seconds(gs_gateway_public_types(request->service->gateway), request->target.segments[1]);
-    bool may_be = seconds > 0 && gs_id_valid(request->target.segments[2]);
-    struct gs_view *view = may_be ? write(request, &response->body, fault) : NULL;
-    int error = may_be && view == NULL ? fault->problem.code : 0;
-    if (error == 0 && (view == NULL || !view->exists)) {
-        error = gs_problem_set(&fault->problem, GS_ENOTFOUND, NULL, "there is no such public aggregate");
-    } else if (error == 0) {
-        write_etag(&response->body, etag);
-        seconds = cap_seconds(view, seconds);
-        error = write_headers(request, view->key, seconds, etag, response) == 0 ? 0 : gs_fault_set(fault, GS_ENOMEM);
-        response->status = gs_request_if_none_match(request, etag) ? 304 : 200;
+    if (!view->exists) {
+        return not_found(fault);
     }
-    gs_view_release(view);
-    return error;
+    write_etag(&response->body, etag);
+    response->status = gs_request_if_none_match(request, etag) ? 304 : 200;
+    int error = write_headers(request, view->key, cap_seconds(view, read->seconds), etag, response);
+    return error != 0 ? gs_fault_set(fault, error) : 0;
+}
+
+static int answer_state(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct public_read *read = request->state;
+    if (request->view->exists) {
+        write_state(request, &read->fields, &response->body);
+    }
+    return answer(request, response, fault);
+}
+
+static int begin(struct gs_request *request, struct gs_fault *fault) {
+    struct public_read *read = gs_step_state(request, sizeof *read, NULL);
+    if (read == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    read->seconds =
+        gs_public_types_seconds(gs_gateway_public_types(request->service->gateway), request->target.segments[1]);
+    bool may_exist = read->seconds > 0 && gs_id_valid(request->target.segments[2]);
+    return may_exist ? gs_fields_read(request, &read->fields, fault) : not_found(fault);
 }
 
 int gs_handle_get_public(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    return answer(request, write_state, response, fault);
+    const struct gs_slice *segments = request->target.segments;
+    int error = begin(request, fault);
+    (void)response;
+    return error != 0 ? error : gs_await_view(request, segments[1], segments[2], &request->fields, answer_state);
 }
 
 int gs_handle_get_public_entries(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    return answer(request, write_entries, response, fault);
+    const struct gs_slice *segments = request->target.segments;
+    int error = begin(request, fault);
+    (void)response;
+    return error != 0 ? error : gs_await_entries(request, segments[1], segments[2], answer);
 }

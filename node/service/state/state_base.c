@@ -79,40 +79,65 @@ static bool is_named(const struct gs_past_state *state, struct gs_slice type, st
     return strcmp(etag, name) == 0;
 }
 
-/* The events that the tag's reader had seen are a cut of the log, in whatever order they came here. */
-static int open_cut(struct gs_request *request, struct gs_slice type, struct gs_slice id,
-                    const struct gs_state_base *base, struct gs_past_state *ret_state, struct gs_fault *fault) {
-    struct gs_causal_token *token = NULL;
+struct base_lookup {
+    struct gs_slice type, id;
+    const struct gs_state_base *base;
+    const struct gs_causal_token *token;
+    struct gs_past_state *state;
+};
+
+/* The events that the tag's reader had seen are a consistent prefix of the log, in whatever order they arrived. */
+static int rebuild_tag(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct base_lookup *lookup = request->state;
     struct gs_vector cut = {0};
-    int error = gs_request_causal_await(request, "Base-Version", base->token, &token, fault);
-    if (error == 0 && token->count == 1 && token->heads[0].seq == 0) {
-        return GS_ENOTFOUND; /* the tag has aliases and no context: gs_document_tag */
-    }
-    for (uint32_t i = 0; error == 0 && i < token->count; i++) {
-        struct gs_head head = {.origin = token->heads[i].origin, .seq = token->heads[i].seq};
+    int error = 0;
+    (void)response;
+    for (uint32_t i = 0; error == 0 && i < lookup->token->count; i++) {
+        struct gs_head head = {.origin = lookup->token->heads[i].origin, .seq = lookup->token->heads[i].seq};
         error = gs_vector_set(&cut, &head) != 0 ? gs_fault_set(fault, GS_ENOMEM) : 0;
     }
     if (error == 0) {
         const struct gs_past_point point = {.kind = GS_POINT_CUT, .cut = &cut, .ms = UINT64_MAX};
-        error = rebuild(request, type, id, &point, ret_state, fault);
+        error = rebuild(request, lookup->type, lookup->id, &point, lookup->state, fault);
     }
     gs_vector_close(&cut);
-    if (error == 0 && !is_named(ret_state, type, id, base->etag)) {
-        gs_past_state_close(ret_state);
+    if (error == 0 && !is_named(lookup->state, lookup->type, lookup->id, lookup->base->etag)) {
         error = gs_problem_set(&fault->problem, GS_EINVAL, "Base-Version", "is not an ETag of this aggregate");
     }
     return error;
 }
 
-int gs_state_base_open(struct gs_request *request, struct gs_slice type, struct gs_slice id,
-                       const struct gs_state_base *base, struct gs_past_state *ret_state, struct gs_fault *fault) {
-    if (base->is_tag) {
-        return base->token.length > 0 ? open_cut(request, type, id, base, ret_state, fault) : GS_ENOTFOUND;
+static int rebuild_version(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct base_lookup *lookup = request->state;
+    const struct gs_past_point point = {.kind = GS_POINT_VERSION, .version = lookup->base->version};
+    (void)response;
+    return rebuild(request, lookup->type, lookup->id, &point, lookup->state, fault);
+}
+
+static int read_tag_from_log(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct gs_causal_token *token = ((const struct base_lookup *)request->state)->token;
+    (void)response;
+    if (token->count == 1 && token->heads[0].seq == 0) {
+        return gs_fault_set(fault, GS_ENOTFOUND); /* the tag has aliases and no context: gs_document_tag */
     }
-    if (base->version == 0) { /* there was nothing, whatever is still kept of the past */
+    return gs_await_look(request, rebuild_tag);
+}
+
+int gs_await_state_base(struct gs_request *request, struct gs_slice type, struct gs_slice id,
+                        const struct gs_state_base *base, struct gs_past_state *ret_state, gs_step_fn next) {
+    if (base->is_tag && base->token.length == 0) {
+        return gs_fault_set(&request->fault, GS_ENOTFOUND);
+    }
+    if (!base->is_tag && base->version == 0) { /* the empty state, whatever is retained of the past */
         *ret_state = (struct gs_past_state){.aggregate = gs_aggregate_new(NULL)};
-        return ret_state->aggregate == NULL ? gs_fault_set(fault, GS_ENOMEM) : 0;
+        return ret_state->aggregate == NULL ? gs_fault_set(&request->fault, GS_ENOMEM) : gs_step_then(request, next);
     }
-    const struct gs_past_point point = {.kind = GS_POINT_VERSION, .version = base->version};
-    return rebuild(request, type, id, &point, ret_state, fault);
+    gs_step_push(request, next);
+    struct base_lookup *lookup = gs_step_state(request, sizeof *lookup, NULL);
+    if (lookup == NULL) {
+        return gs_fault_set(&request->fault, GS_ENOMEM);
+    }
+    *lookup = (struct base_lookup){.type = type, .id = id, .base = base, .state = ret_state};
+    return base->is_tag ? gs_await_causal_text(request, "Base-Version", base->token, &lookup->token, read_tag_from_log)
+                        : gs_await_look(request, rebuild_version);
 }

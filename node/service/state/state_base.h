@@ -23,11 +23,12 @@ struct gs_state_base {
 int gs_state_base_read(struct gs_request *request, struct gs_state_base *ret_base, struct gs_precondition *precondition,
                        struct gs_fault *fault);
 
-/* The state that the base names; gs_past_state_close frees it. Waits, as for a causal token, until this region has all
- * that was seen: GS_ENOTCAUGHTUP. GS_ENOTFOUND: the aggregate has not come to this version, or the tag does not
- * say what was seen. GS_EINVAL: the tag is of another aggregate. Errors of gs_look_open and gs_past_rebuild. `fault` is
- * filled in, but for GS_ENOTFOUND. */
-int gs_state_base_open(struct gs_request *request, struct gs_slice type, struct gs_slice id,
-                       const struct gs_state_base *base, struct gs_past_state *ret_state, struct gs_fault *fault);
+/* Rebuilds the state that the base names, and continues with `next`. The arguments must outlive the wait, and the
+ * caller closes `ret_state` whatever the outcome. For an ETag it first waits, as for a causal token, until this region
+ * has all events that the reader had seen: GS_ENOTCAUGHTUP. GS_ENOTFOUND: the aggregate has not reached this version,
+ * or the tag has no causal context. GS_EINVAL: the tag belongs to another aggregate. Also the errors of gs_look_open
+ * and gs_past_rebuild. */
+int gs_await_state_base(struct gs_request *request, struct gs_slice type, struct gs_slice id,
+                        const struct gs_state_base *base, struct gs_past_state *ret_state, gs_step_fn next);
 
 #endif

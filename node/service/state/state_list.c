@@ -9,8 +9,6 @@
 
 #include <globalstate/json_document.h>
 
-#include <time.h>
-
 enum {
     INDEX_WAIT_MS = 1000, /* for an index that is being built: of few aggregates, it is ready by then */
     INDEX_LOOK_MS = 20
@@ -53,41 +51,41 @@ static struct gs_command *make_command(const struct gs_request *request, struct 
     return NULL;
 }
 
-/* Asks again while the index is being built, for a while. NULL: no memory. */
-static struct gs_command *ask(struct gs_request *request, struct gs_slice type) {
-    struct gs_service *service = request->service;
-    uint64_t end = gs_mono_ms() + INDEX_WAIT_MS;
-    struct gs_command *command = make_command(request, type);
-    if (command != NULL) {
-        gs_gateway_call(service->gateway, command);
+struct listing {
+    struct gs_slice type;
+    uint64_t end_ms;      /* of the wait for an index */
+    atomic_uint *waiters; /* not NULL while the request is counted in it */
+    struct gs_command *command;
+};
+
+static void close_listing(void *state) {
+    struct listing *listing = state;
+    if (listing->waiters != NULL) {
+        atomic_fetch_sub(listing->waiters, 1);
     }
-    bool waits = command != NULL && command->error == GS_EINDEXING;
-    bool may_wait = waits && atomic_fetch_add(&service->index_waiters, 1) < service->waits_max;
-    while (may_wait && command != NULL && command->error == GS_EINDEXING && gs_mono_ms() < end) {
-        nanosleep(&(struct timespec){.tv_nsec = INDEX_LOOK_MS * 1000000}, NULL);
-        gs_command_free(command);
-        command = make_command(request, type);
-        if (command != NULL) {
-            gs_gateway_call(service->gateway, command);
-        }
-    }
-    if (waits) {
-        atomic_fetch_sub(&service->index_waiters, 1);
-    }
-    return command;
+    gs_command_free(listing->command);
 }
 
-int gs_handle_list_states(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    struct gs_slice type = {0};
-    int error = gs_request_aggregate(request, &type, NULL, fault);
-    if (error != 0) {
-        return error;
+static bool may_wait_for_index(struct gs_service *service, struct listing *listing) {
+    if (listing->waiters == NULL) {
+        listing->waiters = &service->index_waiters;
+        if (atomic_fetch_add(listing->waiters, 1) >= service->waits_max) {
+            return false;
+        }
     }
-    struct gs_command *command = ask(request, type);
-    if (command == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
+    return gs_mono_ms() < listing->end_ms;
+}
+
+static int ask(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
+
+/* While the index is being built, the core is asked again, for a limited time. */
+static int answer(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct listing *listing = request->state;
+    const struct gs_command *command = listing->command;
+    if (command->error == GS_EINDEXING && may_wait_for_index(request->service, listing)) {
+        return gs_await_timer(request, INDEX_LOOK_MS, ask);
     }
-    error = gs_command_fault(command, fault);
+    int error = gs_command_fault(command, fault);
     response->status = 200;
     if (error == 0 && command->request.list.count_only) {
         gs_json_object(&response->body, NULL);
@@ -96,8 +94,26 @@ int gs_handle_list_states(struct gs_request *request, struct gs_response *respon
     } else if (error == 0) {
         gs_render_result(command, &response->body);
     }
-    gs_command_free(command);
     return error;
+}
+
+static int ask(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct listing *listing = request->state;
+    (void)response;
+    gs_command_free(listing->command);
+    listing->command = make_command(request, listing->type);
+    return listing->command == NULL ? gs_fault_set(fault, GS_ENOMEM)
+                                    : gs_await_command(request, listing->command, answer);
+}
+
+int gs_handle_list_states(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct listing *listing = gs_step_state(request, sizeof *listing, close_listing);
+    if (listing == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    listing->end_ms = gs_mono_ms() + INDEX_WAIT_MS;
+    int error = gs_request_aggregate(request, &listing->type, NULL, fault);
+    return error != 0 ? error : ask(request, response, fault);
 }
 
 static void write_types(const struct gs_principal *principal, const struct gs_command *command, struct gs_buffer *out) {
@@ -120,18 +136,19 @@ static void write_types(const struct gs_principal *principal, const struct gs_co
     gs_json_end_object(out);
 }
 
+static int answer_types(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)fault;
+    response->status = 200;
+    write_types(request->principal, gs_step_result(request), &response->body);
+    return 0;
+}
+
 int gs_handle_list_types(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    struct gs_command *command = gs_command_new(GS_COMMAND_LIST);
+    struct gs_command *command = gs_step_command(request, GS_COMMAND_LIST);
+    (void)response;
     if (command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
     command->request.list.types_only = true;
-    gs_gateway_call(request->service->gateway, command);
-    int error = gs_command_fault(command, fault);
-    if (error == 0) {
-        response->status = 200;
-        write_types(request->principal, command, &response->body);
-    }
-    gs_command_free(command);
-    return error;
+    return gs_await_success(request, command, answer_types);
 }

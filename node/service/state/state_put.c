@@ -4,6 +4,7 @@
 #include "node/service/handlers.h"
 #include "node/service/request/members.h"
 #include "node/service/request/text.h"
+#include "node/service/request/view.h"
 #include "node/service/state/state_base.h"
 #include "node/service/state/writing.h"
 
@@ -20,6 +21,8 @@ struct making {
     struct gs_write *write;
     struct gs_write_change *change;
     struct gs_state_base base; /* PUT, DELETE */
+    struct gs_past_state base_state;
+    const struct gs_fault *conflict; /* the rejection of the first attempt; in the request's arena */
 };
 
 static int copy_slice(struct gs_arena *arena, struct gs_slice slice, struct gs_slice *ret_copy) {
@@ -28,7 +31,7 @@ static int copy_slice(struct gs_arena *arena, struct gs_slice slice, struct gs_s
     return copy == NULL ? GS_ENOMEM : 0;
 }
 
-/* Address, actor and preconditions. `fault` is filled in on failure. */
+/* Address and actor. `fault` is filled in on failure. */
 static int make_write(struct gs_request *request, struct gs_command *command, struct making *ret_making,
                       struct gs_fault *fault) {
     struct gs_slice type;
@@ -52,12 +55,15 @@ static int make_write(struct gs_request *request, struct gs_command *command, st
     command->request.write.writes = write;
     command->request.write.count = 1;
     *ret_making = (struct making){.command = command, .write = write, .change = change};
-    return gs_request_precondition(request, &change->precondition, fault);
+    return 0;
 }
 
 /* The same key with another method, address or body is another request. */
 static int make_idempotency(struct gs_request *request, const struct making *making, struct gs_slice body,
                             struct gs_fault *fault) {
+    if (gs_request_find_header(request, "Idempotency-Key") == NULL) {
+        return 0;
+    }
     struct gs_buffer value = {0};
     const struct gs_write_change *change = making->change;
     const char *method = request->head.method;
@@ -142,37 +148,45 @@ static bool prefers_minimal(const struct gs_request *request) {
     return gs_request_prefers(request, "return=minimal") || gs_request_prefers(request, "return=\"minimal\"");
 }
 
-/* The state after the write; 204 if that is none. A replayed answer comes without one: then it is the state now. */
-static int answer_view(struct gs_request *request, const struct making *making, struct gs_response *response,
-                       struct gs_fault *fault) {
-    const struct gs_change_result *result = &making->command->result.write.items[0].changes[0];
-    const struct gs_write_change *change = making->change;
-    uint8_t level = 0;
-    int error = 0;
-    struct gs_view *view = result->view != NULL
-                               ? gs_view_retain(result->view)
-                               : gs_gateway_view_from(request->service->gateway, change->aggregate_type,
-                                                      change->aggregate_id, &request->fields, &level, &error);
-    if (view == NULL) {
-        return gs_fault_set(fault, error != 0 ? error : GS_ENOMEM);
-    }
-    if (!view->exists) { /* what is not there has no representation and no ETag, here as in a GET */
-        gs_view_release(view);
+/* Responds with request->view, the state after the write; 204 if the aggregate does not exist. */
+static int answer_view(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct making *making = request->state;
+    (void)fault;
+    if (!request->view->exists) { /* it has no representation and no ETag, here as in a GET */
         response->status = 204;
         return 0;
     }
-    bool created = result->created && request->method == GS_METHOD_PUT;
-    gs_response_view(response, created ? 201 : 200, view);
+    bool created = making->command->result.write.items[0].changes[0].created && request->method == GS_METHOD_PUT;
+    gs_response_view(response, created ? 201 : 200, gs_request_take_view(request));
     if (making->command->request.write.want_tags) {
-        response->status = 204; /* with the ETag of what is there now */
+        response->status = 204; /* with the ETag of the current state */
         gs_response_header(response, "Preference-Applied", "return=minimal");
     }
     return 0;
 }
 
-static int call(struct gs_request *request, const struct making *making, struct gs_fault *fault) {
-    struct gs_command *command = making->command;
-    int error = gs_request_write(request, command, fault);
+static int answer_write(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct making *making = request->state;
+    const struct gs_write_change *change = making->change;
+    const struct gs_write_result *result = &making->command->result.write.items[0];
+    if (result->replayed) {
+        gs_response_header(response, "Idempotency-Replayed", "true");
+    }
+    if (change->kind == GS_WRITE_DELETE) {
+        response->status = 204;
+        return result->unchanged ? gs_fault_set(fault, GS_ENOTFOUND) : 0;
+    }
+    if (result->changes[0].view == NULL) { /* a replay has no view, so the response shows the current state */
+        return gs_await_view(request, change->aggregate_type, change->aggregate_id, &request->fields, answer_view);
+    }
+    gs_request_set_view(request, gs_view_retain(result->changes[0].view), 0);
+    return answer_view(request, response, fault);
+}
+
+static int check_result(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct gs_command *command = ((const struct making *)request->state)->command;
+    int error = fault->problem.code;
+    (void)response;
     error = error == 0 ? gs_write_result_fault(request, &command->result.write.items[0], fault) : error;
     const char *tag =
         error != 0 && command->result.write.items != NULL ? command->result.write.items[0].current_tag : NULL;
@@ -180,95 +194,107 @@ static int call(struct gs_request *request, const struct making *making, struct 
     return error;
 }
 
-/* The aggregate has gone on since the client read it: the core merges what the client changed with what others did. */
-static int write_beside(struct gs_request *request, const struct making *making, struct gs_fault *fault) {
-    struct gs_write_change *change = making->change;
-    struct gs_past_state state = {0};
-    struct gs_fault cause = {0};
-    int error =
-        gs_state_base_open(request, change->aggregate_type, change->aggregate_id, &making->base, &state, &cause);
-    if (error == GS_ENOTFOUND) {
-        return fault->problem.code; /* a state that nobody knows here: the first refusal stands */
-    }
-    *fault = cause;
-    if (error == 0) {
-        change->base = state.aggregate;
-        change->precondition.has_version = false;
-        change->precondition.has_base = false;
-        error = call(request, making, fault);
-        change->base = NULL;
-    }
-    gs_past_state_close(&state);
-    return error;
+static int attempt(struct gs_request *request, const struct making *making) {
+    gs_step_catch(request, check_result);
+    return gs_await_write(request, making->command, NULL);
 }
 
-static int carry_out(struct gs_request *request, const struct making *making, struct gs_fault *fault) {
-    int error = call(request, making, fault);
-    const struct gs_state_base *base = &making->base;
-    if (error == GS_EVERSIONCONFLICT && base->present && (base->is_tag || base->version < fault->current_version)) {
-        error = write_beside(request, making, fault);
+/* The second attempt: the core merges the client's change to the base state with the changes of others. */
+static int write_beside(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct making *making = request->state;
+    (void)response;
+    if (fault->problem.code == GS_ENOTFOUND) {
+        *fault = *making->conflict; /* this region does not have the base state, so the first rejection stands */
     }
-    if (error == GS_EVERSIONCONFLICT && base->present && strncmp(fault->problem.field, "/expected", 9) == 0) {
+    if (fault->problem.code != 0) {
+        return fault->problem.code;
+    }
+    making->change->base = making->base_state.aggregate;
+    making->change->precondition.has_version = false;
+    making->change->precondition.has_base = false;
+    return attempt(request, making);
+}
+
+/* After the first attempt of a write with a Base-Version. */
+static int merge_if_outdated(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct making *making = request->state;
+    const struct gs_write_change *change = making->change;
+    const struct gs_state_base *base = &making->base;
+    (void)response;
+    if (fault->problem.code != GS_EVERSIONCONFLICT || !(base->is_tag || base->version < fault->current_version)) {
+        return fault->problem.code;
+    }
+    making->conflict = gs_arena_copy(&request->arena, fault, sizeof *fault);
+    *fault = (struct gs_fault){0};
+    if (making->conflict == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    gs_step_catch(request, write_beside);
+    return gs_await_state_base(request, change->aggregate_type, change->aggregate_id, base, &making->base_state, NULL);
+}
+
+static int blame_base_version(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)request, (void)response;
+    if (fault->problem.code == GS_EVERSIONCONFLICT && strncmp(fault->problem.field, "/expected", 9) == 0) {
         snprintf(fault->problem.field, sizeof fault->problem.field, "Base-Version");
     }
-    return error;
+    return fault->problem.code;
 }
 
-static int answer_write(struct gs_request *request, const struct making *making, struct gs_response *response,
-                        struct gs_fault *fault) {
+static int submit_write(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct making *making = request->state;
     struct gs_command *command = making->command;
-    int error = carry_out(request, making, fault);
+    int error = request->method == GS_METHOD_PUT     ? make_put(request, making, fault)
+                : request->method == GS_METHOD_PATCH ? make_patch(request, making, fault)
+                                                     : make_delete(request, making, fault);
+    (void)response;
     if (error != 0) {
         return error;
     }
-    const struct gs_write_result *result = &command->result.write.items[0];
-    if (making->change->kind == GS_WRITE_DELETE) {
-        if (result->unchanged) {
-            return gs_fault_set(fault, GS_ENOTFOUND);
-        }
-        response->status = 204;
-    } else {
-        error = answer_view(request, making, response, fault);
-    }
-    if (error == 0 && result->replayed) {
-        gs_response_header(response, "Idempotency-Replayed", "true");
-    }
-    return error;
-}
-
-typedef int (*make_fn)(struct gs_request *request, struct making *making, struct gs_fault *fault);
-
-static int handle_write(struct gs_request *request, struct gs_response *response, struct gs_fault *fault,
-                        make_fn make) {
-    struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
-    if (command == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
-    struct making making;
-    int error = make_write(request, command, &making, fault);
-    if (error == 0) {
-        error = make(request, &making, fault);
-    }
-    if (error == 0 && making.change->kind != GS_WRITE_DELETE) {
+    if (making->change->kind != GS_WRITE_DELETE) {
         command->request.write.want_tags = prefers_minimal(request);
         command->request.write.want_views = !command->request.write.want_tags;
         command->request.write.fields = request->fields;
     }
-    if (error == 0) {
-        error = answer_write(request, &making, response, fault);
+    gs_step_push(request, answer_write);
+    if (making->base.present) {
+        gs_step_catch(request, blame_base_version);
+        gs_step_catch(request, merge_if_outdated);
     }
-    gs_command_free(command);
-    return error;
+    return attempt(request, making);
+}
+
+static void close_making(void *state) {
+    struct making *making = state;
+    gs_command_free(making->command);
+    gs_past_state_close(&making->base_state);
+}
+
+static int handle_write(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct making *making = gs_step_state(request, sizeof *making, close_making);
+    (void)response;
+    if (making == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    making->command = gs_command_new(GS_COMMAND_WRITE);
+    int error =
+        making->command == NULL ? gs_fault_set(fault, GS_ENOMEM) : make_write(request, making->command, making, fault);
+    if (error != 0) {
+        return error;
+    }
+    struct gs_write_change *change = making->change;
+    return gs_await_precondition(request, change->aggregate_type, change->aggregate_id, &change->precondition,
+                                 submit_write);
 }
 
 int gs_handle_put_state(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    return handle_write(request, response, fault, make_put);
+    return handle_write(request, response, fault);
 }
 
 int gs_handle_patch_state(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    return handle_write(request, response, fault, make_patch);
+    return handle_write(request, response, fault);
 }
 
 int gs_handle_delete_state(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    return handle_write(request, response, fault, make_delete);
+    return handle_write(request, response, fault);
 }

@@ -79,21 +79,24 @@ static void write_items(const struct gs_command *command, struct gs_buffer *out)
     gs_json_end_object(out);
 }
 
+static int answer(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)fault;
+    response->status = 200;
+    write_items(request->state, &response->body);
+    return 0;
+}
+
 int gs_handle_read_states(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    struct gs_command *command = gs_command_new(GS_COMMAND_READ);
+    struct gs_command *command = gs_step_command(request, GS_COMMAND_READ);
+    (void)response;
     if (command == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
     int error = read_keys(request, command, fault);
+    if (error != 0) {
+        return error;
+    }
     command->request.read.fields = request->fields;
-    if (error == 0 && command->request.read.count > 0) {
-        gs_gateway_call(request->service->gateway, command);
-        error = gs_command_fault(command, fault);
-    }
-    if (error == 0) {
-        response->status = 200;
-        write_items(command, &response->body);
-    }
-    gs_command_free(command);
-    return error;
+    request->state = command;
+    return command->request.read.count > 0 ? gs_await_success(request, command, answer) : gs_step_then(request, answer);
 }

@@ -4,6 +4,7 @@
 #include "node/service/access/causal.h"
 #include "node/service/request/members.h"
 #include "node/service/request/text.h"
+#include "node/service/request/view.h"
 #include "node/service/state/home.h"
 
 #include <globalstate/json.h>
@@ -66,34 +67,36 @@ static bool strip_weak(struct gs_slice *tag) {
     return false;
 }
 
-/* The one of several tags that the aggregate is at now, or the first. The core looks again when it writes. */
-static int choose_tag(struct gs_request *request, struct gs_slice list, struct gs_slice *ret_tag) {
-    int error = 0;
+/* If-Match with several tags. The core compares only one: the tag that the aggregate has now, or else the first. */
+struct tag_choice {
+    struct gs_slice type, id;
+    struct gs_slice list;
+    struct gs_precondition *precondition;
+};
+
+static int choose_tag(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct tag_choice *choice = request->state;
+    struct gs_slice list = choice->list;
     struct gs_slice tag;
-    (void)gs_slice_next(&list, ',', ret_tag);
-    if (list.bytes == NULL) {
-        return 0;
-    }
-    if (gs_slice_is(request->target.segments[0], "state")) {
-        struct gs_fault ignored = {0}; /* the write is refused for it, unless it is a repetition */
-        (void)gs_request_await_newest(request, request->target.segments[1], request->target.segments[2], &ignored);
-    }
-    struct gs_view *view =
-        gs_gateway_view(request->service->gateway, request->target.segments[1], request->target.segments[2], &error);
-    if (view == NULL) {
-        return error != 0 ? error : GS_ENOMEM;
-    }
+    (void)response, (void)fault;
     while (gs_slice_next(&list, ',', &tag)) {
-        *ret_tag = view->exists && tag_names(tag, view->etag) ? tag : *ret_tag;
+        if (request->view->exists && tag_names(tag, request->view->etag)) {
+            gs_etag_name(tag, choice->precondition->etag);
+        }
     }
-    gs_view_release(view);
     return 0;
+}
+
+/* An unreachable home is ignored here: the core rejects the write for it, unless the write is a retry. */
+static int read_current_tag(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct tag_choice *choice = request->state;
+    (void)response, (void)fault;
+    return gs_await_view(request, choice->type, choice->id, NULL, choose_tag);
 }
 
 /* A tag that cannot be ours (another length, or weak: If-Match compares strongly) never matches; the core is asked
  * nevertheless, for the current version that goes into the refusal. */
-static int read_if_match(struct gs_request *request, struct gs_slice list, struct gs_precondition *precondition,
-                         struct gs_fault *fault) {
+static int read_if_match(struct gs_slice list, struct gs_precondition *precondition, struct gs_fault *fault) {
     if (gs_slice_is(list, "*")) {
         precondition->must_exist = true;
         return 0;
@@ -106,17 +109,15 @@ static int read_if_match(struct gs_request *request, struct gs_slice list, struc
             return gs_problem_set(&fault->problem, GS_EINVAL, "If-Match", "must be * or entity tags");
         }
     }
-    int error = choose_tag(request, list, &value);
-    if (error != 0) {
-        return gs_fault_set(fault, error);
-    }
+    (void)gs_slice_next(&list, ',', &value);
     precondition->has_etag = true;
     gs_etag_name(value, precondition->etag);
     return 0;
 }
 
-int gs_request_precondition(struct gs_request *request, struct gs_precondition *ret_precondition,
-                            struct gs_fault *fault) {
+int gs_await_precondition(struct gs_request *request, struct gs_slice type, struct gs_slice id,
+                          struct gs_precondition *ret_precondition, gs_step_fn next) {
+    struct gs_fault *fault = &request->fault;
     struct gs_precondition precondition = {0};
     struct gs_slice match = {0};
     struct gs_slice none_match = {0};
@@ -125,7 +126,7 @@ int gs_request_precondition(struct gs_request *request, struct gs_precondition *
         error = gs_request_header(request, "If-None-Match", &none_match, fault);
     }
     if (error == 0 && match.bytes != NULL) {
-        error = read_if_match(request, match, &precondition, fault);
+        error = read_if_match(match, &precondition, fault);
     }
     if (error == 0 && none_match.bytes != NULL) {
         precondition.must_not_exist = gs_slice_is(none_match, "*");
@@ -133,10 +134,21 @@ int gs_request_precondition(struct gs_request *request, struct gs_precondition *
             error = gs_problem_set(&fault->problem, GS_EINVAL, "If-None-Match", "must be * on a write");
         }
     }
-    if (error == 0) {
-        *ret_precondition = precondition;
+    if (error != 0) {
+        return error;
     }
-    return error;
+    *ret_precondition = precondition;
+    if (!precondition.has_etag || memchr(match.bytes, ',', match.length) == NULL) {
+        return gs_step_then(request, next);
+    }
+    gs_step_push(request, next);
+    struct tag_choice *choice = gs_step_state(request, sizeof *choice, NULL);
+    if (choice == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    *choice = (struct tag_choice){.type = type, .id = id, .list = match, .precondition = ret_precondition};
+    gs_step_catch(request, read_current_tag);
+    return gs_await_newest(request, type, id, NULL);
 }
 
 bool gs_request_if_match(const struct gs_request *request, const char *etag) {
@@ -264,6 +276,29 @@ static int read_stored_in(const struct gs_request *request, uint32_t *ret_region
     return gs_problem_set(&fault->problem, GS_EINVAL, "Stored-In", "must be a positive number of regions");
 }
 
+static int note_write(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct gs_command *command = gs_step_result(request);
+    (void)response;
+    gs_request_name_homes(request, command);
+    request->leaves_no_trace = command->error == 0 && command->request.write.count > 0;
+    for (uint32_t i = 0; i < command->request.write.count && request->leaves_no_trace; i++) {
+        request->leaves_no_trace = command->result.write.items[i].is_volatile;
+    }
+    return gs_command_fault(command, fault);
+}
+
+int gs_await_write(struct gs_request *request, struct gs_command *command, gs_step_fn next) {
+    struct gs_fault *fault = &request->fault;
+    int error = gs_request_wait_ms(request, "Wait", &command->wait_ms, fault);
+    error = error != 0 ? error : read_stored_in(request, &command->request.write.stored_in, fault);
+    if (error != 0) {
+        return error;
+    }
+    command->waits_max = request->service->waits_max;
+    gs_step_push(request, next);
+    return gs_await_command(request, command, note_write);
+}
+
 int gs_request_write(struct gs_request *request, struct gs_command *command, struct gs_fault *fault) {
     int error = gs_request_wait_ms(request, "Wait", &command->wait_ms, fault);
     error = error != 0 ? error : read_stored_in(request, &command->request.write.stored_in, fault);
@@ -280,19 +315,16 @@ int gs_request_write(struct gs_request *request, struct gs_command *command, str
     return gs_command_fault(command, fault);
 }
 
-int gs_request_forward(struct gs_request *request, struct gs_command *command, struct gs_response *response,
-                       struct gs_fault *fault) {
-    if (command == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
-    gs_gateway_call(request->service->gateway, command);
-    int error = gs_command_fault(command, fault);
-    if (error == 0) {
-        response->status = 200;
-        gs_render_result(command, &response->body);
-    }
-    gs_command_free(command);
-    return error;
+static int respond_with_json(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct gs_command *command = gs_step_result(request);
+    (void)fault;
+    response->status = 200;
+    gs_render_result(command, &response->body);
+    return 0;
+}
+
+int gs_await_json(struct gs_request *request, struct gs_command *command) {
+    return gs_await_success(request, command, respond_with_json);
 }
 
 int gs_write_result_fault(struct gs_request *request, const struct gs_write_result *result, struct gs_fault *fault) {

@@ -11,9 +11,10 @@ enum { GS_IDEMPOTENCY_KEY_MAX = 255 };
 int gs_request_idempotency(const struct gs_request *request, uint32_t item, struct gs_slice value,
                            struct gs_idempotency *ret_idempotency, struct gs_fault *fault);
 
-/* From If-Match ("*" or one entity tag) and If-None-Match ("*"). GS_EINVAL. */
-int gs_request_precondition(struct gs_request *request, struct gs_precondition *ret_precondition,
-                            struct gs_fault *fault);
+/* Reads If-Match and If-None-Match ("*") for a write to an aggregate, and continues with `next`. It waits only if
+ * If-Match has several tags. `ret_precondition` must outlive the wait. GS_EINVAL. */
+int gs_await_precondition(struct gs_request *request, struct gs_slice type, struct gs_slice id,
+                          struct gs_precondition *ret_precondition, gs_step_fn next);
 
 /* Does a read's If-Match, if there is one, name this ETag? Weak tags never do. */
 bool gs_request_if_match(const struct gs_request *request, const char *etag);
@@ -32,12 +33,13 @@ int gs_event_type_read(struct gs_slice value, const char *prefix, struct gs_slic
 int gs_detached_build(struct gs_slice data, struct gs_slice metadata, const char *prefix, struct gs_arena *arena,
                       struct gs_slice *ret_detached, struct gs_problem *problem);
 
-/* Hands the core a command that writes, with what `Wait` and `Stored-In` say of other regions. 0 if it was carried out
- * as a whole; else its error as a fault. GS_EINVAL: a header is malformed, and nothing was written. */
+/* gs_await_success for a command that writes: it applies the headers Wait and Stored-In, and notes the homes for the
+ * response. GS_EINVAL: a header is malformed, and nothing was written. */
+int gs_await_write(struct gs_request *request, struct gs_command *command, gs_step_fn next);
+/* The same for a handler that blocks. */
 int gs_request_write(struct gs_request *request, struct gs_command *command, struct gs_fault *fault);
-/* Hands a command to the core, answers 200 with the JSON that comes back, and frees it. NULL: GS_ENOMEM. */
-int gs_request_forward(struct gs_request *request, struct gs_command *command, struct gs_response *response,
-                       struct gs_fault *fault);
+/* gs_await_success, and then a 200 response with the command's JSON. */
+int gs_await_json(struct gs_request *request, struct gs_command *command);
 /* 0 if the write was accepted; else its error as a fault. */
 int gs_write_result_fault(struct gs_request *request, const struct gs_write_result *result, struct gs_fault *fault);
 
