@@ -128,7 +128,7 @@ static int write_items(struct gs_hub *hub, struct gs_subscription *subscription,
 
 static int write_page(struct gs_hub *hub, struct gs_subscription *subscription, struct gs_command *read,
                       struct gs_buffer *out) {
-    read->request.list.fields =
+    read->request.read.fields =
         shows_states(subscription) ? gs_subscription_view_fields(subscription) : gs_change_no_fields;
     int error = choose_keys(hub, subscription, read);
     if (error == 0 && read->request.read.count > 0) {
