@@ -1,68 +1,20 @@
-// What people see of a live cluster. test_dashboard.py starts this, and answers what it writes to stdout: "cut" takes
-// ap-south off the network, "heal" brings it back; "forked" and "ahead" start regions in trouble, "over" ends them.
+// The scenarios of an operator on a live cluster, and the order in which all scenarios run.
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
-import { createInterface } from "node:readline";
-import { chromium } from "playwright-core";
+import { MARKUP, axe, browser, confirm, heading, leave, look, reasonsOf, request, see, settings, submit, tell, visit } from "./harness.mjs";
+import { presentation } from "./presentation.mjs";
+import { support } from "./support.mjs";
 
-const { node, open, token, reader, watcher: watcherToken, shots, pairs } = JSON.parse(process.argv[2]);
-const axe = readFileSync(new URL("node_modules/axe-core/axe.min.js", import.meta.url), "utf8");
-const answers = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
+const { node, open, token, reader, watcher: watcherToken, shots, pairs, only } = settings;
 /** Each with what it says once all of it is there. */
 const PAGES = {
   "": "writes/s", "state/combat": "battle-0000", "state/player/ada": "counter", "state/combat/battle-0000": "counter",
-  "state/sword/excalibur": "Arthur", "state/offer": "o8", events: "there are earlier ones", troubles: "What each region saw", "rules/hero": "Try on the past",
-  sync: "Digest there", analytics: "miner mallory", "subscriptions/payouts": "Try them again", audit: "arena-1", now: "Where reads are answered",
+  "state/sword/excalibur": "Arthur", "state/offer": "o8", events: "Load earlier events", troubles: "Compare the regions at that time", "rules/hero": "Backtest",
+  sync: "Remote digest", analytics: "times the baseline", "subscriptions/payouts": "Redeliver", audit: "arena-1", now: "Reads by cache level",
 };
-const MARKUP = "<img src=x onerror=alert(1)>";
-
-async function tell(word) {
-  console.log(word);
-  return (await answers.next()).value;
-}
-
-async function request(method, path, body, to = node) {
-  const answer = await fetch(to + path, { method, headers: { Authorization: `Bearer ${token}`, "Content-Type": "application/json" }, body: typeof body === "object" ? JSON.stringify(body) : body });
-  assert.ok(answer.ok, `${method} ${path}: ${answer.status}`);
-  return answer.json();
-}
-
-const browser = await chromium.launch({ executablePath: "/usr/bin/chromium", args: ["--no-sandbox"] });
-
-/** A renderer that stalls also stalls the waits for it, so the test ends when no page has asked for anything for this long. */
-const stalled = setTimeout(() => { console.error("the browser has stalled"); process.exit(1); }, 240_000);
-
-/** A page that fails the test when it logs an error or asks anybody but its node. */
-async function visit(address, options = {}) {
-  const context = await browser.newContext({ viewport: { width: 1280, height: 900 }, colorScheme: "light", ...options });
-  const page = await context.newPage();
-  const host = new URL(address).hostname;
-  page.setDefaultTimeout(60000);
-  page.faults = [];
-  page.on("pageerror", (error) => page.faults.push(String(error)));
-  page.on("console", (message) => { if (message.type() === "error" && !/Failed to load resource/.test(message.text())) page.faults.push(message.text()); });
-  page.on("request", (one) => {
-    stalled.refresh();
-    const url = new URL(one.url());
-    if (url.hostname !== host) page.faults.push(`asks ${url}`);
-    if (one.url().includes(token)) page.faults.push("the token is in a request line");
-  });
-  await page.goto(address);
-  return page;
-}
-
-async function leave(page) {
-  assert.deepEqual(page.faults, []);
-  await page.context().close();
-}
-
-const see = (page, text) => page.getByText(text).first().waitFor();
-const heading = (page, name) => page.getByRole("heading", { level: 1, name }).waitFor();
-
 /** How soon it paints is measured by tests/bench/dashboard_figures.py. */
 async function measure() {
   const page = await visit(`${node}/#token=${token}`);
-  await heading(page, "3 regions, one state");
+  await heading(page, "3 regions are up to date");
   const size = await page.evaluate(() =>
     performance.getEntriesByType("resource").filter((one) => one.name.includes("/dashboard/")).reduce((sum, one) => sum + one.transferSize, 0));
   assert.ok(size > 0 && size < 300 * 1024, `${size} bytes`);
@@ -71,11 +23,11 @@ async function measure() {
 
 async function firstSight() {
   const page = await visit(`${node}/#token=${token}`);
-  await heading(page, "3 regions, one state");
+  await heading(page, "3 regions are up to date");
   assert.ok(!page.url().includes("token"), page.url());
   await see(page, "Mumbai");
-  await page.getByRole("button", { name: "Prove it" }).click();
-  await see(page, "Proved: the states are the same, bit for bit");
+  await page.getByRole("button", { name: "Verify convergence" }).click();
+  await see(page, "Converged: all regions have identical state");
   await page.screenshot({ path: `${shots}/world.png`, fullPage: true });
   return page;
 }
@@ -85,17 +37,18 @@ async function home(page) {
   const decides = async () => (await request("GET", "/state/sword/excalibur/home")).region;
   const panel = page.getByRole("region", { name: "Home" }), dialog = page.getByRole("dialog");
   await page.goto(`${node}/#/state/sword/excalibur`);
-  await panel.getByText(/^Home us-east since \d/).waitFor();
-  await panel.getByLabel("Move it to").selectOption("ap-south");
-  await panel.getByLabel("Move it to").focus();
+  await panel.getByText(/^Home \(owner region\): us-east since \d/).waitFor();
+  await panel.getByLabel("New home").selectOption("ap-south");
+  await panel.getByLabel("New home").focus();
   await page.keyboard.press("Tab");
   await page.keyboard.press("Enter");
-  await dialog.getByText("ap-south decides about it from then on, instead of us-east").waitFor();
+  await dialog.getByText("Ownership moves from us-east to ap-south").waitFor();
   await page.screenshot({ path: `${shots}/home.png` });
   assert.equal(await decides(), "us-east"); // not before it is said
-  await dialog.getByRole("button", { name: "Make ap-south its home" }).click();
-  await panel.getByRole("status").getByText("ap-south is its home now.").waitFor();
-  await panel.getByText(/^Home ap-south since \d/).waitFor();
+  await confirm(page, "Transfer ownership", "the tournament is in Mumbai");
+  assert.deepEqual(await reasonsOf("/state/sword/excalibur/home", "admin"), ["the tournament is in Mumbai"]);
+  await panel.getByRole("status").getByText("Ownership was transferred to ap-south.").waitFor();
+  await panel.getByText(/^Home \(owner region\): ap-south since \d/).waitFor();
   assert.equal(await decides(), "ap-south");
 }
 
@@ -106,16 +59,15 @@ async function homeAway() {
     const page = await visit(`${node}/#token=${token}`, { viewport: { width, height: 844 }, colorScheme, bypassCSP: true, reducedMotion: "reduce" });
     await page.addScriptTag({ content: axe });
     await page.goto(`${node}/#/state/shield/aegis`);
-    await see(page, "ap-south has not agreed yet. Start it, or mend the network to it; if it is gone for good, retire it");
+    await see(page, "ap-south has not confirmed the change. Start it or restore its network connection. If it is permanently lost, retire it");
     await look(page, "home-missing", width, colorScheme);
     await page.goto(`${node}/#/state/sword/excalibur`);
-    await see(page, /^ap-south is out of reach/);
+    await see(page, /^ap-south is unavailable/);
     await page.getByRole("slider", { name: "Version" }).focus();
     await page.keyboard.press("ArrowLeft");
     await page.getByRole("button", { name: /^Roll back to version/ }).click();
-    await page.getByRole("dialog").getByRole("textbox").fill("it was not drawn");
-    await page.getByRole("dialog").getByRole("button", { name: "Roll excalibur back" }).click();
-    await page.getByRole("alert").getByText(/^Nothing was written: ap-south decides about this, and has not been heard since \d/).waitFor();
+    await submit(page, "Roll back");
+    await page.getByRole("alert").getByText(/^Nothing was written: the home region ap-south has been unreachable since \d/).waitFor();
     await look(page, "home-away", width, colorScheme);
     await leave(page);
   }
@@ -124,13 +76,13 @@ async function homeAway() {
 async function cutAndHeal(page) {
   await page.goto(`${node}/#/`);
   await tell("cut");
-  await heading(page, "ap-south is out of reach");
+  await heading(page, "ap-south is unreachable");
   await homeAway();
-  await see(page, /Both sides' writes merge|both sides' writes merge/);
-  await see(page, /events wait for its return/);
+  await see(page, "Writes from both sides merge");
+  await see(page, /The replication lag is [1-9][\d,]* events/);
   await page.screenshot({ path: `${shots}/cut.png`, fullPage: true });
   await tell("heal");
-  await heading(page, "3 regions, one state");
+  await heading(page, "3 regions are up to date");
   await page.screenshot({ path: `${shots}/healed.png`, fullPage: true });
 }
 
@@ -138,50 +90,44 @@ async function cutAndHeal(page) {
 async function settle(page) {
   await page.goto(`${node}/#/troubles`);
   const card = page.locator("article", { hasText: "guild red" }).first();
-  await page.getByRole("searchbox", { name: "On any" }).fill("guild"); // the battles have conflicts, too
-  await page.getByRole("searchbox", { name: "By whom" }).fill("tester");
+  await page.getByRole("searchbox", { name: "Aggregate type" }).fill("guild"); // the battles have conflicts, too
+  await page.getByRole("searchbox", { name: "Actor" }).fill("tester");
   await card.getByText('"Onward"').waitFor();
   await card.getByText('"Forward"').waitFor();
-  await page.getByRole("searchbox", { name: "On any" }).fill("player");
+  await page.getByRole("searchbox", { name: "Aggregate type" }).fill("player");
   await card.waitFor({ state: "detached" });
-  await page.getByRole("searchbox", { name: "On any" }).fill("guild");
+  await page.getByRole("searchbox", { name: "Aggregate type" }).fill("guild");
   await card.getByText('"Onward"').waitFor();
   await page.screenshot({ path: `${shots}/conflicts.png` });
   const before = (await request("GET", "/state/guild/red")).state.motto;
-  await card.getByRole("button", { name: "Show this" }).click();
+  await card.getByRole("button", { name: "Use this value" }).click();
   await page.getByRole("dialog").getByText("in every region").waitFor();
-  await page.getByRole("dialog").getByRole("button", { name: "Set motto to" }).click();
-  await page.getByRole("dialog").waitFor({ state: "detached" });
+  await confirm(page, /^Set motto to/, "the guild voted");
+  assert.deepEqual(await reasonsOf("/state/guild/red", "write"), ["the guild voted"]);
   assert.notEqual((await request("GET", "/state/guild/red")).state.motto, before);
-  await card.getByRole("link", { name: "What each region saw" }).click();
+  await card.getByRole("link", { name: "Compare the regions at that time" }).click();
   await see(page, "1 field differs.");
   assert.deepEqual((await page.locator(".fields thead th").allTextContents()).slice(1, 3), ["ap-south", "eu-west"]);
   assert.deepEqual(await page.locator(".changed td.value").allTextContents(), ['"Onward"', '"Forward"']);
   await look(page, "regions");
   await page.getByRole("button", { name: "Now", exact: true }).click();
-  await see(page, "Both regions show the same.");
-}
-
-async function confirm(page, button) {
-  await page.getByRole("dialog").getByRole("textbox").fill("looked into it");
-  await page.getByRole("dialog").getByRole("button", { name: button }).click();
-  await page.getByRole("dialog").waitFor({ state: "detached" });
+  await see(page, "The two regions are identical.");
 }
 
 /** Each region put a gem into a bag that has room for one. */
 async function brokenRule(page) {
   await page.goto(`${node}/#/troubles`);
-  await page.locator("article", { hasText: "bag ada" }).getByRole("button", { name: "Take it back" }).click();
+  await page.locator("article", { hasText: "bag ada" }).getByRole("button", { name: "Roll back" }).click();
   await page.getByRole("dialog").waitFor();
   await page.screenshot({ path: `${shots}/violation.png` });
-  await confirm(page, "Take this event back");
+  await confirm(page, "Roll back");
   assert.deepEqual((await request("GET", "/state/bag/ada")).state.items, ["gem of eu-west"]);
-  await see(page, "It was taken back.");
+  await see(page, "The event was rolled back.");
 }
 
 /** Two histories, and a clock that was ahead: the buttons end them, and no gold is lost. */
 async function inTrouble() {
-  for (const [scene, button, sure, gold] of [["forked", "Keep this, write the other's again", "Keep it, and write", "111"], ["ahead", "Apply them now", "Apply them in every region", "6"]]) {
+  for (const [scene, button, sure, gold] of [["forked", "Keep and import the other branch", "Keep and import", "111"], ["ahead", "Release", "Release", "6"]]) {
     const there = await tell(scene), page = await visit(`${there}/#token=${token}`);
     await page.getByRole("link", { name: "Conflicts" }).click();
     const wanted = (scene === "forked" ? page.locator("li", { hasText: "applied here" }) : page).getByRole("button", { name: button }).first();
@@ -189,7 +135,7 @@ async function inTrouble() {
     await look(page, scene);
     await wanted.click();
     await page.getByRole("dialog").waitFor();
-    const importer = page.getByLabel("Which region has applied the other branch?"); // unless the node has learned that
+    const importer = page.getByLabel("Region that applied the other branch"); // unless the node has learned that
     if (await importer.count() > 0) await importer.selectOption("ap-south");
     await confirm(page, sure);
     await page.goto(`${there}/#/state/player/ada`);
@@ -240,19 +186,20 @@ async function byTheStream() {
     else await page.routeWebSocket(/stream/, (socket) => socket.close());
     for (const path of streams ? ["state/item/i0000001", "state/item", "events"] : ["state/item/i0000001"]) {
       await page.goto(`${open}/#/${path}`);
-      await page.getByText(streams ? "live" : "every 2 seconds", { exact: true }).waitFor();
+      await page.getByText(streams ? "live" : "polling", { exact: true }).waitFor();
       const value = `seen ${path.length} ${streams}`;
       await request("PATCH", "/state/item/i0000001", { ops: [{ op: "set", path: "/level", value }] }, open);
       await request("PATCH", "/state/item/i0000001", { ops: [{ op: "increment", path: "/n", by: 1 }] }, open); // reads show the first by now
       await see(page, value);
     }
-    await page.getByRole("link", { name: "To the content" }).press("Enter");
+    await page.getByRole("link", { name: "Skip to content" }).press("Enter");
     assert.deepEqual(await page.evaluate(() => [document.activeElement.id, location.hash.startsWith("#/")]), ["page", true]);
     await leave(page);
   }
 }
 
 async function whyAndBack(page) {
+  const events = (count) => page.getByRole("heading", { name: `${count} events`, exact: true }).waitFor();
   await page.goto(`${node}/#/state`);
   await page.getByRole("link", { name: "hero" }).click();
   await page.getByRole("searchbox").fill("e");
@@ -261,10 +208,10 @@ async function whyAndBack(page) {
   await see(page, MARKUP);
   assert.equal(await page.locator("main img").count(), 0);
   await page.getByRole("button", { name: "gold", exact: true }).click();
-  await see(page, "Why is gold");
-  await see(page, "The 2 events behind it");
+  await see(page, "History of gold");
+  await events(2);
   await request("PATCH", "/state/hero/eve", { ops: [{ op: "increment", path: "/gold", by: 1000 }], eventType: "chest.opened" });
-  await see(page, "The 3 events behind it");
+  await events(3);
   await see(page, "+1000");
   await page.getByRole("slider", { name: "Version" }).focus();
   await page.keyboard.press("ArrowLeft");
@@ -272,14 +219,15 @@ async function whyAndBack(page) {
   await page.screenshot({ path: `${shots}/then.png`, fullPage: true });
   await page.getByRole("button", { name: /^Roll back to version/ }).click();
   const dialog = page.getByRole("dialog");
-  await dialog.getByText("It cancels 1 event").waitFor();
+  await dialog.getByText("reverts 1 event").waitFor();
   await dialog.getByRole("textbox").fill("the chest was a mistake");
   await page.screenshot({ path: `${shots}/rollback.png` });
   assert.equal((await request("GET", "/state/hero/eve")).state.gold, 1070); // not before it is said
-  await dialog.getByRole("button", { name: "Roll eve back" }).click();
+  await dialog.getByRole("button", { name: "Roll back" }).click();
   await dialog.waitFor({ state: "detached" });
   assert.equal((await request("GET", "/state/hero/eve")).state.gold, 70);
-  await see(page, "The 4 events behind it");
+  assert.deepEqual(await reasonsOf("/state/hero/eve/rollback", "write"), ["the chest was a mistake"]);
+  await events(4);
   await page.waitForFunction(() => document.querySelector("[type=range]").value === "4"); // it was moved by hand
 }
 
@@ -287,24 +235,23 @@ async function whyAndBack(page) {
 async function rule(page) {
   const chest = { ops: [{ op: "increment", path: "/gold", by: 1000 }], eventType: "chest.opened" };
   await page.goto(`${node}/#/rules/hero`);
-  const fields = page.getByRole("textbox", { name: /^Fields/ });
+  const fields = page.getByRole("textbox", { name: /^Schema/ });
   await fields.fill('{"fields":{"/gold":{"type":"cuonter"}}}');
-  await page.getByRole("button", { name: "Try on the past" }).click();
-  await see(page, "fields › /gold › type: must be");
+  await page.getByRole("button", { name: "Backtest" }).click();
+  await see(page, /^fields › \/gold › type: \S/);
   await fields.fill('{"fields":{"/gold":{"type":"counter","max":500}}}');
-  await page.getByRole("button", { name: "Try on the past" }).click();
-  await see(page, "1 of 4 events would have been refused");
-  await see(page, "gold is 1070; the maximum is 500");
+  await page.getByRole("button", { name: "Backtest" }).click();
+  await see(page, "1 of 4 events would have been rejected");
+  await see(page, /^gold .*1070.*500/);
   await page.screenshot({ path: `${shots}/rule.png`, fullPage: true });
   await request("PATCH", "/state/hero/eve", chest); // trying changes nothing
-  await page.getByRole("button", { name: "Put in force" }).click();
-  await page.getByRole("dialog").getByText("1 aggregate of 1 does not keep to it.").waitFor();
-  await page.getByRole("dialog").getByRole("button", { name: "Use them in every region" }).click();
-  await page.getByRole("dialog").waitFor({ state: "detached" });
+  await page.getByRole("button", { name: "Apply" }).click();
+  await page.getByRole("dialog").getByText("1 of 1 aggregate violates the schema.").waitFor();
+  await confirm(page, "Apply", "cap the gold");
   await assert.rejects(request("PATCH", "/state/hero/eve", chest), /422/);
-  await page.getByRole("button", { name: "Take away" }).click();
-  await page.getByRole("dialog").getByRole("button", { name: "Take the rules away" }).click();
-  await page.getByRole("dialog").waitFor({ state: "detached" });
+  await page.getByRole("button", { name: "Delete" }).click();
+  await confirm(page, "Delete schema", "the cap was too low");
+  assert.deepEqual(await reasonsOf("/schema/hero", "admin"), ["cap the gold", "the cap was too low"]);
   await request("PATCH", "/state/hero/eve", chest);
 }
 
@@ -312,37 +259,26 @@ async function rule(page) {
 async function find(page) {
   const items = page.locator("table.list tbody th");
   await page.goto(`${node}/#/state/offer`);
-  await page.getByRole("button", { name: "Find by what they hold" }).click();
-  await page.getByLabel("Only where").selectOption("price");
-  await page.getByLabel("How").selectOption("is at most");
-  await page.getByRole("searchbox", { name: "What" }).fill("30");
-  await page.getByLabel("In the order of").selectOption("price, greatest first");
+  await page.getByRole("button", { name: "Filter" }).click();
+  await page.getByRole("combobox", { name: "Field" }).selectOption("price");
+  await page.getByLabel("Operator").selectOption("is at most");
+  await page.getByRole("searchbox", { name: "Value" }).fill("30");
+  await page.getByLabel("Sort by").selectOption("price, descending");
   await page.waitForFunction(() => document.querySelector("table.list tbody th")?.textContent === "o3");
   assert.deepEqual(await items.allTextContents(), ["o3", "o2", "o1"]);
-  await page.getByRole("button", { name: "And …" }).click();
-  await page.getByRole("combobox", { name: "and" }).selectOption("tags");
-  await page.getByRole("searchbox", { name: "What" }).nth(1).fill("rare");
+  await page.getByRole("button", { name: "Add filter" }).click();
+  await page.getByRole("combobox", { name: "And field" }).selectOption("tags");
+  await page.getByRole("searchbox", { name: "Value" }).nth(1).fill("rare");
   await page.waitForFunction(() => document.querySelectorAll("table.list tbody th").length === 1);
   assert.deepEqual(await items.allTextContents(), ["o2"]);
   await page.screenshot({ path: `${shots}/found.png`, fullPage: true });
   await page.goto(`${node}/#/events`);
-  await page.getByRole("searchbox", { name: "What" }).fill("shop.bought");
+  await page.getByRole("searchbox", { name: "Event type" }).fill("shop.bought");
   await page.waitForFunction(() => document.querySelectorAll("table.lines tbody tr").length === 1);
   assert.match(await page.locator("table.lines tbody tr").textContent(), /hero eve/);
   await page.screenshot({ path: `${shots}/events.png`, fullPage: true });
-  await page.getByRole("searchbox", { name: "Who" }).fill("nobody");
-  await see(page, "There is none.");
-}
-
-/** Nothing serious for those who cannot see it or use no mouse, and no page is wider than a phone. */
-async function look(page, name, width = 1280, colorScheme = "light") {
-  if (!await page.evaluate(() => "axe" in globalThis)) await page.evaluate(axe);
-  await page.screenshot({ path: `${shots}/${name}-${width}-${colorScheme}.png`, fullPage: true });
-  const { violations } = await page.evaluate(() => globalThis.axe.run(document, { resultTypes: ["violations"] }));
-  const grave = violations.filter((one) => ["serious", "critical"].includes(one.impact));
-  assert.deepEqual(grave.map((one) => `${one.id}: ${one.nodes[0].html} ${one.nodes[0].failureSummary}`), [], `${name} at ${width}, ${colorScheme}`);
-  const wide = await page.evaluate(() => document.documentElement.scrollWidth);
-  assert.ok(wide <= width, `${name} is ${wide} wide, on ${width}`);
+  await page.getByRole("searchbox", { name: "Actor" }).fill("nobody");
+  await see(page, "No events match.");
 }
 
 async function everybody() {
@@ -366,16 +302,16 @@ async function fewerRights() {
   const page = await visit(`${node}/#token=${reader}`);
   await page.getByRole("navigation", { name: "Pages" }).getByRole("link", { name: "Aggregates" }).click();
   const links = await page.getByRole("navigation", { name: "Pages" }).getByRole("link").allTextContents();
-  assert.deepEqual(links, ["Now", "Aggregates", "Conflicts"]);
+  assert.deepEqual(links, ["Node", "Aggregates", "Conflicts"]);
   await page.goto(`${node}/#/state/hero/eve`);
-  await see(page, "Who wrote what needs a token with events:read.");
+  await see(page, "The history requires a token with the scope events:read.");
   assert.equal(await page.getByRole("button", { name: /Roll back/ }).count(), 0);
   await leave(page);
   const watcher = await visit(`${node}/#token=${watcherToken}`);
-  await heading(watcher, "3 regions, one state");
+  await heading(watcher, "3 regions are up to date");
   await watcher.goto(`${node}/#/state/sword/excalibur`);
-  await see(watcher, /^Home ap-south/);
-  assert.equal(await watcher.getByLabel("Move it to").count(), 0);
+  await see(watcher, /^Home \(owner region\): ap-south/);
+  assert.equal(await watcher.getByLabel("New home").count(), 0);
   await leave(watcher);
   const stranger = await visit(`${node}/`);
   await heading(stranger, "Sign in");
@@ -385,21 +321,17 @@ async function fewerRights() {
   await leave(local);
 }
 
-await measure();
-const page = await firstSight();
-await home(page);
-await cutAndHeal(page);
-await settle(page);
-await brokenRule(page);
-await whyAndBack(page);
-await rule(page);
-await find(page);
-await leave(page);
-await everybody();
-await fewerRights();
-await large();
-await longList();
-await byTheStream();
-await inTrouble();
+async function operator() {
+  await measure();
+  const page = await firstSight();
+  for (const scenario of [home, cutAndHeal, settle, brokenRule, whyAndBack, rule, find]) await scenario(page);
+  await leave(page);
+  await everybody();
+  await fewerRights();
+}
+
+for (const group of [support, presentation, operator, large, longList, byTheStream, inTrouble]) {
+  if (only.length === 0 || only.includes(group.name)) await group();
+}
 await browser.close();
 process.exit(0);

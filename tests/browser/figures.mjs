@@ -12,7 +12,7 @@ const kilobytes = (page) => page.evaluate(() => Math.round(performance.getEntrie
 async function visit() {
   const page = await browser.newPage({ viewport: { width: 1280, height: 900 } });
   await page.goto(`${node}/#token=${token}`);
-  await page.getByRole("heading", { name: /one state|One region/ }).waitFor();
+  await page.getByRole("heading", { name: /up to date|One region/ }).waitFor();
   return page;
 }
 

@@ -14,6 +14,7 @@ from timed_node import TimedNode
 
 TRACE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "data", "battles.jsonl.gz")
 EU, US, AP = REGIONS
+PLACES = {"eu-west": "53.3,-6.3 Dublin", "us-east": "39.0,-77.5 Virginia", "ap-south": "19.1,72.9 Mumbai"}
 SECONDS = 120
 AT_ONCE = 1000
 
@@ -76,6 +77,12 @@ def exploit(node: Node) -> None:
     post(node, [event("miner/mallory", "ore.sold", gain(48000))], "mallory")
     work = node.call("POST", "/subscriptions/payouts/take", {"limit": 1, "waitMs": 10000}).json
     node.call("POST", "/subscriptions/payouts/done", {"lease": work["lease"], "failed": [work["events"][0]["eventId"]]})
+
+
+def price_rise(node: Node) -> None:
+    """Thirty prices of 1 set a baseline, which five ordinary prices then exceed."""
+    for number, price in enumerate([1] * 30 + [400, 500, 600, 700, 800]):
+        post(node, [event(f"listing/l{number}", "item.listed", {"op": "set", "path": "/price", "value": price})])
 
 
 def alone(cluster: Cluster, by: int) -> None:

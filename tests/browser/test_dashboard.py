@@ -2,7 +2,8 @@
 and is for everybody.   usage: test_dashboard.py GLOBALSTATE PAGE FOLDER [SEED]
 
 With a SEED each page is seen in both widths and both colours, but only in two of their four pairs.
-Installs what package-lock.json names into FOLDER (once: until the lock changes). Pictures go to FOLDER/shots."""
+Installs what package-lock.json names into FOLDER (once: until the lock changes). Pictures go to FOLDER/shots.
+The environment variable SCENARIOS limits the run to some of the groups that the end of dashboard.mjs lists."""
 import json, os, shutil, subprocess, sys, threading, time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -12,7 +13,7 @@ from forwarder import Network  # noqa: E402
 import npm, scenes  # noqa: E402
 
 PROGRAM, PAGE, FOLDER = map(os.path.abspath, sys.argv[1:4])
-PLACES = {"eu-west": "53.3,-6.3 Dublin", "us-east": "39.0,-77.5 Virginia", "ap-south": "19.1,72.9 Mumbai"}
+SCRIPTS = ("dashboard.mjs", "harness.mjs", "presentation.mjs", "support.mjs")
 MARKUP = "<img src=x onerror=alert(1)>"
 
 
@@ -61,7 +62,7 @@ def answer(cluster, network, browser):
 
 
 def main():
-    npm.install(HERE, FOLDER, "tsconfig.json", "eslint.config.js", "dashboard.mjs")
+    npm.install(HERE, FOLDER, "tsconfig.json", "eslint.config.js", *SCRIPTS)
     check_sources()
     shots = os.path.join(FOLDER, "shots")
     os.makedirs(shots, exist_ok=True)
@@ -69,7 +70,7 @@ def main():
     with Cluster(PROGRAM, regions=["alone"], GS_AUTH="off", JWT_SECRET=None) as alone, \
             Cluster(PROGRAM, network=network, start=False) as cluster:
         for node in cluster:
-            node.extra["GS_LOCATION"] = PLACES[node.region]
+            node.extra["GS_LOCATION"] = scenes.PLACES[node.region]
         cluster.start()
         cluster.wait_linked()
         write(cluster["eu-west"], "hero/eve", {"op": "increment", "path": "/gold", "by": 100},
@@ -88,6 +89,7 @@ def main():
             write(cluster["us-east"], "sword/excalibur", {"op": "set", "path": "/owner", "value": owner})
         write(cluster["eu-west"], "shield/aegis", {"op": "set", "path": "/owner", "value": MARKUP})
         scenes.exploit(cluster["eu-west"])
+        scenes.price_rise(cluster["eu-west"])
         scenes.board(alone["alone"], 50000)
         scenes.items(alone["alone"], 700)
         over = threading.Event()
@@ -99,6 +101,12 @@ def main():
             question = {"node": f"http://127.0.0.1:{cluster['eu-west'].http_port}", "shots": shots,
                         "pairs": [int(sys.argv[4]) % 2] if len(sys.argv) > 4 else [0, 1],
                         "open": f"http://127.0.0.1:{alone['alone'].http_port}", "token": token(**lasting),
+                        "only": os.environ.get("SCENARIOS", "").split(),
+                        "regions": {node.region: f"http://127.0.0.1:{node.http_port}" for node in cluster},
+                        "player": token("zoe", "state:read", **lasting),
+                        "agent": token("support@example.org", "state:read state:write events:read",
+                                       aggregates=["account/*"], **lasting),
+                        "operator": token("operator@example.org", **lasting),
                         "reader": token("reader", "state:read", **lasting),
                         "watcher": token("watcher", "state:read sync:read", **lasting)}
             with subprocess.Popen(["node", "dashboard.mjs", json.dumps(question)], cwd=FOLDER, text=True,

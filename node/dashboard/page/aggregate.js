@@ -2,6 +2,7 @@
 /** One aggregate: what it is now, what it was at any moment, and for each field why. */
 import { Refused, at, call, get, may } from "./api.js";
 import { ask } from "./ask.js";
+import { bansOf } from "./bans.js";
 import { h, show } from "./dom.js";
 import { entriesOf } from "./entries.js";
 import { isMap, rows, valueAt } from "./fields.js";
@@ -10,15 +11,18 @@ import { homeOf } from "./home.js";
 import { follow, liveMark } from "./live.js";
 import { largeOf, read, readNow } from "./outline.js";
 import { readPair } from "./pair.js";
+import { rights } from "./rights.js";
+import { edit, grant, remove } from "./support.js";
 import { momentOf, timeline } from "./timeline.js";
-import { CHIPS, tree, value } from "./tree.js";
+import { CHIPS, fieldOf, isWritable, tree, typeIn, value } from "./tree.js";
 import { why } from "./why.js";
 
 /**
  * @typedef {import("./fields.js").Event} Event
  * @typedef {{type: string, id: string, now: any, types: Record<string, string>, events: Event[], gone: number,
  *   next: string | null, ledger: any[], version: number | null, moment: number | null, shown: any, pinned: any,
- *   regions: string[] | null, pair: any[] | null, path: string | null, rows: number, live: boolean | null, note: string}} Look
+ *   regions: string[] | null, pair: any[] | null, path: string | null, rows: number, live: boolean | null, note: string,
+ *   internal: boolean}} Look  `internal`: rights transfers are displayed
  *   `version` and `moment` are what is looked at, null for now; `shown`, `pinned` and the `pair` of `regions` are states
  */
 
@@ -50,13 +54,13 @@ function preview(plan) {
   const changed = paths.filter((path) => !same(valueAt(plan.before, path), valueAt(plan.after, path)));
   const others = new Set(plan.cancels.flatMap((/** @type {any} */ one) => one.alsoChanged.map((/** @type {any} */ other) => `${other.aggregateType}/${other.aggregateId}`)));
   return [
-    changed.length === 0 ? h("p", null, "Nothing would change: it is as it was then.") : h("div", { class: "scroll", tabindex: "0", role: "region", "aria-label": "Changes" }, h("table", null,
-      h("thead", null, h("tr", null, ["Field", "Now", "After"].map((name) => h("th", { scope: "col" }, name)))),
+    changed.length === 0 ? h("p", null, "The rollback would not change any field.") : h("div", { class: "scroll", tabindex: "0", role: "region", "aria-label": "Changes" }, h("table", null,
+      h("thead", null, h("tr", null, ["Field", "Current value", "After rollback"].map((name) => h("th", { scope: "col" }, name)))),
       h("tbody", null, changed.slice(0, 40).map((path) => h("tr", null, h("th", { scope: "row" }, path.slice(1)),
         h("td", { class: "value" }, value(valueAt(plan.before, path))), h("td", { class: "value" }, value(valueAt(plan.after, path)))))))),
     changed.length > 40 && h("p", null, `… and ${changed.length - 40} more fields.`),
-    h("p", null, `It cancels ${count(plan.cancels.length, "event")} by writing a new one. History keeps them all, and a rollback can be rolled back.`),
-    others.size > 0 && h("p", { class: "warn" }, `These events changed ${list([...others].slice(0, 5).map(String))}${others.size > 5 ? " and others" : ""}, too. That stays as it is.`)];
+    h("p", null, `The rollback writes a new event that reverts ${count(plan.cancels.length, "event")}. All events remain in the history, together with the reason, and the rollback can itself be rolled back.`),
+    others.size > 0 && h("p", { class: "warn" }, `These events also changed ${list([...others].slice(0, 5).map(String))}${others.size > 5 ? " and others" : ""}. Those changes are not reverted.`)];
 }
 
 /** @param {Look} look */
@@ -64,10 +68,8 @@ async function rollBack(look) {
   const path = `/state/${at(look.type, look.id)}/rollback`;
   const goal = look.shown.at ? { to: look.shown.at } : { toVersion: look.shown.version };
   const plan = await call("POST", `${path}?dryRun=true`, goal);
-  const key = crypto.getRandomValues(new Uint32Array(4)).join("-");
-  return ask({ title: `Roll ${look.type} ${look.id} back to ${momentOf(look.shown)}?`, text: preview(plan), danger: true,
-    button: `Roll ${look.id} back`, reason: "Why? History keeps it.",
-    act: (reason) => call("POST", path, { ...goal, reason }, { headers: { "Idempotency-Key": key } }) });
+  return ask({ title: `Roll back ${look.type} ${look.id} to ${momentOf(look.shown)}?`, text: preview(plan), danger: true,
+    button: "Roll back", act: ({ reason, options }) => call("POST", path, { ...goal, reason }, options) });
 }
 
 /** Appends earlier events. @param {Look} look @param {AbortSignal} signal */
@@ -97,13 +99,13 @@ async function refresh(look, path, signal) {
   const before = look.now, whole = largeOf(before).length === 0 && await readNow(path, null, [], signal);
   look.now ??= whole;
   const events = look.note ? [] : await newer(look, signal).catch((error) => {
-    if (error.code === "volatile_type") look.note = "It lives in memory alone, and has no history.";
+    if (error.code === "volatile_type") look.note = "This aggregate is volatile: it exists only in memory and has no history.";
     else if (!(error instanceof Refused)) throw error;
     return []; // the state is shown also while history cannot be read
   });
   const ops = events.flatMap((event) => event.ops), last = look.events[0];
   const now = whole || await readNow(path, before, ops.flatMap((op) => op.path || []), signal);
-  if (now.exists === false && !before && !last) throw new Refused(404, { detail: `There is no ${look.type} ${look.id}.` });
+  if (now.exists === false && !before && !last) throw new Refused(404, { detail: `The aggregate ${look.type}/${look.id} does not exist.` });
   look.now = now.exists === false && last ? { ...now, version: last.version, updatedAt: last.timestamp } : now;
   if (look.version === null) look.shown = look.now;
   for (const op of ops) if (op.op === "unset") delete look.types[op.path ?? ""];
@@ -125,9 +127,10 @@ export async function aggregate(root, signal, [type = "", id = "", one, other, w
   const path = `/state/${at(type, id)}`;
   /** @type {Look} */
   const look = { type, id, now: null, types: {}, events: [], gone: 0, next: null, ledger: [], version: null, moment: null, shown: null, pinned: null,
-    regions: one && other ? [one, other] : null, pair: null, path: null, rows: ROWS, live: null, note: may("events:read") ? "" : "Who wrote what needs a token with events:read." };
-  const home = homeOf(type, id, path, signal, draw), entries = entriesOf(path, signal, draw);
-  let asked = 0, queue = Promise.resolve();
+    regions: one && other ? [one, other] : null, pair: null, path: null, rows: ROWS, live: null, internal: false,
+    note: may("events:read") ? "" : "The history requires a token with the scope events:read." };
+  const home = homeOf(type, id, path, signal, draw), entries = entriesOf(path, signal, draw), bans = bansOf(id, signal, draw);
+  let asked = 0, queue = Promise.resolve(), outcome = "";
 
   /** One at a time, and of those that wait the last: a slider asks faster than a node answers. @param {number | null} version @param {number | null} [moment] */
   function travel(version, moment = null) {
@@ -156,7 +159,25 @@ export async function aggregate(root, signal, [type = "", id = "", one, other, w
     pin: () => { look.pinned = look.pinned ? null : look.shown; return compare(null); },
     rollBack: () => rollBack(look).then((done) => (done ? travel(null) : undefined)),
     more: () => older(look, signal).then(draw),
+    toggleInternal: () => { look.internal = !look.internal; draw(); },
   };
+  /** The live stream brings the new state. @param {Promise<boolean>} dialog @param {string} text */
+  async function report(dialog, text) {
+    outcome = "";
+    draw();
+    if (await dialog) outcome = text;
+    draw();
+  }
+  /** @param {Event[]} events */
+  function toolbar(events) {
+    const writable = isWritable(look), typeOf = (/** @type {string} */ field) => typeIn(look, events, field);
+    const counters = writable ? rows(look.now.state, (field) => ["", "map"].includes(typeOf(field))).map((row) => row.path).filter((field) => typeOf(field).endsWith("counter")) : [];
+    return h("div", { class: "buttons aside", role: "group", "aria-label": "Actions" },
+      may("audit:read") && h("a", { class: "quiet", href: `#/audit/${encodeURIComponent(`/state/${type}/${id}`)}` }, "Audit log"),
+      counters.length > 0 && h("button", { "data-key": "grant", onclick: () => report(grant(look, counters), "The grant was applied.") }, "Grant …"),
+      bans.button(),
+      writable && h("button", { "data-key": "delete", onclick: () => report(remove(look), "The aggregate was deleted.") }, "Delete …"));
+  }
   /** @param {string} selector */
   const focus = (selector) => /** @type {HTMLElement | null} */ (root.querySelector(selector))?.focus();
   /** @param {string} field */
@@ -174,12 +195,15 @@ export async function aggregate(root, signal, [type = "", id = "", one, other, w
     const events = eventsOf(look);
     show(root,
       h("header", { class: "top" }, h("h1", null, h("a", { href: `#/state/${encodeURIComponent(type)}`, class: "quiet" }, type), " ", id),
-        h("p", { class: "quiet" }, liveMark(look.live), look.now.updatedAt && ` · version ${number(look.now.version)}, ${ago(look.now.updatedAt)}`, look.now.expiresAt && ` · ends at ${time(look.now.expiresAt)}`)),
+        h("p", { class: "quiet" }, liveMark(look.live), look.now.updatedAt && ` · version ${number(look.now.version)}, ${ago(look.now.updatedAt)}`, look.now.expiresAt && ` · expires at ${time(look.now.expiresAt)}`),
+        h("p", { class: "outcome", role: "status" }, outcome), toolbar(events)),
+      bans.show(),
       home.show(),
       look.events.length > 0 && timeline(look, actions),
       look.note && h("p", { class: "quiet" }, look.note),
       h("div", { class: `detail${look.path ? " two" : ""}` },
-        h("div", { class: "stack" }, tree(look, events, choose, () => { look.rows += ROWS; draw(); }), entries.show()),
+        h("div", { class: "stack" }, tree(look, events, choose, () => { look.rows += ROWS; draw(); },
+          (field) => report(edit(look, fieldOf(look, events, field)), "The edit was applied.")), rights(look.shown), entries.show()),
         look.path && why(look, events, choose, actions)));
   }
 
@@ -190,7 +214,7 @@ export async function aggregate(root, signal, [type = "", id = "", one, other, w
     if (live === null && when) await travelTo(when);
     else if (look.version === null) await travel(null);
     if (live === null) home.watch(); // "3 s ago" goes on, too
-    await learnTypes(look, path, signal);
+    await Promise.all([learnTypes(look, path, signal), bans.refresh(look.events)]);
     draw();
   });
 }

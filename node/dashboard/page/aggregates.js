@@ -48,7 +48,7 @@ export async function aggregates(root, signal, parts) {
   /** @param {Event} event */
   const search = (event) => {
     prefix = /** @type {HTMLInputElement} */ (event.target).value.trim();
-    error = named() ? "" : "Ids are made of letters, digits and _ . : -";
+    error = named() ? "" : "An ID can contain only letters, digits and the characters _ . : -";
     if (error) draw();
     else load(true);
   };
@@ -62,22 +62,22 @@ export async function aggregates(root, signal, parts) {
     if (signal.aborted) return;
     const items = pages.items(), first = pages.first(), total = !prefix && filters.length === 0 && types.find((one) => one.aggregateType === type)?.aggregates;
     show(root,
-      h("header", { class: "top" }, h("h1", null, "Aggregates"), h("p", { class: "quiet" }, liveMark(live), " · every player, guild, shop: what it is, was, and why")),
-      types.length === 0 ? h("p", null, "Nothing has been written yet.") : [
+      h("header", { class: "top" }, h("h1", null, "Aggregates"), h("p", { class: "quiet" }, liveMark(live), " · Entities such as players, guilds and items, with their state and history")),
+      types.length === 0 ? h("p", null, "There are no aggregates yet.") : [
         h("nav", { class: "types", "aria-label": "Types" }, types.map((one) =>
           h("a", { href: `#/state/${encodeURIComponent(one.aggregateType)}`, "aria-current": one.aggregateType === type ? "page" : null },
             one.aggregateType, " ", h("small", null, number(one.aggregates), one.volatile && ", volatile")))),
         h("form", { class: "search", role: "search", onsubmit: open },
-          h("label", null, `Id of the ${type}`, h("input", { type: "search", name: "id", oninput: search, placeholder: items[0]?.aggregateId, autocomplete: "off", spellcheck: "false" })),
+          h("label", null, "ID or ID prefix", h("input", { type: "search", name: "id", oninput: search, placeholder: items[0]?.aggregateId, autocomplete: "off", spellcheck: "false" })),
           h("button", { class: "main" }, "Open")),
         indexed(schema).length > 0 && find(schema, filters, order, (next, by) => { [filters, order] = [next, by]; load(true); }),
         error && h("p", { class: "error", role: "alert", "data-key": "error" }, error),
-        first > 0 && h("button", { "data-key": "back", onclick: () => pages.turn(false) }, "Those before"),
+        first > 0 && h("button", { "data-key": "back", onclick: () => pages.turn(false) }, "Load previous"),
         h("div", { class: "scroll", tabindex: "0", role: "region", "aria-label": "Aggregates", "data-key": "list" }, h("table", { class: "list" },
-          h("thead", null, h("tr", null, h("th", { scope: "col" }, "Id"), h("th", { scope: "col" }, "State"), h("th", { scope: "col", class: "figure" }, "Version"), h("th", { scope: "col" }, "Changed"))),
+          h("thead", null, h("tr", null, h("th", { scope: "col" }, "ID"), h("th", { scope: "col" }, "State"), h("th", { scope: "col", class: "figure" }, "Version"), h("th", { scope: "col" }, "Updated"))),
           h("tbody", null, items.map(row)))),
-        items.length === 0 && !error && h("p", { class: "quiet" }, prefix && filters.length === 0 ? `No ${type} begins with ${prefix}.` : "There is none."),
-        pages.goesOn() && h("button", { "data-key": "on", onclick: () => pages.turn(true) }, "More"),
+        items.length === 0 && !error && h("p", { class: "quiet" }, prefix && filters.length === 0 ? `No ${type} has an ID that begins with ${prefix}.` : "No aggregates match."),
+        pages.goesOn() && h("button", { "data-key": "on", onclick: () => pages.turn(true) }, "Load more"),
         (first > 0 || pages.goesOn()) && h("p", { class: "whereabouts", "data-key": "where" }, `${number(first + 1)} to ${number(first + items.length)}${total ? ` of ${number(total)}` : ""}`)]);
   }
   addEventListener("scroll", () => {

@@ -1,16 +1,17 @@
 // @ts-check
 /** Requests to this node, with the token that this tab was opened with. */
-import { parse, stringify, time } from "./format.js";
+import { parse, stringify, time, violated } from "./format.js";
 
 /** @typedef {"state:read"|"state:write"|"events:read"|"events:write"|"sync:read"|"sync:write"|"audit:read"|"admin"} Scope */
 
 const KEY = "globalstate-token";
 
 /** What a refusal says to a person. @param {number} status @param {any} problem @returns {string} */
-function plain(status, { code, home, detail, title }) {
-  if (code !== "home_unreachable" || !home) return detail ?? title ?? `the node answered ${status}`;
-  return `Nothing was written: ${home.region} decides about this, and has not been heard since ${home.heard ? time(home.heard) : "this node was started"}. ` +
-    `Try again when ${home.region} is back. If it is gone for good, retire it, and another region decides.`;
+function plain(status, { code, home, detail, title, violations }) {
+  if (code === "rule_violated" && violations) return `Nothing was written, because the change violates the schema: ${violated(violations)}.`;
+  if (code !== "home_unreachable" || !home) return detail ?? title ?? `The node responded with status ${status}.`;
+  return `Nothing was written: the home region ${home.region} has been unreachable since ${home.heard ? time(home.heard) : "this node started"}. ` +
+    `Retry when ${home.region} is available. If it is permanently lost, retire it, and another region becomes the home.`;
 }
 
 /** A refusal of the node (RFC 9457), or a node that cannot be reached (status 0). */
@@ -23,6 +24,8 @@ export class Refused extends Error {
     this.problem = problem;
   }
 }
+
+const noResponse = () => new Refused(0, { detail: "The node did not respond." });
 
 /** `#token=…` is kept for this tab, and leaves the address at once. */
 export function takeToken() {
@@ -61,6 +64,13 @@ export function may(scope) {
   return open.value || scopes.includes(scope) || scopes.includes("admin");
 }
 
+/** Whether the token may write this aggregate: it needs the scope, and a matching pattern if it has patterns. @param {string} type @param {string} id */
+export function mayWrite(type, id) {
+  const patterns = open.value ? undefined : claims().aggregates;
+  const matches = (/** @type {string} */ pattern) => new RegExp(`^${pattern.replace(/[^\w*]/g, "\\$&").replaceAll("*", ".*")}$`).test(`${type}/${id}`);
+  return may("state:write") && (!Array.isArray(patterns) || patterns.some(matches));
+}
+
 /** EventSource cannot send a token. @param {ReadableStream} body @param {(data: any) => void} hear */
 async function listen(body, hear) {
   const reader = body.pipeThrough(new TextDecoderStream()).getReader();
@@ -84,7 +94,7 @@ export async function call(method, path, body, options = {}) {
   const bearer = token();
   if (bearer) headers["Authorization"] = `Bearer ${bearer}`;
   if (body !== undefined) headers["Content-Type"] = "application/json";
-  let answer;
+  let answer, text;
   try {
     answer = await fetch(path, {
       method, headers, cache: "no-store", signal: options.signal ?? null,
@@ -92,11 +102,15 @@ export async function call(method, path, body, options = {}) {
     });
   } catch (error) {
     if (options.signal?.aborted) throw error;
-    throw new Refused(0, { detail: "this node does not answer" });
+    throw noResponse();
   }
   const type = answer.headers.get("Content-Type") ?? "";
   if (options.hear && answer.body && type.includes("event-stream")) return listen(answer.body, options.hear);
-  const text = await answer.text();
+  try {
+    text = await answer.text();
+  } catch (error) {
+    throw options.signal?.aborted ? error : noResponse();
+  }
   const value = type.includes("json") && text ? parse(text) : text || null;
   if (!answer.ok && path !== "/health") throw new Refused(answer.status, value ?? {});
   return value;

@@ -1,42 +1,74 @@
 // @ts-check
-/** Asks once more before something is written, and names what it changes. */
+/** The confirmation dialog that precedes every write. It asks for a reason, which goes into the audit log. */
 import { Refused } from "./api.js";
 import { h, show } from "./dom.js";
 
+/** The limit of the header Audit-Reason. */
+const REASON_BYTES = 1024;
+
+/** A mistake in what the user entered. The dialog displays the message, and nothing is sent. */
+export class InvalidInput extends Error {}
+
+/** 128 random bits as text. `crypto.randomUUID` is not available on plain HTTP. */
+export const randomId = () => [...crypto.getRandomValues(new Uint32Array(4))].map((part) => part.toString(36)).join("-");
+
+/** @param {FormData} form */
+function reasonOf(form) {
+  const bytes = new TextEncoder().encode(String(form.get("reason")).trim());
+  if (bytes.length === 0) throw new InvalidInput("Enter a reason.");
+  if (bytes.length > REASON_BYTES) throw new InvalidInput(`The reason has ${bytes.length} bytes. The limit is ${REASON_BYTES}.`);
+  return new TextDecoder().decode(bytes); // without lone surrogates, which cannot be percent-encoded
+}
+
+/** @param {unknown} error */
+function explain(error) {
+  if (error instanceof InvalidInput) return error.message;
+  if (!(error instanceof Refused)) {
+    console.error(error);
+    return String(error);
+  }
+  if (error.code === "idempotency_key_reused") return "An earlier attempt with other values was applied. Close this dialog and check the current state.";
+  const unknown = [0, 502, 504].includes(error.status) || error.code === "store_outcome_unknown";
+  return unknown ? `${error.message} The request may have been applied. It is safe to submit it again from this dialog.` : error.message;
+}
+
 /**
  * @typedef {import("./dom.js").Child} Child
- * @param {{title: string, text: Child, button: string, reason?: string, danger?: boolean,
- *   act: (reason: string, form: FormData) => Promise<unknown>}} question
- *   `reason`: the label of a line that is asked for, which history keeps. `act` is run by the button; if it fails, the
- *   question stays and says why.
- * @returns {Promise<boolean>} whether it was done
+ * @typedef {{reason: string, form: FormData, options: {headers: Record<string, string>}}} Confirmed
+ *   `options` are for `call`: the reason, and an Idempotency-Key that is the same for every attempt from this dialog
+ * @param {{title: string, text: Child, button: string, danger?: boolean, act: (confirmed: Confirmed) => Promise<unknown>}} question
+ *   The button runs `act`. If that fails, the dialog stays open and displays the error.
+ * @returns {Promise<boolean>} whether `act` succeeded
  */
-export function ask({ title, text, button, reason, danger, act }) {
+export function ask({ title, text, button, danger, act }) {
   const dialog = /** @type {HTMLDialogElement} */ (h("dialog", { "aria-labelledby": "ask-title" }));
+  const outcome = h("div", { class: "ask-text" }), key = randomId();
   let error = "", busy = false, done = false;
   /** @param {SubmitEvent} event */
   const submit = async (event) => {
     event.preventDefault();
-    const data = new FormData(/** @type {HTMLFormElement} */ (event.target));
+    if (busy) return;
+    const form = new FormData(/** @type {HTMLFormElement} */ (event.target));
     [busy, error] = [true, ""];
     draw();
     try {
-      await act(String(data.get("reason") ?? "").trim(), data);
+      const reason = reasonOf(form);
+      await act({ reason, form, options: { headers: { "Audit-Reason": encodeURIComponent(reason), "Idempotency-Key": key } } });
       done = true;
       dialog.close();
     } catch (problem) {
-      if (!(problem instanceof Refused)) console.error(problem);
-      [busy, error] = [false, problem instanceof Error ? problem.message : String(problem)];
+      [busy, error] = [false, explain(problem)];
       draw();
     }
   };
-  const draw = () => show(dialog, h("form", { onsubmit: submit },
-    h("h2", { id: "ask-title" }, title), h("div", { class: "ask-text" }, text),
-    reason && h("label", null, reason, h("input", { name: "reason", required: true, maxlength: 1000, autocomplete: "off" })),
-    error && h("p", { class: "error", role: "alert" }, error),
-    h("footer", null, h("button", { type: "button", onclick: () => dialog.close() }, "Leave it"),
-      h("button", { class: danger ? "danger" : "main", disabled: busy }, busy ? "Working …" : button))));
+  const draw = () => show(outcome,
+    error && h("p", { class: "error", role: "alert", "data-key": "error" }, error),
+    h("footer", { "data-key": "buttons" }, h("button", { type: "button", disabled: busy, onclick: () => dialog.close() }, "Cancel"),
+      h("button", { class: danger ? "danger" : "main", disabled: busy }, busy ? "Working …" : button)));
   draw();
+  dialog.append(h("form", { onsubmit: submit }, h("h2", { id: "ask-title" }, title), h("div", { class: "ask-text" }, text),
+    h("label", null, "Reason (recorded in the audit log)", h("input", { name: "reason", required: true, autocomplete: "off" })), outcome));
+  dialog.addEventListener("cancel", (event) => { if (busy) event.preventDefault(); });
   document.body.append(dialog);
   dialog.showModal();
   return new Promise((resolve) => {

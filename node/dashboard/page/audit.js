@@ -1,47 +1,69 @@
 // @ts-check
-/** Who did what. */
+/** This region's audit log. The page opens on changes, because most reads are the dashboard's own. */
 import { get } from "./api.js";
 import { h, show } from "./dom.js";
-import { moment } from "./events.js";
-import { count, time } from "./format.js";
+import { count, moment, time } from "./format.js";
 
-const KINDS = [["", "Everything"], ["write", "Writes"], ["admin", "Decisions"], ["read", "Reads"], ["refusal", "Refusals"]];
+const PAGE = 100, CHANGES = "write admin";
+/** The kinds of entries that each button asks for. @type {[string, string][]} */
+const VIEWS = [[CHANGES, "Changes"], ["admin", "Administration"], ["read", "Reads"], ["refusal", "Rejected"], ["", "All"]];
+/** The page of an aggregate asks this, and the node records it as administration. */
+const BAN_READ = "GET /subjects/{}/ban";
 
-/** @param {HTMLElement} root @param {AbortSignal} signal */
-export async function audit(root, signal) {
-  const wanted = { kind: "", subject: "", target: "", since: "", until: "" };
+/**
+ * One page of entries of several kinds. The node filters by one kind at a time, but all kinds share one numbering, and
+ * a cursor is an entry's number.
+ * @param {string} kinds @param {URLSearchParams} query @param {AbortSignal} signal
+ */
+async function read(kinds, query, signal) {
+  const pages = await Promise.all(kinds.split(" ").map((kind) => get(`/audit?${query}${kind && `&kind=${kind}`}`, signal)));
+  const all = pages.flatMap((page) => page.entries).sort((a, b) => b.number - a.number), entries = all.slice(0, PAGE);
+  const more = all.length > PAGE || pages.some((page) => page.next);
+  return { entries: entries.filter((one) => kinds !== CHANGES || one.action !== BAN_READ), next: more ? String(entries.at(-1).number) : null };
+}
+
+/** @param {any} one */
+const row = (one) => h("tr", { "data-key": one.number },
+  h("td", { class: "nowrap" }, time(one.time)), h("th", { scope: "row" }, one.subject || h("span", { class: "quiet" }, "unauthenticated")),
+  h("td", { class: "wrap" }, one.target ? one.action.replace(/ \/\S*/, "") : one.action.replaceAll("{}", "…")),
+  h("td", { class: "value wrap" }, one.target ?? (one.count > 1 ? count(one.count, "request") : "")),
+  h("td", null, h("span", { class: `state ${one.status < 400 ? "ok" : "away"}` }, one.status < 400 ? "succeeded" : one.code ?? String(one.status))),
+  h("td", { class: "wrap" }, one.reason && h("bdi", null, one.reason)));
+
+/** @param {HTMLElement} root @param {AbortSignal} signal @param {string[]} parts  the path to filter by, if any */
+export async function audit(root, signal, [path = ""]) {
+  const wanted = { subject: "", target: path, since: "", until: "" };
   /** @type {any[]} */
   let entries = [];
   /** @type {string | null} */
   let next = null;
-  let asked = 0;
+  let kinds = CHANGES, asked = 0;
   /** @param {boolean} more */
   async function load(more) {
-    const mine = ++asked, query = new URLSearchParams({ limit: "100" });
+    const mine = ++asked, query = new URLSearchParams({ limit: String(PAGE) });
     for (const [name, value] of Object.entries(wanted)) if (value) query.set(name, value);
     if (more && next) query.set("cursor", next);
-    const page = await get(`/audit?${query}`, signal);
+    const page = await read(kinds, query, signal);
     if (mine !== asked || signal.aborted) return;
     [entries, next] = [more ? [...entries, ...page.entries] : page.entries, page.next];
     draw();
   }
-  /** @param {keyof wanted} name @param {(value: string) => string} [read] */
-  const typed = (name, read = (value) => value.trim()) => (/** @type {Event} */ event) => { wanted[name] = read(/** @type {HTMLInputElement} */ (event.target).value); load(false).catch(() => {}); };
+  /** @param {keyof wanted} name @param {(value: string) => string} [convert] */
+  const typed = (name, convert = (value) => value.trim()) => (/** @type {Event} */ event) => { wanted[name] = convert(/** @type {HTMLInputElement} */ (event.target).value); load(false).catch(() => {}); };
   function draw() {
-    show(root, h("header", { class: "top" }, h("h1", null, "Audit"), h("p", { class: "quiet" }, "who did what in this region, the newest first")),
+    show(root, h("header", { class: "top" }, h("h1", null, "Audit log"), h("p", { class: "quiet" }, "Requests to this region, newest first")),
       h("div", { class: "search" },
-        h("label", null, "Who", h("input", { type: "search", oninput: typed("subject"), autocomplete: "off" })),
-        h("label", null, "On which path", h("input", { type: "search", oninput: typed("target"), placeholder: "/state/player/ada", autocomplete: "off" })),
+        h("label", null, "Subject", h("input", { type: "search", oninput: typed("subject"), autocomplete: "off" })),
+        h("label", null, "Path prefix", h("input", { type: "search", value: path, oninput: typed("target"), placeholder: "/state/player/ada", autocomplete: "off" })),
         h("label", null, "From", h("input", { type: "datetime-local", onchange: typed("since", moment) })),
         h("label", null, "To", h("input", { type: "datetime-local", onchange: typed("until", moment) }))),
-      h("div", { class: "buttons" }, KINDS.map(([value, name]) => h("button", { "aria-pressed": String(value === wanted.kind), onclick: () => { wanted.kind = value ?? ""; load(false); } }, name)), h("button", { onclick: () => load(false) }, "Look again")),
+      h("div", { class: "buttons" }, VIEWS.map(([value, name]) => h("button", { "aria-pressed": String(value === kinds), onclick: () => { kinds = value; load(false); } }, name)),
+        h("button", { class: "aside", onclick: () => load(false) }, "Refresh")),
       h("div", { class: "scroll", tabindex: "0", role: "region", "aria-label": "Entries" }, h("table", { class: "lines" },
-        h("thead", null, h("tr", null, ["When", "Who", "What", "On", "Outcome"].map((name) => h("th", { scope: "col" }, name)))),
-        h("tbody", null, entries.map((one) => h("tr", { "data-key": one.number }, h("td", { class: "nowrap" }, time(one.time)), h("th", { scope: "row" }, one.subject || h("span", { class: "quiet" }, "nobody known")),
-          h("td", null, one.target ? one.action.replace(/ \/.*/, "") : one.action.replaceAll("{}", "…")), h("td", { class: "value" }, one.target ?? (one.count > 1 ? count(one.count, "request") : "")),
-          h("td", null, h("span", { class: `state ${one.status < 400 ? "ok" : "away"}` }, one.status < 400 ? "done" : one.code ?? String(one.status)))))))),
-      entries.length === 0 && h("p", { class: "quiet" }, "There is none."),
-      next && h("button", { onclick: () => load(true) }, "More"));
+        h("thead", null, h("tr", null, ["Time", "Subject", "Action", "Path", "Result", "Reason"].map((name) => h("th", { scope: "col" }, name)))),
+        h("tbody", null, entries.map(row)))),
+      entries.length === 0 && h("p", { class: "quiet" }, "No entries match."),
+      next && h("button", { onclick: () => load(true) }, "Load more"));
   }
   await load(false);
 }

@@ -4,10 +4,11 @@ import { h, morph, s } from "./dom.js";
 import { duration, time } from "./format.js";
 
 /**
- * @typedef {{name: string, hue: string, points: [number, number][], band?: [number, number, number][], dashed?: boolean}} Series
+ * @typedef {{name: string, hue: string, points: [number, number][], band?: [number, number, number][], dashed?: boolean, gapless?: boolean}} Series
  *   points: [milliseconds since 1970, value]; band: [milliseconds, low, high]
  * @typedef {{id: string, title: string, series: Series[], format: (value: number) => string, from: number, to: number,
- *            least?: number, note?: string}} Options  `least`: the axis goes up to this at least
+ *            least?: number, note?: string, empty?: string}} Options
+ *   `least`: the axis goes up to this at least; `empty`: what is displayed while there is no line to draw
  */
 
 /** No line is drawn across a longer time in which nobody looked. */
@@ -40,7 +41,7 @@ function topOf(options) {
 /** @param {number} at @param {number} from @param {number} to */
 function moment(at, from, to) {
   const now = Date.now();
-  if (Math.abs(at - now) < (to - from) / 50) return "now";
+  if (Math.abs(at - now) < Math.max(250, (to - from) / 50)) return "now";
   return to - from > 36e5 ? time(at).replace(/:\d\d$/, "") : at < now ? `${duration((now - at) / 1000)} ago` : `in ${duration((at - now) / 1000)}`;
 }
 
@@ -71,15 +72,18 @@ export function chart(options) {
       h("span", { class: "chart-title" }, title, looked !== null && h("span", { class: "quiet" }, ` ${moment(looked, from, to)}`)),
       h("span", { class: "legend" }, series.map((one) => {
         const point = looked === null ? one.points[one.points.length - 1] : valueAt(one, looked);
-        return h("span", { class: `hue-${one.hue}` }, h("i", { class: one.dashed && "dashed" }), one.name, " ", h("b", null, point ? format(point[1]) : "–"));
+        const range = one.band?.find(([at]) => at === point?.[0]);
+        return h("span", { class: `hue-${one.hue}` }, h("i", { class: one.dashed && "dashed" }), one.name, " ", h("b", null, point ? format(point[1]) : "–"),
+          range && ` (${format(range[1])} to ${format(range[2])})`);
       }))),
     h("div", { class: "plot" },
       [1, 0.5, 0].map((part) => h("span", { class: "tick", style: `bottom:${part * 100}%` }, h("span", null, format(top * part)))),
+      series.every((one) => one.points.length < 2) && h("p", { class: "no-data", "data-key": "empty" }, options.empty ?? "Collecting data …"),
       s("svg", { viewBox: "0 0 1000 100", preserveAspectRatio: "none", "aria-hidden": "true" },
         series.map((one) => [
           one.band && s("path", { class: `band hue-${one.hue}`, d: `${line(one.band.map(([at, , high]) => [at, high]))}${
             line([...one.band].reverse().map(([at, low]) => [at, low])).replace("M", "L")}Z` }),
-          one.points.length > 1 && s("path", { class: `line hue-${one.hue}${one.dashed ? " dashed" : ""}`, d: line(one.points, one.band ? Infinity : GAP_MS) }),
+          one.points.length > 1 && s("path", { class: `line hue-${one.hue}${one.dashed ? " dashed" : ""}`, d: line(one.points, one.band || one.gapless ? Infinity : GAP_MS) }),
           !one.band && one.points.length > 0 && s("path", { class: `line end hue-${one.hue}`, d: `${line(one.points.slice(-1))}h0.01` }),
         ]),
         looked !== null && s("path", { class: "pointer", d: `M${x(looked)} 0V100` }))),

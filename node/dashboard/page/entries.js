@@ -37,14 +37,14 @@ export function entriesOf(path, signal, draw) {
   function show() {
     if (field === null || !page) return null;
     const { total, entries, next } = page, first = (next ?? total + 1) - entries.length, one = entries[0] ?? {};
-    const heads = one.rank ? ["Rank", "Member", "Score"] : one.key !== undefined ? ["Place", "Key", "Value"] : ["Place", "Value"];
+    const heads = one.rank ? ["Rank", "Member", "Score"] : one.key !== undefined ? ["Position", "Key", "Value"] : ["Position", "Value"];
     return h("section", { class: "panel entries", "aria-label": "Entries", "data-key": `entries ${field}` },
       h("div", { class: "row" }, h("h2", null, nameOf(field) || "All fields", " ",
-        h("small", { role: "status" }, entries.length > 0 ? `${number(first)} to ${number(first + entries.length - 1)} of ${number(total)}` : member ? `${member} is not among the ${number(total)}` : "empty")),
+        h("small", { role: "status" }, entries.length > 0 ? `${number(first)} to ${number(first + entries.length - 1)} of ${number(total)}` : member ? `${member} was not found` : "empty")),
       h("span", { class: "buttons" },
         one.index === undefined && h("input", { type: "search", value: member, "aria-label": "Find by name", placeholder: "Find by name", spellcheck: "false", oninput: (/** @type {Event} */ event) => go(1, typed(event)) }),
-        h("input", { type: "number", min: 1, max: total, "aria-label": "Go to place", placeholder: "Place", oninput: (/** @type {Event} */ event) => go(Number(typed(event))) }),
-        h("button", { onclick: () => go(first - PAGE), disabled: first <= 1, "aria-label": "Page before" }, "◀"),
+        h("input", { type: "number", min: 1, max: total, "aria-label": "Go to position", placeholder: "Position", oninput: (/** @type {Event} */ event) => go(Number(typed(event))) }),
+        h("button", { onclick: () => go(first - PAGE), disabled: first <= 1, "aria-label": "Previous page" }, "◀"),
         h("button", { onclick: () => go(next ?? 1), disabled: !next, "aria-label": "Next page" }, "▶"))),
       error && h("p", { class: "error", role: "alert" }, error),
       entries.length > 0 && h("table", null,

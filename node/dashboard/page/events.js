@@ -2,24 +2,41 @@
 /** What happened in the whole region: by who wrote it, what it is, on what, and when. */
 import { at, get, may } from "./api.js";
 import { h, show } from "./dom.js";
-import { words } from "./fields.js";
-import { count, json, time } from "./format.js";
+import { actorOf, movesRights, words } from "./fields.js";
+import { count, json, moment, time } from "./format.js";
 import { everything, follow, liveMark } from "./live.js";
 import { hue } from "./regions.js";
 
-const PAGE = 50, SHOWN = 3;
+const PAGE = 50, PAGES = 5, SHOWN = 3;
 
-/** A day and time of this browser as the node reads it. @param {string} local */
-export const moment = (local) => (local ? new Date(local).toISOString() : "");
+/** @param {any} event @returns {import("./fields.js").Op[]} */
+const opsOf = (event) => (event.changes ?? [event]).flatMap((/** @type {any} */ one) => one.ops);
+
+/** Event types that begin with "gs." are reserved for the node. A client can also transfer rights. @param {any} event */
+const isInternal = (event) => event.eventType.startsWith("gs.") || (opsOf(event).length > 0 && opsOf(event).every(movesRights));
+
+/**
+ * The node cannot leave internal events out, so a few more pages are read if too few other events remain.
+ * @param {URLSearchParams} query @param {boolean} internal @param {AbortSignal} signal
+ */
+async function read(query, internal, signal) {
+  const events = [];
+  for (let pages = 1; ; pages++) {
+    const page = await get(`/history?${query}`, signal);
+    events.push(...page.events.filter((/** @type {any} */ event) => internal || !isInternal(event)));
+    if (internal || !page.next || events.length >= PAGE / 2 || pages === PAGES) return { events, next: page.next };
+    query.set("cursor", page.next);
+  }
+}
 
 /** @param {any} op */
 const did = (op) => `${(op.path ?? "").slice(1)} ${words(op, (value) => json(value, 30))}`;
 
-/** @param {any} event */
-function row(event) {
+/** @param {any} event @param {boolean} internal  include operations that move rights */
+function row(event, internal) {
   const changes = event.changes ?? [event];
-  const ops = changes.flatMap((/** @type {any} */ one) => one.ops);
-  return h("tr", { "data-key": event.eventId }, h("td", { class: "nowrap" }, time(event.timestamp)), h("th", { scope: "row" }, event.actor),
+  const ops = opsOf(event).filter((op) => internal || !movesRights(op));
+  return h("tr", { "data-key": event.eventId }, h("td", { class: "nowrap" }, time(event.timestamp)), h("th", { scope: "row" }, actorOf(event)),
     h("td", null, event.eventType),
     h("td", null, changes.slice(0, SHOWN).map((/** @type {any} */ one) => [h("a", { href: `#/state/${at(one.aggregateType, one.aggregateId)}` }, `${one.aggregateType} ${one.aggregateId}`), " "]),
       changes.length > SHOWN && `and ${changes.length - SHOWN} more`),
@@ -32,39 +49,42 @@ export async function events(root, signal) {
   const wanted = { actor: "", eventType: "", type: "", from: "", to: "" };
   /** @type {{events: any[], next: string | null}} */
   let page = { events: [], next: null };
-  let asked = 0, error = "", paused = false, live = /** @type {boolean | null} */ (null);
+  let asked = 0, error = "", paused = false, checked = false, live = /** @type {boolean | null} */ (null);
+  const internal = () => checked || wanted.eventType.startsWith("gs.") || wanted.type.startsWith("gs.");
   /** @param {boolean} more */
   async function load(more) {
     const mine = ++asked, query = new URLSearchParams({ limit: String(PAGE) });
     for (const [name, value] of Object.entries(wanted)) if (value) query.set(name, value);
     if (more && page.next) query.set("cursor", page.next);
-    const found = await get(`/history?${query}`, signal).catch((problem) => { if (signal.aborted) throw problem; return { problem }; });
+    /** @type {any} */
+    const found = await read(query, internal(), signal).catch((problem) => { if (signal.aborted) throw problem; return { problem }; });
     if (mine !== asked) return;
     error = found.problem?.message ?? "";
     if (!error) page = { events: more ? [...page.events, ...found.events] : found.events, next: found.next };
     draw();
   }
-  /** @param {keyof wanted} name @param {(value: string) => string} [read] */
-  const typed = (name, read = (value) => value.trim()) => (/** @type {Event} */ event) => {
-    wanted[name] = read(/** @type {HTMLInputElement} */ (event.target).value);
+  /** @param {keyof wanted} name @param {(value: string) => string} [convert] */
+  const typed = (name, convert = (value) => value.trim()) => (/** @type {Event} */ event) => {
+    wanted[name] = convert(/** @type {HTMLInputElement} */ (event.target).value);
     load(false).catch(() => {});
   };
   function draw() {
-    show(root, h("header", { class: "top" }, h("h1", null, "Events"), h("p", { class: "quiet" }, paused ? h("span", { class: "state left" }, "paused") : liveMark(live), " · what happened in every region, the newest first"),
-      h("button", { class: "aside", onclick: () => { paused = !paused; return paused ? draw() : load(false); } }, paused ? "Go on" : "Pause")),
+    show(root, h("header", { class: "top" }, h("h1", null, "Events"), h("p", { class: "quiet" }, paused ? h("span", { class: "state left" }, "paused") : liveMark(live), " · Events from all regions, newest first"),
+      h("label", { class: "check aside" }, h("input", { type: "checkbox", onchange: () => { checked = !checked; return load(false); } }), "Show internal events"),
+      h("button", { onclick: () => { paused = !paused; return paused ? draw() : load(false); } }, paused ? "Resume" : "Pause")),
       h("div", { class: "search" },
-        h("label", null, "Who", h("input", { type: "search", oninput: typed("actor"), autocomplete: "off" })),
-        h("label", null, "What", h("input", { type: "search", oninput: typed("eventType"), placeholder: "trade.settled", autocomplete: "off" })),
-        h("label", null, "On any", h("input", { type: "search", oninput: typed("type"), placeholder: "player", autocomplete: "off" })),
+        h("label", null, "Actor", h("input", { type: "search", oninput: typed("actor"), autocomplete: "off" })),
+        h("label", null, "Event type", h("input", { type: "search", oninput: typed("eventType"), placeholder: "trade.settled", autocomplete: "off" })),
+        h("label", null, "Aggregate type", h("input", { type: "search", oninput: typed("type"), placeholder: "player", autocomplete: "off" })),
         h("label", null, "From", h("input", { type: "datetime-local", onchange: typed("from", moment) })),
         h("label", null, "To", h("input", { type: "datetime-local", onchange: typed("to", moment) }))),
       error && h("p", { class: "error", role: "alert" }, error),
       h("div", { class: "scroll", tabindex: "0", role: "region", "aria-label": "Events" }, h("table", { class: "lines" },
-        h("thead", null, h("tr", null, ["When", "Who", "What", "On", "Did", "Where"].map((name) => h("th", { scope: "col" }, name)))),
-        h("tbody", null, page.events.map(row)))),
-      page.events.length === 0 && h("p", { class: "quiet" }, page.next ? "None among the newest: go on." : "There is none."),
-      page.events.length > 0 && h("p", { class: "quiet" }, `${count(page.events.length, "event")}${page.next ? ", and there are earlier ones" : ""}.`),
-      page.next && h("button", { onclick: () => { paused = true; return load(true); } }, "Earlier ones"));
+        h("thead", null, h("tr", null, ["Time", "Actor", "Event type", "Aggregate", "Operations", "Region"].map((name) => h("th", { scope: "col" }, name)))),
+        h("tbody", null, page.events.map((event) => row(event, internal()))))),
+      page.events.length === 0 && h("p", { class: "quiet" }, page.next ? "No recent events match. Load earlier events to continue the search." : "No events match."),
+      page.events.length > 0 && h("p", { class: "quiet" }, `Showing ${count(page.events.length, "event")}.`),
+      page.next && h("button", { onclick: () => { paused = true; return load(true); } }, "Load earlier events"));
   }
   await follow({ aggregates: () => (may("state:read") ? everything(signal) : []), calmMs: () => 1000 }, signal, async (now) => {
     live = now;

@@ -1,5 +1,6 @@
 // @ts-check
 /** From an aggregate's events to its fields: of what type each is, who wrote it last, and why it is what it is. */
+import { regionLabel } from "./regions.js";
 
 /**
  * @typedef {{op: string, path?: string, [name: string]: any}} Op
@@ -19,20 +20,20 @@ const TYPES = {
 /** @type {Record<string, string>} */
 export const TYPE_NAMES = {
   counter: "counter", bounded_counter: "bounded counter", set: "set", set_rw: "remove-wins set", register: "register",
-  mvregister: "multi-value register", flag: "flag", flag_ew: "flag", flag_dw: "flag (off wins)", max: "greatest", min: "least",
+  mvregister: "multi-value register", flag: "flag", flag_ew: "flag", flag_dw: "disable-wins flag", max: "maximum", min: "minimum",
   list: "list", leaderboard: "leaderboard", hyperloglog: "distinct count", map: "map",
 };
 
 /** What decided, in plain words. @type {Record<string, string>} */
 export const RULES = {
-  last_writer_wins: "the later write is shown",
-  remove_wins: "for this set, taking away wins against adding",
-  enable_wins: "for this flag, on wins against off",
-  disable_wins: "for this flag, off wins against on",
-  all_kept: "all values are kept until somebody chooses",
-  type_precedence: "the regions made fields of different types under one name; both are kept, and a fixed order says which is shown",
-  crossed_requests: "one request was carried out in two regions before they heard of each other; both count",
-  crossed_keys: "two different requests with one Idempotency-Key crossed; both count",
+  last_writer_wins: "The later write wins.",
+  remove_wins: "In this set, a removal wins over an addition.",
+  enable_wins: "For this flag, enable wins over disable.",
+  disable_wins: "For this flag, disable wins over enable.",
+  all_kept: "All values are retained until the next write.",
+  type_precedence: "The regions created fields of different types with the same name. Both are retained, and a fixed precedence of types selects the visible one.",
+  crossed_requests: "Two regions executed the same request before either write had replicated. Both writes apply.",
+  crossed_keys: "Two regions executed different requests with the same Idempotency-Key. Both writes apply.",
 };
 
 /** @param {unknown} value */
@@ -47,8 +48,14 @@ export const nameOf = (path) => (path.split("/").pop() ?? "").replace(/~1/g, "/"
 /** Whether an operation on `other` says something about `path`. @param {string} other @param {string} path */
 export const touches = (other, path) => other === path || path.startsWith(other + "/") || other.startsWith(path + "/");
 
+/** Events that the node writes by itself have no actor. @param {{actor: string}} event */
+export const actorOf = (event) => event.actor || "the node";
+
+/** Whether an operation only moves rights between regions, which leaves the counter's value as it is. @param {Op} op */
+export const movesRights = (op) => ["transfer", "takeover", "draw"].includes(op.op);
+
 /** The newest event that touched a field. @param {Event[]} events newest first @param {string} path */
-export const lastOf = (events, path) => events.find((event) => event.ops.some((op) => op.path !== undefined && touches(op.path, path)));
+export const lastOf = (events, path) => events.find((event) => event.ops.some((op) => op.path !== undefined && touches(op.path, path) && !movesRights(op)));
 
 /** @param {Event[]} events newest first @param {string} path @param {any} state  with its `rights` and `conflicts` */
 export function typeOf(events, path, state) {
@@ -90,41 +97,46 @@ export function valueAt(state, path) {
 export function words(op, json) {
   const by = () => (op["by"] < 0 ? `−${json(-op["by"])}` : `+${json(op["by"])}`);
   switch (op.op) {
-    case "increment": return `${by()}${op["once"] ? ` (once: ${op["once"]})` : ""}`;
+    case "increment": return `${by()}${op["once"] ? " (grant)" : ""}`;
     case "set": return `= ${json(op["value"])}`;
-    case "unset": return "taken away";
-    case "add": return `with ${json(op["value"])}`;
-    case "remove": return `without ${json(op["value"])}`;
-    case "enable": return "on";
-    case "disable": return "off";
-    case "max": return `at least ${json(op["by"])}`;
-    case "min": return `at most ${json(op["by"])}`;
+    case "unset": return "removed";
+    case "add": return `add ${json(op["value"])}`;
+    case "remove": return `remove ${json(op["value"])}`;
+    case "enable": return "enabled";
+    case "disable": return "disabled";
+    case "max": return `max ${json(op["by"])}`;
+    case "min": return `min ${json(op["by"])}`;
     case "score": return `${op["member"]} ${op["to"] !== undefined ? `= ${json(op["to"])}` : by()}`;
-    case "insert": return `inserts ${json(op["values"] ?? op["value"])}`;
-    case "delete": return `deletes ${op["count"] ?? 1}`;
-    case "reset": return `begins season ${json(op["season"])}`;
-    case "observe": return `counts ${json(op["value"])}`;
-    case "create": return `made a ${TYPE_NAMES[op["type"]] ?? op["type"]}${op["initial"] !== undefined ? ` of ${json(op["initial"])}` : ""}`;
-    case "transfer": return `${json(op["by"])} rights to ${op["to"]}`;
-    case "expire": return op["at"] ? `ends at ${op["at"]}` : "stays";
+    case "insert": return `insert ${json(op["values"] ?? op["value"])}`;
+    case "delete": return `delete ${op["count"] ?? 1} from the list`;
+    case "reset": return `reset to season ${json(op["season"])}`;
+    case "observe": return `observe ${json(op["value"])}`;
+    case "create": return `created as ${TYPE_NAMES[op["type"]] ?? op["type"]}${op["initial"] !== undefined ? ` with ${json(op["initial"])}` : ""}`;
+    case "transfer": return `transfer ${json(op["by"])} rights to ${regionLabel(op["to"])}`;
+    case "takeover": return `take over ${json(op["by"])} rights from ${regionLabel(op["from"])}`;
+    case "draw": return `draw ${json(op["by"])} unassigned rights`;
+    case "expire": return op["at"] ? `expires at ${op["at"]}` : "expiry canceled";
     default: return op.op;
   }
 }
 
+/** The exact sum of the increments. @param {Op[]} ops */
+export const added = (ops) => ops.reduce((sum, op) => (op.op === "increment" ? sum + BigInt(op["by"]) : sum), 0n);
+
 /**
  * The events that made a field, newest first, and for counters what it was after each.
- * @param {Event[]} events newest first @param {string} path @param {unknown} value
- * @returns {{event: Event, ops: Op[], after: number | null}[]}
+ * @param {Event[]} events newest first @param {string} path @param {unknown} value @param {boolean} withRights  include rights transfers
+ * @returns {{event: Event, ops: Op[], after: bigint | null}[]}
  */
-export function reasons(events, path, value) {
-  let running = typeof value === "number" ? value : null;
+export function reasons(events, path, value, withRights) {
+  let running = typeof value === "bigint" || Number.isInteger(value) ? BigInt(/** @type {number} */ (value)) : null;
   const found = [];
   for (const event of events) {
-    const ops = event.ops.filter((op) => op.path !== undefined && touches(op.path, path));
+    const ops = event.ops.filter((op) => op.path !== undefined && touches(op.path, path) && (withRights || !movesRights(op)));
     if (ops.length === 0) continue;
-    const adds = ops.every((op) => op.op === "increment" && op.path === path);
+    const adds = ops.every((op) => (op.op === "increment" || movesRights(op)) && op.path === path);
     found.push({ event, ops, after: adds ? running : null });
-    running = adds && running !== null ? running - ops.reduce((sum, op) => sum + Number(op["by"]), 0) : null;
+    running = adds && running !== null ? running - added(ops) : null;
   }
   return found;
 }

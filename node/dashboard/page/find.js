@@ -4,7 +4,7 @@ import { h } from "./dom.js";
 
 /** @typedef {{field: string, how: string, value: string}} Filter */
 
-const WAYS = [["eq", "is"], ["lt", "is less than"], ["lte", "is at most"], ["gt", "is more than"], ["gte", "is at least"], ["has", "has"]];
+const WAYS = [["eq", "equals"], ["lt", "is less than"], ["lte", "is at most"], ["gt", "is greater than"], ["gte", "is at least"], ["has", "contains"]];
 const FILTERS = 4;
 
 /** @param {any} schema @returns {string[]} */
@@ -30,13 +30,13 @@ export function find(schema, filters, order, change) {
   const set = (at, next) => change(filters.map((one, i) => (i === at ? { ...one, ...next } : one)), order);
   const valueOf = (/** @type {Event} */ event) => /** @type {HTMLInputElement} */ (event.target).value;
   const line = (/** @type {Filter} */ one, /** @type {number} */ i) => h("div", { class: "search", "data-key": `filter-${i}` },
-    h("label", null, i === 0 ? "Only where" : "and", h("select", { onchange: (/** @type {Event} */ event) => { const field = valueOf(event); set(i, { field, how: first(field) }); } }, fields.map((field) => option(field, name(field), field === one.field)))),
-    h("label", null, "How", h("select", { "data-key": one.field, onchange: (/** @type {Event} */ event) => set(i, { how: valueOf(event) }) }, waysOf(schema, one.field).map(([how, text]) => option(how ?? "", text ?? "", how === one.how)))),
-    h("label", null, "What", h("input", { type: "search", oninput: (/** @type {Event} */ event) => set(i, { value: valueOf(event).trim() }), autocomplete: "off", spellcheck: "false" })));
-  return h("div", { class: "find", role: "group", "aria-label": "Find by fields" }, filters.map(line),
+    h("label", null, i === 0 ? "Field" : "And field", h("select", { onchange: (/** @type {Event} */ event) => { const field = valueOf(event); set(i, { field, how: first(field) }); } }, fields.map((field) => option(field, name(field), field === one.field)))),
+    h("label", null, "Operator", h("select", { "data-key": one.field, onchange: (/** @type {Event} */ event) => set(i, { how: valueOf(event) }) }, waysOf(schema, one.field).map(([how, text]) => option(how ?? "", text ?? "", how === one.how)))),
+    h("label", null, "Value", h("input", { type: "search", oninput: (/** @type {Event} */ event) => set(i, { value: valueOf(event).trim() }), autocomplete: "off", spellcheck: "false" })));
+  return h("div", { class: "find", role: "group", "aria-label": "Filters" }, filters.map(line),
     h("div", { class: "buttons" },
-      filters.length < FILTERS && h("button", { onclick: () => change([...filters, { field: fields[0] ?? "", how: first(fields[0] ?? ""), value: "" }], order) }, filters.length === 0 ? "Find by what they hold" : "And …"),
-      filters.length > 0 && h("button", { onclick: () => change([], order) }, "All again"),
-      h("label", null, "In the order of ", h("select", { onchange: (/** @type {Event} */ event) => change(filters, valueOf(event)) }, option("", "ids", order === ""),
-        fields.map((field) => [option(field, `${name(field)}, least first`, order === field), option(`-${field}`, `${name(field)}, greatest first`, order === `-${field}`)])))));
+      filters.length < FILTERS && h("button", { onclick: () => change([...filters, { field: fields[0] ?? "", how: first(fields[0] ?? ""), value: "" }], order) }, filters.length === 0 ? "Filter" : "Add filter"),
+      filters.length > 0 && h("button", { onclick: () => change([], order) }, "Clear filters"),
+      h("label", null, "Sort by ", h("select", { onchange: (/** @type {Event} */ event) => change(filters, valueOf(event)) }, option("", "ID", order === ""),
+        fields.map((field) => [option(field, `${name(field)}, ascending`, order === field), option(`-${field}`, `${name(field)}, descending`, order === `-${field}`)])))));
 }

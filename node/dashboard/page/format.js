@@ -53,6 +53,9 @@ export function time(at) {
   return `${(date.getFullYear() === now.getFullYear() ? day : dayOfYear).format(date)}, ${clock.format(date)}`;
 }
 
+/** The value of a datetime-local input as RFC 3339, or "" if it is empty. @param {string} local */
+export const moment = (local) => (local ? new Date(local).toISOString() : "");
+
 /** "3 min ago". @param {string | number} at */
 export function ago(at) {
   const seconds = (Date.now() - new Date(at).getTime()) / 1000;
@@ -69,8 +72,11 @@ export function list(names) {
   return names.length < 2 ? names.join("") : `${names.slice(0, -1).join(", ")} and ${names[names.length - 1]}`;
 }
 
+/** Rule violations in one line. @param {{path: string, detail: string}[]} violations */
+export const violated = (violations) => violations.map((one) => `${one.path && `${one.path.slice(1)} `}${one.detail}`).join("; ");
+
 /** JSON whose integers beyond 2⁵³ stay exact, as BigInt, where the browser shows their digits. @param {string} text */
-export const parse = (text) => (/[:,[\s]-?\d{16}/.test(text) ? JSON.parse(text, (_, value, /** @type {any} */ context = {}) =>
+export const parse = (text) => (/(^|[:,[\s])-?\d{16}/.test(text) ? JSON.parse(text, (_, value, /** @type {any} */ context = {}) =>
   (typeof value === "number" && !Number.isSafeInteger(value) && /^-?\d+$/.test(context.source ?? "") ? BigInt(context.source) : value)) : JSON.parse(text));
 
 /** @param {unknown} value @param {number} [indent] */
@@ -82,7 +88,7 @@ export const same = (a, b) => a === b || stringify(a) === stringify(b);
 /** A value as JSON in one line, cut where it is long; 12345 as 12,345. @param {unknown} value @param {number} [most] */
 export function json(value, most = 120) {
   if (typeof value === "bigint" || (typeof value === "number" && Number.isSafeInteger(value) && Math.abs(value) >= 1e4)) return whole.format(value);
-  const text = stringify(value) ?? "nothing";
+  const text = stringify(value) ?? "absent";
   return text.length > most ? text.slice(0, most - 1) + "…" : text;
 }
 

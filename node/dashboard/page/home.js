@@ -25,17 +25,17 @@ function disagreed({ aggregateType, missing }, cluster) {
   const running = cluster ? missing.filter((region) => !away(cluster, region)) : [];
   const stopped = missing.filter((region) => !running.includes(region));
   return [
-    h("p", null, `Until all regions have agreed that each ${aggregateType} has one home, every region decides by itself.`),
-    stopped.map((region) => h("p", { class: "warn", "data-key": region }, named(region), " has not agreed yet. Start it, or mend the network to it; if it is gone for good, retire it: ", h("code", null, `globalstate retire ${region}`))),
-    running.length > 0 && h("p", { class: "quiet" }, `${list(running)} ${running.length === 1 ? "is" : "are"} about to agree: that takes seconds, with a version that knows homes.`)];
+    h("p", null, `Homes (owner regions) are not in effect for the type ${aggregateType} until all regions confirm the schema change. Until then, every region accepts writes.`),
+    stopped.map((region) => h("p", { class: "warn", "data-key": region }, named(region), " has not confirmed the change. Start it or restore its network connection. If it is permanently lost, retire it: ", h("code", null, `globalstate retire ${region}`))),
+    running.length > 0 && h("p", { class: "quiet" }, `Confirmation from ${list(running)} is pending. This takes a few seconds if the region runs a version that supports homes.`)];
 }
 
 /** @param {Home} home @param {Cluster | null} cluster @returns {Child} */
 function sentence({ region, since }, cluster) {
-  if (region === null) return h("p", { class: "quiet" }, "Which region is its home is not known here yet.");
+  if (region === null) return h("p", { class: "quiet" }, "The home (owner region) of this aggregate is not known yet.");
   const lost = away(cluster, region);
-  return [h("p", null, "Home ", named(region), h("span", { class: "quiet" }, since ? ` since ${time(since)}` : ", as soon as somebody writes to it")),
-    lost && !lost.retired && h("p", { class: "warn" }, `${region} is out of reach (${describe(lost)}): other regions cannot write to this until ${region} is back. If it is gone for good, retire it, and another region decides.`)];
+  return [h("p", null, "Home (owner region): ", named(region), h("span", { class: "quiet" }, since ? ` since ${time(since)}` : ", from the first write on")),
+    lost && !lost.retired && h("p", { class: "warn" }, `${region} is unavailable (${describe(lost)}). Other regions cannot write to this aggregate until ${region} returns. If it is permanently lost, retire it, and another region becomes the home.`)];
 }
 
 /**
@@ -64,10 +64,10 @@ export function homeOf(type, id, path, signal, draw) {
   const move = async (event) => {
     event.preventDefault();
     const region = String(new FormData(/** @type {HTMLFormElement} */ (event.target)).get("region"));
-    const done = await ask({ title: `Make ${region} the home of ${type} ${id}?`, button: `Make ${region} its home`,
-      text: [h("p", null, named(region), " decides about it from then on, instead of ", named(home?.region ?? "nobody"), ". What it holds stays as it is."),
-        h("p", { class: "quiet" }, "Homes follow their use: the next write in another region brings it there.")],
-      act: async () => { home = await call("POST", `${path}/home`, { region }); } });
+    const done = await ask({ title: `Make ${region} the home of ${type} ${id}?`, button: "Transfer ownership",
+      text: [h("p", null, "Ownership moves from ", named(home?.region ?? "the current home"), " to ", named(region), ". The state does not change."),
+        h("p", { class: "quiet" }, "The next write in another region transfers ownership to that region.")],
+      act: async ({ options }) => { home = await call("POST", `${path}/home`, { region }, options); } });
     if (done) moved = region;
     draw();
   };
@@ -85,8 +85,8 @@ export function homeOf(type, id, path, signal, draw) {
       return home && h("section", { class: "panel", "aria-label": "Home", "data-key": "home" },
         h("div", { class: "row" }, h("div", null, home.agreed ? sentence(home, cluster) : disagreed(home, cluster)),
           others.length > 0 && h("form", { class: "buttons", onsubmit: move },
-            h("label", null, "Move it to ", h("select", { name: "region" }, others.map((region) => h("option", { value: region, "data-key": region }, region)))), h("button", null, "Move …"))),
-        h("p", { class: "quiet", role: "status" }, moved && `${moved} is its home now.`));
+            h("label", null, "New home ", h("select", { name: "region" }, others.map((region) => h("option", { value: region, "data-key": region }, region)))), h("button", null, "Transfer …"))),
+        h("p", { class: "quiet", role: "status" }, moved && `Ownership was transferred to ${moved}.`));
     },
   };
 }

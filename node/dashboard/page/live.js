@@ -98,4 +98,4 @@ export async function everything(signal) {
 }
 
 /** @param {boolean | null} live */
-export const liveMark = (live) => h("span", { class: `state ${live ? "ok" : "left"}` }, live ? "live" : live === null ? "connecting" : "every 2 seconds");
+export const liveMark = (live) => h("span", { class: `state ${live ? "ok" : "left"}` }, live ? "live" : live === null ? "connecting" : "polling");

@@ -19,8 +19,8 @@ import { subscriptions } from "./subscriptions.js";
 
 /** @type {Page[]} */
 const PAGES = [
-  { path: "", name: "World", scope: "sync:read", view: world },
-  { path: "now", name: "Now", scope: null, view: now },
+  { path: "", name: "Cluster", scope: "sync:read", view: world },
+  { path: "now", name: "Node", scope: null, view: now },
   { path: "state", name: "Aggregates", scope: "state:read", view: aggregates },
   { path: "events", name: "Events", scope: "events:read", view: events },
   { path: "troubles", name: "Conflicts", scope: null, view: troubles },
@@ -54,8 +54,8 @@ function frame(current) {
     h("span", { class: "here" }, health?.region ?? "…"),
     h("nav", { "aria-label": "Pages" }, PAGES.filter((page) => page.scope === null || may(page.scope)).map((page) =>
       h("a", { href: `#/${page.path}`, "aria-current": page === current ? "page" : null }, page.name))),
-    h("span", { class: "who" }, open.value ? "no sign-in needed" : who ?? ""),
-    h("button", { class: "plain", onclick: theme, title: "Light or dark", "aria-label": "Light or dark" }, "◐"),
+    h("span", { class: "who", title: who }, open.value ? "authentication off" : who ?? ""),
+    h("button", { class: "plain", onclick: theme, title: "Toggle dark mode", "aria-label": "Toggle dark mode" }, "◐"),
     token() && !open.value && h("button", { class: "plain", onclick: () => { setToken(null); start(); } }, "Sign out"));
 }
 
@@ -71,8 +71,8 @@ function signIn(why) {
   show(root, h("form", { class: "sign-in", onsubmit: submit },
     h("h1", null, "Sign in"), why && h("p", { class: "error", role: "alert" }, why),
     h("label", null, "Token", h("input", { name: "token", type: "password", required: true, autocomplete: "off", spellcheck: "false" })),
-    h("button", { class: "main" }, "Open"),
-    h("p", { class: "quiet" }, "deploy/up.sh prints an address that is signed in already. ", h("code", null, "globalstate token"), " makes tokens.")));
+    h("button", { class: "main" }, "Sign in"),
+    h("p", { class: "quiet" }, "Create a token with ", h("code", null, "globalstate token"), ", or open the URL that ", h("code", null, "deploy/up.sh"), " prints.")));
 }
 
 /** Ends what is shown, with its requests and timers. */
@@ -89,15 +89,15 @@ function failed(error, of) {
   if (of.aborted) return;
   const signal = begin();
   if (error instanceof Refused && error.status === 401) {
-    signIn(`The node does not take this token: ${error.message}`);
+    signIn(`The node rejected this token. ${error.message}`);
     return;
   }
   const lacks = error instanceof Refused && error.status === 403;
   const away = error instanceof Refused && [0, 429, 502, 503, 504].includes(error.status);
-  show(root, h("section", { class: "failed", role: "alert" }, h("h1", null, lacks ? "Not with this token" : away ? "This node does not answer" : "That did not work"),
+  show(root, h("section", { class: "failed", role: "alert" }, h("h1", null, lacks ? "Access denied" : away ? "The node is unavailable" : "The request failed"),
     h("p", null, error instanceof Error ? error.message : String(error)),
-    away && h("p", { class: "quiet" }, "Trying again every 2 seconds."),
-    !lacks && h("button", { onclick: again }, "Try again")));
+    away && h("p", { class: "quiet" }, "The page retries every 2 seconds."),
+    !lacks && h("button", { onclick: again }, "Retry")));
   if (!(error instanceof Refused)) console.error(error);
   if (away) setTimeout(() => { if (!signal.aborted) again(); }, 2000);
 }

@@ -78,8 +78,8 @@ export function map(cluster, rates) {
       return h("li", { class: `label ${side(spot, spots)} ${state}`, style: `left:${((spot.x - seen.x) / seen.width) * 100}%;top:${((spot.y - seen.y) / seen.height) * 100}%` },
         h("strong", null, spot.region), spot.place && h("span", { class: "place" }, spot.place),
         h("span", { class: "detail" }, spot.peer === null ? "this node" : state === "ok" && spot.peer.reach === "direct"
-          ? `${spot.peer.roundTripMs ? duration(spot.peer.roundTripMs / 1000) : "under 1 ms"} away` : describe(spot.peer)),
+          ? `${spot.peer.roundTripMs ? duration(spot.peer.roundTripMs / 1000) : "< 1 ms"} round trip` : describe(spot.peer)),
         (rates[spot.region] ?? 0) > 0 && h("span", { class: "detail" }, `${short(rates[spot.region] ?? 0)} writes/s`));
     })),
-    !mapped && h("p", { class: "hint" }, "To see them on a map, tell each node where it is: ", h("code", null, "GS_LOCATION=\"53.3,-6.3 Dublin\"")));
+    !mapped && h("p", { class: "hint" }, "To display a map, set the location of each node: ", h("code", null, "GS_LOCATION=\"53.3,-6.3 Dublin\"")));
 }

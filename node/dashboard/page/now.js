@@ -10,7 +10,7 @@ import { problems } from "./problems.js";
 /** @typedef {import("./metrics.js").Sample} Sample */
 /** @typedef {[number, number]} Point */
 
-const SPAN_MS = 300_000, LEAST_MS = 10_000, FIRST_MS = 400, STEP_MS = 2000, ASIDE_MS = 5000;
+const SPAN_MS = 300_000, FIRST_MS = 400, STEP_MS = 2000, ASIDE_MS = 5000;
 /** Over how many steps a latency is taken: few requests make a jumpy line. */
 const SMOOTH = 5;
 
@@ -26,9 +26,10 @@ const isWrite = (labels) => WRITES.includes(labels["method"] ?? "") && /^\/(stat
 /** @param {Record<string, string>} labels */
 const isRead = (labels) => labels["method"] === "GET" && !own.includes(labels["route"] ?? "") && !(labels["route"] ?? "").startsWith("/dashboard");
 
-/** @param {string} name @param {number | null | undefined} value @param {number} at */
+/** A line begins at the start of its first interval, so one measurement is already visible. @param {string} name @param {number | null | undefined} value @param {number} at */
 function note(name, value, at) {
   const line = lines[name] ?? [];
+  if (value !== null && value !== undefined && line.length === 0) line.push([samples.at(-2)?.at ?? at, value]);
   if (value !== null && value !== undefined) line.push([at, value]);
   while (line[0] && line[0][0] < at - SPAN_MS) line.shift();
 }
@@ -61,51 +62,56 @@ function caches(sample) {
   const hits = levels.map(([level]) => total(sample, "gs_cache_hits_total", { level }));
   const all = hits.reduce((sum, one) => sum + one, 0);
   const known = new Set((sample.values.get("gs_cache_hits_total") ?? []).map(({ labels }) => labels["level"]));
-  return h("section", { class: "panel" }, h("h2", null, "Where reads are answered"),
+  return h("section", { class: "panel" }, h("h2", null, "Reads by cache level"),
     h("ol", { class: "bars" }, levels.map(([level, name, what], i) => h("li", null,
       h("span", null, name, " ", h("small", null, what)),
       h("meter", { min: 0, max: 1, value: all ? (hits[i] ?? 0) / all : 0, "aria-label": name }),
       h("b", null, known.has(level) ? (all ? `${number(((hits[i] ?? 0) / all) * 100)} %` : "–") : "off")))),
-    h("p", { class: "quiet" }, `${short(all)} reads of states since the start; memory holds ${bytes(total(sample, "gs_cache_bytes", { level: "l1" }))} of them`));
+    h("p", { class: "quiet" }, `${short(all)} state reads since the node started. The memory cache holds ${bytes(total(sample, "gs_cache_bytes", { level: "l1" }))}.`));
 }
 
 /** @param {Sample} sample @param {any} health */
 function parts(sample, health) {
   const free = total(sample, "gs_disk_free_bytes"), size = total(sample, "gs_disk_size_bytes");
-  const words = ["closed", "half open: trying again", "open: not asked for now"];
+  const words = ["closed", "half-open", "open"];
   const breaker = (/** @type {string} */ dependency) => (sample.values.get("gs_breaker_state") ?? []).find(({ labels }) => labels["dependency"] === dependency);
   const checks = health.checks ?? {};
   const rows = /** @type {[string, string, string][]} */ ([
-    ["Store", checks.store?.status, `${checks.store?.engine}; breaker ${words[breaker("store")?.value ?? 0]}`],
-    ["Redis", checks.cache?.status, checks.cache?.redis ? `breaker ${words[breaker("redis")?.value ?? 0]}; ${duration(checks.cache.redis.roundTripMs / 1000)} away` : "not used"],
-    ["Links", checks.gossip?.status, `${checks.gossip?.peersAlive} of ${checks.gossip?.peersConfigured} regions`],
-    ["Clock", checks.clock?.status, `${duration(Math.abs(checks.clock?.aheadMs ?? 0) / 1000)} ${checks.clock?.aheadMs < 0 ? "behind" : "ahead of"} the others`],
-    ["Live changes", checks.stream?.status, checks.stream?.port ? `port ${checks.stream.port}` : "no port"],
+    ["Store", checks.store?.status, `${checks.store?.engine}; circuit breaker ${words[breaker("store")?.value ?? 0]}`],
+    ["Redis", checks.cache?.status, checks.cache?.redis ? `circuit breaker ${words[breaker("redis")?.value ?? 0]}; ${duration(checks.cache.redis.roundTripMs / 1000)} round trip` : "not configured"],
+    ["Peers", checks.gossip?.status, `${checks.gossip?.peersAlive} of ${checks.gossip?.peersConfigured} reachable`],
+    ["Clock", checks.clock?.status, `${duration(Math.abs(checks.clock?.aheadMs ?? 0) / 1000)} ${checks.clock?.aheadMs < 0 ? "behind" : "ahead of"} the peers`],
+    ["Live streams", checks.stream?.status, checks.stream?.port ? `port ${checks.stream.port}` : "disabled"],
     ["Disk", size && free / size < 0.05 ? "degraded" : "ok", size ? `${bytes(free)} free of ${bytes(size)}` : "–"]]);
-  return h("section", { class: "panel" }, h("h2", null, "Parts"), h("table", null, h("tbody", null, rows.map(([name, status, text]) =>
+  return h("section", { class: "panel" }, h("h2", null, "Components"), h("table", null, h("tbody", null, rows.map(([name, status, text]) =>
     h("tr", null, h("th", { scope: "row" }, name), h("td", null, h("span", { class: `state ${status === "ok" ? "ok" : status === "off" ? "left" : "away"}` }, status)), h("td", { class: "quiet" }, text))))));
 }
 
 /** @param {any} health @param {Sample} sample */
 function draw(health, sample) {
-  const to = Date.now(), first = lines["written"]?.[0]?.[0] ?? to;
-  const shared = { from: Math.max(to - SPAN_MS, Math.min(first, to - LEAST_MS)), to };
+  const to = sample.at, first = lines["written"]?.[0]?.[0] ?? to;
+  const shared = { from: Math.max(to - SPAN_MS, Math.min(first, to - 1)), to };
+  /** @param {string} what @param {(labels: Record<string, string>) => boolean} fits */
+  const idle = (what, fits) => {
+    const ever = quantiles({ at: 0, values: new Map() }, sample, "gs_http_request_seconds", fits, [0.5, 0.99]);
+    return ever ? `No recent ${what}. Since the node started: p50 ${duration(ever[0] ?? 0)}, p99 ${duration(ever[1] ?? 0)}.` : `No ${what} since the node started.`;
+  };
   const last = (/** @type {string} */ name) => lines[name]?.[(lines[name]?.length ?? 0) - 1]?.[1];
   const perSecond = (/** @type {number} */ value) => `${short(value)}/s`;
   const line = (/** @type {string} */ id, /** @type {string} */ name, /** @type {string} */ hue, dashed = false) => ({ name, hue, dashed, points: lines[id] ?? [] });
-  const facts = /** @type {[string, string, string][]} */ ([["written", "Events written here", "/s"], ["received", "From other regions", "/s"], ["writes99", "Slowest 1 % of writes", ""], ["reads99", "Slowest 1 % of reads", ""]]);
+  const facts = /** @type {[string, string, string][]} */ ([["written", "Local events", "/s"], ["received", "Replicated events", "/s"], ["writes99", "Write latency, p99", ""], ["reads99", "Read latency, p99", ""]]);
   return [
-    h("header", { class: "top" }, h("h1", null, "Now"), h("p", { class: "quiet" }, `${health.region}, every 2 seconds`)),
+    h("header", { class: "top" }, h("h1", null, "Node"), h("p", { class: "quiet" }, `${health.region}, refreshed every 2 seconds`)),
     problems(health),
     h("dl", { class: "facts" }, facts.map(([id, name, unit]) => {
       const value = last(id);
-      return fact(name, value === undefined ? "–" : unit ? number(value >= 100 ? Math.round(value) : Number(value.toFixed(1))) : duration(value), unit && value !== undefined && " a second");
+      return fact(name, value === undefined ? "–" : unit ? number(value >= 100 ? Math.round(value) : Number(value.toFixed(1))) : duration(value), unit && value !== undefined && " per second");
     }), fact("Aggregates", short(total(sample, "gs_aggregates"))), fact("Memory", bytes(total(sample, "gs_resident_bytes")))),
     h("div", { class: "two even" },
-      chart({ id: "events", title: "Events a second", format: perSecond, least: 1, ...shared, series: [line("written", "written here", "0"), line("received", "from other regions", "1")] }),
-      chart({ id: "requests", title: "Requests a second", format: perSecond, least: 1, ...shared, series: [line("requests", "all", "2")] }),
-      chart({ id: "writes", title: "Time to answer a write", format: duration, least: 0.001, ...shared, series: [line("writes50", "median", "0"), line("writes99", "99 %", "0", true), line("commit", "disk, 99 %", "3")] }),
-      chart({ id: "reads", title: "Time to answer a read", format: duration, least: 0.0001, ...shared, series: [line("reads50", "median", "1"), line("reads99", "99 %", "1", true)] })),
+      chart({ id: "events", title: "Events per second", format: perSecond, least: 1, ...shared, series: [line("written", "local", "0"), line("received", "replicated", "1")] }),
+      chart({ id: "requests", title: "Requests per second", format: perSecond, least: 1, ...shared, series: [line("requests", "all", "2")] }),
+      chart({ id: "writes", title: "Write latency", empty: idle("writes", isWrite), format: duration, least: 0.001, ...shared, series: [line("writes50", "p50", "0"), line("writes99", "p99", "0", true), line("commit", "commit p99", "3")] }),
+      chart({ id: "reads", title: "Read latency", empty: idle("reads", isRead), format: duration, least: 0.0001, ...shared, series: [line("reads50", "p50", "1"), line("reads99", "p99", "1", true)] })),
     h("div", { class: "two even" }, caches(sample), parts(sample, health))];
 }
 

@@ -6,6 +6,17 @@ import { count, hash, list, number } from "./format.js";
 
 /** @typedef {{sync: any, error: string}} Check */
 
+/** Labels for those values of `stage` that are not self-explanatory. @type {Record<string, string>} */
+const STAGES = {
+  linking: "connecting", "asking for a snapshot": "requesting a snapshot", "fetching what a start needs": "fetching recovery data",
+  "waiting for a second region's word": "waiting for confirmation from a second region", installing: "installing the snapshot",
+  "comparing roots": "comparing root digests", descending: "locating differences", examining: "comparing aggregates",
+  "repairing here": "repairing the local replica", "repairing there": "repairing the remote replica", "checking again": "verifying the repair",
+};
+
+/** @param {{stage: string}} peer */
+export const stageOf = ({ stage }) => STAGES[stage] ?? stage;
+
 /** Starts a comparison and follows it. @param {Check} check @param {AbortSignal} signal @param {() => void} draw */
 export async function startProof(check, signal, draw) {
   check.error = "";
@@ -41,8 +52,8 @@ function pair(peer, here) {
     h("div", { class: "digests" },
       h("span", null, here), h("code", { title: peer.localDigest }, hash(peer.localDigest)),
       h("span", null, peer.region), h("code", { title: peer.remoteDigest }, hash(peer.remoteDigest))),
-    h("p", null, equal ? `Equal, after the same ${count(events, "event")}` : peer.error ? peer.error
-      : peer.localDigest ? `${count(peer.aggregatesDiffering, "aggregate")} differ${peer.aggregatesDiffering === 1 ? "s" : ""}` : `${peer.stage} …`));
+    h("p", null, equal ? `Identical after the same ${count(events, "event")}` : peer.error ? peer.error
+      : peer.localDigest ? `${count(peer.aggregatesDiffering, "aggregate")} differ${peer.aggregatesDiffering === 1 ? "s" : ""}` : `${stageOf(peer)} …`));
 }
 
 /** @param {Check} check @param {string} here */
@@ -52,12 +63,12 @@ export function proof(check, here) {
   if (!sync) return null;
   const over = !["queued", "running"].includes(sync.status);
   const equal = sync.peers.filter((/** @type {any} */ peer) => peer.localDigest && peer.localDigest === peer.remoteDigest);
-  return h("section", { class: `proof ${over ? (equal.length === sync.peers.length ? "ok" : "bad") : "busy"}`, "aria-live": "polite", "aria-label": "Proof" },
-    h("h2", null, !over ? `Comparing all of the state: ${number(sync.progress.percent)} %`
-      : equal.length === sync.peers.length ? "Proved: the states are the same, bit for bit"
-        : `${list(sync.peers.filter((/** @type {any} */ peer) => !equal.includes(peer)).map((/** @type {any} */ peer) => peer.region))}: no proof`),
+  return h("section", { class: `proof ${over ? (equal.length === sync.peers.length ? "ok" : "bad") : "busy"}`, "aria-live": "polite", "aria-label": "Verification" },
+    h("h2", null, !over ? `Comparing all aggregates: ${number(sync.progress.percent)} %`
+      : equal.length === sync.peers.length ? "Converged: all regions have identical state"
+        : `Convergence is not confirmed for ${list(sync.peers.filter((/** @type {any} */ peer) => !equal.includes(peer)).map((/** @type {any} */ peer) => peer.region))}`),
     !over && h("progress", { max: 100, value: sync.progress.percent, "aria-label": "Progress" }),
     h("ul", null, sync.peers.map((/** @type {any} */ peer) => pair(peer, here))),
-    over && h("p", { class: "quiet" }, "Each line is one hash over every aggregate, as both regions had it at the same events. ",
+    over && h("p", { class: "quiet" }, "Each digest is a hash of all aggregates. Both regions compute it over the same set of events. ",
       h("a", { href: `#/sync/${sync.syncId}` }, "Details")));
 }

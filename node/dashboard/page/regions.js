@@ -8,7 +8,7 @@ import { count, duration, list } from "./format.js";
  *   silentMs: number | null, roundTripMs: number | null, version: string | null, notice: string | null,
  *   lag: {events: number, bytes: number, seconds: number}, vector: Record<string, number>, location: string | null}} Peer
  * @typedef {{region: string, vector: Record<string, number>, retired: boolean, location: string | null, peers: Peer[],
- *   counters: Record<string, number>}} Cluster
+ *   origins: Record<string, string>, counters: Record<string, number>}} Cluster
  * @typedef {"ok" | "late" | "away" | "left"} Level
  */
 
@@ -20,12 +20,19 @@ export const readCluster = (signal) => get("/cluster", signal);
 /** Regions keep their colour on every page. @type {string[]} */
 let names = [];
 
+/** Region names by origin, the hexadecimal ID of an incarnation. @type {Map<string, string>} */
+const origins = new Map();
+
 /** @param {Cluster} cluster */
 export function remember(cluster) {
+  for (const [name, origin] of Object.entries(cluster.origins)) origins.set(origin, name);
   names = [cluster.region, ...cluster.peers.map((peer) => peer.region)].sort();
 }
 
 export const regionNames = () => names;
+
+/** A region for display. The node names it "eu-west", "eu-west~1a2b" (an earlier incarnation) or by origin. @param {string} name */
+export const regionLabel = (name) => (/^[0-9a-f]{32}$/.test(name) ? origins.get(name) ?? "another region" : name).replace(/~[0-9a-f]+$/, " (earlier incarnation)");
 
 /** "0" to "7"; for an earlier life of a region, that of the region. @param {string} region */
 export function hue(region) {
@@ -48,10 +55,10 @@ export function missing(cluster, peer) {
 /** @param {Peer} peer */
 export function describe(peer) {
   switch (level(peer)) {
-    case "left": return peer.retired ? "retired for good" : "stopped in good order";
-    case "away": return peer.silentMs === null ? "never met" : `silent for ${duration(peer.silentMs / 1000)}`;
-    case "late": return `catching up: ${count(peer.lag.events, "event")} to go`;
-    default: return peer.reach === "indirect" ? `reached through ${peer.via}` : peer.reach === "oneWay" ? "heard, but does not hear us" : "in step";
+    case "left": return peer.retired ? "retired" : "shut down";
+    case "away": return peer.silentMs === null ? "never connected" : `unreachable for ${duration(peer.silentMs / 1000)}`;
+    case "late": return `lagging by ${count(peer.lag.events, "event")}`;
+    default: return peer.reach === "indirect" ? `reachable through ${peer.via}` : peer.reach === "oneWay" ? "one-way connection" : "up to date";
   }
 }
 
@@ -62,17 +69,17 @@ export function verdict(cluster) {
   const here = [cluster.region, ...ok.map((peer) => peer.region)];
   if (away.length > 0) {
     const events = Math.max(...away.map((peer) => peer.lag.events));
-    return { level: "away", title: `${list(away.map((peer) => peer.region))} ${away.length === 1 ? "is" : "are"} out of reach`,
-      text: `${here.length > 1 ? `${list(here)} go on` : `${cluster.region} goes on`} without ${away.length === 1 ? "it" : "them"}. ${
-        events > 0 ? `${count(events, "event")} ${events === 1 ? "waits" : "wait"} for its return` : "Nothing waits yet"}; both sides' writes merge by themselves then.` };
+    return { level: "away", title: `${list(away.map((peer) => peer.region))} ${away.length === 1 ? "is" : "are"} unreachable`,
+      text: `${list(here)} ${here.length > 1 ? "continue" : "continues"} to serve requests. The replication lag is ${count(events, "event")}. ` +
+        "Writes from both sides merge automatically when the connection is restored." };
   }
   if (late.length > 0) {
     const events = Math.max(...late.map((peer) => peer.lag.events));
     return { level: "late", title: `${list(late.map((peer) => peer.region))} ${late.length === 1 ? "is" : "are"} catching up`,
-      text: `${count(events, "event")} to go.` };
+      text: `The replication lag is ${count(events, "event")}.` };
   }
-  if (cluster.peers.length === 0) return { level: "ok", title: "One region", text: "It has no others to agree with." };
+  if (cluster.peers.length === 0) return { level: "ok", title: "One region", text: "This node has no peers." };
   const trips = ok.map((peer) => peer.roundTripMs ?? 0);
-  return { level: "ok", title: `${here.length} regions, one state`,
-    text: `Each has what the others wrote, up to what is on the wire now: a round trip of ${duration(Math.max(1, ...trips) / 1000)} at most.` };
+  return { level: "ok", title: `${here.length} regions are up to date`,
+    text: `The replication lag is at most ${LATE_SECONDS} seconds. The longest round trip takes ${duration(Math.max(1, ...trips) / 1000)}.` };
 }

@@ -4,15 +4,15 @@ import { call, every, get, may } from "./api.js";
 import { ask } from "./ask.js";
 import { h, show } from "./dom.js";
 import { ago, bytes, count, duration, hash, json, number, time } from "./format.js";
-import { follow, proof } from "./proof.js";
+import { follow, proof, stageOf } from "./proof.js";
 import { hue } from "./regions.js";
 
 /** @type {Record<string, [string, string]>} */
 const MODES = {
-  verify: ["Compare", "Every region's state against this one's, by their digests. Changes nothing."],
-  delta: ["Exchange", "Fetch and send what is missing now, without waiting for the next round."],
-  full: ["Repair", "Compare, and have each side rebuild what is not what its own signed log makes."],
-  bootstrap: ["First fill", ""], history: ["Check of the past", ""],
+  verify: ["Verify", "Compares the digest of each region's state with that of this region. No data is changed."],
+  delta: ["Replicate now", "Exchanges missing events immediately, without waiting for the next anti-entropy round."],
+  full: ["Repair", "Verifies, then each region rebuilds the aggregates that do not match its own signed log."],
+  bootstrap: ["Snapshot load", ""], history: ["History verification", ""],
 };
 
 /** @param {any} sync */
@@ -21,8 +21,8 @@ const running = (sync) => ["queued", "running"].includes(sync.status);
 /** @param {any} sync */
 function verdict(sync) {
   if (running(sync)) return h("span", { class: "state late" }, `${number(sync.progress.percent)} %`);
-  if (sync.status === "cancelled") return h("span", { class: "state left" }, "cancelled");
-  return sync.converged ? h("span", { class: "state ok" }, "the same everywhere") : sync.status === "failed" ? h("span", { class: "state away" }, sync.error ?? "failed") : h("span", { class: "state late" }, "not all agree");
+  if (sync.status === "cancelled") return h("span", { class: "state left" }, "canceled");
+  return sync.converged ? h("span", { class: "state ok" }, "converged") : sync.status === "failed" ? h("span", { class: "state away" }, sync.error ?? "failed") : h("span", { class: "state late" }, "not converged");
 }
 
 /** @param {any} peer */
@@ -30,13 +30,13 @@ function peerOf(peer) {
   return h("article", { class: "peer", "data-key": peer.region },
     h("h3", null, h("i", { class: `dot hue-${hue(peer.region)}` }), peer.region),
     h("progress", { max: 100, value: peer.percent, "aria-label": `Progress with ${peer.region}` }),
-    h("p", null, peer.error ?? (peer.status === "running" ? `${peer.stage}${peer.etaSeconds ? `, about ${duration(peer.etaSeconds)} to go` : ""}` : peer.converged ? "The same, and nobody lacks anything" : peer.stage)),
+    h("p", null, peer.error ?? (peer.status === "running" ? `${stageOf(peer)}${peer.etaSeconds ? `, about ${duration(peer.etaSeconds)} remaining` : ""}` : peer.converged ? "Converged, with no replication lag" : stageOf(peer))),
     h("dl", { class: "small" },
       [["Received", `${count(peer.eventsReceived, "event")}, ${bytes(peer.bytesReceived)}`], ["Sent", `${count(peer.eventsSent, "event")}, ${bytes(peer.bytesSent)}`],
-        ["Parts compared", number(peer.rangesCompared)], ["Differing", number(peer.aggregatesDiffering)], ["Repaired", number(peer.aggregatesRepaired)],
-        ["Digest here", hash(peer.localDigest)], ["Digest there", hash(peer.remoteDigest)]].map(([name, value]) => h("div", null, h("dt", null, name), h("dd", null, value)))),
+        ["Ranges compared", number(peer.rangesCompared)], ["Aggregates that differ", number(peer.aggregatesDiffering)], ["Aggregates repaired", number(peer.aggregatesRepaired)],
+        ["Local digest", hash(peer.localDigest)], ["Remote digest", hash(peer.remoteDigest)]].map(([name, value]) => h("div", null, h("dt", null, name), h("dd", null, value)))),
     peer.differences.length > 0 && h("details", null, h("summary", null, count(peer.differences.length, "difference")), h("ul", null, peer.differences.map((/** @type {any} */ one) =>
-      h("li", null, `${one.aggregateType} ${one.aggregateId}: `, one.fields.map((/** @type {any} */ field) => `${field.path || "history"} here ${json(field.local, 40)}, there ${json(field.remote, 40)}`).join("; "), one.repaired && " (repaired)")))));
+      h("li", null, `${one.aggregateType} ${one.aggregateId}: `, one.fields.map((/** @type {any} */ field) => `${field.path || "history"}: local ${json(field.local, 40)}, remote ${json(field.remote, 40)}`).join("; "), one.repaired && " (repaired)")))));
 }
 
 /** @param {HTMLElement} root @param {AbortSignal} signal @param {string[]} parts */
@@ -48,10 +48,10 @@ export async function sync(root, signal, parts) {
   const followed = new Map();
   /** @param {string} mode */
   const start = (mode) => async () => {
-    const begin = async () => { chosen = (await call("POST", "/sync", { mode })).syncId; };
+    const begin = async (options = {}) => { chosen = (await call("POST", "/sync", { mode }, options)).syncId; };
     if (mode === "full") {
-      await ask({ title: "Compare and repair all regions?", button: "Compare and repair", act: begin,
-        text: [h("p", null, "Where a region's state is not what its signed log makes, that region builds it anew: here and in the others. No region takes a state from another."), h("p", { class: "quiet" }, "Reads and writes go on meanwhile.")] });
+      await ask({ title: "Verify and repair all regions?", button: "Repair", act: ({ options }) => begin(options),
+        text: [h("p", null, "Each region rebuilds the aggregates that do not match its own signed log. No region copies state from another region."), h("p", { class: "quiet" }, "Reads and writes continue during the repair.")] });
     } else {
       await begin();
     }
@@ -71,16 +71,16 @@ export async function sync(root, signal, parts) {
     items = items.map((one) => followed.get(one.syncId)?.sync ?? one);
     const current = items.find((/** @type {any} */ one) => one.syncId === chosen) ?? items.find(running) ?? items[0];
     chosen = current?.syncId ?? "";
-    show(root, h("header", { class: "top" }, h("h1", null, "Sync"), h("p", { class: "quiet" }, "the regions keep in step by themselves; here is the proof")),
+    show(root, h("header", { class: "top" }, h("h1", null, "Sync"), h("p", { class: "quiet" }, "Replication is automatic. Use this page to verify or repair it.")),
       may("sync:write") && h("div", { class: "modes" }, ["verify", "delta", "full"].map((mode) => h("div", null,
         h("button", { class: mode === "verify" ? "main" : "", onclick: start(mode), disabled: items.some((/** @type {any} */ one) => running(one) && one.mode === mode) }, `${MODES[mode]?.[0]}${mode === "full" ? " …" : ""}`), h("p", { class: "quiet" }, MODES[mode]?.[1])))),
       current && h("section", { class: "panel", "data-key": current.syncId },
         h("div", { class: "row" }, h("h2", null, `${MODES[current.mode]?.[0] ?? current.mode}, ${time(current.startedAt)} `), verdict(current), running(current) && may("sync:write") && h("button", { onclick: cancel }, "Cancel")),
-        current.mode !== "delta" && current.peers.length > 0 && proof({ sync: current, error: "" }, "here"),
+        current.mode !== "delta" && current.peers.length > 0 && proof({ sync: current, error: "" }, "this region"),
         h("div", { class: "peers" }, current.peers.map(peerOf))),
-      items.length > 1 && h("section", { class: "panel" }, h("h2", null, "Earlier"), h("div", { class: "scroll", tabindex: "0", role: "region", "aria-label": "Earlier syncs" }, h("table", null, h("tbody", null,
+      items.length > 1 && h("section", { class: "panel" }, h("h2", null, "Recent jobs"), h("div", { class: "scroll", tabindex: "0", role: "region", "aria-label": "Recent sync jobs" }, h("table", null, h("tbody", null,
         items.map((/** @type {any} */ one) => h("tr", { "data-key": one.syncId, class: one === current ? "chosen" : "" },
-          h("th", { scope: "row" }, h("button", { class: "field", onclick: () => { chosen = one.syncId; look(); } }, `${MODES[one.mode]?.[0] ?? one.mode}${one.scheduled ? " (by itself)" : ""}`)),
+          h("th", { scope: "row" }, h("button", { class: "field", onclick: () => { chosen = one.syncId; look(); } }, `${MODES[one.mode]?.[0] ?? one.mode}${one.scheduled ? " (scheduled)" : ""}`)),
           h("td", null, verdict(one)), h("td", { class: "quiet" }, ago(one.startedAt)), h("td", { class: "quiet" }, one.finishedAt ? `took ${duration((Date.parse(one.finishedAt) - Date.parse(one.startedAt)) / 1000)}` : ""))))))));
   }
   // For syncs that others start.

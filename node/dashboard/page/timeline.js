@@ -1,7 +1,8 @@
 // @ts-check
 /** All versions of an aggregate in a row, each in the colour of the region that wrote it. */
-import { may } from "./api.js";
+import { mayWrite } from "./api.js";
 import { h, s } from "./dom.js";
+import { actorOf, movesRights } from "./fields.js";
 import { count, time } from "./format.js";
 import { choosePair } from "./pair.js";
 import { hue } from "./regions.js";
@@ -12,7 +13,8 @@ import { hue } from "./regions.js";
 /** @param {Look} look @param {number} version */
 function describe(look, version) {
   const event = look.events.find((one) => one.version === version);
-  return event ? [`Version ${version} · ${event.eventType} by ${event.actor} in ${event.region} · ${time(event.timestamp)}`] : [`Version ${version}`];
+  if (event?.ops.length && event.ops.every(movesRights)) return [`Version ${version} · rights transfer in ${event.region} · ${time(event.timestamp)}`];
+  return event ? [`Version ${version} · ${event.eventType} by ${actorOf(event)} in ${event.region} · ${time(event.timestamp)}`] : [`Version ${version}`];
 }
 
 /** "version 7", or the time that a state was asked for by. @param {any} state */
@@ -38,15 +40,15 @@ export function timeline(look, actions) {
       s("svg", { viewBox: "0 0 1000 10", preserveAspectRatio: "none", "aria-hidden": "true" }, marks.map((d, i) => s("path", { class: `mark hue-${lanes[i]}`, d }))),
       h("input", { type: "range", min: first, max: last, value: at, oninput: slide, "aria-label": "Version", "aria-valuetext": describe(look, at)[0] })),
     h("div", { class: "row" },
-      h("p", null, look.moment === null ? h("strong", null, "Now") : h("strong", { class: "past" }, "Then"), ` · ${look.shown.at ? `all that was written by ${time(look.shown.at)}, in any region` : describe(look, at)[0]}`),
+      h("p", null, look.moment === null ? h("strong", null, "Now") : h("strong", { class: "past" }, "Past"), ` · ${look.shown.at ? `includes the writes of all regions up to ${time(look.shown.at)}` : describe(look, at)[0]}`),
       h("span", { class: "buttons" },
-        h("button", { onclick: () => actions.travel(Math.max(first, at - 1)), disabled: at <= first, "aria-label": "One version back" }, "◀"),
-        h("button", { onclick: () => actions.travel(at + 1), disabled: look.version === null, "aria-label": "One version on" }, "▶"),
+        h("button", { onclick: () => actions.travel(Math.max(first, at - 1)), disabled: at <= first, "aria-label": "Previous version" }, "◀"),
+        h("button", { onclick: () => actions.travel(at + 1), disabled: look.version === null, "aria-label": "Next version" }, "▶"),
         h("button", { onclick: () => actions.travel(null), disabled: look.moment === null }, "Now"),
-        h("button", { onclick: actions.pin, "aria-pressed": String(look.pinned !== null) }, look.pinned ? `Let go of ${look.pinned.version === last ? "now" : momentOf(look.pinned)}` : "Keep beside"),
+        h("button", { onclick: actions.pin, "aria-pressed": String(look.pinned !== null) }, look.pinned ? `Unpin ${momentOf(look.pinned)}` : "Pin"),
         choosePair(look, actions.compare),
-        h("label", { class: "inline", "data-key": "at" }, "At ", h("input", { type: "datetime-local", step: 1, onchange: moment })),
-        look.shown !== look.now && look.version !== null && may("state:write") && h("button", { class: "danger", onclick: actions.rollBack }, `Roll back to ${momentOf(look.shown)} …`))),
-    look.next && h("p", { class: "quiet" }, `${count((look.events[look.events.length - 1]?.version ?? 1) - 1 - look.gone, "earlier event")}. `, h("button", { class: "plain text", onclick: actions.more }, "Load more")),
-    look.gone > 0 && h("p", { class: "quiet" }, `${count(look.gone, "first event")} no longer kept.`));
+        h("label", { class: "inline", "data-key": "at" }, "As of ", h("input", { type: "datetime-local", step: 1, onchange: moment })),
+        look.shown !== look.now && look.version !== null && mayWrite(look.type, look.id) && h("button", { class: "danger", onclick: actions.rollBack }, `Roll back to ${momentOf(look.shown)} …`))),
+    look.next && h("p", { class: "quiet" }, `${count((look.events[look.events.length - 1]?.version ?? 1) - 1 - look.gone, "earlier event")} not loaded. `, h("button", { class: "plain text", onclick: actions.more }, "Load more")),
+    look.gone > 0 && h("p", { class: "quiet" }, `Retention has removed the oldest ${count(look.gone, "event")}.`));
 }

@@ -1,7 +1,9 @@
 // @ts-check
 /** An aggregate's fields, with one state or two beside each other. */
+import { mayWrite } from "./api.js";
 import { h } from "./dom.js";
-import { isMap, lastOf, rows, typeOf, TYPE_NAMES, valueAt } from "./fields.js";
+import { editsOf } from "./edits.js";
+import { actorOf, isMap, lastOf, rows, typeOf, TYPE_NAMES, valueAt } from "./fields.js";
 import { ago, count, json, number, same, time } from "./format.js";
 import { OUTLINE } from "./outline.js";
 import { hue } from "./regions.js";
@@ -23,6 +25,13 @@ export function value(one, size) {
 /** @param {Look} look @param {Event[]} events @param {string} path @returns {string} */
 export const typeIn = (look, events, path) => look.shown.types?.[path] ?? look.types[path] ?? typeOf(events, path, look.shown);
 
+/** A field of the current state. @param {Look} look @param {Event[]} events @param {string} path @returns {import("./edits.js").Field} */
+export const fieldOf = (look, events, path) => ({ path, type: typeIn(look, events, path), value: valueAt(look.now.state, path), size: look.now.sizes[path],
+  partial: Object.keys(look.now.sizes).some((one) => one === path || one.startsWith(`${path}/`)) });
+
+/** Only the current state can be changed. @param {Look} look */
+export const isWritable = (look) => look.shown === look.now && !look.pair && !look.pinned && look.now.exists !== false && mayWrite(look.type, look.id);
+
 /** @param {Look} look @returns {any[]} */
 function sidesOf(look) {
   if (look.pair) return look.pair;
@@ -34,14 +43,15 @@ const label = (state, look) => state.as ?? (state === look.now ? "Now" : state.a
 
 /** What the two sides are, and whether they differ. @param {Look} look @param {any[]} sides @param {number} changed */
 function verdict(look, sides, changed) {
-  return h("p", null, h("strong", null, changed === 0 ? `Both ${look.pair ? "regions" : "moments"} show the same.` : `${count(changed, "field")} ${changed === 1 ? "differs" : "differ"}.`),
-    h("span", { class: "quiet" }, look.pair && ` ${sides.map((state) => (state.at ? `${state.as} as of its write at ${time(state.at)}` : state.version > 0 ? `${state.as} as it is now` : `${state.as} did not have it when it last wrote`)).join("; ")}.`,
-      sides.some((state) => Object.keys(state.sizes).length > 0) && ` Of large collections the size and the first ${OUTLINE} entries are compared.`));
+  return h("p", null, h("strong", null, changed === 0 ? `The two ${look.pair ? "regions" : "versions"} are identical.` : `${count(changed, "field")} ${changed === 1 ? "differs" : "differ"}.`),
+    h("span", { class: "quiet" }, look.pair && ` ${sides.map((state) => (state.at ? `${state.as} as of its write at ${time(state.at)}` : state.version > 0 ? `${state.as} as of now` : `${state.as} did not have this aggregate at its last write`)).join("; ")}.`,
+      sides.some((state) => Object.keys(state.sizes).length > 0) && ` For large collections, only the size and the first ${OUTLINE} entries are compared.`));
 }
 
-/** @param {Look} look @param {Event[]} events  up to the moment shown @param {(path: string) => void} choose @param {() => void} more */
-export function tree(look, events, choose, more) {
-  const sides = sidesOf(look);
+/** @param {Look} look @param {Event[]} events  up to the moment shown @param {(path: string) => void} choose @param {() => void} more
+ * @param {(path: string) => unknown} edit */
+export function tree(look, events, choose, more, edit) {
+  const sides = sidesOf(look), writable = isWritable(look);
   const type = (/** @type {string} */ path) => typeIn(look, events, path);
   const opens = (/** @type {string} */ path) => !sides.some((state) => state.sizes[path]) && ["", "map"].includes(type(path));
   const all = new Map(sides.flatMap((state) => rows(state.state, opens).map((row) => [row.path.replaceAll("/", "\0"), row])));
@@ -54,18 +64,20 @@ export function tree(look, events, choose, more) {
     h("div", { class: "scroll", tabindex: "0", role: "region", "aria-label": "Fields" }, h("table", null,
       h("thead", null, h("tr", null, h("th", { scope: "col" }, "Field"),
         sides.map((state) => h("th", { scope: "col" }, h("span", { class: state.as && `region hue-${hue(state.as)}` }, label(state, look)))),
-        h("th", { scope: "col" }, "Type"), h("th", { scope: "col" }, "Last written"))),
+        h("th", { scope: "col" }, "Type"), h("th", { scope: "col" }, "Last write"), writable && h("td", { class: "edit" }))),
       h("tbody", null, sorted.slice(0, look.rows).map((row) => {
         const last = row.branch ? undefined : lastOf(events, row.path);
         const contested = look.shown.conflicts.some((/** @type {any} */ one) => one.path === row.path);
         return h("tr", { "data-key": row.path, class: `${changed.has(row) ? "changed" : ""}${look.path === row.path ? " chosen" : ""}` },
-          h("th", { scope: "row", class: `depth-${Math.min(row.depth, 6)}` }, row.branch ? row.name : h("button", { class: "field", "aria-pressed": String(look.path === row.path), onclick: () => choose(row.path), title: `Why is it ${json(row.value, 40)}?` }, row.name)),
+          h("th", { scope: "row", class: `depth-${Math.min(row.depth, 6)}` }, row.branch ? row.name : h("button", { class: "field", "aria-pressed": String(look.path === row.path), onclick: () => choose(row.path), title: "Show the history of this field" }, row.name)),
           sides.map((state) => h("td", { class: "value", "data-label": sides.length > 1 && !row.branch ? label(state, look) : null }, !row.branch && value(valueAt(state.state, row.path), state.sizes[row.path]))),
-          h("td", { class: "quiet" }, row.branch ? "map" : TYPE_NAMES[type(row.path)] ?? "", contested && [" ", h("span", { class: "state late" }, "contested")]),
-          h("td", null, last ? [h("span", { class: "nowrap" }, h("i", { class: `dot hue-${hue(last.region)}` }), `${last.actor} in ${last.region}`), " ", h("span", { class: "quiet nowrap" }, ago(last.timestamp))]
-            : !row.branch && oldest && oldest.version > 1 && h("span", { class: "quiet" }, `before version ${number(oldest.version)}`)));
+          h("td", { class: "quiet type" }, row.branch ? "map" : TYPE_NAMES[type(row.path)] ?? "", contested && [" ", h("span", { class: "state late" }, "conflict")]),
+          h("td", { class: "last" }, last ? [h("span", { class: "nowrap" }, h("i", { class: `dot hue-${hue(last.region)}` }), `${actorOf(last)} in ${last.region}`), " ", h("span", { class: "quiet nowrap" }, ago(last.timestamp))]
+            : !row.branch && oldest && oldest.version > 1 && h("span", { class: "quiet" }, `before version ${number(oldest.version)}`)),
+          writable && h("td", { class: "edit" }, editsOf(fieldOf(look, events, row.path)).length > 0 &&
+            h("button", { class: "plain text", "aria-label": `Edit ${row.path.slice(1)}`, onclick: () => edit(row.path) }, "Edit")));
       })))),
-    sorted.length > look.rows && h("p", { class: "quiet" }, `The first ${number(look.rows)} of ${number(sorted.length)} fields. `, h("button", { class: "plain text", onclick: more }, "Show more")),
-    sorted.length === 0 && h("p", { class: "quiet" }, look.shown.exists !== false ? "It has no fields." : look.version === null ? "It is deleted." : "It was not there then."),
-    sorted.length > 0 && !look.path && events.length > 0 && h("p", { class: "quiet" }, "Choose a field to see why it is what it is."));
+    sorted.length > look.rows && h("p", { class: "quiet" }, `The table has the first ${number(look.rows)} of ${number(sorted.length)} fields. `, h("button", { class: "plain text", onclick: more }, "Show more")),
+    sorted.length === 0 && h("p", { class: "quiet" }, look.shown.exists !== false ? "This aggregate has no fields." : look.version === null ? "This aggregate is deleted." : "This aggregate did not exist at that time."),
+    sorted.length > 0 && !look.path && events.length > 0 && h("p", { class: "quiet" }, "Select a field to see its history."));
 }

@@ -1,10 +1,11 @@
 // @ts-check
 /** What needs a person, or may: what happened in plain words, and the buttons that end it. */
-import { Refused, at, call, get, may } from "./api.js";
+import { Refused, at, call, get, may, mayWrite } from "./api.js";
 import { ask } from "./ask.js";
+import { ban, mayBan } from "./bans.js";
 import { h, show } from "./dom.js";
 import { RULES, nameOf, valueAt, words } from "./fields.js";
-import { ago, bytes, count, duration, json, list, number, time } from "./format.js";
+import { ago, bytes, count, duration, json, number, time, violated } from "./format.js";
 import { everything, follow } from "./live.js";
 import { OUTLINE } from "./outline.js";
 import { problems } from "./problems.js";
@@ -19,30 +20,37 @@ const PAGE = 60, CALM_MS = 2000, HELD_MS = 5000;
 const named = (region) => h("span", { class: `region hue-${hue(region)}` }, region);
 /** @param {any} one */
 const link = (one) => h("a", { href: `#/state/${at(one.aggregateType, one.aggregateId)}` }, `${one.aggregateType} ${one.aggregateId}`);
-const key = () => ({ headers: { "Idempotency-Key": crypto.getRandomValues(new Uint32Array(4)).join("-") } });
 
 /** Why a batch is held, and what ends that by itself. @type {Record<string, string>} */
 const HELD = {
-  clock: "is stamped too far ahead of this region's clock. It is applied when that time comes, or as soon as its region has a right clock and has written it again.",
-  claims: "claims to know what its author had not seen. It stays out.",
-  form: "breaks the format. It stays out.",
-  rights: "spends more of a bounded counter than its region held. Released, the counter may pass its bound.",
-  fork: "comes from a region that has signed two histories: decide below which one counts.",
-  closed: "lies behind the end of an earlier life of its region. It stays out.",
-  closing: "decides about the end of a region's earlier life, and not all that it depends on is here yet. It is tried again by itself.",
+  clock: "The timestamps are too far ahead of this region's clock. The events are applied when that time is reached, or when their region has corrected its clock and rewritten them.",
+  claims: "The events refer to writes that their region had not received. They are not applied.",
+  form: "The events are malformed. They are not applied.",
+  rights: "The events spend more of a bounded counter than their region had rights for. If you release them, the counter may go below its minimum.",
+  fork: "The events come from a region that has signed two different histories. Resolve the fork below.",
+  closed: "The events are, or depend on, writes made after an incarnation was closed. They are not applied.",
+  closing: "The events close an earlier incarnation of a region, and some of their dependencies have not arrived. The node retries automatically.",
+};
+
+/** The states of a fork after an operator has chosen a branch. @type {Record<string, string>} */
+const FORKS = {
+  following: "A branch was chosen, and this region is applying the decision.",
+  decided: "The fork is resolved.",
+  unfit: "This region's history diverges from the chosen branch at another point. Restart the region with an empty store.",
+  forked_again: "The chosen branch has forked again. Revoke the key of the forked region.",
 };
 
 /** @param {any} item @param {() => void} again */
 function held(item, again) {
   const events = item.lastSeq !== undefined ? count(item.lastSeq - item.firstSeq + 1, "event") : bytes(item.bytes);
-  const release = () => ask({ title: `Apply ${events} of ${item.region} all the same?`, button: "Apply them in every region", danger: true, reason: "Why? History keeps it.",
-    text: [h("p", null, `Events ${number(item.firstSeq)} to ${number(item.lastSeq)} of ${item.region} become part of the state, here and in every other region.`), h("p", { class: "quiet" }, item.detail)],
-    act: (reason) => call("POST", `/quarantine/${item.id}/release`, { reason }, key()) }).then((done) => { if (done) again(); });
+  const release = () => ask({ title: `Release ${events} from ${item.region}?`, button: "Release", danger: true,
+    text: [h("p", null, `Events ${number(item.firstSeq)} to ${number(item.lastSeq)} from ${item.region} will be applied in every region.`), h("p", { class: "quiet" }, item.detail)],
+    act: ({ reason, options }) => call("POST", `/quarantine/${item.id}/release`, { reason }, options) }).then((done) => { if (done) again(); });
   return h("article", { class: "trouble", "data-key": item.id },
-    h("h3", null, events, " of ", named(item.region), " held back"),
-    h("p", null, `What it wrote ${HELD[item.reason] ?? item.detail}`),
-    h("p", { class: "quiet" }, item.detail, item.heldAt && ` · held ${ago(item.heldAt)}`, item.dueAt && ` · due ${time(item.dueAt)}`),
-    item.releasable && may("admin") && h("footer", null, h("button", { onclick: release }, "Apply them now …")));
+    h("h3", null, "Quarantined: ", events, " from ", named(item.region)),
+    h("p", null, HELD[item.reason]),
+    h("p", { class: "quiet" }, item.detail, item.heldAt && ` · quarantined ${ago(item.heldAt)}`, item.dueAt && ` · due ${time(item.dueAt)}`),
+    item.releasable && may("admin") && h("footer", null, h("button", { onclick: release }, "Release …")));
 }
 
 /** @param {any} fork @param {() => void} again */
@@ -50,24 +58,24 @@ function forked(fork, again) {
   const decided = fork.state !== "undecided";
   /** Only a region that has applied a branch can write it again, and this node may know of none. @param {any} kept */
   const importer = (kept) => !fork.branches.some((/** @type {any} */ one) => one !== kept && (one.here || (kept.here && one.heldBy))) &&
-    h("label", null, "Which region has applied the other branch? Its own Conflicts page says so.",
+    h("label", null, "Region that applied the other branch (see that region's Conflicts page)",
       h("select", { name: "importer", required: true }, ["", ...regionNames()].map((name) => h("option", { value: name }, name))));
   /** @param {any} branch @param {"import" | "drop"} others */
   const decide = (branch, others) => () => ask({
-    title: `Keep this history of ${fork.region}?`, danger: others === "drop", reason: "Why? History keeps it.",
-    button: others === "import" ? "Keep it, and write the other's events again" : "Keep it, and drop the other's events",
-    text: [h("p", null, `The branch that begins with event ${number(branch.firstSeq)} (${branch.hash.slice(0, 12)}) goes on as ${fork.region}, in every region.`),
-      h("p", null, others === "import" ? "The other branch's events are written again as new ones: nothing is lost." : "The other branch's events are gone from the state for good."),
+    title: `Keep this branch of the history of ${fork.region}?`, danger: others === "drop",
+    button: others === "import" ? "Keep and import" : "Keep and discard",
+    text: [h("p", null, `The branch that begins with event ${number(branch.firstSeq)} (${branch.hash.slice(0, 12)}) becomes the history of ${fork.region} in every region.`),
+      h("p", null, others === "import" ? "The events of the other branch are imported as new events." : "The events of the other branch are permanently removed from the state."),
       others === "import" && importer(branch)],
-    act: (reason, form) => call("POST", `/forks/${fork.origin}/decide`, { keep: branch.hash, others, reason, importer: form.get("importer") ?? undefined }, key()) }).then((done) => { if (done) again(); });
+    act: ({ reason, form, options }) => call("POST", `/forks/${fork.origin}/decide`, { keep: branch.hash, others, reason, importer: form.get("importer") ?? undefined }, options) }).then((done) => { if (done) again(); });
   return h("article", { class: "trouble", "data-key": fork.origin },
-    h("h3", null, named(fork.region), " has signed two histories"),
-    h("p", null, decided ? `It is decided (${fork.state.replace(/_/g, " ")}).` : "A copy of its disk has run beside it, or an old one was put back. The others take nothing more of that life of it until somebody decides which branch counts."),
-    !fork.located && !decided && h("p", { class: "quiet" }, fork.branches.some((/** @type {any} */ one) => one.alone) ? "No region has the other history: it is on the machine that wrote it, if that is still there." :
-      "Where the histories part is not known yet: it is as soon as two regions with different ones have met."),
+    h("h3", null, named(fork.region), " has signed two different histories"),
+    h("p", null, decided ? FORKS[fork.state] ?? fork.state : "Two nodes ran on copies of the same disk, or an old disk was restored. The other regions accept no more events from that incarnation until an operator chooses a branch."),
+    !fork.located && !decided && h("p", { class: "quiet" }, fork.branches.some((/** @type {any} */ one) => one.alone) ? "No region has the other branch. It exists only on the machine that wrote it." :
+      "The point of divergence is not known yet. It is found when two regions with different branches connect."),
     h("ul", { class: "branches" }, fork.branches.map((/** @type {any} */ branch) => h("li", { "data-key": branch.hash },
       h("p", null, h("code", null, branch.hash.slice(0, 12)), ` from event ${number(branch.firstSeq)}`, branch.here ? `, applied here: ${count(branch.eventsHere, "event")}` : branch.heldBy ? `, applied in ${branch.heldBy}` : ""),
-      !decided && (fork.located || branch.alone) && may("admin") && h("footer", null, fork.located && h("button", { onclick: decide(branch, "import") }, "Keep this, write the other's again …"), h("button", { onclick: decide(branch, "drop") }, "Keep this, drop the other …"))))));
+      !decided && (fork.located || branch.alone) && may("admin") && h("footer", null, fork.located && h("button", { onclick: decide(branch, "import") }, "Keep and import the other branch …"), h("button", { onclick: decide(branch, "drop") }, "Keep and discard the other branch …"))))));
 }
 
 /** @param {any} one @param {() => void} again */
@@ -75,25 +83,23 @@ function violation(one, again) {
   const path = `/state/${at(one.aggregateType, one.aggregateId)}/rollback`;
   const undo = async () => {
     const plan = await call("POST", `${path}?dryRun=true`, { events: [one.eventId] });
-    const done = await ask({ title: `Take ${one.eventType} of ${one.actor} back?`, button: "Take this event back", danger: true, reason: "Why? History keeps it.",
-      text: [h("p", null, "In ", link(one), ", by a new event. What came later stays."), h("ul", { class: "diff" }, plan.ops.slice(0, 12).map((/** @type {any} */ op) => h("li", { class: "value" }, `${(op.path ?? "").slice(1)} ${words(op, json)}`)))],
-      act: (reason) => call("POST", path, { events: [one.eventId], reason }, key()) });
+    const done = await ask({ title: `Roll back the event ${one.eventType} by ${one.actor}?`, button: "Roll back", danger: true,
+      text: [h("p", null, "A new event reverts this change to ", link(one), ". Later events are not affected."), h("ul", { class: "diff" }, plan.ops.slice(0, 12).map((/** @type {any} */ op) => h("li", { class: "value" }, `${(op.path ?? "").slice(1)} ${words(op, json)}`)))],
+      act: ({ reason, options }) => call("POST", path, { events: [one.eventId], reason }, options) });
     if (done) again();
   };
-  const ban = () => ask({ title: `Ban ${one.actor}?`, button: `Ban ${one.actor}`, danger: true, reason: "Why? The audit log keeps it.",
-    text: h("p", null, `Every request of ${one.actor} is refused, in every region, until the ban is lifted. What it wrote stays.`),
-    act: (reason) => call("POST", `/subjects/${encodeURIComponent(one.actor)}/ban`, { reason }, key()) }).then((done) => { if (done) again(); });
   return h("article", { class: "trouble", "data-key": `${one.eventId} ${one.aggregateId}` },
-    h("h3", null, link(one), ": ", list(one.violations.map((/** @type {any} */ each) => `${each.path.slice(1)} ${each.detail}`.trim()))),
-    h("p", null, `${one.eventType} by ${one.actor} in `, named(one.region), ` at ${time(one.timestamp)} was allowed there, and breaks the rule together with what other regions wrote. `,
-      one.done === "compensated" ? h("span", { class: "state ok nowrap" }, "It was taken back.") : one.reason ?? "It stands."),
-    one.done !== "compensated" && h("footer", null, may("state:write") && h("button", { onclick: undo }, "Take it back …"), may("admin") && h("button", { onclick: ban }, `Ban ${one.actor} …`)));
+    h("h3", null, link(one), ": ", violated(one.violations)),
+    h("p", null, `${one.eventType} by ${one.actor} in `, named(one.region), ` at ${time(one.timestamp)} was valid in that region, but violates the rule in combination with concurrent writes from other regions. `,
+      one.done === "compensated" ? h("span", { class: "state ok nowrap" }, "The event was rolled back.") : one.reason ?? "The event is still in effect."),
+    one.done !== "compensated" && h("footer", null, mayWrite(one.aggregateType, one.aggregateId) && h("button", { onclick: undo }, "Roll back …"),
+      mayBan(one.actor) && h("button", { onclick: () => ban([one.actor]).then((done) => { if (done) again(); }) }, `Ban ${one.actor} …`)));
 }
 
 /** To the aggregate as each of the two had it. @param {any} entry */
 function bothThen({ aggregateType, aggregateId, winner, losers: [loser] }) {
   const later = winner.timestamp && loser?.timestamp && [winner.timestamp, loser.timestamp].sort()[1];
-  return later && may("events:read") && h("p", null, h("a", { href: `#/state/${[aggregateType, aggregateId, winner.region, loser.region, later].map(encodeURIComponent).join("/")}` }, "What each region saw"));
+  return later && may("events:read") && h("p", null, h("a", { href: `#/state/${[aggregateType, aggregateId, winner.region, loser.region, later].map(encodeURIComponent).join("/")}` }, "Compare the regions at that time"));
 }
 
 /** @param {any} entry @param {() => void} again @param {any} state  the aggregate as it is now; undefined: not known
@@ -104,20 +110,20 @@ function conflict(entry, again, state, earlier) {
   const is = (/** @type {any} */ one) => (state ? json(one.value, 1e6) === now : one === entry.winner);
   const since = state && ["register", "mvregister"].includes(entry.type) && ![entry.winner, ...entry.losers].some(is);
   /** @param {any} value */
-  const choose = (value) => () => ask({ title: `Show ${json(value, 40)} instead?`, button: `Set ${field} to ${json(value, 30)}`,
-    text: [h("p", null, "In ", link(entry), `, ${field} becomes `, h("b", { class: "value" }, json(value, 300)), " in every region."), h("p", { class: "quiet" }, `It was ${json(entry.winner.value, 300)} when the regions met.`)],
-    act: () => call("PATCH", `/state/${at(entry.aggregateType, entry.aggregateId)}`, { ops: [{ op: "set", path: entry.path, value }], eventType: "conflict.settled" }, key()) }).then((done) => { if (done) again(); });
-  const settable = ["register", "mvregister"].includes(entry.type) && may("state:write");
+  const choose = (value) => () => ask({ title: `Use ${json(value, 40)} instead?`, button: `Set ${field} to ${json(value, 30)}`,
+    text: [h("p", null, "In ", link(entry), `, ${field} becomes `, h("b", { class: "value" }, json(value, 300)), " in every region."), h("p", { class: "quiet" }, `Conflict resolution had selected ${json(entry.winner.value, 300)}.`)],
+    act: ({ options }) => call("PATCH", `/state/${at(entry.aggregateType, entry.aggregateId)}`, { ops: [{ op: "set", path: entry.path, value }], eventType: "conflict.settled" }, options) }).then((done) => { if (done) again(); });
+  const settable = ["register", "mvregister"].includes(entry.type) && mayWrite(entry.aggregateType, entry.aggregateId);
   const side = (/** @type {any} */ one) => h("li", { class: is(one) ? "won" : "" },
-    h("span", { class: "value" }, one.valueBytes ? `${bytes(one.valueBytes)}, too long to be kept here` : one.type ? `a ${one.type}` : json(one.value, 90)),
+    h("span", { class: "value" }, one.valueBytes ? `${bytes(one.valueBytes)}, too large for the conflict ledger` : one.type ? `a ${one.type}` : json(one.value, 90)),
     h("span", { class: "quiet" }, named(one.region), one.timestamp && `, ${time(one.timestamp)}`),
-    is(one) ? h("small", null, "shown") : settable && !since && !one.valueBytes && !one.type ? h("button", { onclick: choose(one.value) }, "Show this …") : h("small", null, one === entry.winner ? "won" : "lost"));
+    is(one) ? h("small", null, "current") : settable && !since && !one.valueBytes && !one.type ? h("button", { onclick: choose(one.value) }, "Use this value …") : h("small", null, one === entry.winner ? "won" : "lost"));
   return h("article", { class: "trouble", "data-key": `${entry.recordedBy} ${entry.number}` },
-    h("h3", null, link(entry), ` · ${field}`, earlier > 0 && h("small", null, ` and ${count(earlier, "time")} before`)),
+    h("h3", null, link(entry), ` · ${field}`, earlier > 0 && h("small", null, ` and ${count(earlier, "earlier conflict")}`)),
     h("ul", { class: "sides" }, side(entry.winner), entry.losers.map(side)),
-    h("p", { class: "quiet" }, `Written ${entry.window.ms > 0 ? `${duration(entry.window.ms / 1000)} apart` : "in the same millisecond"}, neither knowing of the other; ${RULES[entry.rule] ?? entry.rule}. Met ${ago(entry.detectedAt)}.`,
-      !is(entry.winner) && state && entry.type === "register" && !since && " The other one was written again since.",
-      since && [" Written again since: now ", h("b", { class: "value" }, json(valueAt(state.state, entry.path), 60)), "."]),
+    h("p", { class: "quiet" }, `The writes were concurrent, ${entry.window.ms > 0 ? `${duration(entry.window.ms / 1000)} apart` : "in the same millisecond"}. ${RULES[entry.rule] ?? entry.rule} Detected ${ago(entry.detectedAt)}.`,
+      !is(entry.winner) && state && entry.type === "register" && !since && " The losing value was written again later.",
+      since && [" The field was overwritten later and is now ", h("b", { class: "value" }, json(valueAt(state.state, entry.path), 60)), "."]),
     bothThen(entry));
 }
 
@@ -148,13 +154,13 @@ function ledger(conflicts, states, wanted, again, more) {
   /** @param {keyof Wanted} name */
   const typed = (name) => (/** @type {Event} */ event) => { wanted[name] = /** @type {HTMLInputElement} */ (event.target).value.trim(); if (name === "type") wanted.type = wanted.type.replace(/[^A-Za-z0-9_.:-]/g, ""); again(); };
   return h("section", { class: "troubles", "data-key": "ledger" },
-    h("h2", null, "Written at the same time"),
-    h("div", { class: "search" }, may("events:read") && h("label", null, "By whom", h("input", { type: "search", oninput: typed("actor"), autocomplete: "off" })),
-      h("label", null, "On any", h("input", { type: "search", oninput: typed("type"), placeholder: "player", autocomplete: "off" }))),
-    real.length === 0 ? h("p", { class: "quiet" }, wanted.actor || wanted.type ? "None of these." : "No two regions have written different values without knowing of each other.")
+    h("h2", null, "Concurrent writes"),
+    h("div", { class: "search" }, may("events:read") && h("label", null, "Actor", h("input", { type: "search", oninput: typed("actor"), autocomplete: "off" })),
+      h("label", null, "Aggregate type", h("input", { type: "search", oninput: typed("type"), placeholder: "player", autocomplete: "off" }))),
+    real.length === 0 ? h("p", { class: "quiet" }, wanted.actor || wanted.type ? "No conflicts match." : "No conflicts were detected.")
       : h("div", { class: "cards" }, [...fields.values()].map(([entry, ...earlier]) => conflict(entry, again, states.get(`${entry.aggregateType}/${entry.aggregateId}`), earlier.length))),
-    same > 0 && h("p", { class: "quiet" }, `${count(same, "time")} both wrote the same, so nobody lost anything.`),
-    conflicts.next && h("button", { onclick: more }, "Earlier ones"));
+    same > 0 && h("p", { class: "quiet" }, `Not listed: ${count(same, "conflict")} in which the regions wrote the same value.`),
+    conflicts.next && h("button", { onclick: more }, "Load earlier conflicts"));
 }
 
 /** @param {string} title @param {Child} none @param {Child[]} items */
@@ -178,14 +184,14 @@ export async function troubles(root, signal) {
     const states = conflicts ? await present(conflicts.conflicts.filter((/** @type {any} */ entry) => !harmless(entry)), signal) : new Map();
     if (signal.aborted || mine !== asked) return;
     const clock = health.checks.clock;
-    show(root, h("header", { class: "top" }, h("h1", null, "Conflicts"), h("p", { class: "quiet" }, "and whatever else needs a person")),
+    show(root, h("header", { class: "top" }, h("h1", null, "Conflicts"), h("p", { class: "quiet" }, "Concurrent writes, rule violations, quarantined events and forks")),
       problems(health),
       h("div", { class: "all" },
-        quarantine && section("Held back", "Nothing is held back", quarantine.items.filter((/** @type {any} */ item) => item.reason !== "fork").map((/** @type {any} */ item) => held(item, look))),
-        forks && section("Two histories", "Each region has one history", forks.items.map((/** @type {any} */ fork) => forked(fork, look))),
-        section("Clocks", "The clocks agree", clock.status === "ok" ? [] :
-          [h("p", null, clock.status === "wrong" ? `This node's clock is ${duration(Math.abs(clock.aheadMs) / 1000)} ${clock.aheadMs < 0 ? "behind" : "ahead of"} the others: it takes no writes until the clock is set right.` : "A region writes with a clock that is ahead: see what is held back.")]),
-        violations && section("Broken rules", "No rule is broken", violations.map((/** @type {any} */ one) => violation(one, look)))),
+        quarantine && section("Quarantine", "No quarantined events", quarantine.items.filter((/** @type {any} */ item) => item.reason !== "fork").map((/** @type {any} */ item) => held(item, look))),
+        forks && section("Forks", "No forks", forks.items.map((/** @type {any} */ fork) => forked(fork, look))),
+        section("Clocks", "Clocks are synchronized", clock.status === "ok" ? [] :
+          [h("p", null, clock.status === "wrong" ? `This node's clock is ${duration(Math.abs(clock.aheadMs) / 1000)} ${clock.aheadMs < 0 ? "behind" : "ahead of"} its peers. The node rejects writes until the clock is corrected.` : "The clock of another region is ahead. See the quarantined events.")]),
+        violations && section("Rule violations", "No rule violations", violations.map((/** @type {any} */ one) => violation(one, look)))),
       conflicts && ledger(conflicts, states, wanted, look, () => { limit = Math.min(1000, limit + PAGE * 2); look(); }));
   }
   // What is held back changes no aggregate, and so is in no stream.

@@ -11,7 +11,7 @@ import { describe, hue, level, missing, readCluster, remember, verdict } from ".
 
 /** @typedef {import("./regions.js").Cluster} Cluster */
 
-const SPAN_MS = 300_000, LEAST_MS = 15_000, RATE_MS = 5000;
+const SPAN_MS = 300_000, RATE_MS = 5000;
 
 /** What was seen lately; it outlives a look at another page. @type {{at: number, cluster: Cluster}[]} */
 const seen = [];
@@ -31,11 +31,10 @@ function rates() {
 }
 
 function lagChart() {
-  const to = Date.now(), from = Math.max(to - SPAN_MS, Math.min(seen[0]?.at ?? to, to - LEAST_MS));
+  const to = seen.at(-1)?.at ?? Date.now(), from = Math.max(to - SPAN_MS, Math.min(seen[0]?.at ?? to, to - 1));
   const last = /** @type {Cluster} */ (seen[seen.length - 1]?.cluster);
   return chart({
-    id: "lag", title: "Events on their way to", format: number, from, to, least: 10,
-    note: "the lines fall to 0 where regions agree",
+    id: "lag", title: "Replication lag (events)", format: number, from, to, least: 10,
     series: last.peers.filter((peer) => !peer.retired).map((peer) => ({
       name: peer.region, hue: hue(peer.region),
       points: seen.filter((one) => one.at >= from).flatMap(({ at, cluster }) => {
@@ -49,9 +48,9 @@ function lagChart() {
 /** @param {Cluster} cluster */
 function table(cluster) {
   return h("div", { class: "scroll", tabindex: "0", role: "region", "aria-label": "Regions" }, h("table", { class: "regions" },
-    h("caption", null, `As ${cluster.region} sees them`),
-    h("thead", null, h("tr", null, ["Region", "State", "Round trip", "Lacks", "We lack", "Version"].map((name) =>
-      h("th", { scope: "col", class: ["Round trip", "Lacks", "We lack"].includes(name) ? "figure" : null }, name)))),
+    h("caption", null, `Peers of ${cluster.region}`),
+    h("thead", null, h("tr", null, ["Region", "Status", "Round trip", "Outbound lag", "Inbound lag", "Version"].map((name) =>
+      h("th", { scope: "col", class: ["Round trip", "Outbound lag", "Inbound lag"].includes(name) ? "figure" : null }, name)))),
     h("tbody", null, cluster.peers.map((peer) => h("tr", { "data-key": peer.region },
       h("th", { scope: "row" }, h("i", { class: `dot hue-${hue(peer.region)}` }), peer.region),
       h("td", null, h("span", { class: `state ${level(peer)}` }, describe(peer))),
@@ -74,7 +73,7 @@ export async function world(root, signal) {
     show(root,
       h("header", { class: `hero ${word.level}` },
         h("div", null, h("div", { role: "status" }, h("h1", null, word.title)), h("p", null, word.text)),
-        cluster.peers.length > 0 && may("sync:write") && h("button", { class: "main", onclick: prove, disabled: check.sync?.status === "running" }, "Prove it")),
+        cluster.peers.length > 0 && may("sync:write") && h("button", { class: "main", onclick: prove, disabled: check.sync?.status === "running" }, "Verify convergence")),
       // An old proof says nothing of a region that is out of reach now.
       (word.level === "ok" || check.sync?.status === "running") && proof(check, cluster.region),
       health && problems(health),

@@ -1,0 +1,75 @@
+// @ts-check
+/** Bans and unbans token subjects, and displays the bans that concern an aggregate. */
+import { Refused, call, claims, get, may, open } from "./api.js";
+import { ask } from "./ask.js";
+import { h } from "./dom.js";
+import { moment, time } from "./format.js";
+
+const SUBJECTS = 6, REFRESH_MS = 30_000;
+
+/** @param {string} subject */
+const pathOf = (subject) => `/subjects/${encodeURIComponent(subject)}/ban`;
+
+/** A node without authentication enforces no bans, and a token cannot ban its own subject. @param {string} subject */
+export const mayBan = (subject) => may("admin") && !open.value && subject !== claims().sub;
+
+/** @param {string[]} subjects  to choose from; the first is preselected */
+export const ban = (subjects) => ask({
+  title: subjects.length === 1 ? `Ban ${subjects[0]}?` : "Ban a subject?", button: "Ban", danger: true,
+  text: [h("p", null, "Every region rejects all requests whose token has this subject. Existing data is not changed. The reason is also stored with the ban, where tokens with the scope state:read or events:read can read it."),
+    h("label", null, "Token subject", h("select", { name: "subject" }, subjects.map((subject) => h("option", { value: subject }, subject)))),
+    h("p", { class: "warn" }, "A ban of a player does not stop a game server from writing for that player. A ban of a game server blocks all of that server's requests."),
+    h("label", null, "Until (leave empty for a permanent ban)", h("input", { type: "datetime-local", name: "until" }))],
+  act: ({ reason, form, options }) => call("POST", pathOf(String(form.get("subject"))), { reason, until: moment(String(form.get("until"))) || null }, options),
+});
+
+/** @param {string} subject */
+const unban = (subject) => ask({
+  title: `Unban ${subject}?`, button: "Unban", text: h("p", null, `Every region accepts requests from ${subject} again.`),
+  act: ({ reason, options }) => call("DELETE", pathOf(subject), { reason }, options),
+});
+
+/**
+ * The subjects that concern an aggregate are its ID and the subjects that wrote to it most recently.
+ * @param {string} id @param {AbortSignal} signal @param {() => void} draw
+ */
+export function bansOf(id, signal, draw) {
+  /** @type {string[]} */
+  let subjects = [];
+  /** @type {{subject: string, reason: string, until: string | null, bannedBy: string, bannedAt: string}[]} */
+  let bans = [];
+  let readAt = 0, asked = 0;
+
+  async function read() {
+    const mine = ++asked;
+    readAt = Date.now();
+    const found = await Promise.all(subjects.map((subject) => get(pathOf(subject), signal).catch((error) => {
+      if (!(error instanceof Refused)) throw error;
+      return error.status === 404 ? null : bans.find((one) => one.subject === subject);
+    })));
+    if (mine === asked) bans = found.filter(Boolean);
+  }
+  /** @param {boolean} done */
+  const changed = async (done) => {
+    if (done) await read();
+    draw();
+  };
+  return {
+    /** @param {import("./fields.js").Event[]} events  newest first */
+    async refresh(events) {
+      const writers = events.filter((event) => !event.eventType.startsWith("gs.")).map((event) => event.actor);
+      const next = [...new Set([id, ...writers])].filter(mayBan).slice(0, SUBJECTS);
+      const stale = next.some((subject) => !subjects.includes(subject)) || Date.now() - readAt > REFRESH_MS;
+      subjects = next;
+      if (stale) await read();
+    },
+    button() {
+      const others = subjects.filter((subject) => !bans.some((one) => one.subject === subject));
+      // A writer may be a game server, so it is never what the dialog preselects.
+      return others[0] === id && h("button", { "data-key": "ban", onclick: () => ban(others).then(changed) }, "Ban …");
+    },
+    show: () => bans.map((one) => h("section", { class: "banned row", "aria-label": `Ban of ${one.subject}`, "data-key": `ban ${one.subject}` },
+      h("p", null, h("strong", null, `${one.subject} is banned${one.until ? ` until ${time(one.until)}` : ""}.`), ` Banned by ${one.bannedBy} at ${time(one.bannedAt)}. Reason: `, h("bdi", null, one.reason)),
+      h("button", { onclick: () => unban(one.subject).then(changed) }, "Unban …"))),
+  };
+}

@@ -1,0 +1,100 @@
+// What the pages display without being asked, what they leave out, and whether it fits.
+import assert from "node:assert/strict";
+import { confirm, eventually, leave, look, request, see, settings, visit } from "./harness.mjs";
+
+const { node, regions, operator } = settings;
+const ORIGIN = /[0-9a-f]{12}/;
+
+const gain = (path, by, to) => request("PATCH", path, { ops: [{ op: "increment", path: "/gold", by }], eventType: "gold.changed" }, to);
+
+async function headerFits(page) {
+  const boxes = await page.locator("#bar > *, #bar nav a").evaluateAll((all) => all.map((one) => {
+    const range = document.createRange();
+    range.selectNodeContents(one);
+    const text = range.getBoundingClientRect();
+    return { name: one.textContent, cut: one.scrollWidth > one.clientWidth, top: text.top, bottom: text.bottom, right: text.right, nested: one.children.length > 0 };
+  }));
+  assert.ok(boxes.some((one) => one.name === "operator@example.org") && boxes.some((one) => one.name === "Sign out"));
+  assert.deepEqual(boxes.filter((one) => one.cut || one.right > 1280), []);
+  const texts = boxes.filter((one) => !one.nested), middle = (texts[0].top + texts[0].bottom) / 2;
+  assert.deepEqual(texts.filter((one) => one.top > middle || one.bottom < middle || one.bottom - one.top > 30), [], "all texts are in one line");
+}
+
+/** us-east spends gold that eu-west holds the rights for, so the nodes write a rights transfer. */
+async function rightsAndInternalEvents(page) {
+  const path = "/state/vault/v1", rows = page.locator("table.lines tbody tr");
+  await request("PATCH", path, { ops: [{ op: "create", path: "/gold", type: "bounded_counter", initial: 90 }], eventType: "vault.opened" });
+  await eventually(async () => (await request("GET", path, undefined, regions["us-east"])).state.gold, 90);
+  await eventually(() => gain(path, -10, regions["us-east"]).then((one) => one.state.gold), 80);
+  await eventually(async () => (await request("GET", path)).state.gold, 80);
+  const held = (await request("GET", path)).rights["/gold"].regions, table = page.getByRole("region", { name: "Bounded counters" });
+  await page.goto(`${node}/#${path}`);
+  await eventually(() => table.locator("th, td").allTextContents(), ["Counter", "Minimum", "eu-west", "us-east", "gold", "0", String(held["eu-west"]), String(held["us-east"])]);
+
+  await page.getByRole("button", { name: "gold", exact: true }).click();
+  await page.getByRole("heading", { name: "2 events", exact: true }).waitFor();
+  await page.getByLabel("Show rights transfers").check();
+  await see(page.getByRole("list", { name: "Events" }), /transfer \d+ rights to us-east/);
+  await see(page, "gs.rights.transfer by the node");
+  await look(page, "rights");
+
+  await page.goto(`${node}/#/events`);
+  await page.getByLabel("Aggregate type").fill("vault");
+  await eventually(() => rows.locator("td:nth-child(3)").allTextContents(), ["gold.changed", "vault.opened"]);
+  await page.getByLabel("Show internal events").check();
+  await see(rows, /transfer \d+ rights to us-east/);
+  assert.doesNotMatch((await rows.allTextContents()).join(" "), ORIGIN);
+}
+
+/** The example is copied with the clipboard, and then judges writes and a delete. */
+async function luaExample(page) {
+  await gain("/state/purse/p1", 5);
+  await page.goto(`${node}/#/rules/purse`);
+  await page.locator(".example pre").selectText();
+  await page.keyboard.press("Control+C");
+  await page.getByRole("textbox", { name: /^Check function/ }).press("Control+V");
+  await page.getByRole("textbox", { name: /^Schema/ }).fill('{"fields":{}}');
+  await page.getByRole("button", { name: "Apply" }).click();
+  await confirm(page, "Apply");
+  await assert.rejects(gain("/state/purse/p1", 1000000), /422/);
+  await gain("/state/purse/p1", 1);
+  await request("PATCH", "/state/purse/p2", { ops: [{ op: "set", path: "/owner", value: "has no gold" }] });
+  await request("DELETE", "/state/purse/p1");
+}
+
+async function analytics(page) {
+  const at = (step) => new Date(Date.now() + 5000 * step).toISOString();
+  await page.route("**/analytics/state?window=1m*", async (route) => { // a real forecast needs two minutes of history
+    const json = await (await route.fetch()).json();
+    json.forecast.changesPerSecond = [1, 2, 3].map((step) => ({ at: at(step), expected: 0, low: 0, high: 4 * step }));
+    await route.fulfill({ json });
+  });
+  await page.goto(`${node}/#/analytics`);
+  await see(page, "forecast 0/s (0/s to 12/s)");
+  assert.ok(await page.locator(".chart .line.hue-0:not(.end)").evaluate((line) => line.getBBox().width) > 500, "the past is drawn at once");
+  const cards = page.getByRole("region", { name: "Anomalies" }).locator(".cards > li");
+  await see(cards, "Possible baseline change: listing · price");
+  assert.equal(await cards.filter({ hasText: "listing" }).count(), 1);
+  await see(cards.filter({ hasText: "miner mallory" }), "times the baseline");
+  await look(page, "forecast");
+  await page.unrouteAll({ behavior: "ignoreErrors" });
+}
+
+/** From its first drawing on, each chart has a line or says why it has none. */
+async function charts() {
+  const page = await visit(`${settings.open}/#/now`);
+  const first = await (await page.waitForFunction(() => {
+    const all = [...document.querySelectorAll(".chart")];
+    return all.length > 0 && all.map((one) => (one.querySelector(".no-data") ? "text" : one.querySelector(".line:not(.end)").getBBox().width));
+  })).jsonValue();
+  assert.deepEqual(first.slice(0, 3), [1000, 1000, "text"]);
+  await see(page, /^No recent writes. Since the node started: p50 \d/);
+  await leave(page);
+}
+
+export async function presentation() {
+  const page = await visit(`${node}/#token=${operator}`, { permissions: ["clipboard-read", "clipboard-write"] });
+  await page.getByRole("link", { name: "Audit" }).waitFor();
+  for (const scenario of [headerFits, rightsAndInternalEvents, luaExample, analytics, charts]) await scenario(page);
+  await leave(page);
+}
