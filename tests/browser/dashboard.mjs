@@ -127,7 +127,7 @@ async function brokenRule(page) {
 
 /** Two histories, and a clock that was ahead: the buttons end them, and no gold is lost. */
 async function inTrouble() {
-  for (const [scene, button, sure, gold] of [["forked", "Keep and import the other branch", "Keep and import", "111"], ["ahead", "Release", "Release", "6"]]) {
+  for (const [scene, button, sure, gold] of [["forked", "Keep this branch, import the other", "Keep this branch", "111"], ["ahead", "Release", "Release", "6"]]) {
     const there = await tell(scene), page = await visit(`${there}/#token=${token}`);
     await page.getByRole("link", { name: "Conflicts" }).click();
     const wanted = (scene === "forked" ? page.locator("li", { hasText: "applied here" }) : page).getByRole("button", { name: button }).first();

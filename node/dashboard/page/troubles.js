@@ -63,7 +63,7 @@ function forked(fork, again) {
   /** @param {any} branch @param {"import" | "drop"} others */
   const decide = (branch, others) => () => ask({
     title: `Keep this branch of the history of ${fork.region}?`, danger: others === "drop",
-    button: others === "import" ? "Keep and import" : "Keep and discard",
+    button: others === "import" ? "Keep this branch" : "Discard the other branch",
     text: [h("p", null, `The branch that begins with event ${number(branch.firstSeq)} (${branch.hash.slice(0, 12)}) becomes the history of ${fork.region} in every region.`),
       h("p", null, others === "import" ? "The events of the other branch are imported as new events." : "The events of the other branch are permanently removed from the state."),
       others === "import" && importer(branch)],
@@ -75,7 +75,7 @@ function forked(fork, again) {
       "The point of divergence is not known yet. It is found when two regions with different branches connect."),
     h("ul", { class: "branches" }, fork.branches.map((/** @type {any} */ branch) => h("li", { "data-key": branch.hash },
       h("p", null, h("code", null, branch.hash.slice(0, 12)), ` from event ${number(branch.firstSeq)}`, branch.here ? `, applied here: ${count(branch.eventsHere, "event")}` : branch.heldBy ? `, applied in ${branch.heldBy}` : ""),
-      !decided && (fork.located || branch.alone) && may("admin") && h("footer", null, fork.located && h("button", { onclick: decide(branch, "import") }, "Keep and import the other branch …"), h("button", { onclick: decide(branch, "drop") }, "Keep and discard the other branch …"))))));
+      !decided && (fork.located || branch.alone) && may("admin") && h("footer", null, fork.located && h("button", { onclick: decide(branch, "import") }, "Keep this branch, import the other …"), h("button", { onclick: decide(branch, "drop") }, "Keep this branch, discard the other …"))))));
 }
 
 /** @param {any} one @param {() => void} again */
