@@ -159,7 +159,7 @@ async function auditLog(page) {
   await page.getByRole("cell", { name: "GET /audit" }).first().waitFor();
 }
 
-/** A token is offered what its scopes allow, and a past version cannot be changed. */
+/** A token is offered what its scopes and patterns allow (`agent` is an admin for accounts only), and past versions are read-only. */
 async function permissions() {
   for (const [bearer, expected] of [[reader, []], [agent, ["Grant …", "Delete …"]], [token, ["Grant …", "Ban …", "Delete …"]]]) {
     const page = await visit(`${node}/#token=${bearer}`);

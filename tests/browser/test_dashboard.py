@@ -104,8 +104,7 @@ def main():
                         "only": os.environ.get("SCENARIOS", "").split(),
                         "regions": {node.region: f"http://127.0.0.1:{node.http_port}" for node in cluster},
                         "player": token("zoe", "state:read", **lasting),
-                        "agent": token("support@example.org", "state:read state:write events:read",
-                                       aggregates=["account/*"], **lasting),
+                        "agent": token("support@example.org", aggregates=["account/*"], **lasting),
                         "operator": token("operator@example.org", **lasting),
                         "reader": token("reader", "state:read", **lasting),
                         "watcher": token("watcher", "state:read sync:read", **lasting)}

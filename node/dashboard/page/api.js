@@ -64,12 +64,22 @@ export function may(scope) {
   return open.value || scopes.includes(scope) || scopes.includes("admin");
 }
 
-/** Whether the token may write this aggregate: it needs the scope, and a matching pattern if it has patterns. @param {string} type @param {string} id */
-export function mayWrite(type, id) {
+/**
+ * Whether the token has the scope and, if it has aggregate patterns, one that matches. Only a wildcard matches the
+ * default ID "*", which therefore stands for all aggregates of the type.
+ * @param {Scope} scope @param {string} type
+ */
+export function mayOn(scope, type, id = "*") {
   const patterns = open.value ? undefined : claims().aggregates;
   const matches = (/** @type {string} */ pattern) => new RegExp(`^${pattern.replace(/[^\w*]/g, "\\$&").replaceAll("*", ".*")}$`).test(`${type}/${id}`);
-  return may("state:write") && (!Array.isArray(patterns) || patterns.some(matches));
+  return may(scope) && (!Array.isArray(patterns) || patterns.some(matches));
 }
+
+/** @param {string} type @param {string} id */
+export const mayWrite = (type, id) => mayOn("state:write", type, id);
+
+/** Decisions about the whole cluster require a token without aggregate patterns. */
+export const mayAdminister = () => may("admin") && (open.value || claims().aggregates === undefined);
 
 /** EventSource cannot send a token. @param {ReadableStream} body @param {(data: any) => void} hear */
 async function listen(body, hear) {

@@ -1,6 +1,6 @@
 // @ts-check
 /** Bans and unbans token subjects, and displays the bans that concern an aggregate. */
-import { Refused, call, claims, get, may, open } from "./api.js";
+import { Refused, call, claims, get, mayAdminister, open } from "./api.js";
 import { ask } from "./ask.js";
 import { h } from "./dom.js";
 import { moment, time } from "./format.js";
@@ -11,7 +11,7 @@ const SUBJECTS = 6, REFRESH_MS = 30_000;
 const pathOf = (subject) => `/subjects/${encodeURIComponent(subject)}/ban`;
 
 /** A node without authentication enforces no bans, and a token cannot ban its own subject. @param {string} subject */
-export const mayBan = (subject) => may("admin") && !open.value && subject !== claims().sub;
+export const mayBan = (subject) => mayAdminister() && !open.value && subject !== claims().sub;
 
 /** @param {string[]} subjects  to choose from; the first is preselected */
 export const ban = (subjects) => ask({

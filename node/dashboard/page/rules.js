@@ -1,6 +1,6 @@
 // @ts-check
 /** A type's rules: what they are, what new ones would have refused in the past, and putting them in force. */
-import { Refused, at, call, every, get, may } from "./api.js";
+import { Refused, at, call, every, get, may, mayOn } from "./api.js";
 import { ask } from "./ask.js";
 import { h, show } from "./dom.js";
 import { count, list, number, parse, stringify, time, violated } from "./format.js";
@@ -114,8 +114,8 @@ export async function rules(root, signal, parts) {
           h("figure", { class: "example" }, h("figcaption", { class: "quiet" }, "Example of a check function"), h("pre", { tabindex: "0" }, EXAMPLE_CHECK)),
           error && h("p", { class: "error", role: "alert" }, error),
           h("div", { class: "buttons" }, h("button", { class: "main", disabled: busy }, "Backtest"),
-            may("admin") && h("button", { type: "button", onclick: use, disabled: busy }, "Apply …"),
-            may("admin") && known.has(type) && h("button", { type: "button", onclick: free, disabled: busy }, "Delete …"),
+            mayOn("admin", type) && h("button", { type: "button", onclick: use, disabled: busy }, "Apply …"),
+            mayOn("admin", type) && known.has(type) && h("button", { type: "button", onclick: free, disabled: busy }, "Delete …"),
             h("span", { class: "quiet" }, "A backtest evaluates the schema against past events and changes nothing."))),
         trial && verdict(type, trial)]);
   }

@@ -1,6 +1,6 @@
 // @ts-check
 /** What needs a person, or may: what happened in plain words, and the buttons that end it. */
-import { Refused, at, call, get, may, mayWrite } from "./api.js";
+import { Refused, at, call, get, may, mayAdminister, mayWrite } from "./api.js";
 import { ask } from "./ask.js";
 import { ban, mayBan } from "./bans.js";
 import { h, show } from "./dom.js";
@@ -50,7 +50,7 @@ function held(item, again) {
     h("h3", null, "Quarantined: ", events, " from ", named(item.region)),
     h("p", null, HELD[item.reason]),
     h("p", { class: "quiet" }, item.detail, item.heldAt && ` · quarantined ${ago(item.heldAt)}`, item.dueAt && ` · due ${time(item.dueAt)}`),
-    item.releasable && may("admin") && h("footer", null, h("button", { onclick: release }, "Release …")));
+    item.releasable && mayAdminister() && h("footer", null, h("button", { onclick: release }, "Release …")));
 }
 
 /** @param {any} fork @param {() => void} again */
@@ -75,7 +75,7 @@ function forked(fork, again) {
       "The point of divergence is not known yet. It is found when two regions with different branches connect."),
     h("ul", { class: "branches" }, fork.branches.map((/** @type {any} */ branch) => h("li", { "data-key": branch.hash },
       h("p", null, h("code", null, branch.hash.slice(0, 12)), ` from event ${number(branch.firstSeq)}`, branch.here ? `, applied here: ${count(branch.eventsHere, "event")}` : branch.heldBy ? `, applied in ${branch.heldBy}` : ""),
-      !decided && (fork.located || branch.alone) && may("admin") && h("footer", null, fork.located && h("button", { onclick: decide(branch, "import") }, "Keep this branch, import the other …"), h("button", { onclick: decide(branch, "drop") }, "Keep this branch, discard the other …"))))));
+      !decided && (fork.located || branch.alone) && mayAdminister() && h("footer", null, fork.located && h("button", { onclick: decide(branch, "import") }, "Keep this branch, import the other …"), h("button", { onclick: decide(branch, "drop") }, "Keep this branch, discard the other …"))))));
 }
 
 /** @param {any} one @param {() => void} again */
