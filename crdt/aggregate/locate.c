@@ -95,12 +95,10 @@ static struct gs_located in_field(const struct gs_field *field, const struct gs_
         return in_board(field->store.map, names, count, buffer);
     case GS_TYPE_LIST:
         return in_list(field->store.list, names, count);
-    case GS_TYPE_SET:
-    case GS_TYPE_SET_RW: /* a number could be an element or a position */
-        return unknown("continues into a set: use contains on the set");
-    case GS_TYPE_HYPERLOGLOG:
-        return unknown("continues into a hyperloglog, which does not store its values");
     default:
+        if (gs_field_ops(field)->opaque) {
+            return unknown(gs_field_ops(field)->opaque);
+        }
         gs_field_ops(field)->write_value(&field->store, buffer);
         return buffer->failed ? absent : in_value(gs_slice_make(buffer->bytes, buffer->length), names, count);
     }

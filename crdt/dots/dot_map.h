@@ -33,6 +33,7 @@ union gs_store {
     struct gs_sketch *sketch;           /* owned; NULL is the empty store */
     struct gs_bounded_counter *bounded; /* owned; NULL is the empty store */
     struct gs_list *list;               /* owned; NULL is the empty store */
+    void *own;                          /* owned; for any other type, whose file alone knows the struct */
 };
 
 struct gs_field {

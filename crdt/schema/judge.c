@@ -114,8 +114,8 @@ static bool is_of_kind(struct gs_slice value, enum gs_schema_value wanted) {
 
 /* An mvregister shows an array of its values, and an empty max or min shows null. */
 static bool shows_kind(int type, struct gs_slice shown, enum gs_schema_value wanted) {
-    if (type != GS_TYPE_MVREGISTER) {
-        return is_of_kind(shown, wanted) || ((type == GS_TYPE_MAX || type == GS_TYPE_MIN) && !gs_is_number(shown));
+    if (!gs_type_has(type, GS_TRAIT_MULTI_VALUE)) {
+        return is_of_kind(shown, wanted) || (gs_type_has(type, GS_TRAIT_NULL_IF_EMPTY) && !gs_is_number(shown));
     }
     struct gs_reader reader;
     gs_reader_init(&reader, shown.bytes, shown.length);
@@ -131,7 +131,7 @@ static int judge_limits(const struct item *item, const struct sides *sides, stru
     char found[SHOWN_MAX + 4];
     char limit[SHOWN_MAX + 4];
     int error = 0;
-    if (sides->type_after != GS_TYPE_REGISTER && !gs_is_number(sides->after)) {
+    if (!gs_type_has(sides->type_after, GS_TRAIT_ANY_VALUE) && !gs_is_number(sides->after)) {
         return 0; /* an empty max or min, or a collection from before the schema, which no change makes worse */
     }
     if ((rule->min.length > 0 || rule->max.length > 0) && !gs_is_number(sides->after)) {
@@ -431,7 +431,7 @@ static bool has_rules_below(const struct gs_schema *schema, const struct gs_path
 static int judge_container(const struct judging *judging, const struct gs_path *path, int type, struct gs_slice value) {
     bool holds_values = type == GS_TYPE_REGISTER
                             ? gs_is_array(value) && count_elements(value) > 0
-                            : type == GS_TYPE_MVREGISTER || (type != GS_TYPE_MAP && gs_type_find(type)->entries);
+                            : type != GS_TYPE_MAP && gs_type_has(type, GS_TRAIT_COLLECTION | GS_TRAIT_MULTI_VALUE);
     return holds_values ? violate(judging->violations, "type", path,
                                   "is a %s; the schema requires a map, because it has rules for nested fields",
                                   gs_type_name(type))
@@ -440,7 +440,7 @@ static int judge_container(const struct judging *judging, const struct gs_path *
 
 /* A collection from before the schema keeps its type here, too. */
 static int judge_new_container(const struct judging *judging, const struct gs_change *change) {
-    int type = change->kind == GS_OP_CREATE ? (int)change->type : gs_type_of_kind((int)change->kind);
+    int type = gs_change_type(change);
     if (type == 0 || !has_rules_below(judging->schema, &change->path) ||
         (type != GS_TYPE_REGISTER && gs_aggregate_field(judging->aggregate, &change->path, NULL) == type)) {
         return 0;

@@ -5,6 +5,7 @@
 
 #include <globalstate/json.h>
 #include <globalstate/schema.h>
+#include <globalstate/traits.h>
 
 #include <stdio.h>
 #include <string.h>
@@ -36,13 +37,32 @@ static int refuse(const struct reading *reading, int code, const char *member, c
     return code;
 }
 
+/* Rejects `member` with `text` and the names of all types that have one of `traits`: "… max, min and register". */
+static int refuse_type(const struct reading *reading, const char *member, const char *text, uint32_t traits,
+                       const char *conjunction) {
+    char message[GS_PROBLEM_DETAIL_MAX];
+    const char *separator = " ";
+    int last = GS_TYPE_COUNT - 1;
+    while (last > 0 && !gs_type_has(last, traits)) {
+        last--;
+    }
+    size_t length = (size_t)snprintf(message, sizeof message, "%s", text);
+    for (int type = 1; type <= last && length < sizeof message; type++) {
+        if (gs_type_has(type, traits)) {
+            length += (size_t)snprintf(message + length, sizeof message - length, "%s%s",
+                                       type == last ? conjunction : separator, gs_type_name(type));
+            separator = ", ";
+        }
+    }
+    return refuse(reading, GS_EINVAL, member, message);
+}
+
 static const char *const value_names[] = {"", "string", "integer", "number", "boolean"};
 
 static int read_value(const struct reading *reading, struct gs_slice value) {
     struct gs_slice name = {0};
-    if (reading->into->type != GS_TYPE_REGISTER && reading->into->type != GS_TYPE_MVREGISTER &&
-        reading->into->type != GS_TYPE_MAX && reading->into->type != GS_TYPE_MIN) {
-        return refuse(reading, GS_EINVAL, "value", "applies only to register, mvregister, max and min");
+    if (!gs_type_has((int)reading->into->type, GS_TRAIT_VALUE_RULE)) {
+        return refuse_type(reading, "value", "applies only to", GS_TRAIT_VALUE_RULE, " and ");
     }
     for (int i = GS_SCHEMA_STRING; gs_text_read(value, &name) && i <= GS_SCHEMA_BOOLEAN; i++) {
         if (gs_slice_is(name, value_names[i])) {
@@ -70,14 +90,9 @@ static int read_cap(const struct reading *reading, struct gs_slice value, const 
     return 0;
 }
 
-static bool holds_number(enum gs_type type) {
-    return type == GS_TYPE_COUNTER || type == GS_TYPE_BOUNDED_COUNTER || type == GS_TYPE_MAX || type == GS_TYPE_MIN ||
-           type == GS_TYPE_REGISTER;
-}
-
 static int read_limit(const struct reading *reading, struct gs_slice value, const char *member,
                       struct gs_slice *ret_limit) {
-    if (!holds_number(reading->into->type)) {
+    if (!gs_type_has((int)reading->into->type, GS_TRAIT_LIMIT_RULES)) {
         return refuse(reading, GS_EINVAL, member, "applies only to fields that hold a single number");
     }
     if (!gs_is_number(value)) {
@@ -106,7 +121,7 @@ static int read_gain(const struct reading *reading, struct gs_slice value) {
     int64_t seconds = 0;
     struct gs_reader reader;
     gs_reader_init(&reader, value.bytes, value.length);
-    if (reading->into->type != GS_TYPE_COUNTER && reading->into->type != GS_TYPE_BOUNDED_COUNTER) {
+    if (!gs_type_has((int)reading->into->type, GS_TRAIT_GAIN_RULE)) {
         return refuse(reading, GS_EINVAL, "maxGain", "applies only to counters");
     }
     bool fits = gs_value_kind(value) == GS_KIND_MAP && gs_read_map(&reader, UINT32_MAX) == 2 &&
@@ -151,11 +166,6 @@ static int read_transitions(const struct reading *reading, struct gs_slice value
                          "must be an object that maps each string to the array of strings that may follow it");
 }
 
-static bool has_size(enum gs_type type) {
-    return type == GS_TYPE_SET || type == GS_TYPE_SET_RW || type == GS_TYPE_LIST || type == GS_TYPE_MAP ||
-           type == GS_TYPE_LEADERBOARD || type == GS_TYPE_MVREGISTER;
-}
-
 /* "/oldname": the field stays where it is, and has two names. */
 static int read_was(const struct reading *reading, struct gs_slice value) {
     struct gs_schema_field *into = reading->into;
@@ -194,7 +204,7 @@ static int read_member(const struct reading *reading, struct gs_slice name, stru
         return read_cap(reading, value, "maxLength", &into->max_length);
     }
     if (gs_slice_is(name, "maxSize")) {
-        return has_size(into->type)
+        return gs_type_has((int)into->type, GS_TRAIT_COLLECTION | GS_TRAIT_MULTI_VALUE)
                    ? read_cap(reading, value, "maxSize", &into->max_size)
                    : refuse(reading, GS_EINVAL, "maxSize", "applies only to sets, lists, maps and leaderboards");
     }
@@ -284,9 +294,7 @@ static int read_field(const struct reading *reading) {
     }
     into->type = gs_text_read(gs_map_get(reading->field, "type"), &type) ? (enum gs_type)gs_type_named(type) : 0;
     if (into->type == 0) {
-        return refuse(reading, GS_EINVAL, "type",
-                      "must be map, list, set, set_rw, bounded_counter, counter, leaderboard, max, min, flag_ew, "
-                      "flag_dw, hyperloglog, mvregister or register");
+        return refuse_type(reading, "type", "must be", UINT32_MAX, " or ");
     }
     struct gs_reader reader;
     gs_reader_init(&reader, reading->field.bytes, reading->field.length);

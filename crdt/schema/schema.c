@@ -2,6 +2,7 @@
 #include "crdt/types/once.h"
 
 #include <globalstate/schema.h>
+#include <globalstate/traits.h>
 
 static bool is_any(struct gs_slice name) {
     return name.length == 1 && name.bytes[0] == '*';
@@ -40,7 +41,7 @@ bool gs_schema_gives(const struct gs_schema_field *field) {
 }
 
 bool gs_schema_may_index(const struct gs_schema_field *field) {
-    return field->type != GS_TYPE_MAP && field->type != GS_TYPE_LEADERBOARD && has_name(field);
+    return gs_type_has((int)field->type, GS_TRAIT_INDEXABLE) && has_name(field);
 }
 
 int64_t gs_change_gain(const struct gs_change *change) {

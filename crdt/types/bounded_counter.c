@@ -384,6 +384,8 @@ static const struct gs_op first = {.kind = GS_OP_GRANT};
 
 const struct gs_type_ops gs_type_bounded_counter = {
     .name = "bounded_counter",
+    .traits = GS_TRAIT_NUMERIC | GS_TRAIT_INTEGER | GS_TRAIT_SETTABLE | GS_TRAIT_INDEXABLE | GS_TRAIT_LIMIT_RULES |
+              GS_TRAIT_GAIN_RULE,
     .takes = "an integer",
     .clears = GS_CLEARS_PRESENCE,
     .first = &first,
@@ -512,7 +514,7 @@ const struct gs_kind_info gs_kind_increment_bounded = {
     .op = "increment",
     .type = GS_TYPE_BOUNDED_COUNTER,
     .parts = GS_PART_DOTS | GS_PART_BOUND | GS_PART_SPAN,
-    .traits = GS_KIND_PRESENT | GS_KIND_MARKS,
+    .traits = GS_KIND_PRESENT | GS_KIND_MARKS | GS_KIND_NOT_IDEMPOTENT,
     .is_valid = is_valid,
 };
 

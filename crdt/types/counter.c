@@ -540,6 +540,8 @@ static const struct gs_op first = {.kind = GS_OP_INCREMENT, .value = {zero, size
 
 const struct gs_type_ops gs_type_counter = {
     .name = "counter",
+    .traits = GS_TRAIT_NUMERIC | GS_TRAIT_INTEGER | GS_TRAIT_SETTABLE | GS_TRAIT_INDEXABLE | GS_TRAIT_LIMIT_RULES |
+              GS_TRAIT_GAIN_RULE,
     .takes = "an integer",
     .first = &first,
     .leads_back = true,
@@ -603,7 +605,7 @@ const struct gs_kind_info gs_kind_increment = {
     .op = "increment",
     .type = GS_TYPE_COUNTER,
     .parts = GS_PART_TALLY,
-    .traits = GS_KIND_MARKS,
+    .traits = GS_KIND_MARKS | GS_KIND_NOT_IDEMPOTENT,
     .form = &form,
 };
 
@@ -611,7 +613,7 @@ const struct gs_kind_info gs_kind_increment_once = {
     .op = "increment",
     .type = GS_TYPE_COUNTER,
     .parts = GS_PART_ONCE,
-    .traits = GS_KIND_MARKS,
+    .traits = GS_KIND_MARKS | GS_KIND_NOT_IDEMPOTENT,
     .check = check_once,
     .write_op = gs_counter_write_op_once,
     .write_change = gs_counter_write_once,

@@ -116,6 +116,8 @@ static int max_diff(const union gs_store *store, const struct gs_path *path, str
 
 const struct gs_type_ops gs_type_max = {
     .name = "max",
+    .traits = GS_TRAIT_NUMERIC | GS_TRAIT_NULL_IF_EMPTY | GS_TRAIT_SETTABLE | GS_TRAIT_INDEXABLE | GS_TRAIT_VALUE_RULE |
+              GS_TRAIT_LIMIT_RULES,
     .takes = "a number",
     .winner = max_winner,
     .close = gs_store_fun_close,
@@ -169,6 +171,8 @@ static int min_diff(const union gs_store *store, const struct gs_path *path, str
 
 const struct gs_type_ops gs_type_min = {
     .name = "min",
+    .traits = GS_TRAIT_NUMERIC | GS_TRAIT_NULL_IF_EMPTY | GS_TRAIT_SETTABLE | GS_TRAIT_INDEXABLE | GS_TRAIT_VALUE_RULE |
+              GS_TRAIT_LIMIT_RULES,
     .takes = "a number",
     .winner = min_winner,
     .close = gs_store_fun_close,

@@ -102,6 +102,7 @@ static const struct gs_op ew_first = {.kind = GS_OP_DISABLE};
 
 const struct gs_type_ops gs_type_flag_ew = {
     .name = "flag_ew",
+    .traits = GS_TRAIT_BOOLEAN | GS_TRAIT_SETTABLE | GS_TRAIT_INDEXABLE,
     .takes = "true or false",
     .first = &ew_first,
     .winner = ew_winner,
@@ -154,6 +155,7 @@ static const struct gs_op dw_first = {.kind = GS_OP_DISABLE_DW};
 
 const struct gs_type_ops gs_type_flag_dw = {
     .name = "flag_dw",
+    .traits = GS_TRAIT_BOOLEAN | GS_TRAIT_SETTABLE | GS_TRAIT_INDEXABLE,
     .takes = "true or false",
     .first = &dw_first,
     .winner = dw_winner,

@@ -246,6 +246,8 @@ static int invert(const union gs_store *now, bool alive, const union gs_store *p
 
 const struct gs_type_ops gs_type_hyperloglog = {
     .name = "hyperloglog",
+    .traits = GS_TRAIT_NUMERIC | GS_TRAIT_INTEGER | GS_TRAIT_INDEXABLE,
+    .opaque = "continues into a hyperloglog, which does not store its values",
     .close = close_store,
     .is_empty = is_empty,
     .is_alive = is_alive,

@@ -446,6 +446,7 @@ static uint32_t count(const union gs_store *store) {
 
 const struct gs_type_ops gs_type_leaderboard = {
     .name = "leaderboard",
+    .traits = GS_TRAIT_COLLECTION | GS_TRAIT_SETTABLE,
     .takes = "an array of {member: string, score: int64}",
     .count = count,
     .clears = GS_CLEARS_TREE,
@@ -525,7 +526,7 @@ const struct gs_kind_info gs_kind_score_by = {
     .op = "score",
     .type = GS_TYPE_LEADERBOARD,
     .parts = GS_PART_MEMBER | GS_PART_TALLY,
-    .traits = GS_KIND_MARKS,
+    .traits = GS_KIND_MARKS | GS_KIND_NOT_IDEMPOTENT,
     .write_op = write_score,
 };
 

@@ -254,6 +254,7 @@ static uint32_t count(const union gs_store *store) {
 
 const struct gs_type_ops gs_type_list = {
     .name = "list",
+    .traits = GS_TRAIT_ELEMENTS | GS_TRAIT_COLLECTION | GS_TRAIT_SETTABLE | GS_TRAIT_INDEXABLE,
     .takes = "an array",
     .count = count,
     .clears = GS_CLEARS_DOTS,
@@ -343,7 +344,7 @@ const struct gs_kind_info gs_kind_insert = {
     .op = "insert",
     .type = GS_TYPE_LIST,
     .parts = GS_PART_VALUE | GS_PART_ANCHOR,
-    .traits = GS_KIND_MARKS | GS_KIND_RUN,
+    .traits = GS_KIND_MARKS | GS_KIND_RUN | GS_KIND_NOT_IDEMPOTENT,
     .member = "values",
     .fits = is_filled_array,
     .form = &insert_form,
@@ -354,7 +355,7 @@ const struct gs_kind_info gs_kind_delete = {
     .op = "delete",
     .type = GS_TYPE_LIST,
     .parts = GS_PART_DOTS,
-    .traits = GS_KIND_TAKES,
+    .traits = GS_KIND_TAKES | GS_KIND_NOT_IDEMPOTENT,
     .form = &delete_form,
     .write_op = write_delete,
     .write_change = write_deleted,

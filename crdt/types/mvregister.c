@@ -166,6 +166,7 @@ static const struct gs_op first = {.kind = GS_OP_WRITE, .value = {nothing, sizeo
 
 const struct gs_type_ops gs_type_mvregister = {
     .name = "mvregister",
+    .traits = GS_TRAIT_ELEMENTS | GS_TRAIT_MULTI_VALUE | GS_TRAIT_SETTABLE | GS_TRAIT_INDEXABLE | GS_TRAIT_VALUE_RULE,
     .first = &first,
     .set_kind = set_kind,
     .winner = gs_store_fun_latest,

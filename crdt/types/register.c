@@ -55,6 +55,7 @@ static const struct gs_op first = {.kind = GS_OP_SET, .value = {nil, sizeof(nil)
 
 const struct gs_type_ops gs_type_register = {
     .name = "register",
+    .traits = GS_TRAIT_ANY_VALUE | GS_TRAIT_SETTABLE | GS_TRAIT_INDEXABLE | GS_TRAIT_VALUE_RULE | GS_TRAIT_LIMIT_RULES,
     .first = &first,
     .set_kind = set_kind,
     .winner = gs_store_fun_latest,

@@ -105,6 +105,8 @@ static bool has(const union gs_store *store, struct gs_slice value) {
 
 const struct gs_type_ops gs_type_set = {
     .name = "set",
+    .traits = GS_TRAIT_ELEMENTS | GS_TRAIT_COLLECTION | GS_TRAIT_SETTABLE | GS_TRAIT_INDEXABLE,
+    .opaque = "continues into a set: use contains on the set", /* a number could be an element or a position */
     .takes = "an array of strings, numbers, true, false and null",
     .has = has,
     .count = count,

@@ -17,6 +17,16 @@ const struct gs_type_ops *gs_type_find(int type) {
     return type >= 0 && type < GS_TYPE_COUNT ? types[type] : NULL;
 }
 
+bool gs_type_has(int type, uint32_t traits) {
+    const struct gs_type_ops *ops = gs_type_find(type);
+    return ops && (ops->traits & traits) != 0;
+}
+
+uint32_t gs_type_feature_level(int type) {
+    const struct gs_type_ops *ops = gs_type_find(type);
+    return ops ? ops->feature_level : 0;
+}
+
 bool gs_type_has_presence(int type) {
     const struct gs_type_ops *ops = gs_type_find(type);
     return ops && (!ops->first || ops->clears == GS_CLEARS_PRESENCE);
@@ -91,6 +101,15 @@ int gs_kind_asked(struct gs_slice name) {
 int gs_type_of_kind(int kind) {
     const struct gs_kind_info *info = gs_kind_find(kind);
     return info ? info->type : 0;
+}
+
+int gs_change_type(const struct gs_change *change) {
+    return change->kind == GS_OP_CREATE ? (int)change->type : gs_type_of_kind((int)change->kind);
+}
+
+bool gs_op_is_idempotent(int kind) {
+    const struct gs_kind_info *info = gs_kind_find(kind);
+    return !info || !(info->traits & GS_KIND_NOT_IDEMPOTENT);
 }
 
 const char *gs_op_name(int kind) {

@@ -1,14 +1,7 @@
 /* What a field type is. Everything that a type has to say stands in one file: what its ops are called and how they are
  * read from JSON, how stores are joined, encoded, shown, led to a document and back to an earlier state.
  *
- * To add a type:
- * 1. include/globalstate/delta.h: its number in enum gs_type, and one in enum gs_op_kind for each kind of change that
- * it has. Numbers are in the encoding and never used again.
- * 2. crdt/types/NAME.c, named in crdt/meson.build: the conflict rule at its head, a struct gs_type_ops, and a struct
- *    gs_kind_info for each kind. A small type to begin from: extremum.c.
- * 3. Its line in GS_TYPE_TABLE, below.
- * Its meaning goes into crdt/SEMANTICS.md and tests/model, its payload into crdt/FORMAT.md; tests/unit/test_NAME.c and
- * tests/property/types/NAME.py test it.
+ * README.md in this folder explains how to add a type.
  *
  * Slots marked optional may be NULL. Functions that cannot fail with anything but GS_ENOMEM leave a valid store behind
  * when they do. */
@@ -19,6 +12,7 @@
 #include "crdt/encoding/number.h"
 
 #include <globalstate/aggregate.h>
+#include <globalstate/traits.h>
 
 /* clang-format off */
 /* Every type and its kinds of changes: TYPE(number, functions) KIND(number, description). */
@@ -76,11 +70,12 @@ enum gs_kind_trait {
     GS_KIND_PRESENT = 1 << 0, /* its dot keeps the field there, whatever the type's store holds */
     GS_KIND_TAKES = 1 << 1,   /* it only takes away: at least one dot or mark, and no dot of its own stays */
     GS_KIND_MARKS = 1 << 2, /* it raises marks, or says where elements are: that stays whatever the context has seen */
-    GS_KIND_AT_ROOT = 1 << 3, /* the empty path is fine */
-    GS_KIND_RUN = 1 << 4,     /* its value is an array, and each element of it has a dot */
-    GS_KIND_WHOLE = 1 << 5,   /* a whole number that a client writes as 5.0 is the integer */
-    GS_KIND_OWN = 1 << 6,     /* replicas write it by themselves: no client is told of it */
-    GS_KIND_OF_ALL = 1 << 7,  /* it is about the aggregate, and has no path */
+    GS_KIND_AT_ROOT = 1 << 3,        /* the empty path is fine */
+    GS_KIND_RUN = 1 << 4,            /* its value is an array, and each element of it has a dot */
+    GS_KIND_WHOLE = 1 << 5,          /* a whole number that a client writes as 5.0 is the integer */
+    GS_KIND_OWN = 1 << 6,            /* replicas write it by themselves: no client is told of it */
+    GS_KIND_OF_ALL = 1 << 7,         /* it is about the aggregate, and has no path */
+    GS_KIND_NOT_IDEMPOTENT = 1 << 8, /* writing the op a second time has a further effect */
 };
 
 /* One op of a client while it is read from JSON. */
@@ -121,7 +116,7 @@ struct gs_kind_info {
     const char *op; /* the name that clients use */
     uint8_t type;   /* 0: any */
     uint16_t parts;
-    uint8_t traits;
+    uint16_t traits;
     const char *member;                  /* of the JSON form, for GS_PART_VALUE */
     bool (*fits)(struct gs_slice value); /* what GS_PART_VALUE may be; optional: anything */
     const char *misfit;                  /* what a client hears whose value does not fit */
@@ -231,6 +226,12 @@ struct gs_type_entries {
 
 struct gs_type_ops {
     const char *name;
+    uint32_t traits; /* enum gs_type_trait */
+    /* The lowest feature level that can read the type (enum gs_form in node/core/peers/forms.h). 0: all versions. */
+    uint32_t feature_level;
+    /* Why a path cannot continue into a field, as the end of an error message. Optional: it continues into the value.
+     */
+    const char *opaque;
     const char *takes; /* what a `set` of a whole field may give it, for a person. Optional. */
     enum gs_clears clears;
     /* For types that come with a first value: the op (without path) that makes a field which says the least. NULL: a

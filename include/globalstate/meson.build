@@ -18,5 +18,6 @@ install_headers(
   'rights.h',
   'schema.h',
   'text.h',
+  'traits.h',
   subdir: 'globalstate',
 )

@@ -1,6 +1,7 @@
 #include "node/cli/import_fields.h"
 
 #include <globalstate/json.h>
+#include <globalstate/traits.h>
 
 #include <stdlib.h>
 #include <string.h>
@@ -114,26 +115,18 @@ static enum gs_sheet_kind kind_of(const struct gs_schema_field *field) {
         [GS_SCHEMA_INTEGER] = GS_SHEET_INTEGER, [GS_SCHEMA_NUMBER] = GS_SHEET_NUMBER,
         [GS_SCHEMA_BOOLEAN] = GS_SHEET_SWITCH,
     };
-    switch (field->type) {
-    case GS_TYPE_BOUNDED_COUNTER:
-    case GS_TYPE_COUNTER:
-        return GS_SHEET_INTEGER;
-    case GS_TYPE_FLAG_EW:
-    case GS_TYPE_FLAG_DW:
-        return GS_SHEET_SWITCH;
-    case GS_TYPE_LIST:
-    case GS_TYPE_SET:
-    case GS_TYPE_SET_RW:
-        return GS_SHEET_LIST;
-    case GS_TYPE_MAP:
-    case GS_TYPE_LEADERBOARD:
-        return GS_SHEET_VALUE;
-    case GS_TYPE_MAX:
-    case GS_TYPE_MIN:
-        return field->value == GS_SCHEMA_INTEGER ? GS_SHEET_INTEGER : GS_SHEET_NUMBER;
-    default:
-        return values[field->value];
+    int type = (int)field->type;
+    if (!gs_type_has(type, GS_TRAIT_SETTABLE)) {
+        return GS_SHEET_ANY;
     }
+    if (gs_type_has(type, GS_TRAIT_NUMERIC)) {
+        bool is_integer = gs_type_has(type, GS_TRAIT_INTEGER) || field->value == GS_SCHEMA_INTEGER;
+        return is_integer ? GS_SHEET_INTEGER : GS_SHEET_NUMBER;
+    }
+    if (gs_type_has(type, GS_TRAIT_COLLECTION)) {
+        return gs_type_has(type, GS_TRAIT_ELEMENTS) ? GS_SHEET_LIST : GS_SHEET_VALUE;
+    }
+    return gs_type_has(type, GS_TRAIT_BOOLEAN) ? GS_SHEET_SWITCH : values[field->value];
 }
 
 static void apply_schema(struct gs_import_field *field, const struct gs_schema *schema, const struct gs_schema *names,
@@ -145,12 +138,14 @@ static void apply_schema(struct gs_import_field *field, const struct gs_schema *
             gs_buffer_close(&field->alike);
         }
     }
-    field->takes_null = found == NULL || (found->type == GS_TYPE_REGISTER && found->value == GS_SCHEMA_ANY);
+    field->takes_null =
+        found == NULL || (gs_type_has((int)found->type, GS_TRAIT_ANY_VALUE) && found->value == GS_SCHEMA_ANY);
     if (found != NULL) {
         field->type = gs_type_name((int)found->type);
-        field->shows_list = found->type == GS_TYPE_MVREGISTER;
+        field->shows_list = gs_type_has((int)found->type, GS_TRAIT_MULTI_VALUE);
         field->column.kind = kind_of(found);
-        field->left_out = found->type == GS_TYPE_HYPERLOGLOG ? "counts what was seen, and cannot be set" : NULL;
+        field->left_out =
+            gs_type_has((int)found->type, GS_TRAIT_SETTABLE) ? NULL : "counts what was seen, and cannot be set";
     } else if (schema != NULL && is_above(schema, &field->pointer)) {
         field->type = gs_type_name(GS_TYPE_MAP);
         field->column.kind = GS_SHEET_VALUE;

@@ -342,13 +342,6 @@ void gs_import_sender_put(struct gs_import_sender *sender, struct gs_import_batc
     pthread_mutex_unlock(&sender->lock);
 }
 
-uint64_t gs_import_sender_done(struct gs_import_sender *sender) {
-    pthread_mutex_lock(&sender->lock);
-    uint64_t done = sender->results.written + sender->results.known + sender->results.refused;
-    pthread_mutex_unlock(&sender->lock);
-    return done;
-}
-
 void gs_import_sender_close(struct gs_import_sender *sender, struct gs_import_batch *left,
                             struct gs_import_results *ret_results) {
     pthread_mutex_lock(&sender->lock);

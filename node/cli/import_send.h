@@ -47,8 +47,6 @@ struct gs_import_sender *gs_import_sender_open(const char *url, const char *toke
 struct gs_import_batch *gs_import_sender_take(struct gs_import_sender *sender);
 /* Sends it. */
 void gs_import_sender_put(struct gs_import_sender *sender, struct gs_import_batch *batch);
-/* Rows that are over and done with. */
-uint64_t gs_import_sender_done(struct gs_import_sender *sender);
 /* Waits until all is answered, and frees the sender with `left`, a batch that was taken and not put, or NULL. */
 void gs_import_sender_close(struct gs_import_sender *sender, struct gs_import_batch *left,
                             struct gs_import_results *ret_results);

@@ -281,11 +281,6 @@ static void read_queue(struct gs_insight_feed *feed) {
     }
 }
 
-void gs_insight_feed_read(struct gs_insight_feed *feed) {
-    (void)gs_insight_feed_look(feed);
-    gs_insight_feed_end(feed);
-}
-
 struct gs_insight *gs_insight_feed_look(struct gs_insight_feed *feed) {
     pthread_mutex_lock(&feed->look_lock);
     read_queue(feed);

@@ -2,7 +2,7 @@
  *
  * The loop copies the records of a commit and, once they are stored, puts them into a queue: that is all that a write
  * waits for. Whoever looks (gs_insight_feed_look) reads what is queued first, so an answer has everything that was
- * stored before it was asked for; nobody looking, somebody calls gs_insight_feed_read now and then.
+ * stored before it was asked for; a background job also calls it periodically.
  *
  * Each event counts once: of every origin it is known up to which event it was counted. What is missing in between —
  * what a start has found in the log, and what the queue had no room for — is remembered by its numbers and read from
@@ -39,9 +39,7 @@ void gs_insight_feed_start(struct gs_insight_feed *feed, const struct gs_vector 
 void gs_insight_feed_hold(struct gs_insight_feed *feed, struct gs_slice records);
 void gs_insight_feed_stored(struct gs_insight_feed *feed, int error, uint64_t now_ms);
 
-/* Any thread: reads what is queued. */
-void gs_insight_feed_read(struct gs_insight_feed *feed);
-/* The same, and nobody else reads or looks until gs_insight_feed_end. */
+/* Any thread: reads the queue and locks the insight until gs_insight_feed_end. */
 struct gs_insight *gs_insight_feed_look(struct gs_insight_feed *feed);
 void gs_insight_feed_end(struct gs_insight_feed *feed);
 /* What was odd in this region as it was written, each once, since the feed began; any thread, waits for nobody. Nothing

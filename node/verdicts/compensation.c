@@ -6,6 +6,7 @@
 
 #include <globalstate/fields.h>
 #include <globalstate/rights.h>
+#include <globalstate/traits.h>
 
 #include <string.h>
 
@@ -38,8 +39,7 @@ static int check_distance(const struct gs_compensation *compensation, const stru
 
 /* True if the operation has the same result when several regions carry it out. */
 static bool is_idempotent(const struct gs_op *op) {
-    return op->kind != GS_OP_INCREMENT && op->kind != GS_OP_INCREMENT_ONCE && op->kind != GS_OP_INCREMENT_BC &&
-           op->kind != GS_OP_INSERT && op->kind != GS_OP_DELETE && op->type != GS_TYPE_BOUNDED_COUNTER;
+    return gs_op_is_idempotent((int)op->kind) && op->type != GS_TYPE_BOUNDED_COUNTER;
 }
 
 /* True if the value has nothing but maps and empty arrays. */

@@ -6,6 +6,7 @@
 #include "node/core/index/key.h"
 
 #include <globalstate/json.h>
+#include <globalstate/traits.h>
 
 #include <sodium.h>
 #include <string.h>
@@ -79,18 +80,16 @@ static int find_field(const struct reading *reading, const char *parameter, stru
 }
 
 static bool holds_elements(const struct gs_schema_field *field) {
-    return field->type == GS_TYPE_SET || field->type == GS_TYPE_SET_RW || field->type == GS_TYPE_LIST ||
-           field->type == GS_TYPE_MVREGISTER;
+    return gs_type_has((int)field->type, GS_TRAIT_ELEMENTS);
 }
 
 static bool holds_numbers(const struct gs_schema_field *field) {
-    return field->type == GS_TYPE_COUNTER || field->type == GS_TYPE_BOUNDED_COUNTER || field->type == GS_TYPE_MAX ||
-           field->type == GS_TYPE_MIN || field->type == GS_TYPE_HYPERLOGLOG || field->value == GS_SCHEMA_INTEGER ||
+    return gs_type_has((int)field->type, GS_TRAIT_NUMERIC) || field->value == GS_SCHEMA_INTEGER ||
            field->value == GS_SCHEMA_NUMBER;
 }
 
 static bool holds_switches(const struct gs_schema_field *field) {
-    return field->type == GS_TYPE_FLAG_EW || field->type == GS_TYPE_FLAG_DW || field->value == GS_SCHEMA_BOOLEAN;
+    return gs_type_has((int)field->type, GS_TRAIT_BOOLEAN) || field->value == GS_SCHEMA_BOOLEAN;
 }
 
 /* The canonical value that a client means. */
@@ -183,7 +182,7 @@ static int read_filter(const struct reading *reading, struct gs_slice text, stru
     if (error != 0 || field == NULL) {
         return error;
     }
-    if (holds_elements(field) != (how == HAS) && field->type != GS_TYPE_REGISTER) {
+    if (holds_elements(field) != (how == HAS) && !gs_type_has((int)field->type, GS_TRAIT_ANY_VALUE)) {
         return gs_problem_set(reading->problem, GS_EINVAL, "where",
                               "a %s does not support the operator \"%.*s\": use %s", gs_type_name((int)field->type),
                               (int)(end - at - 2), operators[how] + 1, how == HAS ? "eq, lt, lte, gt or gte" : "has");

@@ -10,6 +10,8 @@
 #include "node/core/state/cells.h"
 
 #include <globalstate/json.h>
+#include <globalstate/traits.h>
+
 #include <string.h>
 
 enum { VERSION_MAX = 64, LOCATION_MAX = 64 };
@@ -102,6 +104,17 @@ static bool has_written(const struct gs_core *core, const gs_public_key *key) {
         }
     }
     return false;
+}
+
+int gs_forms_admit_type(const struct gs_core *core, int type, const char *field, struct gs_problem *problem) {
+    uint32_t level = gs_type_feature_level(type);
+    if (level == GS_FORM_BASE || gs_forms_may_write(core, level)) {
+        return 0;
+    }
+    const char *region = gs_forms_who_lacks(core, level);
+    return gs_problem_set(problem, GS_EOLDREGION, field,
+                          "region %s has not yet declared support for %s fields: upgrade, start or retire that region",
+                          region != NULL ? region : "this", gs_type_name(type));
 }
 
 const char *gs_forms_who_is_too_old(const struct gs_core *core, uint32_t form) {

@@ -51,6 +51,8 @@ const char *gs_forms_who_lacks(const struct gs_core *core, uint32_t form);
 /* The same for one that is known to be unable. A region declares itself before its first write: one that has written
  * nothing may only be new. */
 const char *gs_forms_who_is_too_old(const struct gs_core *core, uint32_t form);
+/* 0 if every live member can read fields of `type`. Otherwise GS_EOLDREGION, with `field` as the problem's field. */
+int gs_forms_admit_type(const struct gs_core *core, int type, const char *field, struct gs_problem *problem);
 
 enum gs_undeclared {
     GS_UNDECLARED_NONE,    /* all live members have declared, or one is known to run a version that never does */

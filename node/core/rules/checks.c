@@ -8,6 +8,7 @@
 
 #include <globalstate/fields.h>
 #include <globalstate/json.h>
+#include <globalstate/traits.h>
 
 #include <string.h>
 
@@ -80,7 +81,7 @@ static int find(void *context, const struct gs_path *path, struct gs_script_foun
 
 static int peek(void *context, const struct gs_path *path, struct gs_script_found *ret_found) {
     int type = field(context, path, NULL);
-    if (type == GS_TYPE_LIST || type == GS_TYPE_SET || type == GS_TYPE_SET_RW || type == GS_TYPE_LEADERBOARD) {
+    if (type != GS_TYPE_MAP && gs_type_has(type, GS_TRAIT_COLLECTION)) {
         *ret_found = (struct gs_script_found){.kind = GS_SCRIPT_LIST};
         return 0;
     }

@@ -2,6 +2,7 @@
  * at a time, between which writes go on. */
 #include "node/core/exchange/update.h"
 #include "node/core/log/group.h"
+#include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/rules/checks.h"
 #include "node/core/rules/renames.h"
@@ -68,6 +69,9 @@ static int admit(struct gs_core *core, struct gs_command *command, bool has_aggr
     error = error != 0 ? error : gs_volatile_admit(core, type, rules->volatile_ttl_ms, problem);
     error = error != 0 ? error : gs_homes_admit(core, type, rules->at_home, problem);
     error = error != 0 || rules->check.length == 0 ? error : gs_check_try(core, rules->check, problem);
+    for (uint32_t i = 0; error == 0 && i < rules->schema.count; i++) {
+        error = gs_forms_admit_type(core, (int)rules->schema.fields[i].type, "/fields", problem);
+    }
     error = error != 0 ? error : gs_renames_admit(core, type, has_aggregates, &rules->schema, arena, problem);
     return error != 0 ? error : gs_schema_links(&rules->schema, arena, &command->result.contradictions.links);
 }

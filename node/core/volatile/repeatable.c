@@ -1,5 +1,7 @@
 #include "node/core/volatile/repeatable.h"
 
+#include <globalstate/traits.h>
+
 /* True if one path is the other, or leads to it. */
 static bool paths_overlap(const struct gs_path *a, const struct gs_path *b) {
     for (uint32_t i = 0; i < a->depth && i < b->depth; i++) {
@@ -37,11 +39,8 @@ static const char *why_not_repeatable(const struct gs_op *ops, uint32_t index) {
         return follows_overwrite(ops, index) ? overwritten : NULL;
     case GS_OP_SCORE_BY:
         return " with \"by\"";
-    case GS_OP_INSERT:
-    case GS_OP_DELETE:
-        return "";
     default:
-        return NULL;
+        return gs_op_is_idempotent((int)ops[index].kind) ? NULL : "";
     }
 }
 

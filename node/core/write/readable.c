@@ -1,7 +1,9 @@
-/* Ops that some members cannot read yet: increments that count once, released names, and seasons. */
+/* Ops that some members cannot read yet: increments that count once, released names, seasons, and new field types. */
 #include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/write/prepare.h"
+
+#include <globalstate/traits.h>
 
 #include <stdio.h>
 
@@ -77,8 +79,14 @@ int gs_readable_check(const struct gs_core *core, const struct gs_write_change *
                       uint32_t count, const struct gs_delta *delta, struct gs_problem *problem) {
     const struct gs_change *granted = NULL;
     uint32_t number = 0;
-    for (uint32_t i = 0; i < delta->count && granted == NULL; i++) {
-        granted = delta->changes[i].kind == GS_OP_GRANT_ONCE ? &delta->changes[i] : NULL;
+    for (uint32_t i = 0; i < delta->count; i++) {
+        const struct gs_change *next = &delta->changes[i];
+        int error =
+            gs_forms_admit_type(core, gs_change_type(next), change->prefix != NULL ? change->prefix : "", problem);
+        if (error != 0) {
+            return error;
+        }
+        granted = granted == NULL && next->kind == GS_OP_GRANT_ONCE ? next : granted;
     }
     if (granted == NULL || gs_forms_may_write(core, GS_FORM_GRANTS)) {
         return 0;

@@ -37,13 +37,6 @@ int gs_field_parse(struct gs_slice text, struct gs_arena *arena, struct gs_shown
     return complete ? 0 : GS_ENOMEM;
 }
 
-struct gs_slice gs_field_open(const struct gs_shown_field *field, struct gs_slice state) {
-    for (uint32_t i = 0; i < field->depth; i++) {
-        state = gs_json_open_member(state, field->names[i]);
-    }
-    return state;
-}
-
 static int read_field(struct gs_slice text, struct gs_arena *arena, struct gs_shown_field *ret_field,
                       struct gs_fault *fault) {
     int error = gs_field_parse(text, arena, ret_field);

@@ -22,8 +22,6 @@ struct gs_shown_field {
 
 /* From a JSON Pointer; in the arena. "" is the state itself. What gs_path_parse says. */
 int gs_field_parse(struct gs_slice text, struct gs_arena *arena, struct gs_shown_field *ret_field);
-/* Its value in the object `state`, open (json_walk.h), or {NULL, 0}. */
-struct gs_slice gs_field_open(const struct gs_shown_field *field, struct gs_slice state);
 
 /* Zero-initialise; everything is in the request's arena. */
 struct gs_fields {

@@ -176,7 +176,7 @@ SchemaField:
   additionalProperties: false
   required: [type]
   properties:
-    type: {type: string, enum: [map, list, set, set_rw, bounded_counter, counter, leaderboard, max, min, flag_ew, flag_dw, hyperloglog, mvregister, register]}
+    type: {$ref: "#/components/schemas/FieldType"}
     value: {type: string, enum: [string, integer, number, boolean], description: "The required value type of a `register`, `mvregister`, `max` or `min` field."}
     required: {type: boolean, description: "If `true`, the write that creates the aggregate must set this field, and the field cannot be removed."}
     immutable: {type: boolean, description: "If `true`, the field cannot be changed after it has been set."}

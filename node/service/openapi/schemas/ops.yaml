@@ -49,6 +49,10 @@ Pointer:
     The JSON Pointer (RFC 6901) of a field. The empty string refers to the whole state; a `set` on it replaces the state
     in the same way as a PUT.
   example: /gold
+FieldType:
+  type: string
+  description: The type of a field, which determines its operations and how concurrent changes are merged.
+  enum: [map, list, set, set_rw, bounded_counter, counter, leaderboard, max, min, flag_ew, flag_dw, hyperloglog, mvregister, register]
 OpSet:
   type: object
   description: Writes a value. An object is written as a map, and existing keys that are not in the object are removed.

@@ -1,0 +1,41 @@
+/* Traits: what a field type can do, as its entry in the table of types declares it.
+ *
+ * Code that treats several types alike asks for a trait instead of listing the types, so that it also handles a type
+ * that is added later. All functions are pure, and accept any number as a type or a kind. */
+#ifndef GLOBALSTATE_TRAITS_H
+#define GLOBALSTATE_TRAITS_H
+
+#include <globalstate/delta.h>
+
+enum gs_type_trait {
+    /* The value of a field. */
+    GS_TRAIT_NUMERIC = 1 << 0,     /* It is a number. */
+    GS_TRAIT_INTEGER = 1 << 1,     /* It is an integer. Implies GS_TRAIT_NUMERIC. */
+    GS_TRAIT_BOOLEAN = 1 << 2,     /* It is true or false. */
+    GS_TRAIT_ANY_VALUE = 1 << 3,   /* It is whatever was written: a scalar, null or an array. */
+    GS_TRAIT_ELEMENTS = 1 << 4,    /* It is an array, and a query matches the individual elements. */
+    GS_TRAIT_MULTI_VALUE = 1 << 5, /* It is the array of the values that were written concurrently. */
+    GS_TRAIT_COLLECTION = 1 << 6,  /* It consists of entries that can be read page by page (entries.h). */
+    GS_TRAIT_NULL_IF_EMPTY = 1 << 7,
+
+    /* What clients and schemas can do with a field. */
+    GS_TRAIT_SETTABLE = 1 << 8,     /* A document can give the field its value. */
+    GS_TRAIT_INDEXABLE = 1 << 9,    /* A schema can declare "index". */
+    GS_TRAIT_VALUE_RULE = 1 << 10,  /* A schema can declare "value". */
+    GS_TRAIT_LIMIT_RULES = 1 << 11, /* A schema can declare "min" and "max". */
+    GS_TRAIT_GAIN_RULE = 1 << 12,   /* A schema can declare "maxGain". */
+};
+
+/* True if `type` has at least one of `traits`. False if there is no such type. */
+bool gs_type_has(int type, uint32_t traits);
+
+/* The lowest feature level that a node must support to read fields of `type`. 0: every version can read them. */
+uint32_t gs_type_feature_level(int type);
+
+/* The type of the field that `change` writes or creates. 0 if the change applies to any type, as an unset does. */
+int gs_change_type(const struct gs_change *change);
+
+/* False if an operation of `kind` has a further effect when it is written a second time, as an increment does. */
+bool gs_op_is_idempotent(int kind);
+
+#endif
