@@ -5,7 +5,7 @@
 #include "node/backup/timeline.h"
 #include "node/core/closing/confirm.h"
 #include "node/history/verify.h"
-#include "node/store/dump.h"
+#include "node/store/engine.h"
 #include "node/store/notes.h"
 #include "node/store/store.h"
 
@@ -19,7 +19,6 @@
 #include <time.h>
 #include <unistd.h>
 
-static const char sqlite_prefix[] = "sqlite:";
 static const char self_note[] = "self"; /* of a life that a copy never goes on with */
 
 void gs_backup_close(struct gs_backup *backup) {
@@ -31,11 +30,6 @@ static int join(const char *folder, const char *name, char ret_path[PATH_MAX], s
     return length > 0 && length < PATH_MAX
                ? 0
                : gs_problem_set(problem, GS_EINVAL, NULL, "%s: the path is too long", folder);
-}
-
-/* The file of an SQLite store; NULL: it is another engine's. */
-static const char *sqlite_path(const char *url) {
-    return strncmp(url, sqlite_prefix, sizeof sqlite_prefix - 1) == 0 ? url + sizeof sqlite_prefix - 1 : NULL;
 }
 
 /* A folder with files and folders of files, as a backup is. */
@@ -98,25 +92,24 @@ static int look_through(const char *url, const struct gs_trust *trust, struct gs
                       : gs_problem_set(problem, error, NULL, "the copy cannot be read: %s", gs_error_message(error));
 }
 
-static int copy_sqlite(const struct gs_backup_place *from, const char *folder, const struct gs_trust *trust,
-                       struct gs_backup *backup, struct gs_problem *problem) {
-    char to[PATH_MAX], url[PATH_MAX + sizeof sqlite_prefix], audit[PATH_MAX];
-    int error = join(folder, "store.db", to, problem);
-    error = error != 0 ? error : gs_dump_sqlite(sqlite_path(from->store), to, problem);
-    (void)snprintf(url, sizeof url, "%s%s", sqlite_prefix, to);
-    error = error != 0 ? error : look_through(url, trust, backup, problem);
-    error = error != 0 ? error : join(from->data_dir, "audit.db", audit, problem);
-    error = error != 0 ? error : join(folder, "audit.db", to, problem);
-    return error == 0 && access(audit, F_OK) == 0 ? gs_dump_sqlite(audit, to, problem) : error;
+static int copy_audit(const struct gs_store_engine *engine, const char *data_dir, const char *folder,
+                      struct gs_problem *problem) {
+    char from[PATH_MAX], to[PATH_MAX];
+    int error = join(data_dir, engine->audit_file, from, problem);
+    error = error != 0 ? error : join(folder, engine->audit_file, to, problem);
+    return error == 0 && access(from, F_OK) == 0 ? engine->dump(from, to, problem) : error;
 }
 
-static int copy_postgres(const struct gs_backup_place *from, const char *folder, const struct gs_trust *trust,
-                         struct gs_backup *backup, struct gs_problem *problem) {
-    char to[PATH_MAX];
-    int error = join(folder, "store.dump", to, problem);
-    error = error != 0 ? error : gs_dump_postgres(from->store, to, problem);
-    error = error != 0 ? error : gs_dump_read_postgres(to, problem);
-    return error != 0 ? error : look_through(from->store, trust, backup, problem);
+/* The dump of a server cannot be opened as a store, so the original is verified in its place. */
+static int copy_store(const struct gs_backup_place *from, const char *folder, const struct gs_trust *trust,
+                      struct gs_backup *backup, struct gs_problem *problem) {
+    const struct gs_store_engine *engine = gs_store_engine_of(from->store, NULL);
+    char to[PATH_MAX], copy[2 * PATH_MAX];
+    int error = join(folder, engine->dump_file, to, problem);
+    error = error != 0 ? error : engine->dump(gs_store_location(engine, from->store), to, problem);
+    (void)snprintf(copy, sizeof copy, "%s%s", engine->prefixes[0], to);
+    error = error != 0 ? error : look_through(engine->is_server ? from->store : copy, trust, backup, problem);
+    return error == 0 && engine->audit_file != NULL ? copy_audit(engine, from->data_dir, folder, problem) : error;
 }
 
 static int fill(const struct gs_backup_place *from, const char *folder, const struct gs_trust *trust,
@@ -130,19 +123,20 @@ static int fill(const struct gs_backup_place *from, const char *folder, const st
     /* First: what is decided while the store is copied must not be in the store alone. */
     error = error != 0 ? error : copy_notes(notes, to, problem);
     error = error != 0 ? error : gs_timeline_read(to, backup->timeline, problem);
-    if (error == 0) {
-        error = sqlite_path(from->store) != NULL ? copy_sqlite(from, folder, trust, backup, problem)
-                                                 : copy_postgres(from, folder, trust, backup, problem);
-    }
+    error = error != 0 ? error : copy_store(from, folder, trust, backup, problem);
     return error != 0 ? error : gs_manifest_write(folder, backup, problem);
 }
 
 int gs_backup_make(const struct gs_backup_place *from, const char *path, const char *region,
                    const struct gs_trust *trust, struct gs_backup *ret_backup, struct gs_problem *problem) {
     char part[PATH_MAX];
-    const char *file = sqlite_path(from->store);
-    if (file == NULL && !gs_store_url_is_postgres(from->store)) {
-        return gs_problem_set(problem, GS_EINVAL, NULL, "only sqlite:PATH and postgres://… can be backed up");
+    const char *file = gs_store_file(from->store);
+    const struct gs_store_engine *engine = gs_store_engine_of(from->store, problem);
+    if (engine == NULL) {
+        return GS_EINVAL;
+    }
+    if (engine->dump == NULL) {
+        return gs_problem_set(problem, GS_EINVAL, NULL, "a %s store cannot be backed up", engine->name);
     }
     if (file != NULL && access(file, R_OK) != 0) {
         return gs_problem_set(problem, GS_EIO, NULL, "cannot read the store at %s: %s", file, strerror(errno));
@@ -159,7 +153,7 @@ int gs_backup_make(const struct gs_backup_place *from, const char *path, const c
             problem, GS_EIO, NULL, "cannot create %s: %s%s", part, strerror(errno),
             errno == EEXIST ? "; another backup is running there, or was interrupted and must be removed" : "");
     }
-    (void)snprintf(ret_backup->engine, sizeof ret_backup->engine, "%s", file != NULL ? "sqlite" : "postgres");
+    (void)snprintf(ret_backup->engine, sizeof ret_backup->engine, "%s", engine->name);
     (void)snprintf(ret_backup->region, sizeof ret_backup->region, "%s", region);
     int error = fill(from, part, trust, ret_backup, problem);
     if (error == 0 && rename(part, path) != 0) {
@@ -243,31 +237,36 @@ static int settle(const struct gs_backup_place *to, struct gs_backup_return *bac
     return error;
 }
 
-static int return_sqlite(const char *path, const struct gs_backup_place *to, struct gs_backup_return *back,
-                         struct gs_problem *problem) {
-    static const char *const ends[] = {"", "-wal", "-shm", ".lock"};
-    char from[PATH_MAX], audit[PATH_MAX], file[PATH_MAX];
-    const char *target = sqlite_path(to->store);
-    int error = join(path, "store.db", from, problem);
+static int return_audit(const char *name, const char *path, const char *data_dir, struct gs_problem *problem) {
+    char from[PATH_MAX], to[PATH_MAX];
+    int error = join(path, name, from, problem);
+    error = error != 0 ? error : join(data_dir, name, to, problem);
+    return error == 0 && access(from, F_OK) == 0 && access(to, F_OK) != 0 ? copy_file(from, to, problem) : error;
+}
+
+static int return_store(const struct gs_store_engine *engine, const char *path, const struct gs_backup_place *to,
+                        struct gs_backup_return *back, struct gs_problem *problem) {
+    char from[PATH_MAX];
+    const char *location = gs_store_location(engine, to->store);
+    int error = join(path, engine->dump_file, from, problem);
     if (error != 0) {
         return error;
     }
-    error = copy_file(from, target, problem);
+    error = engine->is_server ? engine->load(location, from, problem) : copy_file(from, location, problem);
     error = error != 0 ? error : settle(to, back, problem);
-    for (size_t i = 0; error != 0 && i < sizeof ends / sizeof ends[0]; i++) {
-        (void)snprintf(file, sizeof file, "%.4000s%s", target, ends[i]);
-        (void)unlink(file);
+    if (error != 0) {
+        gs_store_remove_files(to->store);
+        return error;
     }
-    error = error != 0 ? error : join(path, "audit.db", from, problem);
-    error = error != 0 ? error : join(to->data_dir, "audit.db", audit, problem);
-    return error == 0 && access(from, F_OK) == 0 && access(audit, F_OK) != 0 ? copy_file(from, audit, problem) : error;
+    return engine->audit_file != NULL ? return_audit(engine->audit_file, path, to->data_dir, problem) : 0;
 }
 
 /* Nothing is replaced: what is there may be the only copy of something. */
-static int check_free(const struct gs_backup_place *to, struct gs_problem *problem) {
+static int check_free(const struct gs_store_engine *engine, const struct gs_backup_place *to,
+                      struct gs_problem *problem) {
     struct gs_history_reader *reader = NULL;
     uint64_t last, indexed;
-    const char *target = sqlite_path(to->store);
+    const char *target = gs_store_file(to->store);
     if (target != NULL) {
         return access(target, F_OK) != 0
                    ? 0
@@ -281,25 +280,17 @@ static int check_free(const struct gs_backup_place *to, struct gs_problem *probl
     bool there = reader->methods->begin(reader) == 0 && reader->methods->extent(reader, &last, &indexed) == 0;
     reader->methods->end(reader);
     reader->methods->close(reader);
-    return !there ? 0
-                  : gs_problem_set(
-                        problem, GS_EBUSY, NULL,
-                        "the database already has a schema global_state; use an empty database or rename the schema");
-}
-
-static int return_postgres(const char *path, const struct gs_backup_place *to, struct gs_backup_return *back,
-                           struct gs_problem *problem) {
-    char from[PATH_MAX];
-    int error = join(path, "store.dump", from, problem);
-    error = error != 0 ? error : gs_dump_load_postgres(to->store, from, problem);
-    return error != 0 ? error : settle(to, back, problem);
+    return there ? gs_problem_set(problem, GS_EBUSY, NULL, "%s", engine->occupied) : 0;
 }
 
 int gs_backup_restore(const char *path, const struct gs_backup_place *to, struct gs_backup_return *back,
                       struct gs_problem *problem) {
     struct gs_backup backup = {0};
     char notes[PATH_MAX];
-    bool to_sqlite = sqlite_path(to->store) != NULL;
+    const struct gs_store_engine *engine = gs_store_engine_of(to->store, problem);
+    if (engine == NULL) {
+        return GS_EINVAL;
+    }
     int error = gs_backup_check(path, &backup, problem);
     if (error == 0 && backup.findings > 0) {
         const uint8_t *end = memchr(backup.named.bytes, '\n', backup.named.length);
@@ -307,7 +298,7 @@ int gs_backup_restore(const char *path, const struct gs_backup_place *to, struct
         error = gs_problem_set(problem, GS_ECORRUPT, NULL, "%.*s (globalstate backup --check lists all damage)", length,
                                (const char *)backup.named.bytes);
     }
-    if (error == 0 && to_sqlite != (strcmp(backup.engine, "sqlite") == 0)) {
+    if (error == 0 && (engine->dump == NULL || strcmp(backup.engine, engine->name) != 0)) {
         error = gs_problem_set(
             problem, GS_EINVAL, NULL,
             "this is a %s backup; restore it to that engine, then copy the log with globalstate replay --from-store",
@@ -321,13 +312,11 @@ int gs_backup_restore(const char *path, const struct gs_backup_place *to, struct
     } else if (back->has_at) {
         (void)snprintf(back->ret_timeline, sizeof back->ret_timeline, "%s", back->timeline);
     }
-    error = error != 0 ? error : check_free(to, problem);
+    error = error != 0 ? error : check_free(engine, to, problem);
     error = error != 0 ? error : join(to->data_dir, "notes", notes, problem);
     /* The timeline first: a store without it would link with regions that bring the unwanted time back. */
     error = error != 0 ? error : return_notes(path, notes, &backup, back, problem);
-    if (error == 0) {
-        error = to_sqlite ? return_sqlite(path, to, back, problem) : return_postgres(path, to, back, problem);
-    }
+    error = error != 0 ? error : return_store(engine, path, to, back, problem);
     gs_backup_close(&backup);
     return error;
 }

@@ -8,6 +8,7 @@
 #include "node/cli/options.h"
 #include "node/history/past.h"
 #include "node/runtime/logging/terminal.h"
+#include "node/store/engine.h"
 
 #include <globalstate/json_document.h>
 
@@ -26,7 +27,7 @@ static const char *setting(const char *flag, const char *name, const char *other
 static void find_place(const char *store, const char *data_dir, char buffer[PATH_MAX],
                        struct gs_backup_place *ret_place) {
     ret_place->data_dir = setting(data_dir, "GS_DATA_DIR", "data");
-    (void)snprintf(buffer, PATH_MAX, "sqlite:%.4000s/globalstate.db", ret_place->data_dir);
+    (void)snprintf(buffer, PATH_MAX, GS_STORE_DEFAULT_PREFIX "%.4000s" GS_STORE_DEFAULT_FILE, ret_place->data_dir);
     ret_place->store = setting(store, "DATABASE_URL", buffer);
 }
 

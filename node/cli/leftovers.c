@@ -1,5 +1,6 @@
 #include "node/cli/leftovers.h"
 
+#include "node/store/engine.h"
 #include "node/store/lock_file.h"
 #include "node/store/store.h"
 
@@ -27,9 +28,9 @@ static bool is_empty(const char *path) {
 }
 
 void gs_leftovers_look(struct gs_leftovers *leftovers, const char *data_dir, const char *url) {
-    static const char prefix[] = "sqlite:";
-    const char *file = strncmp(url, prefix, sizeof prefix - 1) == 0 ? url + sizeof prefix - 1 : NULL;
+    const char *file = gs_store_file(url);
     *leftovers = (struct gs_leftovers){.data_dir = data_dir,
+                                       .url = url,
                                        .database = file,
                                        .made_dir = access(data_dir, F_OK) != 0,
                                        .was_empty = is_empty(data_dir),
@@ -56,16 +57,11 @@ static void empty_folder(const char *path, int depth) {
     }
 }
 
-static bool has_records(const char *file) {
+static bool has_records(const char *url) {
     struct gs_history_reader *reader = NULL;
     struct gs_problem problem = {0};
-    char url[PATH_MAX];
     uint64_t last = 0;
     uint64_t indexed = 0;
-    if (access(file, F_OK) != 0) {
-        return false;
-    }
-    (void)snprintf(url, sizeof url, "sqlite:%s", file);
     if (gs_store_look(url, &reader, &problem) != 0) {
         return false; /* it has no tables yet */
     }
@@ -75,23 +71,12 @@ static bool has_records(const char *file) {
     return read && last > 0;
 }
 
-static void remove_database(const char *file) {
-    static const char *const ends[] = {"", "-wal", "-shm", ".lock"};
-    for (size_t i = 0; i < sizeof ends / sizeof ends[0]; i++) {
-        char name[PATH_MAX];
-        int length = snprintf(name, sizeof name, "%s%s", file, ends[i]);
-        if (length > 0 && (size_t)length < sizeof name) {
-            (void)unlink(name);
-        }
-    }
-}
-
 void gs_leftovers_remove(const struct gs_leftovers *leftovers) {
     struct gs_problem problem = {0};
     int lock = -1;
     if (!leftovers->had_database && gs_lock_file_acquire(leftovers->database, &lock, &problem) == 0) {
-        if (!has_records(leftovers->database)) {
-            remove_database(leftovers->database);
+        if (access(leftovers->database, F_OK) != 0 || !has_records(leftovers->url)) {
+            gs_store_remove_files(leftovers->url);
             if (leftovers->was_empty) {
                 empty_folder(leftovers->data_dir, 2);
             }

@@ -8,7 +8,8 @@
 
 struct gs_leftovers {
     const char *data_dir; /* borrowed */
-    const char *database; /* the file of an SQLite store that is elsewhere, or NULL; borrowed */
+    const char *url;      /* of the store; borrowed */
+    const char *database; /* the file of an embedded store, or NULL; borrowed */
     bool made_dir;        /* there was no data folder */
     bool was_empty;       /* … or there was nothing in it */
     bool had_database;

@@ -3,6 +3,7 @@
 #define GS_NODE_STORE_ENGINES_H
 
 #include "node/store/audit/engine.h"
+#include "node/store/engine.h"
 #include "node/store/store.h"
 
 /* Opens the audit log that goes with the store that `url` names (node/store/audit/audit.h). */
@@ -21,5 +22,19 @@ int gs_postgres_open(const char *url, struct gs_store **ret_store, struct gs_pro
 
 /* The database file at `path`; errors as gs_store_open. */
 int gs_sqlite_open(const char *path, struct gs_store **ret_store, struct gs_problem *problem);
+
+/* The method `dump`, by VACUUM INTO. GS_EIO, GS_ECORRUPT. */
+int gs_sqlite_dump(const char *from, const char *to, struct gs_problem *problem);
+
+/* The methods `dump` and `load` for the schema global_state, by pg_dump and pg_restore. A new dump is read back once.
+ * The secrets of the URL are passed in the program's environment, which other users cannot read. GS_ESTORE (with the
+ * program's message), GS_EBUSY (the schema exists), GS_EINVAL (the program is missing, or the URL is invalid),
+ * GS_ENOMEM. */
+int gs_postgres_dump(const char *url, const char *to, struct gs_problem *problem);
+int gs_postgres_load(const char *url, const char *from, struct gs_problem *problem);
+#define GS_POSTGRES_OCCUPIED \
+    "the database already has a schema global_state; use an empty database or rename the schema"
+
+int gs_postgres_open_books(const char *url, struct gs_books **ret_books);
 
 #endif

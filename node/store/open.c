@@ -1,69 +1,104 @@
 #include "node/store/engines.h"
 
+#include "node/base/assertion.h"
+
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
-/* What follows `prefix` in `url`, or NULL. */
-static const char *after(const char *url, const char *prefix) {
-    size_t length = strlen(prefix);
-    return strncmp(url, prefix, length) == 0 ? url + length : NULL;
-}
-
-/* Everything that depends on the engine behind a URL, and is not a method of the open store. */
-static const struct engine {
-    const char *prefix;
-    bool whole_url; /* it opens the URL, not what follows the prefix */
-    int (*open)(const char *where, struct gs_store **ret_store, struct gs_problem *problem);
-    int (*open_audit)(const char *url, const char *directory, struct gs_audit_engine **ret_engine,
-                      struct gs_problem *problem);
-    int (*look)(const char *where, struct gs_history_reader **ret_reader); /* NULL: nobody else can */
-} engines[] = {
-    {"sqlite:", false, gs_sqlite_open, gs_audit_sqlite_open, gs_sqlite_look},
-    {"postgres://", true, gs_postgres_open, gs_audit_postgres_open, gs_postgres_look},
-    {"postgresql://", true, gs_postgres_open, gs_audit_postgres_open, gs_postgres_look},
-    {"memory:", false, gs_memory_open, gs_audit_sqlite_open, NULL},
+static const struct gs_store_engine engines[] = {
+    {
+        .name = "sqlite",
+        .prefixes = {"sqlite:"},
+        .file_suffixes = (const char *const[]){"", "-wal", "-shm", ".lock", NULL},
+        .audit_file = "audit.db",
+        .open = gs_sqlite_open,
+        .open_audit = gs_audit_sqlite_open,
+        .look = gs_sqlite_look,
+        .dump = gs_sqlite_dump,
+        .dump_file = "store.db",
+    },
+    {
+        .name = "postgres",
+        .prefixes = {"postgres://", "postgresql://"},
+        .is_server = true,
+        .rebuild_hint = "rebuild the derived tables: see docs/postgresql.md, \"Rebuild the tables\"",
+        .open = gs_postgres_open,
+        .open_audit = gs_audit_postgres_open,
+        .look = gs_postgres_look,
+        .open_books = gs_postgres_open_books,
+        .dump = gs_postgres_dump,
+        .dump_file = "store.dump",
+        .load = gs_postgres_load,
+        .occupied = GS_POSTGRES_OCCUPIED,
+    },
+    {.name = "memory", .prefixes = {"memory:"}, .open = gs_memory_open, .open_audit = gs_audit_sqlite_open},
 };
 
-/* GS_EINVAL: there is none. */
-static int find_engine(const char *url, const struct engine **ret_engine, struct gs_problem *problem) {
+/* The part of `url` that follows a prefix of `engine`, or NULL. */
+static const char *after_prefix(const struct gs_store_engine *engine, const char *url) {
+    for (size_t i = 0; i < sizeof engine->prefixes / sizeof engine->prefixes[0] && engine->prefixes[i] != NULL; i++) {
+        size_t length = strlen(engine->prefixes[i]);
+        if (strncmp(url, engine->prefixes[i], length) == 0) {
+            return url + length;
+        }
+    }
+    return NULL;
+}
+
+const struct gs_store_engine *gs_store_engine_of(const char *url, struct gs_problem *problem) {
     for (size_t i = 0; i < sizeof engines / sizeof engines[0]; i++) {
-        if (after(url, engines[i].prefix) != NULL) {
-            *ret_engine = &engines[i];
-            return 0;
+        if (after_prefix(&engines[i], url) != NULL) {
+            return &engines[i];
         }
     }
     /* Only the scheme is repeated: a URL may hold a password. */
     int scheme_length = (int)strcspn(url, ":");
-    return gs_problem_set(problem, GS_EINVAL, NULL,
-                          "a store URL must be sqlite:PATH, postgres://… or memory:, not %.*s:…",
-                          scheme_length < 32 ? scheme_length : 32, url);
+    (void)gs_problem_set(problem, GS_EINVAL, NULL,
+                         "a store URL must be sqlite:PATH, postgres://… or memory:, not %.*s:…",
+                         scheme_length < 32 ? scheme_length : 32, url);
+    return NULL;
 }
 
-bool gs_store_url_is_postgres(const char *url) {
-    const struct engine *engine = NULL;
-    return find_engine(url, &engine, NULL) == 0 && engine->open == gs_postgres_open;
+const char *gs_store_location(const struct gs_store_engine *engine, const char *url) {
+    const char *rest = after_prefix(engine, url);
+    GS_ASSERT(rest != NULL);
+    return engine->is_server ? url : rest;
+}
+
+const char *gs_store_file(const char *url) {
+    const struct gs_store_engine *engine = gs_store_engine_of(url, NULL);
+    return engine != NULL && engine->file_suffixes != NULL ? gs_store_location(engine, url) : NULL;
+}
+
+void gs_store_remove_files(const char *url) {
+    const struct gs_store_engine *engine = gs_store_engine_of(url, NULL);
+    for (const char *const *suffix = engine != NULL ? engine->file_suffixes : NULL; suffix != NULL && *suffix != NULL;
+         suffix++) {
+        char name[PATH_MAX];
+        int length = snprintf(name, sizeof name, "%s%s", gs_store_location(engine, url), *suffix);
+        if (length > 0 && (size_t)length < sizeof name) {
+            (void)unlink(name);
+        }
+    }
 }
 
 int gs_store_open(const char *url, struct gs_store **ret_store, struct gs_problem *problem) {
-    const struct engine *engine = NULL;
-    int error = find_engine(url, &engine, problem);
-    return error != 0 ? error : engine->open(engine->whole_url ? url : after(url, engine->prefix), ret_store, problem);
+    const struct gs_store_engine *engine = gs_store_engine_of(url, problem);
+    return engine == NULL ? GS_EINVAL : engine->open(gs_store_location(engine, url), ret_store, problem);
 }
 
 int gs_store_open_audit(const char *url, const char *directory, struct gs_audit_engine **ret_engine,
                         struct gs_problem *problem) {
-    const struct engine *engine = NULL;
-    int error = find_engine(url, &engine, problem);
-    return error != 0 ? error : engine->open_audit(url, directory, ret_engine, problem);
+    const struct gs_store_engine *engine = gs_store_engine_of(url, problem);
+    return engine == NULL ? GS_EINVAL : engine->open_audit(url, directory, ret_engine, problem);
 }
 
 int gs_store_look(const char *url, struct gs_history_reader **ret_reader, struct gs_problem *problem) {
-    const struct engine *engine = NULL;
-    int error = find_engine(url, &engine, problem);
-    if (error == 0) {
-        error = engine->look != NULL ? engine->look(engine->whole_url ? url : after(url, engine->prefix), ret_reader)
-                                     : GS_EINVAL;
-    }
+    const struct gs_store_engine *engine = gs_store_engine_of(url, NULL);
+    int error =
+        engine != NULL && engine->look != NULL ? engine->look(gs_store_location(engine, url), ret_reader) : GS_EINVAL;
     char shown[GS_STORE_URL_SHOWN_MAX];
     gs_store_url_shown(url, shown);
     return error == 0 ? 0
@@ -71,8 +106,8 @@ int gs_store_look(const char *url, struct gs_history_reader **ret_reader, struct
 }
 
 void gs_store_url_shown(const char *url, char ret_text[GS_STORE_URL_SHOWN_MAX]) {
-    const char *rest = after(url, "postgresql://");
-    rest = rest != NULL ? rest : after(url, "postgres://");
+    const struct gs_store_engine *engine = gs_store_engine_of(url, NULL);
+    const char *rest = engine != NULL && engine->is_server ? after_prefix(engine, url) : NULL;
     if (rest == NULL) {
         (void)snprintf(ret_text, GS_STORE_URL_SHOWN_MAX, "%s", url);
         return;
@@ -84,5 +119,6 @@ void gs_store_url_shown(const char *url, char ret_text[GS_STORE_URL_SHOWN_MAX]) 
             rest = at + 1;
         }
     }
-    (void)snprintf(ret_text, GS_STORE_URL_SHOWN_MAX, "postgres://%.*s", (int)(length < 140 ? length : 140), rest);
+    (void)snprintf(ret_text, GS_STORE_URL_SHOWN_MAX, "%s%.*s", engine->prefixes[0], (int)(length < 140 ? length : 140),
+                   rest);
 }

@@ -132,7 +132,7 @@ struct gs_store_methods {
      * GS_ESTORE, GS_EBUSY, GS_EIO, GS_ENOMEM. */
     int (*truncate)(struct gs_store *store, const struct gs_truncation *truncation, struct gs_truncated *ret_truncated);
 
-    /* NULL: the engine cannot. Puts `record` in the place of the one at `position`, whose batch it holds unchanged:
+    /* Puts `record` in the place of the one at `position`, whose batch it holds unchanged:
      * some of the data beside it is erased, and is gone from the disk when this returns 0. GS_EINVAL (another batch),
      * GS_ENOTFOUND, GS_ESTORE, GS_EIO. */
     int (*rewrite)(struct gs_store *store, uint64_t position, struct gs_slice record);
@@ -182,9 +182,6 @@ int gs_store_open(const char *url, struct gs_store **ret_store, struct gs_proble
 /* A reader of the past of a store that another process may have open and write to (node/store/history.h). Nothing is
  * made, locked or brought up to date. Errors as gs_store_open; PostgreSQL is connected to at the first `begin`. */
 int gs_store_look(const char *url, struct gs_history_reader **ret_reader, struct gs_problem *problem);
-
-/* Whether `url` names a PostgreSQL database. */
-bool gs_store_url_is_postgres(const char *url);
 
 /* `url` as it may be shown: without user, password and options. */
 enum { GS_STORE_URL_SHOWN_MAX = 160 };

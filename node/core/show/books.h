@@ -1,4 +1,4 @@
-/* What a node knows besides its log, as rows for tables that people ask (node/store/postgres/books.h): conflicts that
+/* What a node knows besides its log, as rows for tables that people ask (node/store/books.h): conflicts that
  * the ledger has recorded, and the regions it knows of. JSON, in the API's shapes. */
 #ifndef GS_NODE_CORE_BOOKS_H
 #define GS_NODE_CORE_BOOKS_H

@@ -4,6 +4,7 @@
 #include "node/runtime/config/url.h"
 #include "node/runtime/health/process.h"
 #include "node/store/breaker.h"
+#include "node/store/engine.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -555,7 +556,7 @@ int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_conf
     config.witness_dir = values[WITNESS_DIR];
     config.database_url = values[DATABASE_URL];
     if (error == 0 && config.database_url == NULL) {
-        error = in_data_dir(&config, "sqlite:", "/globalstate.db", &config.database_url);
+        error = in_data_dir(&config, GS_STORE_DEFAULT_PREFIX, GS_STORE_DEFAULT_FILE, &config.database_url);
     }
     if (error == 0) {
         error = in_data_dir(&config, "", "/notes", &config.notes_directory);

@@ -1,5 +1,7 @@
 #include "node/runtime/health/disk_room.h"
 
+#include "node/store/engine.h"
+
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,10 +21,9 @@ struct gs_disk_room {
 };
 
 struct gs_disk_room *gs_disk_room_new(uv_loop_t *loop, const char *database_url, const char *directory) {
-    static const char file[] = "sqlite:";
-    bool is_file = strncmp(database_url, file, strlen(file)) == 0;
+    const char *file = gs_store_file(database_url);
     struct gs_disk_room *room = calloc(1, sizeof *room);
-    char *path = strdup(is_file ? database_url + strlen(file) : directory);
+    char *path = strdup(file != NULL ? file : directory);
     if (room == NULL || path == NULL) {
         free(room);
         free(path);

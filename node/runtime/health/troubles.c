@@ -3,6 +3,7 @@
 #include "node/base/clock.h"
 #include "node/runtime/logging/log.h"
 #include "node/runtime/loop/node_impl.h"
+#include "node/store/engine.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -79,10 +80,8 @@ static void add_store(struct looking *looking, const struct gs_node_status *stat
         trouble->number = DAMAGED_HISTORY;
         DETAIL(trouble, "the log is intact, but data derived from it in this region's database is damaged: part of the "
                         "event history cannot be read");
-        REMEDY(trouble, "%s",
-               strcmp(status->store_name, "postgres") == 0
-                   ? "rebuild the derived tables: see docs/postgresql.md, \"Rebuild the tables\""
-                   : anew);
+        const struct gs_store_engine *engine = gs_store_engine_of(looking->node->config.database_url, NULL);
+        REMEDY(trouble, "%s", engine != NULL && engine->rebuild_hint != NULL ? engine->rebuild_hint : anew);
     }
 }
 

@@ -1,8 +1,8 @@
 #include "node/runtime/jobs/book_keeper.h"
 
 #include "node/core/show/books.h"
-#include "node/store/postgres/books.h"
-#include "node/store/store.h"
+#include "node/store/books.h"
+#include "node/store/engine.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -24,14 +24,15 @@ struct gs_book_keeper {
 
 int gs_book_keeper_new(const char *database_url, struct gs_book_keeper **ret_keeper) {
     *ret_keeper = NULL;
-    if (!gs_store_url_is_postgres(database_url)) {
+    const struct gs_store_engine *engine = gs_store_engine_of(database_url, NULL);
+    if (engine == NULL || engine->open_books == NULL) {
         return 0;
     }
     struct gs_book_keeper *keeper = calloc(1, sizeof *keeper);
     if (keeper == NULL) {
         return GS_ENOMEM;
     }
-    int error = gs_books_open(database_url, &keeper->books);
+    int error = engine->open_books(database_url, &keeper->books);
     if (error != 0) {
         free(keeper);
         return error;
@@ -42,7 +43,7 @@ int gs_book_keeper_new(const char *database_url, struct gs_book_keeper **ret_kee
 
 void gs_book_keeper_close(struct gs_book_keeper *keeper) {
     if (keeper != NULL) {
-        gs_books_close(keeper->books);
+        keeper->books->methods->close(keeper->books);
         free(keeper);
     }
 }
@@ -56,7 +57,7 @@ bool gs_book_keeper_note(struct gs_book_keeper *keeper, const char *name, struct
     if (keeper == NULL || !is_job(name)) {
         return false;
     }
-    gs_books_put(keeper->books, GS_BOOK_JOBS, name, bytes);
+    keeper->books->methods->put(keeper->books, GS_BOOK_JOBS, name, bytes);
     return true;
 }
 
@@ -79,7 +80,7 @@ static int visit_file(void *context, const char *name, struct gs_slice bytes) {
     struct gs_buffer copy = {0};
     gs_buffer_append(&copy, bytes.bytes, bytes.length);
     if (copy.failed == 0 && copy.length > 0) {
-        gs_books_put(move->keeper->books, GS_BOOK_JOBS, name, &copy);
+        move->keeper->books->methods->put(move->keeper->books, GS_BOOK_JOBS, name, &copy);
     }
     int error = copy.failed;
     gs_buffer_close(&copy);
@@ -94,7 +95,7 @@ int gs_book_keeper_visit(struct gs_book_keeper *keeper, const char *notes_direct
     struct move move = {.keeper = keeper, .directory = notes_directory, .visit = visit, .context = context};
     int error = gs_notes_visit(notes_directory, visit_file, &move, problem);
     if (error == 0) {
-        error = gs_books_visit_jobs(keeper->books, visit, context, problem);
+        error = keeper->books->methods->visit_jobs(keeper->books, visit, context, problem);
     }
     if (error == 0) {
         move.remove = true;
@@ -110,7 +111,7 @@ void gs_book_keeper_begin(struct gs_book_keeper *keeper, const struct gs_core *c
     struct gs_buffer number = {0};
     gs_buffer_printf(&number, "%" PRIu64, gs_core_conflicts_recorded(core));
     if (number.failed == 0) {
-        gs_books_put(keeper->books, GS_BOOK_NO_CONFLICTS, "", &number);
+        keeper->books->methods->put(keeper->books, GS_BOOK_NO_CONFLICTS, "", &number);
     }
     gs_buffer_close(&number);
     keeper->conflicts = 0;
@@ -118,7 +119,8 @@ void gs_book_keeper_begin(struct gs_book_keeper *keeper, const struct gs_core *c
 }
 
 static void look_for_conflicts(struct gs_book_keeper *keeper, const struct gs_core *core) {
-    if (gs_core_conflicts_recorded(core) <= keeper->conflicts || gs_books_waiting(keeper->books) >= WAITING_MAX) {
+    if (gs_core_conflicts_recorded(core) <= keeper->conflicts ||
+        keeper->books->methods->waiting(keeper->books) >= WAITING_MAX) {
         return;
     }
     struct gs_buffer list = {0};
@@ -127,7 +129,7 @@ static void look_for_conflicts(struct gs_book_keeper *keeper, const struct gs_co
         last > keeper->conflicts) {
         char name[24];
         snprintf(name, sizeof name, "%" PRIu64, last);
-        gs_books_put(keeper->books, GS_BOOK_CONFLICTS, name, &list);
+        keeper->books->methods->put(keeper->books, GS_BOOK_CONFLICTS, name, &list);
         keeper->conflicts = last;
     }
     gs_buffer_close(&list);
@@ -141,7 +143,7 @@ void gs_book_keeper_look(struct gs_book_keeper *keeper, const struct gs_core *co
     if (keeper->looks++ % PEERS_EVERY == PEERS_FIRST) {
         struct gs_buffer list = {0};
         if (gs_core_write_peers(core, &list) == 0 && list.length > 2) {
-            gs_books_put(keeper->books, GS_BOOK_PEERS, "", &list);
+            keeper->books->methods->put(keeper->books, GS_BOOK_PEERS, "", &list);
         }
         gs_buffer_close(&list);
     }

@@ -1,7 +1,7 @@
-/* Keeps a node's books in its PostgreSQL (node/store/postgres/books.h): hands over what the core has to say, in time.
+/* Keeps a node's books (node/store/books.h): hands over what the core has to say, in time.
  *
- * Used on the loop's thread. A keeper that is NULL keeps nothing: the store is not PostgreSQL, and job notes are files
- * as all others. */
+ * Used on the loop's thread. A keeper that is NULL keeps nothing: the engine has no reporting tables, and job notes are
+ * files as all others. */
 #ifndef GS_NODE_SERVE_BOOK_KEEPER_H
 #define GS_NODE_SERVE_BOOK_KEEPER_H
 
@@ -12,9 +12,9 @@
 
 struct gs_book_keeper;
 
-/* `ret_keeper` is NULL unless `database_url` names a PostgreSQL. GS_ENOMEM, GS_EIO. */
+/* `ret_keeper` is NULL unless the engine has reporting tables. GS_ENOMEM, GS_EIO. */
 int gs_book_keeper_new(const char *database_url, struct gs_book_keeper **ret_keeper);
-/* Writes what waits, unless PostgreSQL is away. */
+/* Writes what waits, unless the database is unavailable. */
 void gs_book_keeper_close(struct gs_book_keeper *keeper);
 
 /* Takes a note that belongs into the books (a sync job's); false: it does not, and is left. */

@@ -114,7 +114,7 @@ static int rebuild(struct gs_history_reader *reader, const struct gs_core_load *
     return error == GS_ENOTFOUND ? GS_ESTORE : error;
 }
 
-/* Readers say GS_EIO of a store that is away, too (node/store/postgres/history.c). */
+/* Readers say GS_EIO of a store that is away, too. */
 static int told(int error) {
     return error == GS_EIO ? GS_ESTORE : error;
 }

@@ -31,7 +31,7 @@ struct gs_node {
     struct gs_store_thread *store;
     struct gs_note_writer *notes;
     struct gs_disk_room *disk;
-    struct gs_book_keeper *books; /* NULL: the store is not PostgreSQL */
+    struct gs_book_keeper *books; /* NULL: the engine has no reporting tables */
     struct gs_request_keeper *requests;
     struct gs_rebuilder *rebuilder;
     struct gs_loader *loader;

@@ -1,6 +1,7 @@
-#include "node/store/postgres/books.h"
+#include "node/store/books.h"
 
 #include "node/base/clock.h"
+#include "node/store/engines.h"
 #include "node/store/postgres/copy.h"
 #include "node/store/postgres/impl.h"
 
@@ -18,7 +19,8 @@ struct row {
     struct gs_buffer bytes; /* owned */
 };
 
-struct gs_books {
+struct pg_books {
+    struct gs_books base;
     pthread_t thread;
     bool running;
     char *url; /* owned */
@@ -75,7 +77,7 @@ static const struct {
 };
 
 /* GS_ESTORE also before the store has made the schema. */
-static int connect(struct gs_books *books) {
+static int connect(struct pg_books *books) {
     struct gs_pg_link *link = &books->link;
     if (link->conn != NULL) {
         return 0;
@@ -108,7 +110,7 @@ static int add_bytes(const struct row *row, struct gs_pg_parameters *parameters,
 }
 
 /* 0: it is written, or the server will never take it; GS_ESTORE: to be tried again. */
-static int write_row(struct gs_books *books, const struct row *row) {
+static int write_row(struct pg_books *books, const struct row *row) {
     static const char *const names[GS_BOOKS] = {"put_job", "put_conflicts", "no_conflicts", "put_peers"};
     bool drop = row->book == GS_BOOK_JOBS && row->bytes.length == 0;
     struct gs_pg_parameters parameters = {.count = 0};
@@ -143,7 +145,7 @@ static void row_free(struct row *row) {
 }
 
 /* With the lock: the first one, out of the list. */
-static struct row *pop(struct gs_books *books) {
+static struct row *pop(struct pg_books *books) {
     struct row *row = books->first;
     if (row != NULL) {
         books->first = row->next;
@@ -154,7 +156,7 @@ static struct row *pop(struct gs_books *books) {
 }
 
 /* With the lock: the one that waits under the name. */
-static struct row *find(struct gs_books *books, enum gs_book book, const char *name) {
+static struct row *find(struct pg_books *books, enum gs_book book, const char *name) {
     struct row *row = books->first;
     while (row != NULL && (row->book != book || strcmp(row->name, name) != 0)) {
         row = row->next;
@@ -163,7 +165,7 @@ static struct row *find(struct gs_books *books, enum gs_book book, const char *n
 }
 
 /* With the lock: back to its place, unless a newer one has come. */
-static void put_back(struct gs_books *books, struct row *row) {
+static void put_back(struct pg_books *books, struct row *row) {
     if (find(books, row->book, row->name) != NULL) {
         row_free(row);
         return;
@@ -175,7 +177,7 @@ static void put_back(struct gs_books *books, struct row *row) {
 }
 
 /* With `writing`: all that waits. */
-static int write_all(struct gs_books *books) {
+static int write_all(struct pg_books *books) {
     for (;;) {
         pthread_mutex_lock(&books->lock);
         struct row *row = pop(books);
@@ -195,14 +197,14 @@ static int write_all(struct gs_books *books) {
 }
 
 /* With the lock: waits so long, or until the end. */
-static void pause_for(struct gs_books *books, long ms) {
+static void pause_for(struct pg_books *books, long ms) {
     struct timespec until = gs_mono_after((uint64_t)ms);
     while (!books->stopping && pthread_cond_timedwait(&books->wake, &books->lock, &until) == 0) {
     }
 }
 
 static void *run(void *argument) {
-    struct gs_books *books = argument;
+    struct pg_books *books = argument;
     long pause_ms = 0; /* not 0: it is away */
     pthread_mutex_lock(&books->lock);
     while (!books->stopping) {
@@ -232,31 +234,8 @@ static void *run(void *argument) {
     return NULL;
 }
 
-int gs_books_open(const char *url, struct gs_books **ret_books) {
-    struct gs_books *books = calloc(1, sizeof *books);
-    char *copy = strdup(url);
-    if (books == NULL || copy == NULL) {
-        free(books);
-        free(copy);
-        return GS_ENOMEM;
-    }
-    books->url = copy;
-    pthread_mutex_init(&books->writing, NULL);
-    pthread_mutex_init(&books->lock, NULL);
-    gs_mono_cond_init(&books->wake);
-    books->running = pthread_create(&books->thread, NULL, run, books) == 0;
-    if (!books->running) {
-        gs_books_close(books);
-        return GS_EIO;
-    }
-    *ret_books = books;
-    return 0;
-}
-
-void gs_books_close(struct gs_books *books) {
-    if (books == NULL) {
-        return;
-    }
+static void close_books(struct gs_books *base) {
+    struct pg_books *books = (struct pg_books *)base;
     pthread_mutex_lock(&books->lock);
     books->stopping = true;
     pthread_cond_signal(&books->wake);
@@ -275,7 +254,8 @@ void gs_books_close(struct gs_books *books) {
     free(books);
 }
 
-void gs_books_put(struct gs_books *books, enum gs_book book, const char *name, struct gs_buffer *bytes) {
+static void put(struct gs_books *base, enum gs_book book, const char *name, struct gs_buffer *bytes) {
+    struct pg_books *books = (struct pg_books *)base;
     pthread_mutex_lock(&books->lock);
     struct row *row = find(books, book, name);
     struct row *oldest = NULL;
@@ -301,7 +281,8 @@ void gs_books_put(struct gs_books *books, enum gs_book book, const char *name, s
     row_free(oldest);
 }
 
-uint32_t gs_books_waiting(struct gs_books *books) {
+static uint32_t waiting(struct gs_books *base) {
+    struct pg_books *books = (struct pg_books *)base;
     pthread_mutex_lock(&books->lock);
     uint32_t count = books->count;
     pthread_mutex_unlock(&books->lock);
@@ -324,7 +305,8 @@ static int visit_rows(const PGresult *rows, gs_notes_fn visit, void *context) {
     return error;
 }
 
-int gs_books_visit_jobs(struct gs_books *books, gs_notes_fn visit, void *context, struct gs_problem *problem) {
+static int visit_jobs(struct gs_books *base, gs_notes_fn visit, void *context, struct gs_problem *problem) {
+    struct pg_books *books = (struct pg_books *)base;
     const struct gs_pg_parameters none = {.count = 0};
     PGresult *rows = NULL;
     pthread_mutex_lock(&books->writing);
@@ -342,4 +324,29 @@ int gs_books_visit_jobs(struct gs_books *books, gs_notes_fn visit, void *context
     error = error == 0 ? visit_rows(rows, visit, context) : error;
     PQclear(rows);
     return error;
+}
+
+static const struct gs_books_methods methods = {
+    .put = put, .waiting = waiting, .visit_jobs = visit_jobs, .close = close_books};
+
+int gs_postgres_open_books(const char *url, struct gs_books **ret_books) {
+    struct pg_books *books = calloc(1, sizeof *books);
+    char *copy = strdup(url);
+    if (books == NULL || copy == NULL) {
+        free(books);
+        free(copy);
+        return GS_ENOMEM;
+    }
+    books->base.methods = &methods;
+    books->url = copy;
+    pthread_mutex_init(&books->writing, NULL);
+    pthread_mutex_init(&books->lock, NULL);
+    gs_mono_cond_init(&books->wake);
+    books->running = pthread_create(&books->thread, NULL, run, books) == 0;
+    if (!books->running) {
+        close_books(&books->base);
+        return GS_EIO;
+    }
+    *ret_books = &books->base;
+    return 0;
 }

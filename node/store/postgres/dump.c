@@ -1,4 +1,4 @@
-#include "node/store/dump.h"
+#include "node/store/engines.h"
 
 #include <globalstate/memory.h>
 
@@ -121,22 +121,22 @@ static int run(const char *url, char *const arguments[], struct gs_problem *prob
     }
     if (!WIFEXITED(status) || WEXITSTATUS(status) != 0) {
         bool there = strstr(said, "already exists") != NULL;
-        return gs_problem_set(
-            problem, there ? GS_EBUSY : GS_ESTORE, NULL, "%s%.300s",
-            there ? "the database already has a schema global_state; use an empty database or rename the schema: " : "",
-            said);
+        return gs_problem_set(problem, there ? GS_EBUSY : GS_ESTORE, NULL, "%s%.300s",
+                              there ? GS_POSTGRES_OCCUPIED ": " : "", said);
     }
     return 0;
 }
 
-int gs_dump_postgres(const char *url, const char *to, struct gs_problem *problem) {
+int gs_postgres_dump(const char *url, const char *to, struct gs_problem *problem) {
     char *const arguments[] = {"pg_dump",    "--format=custom", "--schema=global_state",
                                "--no-owner", "--no-privileges", "--no-password",
                                "--file",     (char *)to,        NULL};
-    return run(url, arguments, problem);
+    char *const read_back[] = {"pg_restore", "--file=/dev/null", (char *)to, NULL};
+    int error = run(url, arguments, problem);
+    return error != 0 ? error : run(NULL, read_back, problem);
 }
 
-int gs_dump_load_postgres(const char *url, const char *from, struct gs_problem *problem) {
+int gs_postgres_load(const char *url, const char *from, struct gs_problem *problem) {
     const char *database = "postgres";
     char *wrong = NULL;
     PQconninfoOption *options = PQconninfoParse(url, &wrong);
@@ -150,9 +150,4 @@ int gs_dump_load_postgres(const char *url, const char *from, struct gs_problem *
     PQconninfoFree(options);
     PQfreemem(wrong);
     return error;
-}
-
-int gs_dump_read_postgres(const char *path, struct gs_problem *problem) {
-    char *const arguments[] = {"pg_restore", "--file=/dev/null", (char *)path, NULL};
-    return run(NULL, arguments, problem);
 }

@@ -1,10 +1,10 @@
-#include "node/store/dump.h"
+#include "node/store/engines.h"
 
 #include <sqlite3.h>
 #include <stddef.h>
 
 /* A read transaction holds up no writer (WAL); the log only grows meanwhile. */
-int gs_dump_sqlite(const char *from, const char *to, struct gs_problem *problem) {
+int gs_sqlite_dump(const char *from, const char *to, struct gs_problem *problem) {
     sqlite3 *db = NULL;
     sqlite3_stmt *statement = NULL;
     int result = sqlite3_open_v2(from, &db, SQLITE_OPEN_READONLY | SQLITE_OPEN_NOMUTEX, NULL);

@@ -1,0 +1,64 @@
+/* A storage engine, as the rest of the program sees it: its traits, and the operations that need no open store.
+ *
+ * Code outside node/store never recognizes an engine by its name or by the prefix of a URL. It finds the engine with
+ * gs_store_engine_of and reads a trait or calls a method. Engines are static and immutable, so any thread may use them.
+ *
+ * A *location* is the file path for an embedded engine, and the whole URL for a database server. */
+#ifndef GS_NODE_STORE_ENGINE_H
+#define GS_NODE_STORE_ENGINE_H
+
+#include <globalstate/error.h>
+
+#include <stdbool.h>
+
+struct gs_audit_engine;
+struct gs_books;
+struct gs_history_reader;
+struct gs_store;
+
+/* The URL of the default store is the prefix, the data directory and the file name, concatenated. */
+#define GS_STORE_DEFAULT_PREFIX "sqlite:"
+#define GS_STORE_DEFAULT_FILE "/globalstate.db"
+
+struct gs_store_engine {
+    const char *name;        /* as recorded in the manifest of a backup */
+    const char *prefixes[2]; /* of its URLs; the second one is optional */
+    bool is_server;          /* the URL names a database server, and may contain a password */
+    /* For an embedded engine: the suffixes of all files that belong to the database file, terminated by NULL. */
+    const char *const *file_suffixes;
+    const char *audit_file;   /* the audit log's database in the data directory; NULL if it has no file */
+    const char *rebuild_hint; /* how an operator rebuilds damaged derived data in place; NULL if that is impossible */
+
+    /* See gs_store_open. */
+    int (*open)(const char *location, struct gs_store **ret_store, struct gs_problem *problem);
+    /* See gs_audit_open. */
+    int (*open_audit)(const char *url, const char *directory, struct gs_audit_engine **ret_engine,
+                      struct gs_problem *problem);
+    /* See gs_store_look. NULL if another process cannot read the store. */
+    int (*look)(const char *location, struct gs_history_reader **ret_reader);
+    /* Opens the reporting tables (books.h), even while the server is unavailable. The URL is copied. GS_ENOMEM, or
+     * GS_EIO if no thread can be started. NULL if the engine has no reporting tables. */
+    int (*open_books)(const char *url, struct gs_books **ret_books);
+
+    /* Writes a consistent copy of the store to the new file `to`, while a node may be writing to the store. The copy of
+     * an embedded database is a database of the same engine. NULL if the engine does not support backups. */
+    int (*dump)(const char *location, const char *to, struct gs_problem *problem);
+    const char *dump_file; /* the name of that file in a backup */
+    /* For a server: loads a dump atomically into a database without a store. GS_EBUSY if the database has one. */
+    int (*load)(const char *location, const char *from, struct gs_problem *problem);
+    const char *occupied; /* for a server: the error message for a restore into a database that has a store */
+};
+
+/* The engine that `url` names. NULL if there is none; `problem`, which may be NULL, then lists the valid forms. */
+const struct gs_store_engine *gs_store_engine_of(const char *url, struct gs_problem *problem);
+
+/* The location of the store, as a pointer into `url`, which must name `engine`. */
+const char *gs_store_location(const struct gs_store_engine *engine, const char *url);
+
+/* The path of the database file, as a pointer into `url`. NULL unless `url` names an embedded engine. */
+const char *gs_store_file(const char *url);
+
+/* Deletes all files of an embedded store, which must not be open. Does nothing for other stores. */
+void gs_store_remove_files(const char *url);
+
+#endif
