@@ -6,3 +6,13 @@ base_lib = static_library(
   dependencies: [crdt, sodium],
 )
 base = declare_dependency(link_with: base_lib, include_directories: [public_include, root_include], dependencies: [crdt, sodium])
+
+# Logging, terminal output, scheduling and resource limits. A separate library, because gs_base must stay free of I/O.
+uv = dependency('libuv')
+system_lib = static_library(
+  'gs_system',
+  files('system/log.c', 'system/priority.c', 'system/process.c', 'system/terminal.c'),
+  include_directories: [public_include, root_include],
+  dependencies: [crdt, uv],
+)
+system = declare_dependency(link_with: system_lib, include_directories: [public_include, root_include], dependencies: [crdt, uv])

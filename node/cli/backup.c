@@ -3,11 +3,11 @@
 #include "node/backup/backup.h"
 
 #include "node/backup/timeline.h"
+#include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/files.h"
 #include "node/cli/options.h"
 #include "node/history/past.h"
-#include "node/runtime/logging/terminal.h"
 #include "node/store/engine.h"
 
 #include <globalstate/json_document.h>

@@ -1,10 +1,10 @@
 /* `globalstate ban SUBJECT` and `globalstate unban SUBJECT`: asks a running region, which tells the others. */
+#include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/http_client.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
 #include "node/cli/subject_path.h"
-#include "node/runtime/logging/terminal.h"
 
 #include <globalstate/codec.h>
 #include <globalstate/json_document.h>

@@ -1,10 +1,10 @@
 /* `globalstate confirm-disk`: tells a running region that its disk holds all that it wrote, and waits until the region
  * has taken over its earlier rights and homes. */
+#include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/http_client.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
-#include "node/runtime/logging/terminal.h"
 
 #include <globalstate/json.h>
 

@@ -1,7 +1,7 @@
 #include "node/cli/convergence.h"
 
 #include "node/base/clock.h"
-#include "node/runtime/logging/terminal.h"
+#include "node/base/system/terminal.h"
 
 #include <globalstate/json_document.h>
 

@@ -1,12 +1,12 @@
 /* `globalstate erase`: what one actor's events carry beside their operations is taken out of the logs of running nodes,
  * or out of a stopped node's. */
 #include "node/history/erase.h"
+#include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/options.h"
 #include "node/cli/progress.h"
 #include "node/cli/regions.h"
 #include "node/cli/subject_path.h"
-#include "node/runtime/logging/terminal.h"
 
 #include <globalstate/json_document.h>
 

@@ -1,9 +1,9 @@
 /* `globalstate events`: the history of an aggregate, or a region's whole feed, a line an event.
  * `globalstate watch`: what happens to aggregates from now on, also when the node falls: then in another region. */
+#include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
-#include "node/runtime/logging/terminal.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,9 +1,9 @@
 /* `globalstate export`: everything that a region has written down about one subject, one JSON document a line. */
+#include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
 #include "node/cli/subject_path.h"
-#include "node/runtime/logging/terminal.h"
 
 #include <globalstate/json_document.h>
 

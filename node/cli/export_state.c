@@ -1,12 +1,12 @@
 /* `globalstate export-state`: all aggregates of a type as a table or as lines of JSON, which `globalstate import` takes
  * back. For a table the states are kept in a file without a name first: which columns there are is known at the end. */
 #include "node/base/clock.h"
+#include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/export_columns.h"
 #include "node/cli/import_fields.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
-#include "node/runtime/logging/terminal.h"
 #include "node/service/request/json_walk.h"
 
 #include <globalstate/json.h>

@@ -1,8 +1,8 @@
 /* `globalstate forks`: origins that have signed two histories; `forks decide`: which one is kept. */
+#include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
-#include "node/runtime/logging/terminal.h"
 
 #include <globalstate/json_document.h>
 

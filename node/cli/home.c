@@ -1,9 +1,9 @@
 /* `globalstate home TYPE/ID`: which region decides about an aggregate; with --move, that another one is to. */
+#include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/http_client.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
-#include "node/runtime/logging/terminal.h"
 
 #include "gossip/batch.h"
 #include "gossip/identity.h"

@@ -1,6 +1,7 @@
 /* `globalstate import`: a table as people save it becomes state. The file is read twice: what a column means is known
  * when all of it was seen. */
 #include "node/base/clock.h"
+#include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/import_fields.h"
 #include "node/cli/import_known.h"
@@ -9,7 +10,6 @@
 #include "node/cli/options.h"
 #include "node/cli/progress.h"
 #include "node/cli/regions.h"
-#include "node/runtime/logging/terminal.h"
 #include "node/sheet/ids.h"
 #include "node/sheet/spelled.h"
 

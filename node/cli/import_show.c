@@ -1,7 +1,7 @@
 #include "node/cli/import_show.h"
 
+#include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
-#include "node/runtime/logging/terminal.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>

@@ -1,9 +1,9 @@
 #include "gossip/trust.h"
+#include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/files.h"
 #include "node/cli/options.h"
 #include "node/core/write/dot_names.h"
-#include "node/runtime/logging/terminal.h"
 
 #include <sodium.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
+#include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
-#include "node/runtime/logging/terminal.h"
 
 #include <sodium.h>
 #include <stdarg.h>

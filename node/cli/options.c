@@ -1,7 +1,7 @@
 #include "node/cli/options.h"
 
+#include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
-#include "node/runtime/logging/terminal.h"
 
 #include <errno.h>
 #include <stdio.h>

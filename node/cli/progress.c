@@ -1,8 +1,8 @@
 #include "node/cli/progress.h"
 
 #include "node/base/clock.h"
+#include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
-#include "node/runtime/logging/terminal.h"
 
 #include <globalstate/json_document.h>
 

@@ -2,6 +2,7 @@
  * has what any of them had after the last write, and every aggregate of the trace read from every region and compared.
  */
 #include "node/base/clock.h"
+#include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/convergence.h"
 #include "node/cli/lanes.h"
@@ -9,7 +10,6 @@
 #include "node/cli/progress.h"
 #include "node/cli/regions.h"
 #include "node/cli/replay_store.h"
-#include "node/runtime/logging/terminal.h"
 
 #include <globalstate/json_document.h>
 

@@ -1,9 +1,9 @@
 #include "node/cli/replay_store.h"
 
+#include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/files.h"
 #include "node/cli/progress.h"
-#include "node/runtime/logging/terminal.h"
 #include "node/runtime/recovery/recovery.h"
 
 #include <globalstate/json_document.h>

@@ -1,9 +1,9 @@
 /* `globalstate retire REGION`: asks a running region to retire another one for good. */
+#include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/http_client.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
-#include "node/runtime/logging/terminal.h"
 
 #include "gossip/identity.h"
 

@@ -1,10 +1,10 @@
 /* `globalstate salvage`: of a stopped node whose log has damage that no region can heal: what would be lost, and, with
  * --yes, the log without it. */
 #include "node/history/salvage.h"
+#include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/files.h"
 #include "node/cli/options.h"
-#include "node/runtime/logging/terminal.h"
 
 #include <inttypes.h>
 #include <stdio.h>

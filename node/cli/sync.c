@@ -1,11 +1,11 @@
 /* `globalstate sync`: starts a sync at a node and, with --watch, follows it to its verdict. */
+#include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/http_client.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
 #include "node/cli/sync_check.h"
 #include "node/cli/sync_show.h"
-#include "node/runtime/logging/terminal.h"
 
 #include <globalstate/json_document.h>
 

@@ -2,10 +2,10 @@
 
 #include "gossip/attestation.h"
 #include "gossip/trust.h"
+#include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/files.h"
 #include "node/cli/sync_show.h"
-#include "node/runtime/logging/terminal.h"
 
 #include <globalstate/text.h>
 

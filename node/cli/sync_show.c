@@ -1,6 +1,6 @@
 #include "node/cli/sync_show.h"
 
-#include "node/runtime/logging/terminal.h"
+#include "node/base/system/terminal.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,10 +1,10 @@
 #include "node/auth/auth.h"
 #include "node/base/clock.h"
+#include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/files.h"
 #include "node/cli/options.h"
 #include "node/cli/token_revoke.h"
-#include "node/runtime/logging/terminal.h"
 
 #include <sodium.h>
 #include <stdio.h>

@@ -3,8 +3,8 @@
 #include "gossip/trust.h"
 #include "node/auth/key_file.h"
 #include "node/base/clock.h"
+#include "node/base/system/log.h"
 #include "node/cli/files.h"
-#include "node/runtime/logging/log.h"
 
 #include <globalstate/text.h>
 

@@ -4,10 +4,10 @@
 #include "node/auth/deny_list.h"
 #include "node/auth/words.h"
 #include "node/base/clock.h"
+#include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/files.h"
 #include "node/cli/options.h"
-#include "node/runtime/logging/terminal.h"
 
 #include <globalstate/json.h>
 #include <globalstate/text.h>

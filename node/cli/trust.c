@@ -1,11 +1,11 @@
 /* `globalstate trust list|add|revoke|rotate`: the trust file, read and written as a whole; comments and order stay. */
 #include "gossip/trust.h"
 #include "gossip/rotation.h"
+#include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/files.h"
 #include "node/cli/options.h"
 #include "node/core/write/dot_names.h"
-#include "node/runtime/logging/terminal.h"
 
 #include <globalstate/text.h>
 

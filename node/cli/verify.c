@@ -1,11 +1,11 @@
 /* `globalstate verify`: walks the whole log and all that is kept beside it, and names what is damaged. Of a node that
  * is stopped: a database belongs to one process. */
 #include "node/history/verify.h"
+#include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/files.h"
 #include "node/cli/options.h"
 #include "node/cli/progress.h"
-#include "node/runtime/logging/terminal.h"
 #include "node/store/store.h"
 
 #include <globalstate/json_document.h>

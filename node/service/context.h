@@ -2,8 +2,8 @@
 #ifndef GS_NODE_SERVICE_CONTEXT_H
 #define GS_NODE_SERVICE_CONTEXT_H
 
+#include "node/base/system/priority.h"
 #include "node/runtime/gateway/gateway.h"
-#include "node/runtime/loop/priority.h"
 #include "node/service/access/access_log.h"
 #include "node/service/access/client.h"
 #include "node/service/access/cors.h"

@@ -129,10 +129,10 @@ service_lib = static_library(
     'state/entries.c',
   ) + service_route_sources + [openapi_document[1], openapi_document[2], openapi_document[3]],
   include_directories: [public_include, root_include],
-  dependencies: [auth, base, crdt, dashboard, gossip, history, insight, subscriptions, sodium, threads],
+  dependencies: [auth, base, system, crdt, dashboard, gossip, history, insight, subscriptions, sodium, threads],
 )
 service = declare_dependency(
   link_with: service_lib,
   include_directories: root_include,
-  dependencies: [auth, base, crdt, dashboard, gossip, history, insight, subscriptions, sodium, threads],
+  dependencies: [auth, base, system, crdt, dashboard, gossip, history, insight, subscriptions, sodium, threads],
 )

@@ -15,4 +15,4 @@ executable('catchup_bench', files('catchup_bench.c'), dependencies: [core, store
 executable('finder_bench', files('finder_bench.c'), dependencies: [store, test_batches], include_directories: root_include)
 executable('script_bench', files('script_bench.c'), dependencies: script_state, include_directories: root_include)
 executable('insight_bench', files('insight_bench.c'), dependencies: [insight, test_batches], include_directories: root_include)
-executable('cache_bench', files('cache_bench.c'), dependencies: [serve], include_directories: root_include)
+executable('cache_bench', files('cache_bench.c'), dependencies: [runtime], include_directories: root_include)

@@ -25,7 +25,7 @@ postgres_conformance_tests = [
   ['store_pieces', files('test_store_pieces.c'), [store_fixture, sqlite]],
   ['store_rewrite', files('test_store_rewrite.c'), [store_fixture]],
   ['migrations', files('test_migrations.c'), [store_fixture]],
-  ['remembered', files('test_remembered.c'), [store_fixture, core_fixture, serve]],
+  ['remembered', files('test_remembered.c'), [store_fixture, core_fixture, runtime]],
   ['store_heal', files('test_store_heal.c'), [store_fixture, sqlite]],
   ['store_history', files('test_store_history.c'), [store_fixture]],
   ['postgres_server', files('test_postgres_server.c'), [store_fixture]],

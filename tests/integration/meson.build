@@ -10,7 +10,7 @@ integration_tests = [
   ['store_thread', files('test_store_thread.c'), [store_uv, test_batches]],
   ['redis', files('test_redis.c', 'redis_server.c', 'redis_fixture.c'), [cache]],
   ['redis_schedules', files('test_redis_schedules.c', 'redis_server.c', 'redis_fixture.c'), [cache]],
-  ['loader', files('test_loader.c', 'redis_server.c', 'redis_fixture.c'), [serve]],
+  ['loader', files('test_loader.c', 'redis_server.c', 'redis_fixture.c'), [runtime]],
   ['redis_peer', files('test_redis_peer.c', 'redis_fixture.c'), [cache]],
 ]
 foreach t : integration_tests

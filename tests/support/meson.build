@@ -17,9 +17,9 @@ test_batches = declare_dependency(
 # The HTTP server before a gateway that steps a core by itself: what tests/integration/test_http.py talks to.
 http_test_server = executable(
   'http_test_server',
-  files('fake_gateway.c', 'fake_quarantine.c', 'http_server.c', '../../node/runtime/gateway/bans.c', '../../node/runtime/gateway/causal_gate.c', '../../node/runtime/gateway/cursor.c', '../../node/runtime/logging/log.c', '../../node/runtime/logging/terminal.c', '../../node/runtime/gateway/news.c', '../../node/runtime/gateway/signal.c', '../../node/runtime/loop/priority.c', '../../node/runtime/gateway/public_types.c', '../../node/runtime/gateway/renames.c'),
+  files('fake_gateway.c', 'fake_quarantine.c', 'http_server.c', '../../node/runtime/gateway/bans.c', '../../node/runtime/gateway/causal_gate.c', '../../node/runtime/gateway/cursor.c', '../../node/runtime/gateway/news.c', '../../node/runtime/gateway/signal.c', '../../node/runtime/gateway/public_types.c', '../../node/runtime/gateway/renames.c'),
   include_directories: root_include,
-  dependencies: [http, core, script, test_batches, sodium, threads],
+  dependencies: [system, http, core, script, test_batches, sodium, threads],
 )
 
 # Preloaded by tests/integration/test_disk.py: one fsync fails.
@@ -60,7 +60,7 @@ globalstate_failpoints = executable(
   objects: globalstate_exe.extract_all_objects(recursive: false),
   c_args: ['-DGS_FAILPOINTS'],
   include_directories: root_include,
-  dependencies: [sheet, serve, stream, http, auth, script, backup, curl, zlib, sodium, libpq, sqlite],
+  dependencies: [sheet, runtime, stream, http, auth, script, backup, curl, zlib, sodium, libpq, sqlite],
 )
 
 # A state for scripts to look into, from JSON.

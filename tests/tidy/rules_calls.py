@@ -27,7 +27,7 @@ PURE = {
     "pthread_\\w+|thrd_\\w+|mtx_\\w+|cnd_\\w+": "no threads here",
     "uv_\\w+|PQ\\w+|redis\\w+|mg_\\w+|sqlite3_\\w+": "an adapter's library",
 }
-COMMANDS = {"v?f?printf|f?puts": "passes users' control characters to the terminal; use node/runtime/logging/terminal.h"}
+COMMANDS = {"v?f?printf|f?puts": "passes users' control characters to the terminal; use node/base/system/terminal.h"}
 ASSERT = "vanishes with NDEBUG; return a GS_E… code, or use GS_ASSERT for a precondition (static_assert is welcome)"
 JSON_WRITERS = r"gs_json_(?!parse)\w+|gs_render_\w+|gs_document_write\w*|gs_\w+_write_(?:json|entries)"
 # node/model/render/README.md gives the reason for each of these.

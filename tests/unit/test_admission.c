@@ -1,6 +1,6 @@
 /* Admission by queue time. */
 #include "node/runtime/gateway/admission.h"
-#include "node/runtime/loop/pulse.h"
+#include "node/runtime/health/pulse.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

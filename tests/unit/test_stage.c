@@ -1,6 +1,6 @@
 /* What a bootstrap has staged, on its way into a store: by name, the last of each name, whole parts. */
 #include "node/core/snapshot/giving.h"
-#include "node/runtime/recovery/stage.h"
+#include "node/runtime/snapshot/stage.h"
 
 #include <globalstate/codec.h>
 

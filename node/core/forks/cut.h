@@ -1,5 +1,5 @@
 /* Which records of a log are on a branch that was decided against, or depend on one that is: a walk over the log, in
- * order. Pure; used by whoever carries a cut out (node/runtime/repair/cut_log.c, the simulator). */
+ * order. Pure; used by whoever carries a cut out (node/runtime/recovery/cut_log.c, the simulator). */
 #ifndef GS_NODE_CORE_CUT_H
 #define GS_NODE_CORE_CUT_H
 

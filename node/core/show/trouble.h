@@ -1,6 +1,6 @@
 /* What is wrong, for whoever is called at three in the morning: what it is, of which region, and the way out in words.
  * The core names what it knows (gs_core_troubles); the shell adds what it alone sees, remembers since when, and logs
- * each once when it comes and once when it is over (node/runtime/health/troubles.h). */
+ * each once when it comes and once when it is over (node/runtime/loop/troubles.h). */
 #ifndef GS_NODE_CORE_SHOW_TROUBLE_H
 #define GS_NODE_CORE_SHOW_TROUBLE_H
 

@@ -21,6 +21,6 @@ stream_lib = static_library(
     '../../service/live/views.c',
   ),
   include_directories: [public_include, root_include],
-  dependencies: [http, history, serve, websockets, uv, threads, sodium],
+  dependencies: [http, history, runtime, websockets, uv, threads, sodium],
 )
-stream = declare_dependency(link_with: stream_lib, include_directories: root_include, dependencies: [http, serve, websockets, threads])
+stream = declare_dependency(link_with: stream_lib, include_directories: root_include, dependencies: [http, runtime, websockets, threads])

@@ -1,9 +1,9 @@
 #include "node/front/websocket/server.h"
 
 #include "node/base/clock.h"
+#include "node/base/system/process.h"
 #include "node/front/http/listen.h"
 #include "node/runtime/gateway/news.h"
-#include "node/runtime/health/process.h"
 #include "node/service/access/address.h"
 #include "node/service/access/audit_reason.h"
 #include "node/service/access/client.h"

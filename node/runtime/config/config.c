@@ -1,8 +1,8 @@
 #include "node/runtime/config/config.h"
 
+#include "node/base/system/process.h"
 #include "node/cache/redis_url.h"
 #include "node/runtime/config/url.h"
-#include "node/runtime/health/process.h"
 #include "node/store/breaker.h"
 #include "node/store/engine.h"
 

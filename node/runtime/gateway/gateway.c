@@ -9,7 +9,7 @@
 #include "node/runtime/gateway/news.h"
 #include "node/runtime/gateway/public_types.h"
 #include "node/runtime/gateway/renames.h"
-#include "node/runtime/loop/pulse.h"
+#include "node/runtime/health/pulse.h"
 
 #include <pthread.h>
 #include <semaphore.h>

@@ -2,10 +2,10 @@
 #ifndef GS_NODE_SERVE_GATEWAY_LOOP_H
 #define GS_NODE_SERVE_GATEWAY_LOOP_H
 
+#include "node/base/system/priority.h"
 #include "node/runtime/gateway/gateway.h"
 #include "node/runtime/gateway/view_cache.h"
 #include "node/runtime/idempotency/old_requests.h"
-#include "node/runtime/loop/priority.h"
 
 /* `wake` is called from request threads when commands wait: it must only nudge the loop. NULL when out of memory. */
 struct gs_gateway *gs_gateway_new(size_t cache_bytes_max, const uint8_t secret[16], void (*wake)(void *context),

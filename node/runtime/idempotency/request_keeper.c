@@ -1,6 +1,6 @@
 #include "node/runtime/idempotency/request_keeper.h"
 
-#include "node/runtime/logging/log.h"
+#include "node/base/system/log.h"
 
 #include <stdlib.h>
 

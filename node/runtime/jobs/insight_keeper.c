@@ -1,7 +1,7 @@
 #include "node/runtime/jobs/insight_keeper.h"
 
 #include "node/base/clock.h"
-#include "node/runtime/loop/priority.h"
+#include "node/base/system/priority.h"
 
 #include <stdlib.h>
 

@@ -1,9 +1,9 @@
 #include "node/runtime/jobs/purger.h"
 
 #include "node/base/clock.h"
+#include "node/base/system/log.h"
 #include "node/base/table.h"
 #include "node/runtime/config/url.h"
-#include "node/runtime/logging/log.h"
 
 #include <globalstate/error.h>
 #include <globalstate/json_document.h>

@@ -1,8 +1,8 @@
 #include "node/runtime/jobs/verdicts.h"
 
 #include "node/base/clock.h"
+#include "node/base/system/priority.h"
 #include "node/history/pool.h"
-#include "node/runtime/loop/priority.h"
 #include "node/script/script.h"
 #include "node/verdicts/judge.h"
 

@@ -1,8 +1,8 @@
 #include "node/runtime/loading/loader.h"
 
 #include "node/base/clock.h"
+#include "node/base/system/log.h"
 #include "node/history/past.h"
-#include "node/runtime/logging/log.h"
 
 #include <pthread.h>
 #include <stdlib.h>

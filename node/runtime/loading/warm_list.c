@@ -1,8 +1,8 @@
 #include "node/runtime/loading/warm_list.h"
 
+#include "node/base/system/priority.h"
 #include "node/runtime/gateway/gateway_loop.h"
 #include "node/runtime/gateway/view_cache.h"
-#include "node/runtime/loop/priority.h"
 #include "node/store/notes.h"
 
 #include <globalstate/codec.h>

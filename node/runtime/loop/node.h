@@ -12,9 +12,9 @@
 #ifndef GS_NODE_SERVE_NODE_H
 #define GS_NODE_SERVE_NODE_H
 
+#include "node/base/system/priority.h"
 #include "node/core/core.h"
 #include "node/runtime/gateway/gateway.h"
-#include "node/runtime/loop/priority.h"
 
 #include <uv.h>
 

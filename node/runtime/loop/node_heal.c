@@ -1,6 +1,6 @@
 /* The node's log when it is damaged: what the healer (healer.h) asks of the node, and when it is asked. */
 #include "node/base/clock.h"
-#include "node/runtime/logging/log.h"
+#include "node/base/system/log.h"
 #include "node/runtime/loop/node_impl.h"
 
 #include <string.h>

@@ -1,26 +1,26 @@
-/* What the files of the node share: the shell around a core on one loop. Private to node*.c. */
+/* What the files of the node share: the shell around a core on one loop. Private to this folder. */
 #ifndef GS_NODE_SERVE_NODE_IMPL_H
 #define GS_NODE_SERVE_NODE_IMPL_H
 
 #include "gossip/transport_uv.h"
 #include "node/runtime/gateway/gateway_loop.h"
 #include "node/runtime/health/disk_room.h"
-#include "node/runtime/health/troubles.h"
 #include "node/runtime/idempotency/request_keeper.h"
 #include "node/runtime/jobs/book_keeper.h"
 #include "node/runtime/jobs/insight_keeper.h"
+#include "node/runtime/jobs/note_writer.h"
 #include "node/runtime/jobs/purger.h"
+#include "node/runtime/jobs/rewriter.h"
 #include "node/runtime/jobs/verdicts.h"
 #include "node/runtime/loading/loader.h"
 #include "node/runtime/loading/warm_list.h"
 #include "node/runtime/loop/node.h"
+#include "node/runtime/loop/troubles.h"
 #include "node/runtime/loop/wake.h"
 #include "node/runtime/recovery/last_run.h"
-#include "node/runtime/recovery/note_writer.h"
-#include "node/runtime/recovery/stager.h"
 #include "node/runtime/repair/healer.h"
 #include "node/runtime/repair/rebuilder.h"
-#include "node/runtime/repair/rewriter.h"
+#include "node/runtime/snapshot/stager.h"
 #include "node/store/thread/store_thread.h"
 
 struct gs_node {
@@ -96,6 +96,25 @@ struct gs_node {
 void gs_node_fail(struct gs_node *node, const char *reason);
 /* Steps the core, if there is one, and carries out what it says. */
 void gs_node_step(struct gs_node *node, struct gs_core_event *event);
+/* Submits the commands that are queued in the gateway; the callback of `wake`. */
+void gs_node_on_wake(uv_poll_t *poll, int status, int events);
+
+/* node_lifecycle.c */
+/* Reports that one of the parts counted in `closing` has closed. The last report frees the node. */
+void gs_node_part_closed(struct gs_node *node);
+
+/* node_links.c */
+int gs_node_start_transport(struct gs_node *node, struct gs_problem *problem);
+void gs_node_drop_links(struct gs_node *node);
+
+/* node_store.c */
+struct gs_store_callbacks gs_node_store_callbacks(struct gs_node *node);
+
+/* node_recover.c */
+/* Recovers a core and starts the store thread. The core stays NULL if the log must be repaired first. */
+int gs_node_start_store(struct gs_node *node, struct gs_problem *problem);
+/* Schedules the next attempt to open the store, with exponential backoff. */
+void gs_node_retry_later(struct gs_node *node);
 /* The core is of no more use: another one is recovered from the store. */
 void gs_node_reload(struct gs_node *node);
 

@@ -1,7 +1,7 @@
 /* The core that comes next when a snapshot is installed is made of what is in memory anyway, while the store is given
  * the same. If that fails, it is read from the store, as at any start. */
 #include "node/base/clock.h"
-#include "node/runtime/logging/log.h"
+#include "node/base/system/log.h"
 #include "node/runtime/loop/node_impl.h"
 #include "node/runtime/recovery/recovery.h"
 

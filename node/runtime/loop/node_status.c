@@ -1,6 +1,6 @@
 /* What /health and /metrics show of the node, several times a second. */
 #include "node/base/clock.h"
-#include "node/runtime/health/process.h"
+#include "node/base/system/process.h"
 #include "node/runtime/loop/node_impl.h"
 
 #include <string.h>

@@ -5,7 +5,7 @@
 #include "node/runtime/health/notify.h"
 #include "node/runtime/recovery/gains_reader.h"
 #include "node/runtime/recovery/kept_reader.h"
-#include "node/runtime/recovery/stage.h"
+#include "node/runtime/snapshot/stage.h"
 
 #include <stdio.h>
 #include <string.h>

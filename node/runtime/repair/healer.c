@@ -1,5 +1,5 @@
 #include "node/runtime/repair/healer.h"
-#include "node/runtime/logging/log.h"
+#include "node/base/system/log.h"
 
 #include "gossip/message.h"
 #include "gossip/snapshot.h"

@@ -1,8 +1,8 @@
 #include "node/runtime/repair/rebuilder.h"
 
+#include "node/base/system/priority.h"
 #include "node/core/digest/digest.h"
 #include "node/history/past.h"
-#include "node/runtime/loop/priority.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 #include "node/service/access/access_log.h"
 
 #include "node/base/clock.h"
-#include "node/runtime/logging/log.h"
+#include "node/base/system/log.h"
 #include "node/service/access/address.h"
 #include "node/service/context.h"
 #include "node/service/request/text.h"

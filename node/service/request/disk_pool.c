@@ -1,6 +1,6 @@
 #include "node/service/request/disk_pool.h"
 
-#include "node/runtime/loop/priority.h"
+#include "node/base/system/priority.h"
 
 #include <pthread.h>
 #include <stdint.h>

@@ -1,7 +1,7 @@
 #include "node/service/rules/trial_jobs.h"
 
 #include "node/base/clock.h"
-#include "node/runtime/loop/priority.h"
+#include "node/base/system/priority.h"
 
 #include <sodium.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 #include "node/service/subscriptions/registry.h"
 
 #include "node/base/clock.h"
-#include "node/runtime/loop/priority.h"
+#include "node/base/system/priority.h"
 #include "node/service/subscriptions/losses.h"
 
 #include <globalstate/json.h>

@@ -1,4 +1,4 @@
-#include "node/runtime/recovery/note_writer.h"
+#include "node/runtime/jobs/note_writer.h"
 
 #include "node/store/notes.h"
 

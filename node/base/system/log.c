@@ -1,7 +1,7 @@
-#include "node/runtime/logging/log.h"
+#include "node/base/system/log.h"
 
 #include "node/base/clock.h"
-#include "node/runtime/logging/terminal.h"
+#include "node/base/system/terminal.h"
 
 #include <globalstate/codec.h>
 #include <globalstate/json_document.h>

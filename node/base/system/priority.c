@@ -1,5 +1,5 @@
 #define _GNU_SOURCE /* SCHED_BATCH */
-#include "node/runtime/loop/priority.h"
+#include "node/base/system/priority.h"
 
 #include <errno.h>
 #include <sched.h>

@@ -1,4 +1,4 @@
-#include "node/runtime/loop/pulse.h"
+#include "node/runtime/health/pulse.h"
 
 #include "node/base/clock.h"
 

@@ -1,4 +1,4 @@
-#include "node/runtime/repair/rewriter.h"
+#include "node/runtime/jobs/rewriter.h"
 
 static void answer(struct gs_gateway *gateway, struct gs_command *command, int error) {
     command->error = error;

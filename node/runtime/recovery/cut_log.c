@@ -1,4 +1,4 @@
-#include "node/runtime/repair/cut_log.h"
+#include "node/runtime/recovery/cut_log.h"
 
 #include "node/store/notes.h"
 

@@ -1,7 +1,7 @@
-#include "node/runtime/recovery/stager.h"
-#include "node/runtime/logging/log.h"
+#include "node/runtime/snapshot/stager.h"
+#include "node/base/system/log.h"
 
-#include "node/runtime/recovery/stage.h"
+#include "node/runtime/snapshot/stage.h"
 
 #include <limits.h>
 #include <stdio.h>

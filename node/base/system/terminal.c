@@ -1,4 +1,4 @@
-#include "node/runtime/logging/terminal.h"
+#include "node/base/system/terminal.h"
 
 #include <globalstate/codec.h>
 

@@ -1,4 +1,4 @@
-#include "node/runtime/recovery/stage.h"
+#include "node/runtime/snapshot/stage.h"
 
 #include "gossip/bytes.h"
 #include "node/core/snapshot/giving.h"

@@ -1,4 +1,4 @@
-#include "node/runtime/health/process.h"
+#include "node/base/system/process.h"
 
 #include <stdio.h>
 #include <sys/resource.h>

@@ -1,7 +1,7 @@
-#include "node/runtime/health/troubles.h"
+#include "node/runtime/loop/troubles.h"
 
 #include "node/base/clock.h"
-#include "node/runtime/logging/log.h"
+#include "node/base/system/log.h"
 #include "node/runtime/loop/node_impl.h"
 #include "node/store/engine.h"
 

@@ -7,7 +7,7 @@
 #ifndef GS_NODE_SERVE_PULSE_H
 #define GS_NODE_SERVE_PULSE_H
 
-#include "node/runtime/loop/priority.h"
+#include "node/base/system/priority.h"
 
 #include <pthread.h>
 #include <stdatomic.h>

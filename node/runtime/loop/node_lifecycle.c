@@ -1,0 +1,222 @@
+/* Creates the parts of a node, and closes them. */
+#include "node/base/clock.h"
+#include "node/base/system/log.h"
+#include "node/runtime/loop/node_impl.h"
+#include "node/store/removal_clock.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+enum {
+    STATUS_INTERVAL_MS = 100,
+};
+
+static void nudge(void *context) {
+    gs_wake_send(&((struct gs_node *)context)->wake);
+}
+
+static void on_rebuilt(void *context, uint64_t number, int error, uint64_t version, gs_hlc updated,
+                       struct gs_slice state, const gs_hash *leaf) {
+    gs_node_step(context, &(struct gs_core_event){.type = GS_CORE_REBUILT,
+                                                  .rebuilt = {.number = number,
+                                                              .error = error,
+                                                              .version = version,
+                                                              .updated = updated,
+                                                              .state = state,
+                                                              .leaf = leaf}});
+}
+
+static void on_remembered(void *context, int error) {
+    gs_node_step(context, &(struct gs_core_event){.type = GS_CORE_REMEMBERED, .remembered = error});
+}
+
+static void on_note_failed(void *context, const char *name, int error) {
+    (void)context;
+    gs_log(GS_LOG_ERROR, "note_failed", "cannot write the metadata file %s: %s", name, gs_error_message(error));
+}
+
+void gs_node_part_closed(struct gs_node *node) {
+    if (--node->closing > 0) {
+        return;
+    }
+    void (*closed)(void *) = node->closed;
+    void *context = node->closed_context;
+    gs_book_keeper_close(node->books);
+    gs_gateway_free(node->gateway);
+    gs_wake_end(&node->wake);
+    gs_healer_free(node->healer);
+    gs_stager_free(node->stager);
+    gs_last_run_free(node->last_run);
+    gs_purger_free(node->purger);
+    free(node);
+    if (closed != NULL) {
+        closed(context);
+    }
+}
+
+static void on_handle_closed(uv_handle_t *handle) {
+    gs_node_part_closed(handle->data);
+}
+
+static void on_part_closed(void *context) {
+    gs_node_part_closed(context);
+}
+
+static void close_handles(struct gs_node *node) {
+    uv_handle_t *handles[] = {(uv_handle_t *)&node->wake.poll, (uv_handle_t *)&node->timer,
+                              (uv_handle_t *)&node->status, (uv_handle_t *)&node->retry, (uv_handle_t *)&node->grace};
+    for (size_t i = 0; i < sizeof handles / sizeof handles[0]; i++) {
+        node->closing++;
+        uv_close(handles[i], on_handle_closed);
+    }
+}
+
+static void init_handles(struct gs_node *node) {
+    uv_timer_init(node->config.loop, &node->timer);
+    uv_timer_init(node->config.loop, &node->status);
+    uv_timer_init(node->config.loop, &node->retry);
+    uv_timer_init(node->config.loop, &node->grace);
+    node->wake.poll.data = node->timer.data = node->status.data = node->retry.data = node->grace.data = node;
+}
+
+/* A database that is not up yet, as after a power cut: requests are refused until it is. */
+static void wait_for_store(struct gs_node *node, const struct gs_problem *problem) {
+    gs_log(GS_LOG_ERROR, "store_away", "the store is unavailable: %s; waiting for it", problem->detail);
+    node->reloading = true;
+    gs_node_retry_later(node);
+    uv_timer_start(&node->status, gs_node_on_status, 0, STATUS_INTERVAL_MS);
+}
+
+int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node, struct gs_problem *problem) {
+    struct gs_node *node = calloc(1, sizeof *node);
+    uint8_t secret[16];
+    randombytes_buf(secret, sizeof secret);
+    if (node == NULL) {
+        return gs_problem_set(problem, GS_ENOMEM, "", "out of memory");
+    }
+    node->config = *config;
+    node->gateway = gs_gateway_new(config->cache_bytes, secret, nudge, node);
+    if (node->gateway == NULL || gs_wake_open(&node->wake, config->loop, gs_node_on_wake) != 0) {
+        gs_gateway_free(node->gateway);
+        free(node);
+        return gs_problem_set(problem, GS_ENOMEM, "", "out of memory");
+    }
+    gs_gateway_set_target(node->gateway, config->queue_target_ms);
+    gs_history_pool_set_breaker(gs_gateway_history(node->gateway), config->breaker_threshold);
+    init_handles(node);
+    node->notes = gs_note_writer_new(config->loop, config->notes_directory, on_note_failed, node);
+    node->disk = gs_disk_room_new(config->loop, config->database_url, config->notes_directory);
+    bool books = gs_book_keeper_new(config->database_url, &node->books) == 0;
+    char path[4096];
+    snprintf(path, sizeof path, "%s.stage", config->notes_directory);
+    node->healer = gs_node_new_healer(node);
+    node->stager = gs_stager_new(path, &config->core.cluster, gs_node_on_installed, node);
+    snprintf(path, sizeof path, "%s.requests", config->notes_directory);
+    gs_removal_clock_set(0, 0); /* nothing is removed before the core has started */
+    struct gs_old_requests *requests = gs_old_requests_open(path, config->core.idempotency_ms);
+    gs_gateway_set_old_requests(node->gateway, requests);
+    node->requests = requests != NULL ? gs_request_keeper_new(config->loop, requests, on_remembered, node) : NULL;
+    node->loader = gs_loader_new(config->loop, gs_node_on_loaded, node);
+    node->config.core.busy_us = gs_busy_us;
+    node->config.core.fetch = gs_loader_fetch;
+    node->config.core.fetch_context = node->loader;
+    node->rebuilder = gs_rebuilder_new(config->loop, gs_gateway_history(node->gateway), on_rebuilt, node);
+    node->warm_list = gs_warm_list_new(config->loop, node->gateway, config->notes_directory);
+    node->verdicts = gs_verdicts_new(config->loop, node->gateway);
+    node->purger = config->purge_url != NULL ? gs_purger_new(config->purge_url, config->purge_header) : NULL;
+    bool purger = (config->purge_url != NULL) == (node->purger != NULL);
+    bool insight = gs_node_open_insight(node) == 0;
+    bool pulse = gs_gateway_start_pulse(node->gateway, &config->request_priority) == 0;
+    int error = node->notes != NULL && node->requests != NULL && node->rebuilder != NULL && node->loader != NULL &&
+                        node->warm_list != NULL && node->verdicts != NULL && node->healer != NULL &&
+                        node->stager != NULL && node->disk != NULL && books && purger && pulse && insight
+                    ? 0
+                    : gs_problem_set(problem, GS_ENOMEM, "", "out of memory");
+    error = error != 0 ? error : gs_node_open_redis(node, problem);
+    error = error != 0 ? error : gs_node_start_transport(node, problem);
+    if (error == 0) {
+        error = gs_node_start_store(node, problem);
+    }
+    if (error == GS_ESTORE) {
+        wait_for_store(node, problem);
+        *ret_node = node;
+        return 0;
+    }
+    if (error != 0) {
+        gs_node_stop(node, NULL, NULL);
+        uv_run(config->loop, UV_RUN_DEFAULT);
+        return error;
+    }
+    gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_START}); /* if there is a core */
+    uv_timer_start(&node->status, gs_node_on_status, 0, STATUS_INTERVAL_MS);
+    *ret_node = node;
+    return 0;
+}
+
+struct gs_gateway *gs_node_gateway(struct gs_node *node) {
+    return node->gateway;
+}
+
+void gs_node_shut(struct gs_node *node) {
+    gs_gateway_shut(node->gateway);
+    gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_SHUT});
+}
+
+void gs_node_stop(struct gs_node *node, void (*closed)(void *context), void *context) {
+    if (!node->stopping) { /* one that failed does not leave: it is missed */
+        gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_LEAVE});
+    }
+    node->stopping = true;
+    node->closed = closed;
+    node->closed_context = context;
+    node->closing = 1;
+    gs_rewriter_give_up(&node->rewriter, node->gateway, GS_ESHUTDOWN);
+    gs_core_free(node->core);
+    gs_core_free(node->successor);
+    node->core = node->successor = NULL;
+    gs_troubles_close(&node->troubles);
+    close_handles(node);
+    if (node->transport != NULL) {
+        node->closing++;
+        gs_transport_close(node->transport, on_part_closed, node);
+    }
+    gs_history_pool_detach(gs_gateway_history(node->gateway));
+    if (node->loader != NULL) {
+        gs_loader_detach(node->loader);
+    }
+    node->closing++;
+    gs_loader_close(node->loader, on_part_closed, node);
+    if (node->store != NULL) {
+        node->closing++;
+        gs_store_thread_stop(node->store, on_part_closed, node);
+    }
+    node->closing++;
+    gs_rebuilder_close(node->rebuilder, on_part_closed, node);
+    node->closing++;
+    gs_warm_list_close(node->warm_list, on_part_closed, node);
+    node->closing++;
+    gs_verdicts_close(node->verdicts, on_part_closed, node);
+    node->closing++;
+    gs_insight_keeper_close(node->insight, on_part_closed, node);
+    node->closing++;
+    gs_request_keeper_close(node->requests, on_part_closed, node);
+    node->closing++;
+    gs_note_writer_close(node->notes, on_part_closed, node);
+    node->closing++;
+    gs_disk_room_close(node->disk, on_part_closed, node);
+    node->closing += node->store_closing ? 1 : 0;
+    node->closing += node->store_opening ? 1 : 0;
+    gs_node_part_closed(node);
+}
+
+void gs_node_set_trust(struct gs_node *node, const struct gs_trust *trust) {
+    node->config.core.trust = trust;
+    struct gs_core *cores[] = {node->core, node->successor};
+    for (int i = 0; i < 2; i++) {
+        if (cores[i] != NULL) {
+            gs_core_set_trust(cores[i], trust);
+        }
+    }
+    gs_transport_set_trust(node->transport, trust);
+}

@@ -1,0 +1,73 @@
+/* Starts the transport, and turns its links and messages into events of the core. */
+#include "node/base/clock.h"
+#include "node/runtime/loop/advertise.h"
+#include "node/runtime/loop/node_impl.h"
+
+#include <string.h>
+
+static void on_peer_up(void *context, uint64_t link_id, const gs_public_key *key, const char *region) {
+    struct gs_core_event event = {.type = GS_CORE_PEER_UP, .peer = {.peer = link_id, .key = *key}};
+    struct gs_node *node = context;
+    (void)region;
+    if (node->link_count == GS_CORE_PEERS_MAX) {
+        (void)gs_transport_drop(node->transport, link_id);
+        return;
+    }
+    node->links[node->link_count++] = link_id;
+    char address[GS_TRANSPORT_ADDRESS_MAX + 1];
+    gs_transport_address(node->transport, link_id, address);
+    event.peer.address = gs_slice_make(address, strlen(address));
+    gs_node_step(node, &event);
+}
+
+static void on_message(void *context, uint64_t link_id, struct gs_slice message) {
+    gs_healer_message(((struct gs_node *)context)->healer, link_id, message, gs_mono_ms());
+    gs_node_step(context,
+                 &(struct gs_core_event){.type = GS_CORE_MESSAGE, .peer = {.peer = link_id, .message = message}});
+}
+
+static void on_peer_down(void *context, uint64_t link_id, int error) {
+    struct gs_node *node = context;
+    for (uint32_t i = 0; i < node->link_count; i++) {
+        if (node->links[i] == link_id) {
+            node->links[i] = node->links[--node->link_count];
+        }
+    }
+    gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_PEER_DOWN,
+                                               .peer = {.peer = link_id, .replaced = error == GS_EBUSY}});
+}
+
+/* A new core must hear of every link from its beginning, also of those that came up while there was no core. */
+void gs_node_drop_links(struct gs_node *node) {
+    for (uint32_t i = 0; i < node->link_count; i++) {
+        (void)gs_transport_drop(node->transport, node->links[i]);
+    }
+}
+
+/* The problem says in `field` which address it means; a line that is printed alone must say it too. */
+static int name_address(int error, struct gs_problem *problem) {
+    struct gs_problem cause = *problem;
+    return cause.field[0] == '\0' ? error
+                                  : gs_problem_set(problem, error, cause.field, "%s: %s", cause.field, cause.detail);
+}
+
+int gs_node_start_transport(struct gs_node *node, struct gs_problem *problem) {
+    struct gs_transport_config config = {
+        .loop = node->config.loop,
+        .listen = node->config.gossip_addr,
+        .seeds = node->config.seeds,
+        .seed_count = node->config.seed_count,
+        .keys = &node->config.core.keys,
+        .trust = node->config.core.trust,
+        .cluster = node->config.links,
+        .callbacks = {.peer_up = on_peer_up, .message = on_message, .peer_down = on_peer_down},
+        .context = node,
+    };
+    int error = gs_transport_start(&config, &node->transport, problem);
+    if (error != 0) {
+        return name_address(error, problem);
+    }
+    error = gs_advertise(node->config.advertise_addr, node->config.gossip_addr, gs_transport_port(node->transport),
+                         &node->config.core, problem);
+    return error == 0 ? 0 : name_address(error, problem);
+}

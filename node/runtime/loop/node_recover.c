@@ -1,0 +1,295 @@
+/* Opens the store and recovers a core from it: at startup, and whenever the current core must be replaced. */
+#include "node/base/clock.h"
+#include "node/base/system/log.h"
+#include "node/runtime/loop/node_impl.h"
+#include "node/runtime/recovery/cut_log.h"
+#include "node/runtime/recovery/recovery.h"
+#include "node/runtime/recovery/store_opener.h"
+#include "node/store/notes.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <string.h>
+
+enum {
+    RELOAD_DELAY_MS = 1000, /* then doubled … */
+    RELOAD_LAST_MS = 4000,  /* … up to this */
+};
+
+int gs_node_visit_notes(void *context, gs_notes_fn visit, void *visit_context, struct gs_problem *problem) {
+    struct gs_node *node = context;
+    return gs_book_keeper_visit(node->books, node->config.notes_directory, visit, visit_context, problem);
+}
+
+int gs_node_remember(void *context, struct gs_slice entries) {
+    const struct gs_node *node = context;
+    return gs_old_requests_add(gs_gateway_old_requests(node->gateway), entries);
+}
+
+/* What was decided about a fork takes some of the log: done before anything is made of it. The store is opened anew. */
+static int cut_log(struct gs_node *node, struct gs_store **store, struct gs_problem *problem) {
+    struct gs_cut_report report;
+    int error = gs_cut_log(*store, node->config.notes_directory, &node->cut, &node->config.core, &report, problem);
+    (*store)->methods->close(*store);
+    *store = NULL;
+    if (error != 0) {
+        return error;
+    }
+    node->has_cut = false;
+    gs_log(GS_LOG_WARNING, node->cut.found ? "disk_found" : "fork_decided",
+           "%s: %llu batches were removed from the log, starting at record %llu; this region writes %llu of them again",
+           node->cut.found ? "a disk that was presumed lost is in use again" : "a fork was resolved",
+           (unsigned long long)(report.ours + report.others), (unsigned long long)report.first,
+           (unsigned long long)report.ours);
+    return gs_store_open(node->config.database_url, store, problem);
+}
+
+/* Others cannot help a log that is so far behind (node/core/snapshot/left_behind.c). Without a copy of it, it stays. */
+static int set_log_aside(struct gs_node *node, struct gs_store **store, struct gs_problem *problem) {
+    char where[GS_STORE_ASIDE_MAX] = "";
+    int error = (*store)->methods->set_aside == NULL ? GS_EUNSUPPORTED : 0;
+    error = error != 0 ? error : gs_notes_remove(node->config.notes_directory, "self");
+    error = error != 0 ? error : (*store)->methods->set_aside(*store, gs_wall_ms(), where);
+    if (error == 0) {
+        gs_log(GS_LOG_WARNING, "left_behind",
+               "no region's log still has the events that this region is missing, and another region has all of this "
+               "region's events; the local log was moved to %s, and the node is loading a snapshot",
+               where);
+    } else {
+        gs_log(GS_LOG_ERROR, "left_behind",
+               "no region's log still has the events that this region is missing, and the local log could not be moved "
+               "aside (%s); move the store aside and start the node with an empty store",
+               (*store)->trouble[0] != '\0' ? (*store)->trouble : gs_error_message(error));
+        node->config.core.sets_log_aside = false;
+    }
+    node->set_aside = false;
+    (*store)->methods->close(*store);
+    *store = NULL;
+    return gs_store_open(node->config.database_url, store, problem);
+}
+
+/* Once there is a store: a start that it refuses says nothing else, and another node that runs may keep its witness. */
+static void open_witness(struct gs_node *node) {
+    const char *folder = node->config.witness_directory;
+    if (folder != NULL && strcmp(folder, "off") != 0) {
+        gs_last_run_name_machine(&node->config.core.machine);
+        node->last_run = gs_last_run_open(folder, &node->config.core.keys.public_key, &node->config.core.cluster,
+                                          &node->unwitnessed);
+    }
+    node->witness_sought = true;
+}
+
+static void tell_unwitnessed(struct gs_node *node) {
+    if (node->unwitnessed != NULL) {
+        gs_log(GS_LOG_WARNING, "no_witness",
+               "GS_WITNESS_DIR: cannot record the last write in %s, because %s; a restart while another region is "
+               "unreachable will begin a new incarnation",
+               node->config.witness_directory, node->unwitnessed);
+        node->unwitnessed = NULL;
+    }
+}
+
+/* Opens the store and makes a core from it. */
+static int recover(struct gs_node *node, struct gs_store **ret_store, struct gs_problem *problem) {
+    struct gs_store *store = node->opened;
+    struct gs_core *core = NULL;
+    node->opened = NULL;
+    int error = store == NULL ? gs_store_open(node->config.database_url, &store, problem) : 0;
+    if (error == 0 && node->has_cut) {
+        error = cut_log(node, &store, problem);
+    }
+    if (error == 0 && node->set_aside) {
+        error = set_log_aside(node, &store, problem);
+    }
+    if (error != 0) {
+        return error;
+    }
+    if (!node->witness_sought) {
+        open_witness(node);
+    }
+    struct gs_core_config config = node->config.core;
+    randombytes_buf(config.seed, sizeof config.seed);
+    config.now_ms = gs_wall_ms();
+    const struct gs_numbered *numbered = gs_last_run_read(node->last_run);
+    config.has_numbered = numbered != NULL;
+    config.numbered = numbered != NULL ? *numbered : (struct gs_numbered){0};
+    struct gs_recovery_report report = {0};
+    const struct gs_recovery_notes notes = {
+        .visit = gs_node_visit_notes, .remember = gs_node_remember, .context = node};
+    error = store->damaged ? gs_problem_set(problem, GS_ECORRUPT, NULL, "the newest record of an origin is damaged")
+                           : gs_loader_attach(node->loader, store);
+    error = error != 0 ? error : gs_recover_core(store, &config, &notes, &core, &report, problem);
+    if (error != 0) {
+        struct gs_problem cause = *problem;
+        char shown[GS_STORE_URL_SHOWN_MAX];
+        gs_store_url_shown(node->config.database_url, shown);
+        gs_problem_set(problem, error, "DATABASE_URL", "cannot recover from %s: %s", shown, cause.detail);
+        if (error != GS_ECORRUPT || node->config.seed_count == 0 || store->methods->heal == NULL) {
+            gs_loader_detach(node->loader);
+            store->methods->close(store);
+            return error;
+        }
+        /* Somebody may have what is damaged: the node begins without a core, and heals its log first. */
+        snprintf(node->damage, sizeof node->damage, "%s", problem->detail);
+    }
+    tell_unwitnessed(node);
+    if (report.damage[0] != '\0') {
+        gs_log(GS_LOG_WARNING, "damage_forgotten",
+               "%s; the checkpoint was discarded, and all states were rebuilt from the log", report.damage);
+    }
+    snprintf(node->store_name, sizeof node->store_name, "%s", store->methods->name);
+    node->core = core;
+    *ret_store = store;
+    return 0;
+}
+
+static void hurry(void *context) {
+    gs_store_thread_hurry(context);
+}
+
+int gs_node_start_store(struct gs_node *node, struct gs_problem *problem) {
+    struct gs_store *store = NULL;
+    int error = recover(node, &store, problem);
+    if (error != 0) {
+        return error;
+    }
+    struct gs_store_callbacks callbacks = gs_node_store_callbacks(node);
+    struct gs_history_pool *history = gs_gateway_history(node->gateway);
+    error = node->core != NULL ? gs_history_pool_attach(history, store) : 0;
+    if (error == 0) {
+        error = gs_store_thread_start(node->config.loop, store, &callbacks, &node->store);
+    }
+    if (error != 0) {
+        gs_history_pool_detach(history);
+        gs_loader_detach(node->loader);
+        store->methods->close(store);
+        gs_core_free(node->core);
+        node->core = NULL;
+        return gs_problem_set(problem, error, "DATABASE_URL",
+                              "cannot start the store thread or open the event history");
+    }
+    if (node->core != NULL) {
+        gs_history_pool_set_hurry(history, hurry, node->store);
+        gs_book_keeper_begin(node->books, node->core);
+        gs_stager_load(node->stager, node->core);
+    } else {
+        gs_log(GS_LOG_ERROR, "log_damaged", "%s; fetching the damaged records from other regions before starting",
+               node->damage);
+        node->reloading = true;
+        gs_node_heal(node);
+    }
+    return 0;
+}
+
+void gs_node_begin(struct gs_node *node) {
+    node->reloading = false;
+    node->retry_ms = 0;
+    gs_node_drop_links(node);
+    gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_START});
+    node->config.core.lost.seq = 0;
+}
+
+static void on_retry(uv_timer_t *timer);
+
+void gs_node_retry_later(struct gs_node *node) {
+    uint64_t ms = node->retry_ms == 0 ? RELOAD_DELAY_MS : node->retry_ms * 2;
+    node->retry_ms = ms < RELOAD_LAST_MS ? ms : RELOAD_LAST_MS;
+    uv_timer_start(&node->retry, on_retry, node->retry_ms, 0);
+}
+
+static void on_opened(void *context, struct gs_store *store, int error, const struct gs_problem *why) {
+    struct gs_node *node = context;
+    struct gs_problem problem = *why;
+    node->store_opening = false;
+    if (node->stopping) {
+        if (store != NULL) {
+            store->methods->close(store);
+        }
+        if (node->closing > 0) {
+            gs_node_part_closed(node);
+        }
+        return;
+    }
+    node->opened = store;
+    if (error != 0 || gs_node_start_store(node, &problem) != 0) {
+        gs_log(GS_LOG_ERROR, "store_away", "the store is still unavailable: %s", problem.detail);
+        gs_node_retry_later(node);
+        return;
+    }
+    if (node->core == NULL) {
+        return; /* its log is healed first */
+    }
+    gs_log(GS_LOG_INFO, "store_back", "the store is available again; recovery is complete");
+    gs_node_begin(node);
+}
+
+static void on_retry(uv_timer_t *timer) {
+    struct gs_node *node = timer->data;
+    if (node->stopping) {
+        return;
+    }
+    node->store_opening = gs_store_open_later(node->config.loop, node->config.database_url, on_opened, node) == 0;
+    if (!node->store_opening) {
+        gs_node_retry_later(node);
+    }
+}
+
+static void on_store_closed_for_reload(void *context) {
+    struct gs_node *node = context;
+    node->store_closing = false;
+    gs_healer_reset(node->healer);
+    if (node->closing > 0) {
+        gs_node_part_closed(node);
+    } else if (!node->stopping && (node->installed || node->set_aside)) {
+        node->installed = false;
+        uv_timer_start(&node->retry, on_retry, 0, 0); /* nothing is wrong with the store */
+    } else if (!node->stopping) {
+        gs_node_retry_later(node);
+    }
+}
+
+static const char *why_reload(const struct gs_node *node) {
+    return node->has_cut ? (node->cut.found ? "a disk that was presumed lost is in use again, and the events that only "
+                                              "it has are being written again"
+                                            : "a fork resolution removes part of the log")
+           : node->set_aside    ? "the other regions no longer retain the events that this region is missing"
+           : node->installed    ? "a snapshot was installed"
+           : node->core == NULL ? "the log was repaired"
+                                : "a commit failed";
+}
+
+/* The one road back from a failed commit: forget everything, and recover as at a start. A node that stops only forgets:
+ * what the failed core holds must not be used any more. */
+void gs_node_reload(struct gs_node *node) {
+    if (!node->stopping) {
+        gs_log(GS_LOG_WARNING, "reload", "%s; recovering from %s", why_reload(node),
+               node->installed && node->successor != NULL ? "memory" : "the store");
+    }
+    gs_rewriter_give_up(&node->rewriter, node->gateway, GS_ESTORE);
+    node->core_waits = node->heal_refused = false;
+    node->measured.commit = 0;
+    node->reloading = true;
+    node->store_away = false;
+    uv_timer_stop(&node->timer);
+    uv_timer_stop(&node->grace);
+    if (node->core != NULL) {
+        struct gs_core_stats stats;
+        gs_core_get_stats(node->core, &stats);
+        node->snapshot_chunks += stats.snapshot_chunks;
+        node->snapshots_refused += stats.snapshots_refused;
+    }
+    gs_core_free(node->core);
+    node->core = NULL;
+    gs_view_cache_clear(gs_gateway_cache(node->gateway));
+    gs_rebuilder_forget(node->rebuilder);
+    gs_request_keeper_forget(node->requests);
+    gs_node_drop_links(node);
+    if (gs_node_has_successor(node)) {
+        return;
+    }
+    node->store_closing = true;
+    gs_history_pool_detach(gs_gateway_history(node->gateway));
+    gs_loader_detach(node->loader);
+    gs_store_thread_stop(node->store, on_store_closed_for_reload, node);
+    node->store = NULL;
+}

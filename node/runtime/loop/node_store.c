@@ -1,0 +1,120 @@
+/* Turns the completions of the store thread into events of the core. */
+#include "node/base/clock.h"
+#include "node/base/system/log.h"
+#include "node/runtime/loop/node_impl.h"
+
+enum {
+    AWAY_GRACE_MS = 1000, /* for a store that is away: writes wait so long, or until the breaker opens */
+};
+
+static void end_measuring(struct gs_node *node, uint64_t commit, int error) {
+    if (commit == node->measured.commit && error == 0) {
+        gs_gateway_committed(node->gateway, node->measured.bytes, gs_mono_ms() - node->measured.begun_ms);
+    }
+    node->measured.commit = commit == node->measured.commit ? 0 : node->measured.commit;
+}
+
+static void on_appended(void *context, uint64_t tag, int error) {
+    struct gs_node *node = context;
+    end_measuring(node, tag, error);
+    if (error == GS_EIO || error == GS_ECORRUPT) {
+        char reason[GS_PROBLEM_DETAIL_MAX];
+        gs_store_thread_reason(node->store, reason);
+        if (reason[0] != '\0') {
+            gs_log(GS_LOG_ERROR, "store_failed", "%s", reason);
+        }
+        gs_node_fail(
+            node,
+            "the store reported an input/output error; the contents of the disk are unknown, so the node is stopping");
+    } else if (error == GS_EBUSY) {
+        gs_node_fail(node, "another node has taken over this node's store, so this node is stopping");
+    } else if (error == GS_EWENTBACK) {
+        node->store_went_back++;
+        gs_log(GS_LOG_ERROR, "store_went_back",
+               "THE STORE WENT BACK: it has lost acknowledged writes (after a failover to a lagging standby, or a "
+               "restore of an old backup); the node continues as a new incarnation and fetches the missing events that "
+               "its peers have");
+        if (node->core != NULL) {
+            gs_origin origin = gs_core_origin(node->core);
+            node->config.core.lost.origin = origin;
+            node->config.core.lost.seq = gs_vector_seq(gs_core_stored(node->core), &origin);
+        }
+    }
+    gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_STORED, .stored = {.commit = tag, .error = error}});
+}
+
+static void on_rewritten(void *context, uint64_t tag, int error) {
+    struct gs_node *node = context;
+    if (error == GS_EIO) {
+        gs_node_fail(
+            node,
+            "the store reported an input/output error; the contents of the disk are unknown, so the node is stopping");
+    }
+    gs_rewriter_done(&node->rewriter, node->gateway, tag, error);
+}
+
+/* Nobody waits for the store any more. */
+static void refuse_writes(struct gs_node *node) {
+    gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_STORE_AWAY});
+}
+
+static void on_grace_over(uv_timer_t *timer) {
+    refuse_writes(timer->data);
+}
+
+static void on_away(void *context, bool away, bool open, const char *reason) {
+    struct gs_node *node = context;
+    if (away && !node->store_away) {
+        gs_rewriter_give_up(&node->rewriter, node->gateway, GS_ESTORE);
+        gs_log(GS_LOG_ERROR, "store_away",
+               "the store is unavailable: %s; reads continue, and writes are rejected until it recovers", reason);
+        uv_timer_start(&node->grace, on_grace_over, AWAY_GRACE_MS, 0);
+    } else if (!away && node->store_away) {
+        gs_log(GS_LOG_INFO, "store_back", "the store is available again");
+        uv_timer_stop(&node->grace);
+    }
+    bool back = !away && node->store_away;
+    node->store_away = away;
+    if (back) {
+        gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_STORE_BACK});
+    } else if (open && uv_is_active((uv_handle_t *)&node->grace) != 0) {
+        uv_timer_stop(&node->grace);
+        refuse_writes(node);
+    }
+}
+
+static void on_kept(void *context, int error) {
+    gs_node_step(context, &(struct gs_core_event){.type = GS_CORE_KEPT, .kept = error});
+}
+
+static void on_truncated(void *context, int error, const struct gs_truncated *result, const char *reason) {
+    struct gs_node *node = context;
+    if (error == GS_EIO) {
+        gs_node_fail(
+            node,
+            "the store reported an input/output error; the contents of the disk are unknown, so the node is stopping");
+    } else if (error != 0 && error != GS_ESHUTDOWN) {
+        gs_log(GS_LOG_WARNING, "truncation_failed", "old records could not be removed yet: %s",
+               reason[0] != '\0' ? reason : gs_error_message(error));
+    }
+    gs_node_step(node,
+                 &(struct gs_core_event){.type = GS_CORE_TRUNCATED, .truncated = {.error = error, .result = result}});
+}
+
+static void on_log_read(void *context, uint64_t tag, int error, struct gs_slice records, uint32_t count, bool more) {
+    gs_node_step(context,
+                 &(struct gs_core_event){
+                     .type = GS_CORE_LOG_READ,
+                     .log_read = {.peer = tag, .error = error, .more = more, .count = count, .records = records}});
+}
+
+struct gs_store_callbacks gs_node_store_callbacks(struct gs_node *node) {
+    return (struct gs_store_callbacks){.context = node,
+                                       .appended = on_appended,
+                                       .log_read = on_log_read,
+                                       .kept = on_kept,
+                                       .rewritten = on_rewritten,
+                                       .truncated = on_truncated,
+                                       .away = on_away,
+                                       .breaker_threshold = node->config.breaker_threshold};
+}
