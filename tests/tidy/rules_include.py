@@ -20,8 +20,8 @@ ADAPTERS = {
     "lauxlib.h": ("node/script/",),
     "lualib.h": ("node/script/",),
     "libwebsockets.h": ("node/front/websocket/",),
-    "uv.h": ("gossip/transport", "node/store/", "node/cache/", "node/runtime/", "node/front/websocket/",
-             "node/service/live/", "node/cli/"),
+    "uv.h": ("gossip/transport", "node/store/", "node/cache/", "node/runtime/", "node/front/",
+             "node/base/system/process.c", "node/service/live/", "node/cli/"),
     "zstd.h": ("gossip/compress.c",),
     "cmocka.h": (),
 }
@@ -40,7 +40,7 @@ class Layer:
 
 
 PUBLIC = "include/globalstate/"
-CLOCKS = ("node/base/clock.h", "node/base/durations.h")
+IMPURE_BASE = ("node/base/clock.h", "node/base/durations.h", "node/base/system/")
 PURE_BASE = tuple(f"node/base/{name}.h" for name in ("assertion", "evict", "order", "rng", "table"))
 LAYERS = {
     "include": Layer("include", PURE_LIBC | {"sodium.h"}, (PUBLIC,)),
@@ -48,7 +48,7 @@ LAYERS = {
     "gossip": Layer("gossip", PURE_LIBC | {"sodium.h", "zstd.h"}, (PUBLIC, "gossip/")),
     "gossip transport": Layer("gossip transport", None, (PUBLIC, "gossip/")),
     "node/base": Layer("node/base", PURE_LIBC | {"sodium.h"}, (PUBLIC, *PURE_BASE)),
-    "clocks": Layer("clocks", None, (PUBLIC, "node/base/")),
+    "node/base with I/O": Layer("node/base with I/O", None, (PUBLIC, "node/base/")),
     "node/model": Layer("node/model", CORE_LIBC | {"sodium.h"}, (PUBLIC, "gossip/", *PURE_BASE, "node/model/")),
     # Of the scripts the core knows the types alone, and calls through pointers.
     "node/core": Layer(
@@ -87,8 +87,8 @@ def layer_of(path):
     """The layer that `path` belongs to; None for a place that no arrow leads to."""
     if is_transport(path):
         return LAYERS["gossip transport"]
-    if path in CLOCKS:
-        return LAYERS["clocks"]
+    if path.startswith(IMPURE_BASE):
+        return LAYERS["node/base with I/O"]
     for name in ("include", "crdt", "gossip", "node/base", "node/model", "node/core", "node/script", "node/verdicts",
                  "node/store", "node", "clients", "tests"):
         if path.startswith(name + "/"):

@@ -7,6 +7,7 @@ import sys
 import tempfile
 import unittest
 
+import rules_folders
 import rules_layout
 import tidy
 
@@ -139,6 +140,72 @@ class Includes(Sample):
 
     def test_dead_header(self):
         self.expect({"crdt/dead.h": "#ifndef D\n#define D\n#endif\n"}, "crdt/dead.h:1: dead-header")
+
+
+class Folders(Sample):
+    def include(self, path, target, *expected):
+        with self.subTest(path=path, target=target):
+            self.setUp()
+            self.expect_source(path, f'#include "{target}"\n', *expected)
+
+    def test_forbidden(self):
+        for path, target in (
+            ("node/front/http/bad.c", "node/core/core.h"),
+            ("node/front/http/bad.c", "node/store/store.h"),
+            ("node/front/http/bad.c", "node/runtime/gateway/gateway.h"),
+            ("node/front/http/bad.c", "node/history/pool.h"),
+            ("node/front/websocket/bad.c", "node/front/http/server.h"),
+            ("node/front/binary/bad.c", "node/front/websocket/server.h"),
+            ("node/front/bad.c", "node/front/http/server.h"),
+            ("node/service/state/bad.c", "node/front/listen.h"),
+            ("node/runtime/loop/bad.c", "node/service/service.h"),
+            ("node/runtime/jobs/bad.c", "node/runtime/loop/node_impl.h"),
+            ("node/runtime/jobs/bad.c", "node/store/postgres/impl.h"),
+            ("node/backup/bad.c", "node/store/engines.h"),
+            ("node/cli/bad.c", "node/store/sqlite/impl.h"),
+            ("node/auth/bad.c", "node/store/store.h"),
+        ):
+            self.include(path, target, f"{path}:1: folder")
+
+    def test_forbidden_by_a_stricter_layer(self):
+        self.include("node/store/bad.c", "node/core/core.h", "node/store/bad.c:1: include")
+        self.include("node/core/bad.c", "node/base/system/log.h", "node/core/bad.c:1: include")
+
+    def test_permitted(self):
+        self.include("node/front/binary/good.c", "node/service/service.h")
+        self.include("node/front/http/good.c", "node/front/listen.h")
+        self.include("node/front/http/good.c", "node/base/system/log.h")
+        self.include("node/store/good.c", "node/store/sqlite/impl.h")
+        self.include("node/backup/good.c", "node/store/engine.h")
+
+    def test_the_service_includes_no_server_library(self):
+        for header in ("civetweb.h", "libwebsockets.h"):
+            self.expect_source("node/service/bad.c", f"#include <{header}>\n", "node/service/bad.c:1: include")
+
+    def test_a_front_never_sleeps(self):
+        source = FUNCTION.format(name="f", body="    nanosleep(&a, NULL);\n")
+        self.expect_source("node/front/http/bad.c", source, "node/front/http/bad.c:2: folder")
+
+    def test_folder_without_a_row(self):
+        self.expect_source("node/extra/bad.c", "int x;\n", "node/extra/bad.c:1: folder")
+
+    def test_the_table_has_no_cycle(self):
+        below = set()
+        for folder, permitted in rules_folders.MAY_INCLUDE.items():
+            self.assertLessEqual(set(permitted.split()), below, folder)
+            below.add(folder)
+
+    def test_the_readme_matches_the_table(self):
+        def readme(table):
+            rows = (f"| [{folder}/](README.md) | Purpose | {permitted} |\n" for folder, permitted in table.items())
+            return {"node/README.md": "".join(rows)}
+
+        table = rules_folders.MAY_INCLUDE
+        self.expect(readme(table))
+        self.expect(readme({**table, "model": ""}), "node/README.md:2: folder")
+        self.expect(readme({**table, "model": "base core"}), "node/README.md:2: folder")
+        self.expect(readme({**table, "extra": ""}), f"node/README.md:{len(table) + 1}: folder")
+        self.expect(readme({"base": ""}), "node/README.md:1: folder")
 
 
 class Calls(Sample):

@@ -11,6 +11,7 @@ import sys
 
 import rules_calls
 import rules_docs
+import rules_folders
 import rules_house
 import rules_include
 import rules_layout
@@ -18,6 +19,8 @@ import rules_layout
 CHECKS = (
     rules_include.check,
     rules_include.check_dead_headers,
+    rules_folders.check,
+    rules_folders.check_readme,
     rules_calls.check,
     rules_layout.check_lines,
     rules_layout.check_machine_paths,
