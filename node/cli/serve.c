@@ -443,7 +443,7 @@ static void start_streams(struct service *service) {
     }
     write_stream_address(config, address, sizeof address);
     const struct gs_stream_config stream = {.listen = config->stream_addr[0] != '\0' ? config->stream_addr : address,
-                                            .http = service->api,
+                                            .service = service->api,
                                             .clients = config->stream_clients};
     if (gs_stream_server_start(&stream, &service->streams, &problem) != 0) {
         gs_log(GS_LOG_WARNING, "no_streams",

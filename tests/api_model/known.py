@@ -10,8 +10,6 @@ KNOWN = {
     "spending a grant that the same request makes":
         "A request that spends from a bounded counter which it also creates with `initial`, or grants to with `once`, "
         "is refused with insufficient_rights.",
-    "lease to a worker that has disconnected":
-        "A waiting `take` whose connection has closed still leases the next event.",
     "simultaneous rollbacks both count":
         "Two linked regions that cancel one event at the same time both change its bounded counter or list.",
 }

@@ -3,7 +3,6 @@ import json
 import time
 from typing import Any
 
-import known
 import writes
 from outcomes import Difference, Skip, expect, text
 from session import Session, Step, expect_status, seconds
@@ -121,6 +120,5 @@ def abandon(session: Session, step: Step) -> None:
     time.sleep(0.02)
     writes.write(session, {"do": "events", "n": step["n"], "in": queue.region, "events": [{step["on"]: []}]})
     status = session.get(queue.region, queue.path).json
-    if status["leased"]:
-        known.tolerate("lease to a worker that has disconnected", text(status))
+    expect("worker: events leased to a worker that has disconnected", status["leased"], 0)
     expect("worker: parked events", status["parked"], 0)

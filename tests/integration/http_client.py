@@ -30,8 +30,8 @@ class Answer:
 class Connection:
     """One connection. Leftover bytes of an answer are an error at the next read, unless answers are pipelined."""
 
-    def __init__(self, port, timeout=15, host="127.0.0.1"):
-        self.socket = socket.create_connection((host, port), timeout=timeout)
+    def __init__(self, port, timeout=15, host="127.0.0.1", source=None):
+        self.socket = socket.create_connection((host, port), timeout=timeout, source_address=source and (source, 0))
         self.rest = b""
 
     def send(self, data):

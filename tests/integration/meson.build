@@ -68,6 +68,8 @@ process_tests = [
   ['expiry', files('test_expiry.py'), [], 180],
   ['token_keys', files('test_token_keys.py'), [], 120],
   ['bans', files('test_bans.py'), [], 240],
+  ['policy', files('test_policy.py'), [], 240],
+  ['departures', files('test_departures.py'), [], 240],
   ['bases', files('test_bases.py'), [], 180],
   ['linearizable', files('test_linearizable.py'), [], 120],
   ['requests', files('test_requests.py'), [], 180],

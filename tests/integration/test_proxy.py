@@ -1,9 +1,10 @@
 """A node behind the real HAProxy with deploy/haproxy.cfg, used by servers and by a page in Chromium.
 
 usage: test_proxy.py GLOBALSTATE"""
-import concurrent.futures, http.client, json, os, pathlib, ssl, subprocess, sys, tempfile, unittest
+import concurrent.futures, http.client, json, os, pathlib, socket, ssl, subprocess, sys, tempfile, unittest
 
 from cluster import Cluster, wait_for
+from departures import requests_in_progress, reset
 from http_client import token
 from ports import free_port
 from postgres import Postgres
@@ -81,13 +82,39 @@ class Proxied(unittest.TestCase):
         self.assertEqual(self.call("PUT", "/subscriptions/idle", {"types": ["quiet"]}).status, 201)
         with concurrent.futures.ThreadPoolExecutor() as pool:
             take = pool.submit(self.call, "POST", "/subscriptions/idle/take", {"waitMs": 60000})
-            socket = WebSocket(self.port, tls=self.tls)
-            self.addCleanup(socket.socket.close)
-            socket.send(subscribe={"id": "s", "aggregates": [{"type": "player", "id": "ada"}]})
-            self.assertEqual(socket.receive()["snapshot"]["items"], [])
+            listener = WebSocket(self.port, tls=self.tls)
+            self.addCleanup(listener.close)
+            listener.send(subscribe={"id": "s", "aggregates": [{"type": "player", "id": "ada"}]})
+            self.assertEqual(listener.receive()["snapshot"]["items"], [])
             self.assertEqual((take.result().status, json.loads(take.result().body)["events"]), (200, []))
         self.assertEqual(self.call("PATCH", "/state/player/ada", ONE).status, 200)
-        self.assertEqual(socket.receive()["change"]["state"], {"gold": 1})
+        self.assertEqual(listener.receive()["change"]["state"], {"gold": 1})
+
+    def send(self, line, body):
+        """Sends a request on a new connection, and returns the socket."""
+        client = self.tls.wrap_socket(socket.create_connection(("127.0.0.1", self.port), timeout=30),
+                                      server_hostname="127.0.0.1")
+        self.addCleanup(client.close)
+        text = "" if body is None else json.dumps(body)
+        client.sendall(f"{line} HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer {token()}\r\n"
+                       f"Content-Length: {len(text)}\r\n\r\n{text}".encode())
+        return client
+
+    def test_clients_that_leave(self):
+        self.start()
+        self.assertEqual(self.call("PUT", "/subscriptions/work", {}).status, 201)
+        for leave in (socket.socket.close, reset):
+            clients = [self.send("POST /subscriptions/work/take", {"waitMs": 60000}),
+                       self.send("GET /events?since=now&type=quiet&wait=60000", None)]
+            wait_for("both requests wait", lambda: requests_in_progress(self.node) >= 2)
+            for client in clients:
+                leave(client)
+            wait_for("both requests have ended", lambda: requests_in_progress(self.node) == 0)
+        writer = self.send("PATCH /state/player/ada", ONE)
+        socket.socket.shutdown(writer, socket.SHUT_WR)  # an ordinary request may half-close
+        self.assertEqual(writer.recv(12), b"HTTP/1.1 200")
+        self.assertEqual(self.node.call("GET", "/subscriptions/work").json["leased"], 0)
+        self.assertEqual(len(json.loads(self.call("POST", "/subscriptions/work/take", {}).body)["events"]), 1)
 
     def test_the_handshake(self):
         self.start()

@@ -62,7 +62,7 @@ int gs_http_body_read(struct gs_http_exchange *exchange, struct gs_fault *fault)
         return error;
     }
     if (framing->expects_continue) {
-        mg_write(exchange->connection, go_on, sizeof go_on - 1);
+        (void)gs_departure_write(exchange->departure, exchange->connection, go_on, sizeof go_on - 1);
     }
     if (framing->chunked) {
         return read_chunks(exchange, fault);

@@ -6,7 +6,6 @@
 #include "node/front/http/response.h"
 #include "node/front/http/session.h"
 
-#include <errno.h>
 #include <strings.h>
 
 /* The semaphore already orders memory, but ThreadSanitizer does not know sem_clockwait; the atomic tells it. */
@@ -17,27 +16,51 @@ static void wake(void *context) {
     sem_post(woken);
 }
 
-static void await_wake(struct gs_http_exchange *exchange) {
-    uint64_t deadline_ms = gs_service_deadline(exchange->request);
-    const struct timespec until = {.tv_sec = (time_t)(deadline_ms / 1000),
-                                   .tv_nsec = (long)(deadline_ms % 1000) * 1000000};
-    while ((deadline_ms != 0 ? sem_clockwait(&exchange->woken, CLOCK_MONOTONIC, &until) : sem_wait(&exchange->woken)) !=
-           0) {
-        if (errno == ETIMEDOUT) {
-            gs_service_expire(exchange->request);
-            deadline_ms = 0;
+static bool woken_before(struct gs_http_exchange *exchange, uint64_t mono_ms) {
+    const struct timespec until = {.tv_sec = (time_t)(mono_ms / 1000), .tv_nsec = (long)(mono_ms % 1000) * 1000000};
+    return sem_clockwait(&exchange->woken, CLOCK_MONOTONIC, &until) == 0;
+}
+
+/* Watches the deadline and the client of a cancellable wait. True if the request was woken; false if this function has
+ * ended the wait, so that the wake-up is about to come. */
+static bool supervise(struct gs_http_exchange *exchange) {
+    const uint64_t deadline_ms = gs_service_deadline(exchange->request);
+    const enum gs_departure_check check = exchange->head_sent ? GS_DEPARTURE_STREAMING : GS_DEPARTURE_PERIODIC;
+    uint64_t until_ms = 0;
+    do {
+        const uint64_t now_ms = gs_mono_ms();
+        if (now_ms >= exchange->check_ms) {
+            if (exchange->check_ms != 0 && gs_departure_has_left(exchange->departure, exchange->connection, check)) {
+                gs_service_cancel(exchange->request);
+                return false;
+            }
+            exchange->check_ms = now_ms + GS_DEPARTURE_CHECK_MS;
         }
+        if (deadline_ms != 0 && now_ms >= deadline_ms) {
+            gs_service_expire(exchange->request);
+            return false;
+        }
+        until_ms = deadline_ms != 0 && deadline_ms < exchange->check_ms ? deadline_ms : exchange->check_ms;
+    } while (!woken_before(exchange, until_ms));
+    return true;
+}
+
+static void await_wake(struct gs_http_exchange *exchange) {
+    bool woken = gs_service_is_cancellable(exchange->request) && supervise(exchange);
+    while (!woken) {
+        woken = sem_wait(&exchange->woken) == 0;
     }
     (void)atomic_load_explicit(&exchange->wake_order, memory_order_acquire);
 }
 
-static bool flush(void *context, struct gs_slice part) {
-    return gs_http_response_send_part(context, part);
+static bool has_left(void *context) {
+    struct gs_http_exchange *exchange = context;
+    return gs_departure_has_left(exchange->departure, exchange->connection, GS_DEPARTURE_FINAL);
 }
 
 static int run(struct gs_http_exchange *exchange, struct gs_caller *caller) {
     struct gs_request *request = exchange->request;
-    const struct gs_completion completion = {.wake = wake, .flush = flush, .context = exchange};
+    const struct gs_completion completion = {.wake = wake, .has_left = has_left, .context = exchange};
     sem_init(&exchange->woken, 0, 0);
     enum gs_request_status status = gs_service_submit(exchange->server->service, caller, request, completion);
     for (; status != GS_REQUEST_DONE; status = gs_service_resume(request)) {
@@ -104,6 +127,8 @@ int gs_http_exchange_serve(struct gs_http_server *server, struct mg_connection *
     gs_request_init(&request, &head, session != NULL ? gs_recycler_memory(&session->connection.recycler) : NULL);
     check_framing(&exchange, &request.fault);
     struct gs_caller single = {0}; /* there was no memory for a session */
+    struct gs_departure departure = {0};
+    exchange.departure = session != NULL ? &session->departure : &departure;
     struct gs_caller *caller = session != NULL ? &session->caller : &single;
     caller->peer = info->remote_addr;
     caller->port = (uint16_t)info->server_port;
@@ -120,5 +145,7 @@ void gs_http_exchange_reject(struct gs_http_server *server, struct mg_connection
         .server = server, .connection = connection, .close = true, .body_read = true, .request = &request};
     gs_request_init(&request, &(struct gs_request_head){0}, NULL);
     gs_fault_set(&request.fault, code);
+    struct gs_departure departure = {0};
+    exchange.departure = &departure;
     (void)run(&exchange, &caller);
 }

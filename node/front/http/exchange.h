@@ -4,6 +4,7 @@
 #define GS_NODE_HTTP_EXCHANGE_H
 
 #include "node/front/http/context.h"
+#include "node/front/http/departure.h"
 #include "node/front/http/framing.h"
 
 #include <semaphore.h>
@@ -14,9 +15,12 @@ struct gs_http_exchange {
     struct mg_connection *connection;
     const struct mg_request_info *info; /* NULL: CivetWeb could not parse the head */
     struct gs_http_framing framing;
-    bool close;     /* the connection ends after this exchange */
-    bool body_read; /* also true if there is no body */
-    bool head_sent; /* of a stream */
+    bool close;                     /* the connection ends after this exchange */
+    bool body_read;                 /* also true if there is no body */
+    bool head_sent;                 /* of a stream */
+    struct gs_departure *departure; /* of the connection */
+    uint64_t
+        check_ms; /* monotonic: when a waiting request next checks whether its client has left; 0: it has not waited */
     sem_t woken;
     atomic_bool wake_order; /* see `wake` in exchange.c */
     struct gs_request *request;

@@ -5,11 +5,11 @@ http_lib = static_library(
   files(
     'body.c',
     'connections.c',
+    'departure.c',
     'exchange.c',
     'framing.c',
     'futex_slots.c',
     'ipv6_door.c',
-    'listen.c',
     'recycler.c',
     'response.c',
     'server.c',
@@ -18,6 +18,6 @@ http_lib = static_library(
     'watchdog.c',
   ),
   include_directories: [public_include, root_include],
-  dependencies: [service, civetweb],
+  dependencies: [front, service, civetweb],
 )
-http = declare_dependency(link_with: http_lib, dependencies: [service, civetweb])
+http = declare_dependency(link_with: http_lib, dependencies: [front, service, civetweb])

@@ -135,7 +135,7 @@ static bool discard(struct gs_http_exchange *exchange, uint64_t limit, uint32_t 
 }
 
 static void write_all(struct gs_http_exchange *exchange, const void *bytes, size_t length) {
-    if (mg_write(exchange->connection, bytes, length) != (int)length) {
+    if (!gs_departure_write(exchange->departure, exchange->connection, bytes, length)) {
         exchange->close = true; /* half an answer: nothing can follow it */
     }
 }
@@ -183,7 +183,7 @@ void gs_http_response_send(struct gs_http_exchange *exchange) {
 static bool write_watched(struct gs_http_exchange *exchange, struct gs_slice bytes) {
     struct gs_watch watch;
     gs_watch_begin(&exchange->server->watchdog, &watch, exchange->info, exchange->server->request_timeout_ms);
-    bool written = mg_write(exchange->connection, bytes.bytes, bytes.length) == (int)bytes.length;
+    bool written = gs_departure_write(exchange->departure, exchange->connection, bytes.bytes, bytes.length);
     gs_watch_end(&exchange->server->watchdog, &watch);
     return written;
 }

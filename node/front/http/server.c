@@ -2,8 +2,8 @@
 
 #include "node/front/http/exchange.h"
 #include "node/front/http/futex_slots.h"
-#include "node/front/http/listen.h"
 #include "node/front/http/session.h"
+#include "node/front/listen.h"
 #include "node/service/request/metrics.h"
 
 #include <arpa/inet.h>

@@ -3,10 +3,12 @@
 #define GS_NODE_HTTP_SESSION_H
 
 #include "node/front/http/context.h"
+#include "node/front/http/departure.h"
 
 struct gs_http_session {
     struct gs_http_connection connection;
     struct gs_caller caller;
+    struct gs_departure departure;
     struct gs_watch first_head;
     bool awaits_head;
     uint64_t head_deadline_ms; /* monotonic: when the time for the next request's head ends */

@@ -69,6 +69,20 @@ void gs_sockets_visit(uint16_t port, gs_socket_fn visit, void *context) {
     }
 }
 
+int gs_sockets_find(const struct gs_peer *peer, uint16_t port) {
+    int unused = 0;
+    for (int descriptor = 0; unused < GAP_MAX; descriptor++) {
+        struct gs_peer other;
+        struct gs_peer own;
+        errno = 0;
+        if (look(descriptor, &other, &own) && own.port == htons(port) && gs_peer_compare(&other, peer) == 0) {
+            return descriptor;
+        }
+        unused = errno == EBADF ? unused + 1 : 0;
+    }
+    return -1;
+}
+
 int gs_sockets_find_local(in_port_t port, in_port_t own_port, int near) {
     const struct in6_addr local = gs_client_address_from_ipv4((struct in_addr){.s_addr = htonl(INADDR_LOOPBACK)});
     const struct gs_peer wanted = {local, port};

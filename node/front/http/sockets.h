@@ -23,6 +23,9 @@ typedef void (*gs_socket_fn)(void *context, int descriptor, const struct gs_peer
  * to another connection between being seen and being used: at worst a connection ends that did not have to. */
 void gs_sockets_visit(uint16_t port, gs_socket_fn visit, void *context);
 
+/* The first connected socket with this peer whose own port is `port` (host order), or -1. */
+int gs_sockets_find(const struct gs_peer *peer, uint16_t port);
+
 /* The socket that is connected from `port` of 127.0.0.1 (network order) to `own_port` of it, or -1. The search begins
  * at `near`, a descriptor that was opened shortly before. */
 int gs_sockets_find_local(in_port_t port, in_port_t own_port, int near);

@@ -1,21 +1,12 @@
 #include "node/front/websocket/server.h"
 
 #include "node/base/clock.h"
-#include "node/base/system/process.h"
-#include "node/front/http/listen.h"
-#include "node/runtime/gateway/news.h"
-#include "node/service/access/address.h"
-#include "node/service/access/audit_reason.h"
-#include "node/service/access/client.h"
-#include "node/service/live/session.h"
-#include "node/service/request/problem.h"
-#include "node/service/request/text.h"
+#include "node/front/listen.h"
+#include "node/front/websocket/handshake.h"
 
 #include <arpa/inet.h>
-#include <stdio.h>
+#include <stdatomic.h>
 #include <stdlib.h>
-#include <string.h>
-#include <strings.h>
 #include <uv.h>
 
 enum {
@@ -24,29 +15,25 @@ enum {
     DRAINED = 256,       /* clients that are written to before others are listened to */
     REST_MS = 50,        /* without news: the cut of the log is given back */
     SEND_BUFFER = 65536, /* what the system keeps for a client that does not read */
-    HEAD_MAX = 16384,
     ALIVE_S = 60,
     ALIVE_PROBES = 4,
     ALIVE_PROBE_S = 15 /* of TCP: finds out that a silent client is gone */
 };
 
-static const char protocol_name[] = "globalstate";
-
 struct gs_stream_server {
     uv_loop_t loop;
     struct lws_context *lws; /* NULL again when it has closed everything */
-    struct gs_service *http;
-    struct gs_hub hub;
+    struct gs_service *service;
+    struct gs_sessions *sessions;
     pthread_t thread;
     bool has_thread;
     atomic_bool stopping;
     atomic_bool told; /* there is news */
     bool saying_goodbye;
-    uint32_t clients_max;
     uint16_t port;
     uv_async_t nudge; /* by other threads */
     uv_timer_t turn, tick, rest, drain, end;
-    struct gs_session *ready, **ready_end; /* who may have something to hear, in order */
+    struct gs_websocket *ready, **ready_end; /* who may have something to hear, in order */
     struct gs_buffer scratch;
 };
 
@@ -63,44 +50,53 @@ static void heard(void *context) {
 /* Who has something to hear is written to without asking first whether its socket takes it: that would be more calls of
  * the system than the message itself. */
 static void wake(void *owner) {
-    struct gs_session *session = owner;
-    struct gs_stream_server *server = lws_context_user(lws_get_context(session->wsi));
-    if (session->link == NULL) {
-        session->next = NULL;
-        session->link = server->ready_end;
-        *server->ready_end = session;
-        server->ready_end = &session->next;
+    struct gs_websocket *connection = owner;
+    struct gs_stream_server *server = lws_context_user(lws_get_context(connection->wsi));
+    if (connection->link == NULL) {
+        connection->next = NULL;
+        connection->link = server->ready_end;
+        *server->ready_end = connection;
+        server->ready_end = &connection->next;
     }
     if (!uv_is_active((uv_handle_t *)&server->drain)) {
         uv_timer_start(&server->drain, on_drain, 0, 0);
     }
 }
 
-static void take_out(struct gs_stream_server *server, struct gs_session *session) {
-    if (session->link != NULL) {
-        *session->link = session->next;
-        if (session->next != NULL) {
-            session->next->link = session->link;
+static void take_out(struct gs_stream_server *server, struct gs_websocket *connection) {
+    if (connection->link != NULL) {
+        *connection->link = connection->next;
+        if (connection->next != NULL) {
+            connection->next->link = connection->link;
         } else {
-            server->ready_end = session->link;
+            server->ready_end = connection->link;
         }
-        session->link = NULL;
+        connection->link = NULL;
     }
 }
 
 static void turn_soon(struct gs_stream_server *server) {
-    if (server->hub.waiting > 0 && !uv_is_active((uv_handle_t *)&server->turn)) {
+    if (gs_sessions_need_turn(server->sessions) && !uv_is_active((uv_handle_t *)&server->turn)) {
         uv_timer_start(&server->turn, on_turn, 0, 0);
     }
+}
+
+/* False: the connection must be closed. */
+static bool write_to(struct gs_stream_server *server, struct gs_websocket *connection, bool writable) {
+    enum gs_websocket_written written = gs_websocket_write(connection, writable, &server->scratch);
+    if (written == GS_WEBSOCKET_MORE) {
+        wake(connection);
+    }
+    return written != GS_WEBSOCKET_FAILED;
 }
 
 static void on_drain(uv_timer_t *timer) {
     struct gs_stream_server *server = timer->data;
     for (int i = 0; i < DRAINED && server->ready != NULL; i++) {
-        struct gs_session *session = server->ready;
-        take_out(server, session);
-        if (gs_session_write(session, false, &server->scratch) != 0) {
-            lws_set_timeout(session->wsi, PENDING_TIMEOUT_CLOSE_SEND, LWS_TO_KILL_ASYNC);
+        struct gs_websocket *connection = server->ready;
+        take_out(server, connection);
+        if (!write_to(server, connection, false)) {
+            lws_set_timeout(connection->wsi, PENDING_TIMEOUT_CLOSE_SEND, LWS_TO_KILL_ASYNC);
         }
     }
     if (server->ready != NULL) {
@@ -111,26 +107,26 @@ static void on_drain(uv_timer_t *timer) {
 
 static void on_rest(uv_timer_t *timer) {
     struct gs_stream_server *server = timer->data;
-    gs_tail_rest(&server->hub.tail);
+    gs_sessions_rest(server->sessions);
 }
 
 static void on_turn(uv_timer_t *timer) {
     struct gs_stream_server *server = timer->data;
     atomic_store(&server->told, false);
-    uint32_t again_ms = gs_hub_turn(&server->hub);
+    uint32_t again_ms = gs_sessions_turn(server->sessions);
     if (again_ms > 0) {
         uv_timer_start(timer, on_turn, again_ms, 0);
     }
     uv_timer_start(&server->rest, on_rest, REST_MS, 0);
 }
 
+static void tick(void *owner) {
+    gs_websocket_tick(owner);
+}
+
 static void on_tick(uv_timer_t *timer) {
     struct gs_stream_server *server = timer->data;
-    uint64_t wall_ms = gs_wall_ms();
-    uint64_t mono_ms = gs_mono_ms();
-    for (struct gs_client *client = server->hub.clients; client != NULL; client = client->next) {
-        gs_session_tick(client->owner, wall_ms, mono_ms);
-    }
+    gs_sessions_visit(server->sessions, tick);
 }
 
 /* The loop ends when nothing is left in it. */
@@ -148,12 +144,15 @@ static void on_end(uv_timer_t *timer) {
     finish(timer->data);
 }
 
+static void end_for_shutdown(void *owner) {
+    gs_websocket_end(owner, LWS_CLOSE_STATUS_GOINGAWAY, "shutting_down");
+}
+
 static void say_goodbye(struct gs_stream_server *server) {
     server->saying_goodbye = true;
-    for (struct gs_client *client = server->hub.clients; client != NULL; client = client->next) {
-        gs_session_end(client->owner, LWS_CLOSE_STATUS_GOINGAWAY, "shutting_down");
-    }
-    uv_timer_start(&server->end, on_end, server->hub.client_count == 0 ? 0 : GOODBYE_MS, 0);
+    gs_sessions_stop(server->sessions);
+    gs_sessions_visit(server->sessions, end_for_shutdown);
+    uv_timer_start(&server->end, on_end, gs_sessions_count(server->sessions) == 0 ? 0 : GOODBYE_MS, 0);
 }
 
 static void on_nudge(uv_async_t *nudge) {
@@ -166,183 +165,56 @@ static void on_nudge(uv_async_t *nudge) {
     }
 }
 
-/* Instead of an upgrade; the connection is closed. */
-static int answer(struct lws *wsi, const struct gs_fault *fault) {
-    struct gs_buffer body = {0};
-    struct gs_buffer text = {0};
-    uint8_t room[LWS_PRE] = {0};
-    struct gs_fault_info info = gs_fault_info(fault->problem.code);
-    gs_fault_write(fault, NULL, &body);
-    gs_buffer_append(&text, room, sizeof room);
-    gs_buffer_printf(&text,
-                     "HTTP/1.1 %d %s\r\nContent-Type: application/problem+json\r\nContent-Length: %zu\r\n"
-                     "%sConnection: close\r\n\r\n",
-                     info.status, info.name, body.length,
-                     info.status == 401   ? "WWW-Authenticate: Bearer\r\n"
-                     : info.status == 426 ? "Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
-                                          : "");
-    gs_buffer_append(&text, body.bytes, body.length);
-    if (text.failed == 0) {
-        (void)lws_write(wsi, text.bytes + LWS_PRE, text.length - LWS_PRE, LWS_WRITE_HTTP_HEADERS);
-    }
-    gs_buffer_close(&body);
-    gs_buffer_close(&text);
-    return -1;
-}
-
-static int refuse_request(struct lws *wsi) {
-    struct gs_fault fault = {0};
-    (void)gs_problem_set(
-        &fault.problem, GS_EROUTE, NULL,
-        "this port serves only WebSocket connections, at /stream (STREAM_ADDR); the REST API is at SERVER_ADDR");
-    return answer(wsi, &fault);
-}
-
-static int check_path(struct lws *wsi, struct gs_fault *fault) {
-    char path[16] = "";
-    return lws_hdr_copy(wsi, path, sizeof path, WSI_TOKEN_GET_URI) > 0 && strcmp(path, "/stream") == 0
-               ? 0
-               : gs_fault_set(fault, GS_EROUTE);
-}
-
-static bool offers_our_protocol(const char *list) {
-    size_t length = 0;
-    for (const char *at = list; *(at += strspn(at, ", \t")) != '\0'; at += length) {
-        length = strcspn(at, ", \t");
-        if (length == strlen(protocol_name) && memcmp(at, protocol_name, length) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* libwebsockets would accept any version, and hang up without an answer on an unknown subprotocol. */
-static int confirm_upgrade(struct lws *wsi, const char *wanted) {
-    struct gs_fault fault = {0};
-    char text[HEAD_MAX] = "";
-    if (strcasecmp(wanted, "websocket") != 0) {
-        return refuse_request(wsi);
-    }
-    if (lws_hdr_copy(wsi, text, sizeof text, WSI_TOKEN_VERSION) <= 0 || strcmp(text, "13") != 0) {
-        (void)gs_problem_set(&fault.problem, GS_EUPGRADE, "Sec-WebSocket-Version", "must be 13");
-    } else if (lws_hdr_copy(wsi, text, sizeof text, WSI_TOKEN_PROTOCOL) > 0 && !offers_our_protocol(text)) {
-        (void)gs_problem_set(&fault.problem, GS_EREQUEST, "Sec-WebSocket-Protocol",
-                             "the only supported subprotocol is %s, and it is optional", protocol_name);
-    }
-    return fault.problem.code != 0 ? answer(wsi, &fault) : 0;
-}
-
-static int read_reason(const struct gs_session *session, const struct gs_principal *principal, struct gs_arena *arena,
-                       struct gs_slice *ret_reason, struct gs_fault *fault) {
-    static const char name[] = "audit-reason:"; /* as libwebsockets stores the name of a header that it does not know */
-    char text[HEAD_MAX];
-    int length = lws_hdr_custom_copy(session->wsi, text, sizeof text, name, sizeof name - 1);
-    struct gs_slice value = length >= 0 ? gs_slice_trim(gs_slice_make(text, (size_t)length)) : (struct gs_slice){0};
-    return gs_audit_reason_accept(session->http, principal, value, arena, ret_reason, fault);
-}
-
-/* Who is let in becomes a client of the hub. */
-static int let_in(struct gs_stream_server *server, struct gs_session *session, struct gs_arena *arena,
-                  struct gs_slice *ret_reason, struct gs_fault *fault) {
-    struct gs_principal principal = {0};
-    int error = check_path(session->wsi, fault);
-    error = error == 0 ? gs_session_admit(session, &principal, fault) : error;
-    error = error == 0 ? read_reason(session, &principal, arena, ret_reason, fault) : error;
-    if (error == 0 && (server->hub.client_count >= server->clients_max || server->saying_goodbye)) {
-        error = gs_problem_set(&fault->problem, GS_EOVERLOADED, NULL, "the limit of %u connected clients is reached",
-                               (unsigned)server->clients_max);
-    }
-    if (error == 0) {
-        session->client = gs_hub_join(&server->hub, &principal, session);
-        error = session->client == NULL ? gs_fault_set(fault, GS_ENOMEM) : 0;
-    }
-    gs_principal_close(&principal);
-    return error;
-}
-
-/* Who was let in, or not, is in the audit log, as reads and refusals over HTTP are. */
-static void note_in_audit(const struct gs_stream_server *server, const struct gs_session *session,
-                          struct gs_slice reason, const struct gs_fault *fault) {
-    static const char action[] = "GET /stream";
-    struct gs_fault_info info = gs_fault_info(fault->problem.code);
-    char address[INET6_ADDRSTRLEN] = "";
-    bool refused = fault->problem.code != 0;
-    char forwarded[HEAD_MAX];
-    (void)lws_get_peer_simple(session->wsi, address, sizeof address);
-    bool is_forwarded = lws_hdr_copy(session->wsi, forwarded, sizeof forwarded, WSI_TOKEN_X_FORWARDED_FOR) > 0;
-    struct in6_addr client =
-        gs_client_address_behind(&server->http->trusted_proxies, address, is_forwarded ? forwarded : NULL);
-    gs_client_address_text(&client, address);
-    const struct gs_audit_entry entry = {
-        .kind = refused ? GS_AUDIT_REFUSAL : GS_AUDIT_READ,
-        .time_ms = gs_wall_ms(),
-        .subject = session->client != NULL ? session->client->principal.subject : (struct gs_slice){0},
-        .address = gs_slice_make(address, strlen(address)),
-        .action = gs_slice_make(action, sizeof action - 1),
-        .target = gs_slice_make("/stream", 7),
-        .status = refused ? info.status : 101,
-        .code = refused ? gs_slice_make(info.name, strlen(info.name)) : (struct gs_slice){0},
-        .reason = reason,
-    };
-    gs_audit_add(server->http->audit, &entry);
-}
-
 /* A client asks for an upgrade. */
 static int admit(struct gs_stream_server *server, struct lws *wsi) {
-    struct gs_fault fault = {0};
-    struct gs_session *session = calloc(1, sizeof *session);
-    if (session == NULL) {
+    struct gs_websocket *connection = malloc(sizeof *connection);
+    if (connection == NULL) {
         return -1;
     }
-    *session =
-        (struct gs_session){.wsi = wsi, .http = server->http, .hub = &server->hub, .quiet_since_ms = gs_mono_ms()};
-    struct gs_arena arena = {0};
-    struct gs_slice reason = {0};
-    int error = let_in(server, session, &arena, &reason, &fault);
-    note_in_audit(server, session, reason, &fault);
-    gs_arena_close(&arena);
-    if (error != 0) {
-        gs_session_close(session);
-        return answer(wsi, &fault);
+    *connection = (struct gs_websocket){.wsi = wsi, .quiet_since_ms = gs_mono_ms()};
+    if (gs_handshake_admit(connection, server->sessions, server->port) != 0) {
+        gs_websocket_free(connection);
+        return -1;
     }
     int size = SEND_BUFFER;
     (void)setsockopt(lws_get_socket_fd(wsi), SOL_SOCKET, SO_SNDBUF, &size, sizeof size);
-    lws_set_opaque_user_data(wsi, session);
+    lws_set_opaque_user_data(wsi, connection);
     return 0;
 }
 
 static int on_event(struct lws *wsi, enum lws_callback_reasons reason, void *user, void *in, size_t length) {
     struct gs_stream_server *server = lws_context_user(lws_get_context(wsi));
-    struct gs_session *session = lws_get_opaque_user_data(wsi);
+    struct gs_websocket *connection = lws_get_opaque_user_data(wsi);
     int result = 0;
     switch (reason) {
     case LWS_CALLBACK_HTTP:
-        return refuse_request(wsi);
+        return gs_handshake_reject_http(wsi);
     case LWS_CALLBACK_HTTP_CONFIRM_UPGRADE:
-        return confirm_upgrade(wsi, in);
+        return gs_handshake_check_protocol(wsi, in);
     case LWS_CALLBACK_FILTER_PROTOCOL_CONNECTION:
         return admit(server, wsi);
     case LWS_CALLBACK_RECEIVE:
-        result = gs_session_receive(session, in, length);
+        result = gs_websocket_receive(connection, in, length);
         break;
     case LWS_CALLBACK_SERVER_WRITEABLE:
-        result = gs_session_write(session, true, &server->scratch);
+        result = write_to(server, connection, true) ? 0 : -1;
         break;
     case LWS_CALLBACK_WS_PEER_INITIATED_CLOSE:
-        result = session->close_code != 0 ? -1 : 0; /* it answers ours */
-        session->close_code = LWS_CLOSE_STATUS_NORMAL;
-        session->close_sent = true;
+        result = connection->close_code != 0 ? -1 : 0; /* it answers ours */
+        connection->close_code = LWS_CLOSE_STATUS_NORMAL;
+        connection->close_sent = true;
         return result;
     case LWS_CALLBACK_RECEIVE_PONG:
-        session->quiet_since_ms = gs_mono_ms();
+        connection->quiet_since_ms = gs_mono_ms();
         return 0;
     case LWS_CALLBACK_WSI_DESTROY:
-        if (session != NULL) {
+        if (connection != NULL) {
             lws_set_opaque_user_data(wsi, NULL);
-            take_out(server, session);
-            gs_session_close(session);
+            take_out(server, connection);
+            gs_websocket_free(connection);
         }
-        if (server->saying_goodbye && server->hub.client_count == 0 && uv_is_active((uv_handle_t *)&server->end)) {
+        if (server->saying_goodbye && gs_sessions_count(server->sessions) == 0 &&
+            uv_is_active((uv_handle_t *)&server->end)) {
             uv_timer_start(&server->end, on_end, 0, 0);
         }
         return 0;
@@ -353,7 +225,7 @@ static int on_event(struct lws *wsi, enum lws_callback_reasons reason, void *use
     return result;
 }
 
-static const struct lws_protocols protocols[] = {{.name = protocol_name, .callback = on_event}, {0}};
+static const struct lws_protocols protocols[] = {{.name = GS_WEBSOCKET_PROTOCOL, .callback = on_event}, {0}};
 
 static void *serve(void *context) {
     struct gs_stream_server *server = context;
@@ -391,7 +263,7 @@ static int open_doors(struct gs_stream_server *server, const char *text, struct 
     struct gs_listen_sockets sockets = {-1, -1};
     char host[INET6_ADDRSTRLEN];
     int error = gs_listen_parse(text, &where, problem);
-    if (error == 0 && server->http->auth_off && !gs_listen_is_loopback(&where)) {
+    if (error == 0 && !gs_service_authenticates(server->service) && !gs_listen_is_loopback(&where)) {
         error = gs_problem_set(problem, GS_EINVAL, NULL, "GS_AUTH=off requires a loopback address, not %s", text);
     }
     error = error == 0 ? gs_listen_open(&where, text, &sockets, problem) : error;
@@ -430,8 +302,8 @@ static int open_context(struct gs_stream_server *server, struct gs_problem *prob
         .foreign_loops = loops,
         .pcontext = &server->lws,
         /* No limit of files of its own: it would look for each connection among all of them, every time. */
-        .max_http_header_data2 = HEAD_MAX,
-        .pt_serv_buf_size = HEAD_MAX,
+        .max_http_header_data2 = GS_WEBSOCKET_HEAD_MAX,
+        .pt_serv_buf_size = GS_WEBSOCKET_HEAD_MAX,
         .ka_time = ALIVE_S,
         .ka_probes = ALIVE_PROBES,
         .ka_interval = ALIVE_PROBE_S,
@@ -450,16 +322,16 @@ int gs_stream_server_start(const struct gs_stream_config *config, struct gs_stre
     if (server == NULL) {
         return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for live streams");
     }
-    server->http = config->http;
-    server->clients_max = config->clients;
+    server->service = config->service;
     server->ready_end = &server->ready;
     init_loop(server);
-    int error = gs_hub_open(&server->hub, config->http->gateway, config->http->region, wake);
-    error = error == 0 ? open_context(server, problem)
-                       : gs_problem_set(problem, error, NULL, "out of memory for live streams");
+    const struct gs_sessions_config sessions = {
+        .limit = config->clients, .changed = heard, .context = server, .wake = wake};
+    server->sessions = gs_sessions_new(config->service, &sessions);
+    int error = server->sessions != NULL ? open_context(server, problem)
+                                         : gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for live streams");
     error = error == 0 ? open_doors(server, config->listen, problem) : error;
     if (error == 0) {
-        gs_news_listen(gs_gateway_news(config->http->gateway), heard, server);
         server->has_thread = pthread_create(&server->thread, NULL, serve, server) == 0;
         error =
             server->has_thread ? 0 : gs_problem_set(problem, GS_ENOMEM, NULL, "cannot start a thread for live streams");
@@ -481,17 +353,17 @@ void gs_stream_server_stop(struct gs_stream_server *server) {
         return;
     }
     if (server->has_thread) {
-        gs_news_listen(gs_gateway_news(server->http->gateway), NULL, NULL);
         atomic_store(&server->stopping, true);
         uv_async_send(&server->nudge);
         pthread_join(server->thread, NULL);
     } else {
+        gs_sessions_stop(server->sessions);
         finish(server);
         (void)uv_run(&server->loop, UV_RUN_DEFAULT);
     }
     lws_context_destroy(server->lws);
     (void)uv_loop_close(&server->loop);
-    gs_hub_close(&server->hub);
+    gs_sessions_free(server->sessions);
     gs_buffer_close(&server->scratch);
     free(server);
 }

@@ -1,17 +1,10 @@
 #include "node/runtime/gateway/news.h"
 
-#include "node/base/clock.h"
-
-#include <errno.h>
 #include <stdlib.h>
 
 struct gs_news {
     pthread_mutex_t lock;
-    pthread_cond_t told;
-    struct gs_signal signal; /* its count equals `count` whenever `lock` is free */
-    uint64_t count;
-    uint32_t waiting;
-    bool shut;
+    struct gs_signal signal;
     void (*heard)(void *context);
     void *context;
     struct gs_buffer names;
@@ -22,7 +15,6 @@ struct gs_news *gs_news_new(void) {
     struct gs_news *news = calloc(1, sizeof *news);
     if (news != NULL) {
         pthread_mutex_init(&news->lock, NULL);
-        gs_mono_cond_init(&news->told);
         gs_signal_init(&news->signal);
     }
     return news;
@@ -30,7 +22,6 @@ struct gs_news *gs_news_new(void) {
 
 void gs_news_free(struct gs_news *news) {
     if (news != NULL) {
-        pthread_cond_destroy(&news->told);
         pthread_mutex_destroy(&news->lock);
         gs_signal_destroy(&news->signal);
         gs_buffer_close(&news->names);
@@ -40,11 +31,7 @@ void gs_news_free(struct gs_news *news) {
 
 void gs_news_tell(struct gs_news *news) {
     pthread_mutex_lock(&news->lock);
-    news->count++;
     gs_signal_raise(&news->signal);
-    if (news->waiting > 0) {
-        pthread_cond_broadcast(&news->told);
-    }
     if (news->heard != NULL) {
         news->heard(news->context);
     }
@@ -63,18 +50,7 @@ void gs_news_name(struct gs_news *news, struct gs_slice key) {
 }
 
 void gs_news_shut(struct gs_news *news) {
-    pthread_mutex_lock(&news->lock);
-    news->shut = true;
     gs_signal_close(&news->signal);
-    pthread_cond_broadcast(&news->told);
-    pthread_mutex_unlock(&news->lock);
-}
-
-bool gs_news_is_shut(struct gs_news *news) {
-    pthread_mutex_lock(&news->lock);
-    bool shut = news->shut;
-    pthread_mutex_unlock(&news->lock);
-    return shut;
 }
 
 struct gs_signal *gs_news_signal(struct gs_news *news) {
@@ -82,24 +58,7 @@ struct gs_signal *gs_news_signal(struct gs_news *news) {
 }
 
 uint64_t gs_news_count(struct gs_news *news) {
-    pthread_mutex_lock(&news->lock);
-    uint64_t count = news->count;
-    pthread_mutex_unlock(&news->lock);
-    return count;
-}
-
-bool gs_news_await(struct gs_news *news, uint64_t seen, uint32_t wait_ms) {
-    struct timespec until = gs_mono_after(wait_ms);
-    int error = 0;
-    pthread_mutex_lock(&news->lock);
-    news->waiting++;
-    while (news->count == seen && !news->shut && error != ETIMEDOUT) {
-        error = pthread_cond_timedwait(&news->told, &news->lock, &until);
-    }
-    news->waiting--;
-    bool told = news->count != seen && !news->shut;
-    pthread_mutex_unlock(&news->lock);
-    return told;
+    return gs_signal_count(&news->signal);
 }
 
 void gs_news_listen(struct gs_news *news, void (*heard)(void *context), void *context) {

@@ -4,7 +4,7 @@
  * volatile aggregates, of which the log knows nothing, are named; as long as somebody listens, and up to a bound, past
  * which the listener hears that names are missing.
  *
- * Any thread may wait. One listener is called at once, by the loop: it must only nudge its own thread. */
+ * Any thread may watch the signal. One listener is called at once, by the loop: it must only nudge its own thread. */
 #ifndef GS_NODE_SERVE_NEWS_H
 #define GS_NODE_SERVE_NEWS_H
 
@@ -27,14 +27,10 @@ void gs_news_name(struct gs_news *news, struct gs_slice key);
 /* Nobody waits any longer. */
 void gs_news_shut(struct gs_news *news);
 
-bool gs_news_is_shut(struct gs_news *news);
-
 /* How often something was told. */
 uint64_t gs_news_count(struct gs_news *news);
 /* A signal with that count, closed by gs_news_shut. Borrowed. */
 struct gs_signal *gs_news_signal(struct gs_news *news);
-/* Waits until the count is not `seen` any more: true. False after `wait_ms`, or when the node stops. */
-bool gs_news_await(struct gs_news *news, uint64_t seen, uint32_t wait_ms);
 
 /* NULL: nobody listens any more; afterwards the one before is not called. */
 void gs_news_listen(struct gs_news *news, void (*heard)(void *context), void *context);

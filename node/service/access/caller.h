@@ -57,10 +57,6 @@ int gs_request_check_ban(struct gs_request *request, struct gs_fault *fault);
  * must not be called from a disk step. */
 enum gs_token_state gs_request_check_token(struct gs_request *request);
 
-static inline bool gs_request_is_authorized(struct gs_request *request) {
-    return gs_request_check_token(request) == GS_TOKEN_VALID;
-}
-
 void gs_credentials_release(struct gs_credentials *credentials);
 
 #endif

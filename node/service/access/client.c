@@ -99,3 +99,10 @@ int gs_request_limit_address(struct gs_request *request, struct gs_fault *fault)
 int gs_request_limit_subject(struct gs_request *request, struct gs_fault *fault) {
     return take(request, request->service->subject_limit, request->principal->subject, "subject", fault);
 }
+
+int gs_caller_limit(struct gs_service *service, const struct gs_caller *caller, struct gs_fault *fault) {
+    struct gs_request message = {
+        .service = service, .client = caller->client, .principal = gs_caller_principal(caller)};
+    int error = gs_request_limit_address(&message, fault);
+    return error != 0 ? error : gs_request_limit_subject(&message, fault);
+}

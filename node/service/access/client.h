@@ -30,5 +30,7 @@ void gs_request_find_client(struct gs_request *request);
  * limits there are; what is left goes to request->rate. GS_ERATE with fault->retry_s. */
 int gs_request_limit_address(struct gs_request *request, struct gs_fault *fault);
 int gs_request_limit_subject(struct gs_request *request, struct gs_fault *fault);
+/* Counts one message of an admitted caller as a request against both limits. GS_ERATE. */
+int gs_caller_limit(struct gs_service *service, const struct gs_caller *caller, struct gs_fault *fault);
 
 #endif

@@ -77,7 +77,8 @@ int gs_handshake_check(struct gs_request *request, struct gs_slice ticket, struc
     error = error != 0 ? error : check_origin(request, fault);
     error = error != 0 ? error : authenticate(request, ticket, fault);
     error = error != 0 ? error : gs_request_limit_subject(request, fault);
-    return error != 0 ? error : gs_request_check_ban(request, fault);
+    error = error != 0 ? error : gs_request_check_ban(request, fault);
+    return error != 0 ? error : gs_request_read_reason(request, fault);
 }
 
 void gs_handshake_audit(struct gs_request *request) {

@@ -1,85 +1,78 @@
 #include "node/service/admin/sync_watch.h"
 
 #include "node/base/clock.h"
-#include "node/model/command.h"
 #include "node/model/render/render.h"
-#include "node/service/access/caller.h"
 #include "node/service/access/patterns.h"
 #include "node/service/request/event_stream.h"
 
-#include <time.h>
+enum { POLL_MS = 200, WATCH_MS_MAX = 3600 * 1000 };
 
-enum { LOOK_MS = 200, WATCH_MS_MAX = 3600 * 1000 };
+struct watch {
+    atomic_uint *watchers;
+    struct gs_buffer shown; /* the sync as it was sent last */
+    uint64_t sent_ms;       /* see gs_event_stream_send */
+    uint64_t until_ms;      /* monotonic */
+};
 
-static bool write_event(struct gs_request *request, const char *name, struct gs_slice json) {
-    struct gs_buffer text = {0};
-    gs_event_stream_add(&text, (struct gs_slice){0}, name, json);
-    bool ok = gs_event_stream_write(request, &text);
-    gs_buffer_close(&text);
-    return ok;
+static void close_watch(void *state) {
+    struct watch *watch = state;
+    atomic_fetch_sub(watch->watchers, 1);
+    gs_buffer_close(&watch->shown);
 }
 
-/* The sync as it is now, in `shown` if it has changed. True while there is more to come. */
-static bool look(struct gs_request *request, struct gs_buffer *shown, bool *ret_changed, bool *ret_over) {
-    struct gs_command *command = gs_command_new(GS_COMMAND_SYNC);
-    struct gs_fault fault = {0};
-    if (command == NULL) {
-        return false;
-    }
-    command->request.sync.ask = GS_SYNC_GET;
-    command->request.sync.id = request->target.segments[1];
-    gs_gateway_call(request->service->gateway, command);
-    int error = gs_sync_fault(command, &fault);
+static int poll_sync(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
+
+static int await_poll(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct watch *watch = request->state;
+    (void)response, (void)fault;
+    return gs_mono_ms() < watch->until_ms ? gs_await_timer(request, POLL_MS, poll_sync) : 0;
+}
+
+/* Sends the sync if it has changed or ended. */
+static int send_sync(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct watch *watch = request->state;
+    struct gs_command *command = gs_step_result(request);
     struct gs_buffer job = {0};
+    const bool over = command->result.sync.over;
+    int error = gs_sync_fault(command, fault);
     if (error == 0) {
         gs_render_result(command, &job);
         error = job.failed != 0 ? job.failed : gs_patterns_filter(request, &job);
     }
-    struct gs_slice json = gs_slice_make(job.bytes, job.length);
-    *ret_over = command->result.sync.over;
-    *ret_changed = gs_slice_compare(json, gs_slice_make(shown->bytes, shown->length)) != 0;
-    if (error == 0 && *ret_changed) {
-        shown->length = 0;
-        gs_buffer_append(shown, json.bytes, json.length);
-    }
-    gs_buffer_close(&job);
     gs_command_free(command);
-    return error == 0 && shown->failed == 0;
+    struct gs_slice json = gs_slice_make(job.bytes, job.length);
+    if (error == 0 && (over || gs_slice_compare(json, gs_slice_make(watch->shown.bytes, watch->shown.length)) != 0)) {
+        gs_event_stream_add(&response->body, (struct gs_slice){0}, over ? "done" : "progress", json);
+    }
+    gs_buffer_close(&watch->shown);
+    watch->shown = job;
+    return error != 0 ? error : gs_event_stream_send(request, &watch->sent_ms, over ? NULL : await_poll);
 }
 
-static void follow(struct gs_request *request, struct gs_response *response) {
-    static const struct timespec pause = {.tv_nsec = LOOK_MS * 1000000L};
-    struct gs_buffer *shown = &response->body;
-    uint32_t quiet_ms = 0;
-    bool changed = true;
-    bool over = false;
-    bool ok = gs_event_stream_begin(request, response) && look(request, shown, &changed, &over) &&
-              write_event(request, over ? "done" : "progress", gs_slice_make(shown->bytes, shown->length));
-    for (uint32_t ms = 0; ok && !over && ms < WATCH_MS_MAX; ms += LOOK_MS) {
-        nanosleep(&pause, NULL);
-        if (!gs_request_is_authorized(request)) {
-            gs_event_stream_end(request);
-            break;
-        }
-        ok = look(request, shown, &changed, &over);
-        quiet_ms = changed || over ? 0 : quiet_ms + LOOK_MS;
-        if (ok && (changed || over)) {
-            ok = write_event(request, over ? "done" : "progress", gs_slice_make(shown->bytes, shown->length));
-        } else if (ok && quiet_ms >= GS_EVENT_STREAM_ALIVE_MS) {
-            quiet_ms = 0;
-            ok = gs_event_stream_alive(request);
-        }
+static int poll_sync(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    if (response->streamed && request->woken == GS_WAKE_STOPPING) {
+        return 0;
     }
+    struct gs_command *command = gs_command_new(GS_COMMAND_SYNC);
+    if (command == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    command->request.sync.ask = GS_SYNC_GET;
+    command->request.sync.id = request->target.segments[1];
+    return gs_await_command(request, command, send_sync); /* which always runs, and frees the command */
 }
 
 int gs_sync_watch(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    if (atomic_fetch_add(&request->service->sync_watchers, 1) >= GS_SYNC_WATCHERS_MAX) {
-        atomic_fetch_sub(&request->service->sync_watchers, 1);
+    struct watch *watch = gs_step_state(request, sizeof *watch, close_watch);
+    if (watch == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    watch->watchers = &request->service->sync_watchers;
+    watch->until_ms = gs_mono_ms() + WATCH_MS_MAX;
+    if (atomic_fetch_add(watch->watchers, 1) >= GS_SYNC_WATCHERS_MAX) {
         return gs_problem_set(&fault->problem, GS_EOVERLOADED, NULL, "%d clients are already watching syncs",
                               GS_SYNC_WATCHERS_MAX);
     }
     response->body.length = 0;
-    follow(request, response);
-    atomic_fetch_sub(&request->service->sync_watchers, 1);
-    return 0;
+    return gs_step_then(request, poll_sync);
 }

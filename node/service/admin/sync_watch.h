@@ -8,8 +8,8 @@
 
 enum { GS_SYNC_WATCHERS_MAX = 32 };
 
-/* `response` has the sync as it is; on success it was written, as was all that came after. GS_EOVERLOADED. The stream
- * ends, with an "end" event that says why, when its token would not be let in any more. */
+/* A step that replaces the response with the stream. GS_EOVERLOADED. When the token is no longer accepted, the stream
+ * ends with an "end" event that gives the reason. */
 int gs_sync_watch(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
 
 /* The error of a SYNC command as a fault, or 0. Defined in sync.c. */

@@ -9,7 +9,6 @@
  *
  * wait=MS: an answer without events is held back until there is one. Accept: text/event-stream: the answer goes on. */
 #include "node/base/clock.h"
-#include "node/runtime/gateway/news.h"
 #include "node/service/access/caller.h"
 #include "node/service/handlers.h"
 #include "node/service/live/feed_follow.h"
@@ -18,7 +17,14 @@
 
 #include <globalstate/json_document.h>
 
-enum { CHECK_MS = 1000 /* how often a token is looked at */, WRITE_BYTES = 65536 };
+enum { WRITE_BYTES = 65536 /* of an event stream at a time */ };
+
+struct feed_reader {
+    struct gs_feed_follow follow;
+    struct gs_buffer event; /* of an event stream: the event that is being written */
+    uint64_t until_ms;      /* of a long poll; monotonic */
+    bool has_waited;
+};
 
 /* The members of "cursors", for a client that may stop in the middle of a page. */
 struct cursors {
@@ -35,7 +41,7 @@ static void add_cursor(void *context) {
 
 static int write_page_events(struct gs_feed_follow *follow, struct gs_buffer *out, struct gs_fault *fault) {
     struct cursors cursors = {.follow = follow};
-    bool wanted = gs_request_prefers(follow->request, "cursors");
+    bool wanted = gs_request_prefers(follow->feed.request, "cursors");
     follow->feed.after_event = wanted ? add_cursor : NULL;
     follow->feed.context = &cursors;
     gs_buffer_byte(&cursors.json, '[');
@@ -67,34 +73,32 @@ static int write_page(struct gs_feed_follow *follow, struct gs_buffer *out, stru
     return error != 0 && fault->problem.code == 0 ? gs_fault_set(fault, error) : error;
 }
 
-static int look_once(struct gs_feed_follow *follow, struct gs_buffer *out, struct gs_fault *fault) {
-    int error = gs_feed_follow_look(follow, fault);
-    error = error == 0 ? write_page(follow, out, fault) : error;
-    gs_feed_follow_rest(follow);
+/* A disk step. */
+static int read_page(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct gs_feed_follow *follow = request->state;
+    int error = gs_feed_follow_begin_read(follow, fault);
+    error = error == 0 ? write_page(follow, &response->body, fault) : error;
+    gs_feed_follow_end_read(follow);
     return error;
 }
 
-/* Until there is something, or the time is up. */
-static int wait_for_events(struct gs_feed_follow *follow, uint64_t until_ms, struct gs_buffer *out,
-                           struct gs_fault *fault) {
-    struct gs_news *news = gs_gateway_news(follow->request->service->gateway);
-    int error = gs_follower_enter(follow->request, fault);
-    if (error != 0) {
+static int poll_page(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)response, (void)fault;
+    return gs_feed_follow_await_read(request, read_page);
+}
+
+/* Holds an empty page back until there is an event or the time is up. */
+static int respond_or_wait(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct feed_reader *reader = request->state;
+    int error = reader->has_waited ? gs_follower_authorize(request, fault) : 0;
+    response->status = 200;
+    if (error != 0 || reader->follow.feed.shown > 0 || request->method != GS_METHOD_GET ||
+        gs_mono_ms() >= reader->until_ms) {
         return error;
     }
-    for (uint64_t now = gs_mono_ms(); error == 0 && follow->feed.shown == 0 && now < until_ms && !gs_news_is_shut(news);
-         now = gs_mono_ms()) {
-        uint64_t left = until_ms - now;
-        bool more = follow->feed.place.position <= follow->last; /* a look ends after so many records */
-        if (more || gs_feed_follow_await(follow, left < CHECK_MS ? (uint32_t)left : CHECK_MS)) {
-            error = look_once(follow, out, fault);
-        }
-        if (error == 0 && !follow->request->service->auth_off && !gs_request_is_authorized(follow->request)) {
-            error = gs_fault_set(fault, GS_ETOKEN);
-        }
-    }
-    gs_follower_leave(follow->request);
-    return error;
+    error = reader->has_waited ? 0 : gs_follower_enter(request, fault);
+    reader->has_waited = true;
+    return error != 0 ? error : gs_feed_follow_await_change(request, reader->until_ms, poll_page, respond_or_wait);
 }
 
 /* Each event with the cursor after it. */
@@ -121,104 +125,64 @@ static int write_events(struct gs_feed_follow *follow, struct gs_buffer *text, s
     return error;
 }
 
-/* The past may be long, and the token end before it does: the caller says so. */
-static bool may_go_on(struct gs_request *request) {
-    return !gs_news_is_shut(gs_gateway_news(request->service->gateway)) &&
-           (request->service->auth_off || gs_request_is_authorized(request));
+/* A disk step. An error ends the stream; the client gets the error when it reconnects. */
+static int read_events(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct gs_feed_follow *follow = request->state;
+    int error = gs_feed_follow_begin_read(follow, fault);
+    error = error == 0 ? write_events(follow, &response->body, fault) : error;
+    gs_feed_follow_end_read(follow);
+    return error != 0 && fault->problem.code == 0 ? gs_fault_set(fault, error) : error;
 }
 
-/* False: the client is gone, or what comes next cannot be told: it connects again, and hears why. */
-static bool send_events(struct gs_feed_follow *follow) {
-    struct gs_fault ignored = {0};
-    struct gs_buffer text = {0};
-    bool more = true;
-    bool ok = true;
-    while (ok && more && may_go_on(follow->request)) {
-        text.length = 0;
-        ok = gs_feed_follow_look(follow, &ignored) == 0 && write_events(follow, &text, &ignored) == 0;
-        more = follow->feed.place.position <= follow->last;
-        gs_feed_follow_rest(follow);
-        ok = ok && (text.length == 0 || gs_event_stream_write(follow->request, &text));
-    }
-    gs_buffer_close(&text);
-    return ok;
+static int poll_events(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)response, (void)fault;
+    return gs_feed_follow_await_read(request, read_events);
 }
 
-static void stream(struct gs_feed_follow *follow) {
-    struct gs_request *request = follow->request;
-    uint64_t quiet_ms = gs_mono_ms();
-    bool ok = send_events(follow);
-    while (ok) {
-        uint32_t shown = follow->feed.shown;
-        if (gs_feed_follow_await(follow, CHECK_MS)) {
-            ok = send_events(follow);
-        } else if (gs_news_is_shut(gs_gateway_news(request->service->gateway))) {
-            return;
-        }
-        if (!request->service->auth_off && !gs_request_is_authorized(request)) {
-            gs_event_stream_end(request);
-            return;
-        }
-        if (shown != follow->feed.shown) {
-            quiet_ms = gs_mono_ms();
-        } else if (ok && gs_mono_ms() - quiet_ms >= GS_EVENT_STREAM_ALIVE_MS) {
-            quiet_ms = gs_mono_ms();
-            ok = gs_event_stream_alive(request);
-        }
+/* A disk step, which rejects a bad cursor before the stream begins. "now" means another place after a reconnect, so an
+ * id without an event tells the client which place it was. */
+static int find_beginning(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct gs_feed_follow *follow = request->state;
+    int error = gs_feed_follow_begin_read(follow, fault);
+    if (error == 0 && follow->at_end) {
+        gs_buffer_text(&response->body, "id: ");
+        gs_feed_follow_write_cursor(follow, &response->body);
+        gs_buffer_text(&response->body, "\n\n");
     }
+    gs_feed_follow_end_read(follow);
+    return error != 0 ? error : gs_feed_follow_stream(request, poll_events);
 }
 
-/* "now" is another place after a lost connection: an id without an event tells the client which one it was. */
-static int write_beginning(struct gs_feed_follow *follow, struct gs_buffer *text, struct gs_fault *fault) {
-    gs_buffer_text(text, "id: ");
-    gs_feed_follow_write_cursor(follow, text);
-    gs_buffer_text(text, "\n\n");
-    return text->failed != 0 ? gs_fault_set(fault, text->failed) : 0;
+static int begin_stream(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    int error = gs_follower_enter(request, fault);
+    (void)response;
+    return error != 0 ? error : gs_feed_follow_await_read(request, find_beginning);
 }
 
-/* What is wrong with the cursor is said before the answer begins. */
-static int begin_stream(struct gs_feed_follow *follow, struct gs_response *response, struct gs_fault *fault) {
-    int error = gs_follower_enter(follow->request, fault);
-    if (error != 0) {
-        return error;
-    }
-    struct gs_buffer text = {0};
-    error = gs_feed_follow_look(follow, fault);
-    error = error == 0 && follow->at_end ? write_beginning(follow, &text, fault) : error;
-    gs_feed_follow_rest(follow);
-    if (error == 0 && gs_event_stream_begin(follow->request, response) &&
-        (text.length == 0 || gs_event_stream_write(follow->request, &text))) {
-        stream(follow);
-    }
-    gs_buffer_close(&text);
-    gs_follower_leave(follow->request);
-    return error;
+static void close_reader(void *state) {
+    struct feed_reader *reader = state;
+    gs_feed_follow_close(&reader->follow);
+    gs_buffer_close(&reader->event);
 }
 
 int gs_handle_get_feed(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    struct gs_feed_follow follow = {.request = request,
-                                    .feed = {.out = &response->body,
-                                             .limit = (uint32_t)gs_query_uint(request, "limit"),
-                                             .actor = gs_query_text(request, "actor"),
-                                             .type = gs_query_text(request, "type"),
-                                             .id = gs_query_text(request, "id")}};
+    struct feed_reader *reader = gs_step_state(request, sizeof *reader, close_reader);
+    if (reader == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
     struct gs_slice last = gs_event_stream_last(request);
     bool streams = gs_event_stream_is_wanted(request);
-    uint64_t until_ms = gs_mono_ms() + gs_query_uint(request, "wait");
     bool resumes = streams && last.length > 0;
-    if (follow.feed.id.length > 0 && follow.feed.type.length == 0) {
+    reader->follow.feed = (struct gs_feed){.out = streams ? &reader->event : &response->body,
+                                           .limit = (uint32_t)gs_query_uint(request, "limit"),
+                                           .actor = gs_query_text(request, "actor"),
+                                           .type = gs_query_text(request, "type"),
+                                           .id = gs_query_text(request, "id")};
+    reader->until_ms = gs_mono_ms() + gs_query_uint(request, "wait");
+    if (reader->follow.feed.id.length > 0 && reader->follow.feed.type.length == 0) {
         return gs_problem_set(&fault->problem, GS_EINVAL, "id", "requires the type parameter");
     }
-    int error = gs_feed_follow_open(&follow, resumes ? last : gs_query_text(request, "since"),
-                                    resumes ? "Last-Event-ID" : "since", fault);
-    if (error == 0 && streams) {
-        error = begin_stream(&follow, response, fault);
-    } else if (error == 0) {
-        error = look_once(&follow, &response->body, fault);
-        bool waits = error == 0 && follow.feed.shown == 0 && request->method == GS_METHOD_GET;
-        error = waits && gs_mono_ms() < until_ms ? wait_for_events(&follow, until_ms, &response->body, fault) : error;
-        response->status = 200;
-    }
-    gs_feed_follow_close(&follow);
-    return error;
+    gs_step_push(request, streams ? NULL : respond_or_wait);
+    return gs_feed_follow_open(request, resumes ? last : gs_query_text(request, "since"),
+                               resumes ? "Last-Event-ID" : "since", streams ? begin_stream : poll_page);
 }

@@ -79,7 +79,7 @@ static int write_change(struct gs_hub *hub, const struct gs_change_ask *ask, str
 }
 
 static bool takes_states(const struct gs_subscription *subscription) {
-    return gs_subscription_takes_states(subscription, &subscription->client->principal);
+    return gs_subscription_takes_states(subscription, subscription->client->principal);
 }
 
 static int send_unlogged(struct gs_hub *hub, struct gs_subscription *subscription, const struct gs_recent_item *item,

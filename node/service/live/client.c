@@ -44,7 +44,7 @@ static struct gs_subscription **find(struct gs_client *client, const char *id) {
 
 static int subscribe(struct gs_hub *hub, struct gs_client *client, struct gs_slice value, struct gs_problem *problem) {
     struct gs_subscription *subscription = NULL;
-    int error = gs_subscription_read(value, &client->principal, &subscription, problem);
+    int error = gs_subscription_read(value, client->principal, &subscription, problem);
     if (error != 0) {
         return error;
     }
@@ -89,7 +89,8 @@ static int unsubscribe(struct gs_client *client, struct gs_slice id, struct gs_p
     return 0;
 }
 
-int gs_hub_hear(struct gs_hub *hub, struct gs_client *client, struct gs_slice message) {
+int gs_hub_hear(struct gs_hub *hub, struct gs_client *client, struct gs_slice message,
+                const struct gs_problem *limited) {
     static const char *const names[] = {"subscribe", "unsubscribe"};
     struct gs_slice members[2] = {{0}};
     struct gs_buffer value = {0};
@@ -107,7 +108,8 @@ int gs_hub_hear(struct gs_hub *hub, struct gs_client *client, struct gs_slice me
         if (gs_id_valid(name) && name.length < sizeof id) {
             memcpy(id, name.bytes, name.length);
         }
-        error = subscribe(hub, client, members[0], &problem);
+        problem = limited != NULL ? *limited : problem;
+        error = limited != NULL ? limited->code : subscribe(hub, client, members[0], &problem);
     } else if (error == 0) {
         error = unsubscribe(client, gs_map_text(gs_slice_make(value.bytes, value.length), "unsubscribe"), &problem);
     }

@@ -1,68 +1,72 @@
 #include "node/service/live/feed_follow.h"
 
+#include "node/base/clock.h"
 #include "node/runtime/gateway/news.h"
 #include "node/service/access/causal.h"
+#include "node/service/request/event_stream.h"
 
 #include <string.h>
-#include <time.h>
 
-enum { GATHER_MS = 10 /* after news: what comes at once is one look */ };
+enum { GATHER_MS = 10 /* after a notification, so that one read covers a burst of changes */ };
 
-static int await_cut(struct gs_feed_follow *follow, const char *parameter, struct gs_fault *fault) {
-    struct gs_request *request = follow->request;
+static int explain_missing_events(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct gs_feed_follow *follow = request->state;
     uint32_t wait_ms = 0;
-    int error = gs_request_wait_ms(request, "Causal-Wait", &wait_ms, fault);
-    if (error != 0 || !follow->since->has_cut) {
-        return error;
+    (void)response;
+    if (fault->problem.code != GS_EBUSY) {
+        return fault->problem.code;
     }
-    struct gs_causal_gate *gate = gs_gateway_causal_gate(request->service->gateway);
-    error = gs_causal_gate_await(gate, &follow->since->cut, wait_ms, request->service->waits_max, &fault->lag);
-    if (error == GS_EBUSY && gs_cursor_is_lost(follow->since, request->service->gateway)) {
-        return gs_problem_set(&fault->problem, GS_EGONE, parameter,
+    if (gs_cursor_is_lost(follow->since, request->service->gateway)) {
+        return gs_problem_set(&fault->problem, GS_EGONE, follow->parameter,
                               "the cursor refers to events that were lost with a region's disk: read the current "
                               "states, then resume from \"now\"");
     }
-    if (error == GS_EBUSY) {
-        fault->has_lag = true;
-        return gs_problem_set(&fault->problem, GS_ENOTCAUGHTUP, parameter,
-                              "this region is still missing %llu events that the cursor requires, after waiting %u ms",
-                              (unsigned long long)fault->lag.events, (unsigned)wait_ms);
-    }
-    return error == 0 ? 0 : gs_fault_set(fault, error);
+    (void)gs_request_wait_ms(request, "Causal-Wait", &wait_ms, fault);
+    fault->has_lag = true;
+    return gs_problem_set(&fault->problem, GS_ENOTCAUGHTUP, follow->parameter,
+                          "this region is still missing %llu events that the cursor requires, after waiting %u ms",
+                          (unsigned long long)fault->lag.events, (unsigned)wait_ms);
 }
 
-int gs_feed_follow_open(struct gs_feed_follow *follow, struct gs_slice since, const char *parameter,
-                        struct gs_fault *fault) {
-    struct gs_arena *arena = &follow->request->arena;
-    follow->feed.request = follow->request;
+int gs_feed_follow_open(struct gs_request *request, struct gs_slice since, const char *parameter, gs_step_fn next) {
+    struct gs_feed_follow *follow = request->state;
+    struct gs_fault *fault = &request->fault;
+    follow->feed.request = request;
     follow->feed.look = &follow->look;
+    follow->parameter = parameter;
     follow->at_end = gs_slice_is(since, "now");
-    follow->cut = gs_arena_alloc(arena, sizeof *follow->cut);
-    follow->stored = gs_arena_alloc(arena, sizeof *follow->stored);
+    follow->cut = gs_arena_alloc(&request->arena, sizeof *follow->cut);
+    follow->stored = gs_arena_alloc(&request->arena, sizeof *follow->stored);
     if (follow->cut == NULL || follow->stored == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
     follow->cut->count = 0;
     follow->feed.cut = follow->cut;
     if (since.length == 0 || follow->at_end) {
-        return 0;
+        return gs_step_then(request, next);
     }
-    follow->since = gs_arena_alloc(arena, sizeof *follow->since);
+    follow->since = gs_arena_alloc(&request->arena, sizeof *follow->since);
     if (follow->since == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
     if (!gs_cursor_parse(since, follow->since)) {
         return gs_problem_set(&fault->problem, GS_EINVAL, parameter, "is not a cursor issued by a node");
     }
-    return await_cut(follow, parameter, fault);
+    uint32_t wait_ms = 0;
+    int error = gs_request_wait_ms(request, "Causal-Wait", &wait_ms, fault);
+    gs_step_push(request, next);
+    if (error != 0 || !follow->since->has_cut) {
+        return error;
+    }
+    gs_step_catch(request, explain_missing_events);
+    return gs_await_causal(request, &follow->since->cut, wait_ms, NULL);
 }
 
 void gs_feed_follow_close(struct gs_feed_follow *follow) {
     gs_feed_close(&follow->feed);
-    gs_feed_follow_rest(follow);
 }
 
-void gs_feed_follow_rest(struct gs_feed_follow *follow) {
+void gs_feed_follow_end_read(struct gs_feed_follow *follow) {
     gs_look_close(&follow->look);
     follow->look = (struct gs_look){0};
 }
@@ -129,34 +133,78 @@ static int look(struct gs_feed_follow *follow, struct gs_fault *fault) {
     return error;
 }
 
-int gs_feed_follow_look(struct gs_feed_follow *follow, struct gs_fault *fault) {
-    struct gs_service *service = follow->request->service;
+int gs_feed_follow_await_read(struct gs_request *request, gs_step_fn step) {
+    struct gs_feed_follow *follow = request->state;
+    struct gs_gateway *gateway = request->service->gateway;
     struct gs_buffer text = {0};
-    follow->news = gs_news_count(gs_gateway_news(service->gateway));
-    gs_causal_gate_write_token(gs_gateway_causal_gate(service->gateway), &text);
+    follow->news = gs_news_count(gs_gateway_news(gateway));
+    gs_causal_gate_write_token(gs_gateway_causal_gate(gateway), &text);
     int error = text.failed;
     error = error == 0 ? gs_causal_token_parse(gs_slice_make(text.bytes, text.length), follow->stored) : error;
     gs_buffer_close(&text);
-    if (error != 0) {
-        return gs_fault_set(fault, error);
-    }
-    error = gs_look_open(follow->request, &follow->look, fault);
+    return error != 0 ? gs_fault_set(&request->fault, error) : gs_await_look(request, step);
+}
+
+int gs_feed_follow_begin_read(struct gs_feed_follow *follow, struct gs_fault *fault) {
+    struct gs_request *request = follow->feed.request;
+    int error = gs_look_open(request, &follow->look, fault);
     if (error != 0) {
         return error;
     }
-    follow->log = gs_cursor_log_of(service->region, follow->look.past.origins, follow->look.past.origin_count);
+    follow->log = gs_cursor_log_of(request->service->region, follow->look.past.origins, follow->look.past.origin_count);
     return look(follow, fault);
 }
 
-bool gs_feed_follow_await(struct gs_feed_follow *follow, uint32_t ms) {
-    static const struct timespec gather = {.tv_nsec = GATHER_MS * 1000000L};
-    struct gs_news *news = gs_gateway_news(follow->request->service->gateway);
-    if (!gs_news_await(news, follow->news, ms)) {
-        return false;
+static int poll_changes(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct gs_feed_follow *follow = request->state;
+    (void)response, (void)fault;
+    if (request->woken == GS_WAKE_STOPPING) {
+        return 0;
     }
-    nanosleep(&gather, NULL);
-    follow->news = gs_news_count(news);
-    return true;
+    follow->news = gs_news_count(gs_gateway_news(request->service->gateway));
+    gs_step_push(request, follow->after);
+    return gs_step_then(request, follow->poll);
+}
+
+static int end_wait(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct gs_feed_follow *follow = request->state;
+    (void)response, (void)fault;
+    if (request->woken == GS_WAKE_SIGNAL) {
+        return gs_await_timer(request, GATHER_MS, poll_changes);
+    }
+    return request->woken == GS_WAKE_STOPPING ? 0 : gs_step_then(request, follow->after);
+}
+
+int gs_feed_follow_await_change(struct gs_request *request, uint64_t until_ms, gs_step_fn poll, gs_step_fn after) {
+    struct gs_feed_follow *follow = request->state;
+    const uint64_t check_ms = gs_mono_ms() + GS_TOKEN_CHECK_MS;
+    follow->poll = poll;
+    follow->after = after;
+    if (follow->placed && follow->feed.place.position <= follow->last) { /* the last read has stopped at a limit */
+        return gs_await_timer(request, 0, poll_changes);
+    }
+    return gs_await_signal(request, gs_news_signal(gs_gateway_news(request->service->gateway)), follow->news,
+                           until_ms < check_ms ? until_ms : check_ms, end_wait);
+}
+
+static int send_events(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
+
+static int await_events(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct gs_feed_follow *follow = request->state;
+    (void)response, (void)fault;
+    return gs_feed_follow_await_change(request, UINT64_MAX, follow->poll, send_events);
+}
+
+static int send_events(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct gs_feed_follow *follow = request->state;
+    (void)response, (void)fault;
+    return gs_event_stream_send(request, &follow->sent_ms, await_events);
+}
+
+int gs_feed_follow_stream(struct gs_request *request, gs_step_fn poll) {
+    struct gs_feed_follow *follow = request->state;
+    follow->poll = poll;
+    return gs_step_then(request, send_events);
 }
 
 void gs_feed_follow_write_cursor(struct gs_feed_follow *follow, struct gs_buffer *out) {

@@ -1,38 +1,50 @@
-/* The feed from a cursor on, for as long as somebody reads: pages, a wait for the next event, server-sent events. */
+/* Follows the event feed from a cursor, for pages, long polls and server-sent events.
+ *
+ * A follower is the state (request->state) of its request's steps, and the request frees it. It holds a history reader
+ * only within one disk step, never while it waits. */
 #ifndef GS_NODE_SERVICE_FEED_FOLLOW_H
 #define GS_NODE_SERVICE_FEED_FOLLOW_H
 
 #include "node/runtime/gateway/cursor.h"
 #include "node/service/history/feed.h"
 
-/* Zero-initialise but for the request; gs_feed_follow_close. */
+/* The first member of a use case's zeroed state, whose close function calls gs_feed_follow_close. */
 struct gs_feed_follow {
-    struct gs_request *request;
     struct gs_feed feed;
-    struct gs_look look; /* while the feed is looked at */
+    struct gs_look look; /* during a read */
     struct gs_cursor_log log;
-    struct gs_cursor *since;        /* in the request's arena; NULL: none was given */
-    struct gs_causal_token *cut;    /* what the log held before the feed's place, once that is known */
-    struct gs_causal_token *stored; /* what the node had before this look */
-    bool at_end;                    /* it begins after the last event */
+    struct gs_cursor *since;        /* in the request's arena; NULL if the client gave no cursor */
+    const char *parameter;          /* that carried the cursor */
+    struct gs_causal_token *cut;    /* the events before the feed's place, if `knows_cut` */
+    struct gs_causal_token *stored; /* the events that the node had stored before this read */
+    bool at_end;                    /* the follower begins after the last event */
     bool knows_cut, placed;
-    uint64_t last; /* record of this look */
-    uint64_t news; /* when it was taken */
+    uint64_t last;    /* the last record of this read */
+    uint64_t news;    /* the count of change notifications before this read */
+    gs_step_fn poll;  /* of a follower that waits: the step that looks for changes */
+    gs_step_fn after; /* and the step that follows each wait */
+    uint64_t sent_ms; /* see gs_event_stream_send */
 };
 
-/* Reads where to begin: a cursor of any region, "now", or nothing. Waits, as long as `Causal-Wait` says, until this
- * region has what the cursor stands for. GS_EINVAL, GS_ENOTCAUGHTUP, GS_EGONE (it never will), GS_ENOMEM. */
-int gs_feed_follow_open(struct gs_feed_follow *follow, struct gs_slice since, const char *parameter,
-                        struct gs_fault *fault);
+/* Begins at `since`: a cursor of any region, "now", or empty for the oldest event. Waits, for as long as Causal-Wait
+ * allows, until this region has the events that the cursor requires. GS_EINVAL, GS_ENOTCAUGHTUP, GS_EGONE if it never
+ * will have them, GS_ENOMEM. */
+int gs_feed_follow_open(struct gs_request *request, struct gs_slice since, const char *parameter, gs_step_fn next);
 void gs_feed_follow_close(struct gs_feed_follow *follow);
 
-/* A look at the feed of now; gs_feed_write goes on in it. GS_EGONE and others, as gs_look_open. */
-int gs_feed_follow_look(struct gs_feed_follow *follow, struct gs_fault *fault);
-void gs_feed_follow_rest(struct gs_feed_follow *follow);
-/* Waits until there may be more than the last look showed; false after `ms`. */
-bool gs_feed_follow_await(struct gs_feed_follow *follow, uint32_t ms);
-
-/* Appends the cursor of the feed's place; during a look. */
+/* Runs `step` as a disk step, which reads the feed between gs_feed_follow_begin_read and gs_feed_follow_end_read. */
+int gs_feed_follow_await_read(struct gs_request *request, gs_step_fn step);
+/* GS_EGONE, and the errors of gs_look_open. The read must be ended in any case. */
+int gs_feed_follow_begin_read(struct gs_feed_follow *follow, struct gs_fault *fault);
+void gs_feed_follow_end_read(struct gs_feed_follow *follow);
+/* During a read: appends the cursor of the feed's place. */
 void gs_feed_follow_write_cursor(struct gs_feed_follow *follow, struct gs_buffer *out);
+
+/* Waits for changes until the monotonic `until_ms`, and at most until the token must be checked. Then runs `poll` if
+ * there may be unread events, and `after` in any case. If the node is stopping, the request succeeds without either. */
+int gs_feed_follow_await_change(struct gs_request *request, uint64_t until_ms, gs_step_fn poll, gs_step_fn after);
+/* Sends response->body as the beginning of an event stream, and then whatever `poll` appends to it after each change,
+ * until the client leaves, its token is no longer accepted, or the node stops. */
+int gs_feed_follow_stream(struct gs_request *request, gs_step_fn poll);
 
 #endif

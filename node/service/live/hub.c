@@ -50,13 +50,12 @@ void gs_hub_close(struct gs_hub *hub) {
     *hub = (struct gs_hub){0};
 }
 
-struct gs_client *gs_hub_join(struct gs_hub *hub, struct gs_principal *principal, void *owner) {
+struct gs_client *gs_hub_join(struct gs_hub *hub, const struct gs_principal *principal, void *owner) {
     struct gs_client *client = calloc(1, sizeof *client);
     if (client == NULL) {
         return NULL;
     }
-    client->principal = *principal;
-    *principal = (struct gs_principal){0};
+    client->principal = principal;
     client->owner = owner;
     client->next = hub->clients;
     client->link = &hub->clients;
@@ -105,7 +104,6 @@ void gs_hub_leave(struct gs_hub *hub, struct gs_client *client) {
         gs_hub_unwatch(one);
         gs_subscription_free(one);
     }
-    gs_principal_close(&client->principal);
     gs_buffer_close(&client->replies);
     free(client);
     if (hub->client_count == 0) {

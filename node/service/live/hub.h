@@ -26,8 +26,8 @@ enum {
 };
 
 struct gs_client {
-    struct gs_client *next, **link; /* of the hub */
-    struct gs_principal principal;  /* owned */
+    struct gs_client *next, **link;       /* of the hub */
+    const struct gs_principal *principal; /* borrowed */
     struct gs_subscription *subscriptions;
     struct gs_subscription *turn; /* whose it is next; NULL: the first one's */
     uint32_t subscription_count, selector_count;
@@ -70,12 +70,14 @@ struct gs_hub {
 int gs_hub_open(struct gs_hub *hub, struct gs_gateway *gateway, const char *region, void (*wake)(void *owner));
 void gs_hub_close(struct gs_hub *hub); /* there are no clients any more */
 
-/* Takes the principal. NULL when out of memory. */
-struct gs_client *gs_hub_join(struct gs_hub *hub, struct gs_principal *principal, void *owner);
+/* Borrows the principal. NULL when out of memory. */
+struct gs_client *gs_hub_join(struct gs_hub *hub, const struct gs_principal *principal, void *owner);
 void gs_hub_leave(struct gs_hub *hub, struct gs_client *client);
 
-/* A message came: what is wrong with it is answered. GS_ENOMEM: end the connection. */
-int gs_hub_hear(struct gs_hub *hub, struct gs_client *client, struct gs_slice message);
+/* Handles a message; an invalid one gets an error message. Unless NULL, `limited` is the error with which a `subscribe`
+ * is rejected. GS_ENOMEM: end the connection. */
+int gs_hub_hear(struct gs_hub *hub, struct gs_client *client, struct gs_slice message,
+                const struct gs_problem *limited);
 
 /* Reads what has been written; wakes whom it concerns. After how many milliseconds it has to be called again; 0: after
  * the next news. */

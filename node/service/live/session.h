@@ -1,55 +1,68 @@
-/* One WebSocket connection: who it is, and for how long it may stay. For this folder. */
-#ifndef GS_NODE_STREAM_SESSION_H
-#define GS_NODE_STREAM_SESSION_H
+/* Live sessions: the service's interface for fronts that keep a connection open and exchange messages over it.
+ *
+ * A session is one admitted client with its token and its live queries (docs/live.md). The front frames messages and
+ * runs the timers. The service decides who is admitted, for how long, and what each client receives.
+ *
+ * One thread, the front's, calls every function here. The functions may wait for the core and read the store, so that
+ * thread must not be the node's event loop. */
+#ifndef GS_NODE_SERVICE_LIVE_SESSION_H
+#define GS_NODE_SERVICE_LIVE_SESSION_H
 
-#include "node/service/context.h"
-#include "node/service/live/hub.h"
-#include "node/service/request/fault.h"
+#include "node/service/service.h"
 
-#include <libwebsockets.h>
+struct gs_session;
+struct gs_sessions;
 
-enum {
-    GS_STREAM_MESSAGE_MAX = 65536, /* of a client */
-    GS_STREAM_PING_MS = 25000,     /* without a word: proxies forget connections that are silent for a minute */
-    GS_STREAM_NOTICE_S = 30,       /* before a token ends */
-    GS_STREAM_END_S = 5,           /* for a client that does not read to be told why it ends */
-    GS_CLOSE_TOKEN = 4001          /* the token, or its subject, is not let in any more: the reason says which */
+struct gs_sessions_config {
+    uint32_t limit; /* of open sessions */
+    /* The log has changed. Any thread may call it, with locks held: it must only schedule gs_sessions_turn. */
+    void (*changed)(void *context);
+    void *context;
+    /* The session of `owner` may have a message. It must only schedule gs_session_next, and may be repeated. */
+    void (*wake)(void *owner);
 };
 
-struct gs_session {
-    struct lws *wsi;
-    struct gs_session *next, **link; /* among those that may write something; link NULL: it is not */
-    struct gs_service *http;
-    struct gs_hub *hub;
-    struct gs_client *client;
-    struct gs_slice token; /* owned: keys may change */
-    unsigned keys_seen;    /* generations of the keys, and of the bans, that it was let in with … */
-    unsigned bans_seen;
-    uint64_t banned_until_ms;
-    uint64_t quiet_since_ms; /* monotonic */
-    bool notified;           /* that its token is about to end */
-    bool ping;
-    bool deaf;      /* it is not listened to until it has read its answers */
-    int close_code; /* 0: it goes on */
-    const char *close_reason;
-    bool close_sent;
-    struct gs_buffer message; /* in pieces */
-};
+/* A service has at most one set of sessions, which borrows it. NULL when out of memory. */
+struct gs_sessions *gs_sessions_new(struct gs_service *service, const struct gs_sessions_config *config);
+/* Admits no more sessions, and no longer calls `changed`. May be repeated. NULL is allowed. */
+void gs_sessions_stop(struct gs_sessions *sessions);
+/* Every session must have been closed. NULL is allowed. */
+void gs_sessions_free(struct gs_sessions *sessions);
 
-/* Who asks to be let in; 0, and `session` knows its token. Else a fault to answer. `ret_principal` is owned by the
- * caller. */
-int gs_session_admit(struct gs_session *session, struct gs_principal *ret_principal, struct gs_fault *fault);
-/* Would it still be let in? Else it is ended. Cheap while nothing has changed. */
-bool gs_session_check(struct gs_session *session, uint64_t wall_ms);
-/* Once a second: the token's end, and signs of life. */
-void gs_session_tick(struct gs_session *session, uint64_t wall_ms, uint64_t mono_ms);
-/* It is told why, and closed. */
-void gs_session_end(struct gs_session *session, int code, const char *reason);
+uint32_t gs_sessions_count(const struct gs_sessions *sessions);
+/* Calls `visit` with the owner of each session. `visit` must not open or close a session. */
+void gs_sessions_visit(struct gs_sessions *sessions, void (*visit)(void *owner));
+
+/* Reads new changes and wakes the sessions that they concern. Returns the milliseconds until the next turn is due, or 0
+ * if none is due before `changed` is called or gs_sessions_need_turn becomes true. */
+uint32_t gs_sessions_turn(struct gs_sessions *sessions);
+/* Receiving or sending a message can make this true. */
+bool gs_sessions_need_turn(const struct gs_sessions *sessions);
+/* Ends the read transaction of the last turn. The front calls it when no turn has followed for a short time. */
+void gs_sessions_rest(struct gs_sessions *sessions);
+
+/* Admits and audits a handshake, as gs_service_admit does, and closes the request. `caller` has the members that a
+ * front sets, and is copied. NULL if the client is rejected: handshake->fault then holds the reason. */
+struct gs_session *gs_session_open(struct gs_sessions *sessions, const struct gs_caller *caller,
+                                   struct gs_request *handshake, struct gs_slice ticket, void *owner);
+/* NULL is allowed. */
 void gs_session_close(struct gs_session *session);
 
-/* What libwebsockets says of it. Non-zero: close the connection. */
-int gs_session_receive(struct gs_session *session, const void *bytes, size_t length);
-/* `writable`: it is known that the socket takes something. */
-int gs_session_write(struct gs_session *session, bool writable, struct gs_buffer *scratch);
+/* NULL while the token is accepted; otherwise the reason to close the connection: "banned", "token_expired" or
+ * "unauthorized". The front calls it before it sends messages, and at least once a second. */
+const char *gs_session_check(struct gs_session *session, uint64_t wall_ms);
+/* The front calls it once a second. It queues the notice that the token is about to expire. */
+void gs_session_tick(struct gs_session *session, uint64_t wall_ms);
+
+/* Handles one message of the client; an invalid message gets an error message. GS_ENOMEM: close the connection. */
+int gs_session_receive(struct gs_session *session, struct gs_slice message);
+/* The size in bytes of the replies that are queued for the client. Changes are never queued. */
+size_t gs_session_backlog(const struct gs_session *session);
+
+/* False if gs_session_next would certainly find nothing. */
+bool gs_session_has_more(const struct gs_session *session);
+/* Writes the next message to the empty buffer `out`, and returns 1. Returns 0 if there is none until the next `wake`.
+ * After an error the front closes the connection, and the client resumes from its cursor. */
+int gs_session_next(struct gs_session *session, struct gs_buffer *out);
 
 #endif

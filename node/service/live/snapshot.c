@@ -81,7 +81,7 @@ static int choose_keys(struct gs_hub *hub, struct gs_subscription *subscription,
 
 static bool shows_states(const struct gs_subscription *subscription) {
     return subscription->content != GS_CONTENT_NONE &&
-           gs_subscription_takes_states(subscription, &subscription->client->principal);
+           gs_subscription_takes_states(subscription, subscription->client->principal);
 }
 
 /* Who does not want states, or may not see them, learns which version there is. */
@@ -106,7 +106,7 @@ static void write_item(struct gs_gateway *gateway, const struct gs_subscription 
 
 static int write_items(struct gs_hub *hub, struct gs_subscription *subscription, const struct gs_command *read,
                        struct gs_buffer *out) {
-    const struct gs_principal *principal = &subscription->client->principal;
+    const struct gs_principal *principal = subscription->client->principal;
     int error = 0;
     for (uint32_t i = 0; i < read->request.read.count && error == 0; i++) {
         const struct gs_read_key *key = &read->request.read.keys[i];

@@ -1,40 +1,23 @@
 #include "node/service/live/state_follow.h"
 
-#include "node/base/clock.h"
-#include "node/runtime/gateway/news.h"
-#include "node/service/access/caller.h"
 #include "node/service/live/feed_follow.h"
 #include "node/service/request/event_stream.h"
 #include "node/service/request/fields.h"
 #include "node/service/request/json_walk.h"
+#include "node/service/request/view.h"
 
 #include <string.h>
 
-enum { CHECK_MS = 1000 };
-
-/* One aggregate, and what its reader has been sent of it. */
+/* One aggregate, and what its client has been sent of it. */
 struct following {
     struct gs_feed_follow feed;
     struct gs_slice type, id;
     struct gs_fields fields;
     char etag[GS_ETAG_SIZE];
     uint64_t aliases;
-    struct gs_buffer shown; /* of the fields that are wanted; unless that is all */
+    struct gs_buffer shown;  /* the selected fields, if the client has selected any */
+    struct gs_buffer cursor; /* for the next state */
 };
-
-static struct gs_view *take_view(const struct following *following, int *ret_error) {
-    const struct gs_request *request = following->feed.request;
-    uint8_t level = 0;
-    return gs_gateway_view_from(request->service->gateway, following->type, following->id, &request->fields, &level,
-                                ret_error);
-}
-
-static bool is_another(struct following *following, int *ret_error) {
-    struct gs_view *view = take_view(following, ret_error);
-    bool another = view != NULL && (strcmp(view->etag, following->etag) != 0 || view->aliases != following->aliases);
-    gs_view_release(view);
-    return another;
-}
 
 /* The document, unless only some fields are wanted, and these are as they were. GS_ENOMEM. */
 static int write_view(struct following *following, const struct gs_view *view, struct gs_slice cursor,
@@ -45,7 +28,7 @@ static int write_view(struct following *following, const struct gs_view *view, s
         gs_event_stream_add(text, cursor, "", document);
         return text->failed;
     }
-    gs_fields_write_document(&following->fields, following->feed.request->service->gateway, document, &cut);
+    gs_fields_write_document(&following->fields, following->feed.feed.request->service->gateway, document, &cut);
     struct gs_slice whole = gs_slice_make(cut.bytes, cut.length);
     struct gs_slice state = view->exists ? gs_json_member(whole, "state") : whole;
     struct gs_buffer *shown = &following->shown;
@@ -59,79 +42,81 @@ static int write_view(struct following *following, const struct gs_view *view, s
     return failed != 0 ? failed : text->failed;
 }
 
-/* The state, if it is not the one that was sent last. Its cursor is of before it was looked at: who goes on from there
- * misses nothing. */
-static int write_state(struct following *following, struct gs_buffer *text, struct gs_fault *fault) {
-    struct gs_feed_follow *feed = &following->feed;
-    struct gs_buffer cursor = {0};
-    int error = 0;
-    if (!is_another(following, &error)) {
-        return error == 0 ? 0 : gs_fault_set(fault, error);
+static bool was_sent(const struct following *following, const struct gs_view *view) {
+    return strcmp(view->etag, following->etag) == 0 && view->aliases == following->aliases;
+}
+
+static int write_state(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct following *following = request->state;
+    if (was_sent(following, request->view)) {
+        return 0;
     }
-    error = gs_feed_follow_look(feed, fault);
+    memcpy(following->etag, request->view->etag, GS_ETAG_SIZE);
+    following->aliases = request->view->aliases;
+    int error = write_view(following, request->view, gs_slice_make(following->cursor.bytes, following->cursor.length),
+                           &response->body);
+    return error != 0 ? gs_fault_set(fault, error) : 0;
+}
+
+static int fetch_state(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct following *following = request->state;
+    (void)response, (void)fault;
+    return gs_await_view(request, following->type, following->id, &request->fields, write_state);
+}
+
+/* A disk step. The cursor is taken before the state that it accompanies, so a client that resumes misses nothing. */
+static int take_cursor(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct following *following = request->state;
+    struct gs_feed_follow *feed = &following->feed;
+    int error = gs_feed_follow_begin_read(feed, fault);
+    (void)response;
     if (error == 0) {
         feed->feed.place = (struct gs_feed_place){.position = feed->last + 1};
         feed->knows_cut = false;
-        gs_feed_follow_write_cursor(feed, &cursor);
+        following->cursor.length = 0;
+        gs_feed_follow_write_cursor(feed, &following->cursor);
     }
-    gs_feed_follow_rest(feed);
-    struct gs_view *view = error == 0 ? take_view(following, &error) : NULL;
-    if (view != NULL && (strcmp(view->etag, following->etag) != 0 || view->aliases != following->aliases)) {
-        memcpy(following->etag, view->etag, GS_ETAG_SIZE);
-        following->aliases = view->aliases;
-        error = write_view(following, view, gs_slice_make(cursor.bytes, cursor.length), text);
-    }
-    gs_view_release(view);
-    gs_buffer_close(&cursor);
-    return error != 0 && fault->problem.code == 0 ? gs_fault_set(fault, error) : error;
+    gs_feed_follow_end_read(feed);
+    return error != 0 ? error : gs_step_then(request, fetch_state);
 }
 
-static void stream(struct following *following, struct gs_buffer *text) {
-    struct gs_request *request = following->feed.request;
-    struct gs_news *news = gs_gateway_news(request->service->gateway);
-    uint64_t quiet_ms = gs_mono_ms();
-    bool ok = gs_event_stream_write(request, text);
-    while (ok && !gs_news_is_shut(news)) {
-        struct gs_fault ignored = {0};
-        text->length = 0;
-        if (gs_feed_follow_await(&following->feed, CHECK_MS)) {
-            ok = write_state(following, text, &ignored) == 0;
-        }
-        if (!request->service->auth_off && !gs_request_is_authorized(request)) {
-            gs_event_stream_end(request);
-            return;
-        }
-        if (ok && text->length > 0) {
-            quiet_ms = gs_mono_ms();
-            ok = gs_event_stream_write(request, text);
-        } else if (ok && gs_mono_ms() - quiet_ms >= GS_EVENT_STREAM_ALIVE_MS) {
-            quiet_ms = gs_mono_ms();
-            ok = gs_event_stream_alive(request);
-        }
-    }
+static int compare_state(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct following *following = request->state;
+    (void)response, (void)fault;
+    return was_sent(following, request->view) ? 0 : gs_feed_follow_await_read(request, take_cursor);
 }
 
-int gs_state_follow(struct gs_request *request, struct gs_slice type, struct gs_slice id, struct gs_response *response,
-                    struct gs_fault *fault) {
-    struct following following = {.feed = {.request = request}, .type = type, .id = id};
-    struct gs_buffer text = {0};
-    int error = gs_fields_read(request, &following.fields, fault);
-    error = error == 0 ? gs_follower_enter(request, fault) : error;
-    if (error != 0) {
-        return error;
+/* Appends the state to the response, unless it is the one that was sent last. */
+static int poll_state(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct following *following = request->state;
+    (void)response, (void)fault;
+    return gs_await_view(request, following->type, following->id, &request->fields, compare_state);
+}
+
+static int begin_stream(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)response, (void)fault;
+    return gs_feed_follow_stream(request, poll_state);
+}
+
+static void close_following(void *state) {
+    struct following *following = state;
+    gs_feed_follow_close(&following->feed);
+    gs_buffer_close(&following->shown);
+    gs_buffer_close(&following->cursor);
+}
+
+int gs_state_follow(struct gs_request *request, struct gs_slice type, struct gs_slice id, struct gs_fault *fault) {
+    struct following *following = gs_step_state(request, sizeof *following, close_following);
+    if (following == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
     }
-    error = gs_feed_follow_open(&following.feed, gs_slice_make("now", 3), "since", fault);
+    following->type = type;
+    following->id = id;
     if (gs_event_stream_last(request).length > 0) {
-        following.etag[0] =
-            '?'; /* unlike that of any view: the client may show a state that has ended without a trace */
+        following->etag[0] = '?'; /* matches no view: the client may hold a state that has ended without a trace */
     }
-    error = error == 0 ? write_state(&following, &text, fault) : error;
-    if (error == 0 && gs_event_stream_begin(request, response)) {
-        stream(&following, &text);
-    }
-    gs_feed_follow_close(&following.feed);
-    gs_buffer_close(&following.shown);
-    gs_buffer_close(&text);
-    gs_follower_leave(request);
-    return error;
+    int error = gs_fields_read(request, &following->fields, fault);
+    error = error == 0 ? gs_follower_enter(request, fault) : error;
+    gs_step_push(request, begin_stream);
+    return error != 0 ? error : gs_feed_follow_open(request, gs_slice_make("now", 3), "since", poll_state);
 }

@@ -4,8 +4,8 @@
 
 #include "node/service/context.h"
 
-/* Answers until the client goes, or its token ends. An aggregate that is deleted has `null` for its state. */
-int gs_state_follow(struct gs_request *request, struct gs_slice type, struct gs_slice id, struct gs_response *response,
-                    struct gs_fault *fault);
+/* Ends a step: streams until the client leaves or its token is no longer accepted. The state of a deleted aggregate is
+ * `null`. `type` and `id` live as long as the request. */
+int gs_state_follow(struct gs_request *request, struct gs_slice type, struct gs_slice id, struct gs_fault *fault);
 
 #endif

@@ -59,7 +59,7 @@ bool gs_subscription_wants(const struct gs_subscription *subscription, uint64_t 
                            struct gs_slice type, struct gs_slice id) {
     return (has_selector(subscription, hash, type, id) ||
             (subscription->has_patterns && has_selector(subscription, type_hash, type, id))) &&
-           gs_principal_covers(&subscription->client->principal, type, id);
+           gs_principal_covers(subscription->client->principal, type, id);
 }
 
 bool gs_subscription_takes_states(const struct gs_subscription *subscription, const struct gs_principal *principal) {

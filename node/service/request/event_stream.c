@@ -1,7 +1,43 @@
 #include "node/service/request/event_stream.h"
 
+#include "node/base/clock.h"
 #include "node/service/access/caller.h"
+#include "node/service/context.h"
 #include "node/service/request/text.h"
+
+enum { KEEP_ALIVE_MS = 5000 /* a write reveals a client that has vanished */ };
+
+static void leave(void *state) {
+    struct gs_service **service = state;
+    atomic_fetch_sub(&(*service)->followers, 1);
+}
+
+int gs_follower_enter(struct gs_request *request, struct gs_fault *fault) {
+    struct gs_service *service = request->service;
+    if (atomic_fetch_add(&service->followers, 1) >= service->waits_max) {
+        leave(&service);
+        return gs_problem_set(&fault->problem, GS_EOVERLOADED, NULL,
+                              "%u requests are already waiting for changes: use a WebSocket live stream instead",
+                              (unsigned)service->waits_max);
+    }
+    void *state = request->state;
+    struct gs_service **slot = gs_step_state(request, sizeof(struct gs_service *), leave);
+    request->state = state;
+    if (slot == NULL) {
+        leave(&service);
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    *slot = service;
+    return 0;
+}
+
+int gs_follower_authorize(struct gs_request *request, struct gs_fault *fault) {
+    enum gs_token_state state = gs_request_check_token(request);
+    if (state == GS_TOKEN_BANNED) {
+        return gs_request_check_ban(request, fault);
+    }
+    return state == GS_TOKEN_VALID ? 0 : gs_fault_set(fault, GS_ETOKEN);
+}
 
 bool gs_event_stream_is_wanted(const struct gs_request *request) {
     const char *accept = gs_request_find_header(request, "Accept");
@@ -11,33 +47,6 @@ bool gs_event_stream_is_wanted(const struct gs_request *request) {
 struct gs_slice gs_event_stream_last(const struct gs_request *request) {
     const char *id = gs_request_find_header(request, "Last-Event-ID");
     return id != NULL ? gs_text_slice(id) : (struct gs_slice){0};
-}
-
-int gs_follower_enter(struct gs_request *request, struct gs_fault *fault) {
-    struct gs_service *service = request->service;
-    if (atomic_fetch_add(&service->followers, 1) >= service->waits_max) {
-        atomic_fetch_sub(&service->followers, 1);
-        return gs_problem_set(&fault->problem, GS_EOVERLOADED, NULL,
-                              "%u requests are already waiting for changes: use a WebSocket live stream instead",
-                              (unsigned)service->waits_max);
-    }
-    return 0;
-}
-
-void gs_follower_leave(struct gs_request *request) {
-    atomic_fetch_sub(&request->service->followers, 1);
-}
-
-bool gs_event_stream_write(struct gs_request *request, const struct gs_buffer *text) {
-    const struct gs_completion *completion = &request->steps.completion;
-    return text->failed == 0 && completion->flush(completion->context, gs_slice_make(text->bytes, text->length));
-}
-
-bool gs_event_stream_begin(struct gs_request *request, struct gs_response *response) {
-    response->streamed = true;
-    response->status = 200;
-    response->content_type = "text/event-stream";
-    return gs_event_stream_write(request, &(struct gs_buffer){0});
 }
 
 void gs_event_stream_add(struct gs_buffer *out, struct gs_slice id, const char *name, struct gs_slice json) {
@@ -54,20 +63,26 @@ void gs_event_stream_add(struct gs_buffer *out, struct gs_slice id, const char *
     gs_buffer_text(out, "\n\n");
 }
 
-bool gs_event_stream_alive(struct gs_request *request) {
-    struct gs_buffer text = {0};
-    gs_buffer_text(&text, ": \n\n");
-    bool ok = gs_event_stream_write(request, &text);
-    gs_buffer_close(&text);
-    return ok;
-}
-
-void gs_event_stream_end(struct gs_request *request) {
-    struct gs_fault ignored = {0};
-    struct gs_buffer text = {0};
-    const char *why =
-        gs_request_check_ban(request, &ignored) != 0 ? "{\"code\":\"banned\"}" : "{\"code\":\"unauthorized\"}";
-    gs_event_stream_add(&text, (struct gs_slice){0}, "end", gs_text_slice(why));
-    (void)gs_event_stream_write(request, &text);
-    gs_buffer_close(&text);
+int gs_event_stream_send(struct gs_request *request, uint64_t *sent_ms, gs_step_fn next) {
+    struct gs_response *response = &request->response;
+    const uint64_t now_ms = gs_mono_ms();
+    const enum gs_token_state state = gs_request_check_token(request);
+    if (state != GS_TOKEN_VALID) {
+        const char *reason = state == GS_TOKEN_BANNED ? "{\"code\":\"banned\"}" : "{\"code\":\"unauthorized\"}";
+        response->body.length = 0;
+        gs_event_stream_add(&response->body, (struct gs_slice){0}, "end", gs_text_slice(reason));
+        next = NULL;
+    } else if (response->streamed && response->body.length == 0) {
+        if (now_ms - *sent_ms < KEEP_ALIVE_MS) {
+            return gs_step_then(request, next);
+        }
+        gs_buffer_text(&response->body, ": \n\n");
+    }
+    if (response->body.failed != 0) {
+        return gs_fault_set(&request->fault, GS_ENOMEM);
+    }
+    *sent_ms = now_ms;
+    response->status = 200;
+    response->content_type = "text/event-stream";
+    return gs_await_output(request, next);
 }

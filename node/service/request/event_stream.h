@@ -1,30 +1,32 @@
-/* Server-sent events (https://html.spec.whatwg.org/multipage/server-sent-events.html): an answer that goes on.
+/* Responses that wait for changes: long polls, `take`, and server-sent events
+ * (https://html.spec.whatwg.org/multipage/server-sent-events.html).
  *
- * Each one holds a thread for as long as it lasts: there are at most as many as requests may wait
- * (gs_service.waits_max). Who has thousands of listeners has them connect to the WebSocket port. */
+ * These requests are suspended while they wait, but a front may still dedicate a thread to each, so their number is
+ * limited. Only steps on the front's thread call the functions that take a request. */
 #ifndef GS_NODE_SERVICE_EVENT_STREAM_H
 #define GS_NODE_SERVICE_EVENT_STREAM_H
 
-#include "node/service/context.h"
+#include "node/service/request/request.h"
 
-enum { GS_EVENT_STREAM_ALIVE_MS = 5000 /* a comment at least this often, so that a dead client is noticed */ };
+enum { GS_TOKEN_CHECK_MS = 1000 /* a waiting request checks its token at least this often */ };
 
-/* Does the request ask for one? Only a GET does. */
+/* Takes one of the slots of requests that wait for changes, until the request's last step has ended. GS_EOVERLOADED,
+ * GS_ENOMEM. */
+int gs_follower_enter(struct gs_request *request, struct gs_fault *fault);
+/* 0 while the request's token is accepted; otherwise GS_EBANNED or GS_ETOKEN. */
+int gs_follower_authorize(struct gs_request *request, struct gs_fault *fault);
+
+/* True for a GET that accepts server-sent events. */
 bool gs_event_stream_is_wanted(const struct gs_request *request);
-/* What "Last-Event-ID" says: the client was here before. Empty: it was not. */
+/* The header Last-Event-ID, with which a client resumes; empty if there is none. */
 struct gs_slice gs_event_stream_last(const struct gs_request *request);
 
-/* A thread for a request that waits. GS_EOVERLOADED; else gs_follower_leave gives it back. */
-int gs_follower_enter(struct gs_request *request, struct gs_fault *fault);
-void gs_follower_leave(struct gs_request *request);
-
-/* Each is one write; false: the client is gone. After the first the answer is sent. */
-bool gs_event_stream_begin(struct gs_request *request, struct gs_response *response);
-/* Appends one event; `id`, `name`: may be empty. `json` has no line breaks. */
+/* Appends one event. `id` and `name` may be empty; `json` has no line breaks. */
 void gs_event_stream_add(struct gs_buffer *out, struct gs_slice id, const char *name, struct gs_slice json);
-bool gs_event_stream_write(struct gs_request *request, const struct gs_buffer *text);
-bool gs_event_stream_alive(struct gs_request *request);
-/* The token is good no more, or its subject is banned: an "end" event says which. */
-void gs_event_stream_end(struct gs_request *request);
+
+/* Sends the events in response->body, after the head the first time, and continues with `next`. Sends a comment
+ * instead if the stream has been idle for some seconds; `*sent_ms` keeps the time for this. If the token is no longer
+ * accepted, sends only an "end" event with the reason, and `next` does not run. */
+int gs_event_stream_send(struct gs_request *request, uint64_t *sent_ms, gs_step_fn next);
 
 #endif

@@ -74,10 +74,9 @@ struct gs_completion {
     /* Any thread may call it, with locks held: it must only schedule gs_service_resume on the front's thread. */
     void (*wake)(void *context);
     void *context;
-    /* Optional: true if the client has left although the request has not been cancelled yet. Steps ask it. */
+    /* Optional: true if the client has left, even if the request has not been cancelled yet. A disk step calls it, so
+     * for a caller that may not block it runs on a thread of the pool. */
     bool (*has_left)(void *context);
-    /* Only for a caller that may block: sends a part of a stream at once. False if the client has left. */
-    bool (*flush)(void *context, struct gs_slice part);
 };
 
 /* The rest is for the service's entry point. */

@@ -38,7 +38,7 @@ int gs_handle_get_state(struct gs_request *request, struct gs_response *response
         return error;
     }
     if (gs_event_stream_is_wanted(request) && !gs_state_past_wanted(request)) {
-        return gs_state_follow(request, type, id, response, fault);
+        return gs_state_follow(request, type, id, fault);
     }
     bool newest = gs_query_is(request, "newest", "true");
     if (gs_state_past_wanted(request)) {

@@ -28,7 +28,8 @@ enum {
     GS_QUEUE_TAKE_DEFAULT = 100,
     GS_QUEUE_TAKE_MAX = 1000,
     GS_QUEUE_TAKE_BYTES_MAX = 4 * 1024 * 1024, /* an answer ends when it is this long */
-    GS_QUEUE_WAIT_MS_MAX = 60000
+    GS_QUEUE_WAIT_MS_MAX = 60000,
+    GS_QUEUE_GATHER_MS = 10 /* between two scans for waiting workers, however busy the log is */
 };
 
 struct gs_queues;
@@ -37,7 +38,7 @@ struct gs_queues;
 struct gs_queues *gs_queues_new(struct gs_gateway *gateway, const char *region);
 /* How long the region has its events; borrowed. `queues` may be NULL. */
 void gs_queues_set_retention(struct gs_queues *queues, const struct gs_retention *retention);
-/* Ends who waits. NULL is allowed, here and below. */
+/* Ends the background thread. NULL is allowed, here and below. */
 void gs_queues_end(struct gs_queues *queues);
 /* Nobody may be inside any more. */
 void gs_queues_free(struct gs_queues *queues);
@@ -62,15 +63,22 @@ int gs_queues_remove(struct gs_queue_call *call);
 /* All of this region; the call has no name. Those that the token may not read are left out. */
 int gs_queues_list(struct gs_queue_call *call);
 
+/* A worker's request for events. Zero-initialize it, set the first members, and keep it for every attempt. */
 struct gs_queue_take {
-    uint32_t limit;     /* 1 to GS_QUEUE_TAKE_MAX */
-    uint32_t wait_ms;   /* for the first event */
-    uint32_t waits_max; /* unless so many wait already */
-    /* After each wait: 0, or why nothing may be given out any more. NULL: nobody asks. */
-    int (*check)(void *context);
+    uint32_t limit; /* 1 to GS_QUEUE_TAKE_MAX */
+    /* Called just before events are leased; if it returns true, none are. May be NULL. */
+    bool (*has_left)(void *context);
     void *context;
+
+    /* Results of the last attempt. */
+    uint32_t count;   /* of leased events */
+    bool left;        /* has_left returned true */
+    uint64_t news;    /* the count of change notifications before the attempt */
+    uint64_t next_ms; /* the wall time at which another attempt is useful even without a notification */
+    bool is_repeated;
 };
-int gs_queues_take(struct gs_queue_call *call, const struct gs_queue_take *take);
+/* One attempt, which does not wait for events. Replaces the contents of call->out. */
+int gs_queues_take(struct gs_queue_call *call, struct gs_queue_take *take);
 
 /* `failed` is a canonical array of event ids, or empty. GS_EGONE: the lease has run out. */
 int gs_queues_done(struct gs_queue_call *call, struct gs_slice lease, struct gs_slice failed);

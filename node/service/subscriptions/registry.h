@@ -15,8 +15,7 @@ struct gs_queues {
     struct gs_queue *list;
     struct gs_shelf shelf;
     atomic_bool ended;
-    atomic_uint waiting; /* requests that wait for events */
-    pthread_t keeper;    /* keeps lags up to date for /metrics */
+    pthread_t keeper; /* keeps lags up to date for /metrics */
     bool has_keeper;
     bool is_due;                                  /* the keeper is not to pause */
     const struct gs_retention *_Atomic retention; /* borrowed; NULL: all events stay */

@@ -1,6 +1,8 @@
 /* Named subscriptions (node/service/subscriptions/queues.h). */
 #include "node/service/subscriptions/queues.h"
 
+#include "node/base/clock.h"
+#include "node/runtime/gateway/news.h"
 #include "node/service/access/caller.h"
 #include "node/service/context.h"
 #include "node/service/handlers.h"
@@ -43,7 +45,7 @@ static int read_body(struct gs_request *request, const char *const *names, uint3
     return error != 0 ? error : gs_members_read(body, "", names, count, values, &fault->problem);
 }
 
-int gs_handle_put_subscription(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+static int put_subscription(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_queue_call call;
     struct gs_slice document = {0};
     bool created = false;
@@ -57,20 +59,20 @@ int gs_handle_put_subscription(struct gs_request *request, struct gs_response *r
     return end(&call, error, response, fault);
 }
 
-int gs_handle_get_subscription(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+static int get_subscription(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_queue_call call;
     int error = begin(request, response, fault, &call);
     return error != 0 ? error : end(&call, gs_queues_show(&call), response, fault);
 }
 
-int gs_handle_delete_subscription(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+static int delete_subscription(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_queue_call call;
     int error = begin(request, response, fault, &call);
     response->status = 204;
     return error != 0 ? error : end(&call, gs_queues_remove(&call), response, fault);
 }
 
-int gs_handle_list_subscriptions(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+static int list_subscriptions(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_queue_call call = {.queues = request->service->queues,
                                  .who = request->principal,
                                  .out = &response->body,
@@ -96,39 +98,76 @@ static int read_number(struct gs_slice value, const char *name, uint64_t min, ui
     return error;
 }
 
-/* The token may end while a worker waits. */
-static int check_token(void *context) {
-    struct gs_request *request = context;
-    return request->service->auth_off || gs_request_is_authorized(request) ? 0 : GS_ETOKEN;
+/* A `take` that may wait. */
+struct worker {
+    struct gs_queue_call call;
+    struct gs_queue_take take;
+    uint64_t until_ms; /* monotonic */
+};
+
+static int attempt_take(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
+
+static int resume_take(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)response;
+    if (request->woken == GS_WAKE_STOPPING) {
+        return 0; /* with the empty result of the last attempt */
+    }
+    int error = gs_follower_authorize(request, fault);
+    return error != 0 ? error : gs_await_disk(request, attempt_take);
+}
+
+static uint64_t least(uint64_t a, uint64_t b) {
+    return a < b ? a : b;
+}
+
+/* A disk step. Without events, it waits for a change or until an event in progress is due again. */
+static int attempt_take(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct worker *worker = request->state;
+    int error = end(&worker->call, gs_queues_take(&worker->call, &worker->take), response, fault);
+    if (error == 0 && worker->take.left) {
+        return gs_fault_set(fault, GS_ETIMEOUT);
+    }
+    const uint64_t now_ms = gs_mono_ms();
+    if (error != 0 || worker->take.count > 0 || now_ms >= worker->until_ms) {
+        return error;
+    }
+    const uint64_t wall_ms = gs_wall_ms();
+    const uint64_t due_ms = worker->take.next_ms > wall_ms ? worker->take.next_ms - wall_ms : 0;
+    const uint64_t wait_ms = least(least(due_ms, worker->until_ms - now_ms), GS_TOKEN_CHECK_MS);
+    if (wait_ms <= GS_QUEUE_GATHER_MS) {
+        return gs_await_timer(request, (uint32_t)wait_ms, resume_take);
+    }
+    return gs_await_signal(request, gs_news_signal(gs_gateway_news(request->service->gateway)), worker->take.news,
+                           now_ms + wait_ms, resume_take);
 }
 
 int gs_handle_take_events(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     static const char *const names[] = {"limit", "waitMs"};
     struct gs_slice values[2] = {{0}};
-    struct gs_queue_call call;
-    struct gs_queue_take take = {.limit = GS_QUEUE_TAKE_DEFAULT,
-                                 .waits_max = request->service->waits_max,
-                                 .check = check_token,
-                                 .context = request};
-    int error = begin(request, response, fault, &call);
+    uint32_t wait_ms = 0;
+    struct worker *worker = gs_step_state(request, sizeof *worker, NULL);
+    if (worker == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    struct gs_queue_take *take = &worker->take;
+    *take = (struct gs_queue_take){.limit = GS_QUEUE_TAKE_DEFAULT,
+                                   .has_left = request->steps.completion.has_left,
+                                   .context = request->steps.completion.context};
+    int error = begin(request, response, fault, &worker->call);
     error = error != 0 ? error : read_body(request, names, 2, values, fault);
-    error = error != 0 ? error : read_number(values[0], names[0], 1, GS_QUEUE_TAKE_MAX, false, &take.limit, fault);
-    error = error != 0 ? error : read_number(values[1], names[1], 0, GS_QUEUE_WAIT_MS_MAX, true, &take.wait_ms, fault);
+    error = error != 0 ? error : read_number(values[0], names[0], 1, GS_QUEUE_TAKE_MAX, false, &take->limit, fault);
+    error = error != 0 ? error : read_number(values[1], names[1], 0, GS_QUEUE_WAIT_MS_MAX, true, &wait_ms, fault);
     if (error != 0) {
         return error;
     }
-    /* All who wait for events share a quarter of the threads: others wait for regions, and some have to be left. */
-    struct gs_fault ignored = {0};
-    bool waits = take.wait_ms > 0 && gs_follower_enter(request, &ignored) == 0;
-    take.wait_ms = waits ? take.wait_ms : 0;
-    error = gs_queues_take(&call, &take);
-    if (waits) {
-        gs_follower_leave(request);
+    struct gs_fault no_slot = {0}; /* the worker then gets what is available now */
+    if (wait_ms > 0 && gs_follower_enter(request, &no_slot) == 0) {
+        worker->until_ms = gs_mono_ms() + wait_ms;
     }
-    return end(&call, error, response, fault);
+    return gs_await_disk(request, attempt_take);
 }
 
-int gs_handle_finish_events(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+static int finish_events(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     static const char *const names[] = {"lease", "failed"};
     struct gs_slice values[2] = {{0}};
     struct gs_slice lease = {0};
@@ -140,17 +179,54 @@ int gs_handle_finish_events(struct gs_request *request, struct gs_response *resp
     return error != 0 ? error : end(&call, gs_queues_done(&call, lease, values[1]), response, fault);
 }
 
-int gs_handle_list_parked_events(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+static int list_parked_events(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_queue_call call;
     int error = begin(request, response, fault, &call);
     return error != 0 ? error : end(&call, gs_queues_show_parked(&call), response, fault);
 }
 
-int gs_handle_retry_parked_events(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+static int retry_parked_events(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     static const char *const names[] = {"events"};
     struct gs_slice values[1] = {{0}};
     struct gs_queue_call call;
     int error = begin(request, response, fault, &call);
     error = error != 0 ? error : read_body(request, names, 1, values, fault);
     return error != 0 ? error : end(&call, gs_queues_retry(&call, values[0]), response, fault);
+}
+
+/* Each of these locks a subscription, reads the log or waits for a commit, so it runs as a disk step. */
+
+int gs_handle_put_subscription(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)response, (void)fault;
+    return gs_await_disk(request, put_subscription);
+}
+
+int gs_handle_get_subscription(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)response, (void)fault;
+    return gs_await_disk(request, get_subscription);
+}
+
+int gs_handle_delete_subscription(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)response, (void)fault;
+    return gs_await_disk(request, delete_subscription);
+}
+
+int gs_handle_list_subscriptions(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)response, (void)fault;
+    return gs_await_disk(request, list_subscriptions);
+}
+
+int gs_handle_finish_events(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)response, (void)fault;
+    return gs_await_disk(request, finish_events);
+}
+
+int gs_handle_list_parked_events(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)response, (void)fault;
+    return gs_await_disk(request, list_parked_events);
+}
+
+int gs_handle_retry_parked_events(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)response, (void)fault;
+    return gs_await_disk(request, retry_parked_events);
 }

@@ -1,6 +1,7 @@
 /* Giving events out, and hearing how it went. */
 #include "node/service/subscriptions/registry.h"
 
+#include "node/base/assertion.h"
 #include "node/base/clock.h"
 #include "node/runtime/gateway/news.h"
 
@@ -13,7 +14,6 @@
 
 enum {
     CHOOSE_MS = 100,      /* then what was found is given out, where events are few and far between */
-    GATHER_MS = 10,       /* between two looks for those who wait, however busy the log is with other things */
     UNSTORED_MAX = 100000 /* records of others' events, which a start would look through again */
 };
 
@@ -87,30 +87,26 @@ static int lease(struct gs_queue_call *call, struct gs_queue *queue, struct gs_c
 }
 
 struct taken {
-    uint64_t news; /* that had been told before */
-    bool waited;   /* it is not the first try */
-    uint32_t count;
     char lease[GS_LEASE_ID_SIZE];
     uint64_t until_ms;
-    uint64_t next_ms; /* when it is worth asking again, if nothing comes */
 };
 
 /* Nothing can have come since a worker last found nothing; or too little time has passed for who waits. */
-static bool is_quiet(const struct gs_queue *queue, struct taken *taken, uint64_t now_ms) {
+static bool is_quiet(const struct gs_queue *queue, struct gs_queue_take *take, uint64_t now_ms) {
     uint64_t next_ms = queue->quiet.due_ms;
-    if (queue->quiet.news != taken->news) {
-        uint64_t again_ms = taken->waited ? queue->quiet.until_ms : 0;
+    if (queue->quiet.news != take->news) {
+        uint64_t again_ms = take->is_repeated ? queue->quiet.until_ms : 0;
         next_ms = next_ms < again_ms ? next_ms : again_ms;
     }
-    taken->next_ms = next_ms;
+    take->next_ms = next_ms;
     return queue->quiet.was && now_ms < next_ms;
 }
 
-static void note_quiet(struct gs_queue *queue, const struct taken *taken, uint64_t now_ms) {
-    queue->quiet.was = taken->count == 0;
-    queue->quiet.news = taken->news;
-    queue->quiet.due_ms = taken->next_ms;
-    queue->quiet.until_ms = now_ms + GATHER_MS;
+static void note_quiet(struct gs_queue *queue, const struct gs_queue_take *take, uint64_t now_ms) {
+    queue->quiet.was = take->count == 0 && !take->left;
+    queue->quiet.news = take->news;
+    queue->quiet.due_ms = take->next_ms;
+    queue->quiet.until_ms = now_ms + GS_QUEUE_GATHER_MS;
 }
 
 /* Is there anything to be stored although nobody gets anything? */
@@ -119,9 +115,9 @@ static bool has_moved(const struct gs_queue *queue, bool expired) {
 }
 
 static int take_from(struct gs_queue_call *call, struct gs_queue *queue, struct gs_choice *choice,
-                     struct taken *taken) {
+                     struct gs_queue_take *take, struct taken *taken) {
     const struct gs_work_rules rules = {.retries = queue->settings.retries};
-    if (is_quiet(queue, taken, choice->now_ms)) {
+    if (is_quiet(queue, take, choice->now_ms)) {
         return 0;
     }
     bool expired = gs_work_expire(&queue->work, &rules, choice->now_ms);
@@ -132,26 +128,31 @@ static int take_from(struct gs_queue_call *call, struct gs_queue *queue, struct 
     taken->until_ms = choice->now_ms + queue->settings.ack_s * UINT64_C(1000);
     if (error == 0 && choice->count > 0) {
         error = write_events(call, queue, choice);
-        error = error == 0 ? lease(call, queue, choice, choice->now_ms, taken->lease) : error;
-        taken->count = choice->count;
+        take->left = error == 0 && take->has_left != NULL && take->has_left(take->context);
+    }
+    if (error == 0 && choice->count > 0 && !take->left) {
+        error = lease(call, queue, choice, choice->now_ms, taken->lease);
+        take->count = choice->count;
     } else if (error == 0 && has_moved(queue, expired)) {
         error = gs_queue_store(queue, GS_QUEUE_PLACE, call->who->subject, call->problem);
     }
-    taken->next_ms = more ? choice->now_ms : gs_work_next_ms(&queue->work, choice->now_ms);
-    note_quiet(queue, taken, choice->now_ms);
+    take->next_ms = more ? choice->now_ms : gs_work_next_ms(&queue->work, choice->now_ms);
+    note_quiet(queue, take, choice->now_ms);
     return error;
 }
 
-static int take_now(struct gs_queue_call *call, uint32_t limit, struct taken *taken) {
-    struct gs_choice choice = {.now_ms = gs_wall_ms(), .limit = limit, .chosen = malloc(limit * sizeof *choice.chosen)};
+static int take_now(struct gs_queue_call *call, struct gs_queue_take *take, struct taken *taken) {
+    struct gs_choice choice = {
+        .now_ms = gs_wall_ms(), .limit = take->limit, .chosen = malloc(take->limit * sizeof *choice.chosen)};
     struct gs_queue *queue = NULL;
     int error = choice.chosen == NULL ? GS_ENOMEM : gs_queue_call_enter(call, &queue);
     size_t length = call->out->length;
-    if (error == 0 && (error = take_from(call, queue, &choice, taken)) != 0) {
+    if (error == 0 && (error = take_from(call, queue, &choice, take, taken)) != 0) {
         gs_queue_forget(queue);      /* what nobody was given is still to come */
         if (error == GS_ENOTFOUND) { /* the log has forgotten an event under way: memory is made anew without it */
             call->out->length = length;
-            *taken = (struct taken){.news = taken->news};
+            take->count = 0;
+            take->next_ms = 0;
             error = 0;
         }
     }
@@ -163,48 +164,17 @@ static int take_now(struct gs_queue_call *call, uint32_t limit, struct taken *ta
     return error;
 }
 
-/* Waits for news, or until something under way is due. False: the time is over, or the node stops. */
-static bool await(struct gs_queues *queues, uint64_t news, uint64_t end_mono_ms, uint64_t next_ms) {
-    uint64_t mono_ms = gs_mono_ms();
-    uint64_t wall_ms = gs_wall_ms();
-    uint64_t wait_ms = end_mono_ms > mono_ms ? end_mono_ms - mono_ms : 0;
-    uint64_t due_ms = next_ms > wall_ms ? next_ms - wall_ms : 0;
-    bool is_last = wait_ms <= due_ms;
-    if (wait_ms == 0 || atomic_load(&queues->ended)) {
-        return false;
-    }
-    if (due_ms <= GATHER_MS && !is_last) {
-        const struct timespec pause = {.tv_nsec = (long)due_ms * 1000000L};
-        nanosleep(&pause, NULL);
-        return true;
-    }
-    if (gs_news_await(gs_gateway_news(queues->gateway), news, (uint32_t)(is_last ? wait_ms : due_ms))) {
-        return true;
-    }
-    return !is_last && gs_mono_ms() >= mono_ms + due_ms; /* earlier: nobody tells any more */
-}
-
-int gs_queues_take(struct gs_queue_call *call, const struct gs_queue_take *take) {
-    struct gs_queues *queues = call->queues;
+int gs_queues_take(struct gs_queue_call *call, struct gs_queue_take *take) {
+    GS_ASSERT(take->limit > 0 && take->count == 0 && !take->left);
     struct taken taken = {0};
-    uint64_t end_mono_ms = gs_mono_ms() + take->wait_ms;
-    bool again = false;
-    int error = 0;
-    if (atomic_fetch_add(&queues->waiting, 1) >= take->waits_max) {
-        end_mono_ms = 0; /* it gets what there is */
-    }
+    call->out->length = 0;
     gs_json_object(call->out, NULL);
     gs_json_array(call->out, "events");
-    do {
-        taken.news = gs_news_count(gs_gateway_news(queues->gateway));
-        error = take_now(call, take->limit, &taken);
-        taken.waited = true;
-        again = error == 0 && taken.count == 0 && await(queues, taken.news, end_mono_ms, taken.next_ms);
-        error = again && take->check != NULL ? take->check(take->context) : error;
-    } while (again && error == 0);
-    atomic_fetch_sub(&queues->waiting, 1);
+    take->news = gs_news_count(gs_gateway_news(call->queues->gateway));
+    int error = take_now(call, take, &taken);
+    take->is_repeated = true;
     gs_json_end_array(call->out);
-    if (taken.count > 0) {
+    if (take->count > 0) {
         gs_json_text(call->out, "lease", taken.lease);
         gs_json_time(call->out, "until", taken.until_ms);
     } else {

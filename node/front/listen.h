@@ -1,8 +1,8 @@
 /* Where the server listens: IPv4, IPv6, or both at one port.
  *
  * Debian's CivetWeb is built without IPv6: it gets an IPv4 address always, and ipv6_door.h listens on the IPv6 one. */
-#ifndef GS_NODE_HTTP_LISTEN_H
-#define GS_NODE_HTTP_LISTEN_H
+#ifndef GS_NODE_FRONT_LISTEN_H
+#define GS_NODE_FRONT_LISTEN_H
 
 #include <globalstate/error.h>
 

@@ -1,4 +1,4 @@
-#include "node/front/http/listen.h"
+#include "node/front/listen.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
