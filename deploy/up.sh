@@ -187,7 +187,8 @@ make_secrets() {
             continue
         fi
         rm -f "$cluster/$region/key.new"
-        line=$("$binary" keygen --region "$region" --out "$cluster/$region/key.new") || die "key generation failed for $region"
+        line=$("$binary" keygen --region "$region" --out "$cluster/$region/key.new") ||
+            die "key generation failed for $region"
         { grep -sv "^$region " "$cluster/trust" || true; echo "$line"; } | write_file "$cluster/trust"
         mv "$cluster/$region/key.new" "$cluster/$region/key"
     done

@@ -169,7 +169,8 @@ dpkg-deb -x "$made" "$home/files"
 "$home/files/usr/bin/globalstate" --version >/dev/null || fail "the packaged program does not start"
 for file in lib/systemd/system/globalstate.service etc/globalstate/globalstate.env usr/share/man/man1/globalstate.1.gz \
     usr/share/bash-completion/completions/globalstate \
-    usr/share/doc/globalstate/{{operations,runbook,alerts}.md,changelog.gz,alerts.yml,prometheus.yml,globalstate.json}; do
+    usr/share/doc/globalstate/{operations,runbook,alerts}.md \
+    usr/share/doc/globalstate/{changelog.gz,alerts.yml,prometheus.yml,globalstate.json}; do
     [[ -s $home/files/$file ]] || fail "the package lacks $file"
 done
 rm -r "$home/files"
