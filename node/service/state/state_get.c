@@ -34,6 +34,7 @@ int gs_handle_get_state(struct gs_request *request, struct gs_response *response
     struct gs_slice type;
     struct gs_slice id;
     int error = gs_request_aggregate(request, &type, &id, fault);
+    (void)response;
     if (error != 0) {
         return error;
     }
