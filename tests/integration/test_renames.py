@@ -258,6 +258,8 @@ class Renames(unittest.TestCase):
         new = [node.call("GET", each).headers["etag"] for each in paths]
         self.assertEqual((statuses(old), statuses([old[0][:33] + '"']), statuses(new)), ({200}, {200}, {304}))
         wait_for("equal ETags", lambda: self.cluster[US].call("GET", path).headers.get("etag") == new[0])
+        self.schema(counter("gems", "coins"), **members)
+        self.assertEqual(statuses(new), {200})
         self.schema(counter("gold"), **members)
         self.assertEqual((statuses(old), statuses(new)), ({304}, {200}))
         self.schema(counter("coins", "gold"), **members)
