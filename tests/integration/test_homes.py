@@ -297,9 +297,10 @@ class Apart(Homes):
             "GET", "/forks").json.get("imports", {}).get("refused"))
         self.assertEqual(shown["changes"], [
             {"aggregateType": "sword", "aggregateId": "a", "ops": take("ada")["ops"][1:]}])
-        for claims in ({"scope": "sync:read"}, {"aggregates": ["shield/*"]}):
-            [less] = self.cluster[AP].call("GET", "/forks", bearer=token(**claims)).json["imports"]["refused"]
-            self.assertNotIn("changes", less)
+        [less] = self.cluster[AP].call("GET", "/forks", bearer=token(scope="sync:read")).json["imports"]["refused"]
+        self.assertNotIn("changes", less)
+        restricted = self.cluster[AP].call("GET", "/forks", bearer=token(aggregates=["shield/*"])).json
+        self.assertEqual(restricted["imports"]["refused"], [])  # even `detail` can quote a value
         self.assertEqual(self.cluster[US].state("sword/a"), {"uses": 1, "owner": "bob"})
 
     def test_taken_back_when_the_home_is_back(self):
