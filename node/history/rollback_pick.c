@@ -3,7 +3,11 @@
  * The aggregate's events are applied again from before the first that goes. Behind each that goes its effect is taken
  * back, by operations of an origin that nobody has, which later events merge with as with any region's. A later event
  * that builds on what goes (it overwrote that, or took it away) is done once more as it was asked for: what it wanted
- * is there, whatever it found. */
+ * is there, whatever it found.
+ *
+ * An earlier rollback that is still in effect may have cancelled one of the events already. If it cancelled other
+ * events too, the event is not cancelled again. Otherwise it is, except for its changes to lists, and the earlier
+ * rollback's amounts of bounded counters are given back: a repetition can then still release `once` names. */
 #include "node/history/rollback_bounded.h"
 #include "node/history/rollback_planning.h"
 #include "node/model/commands/write.h"
@@ -18,8 +22,15 @@ enum {
     REWRITE_DISTANCE_MAX = 1024 /* changes that are searched after each unset; more than the ops of a client's event */
 };
 
+struct event_set {
+    struct gs_rollback_event *events; /* in the plan's arena */
+    uint32_t count, capacity;
+};
+
 struct picking {
     const struct gs_rollback_goal *goal;
+    struct event_set undone_alone;       /* by earlier rollbacks that cancel only events of the goal */
+    struct event_set undone_with_others; /* by all other earlier rollbacks */
     struct gs_replay replay;
 };
 
@@ -31,15 +42,76 @@ static bool is_picked(const struct gs_rollback_goal *goal, const gs_origin *orig
     return found;
 }
 
-/* The version of the oldest event that goes: all must be among the last ones. */
-static int find_first(struct gs_planning *planning, const struct gs_rollback_goal *goal, uint64_t *ret_version) {
+static bool contains(const struct event_set *set, const gs_origin *origin, uint64_t seq) {
+    return is_picked(&(struct gs_rollback_goal){.events = set->events, .event_count = set->count}, origin, seq);
+}
+
+static int add_to(struct event_set *set, struct gs_arena *arena, const struct gs_rollback_event *event) {
+    int error = gs_arena_grow(arena, &set->events, set->count, &set->capacity, 16, sizeof *set->events);
+    if (error == 0) {
+        set->events[set->count++] = *event;
+    }
+    return error;
+}
+
+/* How many of those that go the event cancels, if it is a rollback, and how many others. */
+static void count_cancelled(const struct gs_rollback_goal *goal, const struct gs_event *event, uint32_t *ret_picked,
+                            uint32_t *ret_others) {
+    struct gs_slice ids = gs_planning_cancels(event);
+    struct gs_rollback_event named;
+    struct gs_reader reader;
+    gs_reader_init(&reader, ids.bytes, ids.length);
+    *ret_picked = *ret_others = 0;
+    for (uint32_t left = ids.length > 0 ? gs_read_array(&reader, UINT32_MAX) : 0; left > 0; left--) {
+        bool picked = gs_rollback_event_parse(gs_read_str(&reader, SIZE_MAX), &named) == 0 &&
+                      is_picked(goal, &named.origin, named.seq);
+        *(picked ? ret_picked : ret_others) += 1;
+    }
+}
+
+/* Records what the event has undone, if it is a rollback that no later one has cancelled. Events come newest first. */
+static int note_undone(struct gs_planning *planning, struct picking *picking, const struct gs_event *event) {
+    const gs_origin *origin = &planning->record.head.origin;
+    struct gs_slice ids = gs_planning_cancels(event);
+    if (ids.length == 0 || contains(&picking->undone_alone, origin, event->seq) ||
+        contains(&picking->undone_with_others, origin, event->seq)) {
+        return 0;
+    }
+    uint32_t picked = 0;
+    uint32_t others = 0;
+    count_cancelled(picking->goal, event, &picked, &others);
+    struct event_set *set = others == 0 ? &picking->undone_alone : &picking->undone_with_others;
+    struct gs_rollback_event named;
+    struct gs_reader reader;
+    int error = 0;
+    gs_reader_init(&reader, ids.bytes, ids.length);
+    for (uint32_t left = gs_read_array(&reader, UINT32_MAX); error == 0 && left > 0; left--) {
+        bool valid = gs_rollback_event_parse(gs_read_str(&reader, SIZE_MAX), &named) == 0;
+        error = valid ? add_to(set, &planning->plan->arena, &named) : 0;
+    }
+    return error;
+}
+
+/* The events of the goal that are to be cancelled. */
+static int list_remaining(struct gs_arena *arena, const struct picking *picking, struct event_set *ret_remaining) {
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && i < picking->goal->event_count; i++) {
+        const struct gs_rollback_event *event = &picking->goal->events[i];
+        bool is_undone = contains(&picking->undone_with_others, &event->origin, event->seq);
+        error = is_undone ? 0 : add_to(ret_remaining, arena, event);
+    }
+    return error;
+}
+
+/* The version of the oldest event that goes: all must be among the last ones. Notes the rollbacks after it. */
+static int find_first(struct gs_planning *planning, struct picking *picking, uint64_t *ret_version) {
     struct gs_history_reader *reader = planning->past->reader;
     uint64_t current = planning->plan->current;
     struct gs_history_range range = {.first = current > GS_ROLLBACK_NAMED_MAX ? current - GS_ROLLBACK_NAMED_MAX + 1 : 1,
                                      .last = current,
                                      .descending = true};
     struct gs_history_entry *entries = malloc(PAGE * sizeof *entries);
-    uint32_t left = goal->event_count;
+    uint32_t left = picking->goal->event_count;
     uint32_t count = PAGE;
     int error = entries == NULL ? GS_ENOMEM : 0;
     while (error == 0 && count == PAGE && left > 0) {
@@ -47,9 +119,12 @@ static int find_first(struct gs_planning *planning, const struct gs_rollback_goa
         for (uint32_t i = 0; error == 0 && i < count && left > 0; i++) {
             struct gs_past_record *record = &planning->record;
             error = gs_past_record_load(planning->past, entries[i].position, record, planning->problem);
-            if (error == 0 && is_picked(goal, &record->head.origin, record->head.first_seq + entries[i].event)) {
+            uint64_t seq = record->head.first_seq + entries[i].event;
+            if (error == 0 && is_picked(picking->goal, &record->head.origin, seq)) {
                 *ret_version = entries[i].version;
                 left--;
+            } else if (error == 0 && entries[i].event < record->head.count) {
+                error = note_undone(planning, picking, &record->events[entries[i].event]);
             }
         }
         range.last = error == 0 && count > 0 ? entries[count - 1].version - 1 : range.last;
@@ -101,8 +176,10 @@ static int take_back(struct gs_planning *planning, struct picking *picking, cons
     if (error == 0) {
         error = gs_planning_invert(planning, picking->replay.state, past, &arena, &ops, &count);
     }
+    bool lists_are_undone = contains(&picking->undone_alone, &delta->origin, delta->seq);
     for (uint32_t i = 0; i < count && error == 0; i++) {
-        error = carry_out(planning, picking, &ops[i], 1);
+        bool changes_list = ops[i].kind == GS_OP_INSERT || ops[i].kind == GS_OP_DELETE;
+        error = changes_list && lists_are_undone ? 0 : carry_out(planning, picking, &ops[i], 1);
     }
     gs_aggregate_free(past);
     gs_arena_close(&arena);
@@ -197,21 +274,6 @@ static int keep(struct gs_planning *planning, struct picking *picking, const str
     return error;
 }
 
-/* How many of those that go the event cancels, if it is a rollback, and how many others. */
-static void count_cancelled(const struct gs_rollback_goal *goal, const struct gs_event *event, uint32_t *ret_picked,
-                            uint32_t *ret_others) {
-    struct gs_slice ids = gs_planning_cancels(event);
-    struct gs_rollback_event named;
-    struct gs_reader reader;
-    gs_reader_init(&reader, ids.bytes, ids.length);
-    *ret_picked = *ret_others = 0;
-    for (uint32_t left = ids.length > 0 ? gs_read_array(&reader, UINT32_MAX) : 0; left > 0; left--) {
-        bool picked = gs_rollback_event_parse(gs_read_str(&reader, SIZE_MAX), &named) == 0 &&
-                      is_picked(goal, &named.origin, named.seq);
-        *(picked ? ret_picked : ret_others) += 1;
-    }
-}
-
 static int replay(struct gs_planning *planning, uint64_t version, const struct gs_event *event, void *context) {
     struct picking *picking = context;
     struct gs_rollback_plan *plan = planning->plan;
@@ -240,12 +302,16 @@ static int replay(struct gs_planning *planning, uint64_t version, const struct g
 int gs_planning_pick(struct gs_planning *planning, const struct gs_rollback_goal *goal) {
     struct gs_rollback_plan *plan = planning->plan;
     struct picking picking = {.goal = goal};
+    struct event_set events = {0};
     uint64_t first = 0;
     plan->picks = true;
     plan->cancelled = gs_arena_alloc(&plan->arena, goal->event_count * sizeof *plan->cancelled);
     plan->dependents = gs_arena_alloc(&plan->arena, GS_ROLLBACK_NAMED_MAX * sizeof *plan->dependents);
     int error = plan->cancelled == NULL || plan->dependents == NULL ? GS_ENOMEM : 0;
-    error = error == 0 ? find_first(planning, goal, &first) : error;
+    error = error == 0 ? find_first(planning, &picking, &first) : error;
+    error = error == 0 ? list_remaining(&plan->arena, &picking, &events) : error;
+    const struct gs_rollback_goal remaining = {.events = events.events, .event_count = events.count};
+    picking.goal = &remaining;
     error = error == 0 ? gs_planning_rebuild(planning, first - 1, &plan->target) : error;
     picking.replay = (struct gs_replay){.state = plan->target, .arena = &plan->arena};
     error = error == 0 ? gs_planning_walk(planning, first, plan->current, replay, &picking) : error;
