@@ -138,6 +138,8 @@ core_lib = static_library(
     'state/idempotency.c',
     'state/ledger.c',
     'state/ledger_read.c',
+    'turns/claim.c',
+    'turns/turns.c',
     'volatile/cells.c',
     'volatile/repeatable.c',
     'volatile/spread.c',

@@ -37,6 +37,7 @@
 #include "node/core/state/expiry.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/state/ledger.h"
+#include "node/core/turns/turns.h"
 #include "node/core/volatile/volatile.h"
 #include "node/core/waits/waits.h"
 #include "node/core/write/backlog.h"
@@ -88,6 +89,7 @@ static const struct module modules[] = {
     {.tick = gs_keepers_tick},
     {.tick = gs_homes_tick, .deadline = gs_homes_deadline, .close = gs_homes_close},
     {.tick = gs_left_behind_consider},
+    {.tick = gs_turns_tick, .deadline = gs_turns_deadline, .close = gs_turns_close},
     {.tick = gs_ack_tick, .deadline = gs_ack_deadline},
     {.deadline = gs_waits_deadline, .close = gs_waits_close},
     {.close = gs_backlog_close},

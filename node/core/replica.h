@@ -47,6 +47,7 @@
 #include "node/core/state/expiry.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/state/ledger.h"
+#include "node/core/turns/turns.h"
 #include "node/core/volatile/volatile.h"
 #include "node/core/waits/waits.h"
 #include "node/core/write/backlog.h"
@@ -83,10 +84,11 @@ struct gs_core {
     struct gs_homes homes;
     struct gs_volatile volatiles;
 
-    /* write/, waits/, receive/ */
+    /* write/, waits/, turns/, receive/ */
     struct gs_backlog backlog;
     struct gs_spend spend;
     struct gs_waits waits;
+    struct gs_turns turns;
     struct gs_validation validation;
     struct gs_quarantine quarantine;
     struct gs_ack ack;

@@ -31,7 +31,6 @@ service_route_sources = files(
   'admin/retire.c',
   'history/rollback.c',
   'history/rollback_show.c',
-  'history/rollback_turn.c',
   'rules/rules_check.c',
   'rules/schema.c',
   'rules/schema_names.c',

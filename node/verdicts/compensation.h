@@ -1,9 +1,9 @@
 /* Compensating a breach: one event of type gs.rollback has the verdicts, and leads every aggregate that the breach
  * changed to the state without it.
  *
- * Regions compensate their own breaches at the same time, without waiting for each other. So amounts and list elements
- * are reversed only by the region that wrote them, while a value that several breaches overwrote goes back to what it
- * is without all of them: any order of the compensations gives the same state. */
+ * Regions compensate their own breaches at the same time, and wait for each other only where node/core/turns requires
+ * it. So amounts and list elements are reversed only by the region that wrote them, while a value that several breaches
+ * overwrote goes back to what it is without all of them: any order of the compensations gives the same state. */
 #ifndef GS_NODE_VERDICTS_COMPENSATION_H
 #define GS_NODE_VERDICTS_COMPENSATION_H
 

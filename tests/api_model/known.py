@@ -10,8 +10,6 @@ KNOWN = {
     "spending a grant that the same request makes":
         "A request that spends from a bounded counter which it also creates with `initial`, or grants to with `once`, "
         "is refused with insufficient_rights.",
-    "simultaneous rollbacks both count":
-        "Two linked regions that cancel one event at the same time both change its bounded counter or list.",
 }
 
 occurred: collections.Counter[str] = collections.Counter()

@@ -11,7 +11,7 @@ from schemas import Schema
 from session import Sent, Session, Step, actor_of, expect_refusal, expect_status
 from state import RELEASE, State
 from world import REGIONS, Event
-from model import BOUNDED, COUNTER, LIST, SET
+from model import COUNTER, SET
 
 History = list[tuple[dict[str, Any], Optional[Event]]]
 
@@ -148,9 +148,7 @@ def rollback_twice(session: Session, step: Step) -> None:
     if outcomes == ["written", "written"] or "insufficient_rights" in outcomes:
         item = session.fetch(key, step["in"])
         if text(item and item["state"]) != text(session.world.schema(key).shown(editor.view.document)):
-            if not any(record.kind in (BOUNDED, LIST) for record in editor.made):
-                raise Difference("simultaneous rollbacks: state", f"{text(item)}, not {text(editor.view.document)}")
-            known.tolerate("simultaneous rollbacks both count", text(item))
+            raise Difference("simultaneous rollbacks: state", f"{text(item)}, not {text(editor.view.document)}")
         raise Undetermined("two rollbacks did not wait for each other")
     expect("simultaneous rollbacks: answers", outcomes, ["already_rolled_back", "written"])
     commit(session, step, editor)

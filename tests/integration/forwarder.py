@@ -6,7 +6,7 @@ What a region sends to another can be treated in three ways, each direction on i
     DROP   bytes are read and vanish; what comes after does not fit the stream (a broken middlebox)
 A link that is cut loses its connections at once and takes no new ones until it is healed.
 """
-import socket, threading
+import socket, threading, time
 
 PASS, PAUSE, DROP = "pass", "pause", "drop"
 CHUNK = 65536
@@ -19,6 +19,7 @@ class Link:
         self.changed = threading.Condition()
         self.modes, self.is_cut, self.sockets, self.closed = {}, False, set(), False
         self.bytes = {}  # that went through, by direction
+        self.delay = 0.0  # seconds; bytes take between this time and twice as long
 
     def mode(self, direction):
         return self.modes.get(direction, PASS)
@@ -71,6 +72,8 @@ class Link:
         try:
             while self.wait_passable(direction) is not None:
                 data = source.recv(CHUNK)
+                if self.delay:
+                    time.sleep(self.delay)
                 mode = self.wait_passable(direction)
                 if not data or mode is None:
                     break
@@ -145,6 +148,10 @@ class Network:
     def cut_all(self):
         for link in self.links.values():
             link.cut()
+
+    def delay_all(self, seconds):
+        for link in self.links.values():
+            link.delay = seconds
 
     def pause(self, a, b):
         self.link(a, b).set(PAUSE, (a, b), (b, a))

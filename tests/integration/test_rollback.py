@@ -90,6 +90,48 @@ class Rollback(unittest.TestCase):
                                 for node in self.nodes])
                 self.everywhere({"stock": 10, "steps": ["a", "b", "c"]})
 
+    def test_slow_links(self):
+        """A round trip takes over two seconds. One region cancels the event, and the others find nothing to do."""
+        self.write(self.nodes[0], {"op": "create", "path": "/stock", "type": "bounded_counter", "initial": 10},
+                   {"op": "insert", "path": "/steps", "index": 0, "values": ["a", "b", "c"]})
+        event = self.write(self.nodes[0], increment(-4, "/stock"), {"op": "delete", "path": "/steps", "index": 1})
+        self.cluster.wait_converged()
+        self.cluster.network.delay_all(1.2)
+        self.addCleanup(self.cluster.network.delay_all, 0)
+        clients, answers = [node.client(timeout=60) for node in self.nodes], []
+        for client in clients:
+            self.addCleanup(client.close)
+        self.together(*[lambda client=client: answers.append(
+            client.call("POST", self.path + "/rollback", {"events": [event]})) for client in clients])
+        self.cluster.network.delay_all(0)
+        self.assertEqual(sorted((answer.status, answer.json.get("code")) for answer in answers),
+                         [(201, None), (409, "already_rolled_back"), (409, "already_rolled_back")])
+        self.everywhere({"stock": 10, "steps": ["a", "b", "c"]})
+
+    def test_an_event_is_not_cancelled_again(self):
+        """Neither after a rollback of this event alone, nor after one that went back further."""
+        node = self.nodes[0]
+        for by_version in (False, True):
+            self.path = f"/state/player/{uuid.uuid4().hex[:12]}"
+            self.write(node, {"op": "create", "path": "/stock", "type": "bounded_counter", "initial": 50},
+                       {"op": "insert", "path": "/steps", "index": 0, "values": ["a", "b", "c"]})
+            event = self.write(node, increment(7, "/stock"), {"op": "delete", "path": "/steps", "index": 1},
+                               {"op": "insert", "path": "/steps", "index": 2, "values": ["d"]})
+            if by_version:
+                self.write(node, increment(1, "/stock"))
+            self.roll_back(node, {"toVersion": 1} if by_version else {"events": [event]})
+            self.assertEqual(self.roll_back(node, {"events": [event]}, status=409)["code"], "already_rolled_back")
+            self.everywhere({"stock": 50, "steps": ["a", "b", "c"]})
+
+    def test_a_list_is_restored_again_after_its_rollback_was_cancelled(self):
+        node = self.nodes[0]
+        self.write(node, {"op": "insert", "path": "/steps", "index": 0, "values": ["a", "b", "c"]})
+        event = self.write(node, {"op": "delete", "path": "/steps", "index": 1})
+        self.roll_back(node, {"events": [self.roll_back(node, {"events": [event]})["eventId"]]})
+        self.everywhere({"steps": ["a", "c"]})
+        self.roll_back(node, {"events": [event]})
+        self.everywhere({"steps": ["a", "b", "c"]})
+
     def test_a_reward_counts_once(self):
         self.together(*[lambda node=node: self.write(node, increment(100, once="daily-2026-01-31"), increment(1))
                         for node in self.nodes])

@@ -50,6 +50,7 @@ const struct sim_floor sim_floors[SIM_CHECKS] = {
     /* test_expiry.c has worlds and floors of its own. */
     [SIM_CHECK_EXPIRED_UNSEEN] = {"expired-unseen", .has_own_worlds = true},
     [SIM_CHECK_EXPIRED_GONE] = {"expired-gone", .has_own_worlds = true},
+    [SIM_CHECK_ROLLED_BACK_ONCE] = {"rolled-back-once", .has_own_worlds = true}, /* test_turns.c */
     [SIM_CHECK_VERDICT] = {"verdict", .percent = {[KIND_VERDICTS] = 60}},
     [SIM_CHECK_NO_VERDICT] = {"no-verdict", .percent = {[KIND_VERDICTS] = 60}},
     [SIM_CHECK_UNDONE] = {"undone", .percent = {[KIND_VERDICTS] = 60}},

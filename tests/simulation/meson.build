@@ -62,6 +62,14 @@ test('simulation-expiry', executable(
   include_directories: root_include,
 ), suite: 'simulation', timeout: 120)
 
+test('simulation-turns', executable(
+  'test_turns',
+  files('rollbacks.c', 'sessions.c', 'test_turns.c'),
+  link_with: simulation,
+  dependencies: [core, verdicts, test_batches, cmocka],
+  include_directories: root_include,
+), suite: 'simulation', timeout: 300)
+
 # Scenarios, a file each.
 transcript = executable(
   'transcript',

@@ -63,10 +63,12 @@ static void replace(char *text, char from, char to) {
     }
 }
 
-int sim_session_write(struct sim_world *world, uint32_t node, const char *id, const char *ops) {
+static int write_ops(struct sim_world *world, uint32_t node, const char *of, const char *id, const char *ops) {
+    const struct gs_slice name = gs_slice_make(of, strlen(of));
     struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
-    struct gs_write_change change = {.aggregate_type = type, .aggregate_id = gs_slice_make(id, strlen(id))};
-    const struct gs_write write = {.event_type = type, .change_count = 1, .changes = &change};
+    struct gs_write_change change = {.aggregate_type = name, .aggregate_id = gs_slice_make(id, strlen(id))};
+    const struct gs_write write = {
+        .event_type = name, .internal = gs_slice_is(name, GS_SCHEMA_TYPE), .change_count = 1, .changes = &change};
     struct gs_buffer value = {0};
     struct gs_op *parsed = NULL;
     char *text = gs_arena_copy(&command->arena, ops, strlen(ops) + 1);
@@ -84,6 +86,16 @@ int sim_session_write(struct sim_world *world, uint32_t node, const char *id, co
     gs_command_free(command);
     gs_buffer_close(&value);
     return error;
+}
+
+int sim_session_write(struct sim_world *world, uint32_t node, const char *id, const char *ops) {
+    return write_ops(world, node, SIM_THING, id, ops);
+}
+
+void sim_sessions_set_schema(struct sim_world *world, uint32_t node, const char *schema) {
+    char ops[SIM_SESSION_TEXT_MAX];
+    (void)snprintf(ops, sizeof ops, "[{'op':'set','path':'/schema','value':[%s]}]", schema);
+    assert_int_equal(write_ops(world, node, GS_SCHEMA_TYPE, SIM_THING, ops), 0);
 }
 
 /* The member "state" of the view's document. */

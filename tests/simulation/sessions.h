@@ -1,4 +1,4 @@
-/* A client for the expiry tests: it reads and writes sessions, one command at a time, while virtual time passes. The
+/* A client for staged tests: it reads and writes sessions, one command at a time, while virtual time passes. The
  * sessions have the type SIM_THING, which the checks of the ordinary workload pass over. Failures are cmocka's. */
 #ifndef GS_TESTS_SIMULATION_SESSIONS_H
 #define GS_TESTS_SIMULATION_SESSIONS_H
@@ -23,6 +23,8 @@ void sim_sessions_close(struct sim_world *world);
 
 /* `ops` is a JSON array with ' for ". Returns 0, or why the write was refused. The node must be running. */
 int sim_session_write(struct sim_world *world, uint32_t node, const char *id, const char *ops);
+/* Gives the sessions a schema, which is a JSON object with ' for ". */
+void sim_sessions_set_schema(struct sim_world *world, uint32_t node, const char *schema);
 struct sim_session sim_session_read(struct sim_world *world, uint32_t node, const char *id);
 /* The number of sessions that a list would show. */
 uint64_t sim_sessions_count(struct sim_world *world, uint32_t node);

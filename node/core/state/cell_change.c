@@ -14,6 +14,7 @@
 #include "node/core/state/cells.h"
 #include "node/core/state/compact.h"
 #include "node/core/state/expiry.h"
+#include "node/core/turns/turns.h"
 #include "node/core/write/spend.h"
 
 void gs_cell_discard(struct gs_core *core, struct gs_cell *cell) {
@@ -57,6 +58,7 @@ int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_de
     core->quarantine.rights_moves += gs_rights_move(delta);
     cell->moves += gs_rights_only_move(delta);
     gs_waits_notice(core, delta);
+    gs_turns_notice(core, cell, delta);
     gs_takeover_notice(core, delta);
     gs_keepers_notice(core, cell, delta);
     if (gs_spend_notice(core, cell, delta) != 0 || gs_rules_count(core, cell, delta) != 0 ||

@@ -12,6 +12,7 @@
 #include "node/core/state/cells.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/state/ledger.h"
+#include "node/core/turns/turns.h"
 #include "node/core/volatile/volatile.h"
 #include "node/core/write/backlog.h"
 #include "node/core/write/counted.h"
@@ -693,9 +694,12 @@ static int go_on(struct gs_core *core, struct gs_command *command, struct gs_upd
     }
     uint32_t failing = 0;
     bool waits = false;
-    int error = command->request.write.atomic
-                    ? await_events(core, command, 0, command->request.write.count, &waits, update)
-                    : 0;
+    int error = gs_turns_await(core, command, &waits, update);
+    if (error != 0 || waits) {
+        return waits ? error : fail(command, error, update);
+    }
+    error = command->request.write.atomic ? await_events(core, command, 0, command->request.write.count, &waits, update)
+                                          : 0;
     if (error != 0 || waits) {
         return waits ? 0 : fail(command, error, update);
     }
@@ -734,6 +738,7 @@ static int go_on(struct gs_core *core, struct gs_command *command, struct gs_upd
     if (failed != 0) {
         return fail(command, failed, update);
     }
+    gs_turns_finish(core, command);
     int unremembered = error == 0 ? remember_refusals(core, command, &command->progress.write.group) : 0;
     unremembered = unremembered != 0 ? unremembered : leave_homes(core, command);
     if (unremembered != 0) {

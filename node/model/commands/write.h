@@ -45,7 +45,7 @@ struct gs_write_change {
     bool leaves_pool; /* DELETE: the core's own mark that another region is to spend what nobody has drawn */
 };
 
-/* Aggregates in which regions say that they are about to change another one: node/service/history/rollback_turn.h. */
+/* The records in which regions claim the turn to roll back an aggregate: node/core/turns/turns.h. */
 #define GS_TURN_TYPE "gs.turn"
 /* Where named subscriptions stand: node/service/subscriptions/queues.h. */
 #define GS_SUBSCRIPTION_TYPE "gs.subscription"

@@ -8,7 +8,6 @@
 #include "node/service/handlers.h"
 #include "node/service/history/look.h"
 #include "node/service/history/rollback_show.h"
-#include "node/service/history/rollback_turn.h"
 #include "node/service/request/members.h"
 #include "node/service/request/query.h"
 #include "node/service/request/text.h"
@@ -35,7 +34,6 @@ struct rollback {
     struct gs_command *command;
     struct gs_look look;
     struct gs_rollback_plan plan;
-    struct gs_turn turn;
 };
 
 static int read_time(struct gs_slice value, struct rollback *rollback, struct gs_problem *problem) {
@@ -338,14 +336,8 @@ static int roll_back(struct rollback *rollback, struct gs_response *response, st
             return write_plan(rollback, &response->body, fault);
         }
         end_look(rollback);
-        if (error == 0 && !rollback->turn.taken && gs_turn_is_needed(&rollback->plan)) {
-            error = gs_turn_take(rollback->request, rollback->type, rollback->id, &rollback->turn, fault);
-            error = error != 0 ? error : GS_EVERSIONCONFLICT; /* somebody may have been first: the plan is made anew */
-        } else {
-            error = error != 0 ? error : carry_out(rollback, response, fault);
-        }
+        error = error != 0 ? error : carry_out(rollback, response, fault);
     }
-    gs_turn_end(rollback->request, &rollback->turn);
     if (error == GS_EVERSIONCONFLICT) {
         return gs_fault_set(fault, GS_EOVERLOADED);
     }

@@ -12,10 +12,10 @@
       itself be rolled back. Other aggregates that a canceled event changed are not affected. A grant name (`once`) that
       was unused in the target state can be used again.
 
-      If two regions cancel the same events concurrently, the events are canceled only once. For subtractions from a
-      bounded counter and for elements restored to a list, this guarantee requires the regions to coordinate. Those
-      changes can be applied twice if the regions cannot reach each other, if one region takes more than 1 second to
-      confirm, or if its rollback takes more than 5 seconds.
+      If linked regions cancel the same events concurrently, the events are canceled only once. A rollback that changes
+      a bounded counter or a list therefore waits for every linked region to confirm it, and for any competing rollback
+      or compensation. After 20 seconds it is rejected with `overloaded`. Those changes can be applied twice if the
+      regions are separated or quarantine each other's events, or if one of them runs version 0.2.
     parameters:
       - name: dryRun
         in: query

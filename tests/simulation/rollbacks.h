@@ -1,0 +1,64 @@
+/* Actors that undo events while virtual time passes: clients that plan with the product's planner and repeat after a
+ * version conflict, as the service does, and the product's judge. They work on aggregates of the type SIM_THING, in a
+ * world of sessions.h. Failures are cmocka's. */
+#ifndef GS_TESTS_SIMULATION_ROLLBACKS_H
+#define GS_TESTS_SIMULATION_ROLLBACKS_H
+
+#include "tests/simulation/world.h"
+
+struct gs_judge;
+struct gs_rollback_plan;
+
+enum { SIM_ROLLBACK_ATTEMPTS = 5 };
+
+enum sim_rollback_outcome {
+    SIM_ROLLBACK_RUNNING,
+    SIM_ROLLBACK_WRITTEN,
+    SIM_ROLLBACK_NOTHING_TO_DO,
+    SIM_ROLLBACK_REJECTED, /* with `error` */
+    SIM_ROLLBACK_LOST      /* its node crashed */
+};
+
+/* One client that cancels one event. The test sets the first group of members and zeroes the rest. */
+struct sim_rollback {
+    uint32_t node;
+    const char *id;
+    struct gs_head event; /* its origin and sequence number */
+    uint64_t due_ms;      /* virtual time of its next action */
+    uint32_t plan_ms;     /* passes between each plan and its write */
+
+    enum sim_rollback_outcome outcome;
+    int error;
+    uint32_t attempts;
+    uint64_t ended_ms;
+    bool is_writing; /* the core has its write */
+    bool is_sent;
+    uint64_t epoch;
+    struct gs_command *command;    /* owned */
+    struct gs_rollback_plan *plan; /* owned */
+};
+
+/* Does what is due now. Returns true while the client is running; afterwards it owns nothing. */
+bool sim_rollback_step(struct sim_world *world, struct sim_rollback *rollback);
+/* Steps all clients every millisecond until they have ended. */
+void sim_rollbacks_run(struct sim_world *world, struct sim_rollback *rollbacks, uint32_t count);
+
+/* The judge of one node, which must not crash. */
+struct sim_compensator {
+    uint32_t node;
+    struct gs_judge *judge;
+    struct gs_command *command; /* the judge's command that was sent last, or NULL between rounds */
+    uint64_t round_ms;          /* when the next round begins */
+};
+
+/* Does what is due now. Returns true while the core has a write of the judge. */
+bool sim_compensator_step(struct sim_world *world, struct sim_compensator *compensator);
+/* Waits for the response to its last command, and frees the judge. */
+void sim_compensator_close(struct sim_world *world, struct sim_compensator *compensator);
+
+/* The newest event in a node's log that changes the aggregate. */
+struct gs_head sim_rollbacks_find_last(struct sim_world *world, uint32_t node, const char *id);
+/* The number of rollbacks and compensations in a node's log that change the aggregate. */
+uint32_t sim_rollbacks_count(struct sim_world *world, uint32_t node, const char *id);
+
+#endif
