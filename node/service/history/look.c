@@ -129,17 +129,6 @@ int gs_catch_volatile(struct gs_request *request, struct gs_slice type, struct g
     return 0;
 }
 
-int gs_look_volatile(const struct gs_request *request, struct gs_slice type, struct gs_slice id, int error,
-                     struct gs_fault *fault) {
-    int failed = 0;
-    struct gs_view *view = error == GS_ENOTFOUND ? gs_gateway_view(request->service->gateway, type, id, &failed) : NULL;
-    if (view != NULL && view->is_volatile) {
-        error = gs_volatile_fault(type, fault);
-    }
-    gs_view_release(view);
-    return error;
-}
-
 int gs_look_feed_gone(const struct gs_base *base, struct gs_fault *fault) {
     fault->oldest = (struct gs_oldest){.present = true, .position = base->position + 1, .ms = gs_hlc_ms(base->clock)};
     return gs_problem_set(&fault->problem, GS_EGONE, "since",

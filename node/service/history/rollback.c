@@ -11,6 +11,7 @@
 #include "node/service/request/members.h"
 #include "node/service/request/query.h"
 #include "node/service/request/text.h"
+#include "node/service/request/view.h"
 #include "node/service/state/home.h"
 #include "node/service/state/writing.h"
 
@@ -34,6 +35,8 @@ struct rollback {
     struct gs_command *command;
     struct gs_look look;
     struct gs_rollback_plan plan;
+    uint32_t attempts;
+    struct gs_fault rejection; /* while the core looks up the idempotency key */
 };
 
 static int read_time(struct gs_slice value, struct rollback *rollback, struct gs_problem *problem) {
@@ -209,8 +212,9 @@ static int write_plan(const struct rollback *rollback, struct gs_buffer *out, st
     return error == 0 ? out->failed : error;
 }
 
-/* The event as history shows it. A replayed request is answered with its earlier event. */
-static int answer_event(struct rollback *rollback, struct gs_response *response, struct gs_fault *fault) {
+/* Disk step: returns the event as the history shows it. A replayed request gets its earlier event. */
+static int answer_event(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct rollback *rollback = request->state;
     const struct gs_write_result *result = &rollback->command->result.write.items[0];
     struct gs_look look = {0};
     struct gs_past_record record = {0};
@@ -239,20 +243,6 @@ static int answer_event(struct rollback *rollback, struct gs_response *response,
     return error;
 }
 
-static int carry_out(struct rollback *rollback, struct gs_response *response, struct gs_fault *fault) {
-    int error = make_write(rollback, fault);
-    if (error == 0) {
-        error = gs_request_write(rollback->request, rollback->command, fault);
-    }
-    if (error == 0) {
-        error = gs_write_result_fault(rollback->request, &rollback->command->result.write.items[0], fault);
-    }
-    if (error == 0 && rollback->command->result.write.items[0].unchanged) {
-        error = refuse_unchanged(fault);
-    }
-    return error != 0 ? error : answer_event(rollback, response, fault);
-}
-
 static int make_plan(struct rollback *rollback, struct gs_fault *fault) {
     struct gs_rollback_plan *plan = &rollback->plan;
     gs_rollback_plan_close(plan);
@@ -269,101 +259,145 @@ static int make_plan(struct rollback *rollback, struct gs_fault *fault) {
     return error == GS_EGONE ? gs_look_gone(&rollback->look, rollback->type, rollback->id, fault) : error;
 }
 
-/* Nobody else should wait for the reader while the write is stored. */
-static void end_look(struct rollback *rollback) {
+static int check_written(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct rollback *rollback = request->state;
+    const struct gs_write_result *result = &rollback->command->result.write.items[0];
+    (void)response;
+    int error = gs_write_result_fault(request, result, fault);
+    if (error == 0 && result->unchanged) {
+        error = refuse_unchanged(fault);
+    }
+    return error != 0 ? error : gs_await_look(request, answer_event);
+}
+
+/* Disk step. The reader is returned before the write, in which the core may wait for other regions. */
+static int plan_and_write(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct rollback *rollback = request->state;
+    int error = make_plan(rollback, fault);
+    if (error == 0 && rollback->dry) {
+        response->status = 200;
+        error = write_plan(rollback, &response->body, fault);
+    }
     gs_look_close(&rollback->look);
     rollback->look = (struct gs_look){0};
-}
-
-/* What the plan refuses may have been done by this very request, whose answer was lost: its key says so. */
-static int recognise(struct rollback *rollback, int refusal, struct gs_response *response, struct gs_fault *fault) {
-    struct gs_fault ignored = {0};
-    rollback->plan.current = UINT64_MAX; /* no aggregate is at it: only a known key is answered */
-    int error = make_write(rollback, &ignored);
-    if (error == 0 && rollback->command->request.write.writes[0].idempotency.present) {
-        gs_gateway_call(rollback->request->service->gateway, rollback->command);
-        /* A key is also remembered for a rollback that had nothing to do, and so has no event. */
-        if (rollback->command->error == 0 && rollback->command->result.write.items[0].replayed &&
-            !rollback->command->result.write.items[0].unchanged) {
-            *fault = ignored;
-            gs_request_name_homes(rollback->request, rollback->command);
-            return answer_event(rollback, response, fault);
-        }
-    }
-    return refusal;
-}
-
-/* A plan is made from the log, which has to hold the deletion of an aggregate that has expired. The core writes that
- * before any write to the aggregate, also before this one, whose precondition never holds. */
-static int await_expiry(struct rollback *rollback, struct gs_fault *fault) {
-    struct gs_gateway *gateway = rollback->request->service->gateway;
-    int error = 0;
-    struct gs_view *view = gs_gateway_view(gateway, rollback->type, rollback->id, &error);
-    bool expired = view != NULL && view->is_expired;
-    gs_view_release(view);
-    struct gs_command *command = expired ? gs_command_new(GS_COMMAND_WRITE) : NULL;
-    if (command == NULL) {
-        return expired ? gs_fault_set(fault, GS_ENOMEM) : 0;
-    }
-    const struct gs_write_change change = {.aggregate_type = rollback->type,
-                                           .aggregate_id = rollback->id,
-                                           .kind = GS_WRITE_BACK,
-                                           .precondition = {.has_version = true, .version = UINT64_MAX}};
-    const struct gs_write write = {.change_count = 1, .changes = &change};
-    command->request.write.writes = &write;
-    command->request.write.count = 1;
-    gs_gateway_call(gateway, command); /* if it fails, the rollback's own write says why */
-    gs_command_free(command);
-    return 0;
-}
-
-/* Plans and writes until nothing came in between. */
-static int roll_back(struct rollback *rollback, struct gs_response *response, struct gs_fault *fault) {
-    int error = gs_request_await_newest(rollback->request, rollback->type, rollback->id, fault);
-    if (error == GS_EHOME && !rollback->dry) {
-        gs_problem_set(&fault->problem, error, NULL, "the aggregate was not changed: its home does not respond");
-        return recognise(rollback, error, response, fault);
-    }
-    if (error != 0 && error != GS_EHOME) { /* without its home a dry run goes on with what is here */
+    if (error != 0 || rollback->dry) {
         return error;
     }
-    error = GS_EVERSIONCONFLICT;
-    for (int i = 0; error == GS_EVERSIONCONFLICT && i < ATTEMPTS_MAX; i++) {
-        *fault = (struct gs_fault){0};
-        error = make_plan(rollback, fault);
-        if (error == 0 && rollback->dry) {
-            response->status = 200;
-            return write_plan(rollback, &response->body, fault);
-        }
-        end_look(rollback);
-        error = error != 0 ? error : carry_out(rollback, response, fault);
-    }
-    if (error == GS_EVERSIONCONFLICT) {
-        return gs_fault_set(fault, GS_EOVERLOADED);
-    }
-    return error == GS_EROLLEDBACK && !rollback->dry ? recognise(rollback, error, response, fault) : error;
+    error = make_write(rollback, fault);
+    return error != 0 ? error : gs_await_write(request, rollback->command, check_written);
 }
 
-static int run(struct rollback *rollback, struct gs_response *response, struct gs_fault *fault) {
-    int error = gs_request_aggregate(rollback->request, &rollback->type, &rollback->id, fault);
-    rollback->dry = gs_query_is(rollback->request, "dryRun", "true");
-    if (error == 0) {
-        error = read_body(rollback, fault);
+static int answer_if_replayed(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct rollback *rollback = request->state;
+    const struct gs_command *command = rollback->command;
+    (void)response;
+    /* A key is also recorded for a rollback that had nothing to do, and so has no event. */
+    if (command->error != 0 || !command->result.write.items[0].replayed || command->result.write.items[0].unchanged) {
+        *fault = rollback->rejection;
+        return fault->problem.code;
     }
-    error = error != 0 ? error : await_expiry(rollback, fault);
-    error = error != 0 ? error : roll_back(rollback, response, fault);
-    return gs_look_volatile(rollback->request, rollback->type, rollback->id, error, fault);
+    gs_request_name_homes(request, command);
+    return gs_await_look(request, answer_event);
+}
+
+/* Fails with `fault`, unless the idempotency key shows that an earlier attempt of this request wrote the rollback. */
+static int reject_unless_replayed(struct rollback *rollback, struct gs_fault *fault) {
+    struct gs_fault ignored = {0};
+    rollback->plan.current = UINT64_MAX; /* no aggregate has this version, so only a replay can succeed */
+    if (make_write(rollback, &ignored) != 0 || !rollback->command->request.write.writes[0].idempotency.present) {
+        return fault->problem.code;
+    }
+    rollback->rejection = *fault;
+    return gs_await_command(rollback->request, rollback->command, answer_if_replayed);
+}
+
+static int end_attempt(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
+
+static int begin_attempt(struct rollback *rollback, struct gs_fault *fault) {
+    *fault = (struct gs_fault){0};
+    if (rollback->attempts++ == ATTEMPTS_MAX) {
+        return gs_fault_set(fault, GS_EOVERLOADED);
+    }
+    gs_step_catch(rollback->request, end_attempt);
+    return gs_await_look(rollback->request, plan_and_write);
+}
+
+/* Plans again if the aggregate has changed since the plan, for example through another region's rollback. */
+static int end_attempt(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct rollback *rollback = request->state;
+    int error = fault->problem.code;
+    (void)response;
+    if (error == GS_EVERSIONCONFLICT) {
+        return begin_attempt(rollback, fault);
+    }
+    return error == GS_EROLLEDBACK && !rollback->dry ? reject_unless_replayed(rollback, fault) : error;
+}
+
+/* If the home does not respond, a dry run continues with the local replica. */
+static int check_home(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct rollback *rollback = request->state;
+    int error = fault->problem.code;
+    (void)response;
+    if (error == GS_EHOME && !rollback->dry) {
+        gs_problem_set(&fault->problem, error, NULL, "the aggregate was not changed: its home does not respond");
+        return reject_unless_replayed(rollback, fault);
+    }
+    return error != 0 && error != GS_EHOME ? error : begin_attempt(rollback, fault);
+}
+
+static int await_home(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct rollback *rollback = request->state;
+    (void)response, (void)fault;
+    gs_step_catch(request, check_home);
+    return gs_await_newest(request, rollback->type, rollback->id, NULL);
+}
+
+/* A plan is made from the log, which must hold the deletion of an expired aggregate. The core writes that deletion
+ * before any write to the aggregate, including this one, whose precondition never holds. Failures are ignored here,
+ * because the rollback's own write reports them. */
+static int delete_if_expired(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct rollback *rollback = request->state;
+    (void)response;
+    if (request->view == NULL || !request->view->is_expired) {
+        return gs_step_then(request, await_home);
+    }
+    struct gs_command *command = gs_step_command(request, GS_COMMAND_WRITE);
+    struct gs_write *write = gs_arena_alloc(&request->arena, sizeof *write);
+    struct gs_write_change *change = gs_arena_alloc(&request->arena, sizeof *change);
+    if (command == NULL || write == NULL || change == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    *change = (struct gs_write_change){.aggregate_type = rollback->type,
+                                       .aggregate_id = rollback->id,
+                                       .kind = GS_WRITE_BACK,
+                                       .precondition = {.has_version = true, .version = UINT64_MAX}};
+    *write = (struct gs_write){.change_count = 1, .changes = change};
+    command->request.write.writes = write;
+    command->request.write.count = 1;
+    return gs_await_command(request, command, await_home);
+}
+
+static void close_rollback(void *state) {
+    gs_rollback_plan_close(&((struct rollback *)state)->plan);
 }
 
 int gs_handle_roll_back_state(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    struct rollback rollback = {
-        .request = request, .goal.releases_names = true, .command = gs_command_new(GS_COMMAND_WRITE)};
-    if (rollback.command == NULL) {
+    struct gs_command *command = gs_step_command(request, GS_COMMAND_WRITE);
+    struct rollback *rollback = gs_step_state(request, sizeof *rollback, close_rollback);
+    (void)response;
+    if (command == NULL || rollback == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
-    int error = run(&rollback, response, fault);
-    gs_look_close(&rollback.look);
-    gs_rollback_plan_close(&rollback.plan);
-    gs_command_free(rollback.command);
-    return error == 0 || fault->problem.code != 0 ? error : gs_fault_set(fault, error);
+    rollback->request = request;
+    rollback->command = command;
+    rollback->goal.releases_names = true;
+    rollback->dry = gs_query_is(request, "dryRun", "true");
+    int error = gs_request_aggregate(request, &rollback->type, &rollback->id, fault);
+    error = error != 0 ? error : read_body(rollback, fault);
+    error = error != 0 ? error : gs_catch_volatile(request, rollback->type, rollback->id);
+    if (error != 0) {
+        return error;
+    }
+    gs_step_catch(request, delete_if_expired);
+    return gs_await_view(request, rollback->type, rollback->id, NULL, NULL);
 }

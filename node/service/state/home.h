@@ -12,9 +12,6 @@ struct gs_command;
 int gs_await_newest_view(struct gs_request *request, struct gs_slice type, struct gs_slice id, gs_step_fn next);
 /* The same wait, for a use case that then reads the aggregate in another way. */
 int gs_await_newest(struct gs_request *request, struct gs_slice type, struct gs_slice id, gs_step_fn next);
-/* The same for a handler that blocks. */
-int gs_request_await_newest(struct gs_request *request, struct gs_slice type, struct gs_slice id,
-                            struct gs_fault *fault);
 /* Adds the regions that have decided about the command's writes to the header Home of the answer. */
 void gs_request_name_homes(struct gs_request *request, const struct gs_command *command);
 

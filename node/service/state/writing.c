@@ -299,22 +299,6 @@ int gs_await_write(struct gs_request *request, struct gs_command *command, gs_st
     return gs_await_command(request, command, note_write);
 }
 
-int gs_request_write(struct gs_request *request, struct gs_command *command, struct gs_fault *fault) {
-    int error = gs_request_wait_ms(request, "Wait", &command->wait_ms, fault);
-    error = error != 0 ? error : read_stored_in(request, &command->request.write.stored_in, fault);
-    if (error != 0) {
-        return error;
-    }
-    command->waits_max = request->service->waits_max;
-    gs_gateway_call(request->service->gateway, command);
-    gs_request_name_homes(request, command);
-    request->leaves_no_trace = command->error == 0 && command->request.write.count > 0;
-    for (uint32_t i = 0; i < command->request.write.count && request->leaves_no_trace; i++) {
-        request->leaves_no_trace = command->result.write.items[i].is_volatile;
-    }
-    return gs_command_fault(command, fault);
-}
-
 static int respond_with_json(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     const struct gs_command *command = gs_step_result(request);
     (void)fault;

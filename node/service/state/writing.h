@@ -36,8 +36,6 @@ int gs_detached_build(struct gs_slice data, struct gs_slice metadata, const char
 /* gs_await_success for a command that writes: it applies the headers Wait and Stored-In, and notes the homes for the
  * response. GS_EINVAL: a header is malformed, and nothing was written. */
 int gs_await_write(struct gs_request *request, struct gs_command *command, gs_step_fn next);
-/* The same for a handler that blocks. */
-int gs_request_write(struct gs_request *request, struct gs_command *command, struct gs_fault *fault);
 /* gs_await_success, and then a 200 response with the command's JSON. */
 int gs_await_json(struct gs_request *request, struct gs_command *command);
 /* 0 if the write was accepted; else its error as a fault. */
