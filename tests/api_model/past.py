@@ -2,7 +2,6 @@
 import itertools
 from typing import Any, Optional
 
-import known
 import undo
 from editor import Editor
 from outcomes import Difference, Skip, Undetermined, expect, text

@@ -122,7 +122,7 @@ bool sim_rollback_step(struct sim_world *world, struct sim_rollback *rollback) {
         end(world, rollback, SIM_ROLLBACK_LOST);
     } else if (node->core == NULL || node->paused_until_ms > world->now_ms || rollback->due_ms > world->now_ms) {
         return true;
-    } else if (!rollback->is_sent) {
+    } else if (rollback->command == NULL || !rollback->is_sent) {
         rollback->is_writing = rollback->command != NULL;
         rollback->command = rollback->is_writing ? rollback->command : gs_command_new(GS_COMMAND_ORIGINS);
         rollback->epoch = node->epoch;
