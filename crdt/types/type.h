@@ -394,7 +394,11 @@ int gs_store_map_visit_origins(const union gs_store *store, enum gs_encode_form 
 int gs_store_map_collect(const union gs_store *store, struct gs_collecting *collecting, struct gs_cleared *ret_cleared);
 int gs_store_map_clear(union gs_store *store, const struct gs_cleared *cleared, struct gs_memory *memory);
 
-/* The store of registers, flags, max and min: functions that they share. */
+/* The store of registers, flags, max and min: functions that they share, and the members of gs_type_ops for them. */
+#define GS_STORE_FUN_METHODS                                                                           \
+    .close = gs_store_fun_close, .is_empty = gs_store_fun_is_empty, .is_alive = gs_store_fun_is_alive, \
+    .join = gs_store_fun_join, .retain = gs_store_fun_retain, .encode = gs_store_fun_encode,           \
+    .collect = gs_store_fun_collect, .clear = gs_store_fun_clear
 void gs_store_fun_close(union gs_store *store, struct gs_memory *memory);
 bool gs_store_fun_is_empty(const union gs_store *store);
 bool gs_store_fun_is_alive(const union gs_store *store);

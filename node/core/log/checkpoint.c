@@ -22,6 +22,7 @@
 #include "node/core/state/idempotency.h"
 #include "node/core/state/ledger.h"
 #include "node/core/write/spend.h"
+#include "node/model/heads.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -44,13 +45,7 @@ static void write_origin(const struct gs_core *core, const struct gs_origin_stat
     gs_write_uint(out, head->seq);
     write_bin(out, head->hash.bytes, GS_HASH_SIZE);
     write_bin(out, origin->tail_signature, GS_SIGNATURE_SIZE);
-    gs_write_array(out, 3 * origin->witnessed.count);
-    for (uint32_t i = 0; i < origin->witnessed.count; i++) {
-        const struct gs_head *seen = &origin->witnessed.heads[i];
-        write_bin(out, seen->origin.bytes, GS_ORIGIN_SIZE);
-        gs_write_uint(out, seen->seq);
-        write_bin(out, seen->hash.bytes, GS_HASH_SIZE);
-    }
+    gs_heads_write(&origin->witnessed, out);
     gs_witness_write(&origin->witness, out);
     uint64_t kept = origin->end_count < ENDS_KEPT ? origin->end_count : ENDS_KEPT;
     gs_write_uint(out, origin->end_count);
@@ -121,19 +116,6 @@ int gs_checkpoint_write(struct gs_core *core, const struct gs_digest_tree *attes
     return failed;
 }
 
-static int read_witnessed(struct gs_reader *reader, struct gs_origin_state *state) {
-    int error = 0;
-    for (uint32_t left = gs_read_array(reader, 3 * GS_VECTOR_MAX); left >= 3 && error == 0 && reader->error == 0;
-         left -= 3) {
-        struct gs_head head;
-        gs_read_bin_exact(reader, head.origin.bytes, GS_ORIGIN_SIZE);
-        head.seq = gs_read_uint(reader);
-        gs_read_bin_exact(reader, head.hash.bytes, GS_HASH_SIZE);
-        error = reader->error == 0 ? gs_vector_set(&state->witnessed, &head) : 0;
-    }
-    return error;
-}
-
 static void read_ends(struct gs_reader *reader, struct gs_origin_state *state) {
     state->end_count = gs_read_uint(reader);
     uint64_t kept = state->end_count < ENDS_KEPT ? state->end_count : ENDS_KEPT;
@@ -171,7 +153,7 @@ static int read_origin(struct gs_core *core, struct gs_reader *reader) {
     gs_read_bin_exact(reader, state->tail_signature, GS_SIGNATURE_SIZE);
     state->anchor_hash = head.hash;
     memcpy(state->anchor_signature, state->tail_signature, GS_SIGNATURE_SIZE);
-    int error = read_witnessed(reader, state);
+    int error = gs_heads_read(reader, &state->witnessed);
     if (error == 0) {
         error = gs_witness_read(reader, &state->witness);
     }

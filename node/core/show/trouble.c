@@ -10,9 +10,9 @@
 #include "node/core/peers/members.h"
 #include "node/core/peers/removal_time.h"
 #include "node/core/replica.h"
+#include "node/core/show/trouble_text.h"
 #include "node/core/snapshot/left_behind.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -40,18 +40,6 @@ static struct gs_trouble *add(struct list *list, const char *code, const char *r
     snprintf(trouble->region, sizeof trouble->region, "%s", region);
     return trouble;
 }
-
-static void say(char *text, size_t size, const char *format, ...) __attribute__((format(printf, 3, 4)));
-
-static void say(char *text, size_t size, const char *format, ...) {
-    va_list arguments;
-    va_start(arguments, format);
-    (void)vsnprintf(text, size, format, arguments);
-    va_end(arguments);
-}
-
-#define DETAIL(trouble, ...) say((trouble)->detail, sizeof(trouble)->detail, __VA_ARGS__)
-#define REMEDY(trouble, ...) say((trouble)->remedy, sizeof(trouble)->remedy, __VA_ARGS__)
 
 static void add_retired(struct list *list) {
     struct gs_trouble *trouble = list->core->mode.retired ? add(list, "retired", "") : NULL;

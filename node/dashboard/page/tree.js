@@ -71,7 +71,7 @@ export function tree(look, events, choose, more, edit) {
         return h("tr", { "data-key": row.path, class: `${changed.has(row) ? "changed" : ""}${look.path === row.path ? " chosen" : ""}` },
           h("th", { scope: "row", class: `depth-${Math.min(row.depth, 6)}` }, row.branch ? row.name : h("button", { class: "field", "aria-pressed": String(look.path === row.path), onclick: () => choose(row.path), title: "Show the history of this field" }, row.name)),
           sides.map((state) => h("td", { class: "value", "data-label": sides.length > 1 && !row.branch ? label(state, look) : null }, !row.branch && value(valueAt(state.state, row.path), state.sizes[row.path]))),
-          h("td", { class: "quiet type" }, row.branch ? "map" : TYPE_NAMES[type(row.path)] ?? "", contested && [" ", h("span", { class: "state late" }, "conflict")]),
+          h("td", { class: "quiet type" }, row.branch ? "map" : TYPE_NAMES[type(row.path)] ?? type(row.path), contested && [" ", h("span", { class: "state late" }, "conflict")]),
           h("td", { class: "last" }, last ? [h("span", { class: "nowrap" }, h("i", { class: `dot hue-${hue(last.region)}` }), `${actorOf(last)} in ${last.region}`), " ", h("span", { class: "quiet nowrap" }, ago(last.timestamp))]
             : !row.branch && oldest && oldest.version > 1 && h("span", { class: "quiet" }, `before version ${number(oldest.version)}`)),
           writable && h("td", { class: "edit" }, editsOf(fieldOf(look, events, row.path)).length > 0 &&

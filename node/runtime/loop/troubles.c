@@ -2,11 +2,11 @@
 
 #include "node/base/clock.h"
 #include "node/base/system/log.h"
+#include "node/core/show/trouble_text.h"
 #include "node/runtime/loop/node_impl.h"
 #include "node/store/engine.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -25,18 +25,6 @@ struct looking {
     uint32_t count;
 };
 
-static void say(char *text, size_t size, const char *format, ...) __attribute__((format(printf, 3, 4)));
-
-static void say(char *text, size_t size, const char *format, ...) {
-    va_list arguments;
-    va_start(arguments, format);
-    (void)vsnprintf(text, size, format, arguments);
-    va_end(arguments);
-}
-
-#define DETAIL(trouble, ...) say((trouble)->detail, sizeof(trouble)->detail, __VA_ARGS__)
-#define REMEDY(trouble, ...) say((trouble)->remedy, sizeof(trouble)->remedy, __VA_ARGS__)
-
 /* What it says may change while it lasts. */
 static bool is_same(const struct gs_trouble *a, const struct gs_trouble *b) {
     return strcmp(a->code, b->code) == 0 && strcmp(a->region, b->region) == 0 &&
@@ -48,8 +36,8 @@ static struct gs_trouble *add(struct looking *looking, const char *code, const c
     looking->count += looking->count < GS_TROUBLES_MAX ? 1 : 0;
     struct gs_trouble *trouble = &looking->now[looking->count - 1];
     *trouble = (struct gs_trouble){0};
-    say(trouble->code, sizeof trouble->code, "%s", code);
-    say(trouble->region, sizeof trouble->region, "%s", region);
+    gs_trouble_format(trouble->code, sizeof trouble->code, "%s", code);
+    gs_trouble_format(trouble->region, sizeof trouble->region, "%s", region);
     return trouble;
 }
 
@@ -188,10 +176,10 @@ static void add_seed(struct looking *looking, const struct gs_seed_view *seed, u
     trouble->number = number;
     trouble->patience_ms = SEED_MS;
     trouble->harmless = seed->trouble == GS_SEED_ITSELF;
-    say(trouble->remedy, sizeof trouble->remedy, "%s", texts[seed->trouble].remedy);
+    gs_trouble_format(trouble->remedy, sizeof trouble->remedy, "%s", texts[seed->trouble].remedy);
     const char *place = strstr(texts[seed->trouble].detail, "%s");
-    say(trouble->detail, sizeof trouble->detail, "%.*s%s%s", (int)(place - texts[seed->trouble].detail),
-        texts[seed->trouble].detail, seed->address, place + 2);
+    gs_trouble_format(trouble->detail, sizeof trouble->detail, "%.*s%s%s", (int)(place - texts[seed->trouble].detail),
+                      texts[seed->trouble].detail, seed->address, place + 2);
 }
 
 static void add_seeds(struct looking *looking, const struct gs_node_status *status) {

@@ -1,5 +1,7 @@
 #include "node/store/log/base.h"
 
+#include "node/model/heads.h"
+
 #include <globalstate/codec.h>
 #include <globalstate/error.h>
 
@@ -83,31 +85,13 @@ int gs_base_write(const struct gs_base *base, struct gs_buffer *out) {
     gs_write_bin(out, base->cluster.bytes, GS_CLUSTER_SIZE);
     gs_write_uint(out, base->position);
     gs_write_uint(out, base->clock);
-    gs_write_array(out, 3 * base->heads.count);
-    for (uint32_t i = 0; i < base->heads.count; i++) {
-        gs_write_bin(out, base->heads.heads[i].origin.bytes, GS_ORIGIN_SIZE);
-        gs_write_uint(out, base->heads.heads[i].seq);
-        gs_write_bin(out, base->heads.heads[i].hash.bytes, GS_HASH_SIZE);
-    }
+    gs_heads_write(&base->heads, out);
     gs_write_array(out, 2 * base->floor_count);
     for (uint32_t i = 0; i < base->floor_count; i++) {
         gs_write_str(out, base->floors[i].type, strlen(base->floors[i].type));
         gs_write_uint(out, base->floors[i].position);
     }
     return out->failed;
-}
-
-static int read_heads(struct gs_reader *reader, struct gs_base *base) {
-    int error = 0;
-    for (uint32_t left = gs_read_array(reader, 3 * GS_VECTOR_MAX); left >= 3 && error == 0 && reader->error == 0;
-         left -= 3) {
-        struct gs_head head;
-        gs_read_bin_exact(reader, head.origin.bytes, GS_ORIGIN_SIZE);
-        head.seq = gs_read_uint(reader);
-        gs_read_bin_exact(reader, head.hash.bytes, GS_HASH_SIZE);
-        error = reader->error == 0 ? gs_vector_set(&base->heads, &head) : 0;
-    }
-    return error;
 }
 
 static int read_floors(struct gs_reader *reader, struct gs_base *base) {
@@ -138,7 +122,7 @@ int gs_base_read(struct gs_slice bytes, struct gs_base *ret_base) {
     gs_read_bin_exact(&reader, base.cluster.bytes, GS_CLUSTER_SIZE);
     base.position = gs_read_uint(&reader);
     base.clock = gs_read_uint(&reader);
-    int error = read_heads(&reader, &base);
+    int error = gs_heads_read(&reader, &base.heads);
     error = error == 0 ? read_floors(&reader, &base) : error;
     error = error == 0 ? gs_reader_finish(&reader) : error;
     if (error != 0) {
