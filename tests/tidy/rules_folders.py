@@ -40,12 +40,6 @@ PRIVATE = {
 
 SLEEPS = "sleep|usleep|nanosleep|clock_nanosleep|thrd_sleep|uv_sleep"
 
-# Includes that still break the rules, as (file, header). This set may only shrink.
-EXCEPTIONS: frozenset[tuple[str, str]] = frozenset({
-    ("node/front/websocket/server.c", "node/runtime/gateway/news.h"),
-    ("node/front/websocket/server.c", "node/front/http/listen.h"),
-})
-
 
 class Tree(Protocol):
     present: frozenset[str]
@@ -85,7 +79,7 @@ def check(tree: Tree) -> Iterator[Finding]:
         for line, is_system, name in c_source.includes(tree.text(path)):
             target = rules_include.resolve(path, is_system, name, tree.present)
             # rules_include reports the includes that its stricter layers forbid.
-            if target and target.startswith("node/") and layer.allows(target) and (path, target) not in EXCEPTIONS:
+            if target and target.startswith("node/") and layer.allows(target):
                 wrong = problem(path, target)
                 if wrong:
                     yield path, line, "folder", wrong
