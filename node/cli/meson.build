@@ -57,6 +57,6 @@ globalstate_exe = executable(
   ) + [commit_source] + sanitizer_sources,
   c_args: ['-DGS_VERSION="' + meson.project_version() + '"'],
   include_directories: root_include,
-  dependencies: [sheet, runtime, stream, http, auth, script, backup, curl, zlib, sodium],
+  dependencies: [sheet, runtime, websocket, http, auth, script, backup, curl, zlib, sodium],
   install: true,
 )

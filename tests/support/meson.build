@@ -60,7 +60,7 @@ globalstate_failpoints = executable(
   objects: globalstate_exe.extract_all_objects(recursive: false),
   c_args: ['-DGS_FAILPOINTS'],
   include_directories: root_include,
-  dependencies: [sheet, runtime, stream, http, auth, script, backup, curl, zlib, sodium, libpq, sqlite],
+  dependencies: [sheet, runtime, websocket, http, auth, script, backup, curl, zlib, sodium, libpq, sqlite],
 )
 
 # A state for scripts to look into, from JSON.

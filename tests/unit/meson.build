@@ -133,7 +133,7 @@ unit_tests = [
   ['kept_marks', files('test_kept_marks.c'), [store]],
   ['causal_gate', files('test_causal_gate.c'), [runtime]],
   ['cursor', files('test_cursor.c'), [runtime]],
-  ['recent', files('test_recent.c'), [stream]],
+  ['recent', files('test_recent.c'), [service]],
   ['subscription_work', files('test_subscription_work.c'), [subscriptions]],
   ['judge', files('test_judge.c'), [runtime]],
   ['subscription_backlog', files('test_subscription_backlog.c'), [subscriptions]],
