@@ -32,6 +32,9 @@ struct gs_gateway {
     struct gs_news *news;
     bool store_down;
     bool stuck;
+    bool holds, requires_recall;
+    const struct gs_command *recalled;
+    struct gs_buffer held; /* pointers to commands */
 };
 
 static uint64_t clock_ms(clockid_t clock) {
@@ -156,6 +159,7 @@ void fake_gateway_free(struct gs_gateway *gateway) {
     gs_bans_free(gateway->bans);
     gs_causal_gate_free(gateway->causal_gate);
     gs_update_clear(&gateway->update);
+    gs_buffer_close(&gateway->held);
     pthread_mutex_destroy(&gateway->lock);
     free(gateway);
 }
@@ -187,7 +191,7 @@ static int fault_of(struct gs_gateway *gateway, struct gs_slice type, struct gs_
         int error;
     } faults[] = {{"overloaded", GS_EOVERLOADED}, {"starting", GS_EBUSY},   {"store", GS_ESTORE},
                   {"elsewhere", GS_ENOTSTORED},   {"doubt", GS_EUNCERTAIN}, {"shutdown", GS_ESHUTDOWN},
-                  {"memory", GS_ENOMEM},          {"away", GS_EHOME}};
+                  {"memory", GS_ENOMEM},          {"away", GS_EHOME},       {"indexing", GS_EINDEXING}};
     if (!slice_is(type, "fault") && !slice_is(type, GS_HOME_PREFIX "fault")) {
         return 0;
     }
@@ -260,19 +264,47 @@ void gs_gateway_call(struct gs_gateway *gateway, struct gs_command *command) {
 }
 
 bool gs_gateway_submit(struct gs_gateway *gateway, struct gs_command *command, struct gs_pending_command *pending) {
+    if (gs_gateway_must_recall(gateway, command) && gateway->recalled != command) {
+        abort();
+    }
+    if (gateway->holds) {
+        command->owner = pending;
+        gs_buffer_append(&gateway->held, &command, sizeof(void *));
+        return true;
+    }
     gs_gateway_call(gateway, command);
     pending->done(pending->context);
     return true;
 }
 
+void fake_gateway_hold(struct gs_gateway *gateway) {
+    gateway->holds = true;
+}
+
+size_t fake_gateway_held(const struct gs_gateway *gateway) {
+    return gateway->held.length / sizeof(void *);
+}
+
+void fake_gateway_release(struct gs_gateway *gateway) {
+    gateway->holds = false;
+    for (size_t at = 0; at < gateway->held.length; at += sizeof(void *)) {
+        struct gs_command *command = NULL;
+        memcpy(&command, gateway->held.bytes + at, sizeof(void *));
+        (void)gs_gateway_submit(gateway, command, command->owner);
+    }
+    gateway->held.length = 0;
+}
+
+void fake_gateway_require_recall(struct gs_gateway *gateway) {
+    gateway->requires_recall = true;
+}
+
 bool gs_gateway_must_recall(struct gs_gateway *gateway, const struct gs_command *command) {
-    (void)gateway, (void)command;
-    return false;
+    return gateway->requires_recall && command->kind == GS_COMMAND_WRITE;
 }
 
 void gs_gateway_recall(struct gs_gateway *gateway, struct gs_command *command) {
-    (void)gateway, (void)command;
-    abort();
+    gateway->recalled = command;
 }
 
 struct gs_view *gs_gateway_cached_view(struct gs_gateway *gateway, struct gs_slice type, struct gs_slice id,

@@ -2,7 +2,7 @@
  * a disk that is instantaneous.
  *
  * Aggregates (and lists) of the type "fault" are answered with what only a shell can produce: the id (for lists: the
- * cursor) "overloaded", "starting", "store", "shutdown" or "memory" says what. The id "store-down" makes
+ * cursor) "overloaded", "starting", "store", "shutdown", "memory" or "indexing" says what. The id "store-down" makes
  * gs_gateway_status tell of a store that is away, "stuck" of a loop that has not turned for a minute; "well" ends both.
  */
 #ifndef GS_TESTS_SUPPORT_FAKE_GATEWAY_H
@@ -13,5 +13,12 @@
 /* A gateway to a new, empty node of the region `region`, in a cluster of its own. NULL: it could not be made. */
 struct gs_gateway *fake_gateway_new(const char *region);
 void fake_gateway_free(struct gs_gateway *gateway);
+
+/* For a test that submits from one thread. Submitted commands are queued until fake_gateway_release runs them. */
+void fake_gateway_hold(struct gs_gateway *gateway);
+size_t fake_gateway_held(const struct gs_gateway *gateway);
+void fake_gateway_release(struct gs_gateway *gateway);
+/* From now on, the process aborts if a write is submitted without gs_gateway_recall. */
+void fake_gateway_require_recall(struct gs_gateway *gateway);
 
 #endif
