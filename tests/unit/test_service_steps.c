@@ -125,7 +125,7 @@ static void expect_status(struct call *call, int status) {
 }
 
 static void write_event(struct fixture *fixture) {
-    static const char body[] = "{\"ops\":[{\"op\":\"increment\",\"path\":\"/gold\",\"value\":1}]}";
+    static const char body[] = "{\"ops\":[{\"op\":\"increment\",\"path\":\"/gold\",\"by\":1}]}";
     expect_status(start(fixture, MANY, "PATCH /state/player/ada", NULL, NULL, body), 200);
 }
 
@@ -221,8 +221,8 @@ static int start_each_wait(struct fixture *fixture) {
     int count = 0;
     expect_status(start(fixture, MANY, "PUT /subscriptions/mail", NULL, NULL, "{\"types\":[\"mail\"]}"), 201);
     expect_suspended(start_causal_read(fixture, count++));
-    expect_suspended(start(fixture, count++, "GET /events?since=now&wait=60000", NULL, NULL, ""));
-    expect_suspended(start(fixture, count++, "POST /subscriptions/mail/take", NULL, NULL, "{\"wait\":60000}"));
+    expect_suspended(start(fixture, count++, "GET /events?since=now&wait=30000", NULL, NULL, ""));
+    expect_suspended(start(fixture, count++, "POST /subscriptions/mail/take", NULL, NULL, "{\"waitMs\":60000}"));
     expect_suspended(start(fixture, count++, "GET /state/player/ada", "Accept", "text/event-stream", ""));
     expect_suspended(start(fixture, count++, "GET /state/fault?cursor=indexing", NULL, NULL, ""));
     assert_int_not_equal(fixture->calls[3].parts, 0);

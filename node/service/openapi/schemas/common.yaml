@@ -82,6 +82,16 @@ Problem:
         The rights that other regions hold, according to this region's replica. At most eight regions are listed.
         Returned with 409 `insufficient_rights`.
       additionalProperties: {$ref: "#/components/schemas/Count"}
+    home:
+      type: object
+      description: The owner region that could not be reached. Returned with 503 `home_unreachable`, if it is known.
+      additionalProperties: false
+      required: [region]
+      properties:
+        region: {type: string}
+        heard:
+          allOf: [{$ref: "#/components/schemas/Time"}]
+          description: When this node last received a message from that region. Absent if it never has.
     storedIn:
       allOf: [{$ref: "#/components/schemas/Count"}]
       description: >-
