@@ -21,6 +21,10 @@ enum { WRITES = GS_SCOPE_STATE_WRITE | GS_SCOPE_EVENTS_WRITE };
 enum { METHODS_SIZE = 64 };
 
 static bool path_matches(const char *path, const struct gs_target *target) {
+    struct gs_slice first = target->segments[0];
+    if (first.length > 0 && path[1] != '{' && first.bytes[0] != (uint8_t)path[1]) {
+        return false; /* the usual case, decided without splitting the path */
+    }
     struct gs_slice rest = gs_text_slice(path + 1);
     struct gs_slice part;
     for (uint32_t i = 0; i < target->segment_count; i++) {

@@ -14,13 +14,15 @@ test_batches = declare_dependency(
   dependencies: [gossip, crdt],
 )
 
-# The HTTP server before a gateway that steps a core by itself: what tests/integration/test_http.py talks to.
-http_test_server = executable(
-  'http_test_server',
-  files('fake_gateway.c', 'fake_quarantine.c', 'http_server.c', '../../node/runtime/gateway/bans.c', '../../node/runtime/gateway/causal_gate.c', '../../node/runtime/gateway/cursor.c', '../../node/runtime/gateway/news.c', '../../node/runtime/gateway/signal.c', '../../node/runtime/gateway/public_types.c', '../../node/runtime/gateway/renames.c'),
+# A gateway that steps a core by itself, for tests of the service.
+fake_gateway = declare_dependency(
+  sources: files('fake_gateway.c', 'fake_quarantine.c', '../../node/runtime/gateway/bans.c', '../../node/runtime/gateway/causal_gate.c', '../../node/runtime/gateway/cursor.c', '../../node/runtime/gateway/news.c', '../../node/runtime/gateway/signal.c', '../../node/runtime/gateway/public_types.c', '../../node/runtime/gateway/renames.c'),
   include_directories: root_include,
-  dependencies: [system, http, core, script, test_batches, sodium, threads],
+  dependencies: [system, service, core, script, test_batches, sodium, threads],
 )
+
+# The HTTP server in front of it: what tests/integration/test_http.py talks to.
+http_test_server = executable('http_test_server', files('http_server.c'), dependencies: [http, fake_gateway])
 
 # Preloaded by tests/integration/test_disk.py: one fsync fails.
 fail_fsync = shared_library(

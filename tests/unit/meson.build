@@ -128,6 +128,7 @@ unit_tests = [
   ['insight_hottest', files('test_insight_hottest.c'), [insight]],
   ['insight_windows', files('test_insight_windows.c'), [insight]],
   ['gateway', files('test_gateway.c'), [runtime]],
+  ['service_steps', files('test_service_steps.c'), [fake_gateway]],
   ['view_cache', files('test_view_cache.c'), [runtime]],
   ['kept_reader', files('test_kept_reader.c'), [runtime]],
   ['kept_marks', files('test_kept_marks.c'), [store]],
