@@ -1,14 +1,12 @@
 /* The causal gate: what tokens say, who is let in, and how waits end. */
 #include "node/runtime/gateway/causal_gate.h"
 
-#include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include <cmocka.h>
 
@@ -80,52 +78,45 @@ static void test_announced_is_not_yet_open(void **state) {
     announce(gate, 9, 3);
     read_token(gate, &token);
     assert_true(token.heads[0].seq == 9);
-    assert_int_equal(gs_causal_gate_await(gate, &token, 0, 9, &lag), GS_EBUSY);
+    assert_int_equal(gs_causal_gate_check(gate, &token, &lag), GS_EBUSY);
     assert_int_equal(lag.events, 4);
     assert_int_equal(lag.count, 1);
     assert_string_equal(lag.regions[0].region, "eu");
     gs_causal_gate_open(gate);
-    assert_int_equal(gs_causal_gate_await(gate, &token, 0, 0, &lag), 0);
+    assert_int_equal(gs_causal_gate_check(gate, &token, &lag), 0);
     token.heads[1].origin.bytes[0] = 0x77;
-    assert_int_equal(gs_causal_gate_await(gate, &token, 10, 9, &lag), GS_EBUSY);
+    assert_int_equal(gs_causal_gate_check(gate, &token, &lag), GS_EBUSY);
     assert_string_equal(lag.regions[0].region, "unknown~7700");
-    assert_int_equal(gs_causal_gate_await(gate, &token, 10, 0, &lag), GS_EOVERLOADED);
     gs_causal_gate_free(gate);
 }
 
-struct waiter {
-    struct gs_causal_gate *gate;
-    struct gs_causal_token token;
-    int result;
-};
-
-static void *wait_for_token(void *argument) {
-    struct waiter *waiter = argument;
-    struct gs_causal_lag lag;
-    waiter->result = gs_causal_gate_await(waiter->gate, &waiter->token, 20000, 2, &lag);
-    return NULL;
+static void count_wake(void *context) {
+    *(int *)context += 1;
 }
 
 static void test_waits_end(void **state) {
     (void)state;
     struct gs_causal_gate *gate = gs_causal_gate_new();
-    static struct waiter waiter;
+    struct gs_signal *signal = gs_causal_gate_signal(gate);
+    static struct gs_causal_token token;
+    struct gs_causal_lag lag;
+    int wakes = 0;
+    struct gs_watcher watcher = {.wake = count_wake, .context = &wakes};
     announce(gate, 9, 3);
-    for (int round = 0; round < 2; round++) {
-        pthread_t thread;
-        waiter = (struct waiter){.gate = gate, .result = -1};
-        read_token(gate, &waiter.token);
-        waiter.token.heads[0].seq += (uint64_t)round;
-        assert_int_equal(pthread_create(&thread, NULL, wait_for_token, &waiter), 0);
-        nanosleep(&(struct timespec){.tv_nsec = 50000000}, NULL);
-        if (round == 0) {
-            gs_causal_gate_open(gate);
-        } else {
-            gs_causal_gate_shut(gate);
-        }
-        pthread_join(thread, NULL);
-        assert_int_equal(waiter.result, round == 0 ? 0 : GS_ESHUTDOWN);
-    }
+    read_token(gate, &token);
+    uint64_t seen = gs_signal_count(signal);
+    assert_true(gs_signal_watch(signal, seen, &watcher));
+    gs_causal_gate_open(gate);
+    assert_int_equal(wakes, 1);
+    assert_false(gs_signal_unwatch(signal, &watcher));
+    assert_false(gs_signal_watch(signal, seen, &watcher)); /* it would have missed the opening */
+    assert_int_equal(gs_causal_gate_check(gate, &token, &lag), 0);
+    token.heads[0].seq++;
+    assert_true(gs_signal_watch(signal, gs_signal_count(signal), &watcher));
+    gs_causal_gate_shut(gate);
+    assert_int_equal(wakes, 2);
+    assert_int_equal(gs_causal_gate_check(gate, &token, &lag), GS_ESHUTDOWN);
+    assert_false(gs_signal_watch(signal, gs_signal_count(signal), &watcher));
     gs_causal_gate_free(gate);
 }
 

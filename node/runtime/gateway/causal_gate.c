@@ -1,26 +1,19 @@
 #include "node/runtime/gateway/causal_gate.h"
 
-#include "node/base/clock.h"
-
-#include <errno.h>
 #include <pthread.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 enum { FORMAT = 1, ENTRY_MAX = GS_ORIGIN_SIZE + 10, BASE64 = sodium_base64_VARIANT_URLSAFE_NO_PADDING };
 
 struct gs_causal_gate {
     pthread_mutex_t lock;
-    pthread_cond_t moved;
     struct gs_signal opened_signal;
     struct gs_causal_head *announced; /* owned */
     struct gs_causal_head *opened;    /* owned */
     uint32_t announced_count, opened_count;
-    uint32_t waiting;
-    bool shut;
     size_t token_length;
     char token[GS_CAUSAL_TOKEN_MAX + 1]; /* of `announced` */
 };
@@ -30,7 +23,6 @@ struct gs_causal_gate *gs_causal_gate_new(void) {
     if (gate == NULL) {
         return NULL;
     }
-    gs_mono_cond_init(&gate->moved);
     pthread_mutex_init(&gate->lock, NULL);
     gs_signal_init(&gate->opened_signal);
     if (gs_causal_gate_announce(gate, NULL, 0) != 0) {
@@ -44,7 +36,6 @@ void gs_causal_gate_free(struct gs_causal_gate *gate) {
     if (gate == NULL) {
         return;
     }
-    pthread_cond_destroy(&gate->moved);
     pthread_mutex_destroy(&gate->lock);
     gs_signal_destroy(&gate->opened_signal);
     free(gate->announced);
@@ -98,18 +89,11 @@ void gs_causal_gate_open(struct gs_causal_gate *gate) {
         gate->opened = copy;
         gate->opened_count = gate->announced_count;
     }
-    if (gate->waiting > 0) {
-        pthread_cond_broadcast(&gate->moved);
-    }
     pthread_mutex_unlock(&gate->lock);
     gs_signal_raise(&gate->opened_signal);
 }
 
 void gs_causal_gate_shut(struct gs_causal_gate *gate) {
-    pthread_mutex_lock(&gate->lock);
-    gate->shut = true;
-    pthread_cond_broadcast(&gate->moved);
-    pthread_mutex_unlock(&gate->lock);
     gs_signal_close(&gate->opened_signal);
 }
 
@@ -194,25 +178,13 @@ static void measure(const struct gs_causal_gate *gate, const struct gs_causal_to
     }
 }
 
-int gs_causal_gate_await(struct gs_causal_gate *gate, const struct gs_causal_token *token, uint32_t wait_ms,
-                         uint32_t waits_max, struct gs_causal_lag *ret_lag) {
-    struct timespec until = gs_mono_after(wait_ms);
+int gs_causal_gate_check(struct gs_causal_gate *gate, const struct gs_causal_token *token,
+                         struct gs_causal_lag *ret_lag) {
     pthread_mutex_lock(&gate->lock);
     measure(gate, token, ret_lag);
-    bool waits = ret_lag->events > 0 && wait_ms > 0;
-    int error = waits && gate->waiting >= waits_max ? GS_EOVERLOADED : 0;
-    if (error == 0 && waits) {
-        gate->waiting++;
-        int timed_out = 0;
-        while (ret_lag->events > 0 && !gate->shut && timed_out != ETIMEDOUT) {
-            timed_out = pthread_cond_timedwait(&gate->moved, &gate->lock, &until);
-            measure(gate, token, ret_lag);
-        }
-        gate->waiting--;
-    }
-    if (error == 0 && ret_lag->events > 0) {
-        error = gate->shut ? GS_ESHUTDOWN : GS_EBUSY;
-    }
     pthread_mutex_unlock(&gate->lock);
-    return error;
+    if (ret_lag->events == 0) {
+        return 0;
+    }
+    return gs_signal_is_closed(&gate->opened_signal) ? GS_ESHUTDOWN : GS_EBUSY;
 }

@@ -7,7 +7,7 @@
  * are published; what is *open* is compared with tokens only after they are. So a token never says less than an answer
  * shows, and who is let in never sees less than the token says.
  *
- * Any thread may call. Waits are bounded in number and time by the caller's arguments. */
+ * Any thread may call. No function blocks. */
 #ifndef GS_NODE_SERVE_CAUSAL_GATE_H
 #define GS_NODE_SERVE_CAUSAL_GATE_H
 
@@ -74,9 +74,9 @@ void gs_causal_token_write(const struct gs_causal_head *heads, uint32_t count, c
 /* GS_EFORMAT: not a token that a gate has written. */
 int gs_causal_token_parse(struct gs_slice text, struct gs_causal_token *ret_token);
 
-/* Waits until the gate has all that the token stands for: 0. GS_EBUSY after `wait_ms`, with what is missing;
- * GS_EOVERLOADED if `waits_max` others wait already; GS_ESHUTDOWN. */
-int gs_causal_gate_await(struct gs_causal_gate *gate, const struct gs_causal_token *token, uint32_t wait_ms,
-                         uint32_t waits_max, struct gs_causal_lag *ret_lag);
+/* 0 if the gate is open for every event of the token. Otherwise GS_EBUSY, or GS_ESHUTDOWN once the gate is shut, with
+ * the missing events in `ret_lag`. To wait, watch gs_causal_gate_signal and check again. */
+int gs_causal_gate_check(struct gs_causal_gate *gate, const struct gs_causal_token *token,
+                         struct gs_causal_lag *ret_lag);
 
 #endif

@@ -183,7 +183,7 @@ bool gs_cursor_is_lost(const struct gs_cursor *cursor, struct gs_gateway *gatewa
     for (uint32_t i = 0; one != NULL && i < cursor->cut.count && !lost; i++) {
         one->count = 1;
         one->heads[0] = cursor->cut.heads[i];
-        lost = gs_causal_gate_await(gs_gateway_causal_gate(gateway), one, 0, 0, &lag) == GS_EBUSY &&
+        lost = gs_causal_gate_check(gs_gateway_causal_gate(gateway), one, &lag) == GS_EBUSY &&
                (is_closed_before(gateway, &one->heads[0].origin, one->heads[0].seq) ||
                 has_no_source(gateway, &one->heads[0].origin));
     }

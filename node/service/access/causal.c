@@ -38,7 +38,7 @@ static int check_gate(struct gs_request *request, struct gs_response *response, 
     struct gs_service *service = request->service;
     struct gs_causal_gate *gate = gs_gateway_causal_gate(service->gateway);
     uint64_t seen = gs_signal_count(gs_causal_gate_signal(gate));
-    int error = gs_causal_gate_await(gate, wait->token, 0, 0, &fault->lag);
+    int error = gs_causal_gate_check(gate, wait->token, &fault->lag);
     (void)response;
     if (error == GS_EBUSY && request->woken == GS_WAKE_STOPPING) {
         error = GS_ESHUTDOWN;

@@ -266,7 +266,7 @@ int gs_resume_from_cursor(struct gs_hub *hub, struct gs_subscription *subscripti
     uint64_t position = 0;
     uint64_t event = 0;
     if (!gs_cursor_is_of(since, &tail->log) &&
-        gs_causal_gate_await(gs_gateway_causal_gate(tail->gateway), &since->cut, 0, 0, &lag) != 0) {
+        gs_causal_gate_check(gs_gateway_causal_gate(tail->gateway), &since->cut, &lag) != 0) {
         if (!gs_cursor_is_lost(since, tail->gateway)) {
             return GS_ENOTCAUGHTUP;
         }
