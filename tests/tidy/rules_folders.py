@@ -83,9 +83,9 @@ def check(tree: Tree) -> Iterator[Finding]:
                 wrong = problem(path, target)
                 if wrong:
                     yield path, line, "folder", wrong
-        if folder_of(path) == "front":
+        if folder_of(path) in ("front", "service"):
             for line, name in c_source.calls(tree.text(path), SLEEPS):
-                yield path, line, "folder", f"{name}: a front never sleeps; the service owns all waits"
+                yield path, line, "folder", f"{name}: fronts and the service never sleep; suspend the request instead"
 
 
 def check_readme(tree: Tree) -> Iterator[Finding]:

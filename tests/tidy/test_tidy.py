@@ -182,9 +182,11 @@ class Folders(Sample):
         for header in ("civetweb.h", "libwebsockets.h"):
             self.expect_source("node/service/bad.c", f"#include <{header}>\n", "node/service/bad.c:1: include")
 
-    def test_a_front_never_sleeps(self):
+    def test_fronts_and_the_service_never_sleep(self):
         source = FUNCTION.format(name="f", body="    nanosleep(&a, NULL);\n")
-        self.expect_source("node/front/http/bad.c", source, "node/front/http/bad.c:2: folder")
+        for path in ("node/front/http/bad.c", "node/service/state/bad.c"):
+            self.setUp()
+            self.expect_source(path, source, f"{path}:2: folder")
 
     def test_folder_without_a_row(self):
         self.expect_source("node/extra/bad.c", "int x;\n", "node/extra/bad.c:1: folder")
