@@ -54,7 +54,7 @@ class Watching(unittest.TestCase):
         self.assertEqual((done.returncode, done.stdout + done.stderr), (0, b""))
         text = page.decode()
         self.assertIn('gs_http_request_seconds_count{route="/state/{}/{}",method="PATCH",code="200"}', text)
-        self.assertNotIn("ada", text)
+        self.assertNotRegex(text, r"\bada\b")  # the id, not a part of "metadata" or of the commit
         self.assertRegex(text, r'\ngs_build_info\{version="[0-9.]+",commit="(unknown|[0-9a-f]{12}(-dirty)?)"\} 1\n')
 
     def check_dashboard(self, prometheus):

@@ -163,6 +163,7 @@ void gs_http_response_send(struct gs_http_exchange *exchange) {
         exchange->close = true;
     }
     if (response->streamed) {
+        exchange->close = true; /* even if the stream ended before its head was sent */
         settle(exchange);
         return;
     }

@@ -1,8 +1,8 @@
 #include "node/service/history/look.h"
 
+#include "node/base/assertion.h"
 #include "node/history/finding.h"
 #include "node/service/request/view.h"
-#include "node/service/state/writing.h"
 
 static int read_store(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     (void)response, (void)fault;
@@ -21,19 +21,9 @@ int gs_await_look(struct gs_request *request, gs_step_fn step) {
 
 int gs_look_open(struct gs_request *request, struct gs_look *look, struct gs_fault *fault) {
     struct gs_gateway *gateway = request->service->gateway;
+    GS_ASSERT(request->origins != NULL);
     look->names = request->origins;
     request->origins = NULL;
-    if (look->names == NULL) { /* a handler that blocks */
-        look->names = gs_command_new(GS_COMMAND_ORIGINS);
-        if (look->names == NULL) {
-            return gs_fault_set(fault, GS_ENOMEM);
-        }
-        gs_gateway_call(gateway, look->names);
-    }
-    int error = gs_command_fault(look->names, fault);
-    if (error != 0) {
-        return error;
-    }
     look->final_ms = look->names->result.origins.final_ms;
     look->past.origins = look->names->result.origins.names;
     look->past.origin_count = look->names->result.origins.count;
@@ -42,7 +32,7 @@ int gs_look_open(struct gs_request *request, struct gs_look *look, struct gs_fau
     if (look->pool == NULL) {
         return gs_fault_set(fault, GS_EUNSUPPORTED);
     }
-    error = gs_history_borrow(look->pool, &look->past.reader);
+    int error = gs_history_borrow(look->pool, &look->past.reader);
     return error != 0 ? gs_fault_set(fault, error) : 0;
 }
 

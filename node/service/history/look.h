@@ -18,7 +18,8 @@ struct gs_look {
 /* Asks the core for the origins, then runs `step` as a disk step, which may call gs_look_open once. A loop may repeat
  * the call. */
 int gs_await_look(struct gs_request *request, gs_step_fn step);
-/* GS_EUNSUPPORTED (there is no store to read), GS_EOVERLOADED, GS_ESTORE, GS_ECORRUPT …, with `fault` filled in. */
+/* Only in the disk step of gs_await_look. GS_EUNSUPPORTED if there is no store to read, GS_EOVERLOADED, GS_ESTORE or
+ * GS_ECORRUPT, with `fault` filled in. */
 int gs_look_open(struct gs_request *request, struct gs_look *look, struct gs_fault *fault);
 void gs_look_close(struct gs_look *look);
 
