@@ -381,6 +381,8 @@ class Everything(unittest.TestCase):
             self.assertEqual(self.call("PUT", path, body).status, status, body)
         self.assertEqual(self.call("PUT", path, schema, {"If-None-Match": "*"}).status, 412)
         self.assertEqual(self.call("DELETE", path, headers={"If-Match": '"x"'}).status, 412)
+        tags = '"x", ' + self.call("GET", path).headers["etag"]
+        self.assertEqual(self.call("PUT", path, schema, {"If-Match": tags}).status, 200)
         self.assertEqual(self.call("PATCH", "/state/gs.schema/hero", {"ops": []}).status, 400)
         self.assertEqual(self.call("PUT", "/schema/gs.schema", schema).status, 400)
         self.assertEqual(self.call("DELETE", path).status, 204)
