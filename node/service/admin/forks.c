@@ -46,9 +46,16 @@ int gs_handle_list_forks(struct gs_request *request, struct gs_response *respons
     return gs_await_json(request, ask(request, (struct gs_slice){0}, (struct gs_slice){0}));
 }
 
+/* The core takes an empty id as a request for all forks. */
+static int check_id(struct gs_slice id, struct gs_fault *fault) {
+    return id.length > 0 ? 0 : gs_fault_set(fault, GS_ENOTFOUND);
+}
+
 int gs_handle_get_fork(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    (void)response, (void)fault;
-    return gs_await_json(request, ask(request, request->target.segments[1], (struct gs_slice){0}));
+    struct gs_slice id = request->target.segments[1];
+    int error = check_id(id, fault);
+    (void)response;
+    return error != 0 ? error : gs_await_json(request, ask(request, id, (struct gs_slice){0}));
 }
 
 static struct gs_slice text_of(struct gs_slice value) {
@@ -238,6 +245,7 @@ int gs_handle_decide_fork(struct gs_request *request, struct gs_response *respon
         return gs_fault_set(fault, GS_ENOMEM);
     }
     int error = read_wish(request, &request->arena, wish, fault);
+    error = error != 0 ? error : check_id(request->target.segments[1], fault);
     return error != 0 ? error
                       : gs_await_success(request, ask(request, request->target.segments[1], wish->importer), decide);
 }

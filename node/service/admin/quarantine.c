@@ -92,5 +92,8 @@ int gs_handle_release_quarantined(struct gs_request *request, struct gs_response
     struct gs_slice *reason = gs_step_state(request, sizeof *reason, NULL);
     int error = reason == NULL ? gs_fault_set(fault, GS_ENOMEM) : read_reason(request, &request->arena, reason, fault);
     (void)response;
+    if (error == 0 && request->target.segments[1].length == 0) { /* the core would return all items */
+        error = gs_fault_set(fault, GS_ENOTFOUND);
+    }
     return error != 0 ? error : gs_await_success(request, ask(request, request->target.segments[1]), release);
 }
