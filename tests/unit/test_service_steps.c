@@ -357,6 +357,21 @@ static void test_admission_precedes_the_body(void **state) {
     expect_status(call, 201);
 }
 
+static void test_admitted_caller_keeps_its_principal(void **state) {
+    struct fixture *fixture = *state;
+    const struct gs_header host = {"Host", "localhost"};
+    const struct gs_request_head head = {.method = "GET", .path = "/stream", .headers = &host, .header_count = 1};
+    struct gs_request handshake;
+    struct gs_problem problem;
+    gs_request_init(&handshake, &head, NULL);
+    assert_int_equal(gs_service_admit(fixture->service, &fixture->caller, &handshake, (struct gs_slice){0}), 0);
+    gs_service_conclude_admission(&handshake);
+    const struct gs_principal *principal = gs_caller_principal(&fixture->caller);
+    assert_int_equal(gs_service_set_keys(fixture->service, &(struct gs_auth_config){.off = true}, &problem), 0);
+    write_event(fixture); /* verifies the token with the new keys */
+    assert_ptr_equal(gs_caller_principal(&fixture->caller), principal);
+}
+
 static int set_up(void **state) {
     struct fixture *fixture = calloc(1, sizeof *fixture);
     struct gs_problem problem = {0};
@@ -403,6 +418,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_old_keys_are_looked_up_on_the_pool, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_stop_completes_everything, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_admission_precedes_the_body, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_admitted_caller_keeps_its_principal, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -82,7 +82,8 @@ static bool is_cached(const struct gs_credentials *credentials, struct gs_keyrin
            sodium_memcmp(credentials->token, token.bytes, token.length) == 0 && at_s < credentials->principal.expires_s;
 }
 
-/* Replaces the caller's credentials if the token is valid. */
+/* Replaces the caller's credentials if the token is valid. An admitted caller has only one token and keeps its
+ * credentials, because its live session borrows the principal. */
 static int verify(struct gs_caller *caller, struct gs_keyring *keyring, struct gs_slice token, int64_t at_s) {
     struct gs_credentials *credentials = calloc(1, sizeof *credentials + token.length);
     if (credentials == NULL) {
@@ -98,6 +99,11 @@ static int verify(struct gs_caller *caller, struct gs_keyring *keyring, struct g
     }
     credentials->token_length = token.length;
     credentials->references = 1;
+    if (caller->admitted) {
+        caller->credentials->keys_seen = credentials->keys_seen;
+        gs_credentials_release(credentials);
+        return 0;
+    }
     gs_credentials_release(caller->credentials);
     caller->credentials = credentials;
     return 0;

@@ -31,7 +31,7 @@ struct gs_caller {
 /* Requests of the caller hold their own reference to the credentials. */
 void gs_caller_close(struct gs_caller *caller);
 
-/* The principal of an admitted caller; borrowed until the caller is closed or renewed. */
+/* The principal of an admitted caller; borrowed until the caller is closed. */
 const struct gs_principal *gs_caller_principal(const struct gs_caller *caller);
 
 enum gs_token_state { GS_TOKEN_VALID, GS_TOKEN_BANNED, GS_TOKEN_EXPIRED, GS_TOKEN_REVOKED };
