@@ -51,10 +51,10 @@ overloaded: [503, "Wait `Retry-After` seconds, then retry with exponential backo
 index_not_ready: [503, "Wait `Retry-After` seconds. `GET /schema/{type}` reports the progress of the index build."]
 starting: [503, "Retry, or use another region. The node accepts writes once it has contacted its peers or installed a snapshot."]
 clock_wrong: [503, "Write to another region until the operator has corrected this region's clock. Reads still work."]
-store_unavailable: [503, "Retry later. The region's database is unavailable or full. Reads still work."]
+store_unavailable: [503, "Retry later. The region's database is unavailable or full. Aggregates in memory or in Redis can still be read."]
 store_outcome_unknown: [503, "The write may still be applied. Retry later with the same `Idempotency-Key`, so that it is applied only once."]
 out_of_memory: [503, "Retry later."]
-shutting_down: [503, "Retry later with the same `Idempotency-Key`, or use another region."]
+shutting_down: [503, "A write may have been committed, so retry it later in this region with the same `Idempotency-Key`. Reads can use another region."]
 not_yet_stored: [504, "The write is committed and is still replicating. Retry with the same `Idempotency-Key` to keep waiting. `storedIn` counts the regions that have it on disk."]
 http_version_not_supported: [505, "Use HTTP/1.1."]
 # A client receives these codes only if the node has a defect.
