@@ -9,6 +9,7 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include <cmocka.h>
 
@@ -207,6 +208,13 @@ static int start(struct world *world, struct gs_trial_jobs *jobs, struct gs_tria
     return error;
 }
 
+static bool ends_within(struct gs_trial_job *job, uint32_t ms) {
+    for (uint32_t waited = 0; waited < ms && !gs_trial_job_is_over(job); waited++) {
+        nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
+    }
+    return gs_trial_job_is_over(job);
+}
+
 /* While all readers are lent, trials wait. */
 static void test_jobs(void **state) {
     struct world *world = *state;
@@ -223,10 +231,10 @@ static void test_jobs(void **state) {
         return;
     }
     assert_int_equal(start(world, jobs, &third), GS_EOVERLOADED);
-    assert_false(gs_trial_jobs_wait(first, 10));
+    assert_false(ends_within(first, 10));
     atomic_store(&second->trial.cancelled, true);
     gs_history_return(world->pool, reader);
-    assert_true(gs_trial_jobs_wait(first, 10000) && gs_trial_jobs_wait(second, 10000));
+    assert_true(ends_within(first, 10000) && ends_within(second, 10000));
     assert_int_equal(first->problem.code, 0);
     assert_int_equal(first->trial.breaches, 1);
     assert_int_equal(second->problem.code, GS_ESHUTDOWN);
@@ -237,7 +245,7 @@ static void test_jobs(void **state) {
             fail_msg("there is a place for the next one");
             return;
         }
-        assert_true(gs_trial_jobs_wait(third, 10000));
+        assert_true(ends_within(third, 10000));
         gs_trial_jobs_release(third);
     }
     assert_null(gs_trial_jobs_find(jobs, text(id)));
