@@ -15,6 +15,7 @@ from typing import Any, Callable
 PLACE = re.compile(r"(<!-- table: (\w+) -->\n).*?(<!-- end of table -->)", re.S)
 SETTING = re.compile(r"^  (\w+) +--([\w-]+) +(.*?)(?: \((?:(\d+) to (\d+))?(?:, )?(?:default ([^()]*))?\))?$")
 METHODS = ("get", "post", "put", "patch", "delete")
+SUBCOMMANDS = {"token": ("revoke",)}  # with options of their own
 MAKE_AGAIN = "ninja -C build reference"
 
 
@@ -57,7 +58,8 @@ def commands(program: str, _: Any) -> str:
     for name, does in re.findall(r"^  ([\w-]+) +(.*)$", said(program), re.M):
         text.append(f"## {name}\n{does[0].upper()}{does[1:]}.\n".replace("<", "\\<"))
         if name != "serve":  # its settings have a page of their own
-            text.append("```\n" + said(program, name).strip() + "\n```\n")
+            helps = [said(program, name), *(said(program, name, word) for word in SUBCOMMANDS.get(name, ()))]
+            text.append("```\n" + "\n".join(helps).strip() + "\n```\n")
     return "\n".join(text)
 
 
