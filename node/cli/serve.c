@@ -492,6 +492,8 @@ static int run(struct service *service, struct gs_problem *problem) {
     }
     if (error != 0) {
         service->stopping = true;
+        gs_node_shut(service->node); /* a thread of the service may be waiting for the loop, which is not running */
+        gs_service_free(service->api);
         gs_finding_end(service->finding);
         gs_node_stop(service->node, on_node_closed, service);
         uv_run(&service->loop, UV_RUN_DEFAULT);

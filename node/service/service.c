@@ -58,11 +58,13 @@ static int open_service(struct gs_service *service, const struct gs_service_conf
     if (service->disk_pool == NULL || service->trials == NULL || service->tickets == NULL || service->queues == NULL) {
         return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the service");
     }
-    if (config->retention != NULL) {
+    int error = gs_query_patterns_open(&service->query_patterns, problem);
+    error = error != 0 ? error : open_access(service, config, problem);
+    /* This comes last: it makes a background thread wait for the core, whose loop may not be running yet. */
+    if (error == 0 && config->retention != NULL) {
         gs_queues_set_retention(service->queues, config->retention);
     }
-    int error = gs_query_patterns_open(&service->query_patterns, problem);
-    return error != 0 ? error : open_access(service, config, problem);
+    return error;
 }
 
 int gs_service_new(const struct gs_service_config *config, struct gs_service **ret_service,

@@ -313,6 +313,15 @@ class Settings(Cli):
         self.node.start()  # and nothing was left behind by the attempts
         self.assertEqual(self.node.call("PATCH", "/state/t/x", WRITE).status, 200)
 
+    def test_failed_start_with_retention(self):
+        """Retention makes a background thread wait for the core before the node's loop runs."""
+        cases = [({"JWT_SECRET": "short"}, "JWT_SECRET"), ({"GS_CORS_ORIGINS": "nonsense"}, "nonsense"),
+                 ({"GS_TRUSTED_PROXIES": "nowhere"}, "nowhere"), ({}, "is in use")]
+        with socket.create_server(("127.0.0.1", self.node.http_port)):
+            for settings, word in cases:
+                with self.subTest(settings):
+                    self.one_line(self.serve(GS_RETENTION="30d", **settings), 1, word)
+
     def test_second_process_on_one_store(self):
         self.node.extra["GS_SEEDS"] = ""
         self.node.start()
