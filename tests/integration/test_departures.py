@@ -85,13 +85,12 @@ class Departures(unittest.TestCase):
     def test_slots_are_released(self):
         for begin, leave in itertools.product((self.take, self.poll, self.feed_stream, self.state_stream),
                                               WAYS_TO_LEAVE):
-            with self.subTest(begin.__name__, leave=leave.__name__):
-                clients = [begin() for _ in range(SLOTS)]
-                self.wait_in_progress(SLOTS)
-                for client in clients:
-                    leave(client.socket)
-                self.wait_in_progress(0)
-                self.assertEqual(self.node.call("GET", "/events?since=now&wait=50").status, 200)
+            clients = [begin() for _ in range(SLOTS)]
+            self.wait_in_progress(SLOTS)
+            for client in clients:
+                leave(client.socket)
+            wait_for(f"the end of {begin.__name__} after {leave.__name__}", lambda: not requests_in_progress(self.node))
+            self.assertEqual(self.node.call("GET", "/events?since=now&wait=50").status, 200)
 
     def test_a_client_that_half_closes_gets_its_events(self):
         clients = [self.take(), self.poll()]
@@ -121,6 +120,20 @@ class Departures(unittest.TestCase):
         self.write()
         self.wait_in_progress(0)
         self.assert_next_worker_gets_the_event()
+
+    def test_waits_end_when_the_node_stops(self):
+        clients = [self.take(), self.poll()]
+        for client in clients:
+            client.half_close()
+            client.socket.recv(1, socket.MSG_PEEK)  # the request is waiting
+        streams = [self.feed_stream(), self.state_stream()]
+        for client in streams:
+            self.assertEqual(client.read().status, 200)
+        self.assertEqual(self.node.stop(), 0)
+        self.node.start()
+        for client in clients:
+            answer = client.read()
+            self.assertEqual((answer.status, answer.json["events"]), (200, []))
 
 
 if __name__ == "__main__":
