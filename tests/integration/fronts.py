@@ -68,7 +68,7 @@ class Http:
         assert lines.readline() == b"HTTP/1.1 200 OK\r\n"
 
         def end():
-            assert b"event: end\n" in lines
+            assert b"event: end\n" in itertools.islice(lines, 40)  # the head, and about a minute of keep-alive comments
             return json.loads(lines.readline().removeprefix(b"data: "))["code"]
         return end
 
@@ -112,7 +112,8 @@ class Websocket:
             yield self.query(connection, aggregate)
 
     def listen(self, kind, bearer, **options):
-        connection = self.cleanups.enter_context(WebSocket(self.node.stream_port, bearer, timeout=45, **options))
+        # The timeout is shorter than the node's ping interval, which would otherwise restart it forever.
+        connection = self.cleanups.enter_context(WebSocket(self.node.stream_port, bearer, timeout=20, **options))
         assert self.query(connection, kind + "/*") == "ok"
 
         def end():

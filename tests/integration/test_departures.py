@@ -110,7 +110,7 @@ class Departures(unittest.TestCase):
             self.assertEqual(lines.readline(), b"HTTP/1.1 200 OK\r\n")
             self.assertIn(b": \n", lines)
             self.write()
-            self.assertTrue(any(b'"gold":1' in line for line in lines))
+            self.assertTrue(any(b'"gold":1' in line for line in itertools.islice(lines, 24)))
 
     def test_a_worker_half_closes_and_leaves_later(self):
         worker = self.take()
