@@ -63,6 +63,17 @@
       region more rights.
 
       If two operators concurrently choose different branches, neither branch is chosen, and `others` applies to both.
+
+      An imported event keeps its `Idempotency-Key`. If a client retries the write before the event is imported, it
+      receives 503 `store_outcome_unknown`.
+
+      One of the branches may no longer exist in any region. If `globalstate forks` reports this while all regions are
+      connected, decide with `--keep HASH --others drop`, where `HASH` identifies the remaining branch. Send the
+      decision to a region that has applied that branch. If a node with the dropped branch appears later, restart it
+      with an empty store.
+
+      A fork cannot be decided if no log retains the conflicting events, or if a branch forks again after the decision.
+      Revoke the forked region's key instead.
     requestBody:
       required: true
       content:

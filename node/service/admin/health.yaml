@@ -4,6 +4,10 @@
     tags: [operations]
     x-aggregates: public
     summary: Get the node's health
+    description: |
+      While the store is unavailable, the status is `degraded` and `checks.store.loadBreaker` is `open`. Reads of event
+      history have a separate circuit breaker. If a write to an aggregate is waiting to commit, reads return the cached
+      state from before that write, or 503 if none is cached.
     responses:
       "200":
         description: The node is running. Its status is `ok` or `degraded`.

@@ -16,6 +16,8 @@
       a bounded counter or a list therefore waits for every linked region to confirm it, and for any competing rollback
       or compensation. After 20 seconds it is rejected with `overloaded`. Those changes can be applied twice if the
       regions are separated or quarantine each other's events, or if one of them runs version 0.2.
+
+      A region that runs version 0.2 waits only 6 seconds for a competing rollback.
     parameters:
       - name: dryRun
         in: query

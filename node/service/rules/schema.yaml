@@ -37,6 +37,9 @@
 
       Existing aggregates are not modified. The response lists those that violate the new schema. A schema under which a
       renamed field would lose its value is rejected with 409 `rename_conflict`.
+
+      While any region runs version 0.2, a schema is rejected with `region_too_old` if it inherits former field names,
+      has rules inside a renamed map, or renames a field to a name that already holds values.
     parameters:
       - {$ref: "#/components/parameters/IfMatch"}
       - {$ref: "#/components/parameters/IfNoneMatch"}
