@@ -144,16 +144,24 @@ parameters:
   StoredIn:
     name: Stored-In
     in: header
-    description: >-
+    description: |
       The number of regions, including this one, that must have the write on disk before the node responds. If that
       number is not reached within `Wait`, the response is 504 `not_yet_stored`, but the write remains applied.
+
+      The node trusts each region's latest acknowledgment. A region that has lost its disk is therefore still counted
+      until it reconnects or is reported to have a new disk.
     schema: {type: integer, minimum: 1, maximum: 999, default: 1}
   IdempotencyKey:
     name: Idempotency-Key
     in: header
-    description: >-
+    description: |
       A unique key that makes the request safe to retry. If the request is repeated with the same key, the write is
       applied only once and the response reports the original result.
+
+      Keys are not recorded for volatile types. A write to a volatile aggregate is therefore rejected with
+      `volatile_type` if it has a key and is unsafe to repeat. The unsafe operations are `insert`, `delete`, `score`
+      with `by`, and `increment` without `once`. An `increment` with `once`, or a `reset`, is also unsafe after a `set`,
+      `unset` or `score` of the same field. All other writes accept a key.
     schema: {type: string, minLength: 1, maxLength: 255}
     example: trade-17
   IfMatch:

@@ -125,10 +125,16 @@
     x-scope: state:write
     x-aggregates: aggregate
     summary: Delete an aggregate
-    description: >-
+    description: |
       Deletes the state that this node has applied or, with `Base-Version`, the state that the client read. Concurrent
       changes are preserved. If a bounded counter still has rights, each region gives up its own rights when it receives
       the deletion.
+
+      If a client writes to a deleted bounded counter, the node first waits until the reachable regions have given up
+      their rights, at most for the `Wait` timeout. It then starts a new counter. If an unreachable region still holds
+      rights, the old counter stays in use: an increment adds to the remaining rights, and a `create` operation has no
+      effect. These rules also apply after an `unset` with `force`. To remove and re-create a counter in one event, a
+      region must first obtain the rights of every region.
     parameters:
       - {$ref: "#/components/parameters/BaseVersion"}
       - {$ref: "#/components/parameters/IfMatch"}

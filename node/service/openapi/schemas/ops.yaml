@@ -80,9 +80,12 @@ OpUnset:
         `rights_left`.
 OpIncrement:
   type: object
-  description: >-
+  description: |
     Adds `by` to a counter. `by` can be negative. A region can subtract from a bounded counter only the amount for which
     it holds rights.
+
+    If a region holds too few rights, it requests more from other regions. When rights are plentiful, it receives an
+    equal share, not just the amount that it needs, so that its next write need not wait.
   additionalProperties: false
   required: [op, path, by]
   properties:
@@ -93,10 +96,13 @@ OpIncrement:
       type: string
       minLength: 1
       maxLength: 256
-      description: >-
+      description: |
         Makes the increment a grant (a one-time increment) with this name. The counter applies each name once, no matter
         how often or in which regions it is sent. A name remains used after the counter is removed. Names that end in a
         number need the least storage. On a bounded counter, `once` requires `by` to be greater than 0.
+
+        If the node does not know yet whether every region's release supports grants, the write waits a few seconds. A
+        repeated grant is omitted from the event's `ops`. The response to a retried `POST /events` also includes `ops`.
       example: daily-2026-01-31
 OpElement:
   type: object
@@ -192,11 +198,25 @@ OpRequire:
     contains: {description: "A value that the field must contain: an element of a set or list, a member of a leaderboard, or a key of an object."}
 OpExpire:
   type: object
-  description: >-
+  description: |
     Schedules the deletion of the aggregate in all regions. Specify exactly one of `inSeconds` and `at`; `"at":null`
     cancels the expiry. The history always records the expiry as `at`. If the aggregate does not exist, the event is
     rejected with `guard_failed`. From the expiry time on, all reads and writes treat the aggregate as absent, even
     before its deletion event (`gs.expired`) is written.
+
+    The region that set the expiry time writes the `gs.expired` event. If that region is unavailable, another region
+    writes the event a few seconds later. If the aggregate has a home, only its owner region writes the event. A region
+    writes an additional `gs.expired` event before it accepts a write to the expired aggregate. It also writes one to
+    remove its own late writes, or its share of a bounded counter.
+
+    A write from one region can arrive after another region has deleted the expired aggregate. There are three cases:
+
+    - If the writing region had already received an expiry time for the aggregate, current or earlier, the late write is
+      deleted too. A new aggregate with the same ID is unaffected.
+    - If the writing region received no expiry time until the aggregate had already expired, the write survives. The
+      aggregate then no longer expires.
+    - If the write postpones or cancels the expiry, it survives, as do that region's later writes. Data that was already
+      deleted is not restored.
   additionalProperties: false
   required: [op]
   properties:
