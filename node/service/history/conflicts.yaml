@@ -131,5 +131,6 @@ LedgerValue:
       nullable: true
       description: >-
         The vector clock of the aggregate in the writing region, including this write. Null if the write is too old for
-        the clock to be available.
+        the clock to be available. A write is too old once its region has recorded 4,096 later updates from other
+        regions.
       additionalProperties: {$ref: "#/components/schemas/Count"}

@@ -16,7 +16,9 @@ parameters:
     name: subject
     in: path
     required: true
-    description: The subject (the `sub` claim of a client's token), percent-encoded.
+    description: >-
+      The subject (the `sub` claim of a client's token), percent-encoded. Encode the subjects `.` and `..` as `%2E` and
+      `%2E%2E`.
     schema: {type: string, minLength: 1, maxLength: 256}
   ForkOrigin:
     {name: forkOrigin, in: path, required: true, description: "The `origin` of the fork.", schema: {type: string, pattern: "^[A-Za-z0-9_.:-]{1,128}$"}}

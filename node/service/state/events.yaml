@@ -170,7 +170,10 @@ Event:
     actor: {type: string, description: "The subject of the token that wrote the event."}
     ops:
       allOf: [{$ref: "#/components/schemas/Ops"}]
-      description: The operations of the request, except for `once` increments whose name had already been used.
+      description: >-
+        The operations of the request, except for `once` increments whose name had already been used. If a client
+        retries a write whose event is no longer in the region's history, all of its `once` increments are listed, even
+        those that had no effect.
     data: {$ref: "#/components/schemas/Free"}
     metadata: {$ref: "#/components/schemas/Free"}
     unchanged: {type: boolean, description: "Present and true if there was nothing to change, so that no event was written."}

@@ -2,7 +2,8 @@ Name:
   type: string
   description: >-
     An identifier, such as an aggregate type, an aggregate ID or an event type. An aggregate cannot be created with `.`
-    or `..` as its type or ID.
+    or `..` as its type or ID. If an earlier release created such an aggregate, `POST /events` can still change or
+    delete it.
   pattern: "^[A-Za-z0-9_.:-]{1,128}$"
 Region:
   type: string
