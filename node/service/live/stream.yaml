@@ -14,6 +14,15 @@
       optional members are `content`, either `since` or `page`, `fields` and `show`. `fields` selects only the changes
       that affect the given paths. `show` lists 1 to 100 JSON Pointers and limits each state to these fields, like the
       `fields` parameter of a read. See `docs/live.md` for all messages.
+
+      If one event changes several aggregates, its `change` messages are sent consecutively. An aggregate is left out if
+      its part of the event was already merged into an earlier message. If the connection ends between these messages,
+      the whole event is resent. If the connection ends a second time within the same event, delivery continues with the
+      first message that the client has not received.
+
+      If an aggregate changed several times while a listener was behind, the node rebuilds the intermediate states from
+      the log. It sends only the latest state if the state is 64 KiB or larger, or if rebuilding would exceed about
+      2,000 events per second.
     responses:
       "201":
         description: The ticket was created.

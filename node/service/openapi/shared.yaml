@@ -273,7 +273,7 @@ headers:
   Home:
     description: >-
       The owner region that executed the write. Present only if a written aggregate has a home. Multiple regions are
-      separated by commas.
+      separated by commas. For a retried write, the header names the region that executed the original request.
     schema: {type: string}
   RetryAfter:
     {description: "The number of seconds to wait before retrying.", required: true, schema: {type: integer, minimum: 1}}

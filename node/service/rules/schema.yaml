@@ -40,6 +40,11 @@
 
       While any region runs version 0.2, a schema is rejected with `region_too_old` if it inherits former field names,
       has rules inside a renamed map, or renames a field to a name that already holds values.
+
+      A schema undoes an existing rename if it omits the field, points the field's `was` setting elsewhere, or declares
+      two of the field's names as separate fields. Such a schema is accepted only if a complete scan finds no aggregate
+      with that field. If `was` is set to the field's original name, the names that the field had in between are
+      removed. If an aggregate already stores a value under the new name, all the field's names refer to that value.
     parameters:
       - {$ref: "#/components/parameters/IfMatch"}
       - {$ref: "#/components/parameters/IfNoneMatch"}
@@ -205,6 +210,9 @@ SchemaField:
       description: >-
         Limits the increase of a counter to `by` within `perSeconds` seconds. The limit applies to the total of all
         regions, based on the writes that the validating region has received.
+        After a restart, the node recomputes the gains from up to about a million recent events. For this purpose, the
+        type's events are retained for the whole window, even if `GS_RETENTION` is shorter. A region that was
+        initialized from a peer's snapshot does not count the gains that precede the snapshot.
       additionalProperties: false
       required: [by, perSeconds]
       properties: {by: {type: integer, minimum: 0}, perSeconds: {type: integer, minimum: 1, maximum: 86400}}

@@ -12,6 +12,10 @@
 
       An event is evaluated only when no earlier event can still arrive. An unavailable region therefore delays the
       detection of violations, but this delay does not block reads or writes.
+
+      In rare cases, an event arrives after events with later timestamps have been evaluated. Its source can be a new
+      region, a region that was retired before it ever connected, or a region with a replaced disk and a slow clock. The
+      nodes then evaluate the later events again, but do not withdraw violations that they have already recorded.
     parameters:
       - {name: type, in: query, description: "The aggregate type to filter by.", schema: {$ref: "#/components/schemas/Name"}}
       - {name: id, in: query, description: "The aggregate ID to filter by. Use it together with `type`.", schema: {$ref: "#/components/schemas/Name"}}

@@ -15,6 +15,8 @@
       With `Accept: text/event-stream`, the response is a stream of server-sent events. Each message contains one event
       and has the event's cursor as its `id`. Send `Last-Event-ID` to resume. If the token expires or is revoked, or its
       subject is banned, the stream closes with an `end` event that has the code `unauthorized` or `banned`.
+      A stream opened with `since=now` first sends an `id` line without data, so a browser can resume even before the
+      first event.
     parameters:
       - name: since
         in: query
