@@ -387,7 +387,7 @@ static void check_results(struct sim_world *world, struct sim_node *node, struct
 
 void sim_client_answered(struct sim_world *world, struct sim_node *node, struct gs_command *command) {
     struct sim_call *call = command->owner;
-    if (command == world->asked || command->owner == world) {
+    if (command == world->asked || command->owner == &world->asked) {
         command->owner = NULL; /* says that it is answered */
         return;                /* whoever asked has it */
     }

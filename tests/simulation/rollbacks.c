@@ -21,7 +21,7 @@ static struct gs_slice text(const char *string) {
 
 /* The command's owner is NULL again when the core has returned it. */
 static void send(struct sim_world *world, uint32_t node, struct gs_command *command) {
-    command->owner = world;
+    command->owner = &world->asked;
     sim_node_step(world, &world->nodes[node], &(struct gs_core_event){.type = GS_CORE_COMMAND, .command = command});
 }
 
