@@ -38,9 +38,15 @@ void sim_items_stored(struct sim_world *world, const struct sim_node *node, cons
     }
 }
 
+/* A batch that is stored in part also stores its rejections, and a repeated request may be answered from them. */
 static void allow_repeats(struct sim_call *call, const struct census *at_node) {
+    bool is_missing = false;
+    for (uint32_t i = 0; i < call->writes; i++) {
+        is_missing = is_missing || (call->items[i].stored && at_node->events[call->number][i] == 0);
+    }
     for (uint32_t i = 0; i < call->writes; i++) {
         struct sim_item *item = &call->items[i];
+        item->lacks_rejection = item->lacks_rejection || (is_missing && !item->stored);
         if (item->stored && at_node->events[call->number][i] == 0) {
             item->stored = false;
             item->repeats++;
@@ -109,8 +115,12 @@ static void check_item(struct sim_world *world, const struct sim_call *call, uin
         sim_fail(world, "kept: node %u accepted item %u of call %u, and it is not in the log", call->node, index,
                  call->number);
     }
-    (void)sim_judges(world, SIM_CHECK_ONCE,
-                     item->repeats > 0 ? "repeated at a node that lacked its first event" : NULL);
+    const char *exemption = item->repeats > 0 ? "repeated at a node that lacked its first event" : NULL;
+    if (!item->accepted && item->lacks_rejection) {
+        exemption = "repeated at a node that lacked its stored rejection";
+        expected = 1;
+    }
+    (void)sim_judges(world, SIM_CHECK_ONCE, exemption);
     if (item->in_log > expected + item->repeats) {
         sim_fail(world, "once: node %u %s item %u of call %u, and it is in the log %u times", call->node,
                  item->accepted ? "accepted" : "refused", index, call->number, item->in_log);

@@ -155,6 +155,7 @@ struct sim_item {
     int error;                 /* of a refused item; 0 if it was refused only because its batch is atomic */
     bool stored;               /* the call's node has an event of it on disk */
     uint32_t repeats;          /* times that the call's node came to lack that event before the client had an answer */
+    bool lacks_rejection;      /* it was rejected in a batch that its node then lost, so it may be decided again */
     const char *lost;          /* why it need not be in the final log, or NULL */
     uint32_t in_log;           /* its events in the final log */
     uint32_t causes;           /* refusals.c: the causes for a refusal that were seen */
