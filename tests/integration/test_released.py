@@ -13,6 +13,7 @@ from postgres import Postgres
 
 PROGRAM = sys.argv.pop(1)
 FEED = "/events?limit=1000"
+PROSE = ("title", "detail")  # of a problem: the wording may change, unlike its status, code and field
 
 
 def differences(wanted, got, at=""):
@@ -21,6 +22,9 @@ def differences(wanted, got, at=""):
         for key, value in wanted.items():
             if key not in got:
                 yield f"{at}/{key} is missing"
+            elif key in PROSE and str(wanted.get("type")).startswith("urn:globalstate:problem:"):
+                if not (isinstance(got[key], str) and got[key]):
+                    yield f"{at}/{key} is no text"
             else:
                 yield from differences(value, got[key], f"{at}/{key}")
     elif isinstance(wanted, list) and isinstance(got, list) and len(wanted) == len(got):
