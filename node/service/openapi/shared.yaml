@@ -158,7 +158,8 @@ parameters:
     in: header
     description: |
       A unique key that makes the request safe to retry. If the request is repeated with the same key, the write is
-      applied only once and the response reports the original result.
+      applied only once and the response reports the original result. Another region recognizes the key as soon as the
+      write has replicated to it. This also applies to a write that did not change the state.
 
       Keys are not recorded for volatile types. A write to a volatile aggregate is therefore rejected with
       `volatile_type` if it has a key and is unsafe to repeat. The unsafe operations are `insert`, `delete`, `score`

@@ -142,6 +142,8 @@ OpReset:
   description: >-
     Starts a new, empty season of a leaderboard. Scores that other regions write before they receive the reset belong to
     the previous season. A reset to the current season has no effect, and a reset to an earlier season is rejected.
+    If a PUT arrives after the reset, but its `Base-Version` comes from a read before the reset, the scores in that PUT
+    also belong to the previous season.
   additionalProperties: false
   required: [op, path, season]
   properties:
