@@ -57,6 +57,16 @@
       - `drop`: the events are removed from the state. Regions that had stored them retain a copy on disk, outside the
         log.
 
+      The import has these effects and limits:
+
+      - Imported events get new ids, versions and timestamps.
+      - Imported list insertions go to the end of the list. List deletions are only reported, not imported.
+      - Events of aggregate types that have ever used homes (owner regions) are not imported. `GET /forks` lists them.
+      - Events that were lost with a disk are not imported.
+
+      A client may have read events that were written after the fork began. If that client continues from its feed
+      cursor or causal token after the decision, it may miss events.
+
       Both branches may have spent the same rights of a bounded counter. An event that is written again therefore spends
       rights of the region that writes it, so no counter falls below its bound. If that region has too few rights, the
       event is listed in `imports.refused` and retried every ten seconds. Use the `transfer` operation to give the
