@@ -23,6 +23,9 @@
       first, those names count as used again. Amounts that the second rollback returns to a bounded counter go into the
       counter's pool, and are marked `"once":"gs.rollback"` in the event. To replace a bounded counter with a field of
       another type, a rollback must first obtain the rights of every region.
+
+      If the aggregate has a home (owner region) that is reachable, a dry run first catches up with that region. The
+      preview then includes the latest writes, as a read with `newest=true` does.
     parameters:
       - name: dryRun
         in: query

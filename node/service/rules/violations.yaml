@@ -16,6 +16,16 @@
       In rare cases, an event arrives after events with later timestamps have been evaluated. Its source can be a new
       region, a region that was retired before it ever connected, or a region with a replaced disk and a slow clock. The
       nodes then evaluate the later events again, but do not withdraw violations that they have already recorded.
+
+      If a region loses its disk, violations among its earlier writes appear in this list late. The regions must first
+      agree on which of those writes survived, which takes at least `GS_CLOSE_AFTER` milliseconds (30 seconds by
+      default). If `GS_CLOSE_AFTER` is 0, the regions skip this agreement. The region can then roll back a violating
+      write that it had already rolled back before it lost the disk.
+
+      A *compensation* is the automatic rollback of a violating event. It merges with concurrent writes like any other
+      write. If a compensation restores a field while another region sets that field, the two writes conflict. If a
+      compensation adds an element back to a set while another region concurrently removes that element, the element
+      stays in the set.
     parameters:
       - {name: type, in: query, description: "The aggregate type to filter by.", schema: {$ref: "#/components/schemas/Name"}}
       - {name: id, in: query, description: "The aggregate ID to filter by. Use it together with `type`.", schema: {$ref: "#/components/schemas/Name"}}
