@@ -142,6 +142,10 @@ parameters:
       The maximum time, in milliseconds, that the write waits for other regions, either to transfer rights of a bounded
       counter or to satisfy `Stored-In`. Values above 10,000 are treated as 10,000. The timeout for the ownership
       transfer of an aggregate with a home is this value or 3,000, whichever is greater.
+
+      A one-time increment (`once`) or a leaderboard reset also waits until every region has reported its software
+      version. The wait lasts up to 2 s for a disconnected region and up to 5 s for a connected one. The write then
+      fails with 409 `region_too_old`. This header can extend that wait, and `Wait: 0` disables it.
     schema: {type: integer, minimum: 0, maximum: 999999999, default: 1000}
   StoredIn:
     name: Stored-In
@@ -151,7 +155,8 @@ parameters:
       number is not reached within `Wait`, the response is 504 `not_yet_stored`, but the write remains applied.
 
       The node trusts each region's latest acknowledgment. A region that has lost its disk is therefore still counted
-      until it reconnects or is reported to have a new disk.
+      until it reconnects or is reported to have a new disk. While a region replaces its log with a snapshot, that
+      region's copy of the write is not in its active store, but only in the old log file that it has moved aside.
     schema: {type: integer, minimum: 1, maximum: 999, default: 1}
   IdempotencyKey:
     name: Idempotency-Key
