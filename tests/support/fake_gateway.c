@@ -360,9 +360,10 @@ bool gs_gateway_is_overloaded(struct gs_gateway *gateway) {
 
 void gs_gateway_status(struct gs_gateway *gateway, struct gs_node_status *ret_status) {
     pthread_mutex_lock(&gateway->lock);
-    struct gs_node_status status = {.store_ok = !gateway->store_down, .store_name = "fake"};
-    gs_core_get_stats(gateway->core, &status.core);
-    status.loop_mono_ms = clock_ms(CLOCK_MONOTONIC) - (gateway->stuck ? 60000 : 0);
+    memset(ret_status, 0, sizeof *ret_status);
+    ret_status->store_ok = !gateway->store_down;
+    snprintf(ret_status->store_name, sizeof ret_status->store_name, "fake");
+    gs_core_get_stats(gateway->core, &ret_status->core);
+    ret_status->loop_mono_ms = clock_ms(CLOCK_MONOTONIC) - (gateway->stuck ? 60000 : 0);
     pthread_mutex_unlock(&gateway->lock);
-    *ret_status = status;
 }

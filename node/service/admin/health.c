@@ -47,17 +47,16 @@ static bool has_harmful_problem(const struct gs_node_status *node) {
     return false;
 }
 
-static void look(struct gs_request *request, struct health *ret_health) {
-    struct health health = {0};
-    gs_gateway_status(request->service->gateway, &health.node);
-    const struct gs_node_status *node = &health.node;
-    health.loop_age_ms = gs_health_loop_age_ms(node);
-    health.live = health.loop_age_ms < GS_LOOP_STUCK_MS;
-    health.ready = gs_health_is_ready(node, health.loop_age_ms);
-    health.few_peers = node->peers_alive < node->peers_configured && node->peers_alive < node->peer_count;
-    health.degraded = !health.ready || lacks_redis(node) || health.few_peers || has_harmful_problem(node) ||
-                      node->loads.is_silent || health.loop_age_ms >= GS_LOOP_SLOW_MS;
-    *ret_health = health;
+/* Fills in all members in place: a second copy would take a quarter of a request thread's stack. */
+static void look(struct gs_request *request, struct health *health) {
+    gs_gateway_status(request->service->gateway, &health->node);
+    const struct gs_node_status *node = &health->node;
+    health->loop_age_ms = gs_health_loop_age_ms(node);
+    health->live = health->loop_age_ms < GS_LOOP_STUCK_MS;
+    health->ready = gs_health_is_ready(node, health->loop_age_ms);
+    health->few_peers = node->peers_alive < node->peers_configured && node->peers_alive < node->peer_count;
+    health->degraded = !health->ready || lacks_redis(node) || health->few_peers || has_harmful_problem(node) ||
+                       node->loads.is_silent || health->loop_age_ms >= GS_LOOP_SLOW_MS;
 }
 
 static const char *level(const struct health *health) {
