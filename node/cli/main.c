@@ -20,10 +20,11 @@ static const struct {
      "report each region's version vector and replication lag, and whether the regions have converged"},
     {"retire", gs_cli_retire, "remove a region from the cluster permanently"},
     {"confirm-disk", gs_cli_confirm_disk,
-     "confirm that a rebooted node's disk is not an older copy, while another region is down"},
+     "declare that a rebooted node's disk is current, if a region that could verify this is down"},
     {"home", gs_cli_home, "print or change the home (owner region) of an aggregate"},
     {"sync", gs_cli_sync, "synchronize, compare or repair replicas"},
-    {"replay", gs_cli_replay, "replay a recorded trace or a store's log, and compare the resulting states"},
+    {"replay", gs_cli_replay,
+     "send recorded events to a cluster, or rebuild a store's state from its log to verify it"},
     {"events", gs_cli_events, "print an aggregate's history or a region's event feed"},
     {"watch", gs_cli_watch, "print the events of an aggregate or type as they occur"},
     {"forks", gs_cli_forks, "list or resolve forks (conflicting histories signed by one region)"},
@@ -34,9 +35,9 @@ static const struct {
     {"ban", gs_cli_ban, "reject a subject's requests in every region"},
     {"unban", gs_cli_unban, "lift a ban in every region"},
     {"export", gs_cli_export, "export all data that a region has recorded about a subject"},
-    {"erase", gs_cli_erase, "erase the data of an actor's events, leaving the hash chains valid"},
+    {"erase", gs_cli_erase, "erase the personal data in the events that one subject wrote"},
     {"salvage", gs_cli_salvage, "list, and optionally discard, the unrepairable part of a stopped node's log"},
-    {"verify", gs_cli_verify, "verify a stopped node's log and derived data"},
+    {"verify", gs_cli_verify, "check a stopped node's database for damage"},
 };
 
 static void report(const char *command, const char *format, va_list arguments) {
