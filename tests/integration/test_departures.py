@@ -3,7 +3,7 @@ half-closes still gets its response.
 
 usage: test_departures.py GLOBALSTATE
 """
-import itertools, json, socket, sys, unittest
+import itertools, json, signal, socket, sys, unittest
 
 from cluster import Cluster, wait_for
 from departures import requests_in_progress, reset
@@ -134,6 +134,22 @@ class Departures(unittest.TestCase):
         for client in clients:
             answer = client.read()
             self.assertEqual((answer.status, answer.json["events"]), (200, []))
+
+    def test_a_running_request_gets_its_response_when_the_node_stops(self):
+        """The body arrives only after the stop has begun, which the end of a waiting request shows."""
+        body = json.dumps({"ops": [{"op": "increment", "path": "/gold", "by": 1}]})
+        waiting, writer = self.poll(), self.enterContext(self.node.client(timeout=30).open())
+        writer.send(f"PATCH /state/late/ada HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer {token()}\r\n"
+                    f"Content-Length: {len(body)}\r\n\r\n".encode())
+        self.wait_in_progress(2)
+        self.node.send_signal(signal.SIGTERM)
+        try:
+            self.assertEqual(waiting.read().status, 200)
+            writer.send(body.encode())
+            self.assertEqual(writer.read().json["code"], "shutting_down")
+        finally:
+            self.assertEqual(self.node.wait(), 0)
+            self.node.start()
 
 
 if __name__ == "__main__":

@@ -3,6 +3,7 @@
 #define GS_NODE_HTTP_CONTEXT_H
 
 #include "node/front/http/connections.h"
+#include "node/front/http/drain.h"
 #include "node/front/http/ipv6_door.h"
 #include "node/front/http/watchdog.h"
 #include "node/service/service.h"
@@ -15,6 +16,7 @@ struct gs_http_server {
     uint32_t idle_timeout_ms;    /* between two requests of a connection */
     struct gs_watchdog watchdog;
     struct gs_connections connections;
+    struct gs_drain drain;
     struct gs_ipv6_door ipv6_door;
     bool ipv6_only;
 };

@@ -6,6 +6,7 @@ http_lib = static_library(
     'body.c',
     'connections.c',
     'departure.c',
+    'drain.c',
     'exchange.c',
     'framing.c',
     'futex_slots.c',

@@ -42,7 +42,11 @@ static int on_request(struct mg_connection *connection) {
         return HANDLED;
     }
     gs_http_session_begin(server, session, info);
+    bool counted = gs_drain_enter(&server->drain);
     int status = gs_http_exchange_serve(server, connection);
+    if (counted) {
+        gs_drain_leave(&server->drain);
+    }
     gs_http_session_end(server, session);
     return status;
 }
@@ -194,6 +198,7 @@ static int open_server(struct gs_http_server *server, const struct gs_http_confi
     server->request_timeout_ms =
         config->request_timeout_ms != 0 ? config->request_timeout_ms : GS_HTTP_REQUEST_TIMEOUT_MS;
     server->idle_timeout_ms = config->idle_timeout_ms != 0 ? config->idle_timeout_ms : GS_HTTP_IDLE_TIMEOUT_MS;
+    gs_drain_open(&server->drain);
     gs_connections_open(&server->connections, config->threads != 0 ? config->threads : GS_HTTP_THREADS_DEFAULT);
     gs_service_set_front_metrics(server->service, write_metrics, &server->connections);
     if (gs_watchdog_start(&server->watchdog, relieve, &server->connections) != 0) {
@@ -236,6 +241,7 @@ void gs_http_server_stop(struct gs_http_server *server) {
         return;
     }
     if (server->civetweb != NULL) {
+        gs_drain_wait(&server->drain);
         mg_stop(server->civetweb);
     }
     mg_exit_library();
@@ -243,5 +249,6 @@ void gs_http_server_stop(struct gs_http_server *server) {
     gs_ipv6_door_close(&server->ipv6_door);
     gs_watchdog_stop(&server->watchdog);
     gs_connections_close(&server->connections);
+    gs_drain_close(&server->drain);
     free(server);
 }
