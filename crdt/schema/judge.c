@@ -464,12 +464,31 @@ static int judge_old_container(const struct judging *judging, const struct gs_pa
     return error;
 }
 
-static int take_change(struct judging *judging, const struct gs_change *change) {
+static bool gives_up_rights(const struct gs_change *change) {
+    return change->kind == GS_OP_DRAW || (change->kind == GS_OP_INCREMENT_BC && change->by < 0);
+}
+
+/* True if change `index` gives up the rights of a counter that the delta then unsets, as a forced unset does.
+ * `*next` caches the position of the first later change that does something else; start it at 0. */
+static bool precedes_removal(const struct gs_delta *delta, uint32_t index, uint32_t *next) {
+    const struct gs_change *change = &delta->changes[index];
+    while (*next < delta->count && (*next < index || gives_up_rights(&delta->changes[*next]))) {
+        ++*next;
+    }
+    if (!gives_up_rights(change) || *next == delta->count || delta->changes[*next].kind != GS_OP_UNSET) {
+        return false;
+    }
+    const struct gs_path *removed = &delta->changes[*next].path;
+    const struct gs_path above = {.depth = removed->depth, .names = change->path.names};
+    return removed->depth <= change->path.depth && gs_path_compare(&above, removed) == 0;
+}
+
+static int take_change(struct judging *judging, const struct gs_change *change, bool is_removal) {
     int error = add_along(judging, &change->path, 1);
     if (error == 0 && change->kind == GS_OP_UNSET) {
         return gs_aggregate_visit_fields(judging->aggregate, &change->path, add_below, judging);
     }
-    return error != 0 || change->path.depth == 0 ? error : judge_known(judging, &change->path);
+    return error != 0 || is_removal || change->path.depth == 0 ? error : judge_known(judging, &change->path);
 }
 
 static int order(const void *a, const void *b) {
@@ -523,9 +542,7 @@ static bool unsets_root(const struct gs_change *change) {
 static bool takes_all(const struct gs_delta *delta) {
     bool all = delta->count > 0 && unsets_root(&delta->changes[delta->count - 1]);
     for (uint32_t i = 0; i < delta->count && all; i++) {
-        const struct gs_change *change = &delta->changes[i];
-        all =
-            unsets_root(change) || change->kind == GS_OP_DRAW || (change->kind == GS_OP_INCREMENT_BC && change->by < 0);
+        all = unsets_root(&delta->changes[i]) || gives_up_rights(&delta->changes[i]);
     }
     return all;
 }
@@ -542,8 +559,8 @@ int gs_schema_judge(const struct gs_schema *schema, const struct gs_aggregate *a
     if (error == 0 && !gs_aggregate_exists(aggregate)) {
         error = add_required(&judging);
     }
-    for (uint32_t i = 0; i < delta->count && error == 0; i++) {
-        error = take_change(&judging, &delta->changes[i]);
+    for (uint32_t i = 0, next = 0; i < delta->count && error == 0; i++) {
+        error = take_change(&judging, &delta->changes[i], precedes_removal(delta, i, &next));
         error = error != 0 ? error : judge_new_container(&judging, &delta->changes[i]);
     }
     error = error != 0 ? error : judge_items(&judging);
