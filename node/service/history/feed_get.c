@@ -178,7 +178,8 @@ int gs_handle_get_feed(struct gs_request *request, struct gs_response *response,
                                            .actor = gs_query_text(request, "actor"),
                                            .type = gs_query_text(request, "type"),
                                            .id = gs_query_text(request, "id")};
-    reader->until_ms = gs_mono_ms() + gs_query_uint(request, "wait");
+    const uint64_t wait_ms = gs_query_uint(request, "wait");
+    reader->until_ms = gs_mono_ms() + wait_ms + (wait_ms > 0 ? 1 : 0); /* the clock's value is rounded down */
     if (reader->follow.feed.id.length > 0 && reader->follow.feed.type.length == 0) {
         return gs_problem_set(&fault->problem, GS_EINVAL, "id", "requires the type parameter");
     }

@@ -162,7 +162,7 @@ int gs_handle_take_events(struct gs_request *request, struct gs_response *respon
     }
     struct gs_fault no_slot = {0}; /* the worker then gets what is available now */
     if (wait_ms > 0 && gs_follower_enter(request, &no_slot) == 0) {
-        worker->until_ms = gs_mono_ms() + wait_ms;
+        worker->until_ms = gs_mono_ms() + wait_ms + 1; /* the clock's value is rounded down */
     }
     return gs_await_disk(request, attempt_take);
 }
