@@ -20,6 +20,9 @@ def state_without(world: World, key: str, region: str, cancelled: Iterable[Event
         records = event.changes.get(key, [])
         if any(record.kind in (SEASON, RELEASE) for record in records) or event.kind != "write" or event.drops_rights:
             raise Skip("cancelling a deletion, a rollback or the start of a season")
+        grants = {(record.path, record.name) for record in records if record.name}
+        if any((record.path, record.name) in grants for other in remaining for record in other.changes[key]):
+            raise Skip("cancelling one of several events that made the same grant")
         for later in (other for other in remaining if other.clock > event.clock):
             for ours, theirs in ((ours, theirs) for ours in records for theirs in later.changes[key]):
                 overlap = ours.path[:1] == theirs.path[:1] or not theirs.path or not ours.path and ours.kind != MAP

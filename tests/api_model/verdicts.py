@@ -6,7 +6,7 @@ import undo
 from outcomes import Difference, Skip, Undetermined, expect, text
 from schemas import Schema
 from session import Session, Step
-from state import Path
+from state import GRANT, Path
 from world import DURABLE_TYPES, KEYS, REGIONS, Event, World
 from model import BOUNDED, COUNTER, UNSET
 from values import pointer
@@ -24,6 +24,10 @@ class Verdict:
 def check_determined(world: World, key: str, events: list[Event]) -> None:
     """`events` are those of the aggregate that were written during the separation."""
     state = world.state(key, REGIONS[0])
+    grants = state.of_kind(GRANT)
+    voided = {(grant.path, grant.name) for grant in grants if grant.dot in state.voided}
+    if any((grant.path, grant.name) in voided and grant.dot not in state.voided for grant in grants):
+        raise Undetermined("a deletion gave up a grant that a separated region made too")
     if any(state.rights(path) < 0 for path in state.bounded_paths()):
         raise Difference("separated regions spent the same rights", f"{key}: {text(state.document)}")
     if state.depends_on_unspecified():

@@ -19,6 +19,9 @@
 
       A region that runs version 0.2 waits only 6 seconds for a competing rollback.
 
+      If several regions accepted the same grant concurrently, it counts once. To cancel it, list all of those events.
+      If you list only some, the grant is canceled only if they include the first of them in this region's history.
+
       The rollback event is written even if its only effect is to free grant names. If a second rollback undoes the
       first, those names count as used again. Amounts that the second rollback returns to a bounded counter go into the
       counter's pool, and are marked `"once":"gs.rollback"` in the event. To replace a bounded counter with a field of
