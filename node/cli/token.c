@@ -192,8 +192,8 @@ int gs_cli_token(int argc, char **argv) {
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words;
-    int parsed = gs_options_parse("token", "--subject NAME [--secret-file FILE | --key-file FILE] …", argc,
-                                  argv, options, NULL, 0, &words);
+    int parsed = gs_options_parse("token", "--subject NAME [--secret-file FILE | --key-file FILE] …", argc, argv,
+                                  options, NULL, 0, &words);
     if (parsed != 0) {
         return parsed > 0 ? 0 : 2;
     }
