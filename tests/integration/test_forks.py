@@ -101,8 +101,8 @@ class Forks(unittest.TestCase):
     def decide(self, *others):
         self.make_fork()
         fork = wait_for(lambda: self.cluster[US].call("GET", "/forks").json, self.located, SECONDS)
-        metrics = self.cluster[US].call("GET", "/metrics", bearer="").body.decode()
-        self.assertIn("\ngs_forked_origins 1\n", metrics)  # an alert looks at it
+        wait_for("the metric that an alert uses, which is published periodically",
+                 lambda: "\ngs_forked_origins 1\n" in self.cluster[US].call("GET", "/metrics", bearer="").body.decode())
         kept = next(branch for branch in fork["branches"] if branch["here"])
         self.assertEqual(kept["eventsHere"] >= 3, True, fork)
         text = self.forks()

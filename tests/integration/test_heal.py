@@ -81,9 +81,9 @@ class Heal(unittest.TestCase):
         self.cluster.wait_converged()
         self.assertEqual(node.states("player"), before)
         self.assertEqual(self.healed(node), sorted(spoilt))
-        metrics = node.call("GET", "/metrics").body.decode()
-        self.assertIn(f"\ngs_log_healed_total {len(spoilt)}\n", metrics)
-        self.assertIn("\ngs_log_damaged 0\n", metrics)
+        expected = {f"gs_log_healed_total {len(spoilt)}", "gs_log_damaged 0"}  # metrics are published periodically
+        wait_for(f"the metrics {expected}",
+                 lambda: expected <= set(node.call("GET", "/metrics").body.decode().splitlines()))
         self.write(node, 2)
         self.cluster.wait_converged()
         self.check_log(node)
