@@ -137,9 +137,10 @@ static int note_aware(struct gs_survivors *survivors, const struct gs_delta *del
     return gs_vector_seq(&survivors->aware, &delta->origin) == 0 ? gs_vector_set(&survivors->aware, &first) : 0;
 }
 
+/* An excluded increment has replaced nothing. Repeating an unset for its sake would remove concurrent increments. */
 static bool meets_omitted(const struct gs_survivors *survivors, const struct gs_change *change) {
     for (uint32_t i = 0; i < survivors->omitted_count; i++) {
-        if (gs_op_overlaps(&survivors->omitted[i], change)) {
+        if (survivors->omitted[i].kind != GS_OP_INCREMENT && gs_op_overlaps(&survivors->omitted[i], change)) {
             return true;
         }
     }

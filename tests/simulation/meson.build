@@ -38,6 +38,9 @@ test('simulation-queued-verdict', simulate, args: ['--verdicts', '--first', '462
 # A batch is rejected in part, its disk is lost, and the retry is answered from the rejections that a peer returns.
 test('simulation-lost-rejection', simulate, args: ['--first', '149218100217', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
+# A compensation unsets a counter, and a later one must preserve an increment that was concurrent with that unset.
+test('simulation-concurrent-increment', simulate, args: ['--verdicts', '--first', '148727000032', '--seeds', '1'], suite: 'simulation', timeout: 60)
+
 # Logs that have grown apart for good (apart.c): rare, so one such world is always among them.
 test('simulation-apart', simulate, args: ['--snapshots', '--first', '179543000122', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
