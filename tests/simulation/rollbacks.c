@@ -70,7 +70,7 @@ static struct gs_command *make_write(const struct sim_rollback *rollback) {
                                .changes = change};
     command->request.write.writes = write;
     command->request.write.count = 1;
-    command->wait_ms = 10 * SIM_SESSION_WAIT_MS;
+    command->wait_ms = rollback->is_impatient ? 0 : 10 * SIM_SESSION_WAIT_MS;
     command->waits_max = WAITS_MAX;
     return command;
 }

@@ -26,6 +26,7 @@ struct sim_rollback {
     struct gs_head event; /* its origin and sequence number */
     uint64_t due_ms;      /* virtual time of its next action */
     uint32_t plan_ms;     /* passes between each plan and its write */
+    bool is_impatient;    /* it sends `Wait: 0` */
 
     enum sim_rollback_outcome outcome;
     int error;

@@ -172,6 +172,24 @@ static void test_a_busy_aggregate_is_rolled_back(void **state) {
     assert_undone_once(world, "s");
 }
 
+/* Region A holds all rights, and would transfer some if region B requested them. */
+static void test_a_rollback_that_may_not_wait_requests_no_rights(void **state) {
+    struct sim_world *world = *state;
+    struct sim_rollback client = prepare(world, B, "s", EARN);
+    assert_int_equal(sim_session_write(world, B, "t", CREATE), 0);
+    client.is_impatient = true;
+    while (client.outcome == SIM_ROLLBACK_RUNNING) {
+        /* Unrelated traffic on a bounded counter makes the core retry its waiting commands early. */
+        assert_int_equal(sim_session_write(world, B, "t", EARN), 0);
+        step_for(world, &client, 1);
+    }
+    assert_int_equal(client.outcome, SIM_ROLLBACK_REJECTED);
+    assert_int_equal(client.error, GS_EBOUND);
+    await_agreement(world);
+    sim_sessions_isolate(world, B, true);
+    assert_int_equal(sim_session_write(world, B, "s", "[{'op':'increment','path':'/gold','by':-1}]"), GS_EBOUND);
+}
+
 static void abandon_claim(struct sim_world *world, bool loses_disk) {
     struct sim_rollback lost = prepare(world, A, "s", DELETE);
     const struct sim_rollback other = at_node(lost, B, 0);
@@ -408,6 +426,7 @@ int main(int argc, char **argv) {
         WARM(test_a_slow_client_holds_no_turn),
         WARM(test_a_turn_is_released_after_the_write),
         WARM(test_a_busy_aggregate_is_rolled_back),
+        WARM(test_a_rollback_that_may_not_wait_requests_no_rights),
         WARM_AND_COLD(test_the_claim_of_a_restarted_region_is_removed),
         WARM(test_the_claim_of_a_lost_disk_is_removed),
         WARM(test_a_region_behind_a_bridge_is_waited_for),

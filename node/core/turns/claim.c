@@ -286,5 +286,9 @@ int gs_turns_await(struct gs_core *core, struct gs_command *command, bool *ret_t
     struct obstacle obstacle = await_rivals(core, write, &is_outdated);
     int error = obstacle.reason == NULL && !is_outdated ? await_confirmations(core, write, &obstacle) : 0;
     *ret_taken = error == 0 && obstacle.reason != NULL;
+    if (!*ret_taken && command->progress.write.until_mono_ms > core->mono_ms + command->wait_ms) {
+        /* The extension that let the command poll for its turns must not let it wait for rights. */
+        command->progress.write.until_mono_ms = core->mono_ms + command->wait_ms;
+    }
     return *ret_taken ? wait_or_reject(core, command, &obstacle, update) : error;
 }
