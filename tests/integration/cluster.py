@@ -231,6 +231,14 @@ def clean_environment():
             if not name.startswith(("GS_", "JWT_")) and name not in ours}
 
 
+def will_declare(status):
+    """A region declares its feature level in an event of its own, shortly after it has stored another region's first
+    event. Version 0.1, whose status has no location, declares nothing."""
+    has_written = any(name.split("~")[0] == status["region"] for name in status["vector"])
+    return bool(status["vector"]) and not has_written and "location" in status and status["started"] \
+        and not status["retired"]
+
+
 class Cluster:
     """Regions that trust and know each other. `network` (forwarder.Network) puts forwarders between them."""
 
@@ -328,8 +336,8 @@ class Cluster:
                  lambda: all(peer["reach"] == "direct" for node in self for peer in node.status()["peers"]), seconds)
 
     def wait_converged(self, seconds=30):
-        """Equal vectors in all running regions."""
+        """Equal vectors in all running regions, which include the feature level that each declares."""
         def agree():
-            vectors = self.vectors()
-            return all(vector == vectors[0] for vector in vectors)
+            statuses = [node.status() for node in self if node.alive()]
+            return all(status["vector"] == statuses[0]["vector"] and not will_declare(status) for status in statuses)
         wait_for(lambda: f"equal vectors: {self.vectors()}", agree, seconds, every=0.1)
