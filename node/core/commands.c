@@ -1,4 +1,5 @@
 #include "node/core/commands.h"
+#include "node/core/closing/closing.h"
 #include "node/core/closing/confirm.h"
 #include "node/core/closing/retire.h"
 #include "node/core/cold/cold.h"
@@ -19,6 +20,8 @@
 #include "node/core/volatile/volatile.h"
 #include "node/core/write/backlog.h"
 #include "node/core/write/write.h"
+
+enum { STEP_EVENTS_MAX = 256 /* of several commands in one step; then the store gets its commit */ };
 
 int gs_commands_run(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     switch (command->kind) {
@@ -71,6 +74,35 @@ int gs_commands_run(struct gs_core *core, struct gs_command *command, struct gs_
     }
     command->error = GS_EUNSUPPORTED;
     return gs_update_answer(update, command);
+}
+
+/* False if the work at the end of the step must come before another command: a client waits for the update, the update
+ * borrows keys that a write could free, or the last command has changed how commands are handled. */
+static bool may_take_more(const struct gs_core *core, const struct gs_update *update) {
+    return update->answer_count == 0 && update->publish_count == 0 && !update->reload && !core->mode.must_reload &&
+           !core->mode.halted && !core->cells.names_changed && !core->decisions.must_cut &&
+           !core->left_behind.must_set_aside;
+}
+
+int gs_commands_run_queue(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
+    bool writes = event->command->kind == GS_COMMAND_WRITE;
+    uint64_t events = writes ? event->command->request.write.count : 0;
+    int error = gs_commands_run(core, event->command, update);
+    update->queued_taken = 0;
+    while (error == 0 && writes && update->queued_taken < event->queued_count && may_take_more(core, update)) {
+        struct gs_command *next = event->queued[update->queued_taken];
+        if (next->kind != GS_COMMAND_WRITE || events + next->request.write.count > STEP_EVENTS_MAX) {
+            break;
+        }
+        error = gs_closing_end_self(core);
+        if (error != 0) {
+            break;
+        }
+        events += next->request.write.count;
+        update->queued_taken++;
+        error = gs_commands_run(core, next, update);
+    }
+    return error;
 }
 
 /* A command that has waited for states which were not in memory. */

@@ -128,7 +128,7 @@ static int dispatch(struct gs_core *core, const struct gs_core_event *event, str
     case GS_CORE_START:
         return step_start(core);
     case GS_CORE_COMMAND:
-        return gs_commands_run(core, event->command, update);
+        return gs_commands_run_queue(core, event, update);
     case GS_CORE_PEER_UP:
         return gs_sync_peer_up(core, event, update);
     case GS_CORE_PEER_DOWN:
@@ -187,9 +187,11 @@ static void withhold(struct gs_core *core, struct gs_update *update) {
     struct gs_command **answers = update->answers;
     uint32_t count = update->answer_count;
     uint32_t capacity = update->answer_capacity;
+    uint32_t queued_taken = update->queued_taken;
     update->answers = NULL;
     gs_update_clear(update);
     *update = (struct gs_update){
+        .queued_taken = queued_taken,
         .answers = answers,
         .answer_count = count,
         .answer_capacity = capacity,

@@ -199,7 +199,13 @@ struct gs_core_event {
             const char *name;
             struct gs_slice bytes;
         } note; /* NOTE; borrowed */
-        struct gs_command *command;
+        struct {
+            struct gs_command *command;
+            /* The commands that wait behind it, in order; borrowed. The step also takes the first update.queued_taken
+             * of them, so that they share one commit. The shell passes the others to a later step. */
+            struct gs_command *const *queued;
+            uint32_t queued_count;
+        };
         struct {
             gs_peer peer;
             gs_public_key key;       /* PEER_UP */
@@ -302,6 +308,7 @@ struct gs_core_publish {
  * rest, and empties it with gs_update_clear. Everything in it is owned by the update, but for `answers` (they go back
  * to whoever sent them). */
 struct gs_update {
+    uint32_t queued_taken; /* of the event's `queued` commands, also if the step fails */
     bool has_commit;
     struct gs_commit commit;
     struct gs_core_publish *publishes;

@@ -286,18 +286,16 @@ static void retry(struct sim_world *world, const struct sim_call *call) {
     sim_schedule(world, 20 + sim_below(&world->rng, 300), again);
 }
 
-void sim_client_act(struct sim_world *world, uint32_t number) {
-    struct sim_call *call = &world->calls[number];
-    if (call->active || call->acked) {
-        return;
-    }
+/* NULL if the call's node is down; the call is then retried later. */
+static struct gs_command *begin_call(struct sim_world *world, struct sim_call *call) {
     struct gs_command *command = draw_command(world, call);
+    call->queued = false;
     call->node = call->moved ? 0 : call->node;
     struct sim_node *node = &world->nodes[call->node];
     if (node->core == NULL) {
         gs_command_free(command);
         retry(world, call);
-        return;
+        return NULL;
     }
     draw_patience(world, call, command);
     if (call->leads_back) {
@@ -308,7 +306,43 @@ void sim_client_act(struct sim_world *world, uint32_t number) {
     call->active = true;
     call->epoch = node->epoch;
     call->command = command;
-    sim_node_step(world, node, &(struct gs_core_event){.type = GS_CORE_COMMAND, .command = command});
+    return command;
+}
+
+/* Steps the node with a call and the calls in the node's queue, as node/runtime/loop/node_commands.c does. */
+static void run_calls(struct sim_world *world, struct sim_call *first) {
+    struct gs_command *commands[SIM_CALLS_MAX] = {begin_call(world, first)};
+    struct sim_node *node = &world->nodes[first->node];
+    uint64_t epoch = node->epoch;
+    uint32_t count = commands[0] != NULL ? 1 : 0;
+    for (uint32_t i = 0; count > 0 && i < world->call_count; i++) {
+        struct sim_call *call = &world->calls[i];
+        if (call->queued && !call->moved && call->node == first->node) {
+            commands[count++] = begin_call(world, call);
+        }
+    }
+    for (uint32_t done = 0; done < count && node->epoch == epoch;) {
+        struct gs_core_event event = {.type = GS_CORE_COMMAND,
+                                      .command = commands[done],
+                                      .queued = commands + done + 1,
+                                      .queued_count = count - done - 1};
+        done += 1 + sim_node_step(world, node, &event);
+    }
+}
+
+void sim_client_act(struct sim_world *world, uint32_t number) {
+    enum { QUEUE_MS = 400 };
+    struct sim_call *call = &world->calls[number];
+    if (call->active || call->acked) {
+        return;
+    }
+    if (!world->plan.queues || call->queued) {
+        run_calls(world, call);
+        return;
+    }
+    gs_command_free(draw_command(world, call)); /* chooses the call's node */
+    call->queued = true;
+    sim_schedule(world, QUEUE_MS, (struct sim_event){.type = SIM_CLIENT, .number = number});
 }
 
 /* What is shown to anybody is on the disk. */

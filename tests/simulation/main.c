@@ -1,5 +1,5 @@
 /* usage: simulate [--first SEED] [--seeds N] [--forks | --found | --snapshots | --clocks | --volatile | --homes |
- * --verdicts] [--cold] [--no-floors] [--jobs N] [--verbose]
+ * --verdicts] [--cold] [--queues] [--no-floors] [--jobs N] [--verbose]
  *
  * --forks: in every world a member signs two histories (forker.h).
  * --found: in every world disks are lost, and some of them found again.
@@ -9,6 +9,7 @@
  * --homes: in every world there is a type whose aggregates have one home each (homes.c).
  * --verdicts: in every world regions break rules together, and each node runs the judge (verdicts.h).
  * --cold, with any of these: nodes have no memory for all of their state (cold.c).
+ * --queues, with any of these: calls wait in a queue at their node, so that one step takes several.
  * --no-floors: a check that judged too few cases (tally.h) does not fail the run. Mutants are tried with it.
  *
  * Runs N worlds, in as many processes as --jobs says. Every sixteenth is run twice: the same seed must give the same
@@ -45,6 +46,7 @@ struct options {
     bool verbose;
     enum sim_kind kind;
     bool cold;
+    bool queues;
     bool no_floors;
     const char *program;
 };
@@ -210,8 +212,8 @@ static void add_verdicts(struct sim_plan *plan) {
 }
 
 static void print_again(const struct options *options, uint64_t seed) {
-    printf("again: %s%s%s --first %llu --seeds 1\n", options->program, kind_options[options->kind],
-           options->cold ? " --cold" : "", (unsigned long long)seed);
+    printf("again: %s%s%s%s --first %llu --seeds 1\n", options->program, kind_options[options->kind],
+           options->cold ? " --cold" : "", options->queues ? " --queues" : "", (unsigned long long)seed);
 }
 
 static bool run_seed(struct sim_world *world, uint64_t seed, const struct options *options, struct totals *totals,
@@ -228,6 +230,7 @@ static bool run_seed(struct sim_world *world, uint64_t seed, const struct option
         adds[kind](&plan);
     }
     plan.cold = plan.cold || options->cold;
+    plan.queues = options->queues;
     plan.tells = options->verbose && options->seeds == 1;
     bool ok = sim_world_run(world, &plan);
     if (!ok) {
@@ -426,6 +429,8 @@ static bool read_options(int argc, char **argv, struct options *options) {
             options->kind = KIND_VERDICTS;
         } else if (strcmp(argv[i], "--cold") == 0) {
             options->cold = true;
+        } else if (strcmp(argv[i], "--queues") == 0) {
+            options->queues = true;
         } else if (strcmp(argv[i], "--no-floors") == 0) {
             options->no_floors = true;
         } else if (strcmp(argv[i], "--verbose") == 0) {
@@ -442,7 +447,7 @@ int main(int argc, char **argv) {
     if (!read_options(argc, argv, &options)) {
         fprintf(stderr,
                 "usage: %s [--first SEED] [--seeds N] [--forks | --found | --snapshots | --clocks | --volatile | "
-                "--homes | --verdicts] [--cold] [--no-floors] [--jobs 1..%d] "
+                "--homes | --verdicts] [--cold] [--queues] [--no-floors] [--jobs 1..%d] "
                 "[--verbose]\n",
                 argv[0], JOBS_MAX);
         return 2;

@@ -30,6 +30,7 @@ test('simulation-homes', simulate, args: ['--homes', '--first', '1', '--seeds', 
 test('simulation-verdicts', simulate, args: ['--verdicts', '--first', '1', '--seeds', '150'], suite: 'simulation', timeout: 1200)
 test('simulation-cold', simulate, args: ['--cold', '--first', '1', '--seeds', '300'], suite: 'simulation', timeout: 1200)
 test('simulation-cold-snapshots', simulate, args: ['--cold', '--snapshots', '--first', '1', '--seeds', '100'], suite: 'simulation', timeout: 1200)
+test('simulation-queues', simulate, args: ['--queues', '--first', '1', '--seeds', '100'], suite: 'simulation', timeout: 1200)
 test('simulation-forks', simulate, args: ['--forks', '--first', '1', '--seeds', '250'], suite: 'simulation', timeout: 1200)
 
 # A peer applies a verdict of a lost disk from its causal queue, after it has acknowledged the new incarnation.

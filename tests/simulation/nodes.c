@@ -396,9 +396,9 @@ static void carry_out(struct sim_world *world, struct sim_node *node, enum gs_co
     }
 }
 
-void sim_node_step(struct sim_world *world, struct sim_node *node, struct gs_core_event *event) {
+uint32_t sim_node_step(struct sim_world *world, struct sim_node *node, struct gs_core_event *event) {
     if (node->core == NULL || world->failed) {
-        return;
+        return 0;
     }
     struct gs_update update = {0};
     uint64_t epoch = node->epoch;
@@ -416,6 +416,7 @@ void sim_node_step(struct sim_world *world, struct sim_node *node, struct gs_cor
     bool reload =
         update.reload || (update.halt && sim_is_cloned(world, node->index)); /* a service manager starts it again */
     world->original_gave_way |= update.halt && sim_is_cloned(world, node->index) && node->index != world->copy;
+    uint32_t queued_taken = update.queued_taken;
     bool has_cut = update.has_cut;
     bool set_aside = update.set_aside;
     struct gs_cut cut = update.cut;
@@ -443,6 +444,7 @@ void sim_node_step(struct sim_world *world, struct sim_node *node, struct gs_cor
     } else {
         gs_core_install_free(install); /* it has died meanwhile */
     }
+    return queued_taken;
 }
 
 void sim_node_disk_done(struct sim_world *world, struct sim_node *node, const struct sim_event *event) {

@@ -49,6 +49,7 @@ struct sim_plan {
     uint32_t disk_ms_max;
     uint32_t fault_every_ms; /* mean time between faults, 0: none */
     bool crashes, partitions, one_way, failed_commits, wiped_disks, restored_disks, lying_disks, clock_steps;
+    bool queues; /* calls wait in a queue at their node, which offers them to one step */
     bool pauses, bridges, slow_links, clock_drift, byzantine;
     uint32_t seeds;        /* who knows whose address at first; see enum sim_seeds */
     bool patient;          /* the safety phase lasts long enough for somebody to be taken for dead */
@@ -172,6 +173,7 @@ struct sim_call {
     uint32_t node;
     bool active; /* a command is with the core */
     bool acked;
+    bool queued;     /* it waits in its node's queue (sim_plan.queues) */
     bool moved;      /* its region was retired */
     bool leads_back; /* a rollback */
     uint64_t epoch;
@@ -440,7 +442,8 @@ void sim_node_close(struct sim_node *node);
 void sim_count_cleaned(struct sim_world *world, const struct sim_node *node);
 /* Tells its peers that it leaves, says goodbye, and is gone for a while. */
 void sim_node_leave(struct sim_world *world, struct sim_node *node);
-void sim_node_step(struct sim_world *world, struct sim_node *node, struct gs_core_event *event);
+/* Returns the update's `queued_taken`. */
+uint32_t sim_node_step(struct sim_world *world, struct sim_node *node, struct gs_core_event *event);
 void sim_node_disk_done(struct sim_world *world, struct sim_node *node, const struct sim_event *event);
 void sim_node_log_read(struct sim_world *world, struct sim_node *node, const struct sim_event *event);
 /* What time it is, and what a node's clock says. */

@@ -21,7 +21,7 @@ ADAPTERS = {
     "lualib.h": ("node/script/",),
     "libwebsockets.h": ("node/front/websocket/",),
     "uv.h": ("gossip/transport", "node/store/", "node/cache/", "node/runtime/", "node/front/",
-             "node/base/system/process.c", "node/service/live/", "node/cli/"),
+             "node/base/system/process.c", "node/base/system/wake.h", "node/service/live/", "node/cli/"),
     "zstd.h": ("gossip/compress.c",),
     "cmocka.h": (),
 }

@@ -65,6 +65,58 @@ static void test_a_write_is_answered_when_it_is_stored(void **state) {
     gs_command_free(command);
 }
 
+enum { QUEUED = 4 };
+
+static void make_queue(struct gs_command *commands[QUEUED], int *answered) {
+    for (uint32_t i = 0; i < QUEUED; i++) {
+        commands[i] = core_write_new(1, answered);
+        core_write_set(commands[i], 0, "a", ONE_MORE);
+    }
+}
+
+/* Offers the commands from `first` on to one step, and returns the number of the first one that it has left. */
+static uint32_t offer(struct core_fixture *fixture, struct gs_command *commands[QUEUED], uint32_t first) {
+    core_step(fixture, (struct gs_core_event){.type = GS_CORE_COMMAND,
+                                              .command = commands[first],
+                                              .queued = commands + first + 1,
+                                              .queued_count = QUEUED - first - 1});
+    return first + 1 + fixture->update.queued_taken;
+}
+
+static void test_queued_writes_share_a_commit(void **state) {
+    struct core_fixture *fixture = *state;
+    struct gs_command *commands[QUEUED];
+    int answered = 0;
+    make_queue(commands, &answered);
+    assert_int_equal(offer(fixture, commands, 0), QUEUED);
+    assert_int_equal(answered, 0);
+    assert_int_equal(fixture->pending.count, 1);
+    core_store(fixture, 0);
+    assert_int_equal(answered, QUEUED);
+    for (uint32_t i = 0; i < QUEUED; i++) {
+        assert_int_equal(commands[i]->result.write.items[0].changes[0].version, i + 1);
+        gs_command_free(commands[i]);
+    }
+}
+
+static void test_an_immediate_response_ends_the_step(void **state) {
+    struct core_fixture *fixture = *state;
+    struct gs_command *commands[QUEUED];
+    int answered = 0;
+    make_queue(commands, &answered);
+    commands[1]->request.write.stored_in = 9;
+    assert_int_equal(offer(fixture, commands, 0), 2);
+    assert_int_equal(answered, 1);
+    assert_int_equal(commands[1]->error, GS_EINVAL);
+    assert_int_equal(offer(fixture, commands, 2), QUEUED);
+    core_settle(fixture);
+    assert_int_equal(answered, QUEUED);
+    assert_shows(fixture, "a", "{'n':3}");
+    for (uint32_t i = 0; i < QUEUED; i++) {
+        gs_command_free(commands[i]);
+    }
+}
+
 static void test_versions_are_compared(void **state) {
     struct core_fixture *fixture = *state;
     assert_if(fixture, "a", (struct gs_precondition){.has_version = true, .version = 1}, GS_EVERSIONCONFLICT);
@@ -531,6 +583,8 @@ static void test_much_is_deleted_beside_others(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         STARTED(test_a_write_is_answered_when_it_is_stored),
+        STARTED(test_queued_writes_share_a_commit),
+        STARTED(test_an_immediate_response_ends_the_step),
         STARTED(test_versions_are_compared),
         STARTED(test_existence_is_checked),
         STARTED(test_etags_are_compared),

@@ -1,5 +1,6 @@
 /* Commands between request threads and the loop: each answered once, with what the loop said. */
 #include "node/runtime/gateway/gateway_loop.h"
+#include "node/runtime/gateway/gather.h"
 
 #include <globalstate/error.h>
 
@@ -64,8 +65,8 @@ static void test_the_answer_is_the_loops(void **state) {
     }
     uint32_t answered = 0;
     while (atomic_load(&fixture->ended) < CALLERS) {
-        struct gs_command *command = gs_gateway_take(fixture->gateway);
-        if (command != NULL) {
+        struct gs_command *command = NULL;
+        if (gs_gateway_take(fixture->gateway, &command, 1) > 0) {
             command->error = GS_EOVERLOADED;
             gs_gateway_answer(fixture->gateway, command);
             answered++;
@@ -82,8 +83,9 @@ static void test_the_answer_is_the_loops(void **state) {
 static struct gs_gateway *quick;
 
 static void answer_at_once(void *context) {
-    struct gs_command *command = gs_gateway_take(quick);
+    struct gs_command *command = NULL;
     (void)context;
+    assert_int_equal(gs_gateway_take(quick, &command, 1), 1);
     command->error = GS_EOVERLOADED;
     gs_gateway_answer(quick, command);
 }
@@ -111,11 +113,89 @@ static void test_a_gateway_that_is_shut_answers_at_once(void **state) {
     gs_command_free(command);
 }
 
+enum { WRITERS = 64 };
+
+struct writers {
+    struct gs_command commands[WRITERS];
+    struct gs_pending_command pending[WRITERS];
+    struct gs_command *taken[WRITERS];
+};
+
+static void ignore_answer(void *context) {
+    (void)context;
+}
+
+/* Submits the commands from `first` to `end`, and returns how often that woke the loop. */
+static unsigned submit(struct fixture *fixture, struct writers *writers, uint32_t first, uint32_t end) {
+    unsigned before = atomic_load(&fixture->wakes);
+    for (uint32_t i = first; i < end; i++) {
+        writers->pending[i] = (struct gs_pending_command){.done = ignore_answer};
+        assert_true(gs_gateway_submit(fixture->gateway, &writers->commands[i], &writers->pending[i]));
+    }
+    return atomic_load(&fixture->wakes) - before;
+}
+
+/* Completes a commit of `count` single writes as the loop does. True if writes are gathered afterward. */
+static bool commit(struct fixture *fixture, struct writers *writers, uint32_t count) {
+    gs_gateway_set_target(fixture->gateway, 0);
+    for (uint32_t i = 0; i < WRITERS; i++) {
+        writers->commands[i] = (struct gs_command){.kind = GS_COMMAND_WRITE, .request.write.count = 1};
+    }
+    (void)submit(fixture, writers, 0, count);
+    assert_int_equal(gs_gateway_take(fixture->gateway, writers->taken, WRITERS), count);
+    bool gathers = gs_gateway_gather(fixture->gateway, true);
+    for (uint32_t i = 0; i < count; i++) {
+        assert_ptr_equal(writers->taken[i], &writers->commands[i]);
+        gs_gateway_answer(fixture->gateway, writers->taken[i]);
+    }
+    return gathers;
+}
+
+static void test_few_writers_never_wait(void **state) {
+    static struct writers writers;
+    assert_true(commit(*state, &writers, WRITERS));
+    assert_false(commit(*state, &writers, GS_GATHER_CALLERS_MIN - 1));
+    assert_int_equal(submit(*state, &writers, 0, 1), 1);
+}
+
+static void test_many_writers_share_a_wake_up(void **state) {
+    static struct writers writers;
+    assert_true(commit(*state, &writers, WRITERS));
+    assert_int_equal(submit(*state, &writers, 0, WRITERS / 2 - 1), 0);
+    assert_int_equal(submit(*state, &writers, WRITERS / 2 - 1, WRITERS / 2), 1);
+    assert_int_equal(submit(*state, &writers, WRITERS / 2, WRITERS), 0);
+}
+
+static void test_reads_and_large_batches_never_wait(void **state) {
+    static struct writers writers;
+    struct fixture *fixture = *state;
+    assert_true(commit(fixture, &writers, WRITERS));
+    writers.commands[0].kind = GS_COMMAND_READ;
+    assert_int_equal(submit(fixture, &writers, 0, 1), 1);
+    assert_int_equal(gs_gateway_take(fixture->gateway, writers.taken, WRITERS), 1);
+    writers.commands[1].request.write.count = 1000;
+    assert_int_equal(submit(fixture, &writers, 1, 2), 1);
+}
+
+static void test_the_end_of_a_gathering_wakes_the_loop(void **state) {
+    static struct writers writers;
+    struct fixture *fixture = *state;
+    assert_true(commit(fixture, &writers, WRITERS));
+    assert_int_equal(submit(fixture, &writers, 0, 1), 0);
+    unsigned before = atomic_load(&fixture->wakes);
+    assert_false(gs_gateway_gather(fixture->gateway, false));
+    assert_int_equal(atomic_load(&fixture->wakes), before + 1);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_the_answer_is_the_loops, open_gateway, close_gateway),
         cmocka_unit_test(test_an_answer_before_the_wait_stands),
         cmocka_unit_test_setup_teardown(test_a_gateway_that_is_shut_answers_at_once, open_gateway, close_gateway),
+        cmocka_unit_test_setup_teardown(test_few_writers_never_wait, open_gateway, close_gateway),
+        cmocka_unit_test_setup_teardown(test_many_writers_share_a_wake_up, open_gateway, close_gateway),
+        cmocka_unit_test_setup_teardown(test_reads_and_large_batches_never_wait, open_gateway, close_gateway),
+        cmocka_unit_test_setup_teardown(test_the_end_of_a_gathering_wakes_the_loop, open_gateway, close_gateway),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

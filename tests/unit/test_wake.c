@@ -1,6 +1,6 @@
 /* A loop that is woken goes on, also if that has taken the processor away from who woke it. */
 #define _GNU_SOURCE /* processors of a thread */
-#include "node/runtime/loop/wake.h"
+#include "node/base/system/wake.h"
 
 #include <pthread.h>
 #include <sched.h>

@@ -43,7 +43,7 @@ struct gs_priority_before {
 /* For long work that nobody waits for: what a raised thread has handed down to the calling one is given back. */
 struct gs_priority_before gs_priority_background(void);
 /* Takes it again: a thread of libuv's pool does so when its work is over. Others have work for it, too, and it must not
- * lose its processor to the loop while it tells it so (node/runtime/loop/wake.h). */
+ * lose its processor to the loop while it tells it so (node/base/system/wake.h). */
 void gs_priority_resume(const struct gs_priority_before *before);
 
 enum {

@@ -6,6 +6,7 @@
 #include "node/runtime/gateway/admission.h"
 #include "node/runtime/gateway/bans.h"
 #include "node/runtime/gateway/gateway_loop.h"
+#include "node/runtime/gateway/gather.h"
 #include "node/runtime/gateway/news.h"
 #include "node/runtime/gateway/public_types.h"
 #include "node/runtime/gateway/renames.h"
@@ -22,6 +23,7 @@ struct gs_gateway {
     uint32_t head, count;
     bool shut;
     struct gs_admission admission;
+    struct gs_gather gather;
     struct gs_pulse pulse;
     struct gs_node_status status;
     struct gs_view_cache *cache;
@@ -93,7 +95,7 @@ void gs_gateway_free(struct gs_gateway *gateway) {
 }
 
 /* 0, or why the command is not taken. */
-static int enqueue(struct gs_gateway *gateway, struct gs_command *command, bool *ret_first) {
+static int enqueue(struct gs_gateway *gateway, struct gs_command *command, bool *ret_wakes) {
     struct gs_pending_command *call = command->owner;
     int64_t now_ms = (int64_t)gs_mono_ms();
     int error = 0;
@@ -106,7 +108,8 @@ static int enqueue(struct gs_gateway *gateway, struct gs_command *command, bool 
         error = GS_EOVERLOADED;
     } else {
         gateway->queue[(gateway->head + gateway->count) % GS_CORE_COMMANDS_MAX] = command;
-        *ret_first = gateway->count++ == 0;
+        gateway->count++;
+        *ret_wakes = gs_gather_add(&gateway->gather, command);
     }
     pthread_mutex_unlock(&gateway->lock);
     return error;
@@ -114,17 +117,17 @@ static int enqueue(struct gs_gateway *gateway, struct gs_command *command, bool 
 
 bool gs_gateway_submit(struct gs_gateway *gateway, struct gs_command *command, struct gs_pending_command *pending) {
     GS_ASSERT(pending->done != NULL);
-    bool first = false;
+    bool wakes = false;
     pending->left = false;
     command->owner = pending;
     command->error = 0;
-    int error = enqueue(gateway, command, &first);
+    int error = enqueue(gateway, command, &wakes);
     if (error != 0) {
         command->error = error;
         return false;
     }
     /* The command now belongs to the loop, which takes the whole queue whenever it is woken. */
-    if (first) {
+    if (wakes) {
         gateway->wake(gateway->context);
     }
     return true;
@@ -196,16 +199,30 @@ void gs_gateway_committed(struct gs_gateway *gateway, size_t bytes, uint64_t too
     pthread_mutex_unlock(&gateway->lock);
 }
 
-struct gs_command *gs_gateway_take(struct gs_gateway *gateway) {
-    struct gs_command *command = NULL;
+uint32_t gs_gateway_take(struct gs_gateway *gateway, struct gs_command **ret_commands, uint32_t max) {
     pthread_mutex_lock(&gateway->lock);
-    if (gateway->count > 0) {
-        command = gateway->queue[gateway->head];
-        gateway->head = (gateway->head + 1) % GS_CORE_COMMANDS_MAX;
-        gateway->count--;
+    uint32_t taken = gateway->count < max ? gateway->count : max;
+    for (uint32_t i = 0; i < taken; i++) {
+        ret_commands[i] = gateway->queue[(gateway->head + i) % GS_CORE_COMMANDS_MAX];
+    }
+    gateway->count -= taken;
+    gateway->head = gateway->count > 0 ? (gateway->head + taken) % GS_CORE_COMMANDS_MAX : 0;
+    if (gateway->count == 0) {
+        gs_gather_emptied(&gateway->gather);
     }
     pthread_mutex_unlock(&gateway->lock);
-    return command;
+    return taken;
+}
+
+bool gs_gateway_gather(struct gs_gateway *gateway, bool enabled) {
+    pthread_mutex_lock(&gateway->lock);
+    bool wakes = gs_gather_expect(&gateway->gather, enabled ? gateway->admission.waiting : 0);
+    bool gathers = gateway->gather.wanted > 0;
+    pthread_mutex_unlock(&gateway->lock);
+    if (wakes) {
+        gateway->wake(gateway->context);
+    }
+    return gathers;
 }
 
 void gs_gateway_leave(struct gs_gateway *gateway, struct gs_command *command) {
@@ -234,7 +251,7 @@ void gs_gateway_shut(struct gs_gateway *gateway) {
     gs_causal_gate_shut(gateway->causal_gate);
     gs_news_shut(gateway->news);
     struct gs_command *command;
-    while ((command = gs_gateway_take(gateway)) != NULL) {
+    while (gs_gateway_take(gateway, &command, 1) > 0) {
         command->error = GS_ESHUTDOWN;
         gs_gateway_answer(gateway, command);
     }

@@ -30,8 +30,12 @@ struct gs_old_requests *gs_gateway_old_requests(struct gs_gateway *gateway);
 /* What is told of changes: taken; before the first call. */
 void gs_gateway_set_insight(struct gs_gateway *gateway, struct gs_insight_feed *insight);
 
-/* The next waiting command, or NULL. */
-struct gs_command *gs_gateway_take(struct gs_gateway *gateway);
+/* Removes up to `max` commands from the queue, oldest first, and returns their number. After a result of `max`, the
+ * loop must call again without being woken. */
+uint32_t gs_gateway_take(struct gs_gateway *gateway, struct gs_command **ret_commands, uint32_t max);
+/* Lets writes collect in the queue if enough commands are unanswered now (gather.h), or ends that. After a result of
+ * true, the loop must empty the queue or end the gathering every GS_GATHER_MS. */
+bool gs_gateway_gather(struct gs_gateway *gateway, bool enabled);
 /* The command waits for other regions: how long it takes says nothing about this node's load. */
 void gs_gateway_leave(struct gs_gateway *gateway, struct gs_command *command);
 /* Hands an answered command back to its submitter. */

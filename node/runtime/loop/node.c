@@ -1,4 +1,4 @@
-/* Steps the core with commands and timer ticks, and carries out each update that a step returns. */
+/* Steps the core with events and timer ticks, and carries out each update that a step returns. */
 #include "node/base/clock.h"
 #include "node/base/system/log.h"
 #include "node/core/check.h"
@@ -15,10 +15,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-enum {
-    COMMANDS_PER_WAKE = 1024, /* then links, store and timers get their turn */
-};
 
 void gs_node_fail(struct gs_node *node, const char *reason) {
     if (!node->stopping) {
@@ -158,6 +154,9 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
     for (uint32_t i = 0; i < update->wait_count; i++) {
         gs_gateway_leave(node->gateway, update->waits[i]);
     }
+    if (event == GS_CORE_STORED && update->answer_count > 0) {
+        gs_node_gather_writes(node);
+    }
     pass(event == GS_CORE_STORED && update->answer_count > 0, "ack.before");
     for (uint32_t i = 0; i < update->answer_count; i++) {
         gs_gateway_answer(node->gateway, update->answers[i]);
@@ -205,9 +204,9 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
     return error;
 }
 
-void gs_node_step(struct gs_node *node, struct gs_core_event *event) {
+uint32_t gs_node_step(struct gs_node *node, struct gs_core_event *event) {
     if (node->core == NULL) {
-        return;
+        return 0;
     }
     struct gs_update update = {0};
     event->now_ms = gs_wall_ms();
@@ -219,6 +218,7 @@ void gs_node_step(struct gs_node *node, struct gs_core_event *event) {
     int append_error = carry_out(node, event->type, &update);
     uint64_t commit = update.commit.number;
     uint64_t next = update.next_mono_ms;
+    uint32_t queued_taken = update.queued_taken;
     bool reload = update.reload;
     bool halt = update.halt;
     const struct gs_invariant *broken = update.broken;
@@ -247,33 +247,9 @@ void gs_node_step(struct gs_node *node, struct gs_core_event *event) {
     } else if (!node->stopping) {
         uv_timer_start(&node->timer, on_timer, next > event->mono_ms ? next - event->mono_ms : 1, 0);
     }
+    return queued_taken;
 }
 
 static void on_timer(uv_timer_t *timer) {
     gs_node_step(timer->data, &(struct gs_core_event){.type = GS_CORE_TICK});
-}
-
-void gs_node_on_wake(uv_poll_t *poll, int status, int events) {
-    struct gs_node *node = poll->data;
-    (void)status;
-    (void)events;
-    gs_wake_heard(&node->wake);
-    struct gs_command *command = NULL;
-    uint32_t taken = 0;
-    while (taken < COMMANDS_PER_WAKE && (command = gs_gateway_take(node->gateway)) != NULL) {
-        taken++;
-        if (node->core == NULL) {
-            command->error = node->stopping ? GS_ESHUTDOWN : GS_ESTORE;
-            gs_gateway_answer(node->gateway, command);
-            continue;
-        }
-        if (command->kind == GS_COMMAND_REWRITE) {
-            gs_rewriter_take(&node->rewriter, node->gateway, node->store_away ? NULL : node->store, command);
-            continue;
-        }
-        gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_COMMAND, .command = command});
-    }
-    if (taken == COMMANDS_PER_WAKE) {
-        gs_wake_send(&node->wake); /* callers nudge only an empty queue */
-    }
 }

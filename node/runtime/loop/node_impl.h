@@ -3,6 +3,7 @@
 #define GS_NODE_SERVE_NODE_IMPL_H
 
 #include "gossip/transport_uv.h"
+#include "node/base/system/wake.h"
 #include "node/runtime/gateway/gateway_loop.h"
 #include "node/runtime/health/disk_room.h"
 #include "node/runtime/idempotency/request_keeper.h"
@@ -16,7 +17,6 @@
 #include "node/runtime/loading/warm_list.h"
 #include "node/runtime/loop/node.h"
 #include "node/runtime/loop/troubles.h"
-#include "node/runtime/loop/wake.h"
 #include "node/runtime/recovery/last_run.h"
 #include "node/runtime/repair/healer.h"
 #include "node/runtime/repair/rebuilder.h"
@@ -63,6 +63,7 @@ struct gs_node {
     uint64_t store_went_back;          /* how often a commit failed with GS_EWENTBACK */
     struct gs_wake wake;               /* by threads that have commands */
     uv_timer_t timer;                  /* the core's next deadline */
+    uv_timer_t gather;                 /* runs while writes collect in the gateway's queue */
     uv_timer_t status;                 /* refreshes what /health shows */
     uv_timer_t retry;                  /* the next attempt to recover */
     uint64_t retry_ms;                 /* after which it comes */
@@ -94,10 +95,14 @@ struct gs_node {
 /* node.c */
 /* Ends the node for good; `reason` is for its owner. */
 void gs_node_fail(struct gs_node *node, const char *reason);
-/* Steps the core, if there is one, and carries out what it says. */
-void gs_node_step(struct gs_node *node, struct gs_core_event *event);
+/* Steps the core, if there is one, and carries out its update. Returns the update's `queued_taken`. */
+uint32_t gs_node_step(struct gs_node *node, struct gs_core_event *event);
+
+/* node_commands.c */
 /* Submits the commands that are queued in the gateway; the callback of `wake`. */
 void gs_node_on_wake(uv_poll_t *poll, int status, int events);
+/* Lets the next writes collect in the gateway (gather.h). Call it before the commands of a commit are answered. */
+void gs_node_gather_writes(struct gs_node *node);
 
 /* node_lifecycle.c */
 /* Reports that one of the parts counted in `closing` has closed. The last report frees the node. */

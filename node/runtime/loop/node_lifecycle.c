@@ -65,7 +65,8 @@ static void on_part_closed(void *context) {
 
 static void close_handles(struct gs_node *node) {
     uv_handle_t *handles[] = {(uv_handle_t *)&node->wake.poll, (uv_handle_t *)&node->timer,
-                              (uv_handle_t *)&node->status, (uv_handle_t *)&node->retry, (uv_handle_t *)&node->grace};
+                              (uv_handle_t *)&node->gather,    (uv_handle_t *)&node->status,
+                              (uv_handle_t *)&node->retry,     (uv_handle_t *)&node->grace};
     for (size_t i = 0; i < sizeof handles / sizeof handles[0]; i++) {
         node->closing++;
         uv_close(handles[i], on_handle_closed);
@@ -74,10 +75,12 @@ static void close_handles(struct gs_node *node) {
 
 static void init_handles(struct gs_node *node) {
     uv_timer_init(node->config.loop, &node->timer);
+    uv_timer_init(node->config.loop, &node->gather);
     uv_timer_init(node->config.loop, &node->status);
     uv_timer_init(node->config.loop, &node->retry);
     uv_timer_init(node->config.loop, &node->grace);
     node->wake.poll.data = node->timer.data = node->status.data = node->retry.data = node->grace.data = node;
+    node->gather.data = node;
 }
 
 /* A database that is not up yet, as after a power cut: requests are refused until it is. */

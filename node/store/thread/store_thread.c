@@ -1,11 +1,12 @@
 /* The queue between the loop and the store's thread.
  *
- *     loop: submit → [waiting] → thread: perform → [done] → uv_async → loop: deliver → free
+ *     loop: submit → [waiting] → thread: perform → [done] → wake.h → loop: deliver → free
  *
  * Jobs are made and freed on the loop's thread; the other one only fills in results. `outstanding` counts them over the
  * whole round, so that neither list grows past it. */
 #include "node/store/thread/store_thread.h"
 
+#include "node/base/system/wake.h"
 #include "node/store/failpoint.h"
 #include "node/store/log/rewrite.h"
 #include "node/store/thread/project_thread.h"
@@ -56,8 +57,8 @@ struct job_list {
 
 struct gs_store_thread {
     uv_thread_t thread;
-    uv_async_t async;
-    struct gs_store *store; /* the thread's; NULL if it should end without closing it */
+    struct gs_wake wake_loop; /* its descriptor stays open until the thread has been joined */
+    struct gs_store *store;   /* the thread's; NULL if it should end without closing it */
 
     uv_mutex_t mutex; /* guards the members up to `probe_failed` */
     uv_cond_t wake;
@@ -148,7 +149,7 @@ static bool note_away(struct gs_store_thread *thread, const char *reason) {
         memcpy(thread->reason, reason, sizeof thread->reason);
     }
     thread->away = true;
-    uv_async_send(&thread->async);
+    gs_wake_send(&thread->wake_loop);
     uv_mutex_unlock(&thread->mutex);
     return open;
 }
@@ -158,7 +159,7 @@ static void note_back(struct gs_store_thread *thread) {
     gs_breaker_succeeded(&thread->breaker);
     if (thread->away) {
         thread->away = false;
-        uv_async_send(&thread->async);
+        gs_wake_send(&thread->wake_loop);
     }
     uv_mutex_unlock(&thread->mutex);
 }
@@ -366,8 +367,9 @@ static void work_on_first(struct gs_store_thread *thread) {
     uv_mutex_lock(&thread->mutex);
     gs_stall_end(&thread->stall, job->error != GS_ESTORE);
     push(&thread->done, job);
-    /* Sent under the mutex: after `ended` is seen, nothing of this thread touches the handle. */
-    uv_async_send(&thread->async);
+    uv_mutex_unlock(&thread->mutex); /* the loop may preempt this thread, and needs the mutex first */
+    gs_wake_send(&thread->wake_loop);
+    uv_mutex_lock(&thread->mutex);
 }
 
 static void run(void *argument) {
@@ -395,7 +397,7 @@ static void run(void *argument) {
     store->methods->close(store);
     uv_mutex_lock(&thread->mutex);
     thread->ended = true;
-    uv_async_send(&thread->async);
+    gs_wake_send(&thread->wake_loop);
     uv_mutex_unlock(&thread->mutex);
 }
 
@@ -422,10 +424,11 @@ static void destroy(struct gs_store_thread *thread) {
     free(thread);
 }
 
-static void on_async_closed(uv_handle_t *handle) {
+static void on_wake_closed(uv_handle_t *handle) {
     struct gs_store_thread *thread = handle->data;
     void (*closed)(void *context) = thread->closed;
     void *context = thread->closed_context;
+    gs_wake_end(&thread->wake_loop);
     destroy(thread);
     closed(context);
 }
@@ -447,8 +450,11 @@ static void report_availability(struct gs_store_thread *thread) {
     }
 }
 
-static void on_async(uv_async_t *async) {
-    struct gs_store_thread *thread = async->data;
+static void on_wake(uv_poll_t *poll, int status, int events) {
+    struct gs_store_thread *thread = poll->data;
+    (void)status;
+    (void)events;
+    gs_wake_heard(&thread->wake_loop);
     uv_mutex_lock(&thread->mutex);
     struct job_list done = thread->done;
     bool ended = thread->ended;
@@ -463,7 +469,7 @@ static void on_async(uv_async_t *async) {
     }
     if (ended) {
         (void)uv_thread_join(&thread->thread); /* fails only for a thread that is not there */
-        uv_close((uv_handle_t *)&thread->async, on_async_closed);
+        uv_close((uv_handle_t *)&thread->wake_loop.poll, on_wake_closed);
     }
 }
 
@@ -487,8 +493,8 @@ static int start(uv_loop_t *loop, struct gs_store_thread *thread) {
         return GS_EIO;
     }
     bool running = uv_thread_create(&thread->thread, run, thread) == 0;
-    if (running && uv_async_init(loop, &thread->async, on_async) == 0) {
-        thread->async.data = thread;
+    if (running && gs_wake_open(&thread->wake_loop, loop, on_wake) == 0) {
+        thread->wake_loop.poll.data = thread;
         return 0;
     }
     if (running) {
@@ -538,8 +544,8 @@ static void submit(struct gs_store_thread *thread, struct job *job) {
     thread->outstanding++;
     uv_mutex_lock(&thread->mutex);
     push(&thread->waiting, job);
-    uv_cond_signal(&thread->wake);
     uv_mutex_unlock(&thread->mutex);
+    uv_cond_signal(&thread->wake);
 }
 
 int gs_store_thread_append(struct gs_store_thread *thread, uint64_t tag, struct gs_buffer *records, uint32_t count) {

@@ -3,8 +3,8 @@
  * uv_async_t is for threads of the loop's own kind. It wakes the loop in the middle of uv_async_send, and the loop then
  * spins until the sender has come out of that again (libuv 1.44, uv__async_spin). A sender with less of a claim has
  * just lost its processor to the loop: on a busy machine everything stands still until it gets another one. */
-#ifndef GS_NODE_SERVE_WAKE_H
-#define GS_NODE_SERVE_WAKE_H
+#ifndef GS_NODE_BASE_SYSTEM_WAKE_H
+#define GS_NODE_BASE_SYSTEM_WAKE_H
 
 #include <globalstate/error.h>
 

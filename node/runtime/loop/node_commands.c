@@ -1,0 +1,55 @@
+/* Passes the commands in the gateway's queue to the core. */
+#include "node/runtime/gateway/gather.h"
+#include "node/runtime/loop/node_impl.h"
+
+enum {
+    COMMANDS_PER_WAKE = 1024, /* then the links, the store and the timers are served */
+};
+
+static void on_gathered(uv_timer_t *timer) {
+    struct gs_node *node = timer->data;
+    (void)gs_gateway_gather(node->gateway, false);
+}
+
+void gs_node_gather_writes(struct gs_node *node) {
+    if (!gs_gateway_gather(node->gateway, true)) {
+        uv_timer_stop(&node->gather);
+    } else if (uv_is_active((uv_handle_t *)&node->gather) == 0) {
+        uv_timer_start(&node->gather, on_gathered, GS_GATHER_MS, 0);
+    }
+}
+
+/* Runs the first command, and as many of the following ones as the core takes in the same step. Returns their total. */
+static uint32_t run_commands(struct gs_node *node, struct gs_command *const *commands, uint32_t count) {
+    struct gs_command *first = commands[0];
+    if (node->core == NULL) {
+        first->error = node->stopping ? GS_ESHUTDOWN : GS_ESTORE;
+        gs_gateway_answer(node->gateway, first);
+        return 1;
+    }
+    if (first->kind == GS_COMMAND_REWRITE) {
+        gs_rewriter_take(&node->rewriter, node->gateway, node->store_away ? NULL : node->store, first);
+        return 1;
+    }
+    struct gs_core_event event = {
+        .type = GS_CORE_COMMAND, .command = first, .queued = commands + 1, .queued_count = count - 1};
+    return 1 + gs_node_step(node, &event);
+}
+
+void gs_node_on_wake(uv_poll_t *poll, int status, int events) {
+    struct gs_node *node = poll->data;
+    struct gs_command *commands[COMMANDS_PER_WAKE];
+    (void)status;
+    (void)events;
+    gs_wake_heard(&node->wake);
+    uint32_t count = gs_gateway_take(node->gateway, commands, COMMANDS_PER_WAKE);
+    if (count > 0 && uv_is_active((uv_handle_t *)&node->gather) != 0) {
+        uv_timer_start(&node->gather, on_gathered, GS_GATHER_MS, 0);
+    }
+    for (uint32_t done = 0; done < count;) {
+        done += run_commands(node, commands + done, count - done);
+    }
+    if (count == COMMANDS_PER_WAKE) {
+        gs_wake_send(&node->wake);
+    }
+}
