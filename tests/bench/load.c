@@ -1,299 +1,213 @@
-/* An open-loop load: requests leave at their times, whether earlier ones have been answered or not, and what is
- * measured is how long after its time each was answered (so waiting is not left out of account).
- *
- *     load PORT TOKEN CONNECTIONS RATE SECONDS WRITE_PERCENT     RATE: requests a second, over all connections
- *
- * Reads GET /state/bench/kN, writes PATCH it. Each connection is used once before the time begins: keep-alive clients
- * are there already. Prints a JSON object: latencies of accepted (2xx) and refused (503) requests in milliseconds, the
- * slowest accepted one that was due in each second, and about the generator itself how long after their times requests
- * left and how much of a core it took: a generator that is late measures itself. */
-#include <arpa/inet.h>
+/* The load generator of the benchmarks: its command line and its report. `usage` describes both. */
+#include "load.h"
+
 #include <errno.h>
-#include <fcntl.h>
-#include <netinet/tcp.h>
-#include <stdbool.h>
-#include <stdint.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/epoll.h>
 #include <sys/resource.h>
-#include <sys/socket.h>
-#include <time.h>
-#include <unistd.h>
 
-enum {
-    KEYS = 1000,
-    BUFFER = 4096,
-    BUCKETS = 200000 /* of 10 microseconds */,
-    EVENTS = 512,
-    DRAIN_S = 10,
-    TICK_US = 200, /* slept at least, instead of spinning: the cores are the server's, too */
-    SECONDS_MAX = 600,
-    WARM_UP_S = 60,
-    WARM_UP_AT_ONCE = 32
-};
+enum { CLIENTS_MAX = 100000, PLAYERS_MAX = 1000000000, BATCH_MAX = 1000, SECONDS_MAX = 3600, FILL_BATCH = 250 };
 
-/* What latencies are of. */
-enum kind { READ, WRITE, REFUSED, SEND_LAG, ACCEPTED /* reads and writes together */, KINDS };
+static const char usage[] =
+    "usage: load PROTOCOL PORT [OPTION]...\n"
+    "Reads players and increments their gold on 127.0.0.1. PROTOCOL is http, websocket or redis.\n"
+    "  --token JWT      the bearer token; repeat it, or use --tokens, to give the clients different tokens\n"
+    "  --tokens FILE    a file with one token per line\n"
+    "  --clients N      connections (64); each sends one read before the measurement starts\n"
+    "  --players N      each request chooses one of N players at random (1000)\n"
+    "  --writes N       the percentage of writes (100)\n"
+    "  --seconds N      the duration (3)\n"
+    "  --requests N     sends N requests, regardless of --seconds\n"
+    "  --rate N         sends N requests per second in total, and times each request from when it was due;\n"
+    "                   without this option, a client sends a request whenever it receives a response\n"
+    "  --fill           creates each player once, instead of a measurement (http, redis)\n"
+    "  --keyed          sends an Idempotency-Key with each write (http, websocket)\n"
+    "  --batch N        writes with POST /events, N events per request, instead of PATCH (http)\n"
+    "  --depth N        requests in flight on each connection (1; websocket)\n"
+    "  --listen         each client uses only its own player, and listens to its changes (websocket)\n"
+    "  --postgres PORT  each write also inserts a row into history(player, change), concurrently (redis)\n"
+    "  --pid N          reports this server's memory per idle client, and its CPU time during the measurement\n"
+    "  --patience N     seconds to wait for connections at the start, and for responses at the end (10)\n"
+    "  --wait           prints \"connected\" and waits for input before the measurement starts\n"
+    "Prints one JSON object. A request succeeds only if its response has the expected status and content. Percentiles\n"
+    "cover all requests, and rank a failed or unanswered request after all successes; such a percentile is null.\n"
+    "The exit status is 0 if every request and client succeeded, 1 if not, and 2 if the load could not run.\n";
 
-struct connection {
-    int fd;
-    bool busy, write;
-    int64_t due_us;
-    uint64_t answers;
-    size_t length;
-    char buffer[BUFFER];
-};
-
-struct load {
-    uint16_t port;
-    const char *token;
-    uint32_t count;
-    struct connection *connections;
-    uint32_t *idle; /* a ring: who was answered longest ago asks next */
-    uint32_t idle_first, idle_count;
-    int epoll;
-    uint64_t sent, answered, errors, statuses[6], late;
-    int64_t begun_us;
-    uint32_t histogram[KINDS][BUCKETS + 1];
-    uint32_t slowest_us[SECONDS_MAX + DRAIN_S]; /* of the accepted requests that were due in each second */
-};
-
-static int64_t now_us(void) {
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (int64_t)now.tv_sec * 1000000 + now.tv_nsec / 1000;
-}
-
-static void put_idle(struct load *load, uint32_t index) {
-    load->idle[(load->idle_first + load->idle_count++) % load->count] = index;
-}
-
-static int open_connection(struct load *load, uint32_t index) {
-    struct connection *connection = &load->connections[index];
-    struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(load->port)};
-    int one = 1;
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    connection->fd = socket(AF_INET, SOCK_STREAM, 0);
-    if (connection->fd < 0 || connect(connection->fd, (struct sockaddr *)&address, sizeof address) != 0) {
-        return -1;
-    }
-    setsockopt(connection->fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
-    fcntl(connection->fd, F_SETFL, O_NONBLOCK);
-    struct epoll_event event = {.events = EPOLLIN, .data = {.u32 = index}};
-    put_idle(load, index);
-    return epoll_ctl(load->epoll, EPOLL_CTL_ADD, connection->fd, &event);
-}
-
-static void note(struct load *load, enum kind kind, int64_t due_us) {
-    int64_t took_us = now_us() - due_us;
-    size_t second = (size_t)((due_us - load->begun_us) / 1000000);
-    load->histogram[kind][took_us / 10 < BUCKETS ? took_us / 10 : BUCKETS]++;
-    if (kind <= WRITE) {
-        load->histogram[ACCEPTED][took_us / 10 < BUCKETS ? took_us / 10 : BUCKETS]++;
-    }
-    if (kind <= WRITE && second < sizeof load->slowest_us / sizeof load->slowest_us[0] &&
-        (uint64_t)took_us > load->slowest_us[second]) {
-        load->slowest_us[second] = (uint32_t)took_us;
+void load_require(bool condition, const char *what) {
+    if (!condition) {
+        fprintf(stderr, "load: %s: %s\n", what, strerror(errno));
+        exit(2);
     }
 }
 
-static void send_request(struct load *load, int64_t due_us, bool write_request, uint32_t key) {
-    static const char body[] = "{\"ops\":[{\"op\":\"increment\",\"path\":\"/n\",\"by\":1}]}";
-    char text[2048];
-    uint32_t index = load->idle[load->idle_first];
-    load->idle_first = (load->idle_first + 1) % load->count;
-    load->idle_count--;
-    struct connection *connection = &load->connections[index];
-    int length = snprintf(text, sizeof text, "%s /state/bench/k%u HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\n",
-                          write_request ? "PATCH" : "GET", (unsigned)key, load->token);
-    length += write_request
-                  ? snprintf(text + length, sizeof text - (size_t)length,
-                             "Content-Type: application/json\r\nContent-Length: %zu\r\n\r\n%s", sizeof body - 1, body)
-                  : snprintf(text + length, sizeof text - (size_t)length, "\r\n");
-    note(load, SEND_LAG, due_us);
-    connection->busy = true;
-    connection->write = write_request;
-    connection->due_us = due_us;
-    connection->length = 0;
-    load->sent++;
-    if (send(connection->fd, text, (size_t)length, MSG_NOSIGNAL) != length) {
-        load->errors++;
+static void require_usage(bool condition, const char *argument) {
+    if (!condition) {
+        fprintf(stderr, "load: invalid use of %s\n%s", argument, usage);
+        exit(2);
     }
 }
 
-/* The whole answer has arrived: its status; 0: not yet. */
-static int complete(const struct connection *connection) {
-    const char *end = strstr(connection->buffer, "\r\n\r\n");
-    const char *length = end != NULL ? strstr(connection->buffer, "Content-Length: ") : NULL;
-    if (end == NULL) {
-        return 0;
-    }
-    size_t body = length != NULL && length < end ? strtoul(length + 16, NULL, 10) : 0;
-    return connection->length >= (size_t)(end + 4 - connection->buffer) + body
-               ? (int)strtol(connection->buffer + 9, NULL, 10)
-               : 0;
+static double number(const char *name, const char *text, double least, double most) {
+    char *end = NULL;
+    double value = strtod(text, &end);
+    require_usage(end != text && *end == '\0' && value >= least && value <= most, name);
+    return value;
 }
 
-static void receive(struct load *load, uint32_t index) {
-    struct connection *connection = &load->connections[index];
-    size_t room = BUFFER - 1 - connection->length;
-    ssize_t got = recv(connection->fd, connection->buffer + connection->length, room, 0);
-    if (got <= 0) {
-        if (got == 0 || errno != EAGAIN) {
-            load->errors++;
-            epoll_ctl(load->epoll, EPOLL_CTL_DEL, connection->fd, NULL);
+static void add_token(struct load_options *options, const char *text) {
+    require_usage(options->token_count < CLIENTS_MAX, "--tokens");
+    char *token = strndup(text, strcspn(text, "\r\n"));
+    load_require(token != NULL, "memory");
+    options->tokens[options->token_count++] = token;
+}
+
+static void read_tokens(struct load_options *options, const char *path) {
+    char line[8192];
+    FILE *file = fopen(path, "re");
+    load_require(file != NULL, path);
+    while (fgets(line, sizeof line, file) != NULL) {
+        add_token(options, line);
+    }
+    fclose(file);
+}
+
+static bool set_flag(struct load_options *options, const char *name) {
+    bool *flag = strcmp(name, "--fill") == 0     ? &options->fill
+                 : strcmp(name, "--keyed") == 0  ? &options->keyed
+                 : strcmp(name, "--listen") == 0 ? &options->listen
+                 : strcmp(name, "--wait") == 0   ? &options->wait
+                                                 : NULL;
+    if (flag != NULL) {
+        *flag = true;
+    }
+    return flag != NULL;
+}
+
+static void set_value(struct load_options *options, const char *name, const char *text) {
+    if (strcmp(name, "--token") == 0) {
+        add_token(options, text);
+    } else if (strcmp(name, "--tokens") == 0) {
+        read_tokens(options, text);
+    } else if (strcmp(name, "--clients") == 0) {
+        options->clients = (uint32_t)number(name, text, 1, CLIENTS_MAX);
+    } else if (strcmp(name, "--players") == 0) {
+        options->players = (uint32_t)number(name, text, 1, PLAYERS_MAX);
+    } else if (strcmp(name, "--writes") == 0) {
+        options->write_percent = (uint32_t)number(name, text, 0, 100);
+    } else if (strcmp(name, "--seconds") == 0) {
+        options->seconds = number(name, text, 0.001, SECONDS_MAX);
+    } else if (strcmp(name, "--requests") == 0) {
+        options->requests = (uint64_t)number(name, text, 1, 1e9);
+    } else if (strcmp(name, "--rate") == 0) {
+        options->rate = number(name, text, 1, 1e7);
+    } else if (strcmp(name, "--batch") == 0) {
+        options->batch = (uint32_t)number(name, text, 1, BATCH_MAX);
+    } else if (strcmp(name, "--depth") == 0) {
+        options->depth = (uint32_t)number(name, text, 1, LOAD_DEPTH_MAX);
+    } else if (strcmp(name, "--pid") == 0) {
+        options->pid = (uint32_t)number(name, text, 1, INT32_MAX);
+    } else if (strcmp(name, "--patience") == 0) {
+        options->patience_s = number(name, text, 0.001, SECONDS_MAX);
+    } else {
+        require_usage(strcmp(name, "--postgres") == 0, name);
+        options->ports[1] = (uint16_t)number(name, text, 1, UINT16_MAX);
+        options->protocols[1] = &load_postgres;
+        options->link_count = 2;
+    }
+}
+
+static void parse_options(struct load_options *options, int argc, char **argv) {
+    const struct load_protocol *const protocols[] = {&load_http, &load_websocket, &load_redis};
+    const struct load_protocol *protocol = NULL;
+    for (size_t i = 0; i < sizeof protocols / sizeof protocols[0] && argc > 2; i++) {
+        protocol = strcmp(argv[1], protocols[i]->name) == 0 ? protocols[i] : protocol;
+    }
+    require_usage(protocol != NULL, "PROTOCOL");
+    options->protocols[0] = protocol;
+    options->ports[0] = (uint16_t)number("PORT", argv[2], 1, UINT16_MAX);
+    for (int i = 3; i < argc; i++) {
+        if (!set_flag(options, argv[i])) {
+            require_usage(i + 1 < argc, argv[i]);
+            set_value(options, argv[i], argv[i + 1]);
+            i++;
         }
+    }
+    require_usage(options->depth == 1 || protocol == &load_websocket, "--depth");
+    require_usage(!options->listen || protocol == &load_websocket, "--listen");
+    require_usage(options->batch == 0 || protocol == &load_http, "--batch");
+    require_usage(!options->keyed || protocol != &load_redis, "--keyed");
+    require_usage(options->link_count == 1 || protocol == &load_redis, "--postgres");
+    require_usage(!options->fill || (protocol != &load_websocket && options->rate == 0), "--fill");
+    if (options->fill) {
+        options->batch = options->batch == 0 && protocol == &load_http ? FILL_BATCH : options->batch;
+        options->requests = 1 + (options->players - 1) / (options->batch > 0 ? options->batch : 1);
+        options->write_percent = 100;
+    }
+}
+
+static int compare_latencies(const void *a, const void *b) {
+    uint32_t x = *(const uint32_t *)a;
+    uint32_t y = *(const uint32_t *)b;
+    return (x > y) - (x < y);
+}
+
+/* Nearest rank. The latencies are sorted. */
+static void print_percentile(const struct load_result *result, const char *name, uint64_t per_mille) {
+    uint64_t rank = (result->requests * per_mille + 999) / 1000;
+    uint32_t latency_us = 0;
+    if (rank == 0 || rank > result->successes) {
+        printf(",\"%s\":null", name);
         return;
     }
-    connection->length += (size_t)got;
-    connection->buffer[connection->length] = '\0';
-    int status = complete(connection);
-    if (status == 0) {
-        return;
-    }
-    if (status < 300 || status == 503) {
-        note(load, status == 503 ? REFUSED : connection->write ? WRITE : READ, connection->due_us);
-    }
-    load->statuses[status / 100 < 6 ? status / 100 : 0]++;
-    load->answered++;
-    connection->answers++;
-    connection->busy = false;
-    put_idle(load, index);
+    memcpy(&latency_us, result->latencies_us.bytes + (rank - 1) * sizeof latency_us, sizeof latency_us);
+    printf(",\"%s\":%.3f", name, latency_us / 1e3);
 }
 
-static void poll_once(struct load *load, int64_t wait_us) {
-    struct epoll_event events[EVENTS];
-    struct timespec wait = {.tv_sec = wait_us / 1000000, .tv_nsec = wait_us % 1000000 * 1000};
-    int count = epoll_pwait2(load->epoll, events, EVENTS, &wait, NULL);
-    for (int i = 0; i < count; i++) {
-        receive(load, events[i].data.u32);
+static void report(const struct load_options *options, struct load_result *result) {
+    double per_success_us = result->successes > 0 ? 1e6 / (double)result->successes : 0;
+    printf("{\"perSecond\":%.1f,\"seconds\":%.3f,\"requests\":%" PRIu64 ",\"successes\":%" PRIu64 ",\"writes\":%" PRIu64
+           ",\"errors\":%" PRIu64 ",\"unanswered\":%" PRIu64 ",\"changes\":%" PRIu64,
+           (double)result->successes / result->seconds, result->seconds, result->requests, result->successes,
+           result->writes, result->errors, result->requests - result->successes - result->errors, result->changes);
+    printf(",\"rejectedClients\":%u,\"disconnectedClients\":%u,\"unansweredClients\":%u,\"unnotifiedClients\":%u",
+           result->rejected_clients, result->disconnected_clients, result->unanswered_clients,
+           result->unnotified_clients);
+    if (result->successes > 0) {
+        qsort(result->latencies_us.bytes, result->successes, sizeof(uint32_t), compare_latencies);
     }
-}
-
-/* Every connection is taken up by the server and has shown its token, a few at a time. False: not within a minute. */
-static bool warm_up(struct load *load) {
-    int64_t end_us = now_us() + (int64_t)WARM_UP_S * 1000000;
-    for (uint32_t i = 0; i < load->count && now_us() < end_us;) {
-        if (load->sent - load->answered < WARM_UP_AT_ONCE) {
-            send_request(load, now_us(), false, i++ % KEYS);
-        }
-        poll_once(load, load->sent - load->answered < WARM_UP_AT_ONCE ? 0 : 1000);
+    print_percentile(result, "p50Ms", 500);
+    print_percentile(result, "p99Ms", 990);
+    print_percentile(result, "maxMs", 1000);
+    printf(",\"clientCpuUs\":%.1f", result->client_cpu_s * per_success_us);
+    if (options->pid != 0) {
+        printf(",\"serverCpuUs\":%.1f,\"idleClientBytes\":%" PRId64, result->server_cpu_s * per_success_us,
+               result->idle_bytes / options->clients);
     }
-    while (load->answered + load->errors < load->sent && now_us() < end_us) {
-        poll_once(load, 1000);
-    }
-    bool all = load->answered == load->count;
-    load->sent = load->answered = load->errors = load->late = 0;
-    memset(load->statuses, 0, sizeof load->statuses);
-    memset(load->histogram, 0, sizeof load->histogram);
-    memset(load->slowest_us, 0, sizeof load->slowest_us);
-    for (uint32_t i = 0; i < load->count; i++) {
-        load->connections[i].answers = 0;
-    }
-    return all;
-}
-
-static void run(struct load *load, double rate, double seconds, uint32_t write_percent) {
-    int64_t begun_us = load->begun_us;
-    uint64_t total = (uint64_t)(rate * seconds);
-    uint32_t random = 1;
-    for (uint64_t i = 0; i < total;) {
-        int64_t due_us = begun_us + (int64_t)((double)i * 1e6 / rate);
-        int64_t early_us = due_us - now_us();
-        if (early_us > 0 || load->idle_count == 0) {
-            load->late += load->idle_count == 0 ? 1 : 0;
-            poll_once(load, load->idle_count == 0 ? 1000 : early_us > TICK_US ? early_us : TICK_US);
-            if (now_us() > begun_us + (int64_t)((seconds + DRAIN_S) * 1e6)) {
-                return;
-            }
-            continue;
-        }
-        random = random * 1664525u + 1013904223u;
-        send_request(load, due_us, (random >> 16) % 100 < write_percent, (random >> 8) % KEYS);
-        i++;
-        if (i % 16 == 0) {
-            poll_once(load, 0);
-        }
-    }
-    int64_t end_us = now_us() + (int64_t)DRAIN_S * 1000000;
-    while (load->answered + load->errors < load->sent && now_us() < end_us) {
-        poll_once(load, 10000);
-    }
-}
-
-static double percentile(const uint32_t *histogram, double share) {
-    uint64_t all = 0;
-    uint64_t sum = 0;
-    for (size_t i = 0; i <= BUCKETS; i++) {
-        all += histogram[i];
-    }
-    for (size_t i = 0; i <= BUCKETS; i++) {
-        sum += histogram[i];
-        if (all > 0 && (double)sum >= share * (double)all) {
-            return (double)i / 100;
-        }
-    }
-    return 0;
-}
-
-static double cpu_seconds(void) {
-    struct rusage usage = {0};
-    getrusage(RUSAGE_SELF, &usage);
-    return (double)(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) +
-           (double)(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) / 1e6;
-}
-
-static void report(const struct load *load, double seconds, double cpu_before_s) {
-    static const char *const names[KINDS] = {"readMs", "writeMs", "refusedMs", "sendLagMs", "acceptedMs"};
-    uint32_t served = 0;
-    for (uint32_t i = 0; i < load->count; i++) {
-        served += load->connections[i].answers > 0 ? 1 : 0;
-    }
-    printf("{\"connections\":%u,\"served\":%u,\"sent\":%llu,\"answered\":%llu,\"rate\":%.0f,\"errors\":%llu,",
-           (unsigned)load->count, (unsigned)served, (unsigned long long)load->sent, (unsigned long long)load->answered,
-           (double)load->answered / seconds, (unsigned long long)load->errors);
-    printf("\"2xx\":%llu,\"4xx\":%llu,\"5xx\":%llu", (unsigned long long)load->statuses[2],
-           (unsigned long long)load->statuses[4], (unsigned long long)load->statuses[5]);
-    for (int i = 0; i < KINDS; i++) {
-        printf(",\"%s\":{\"p50\":%.2f,\"p99\":%.2f,\"p999\":%.2f}", names[i], percentile(load->histogram[i], 0.5),
-               percentile(load->histogram[i], 0.99), percentile(load->histogram[i], 0.999));
-    }
-    printf(",\"noIdleConnection\":%llu,\"generatorCores\":%.2f,\"slowestMs\":[", (unsigned long long)load->late,
-           (cpu_seconds() - cpu_before_s) / seconds);
-    for (size_t i = 0; i < (size_t)seconds && i < SECONDS_MAX; i++) {
-        printf("%s%.1f", i > 0 ? "," : "", load->slowest_us[i] / 1e3);
-    }
-    printf("]}\n");
+    printf("}\n");
 }
 
 int main(int argc, char **argv) {
-    static struct load load;
-    if (argc != 7) {
-        fprintf(stderr, "usage: load PORT TOKEN CONNECTIONS RATE SECONDS WRITE_PERCENT\n");
-        return 2;
-    }
-    load.port = (uint16_t)strtoul(argv[1], NULL, 10);
-    load.token = argv[2];
-    load.count = (uint32_t)strtoul(argv[3], NULL, 10);
-    load.connections = calloc(load.count, sizeof *load.connections);
-    load.idle = calloc(load.count, sizeof *load.idle);
-    load.epoll = epoll_create1(0);
-    for (uint32_t i = 0; i < load.count; i++) {
-        if (load.connections == NULL || load.idle == NULL || open_connection(&load, i) != 0) {
-            fprintf(stderr, "load: connection %u: %s\n", (unsigned)i, strerror(errno));
-            return 1;
-        }
-    }
-    double seconds = strtod(argv[5], NULL);
-    if (!warm_up(&load)) {
-        fprintf(stderr, "load: not every connection was answered\n");
-        return 1;
-    }
-    double cpu_before_s = cpu_seconds();
-    load.begun_us = now_us();
-    run(&load, strtod(argv[4], NULL), seconds, (uint32_t)strtoul(argv[6], NULL, 10));
-    report(&load, seconds, cpu_before_s);
-    return 0;
+    static char *tokens[CLIENTS_MAX];
+    struct load_options options = {.tokens = tokens,
+                                   .link_count = 1,
+                                   .clients = 64,
+                                   .depth = 1,
+                                   .players = 1000,
+                                   .write_percent = 100,
+                                   .seconds = 3,
+                                   .patience_s = 10};
+    struct load_result result = {0};
+    struct rlimit files;
+    parse_options(&options, argc, argv);
+    load_require(getrlimit(RLIMIT_NOFILE, &files) == 0, "getrlimit");
+    files.rlim_cur = files.rlim_max;
+    load_require(setrlimit(RLIMIT_NOFILE, &files) == 0, "setrlimit");
+    load_run(&options, &result);
+    report(&options, &result);
+    gs_buffer_close(&result.latencies_us);
+    uint32_t failed_clients =
+        result.rejected_clients + result.disconnected_clients + result.unanswered_clients + result.unnotified_clients;
+    return result.successes == result.requests && failed_clients == 0 ? 0 : 1;
 }

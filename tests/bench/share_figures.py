@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """What part of a node's processor time goes into watching it: analytics, and metrics. Needs perf, as root.
 
-usage: share_figures.py WRITE-LOAD GLOBALSTATE [--seconds N]
+usage: share_figures.py LOAD GLOBALSTATE [--seconds N]
 
-One region takes events of two operations from 16 clients through POST /events (write_load.c), 1 and 100 a request,
+One region takes events of one operation from 16 clients through POST /events (load.c), 1 and 100 a request,
 while perf looks 499 times a second at what each of its threads does. Other work on the machine makes looks fewer, and
 shares no different. Then somebody scrapes /metrics. Nothing is asserted.
 """
@@ -31,7 +31,7 @@ def stacks(node: Node, load: List[str], seconds: int) -> List[str]:
     data = os.path.join(node.directory, "perf.data")
     with subprocess.Popen(["perf", "record", "-q", "-e", "cpu-clock", "-F", "499", "--call-graph", "dwarf,4096", "-o",
                            data, "-p", str(node.process.pid), "--", "sleep", str(seconds)]) as looking:
-        subprocess.run([*load, str(seconds)], check=True, stdout=subprocess.DEVNULL)
+        subprocess.run([*load, "--seconds", str(seconds)], check=True, stdout=subprocess.DEVNULL)
         looking.wait()
     text = subprocess.run(["perf", "script", "-i", data, "-F", "comm,ip,sym"], check=True, stdout=subprocess.PIPE,
                           stderr=subprocess.DEVNULL, text=True).stdout
@@ -55,7 +55,8 @@ def main() -> None:
     for events in SIZES:
         with Cluster(arguments.program, regions=[REGION], GS_RATE_ADDRESS="0", GS_RATE_SUBJECT="0") as cluster:
             node = cluster[REGION]
-            load = [arguments.load, str(node.http_port), token(), str(CLIENTS), str(events)]
+            load = [arguments.load, "http", str(node.http_port), "--token", token(), "--clients", str(CLIENTS),
+                    "--batch", str(events)]
             seen = stacks(node, load, arguments.seconds)
             found = Counter(part for stack in seen for part, names in PARTS.items() if names.search(stack))
             shares = ", ".join(f"{part} {100 * found[part] / len(seen):.1f} %" for part in PARTS)

@@ -1,0 +1,191 @@
+#!/usr/bin/env python3
+"""Measures Global State, Redis and PostgreSQL with one load generator, in turns, and prints a Markdown table.
+
+A run of all rows also writes the table to docs/performance.md, and the headline figures to README.md. The report of
+each turn goes to stderr. The exit status is 1 if a request or a client failed; a missed target does not change it.
+The servers store their data under TMPDIR, which must be on the disk that you want to measure."""
+from __future__ import annotations
+
+import argparse
+import contextlib
+import json
+import os
+import resource
+import subprocess
+import sys
+import tempfile
+import time
+from typing import Callable
+
+from benchmark_rows import ROWS, Case
+from benchmark_sides import NodeSide, RedisSide, Side, wait_quiet, wait_stored
+from benchmark_table import Results, Turn, failures, split_page, summary, table, write_page
+from http_client import token
+
+ROOT = os.path.normpath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", ".."))
+PAGE, README = os.path.join(ROOT, "docs", "performance.md"), os.path.join(ROOT, "README.md")
+SETTLE_SECONDS, SETTLE_AFTER_FILL_SECONDS = 15, 60
+SERVERS: dict[str, Callable[[contextlib.ExitStack, str], Side]] = {
+    "sqlite": NodeSide,
+    "postgres": lambda stack, program: NodeSide(stack, program, postgres=True),
+    "regions": lambda stack, program: NodeSide(stack, program, regions=3),
+    "redis": lambda stack, _: RedisSide(stack),
+    "redis+postgres": lambda stack, _: RedisSide(stack, history=True),
+}
+
+
+class Benchmark:
+    def __init__(self, options: argparse.Namespace, cases: list[Case], directory: str) -> None:
+        self.options = options
+        self.results: Results = {case: [] for case in cases}
+        self.tokens = os.path.join(directory, "tokens")
+        with open(self.tokens, "w", encoding="ascii") as file:
+            for number in range(max(case.clients for case in cases)):
+                print(token(f"client-{number}", "state:read state:write events:write", exp=int(time.time()) + 86400),
+                      file=file)
+
+    def start(self, stack: contextlib.ExitStack, server: str, players: int) -> Side:
+        side = SERVERS[server.partition("/")[0]](stack, self.options.program)
+        clients = "2" if isinstance(side, NodeSide) else "64"  # A node receives the players in batches.
+        done = subprocess.run([self.options.load, *side.target(), "--tokens", self.tokens, "--fill", "--players",
+                               str(players), "--clients", clients, "--patience", "60"], stdout=subprocess.PIPE,
+                              text=True)
+        if done.returncode != 0:
+            raise RuntimeError(f"{server}: the players could not be created: {done.stdout}")
+        return side
+
+    def turn(self, case: Case, side: Side, others: list[Side]) -> Turn:
+        """Runs the load and waits for its background work. The caller completes the turn with `charge`."""
+        command = [self.options.load, *side.target(case.websocket), "--tokens", self.tokens, "--wait", "--pid",
+                   str(side.pids[0]), "--players", str(case.players), "--clients", str(case.clients), "--seconds",
+                   str(self.options.seconds * case.duration), "--patience", str(self.options.patience),
+                   *case.options.split()]
+        stored = side.stored_writes()
+        with contextlib.ExitStack() as stack:
+            for other in others:
+                stack.enter_context(other.paused())
+            load = stack.enter_context(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                                                        text=True))
+            if load.stdout is None or load.stdout.readline() != "connected\n":
+                raise RuntimeError(f"the load generator did not start: {' '.join(command)}")
+            cpu_before = side.cpu_seconds()
+            report = load.communicate("\n")[0]
+        print(f"{case.server}, {case.players} players, {case.clients} clients {case.options}: {report}", end="",
+              file=sys.stderr)
+        turn: Turn = {**json.loads(report), "cpuBefore": cpu_before}
+        self.results[case].append(turn)
+        wait_quiet([side, *others], SETTLE_SECONDS)
+        wait_stored(side, stored + turn["writes"] * case.events)
+        return turn
+
+    @staticmethod
+    def charge(turn: Turn, side: Side) -> None:
+        """Attributes to a turn all CPU time that its side has used since the turn began."""
+        turn["cpuSeconds"] = side.cpu_seconds() - turn.pop("cpuBefore")
+
+    def run_on_shared_servers(self, cases: list[Case]) -> None:
+        with contextlib.ExitStack() as stack:
+            sides = {server: self.start(stack, server, max(case.players for case in cases if case.server == server))
+                     for server in dict.fromkeys(case.server for case in cases)}
+            wait_quiet(list(sides.values()), SETTLE_AFTER_FILL_SECONDS)
+            latest: dict[Side, Turn] = {}
+            for case in cases * self.options.rounds:
+                side = sides[case.server]
+                if side in latest:
+                    self.charge(latest[side], side)
+                latest[side] = self.turn(case, side, [other for other in sides.values() if other is not side])
+            for side, turn in latest.items():
+                self.charge(turn, side)
+
+    def run_on_new_servers(self, cases: list[Case]) -> None:
+        """For growth of memory or disk: a server that has served an earlier turn would reuse its free space."""
+        for case in cases * self.options.rounds:
+            with contextlib.ExitStack() as stack:
+                side = self.start(stack, case.server, case.players)
+                wait_quiet([side], SETTLE_AFTER_FILL_SECONDS)
+                disk = side.disk_bytes if case.group == "disk" and isinstance(side, NodeSide) else lambda: 0
+                disk_before = disk()
+                turn = self.turn(case, side, [])
+                self.charge(turn, side)
+                turn["diskBytes"] = disk() - disk_before
+
+    def run(self) -> None:
+        for group in dict.fromkeys(case.group for case in self.results):
+            begun = time.monotonic()
+            run = self.run_on_new_servers if group in ("clients", "disk") else self.run_on_shared_servers
+            run([case for case in self.results if case.group == group])
+            print(f"{group}: {time.monotonic() - begun:.0f} s", file=sys.stderr)
+
+
+def output_of(*command: str) -> str:
+    return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
+
+
+def conditions(options: argparse.Namespace) -> str:
+    redis = output_of("redis-server", "--version").partition("v=")[2].split()[0]
+    return (f"Cores: {len(os.sched_getaffinity(0))}. Redis: {redis}. Rounds: {options.rounds}. "
+            f"`--seconds`: {options.seconds:g}.\n")
+
+
+def parse_options() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(prog="tests/bench/run.sh", description=__doc__, allow_abbrev=False,
+                                     formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--rows", default=",".join(ROWS), help="a comma-separated selection of: " + ", ".join(ROWS))
+    parser.add_argument("--seconds", type=float, default=4,
+                        help="the duration of a turn (4); 1.5 times as long with 10,000 clients, and a quarter as long "
+                             "with batches or one client")
+    parser.add_argument("--rounds", type=int, default=3, help="turns for each workload (3)")
+    parser.add_argument("--patience", type=float, default=10,
+                        help="seconds after which a missing response counts as a failure (10)")
+    parser.add_argument("--program", help="measures this globalstate program, instead of building one")
+    parser.add_argument("--load", help="uses this load generator, instead of building one")
+    pages = parser.add_mutually_exclusive_group()
+    pages.add_argument("--page", help="writes the table only to this file, even for a selection of rows")
+    pages.add_argument("--no-page", action="store_true", help="writes no file")
+    options = parser.parse_args()
+    options.rows = options.rows.split(",")
+    for name in options.rows:
+        if name not in ROWS:
+            parser.error(f"--rows: unknown row {name!r}; the rows are {', '.join(ROWS)}")
+    if options.rounds < 1 or options.seconds < 0.01 or options.patience < 0.01:
+        parser.error("--rounds must be at least 1, and --seconds and --patience at least 0.01")
+    for name in ("program", "load"):
+        if not os.access(getattr(options, name) or "", os.X_OK):
+            parser.error(f"--{name} must name an executable file")
+        setattr(options, name, os.path.abspath(getattr(options, name)))
+    options.readme = None
+    if set(options.rows) == set(ROWS) and not options.page and not options.no_page:
+        options.page, options.readme = PAGE, README
+    try:
+        for path in filter(None, (options.page, options.readme)):
+            split_page(path)
+    except (OSError, ValueError) as error:
+        parser.error(str(error))
+    return options
+
+
+def main() -> int:
+    options = parse_options()
+    rows = [row for name, row in ROWS.items() if name in options.rows]
+    cases = list(dict.fromkeys(case for row in rows for case in (row.case, row.baseline) if case))
+    files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    needed = max(case.clients for case in cases) + 500
+    if files < needed:
+        sys.exit(f"these rows need {needed} open files for each process, but the limit (ulimit -Hn) is {files}")
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
+    with tempfile.TemporaryDirectory(prefix="gs-bench-") as directory:
+        if options.readme and output_of("stat", "-f", "-c", "%T", directory) in ("tmpfs", "ramfs"):
+            sys.exit(f"{tempfile.gettempdir()} is in memory, so writes would not be durable; set TMPDIR to a disk")
+        benchmark = Benchmark(options, cases, directory)
+        benchmark.run()
+    text = table(rows, benchmark.results) + "\n" + conditions(options)
+    print(text, end="")
+    if options.page:
+        write_page(options.page, text)
+    if options.readme:
+        write_page(options.readme, summary(ROWS, benchmark.results))
+    return 1 if any(map(failures, benchmark.results.values())) else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,77 @@
+"""The benchmark's workloads (cases), and the rows of its table with their targets."""
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+DISK_WRITES = 50000
+
+
+@dataclass(frozen=True)
+class Case:
+    """One workload on one side. The cases of a group take turns, and share a server if they name the same one."""
+    group: str
+    server: str  # a key of SERVERS in benchmark.py, optionally followed by "/" and a label
+    players: int
+    options: str = ""  # for the load generator
+    clients: int = 64
+    websocket: bool = False
+    duration: float = 1  # as a multiple of --seconds
+    events: int = 1  # per write request
+
+
+@dataclass(frozen=True)
+class Row:
+    """`kind` selects the figure: rate, latency, clients (latency and memory), cpu or disk."""
+    title: str
+    kind: str
+    case: Case
+    baseline: Case | None = None
+    target: float | None = None  # rate: the lowest ratio; cpu: the highest ratio; clients: ms; disk: bytes
+    idle_bytes: int = 0  # clients: the target for memory per idle client
+
+
+def many_clients(server: str, options: str = "", websocket: bool = False) -> Case:
+    return Case("clients", server, 10000, "--rate 15000 --writes 10 " + options, 10000, websocket, duration=1.5)
+
+
+def pipelined(group: str, server: str) -> Case:
+    return Case(group, server, 1000, "--depth 64", clients=4, websocket=True)
+
+
+def batches(group: str, server: str) -> Case:
+    return Case(group, server, 1000, "--batch 100", duration=0.25, events=100)
+
+
+def one_client(group: str, server: str) -> Case:
+    return Case(group, server, 1000, clients=1, duration=0.25)
+
+
+WRITES = Case("writes", "sqlite/small", 1000)
+REDIS_WRITES = Case("writes", "redis/small", 1000)
+
+ROWS = {
+    "http-clients": Row("10,000 HTTP clients", "clients", many_clients("sqlite"), many_clients("redis"), 25, 8000),
+    "websocket-clients": Row("10,000 WebSocket clients", "clients", many_clients("sqlite", "--listen", True), None, 25,
+                             20000),
+    "reads": Row("reads, 100,000 players", "rate", Case("reads", "sqlite", 100000, "--writes 0"),
+                 Case("reads", "redis", 100000, "--writes 0"), 0.8),
+    "writes": Row("writes", "rate", WRITES, REDIS_WRITES, 0.5),
+    "writes-100k": Row("writes, 100,000 players", "rate", Case("writes", "sqlite/large", 100000),
+                       Case("writes", "redis/large", 100000), 0.4),
+    "pipelined": Row("pipelined writes", "rate", pipelined("writes", "sqlite/pipelined"), REDIS_WRITES, 1.0),
+    "history": Row("writes, against Redis plus PostgreSQL", "rate", WRITES, Case("writes", "redis+postgres", 1000), 3),
+    "million": Row("writes, 1,000,000 players, against 1,000", "cpu", Case("writes", "sqlite/million", 1000000),
+                   WRITES, 1.3),
+    "disk": Row("disk per write with `Idempotency-Key`", "disk",
+                Case("disk", "sqlite", 1000, f"--keyed --requests {DISK_WRITES}"), None, 350),
+    "batches": Row("100 events per request", "rate", batches("sqlite", "sqlite")),
+    "one-client": Row("writes, one client", "latency", one_client("sqlite", "sqlite")),
+    "postgres": Row("PostgreSQL: writes", "rate", Case("postgres", "postgres", 1000)),
+    "postgres-100k": Row("PostgreSQL: 100,000 players", "rate", Case("postgres", "postgres", 100000)),
+    "postgres-pipelined": Row("PostgreSQL: pipelined", "rate", pipelined("postgres", "postgres")),
+    "postgres-batches": Row("PostgreSQL: 100 events per request", "rate", batches("postgres", "postgres")),
+    "postgres-one-client": Row("PostgreSQL: one client", "latency", one_client("postgres", "postgres")),
+    "regions": Row("three regions: writes", "rate", Case("regions", "regions", 1000)),
+    "regions-100k": Row("three regions: 100,000 players", "rate", Case("regions", "regions", 100000)),
+    "regions-pipelined": Row("three regions: pipelined", "rate", pipelined("regions", "regions")),
+}

@@ -1,0 +1,142 @@
+"""The servers that the benchmark compares. Each is a private instance on loopback ports, in a temporary directory."""
+from __future__ import annotations
+
+import contextlib
+import os
+import signal
+import sys
+import time
+from typing import Iterator
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
+from cluster import REGIONS, Cluster, free_port, wait_for  # noqa: E402
+from postgres import Postgres  # noqa: E402
+from redis import Redis  # noqa: E402
+
+QUIET_SECONDS = 0.5
+QUIET_CPU_SECONDS = 0.035  # A side that uses less CPU time in QUIET_SECONDS has finished its background work.
+# Debian's settings, instead of the smaller ones of the tests.
+POSTGRES_SETTINGS = {"max_connections": 100, "shared_buffers": "128MB"}
+HISTORY = """CREATE TABLE history (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, player text NOT NULL,
+                                   at timestamptz NOT NULL DEFAULT now(), change jsonb NOT NULL);
+             CREATE INDEX ON history (player, id)"""
+
+
+class Side:
+    """The processes of one competitor. The first process id is the server whose memory is reported."""
+
+    def __init__(self) -> None:
+        self.pids: list[int] = []
+
+    def target(self, websocket: bool = False) -> list[str]:
+        """The load generator's arguments that select this side."""
+        raise NotImplementedError
+
+    def stored_writes(self) -> int:
+        """How many writes the server itself has counted."""
+        raise NotImplementedError
+
+    def wait_replicated(self) -> None:
+        """Returns when every replica has every write."""
+
+    @contextlib.contextmanager
+    def paused(self) -> Iterator[None]:
+        """Keeps this side's deferred work out of another side's turn."""
+        yield
+
+    def cpu_seconds(self) -> float:
+        """User and system time of the processes and their children, including children that have exited."""
+        ticks = 0
+        for name in filter(str.isdigit, os.listdir("/proc")):
+            with contextlib.suppress(OSError), open(f"/proc/{name}/stat", "rb") as file:
+                fields = file.read().rpartition(b")")[2].split()
+                if fields and (int(name) in self.pids or int(fields[1]) in self.pids):
+                    ticks += sum(map(int, fields[11:15]))
+        return ticks / os.sysconf("SC_CLK_TCK")
+
+
+class NodeSide(Side):
+    """Global State with default settings. All clients use the first region."""
+
+    def __init__(self, stack: contextlib.ExitStack, program: str, regions: int = 1, postgres: bool = False) -> None:
+        super().__init__()
+        server = stack.enter_context(Postgres(**POSTGRES_SETTINGS)) if postgres else None
+        self.cluster = stack.enter_context(Cluster(program, REGIONS[:regions], GS_HTTP_THREADS=None,
+                                                   GS_SYNC_INTERVAL=None,
+                                                   DATABASE_URL=server.create("bench") if server else None))
+        self.cluster.wait_linked()
+        self.node = self.cluster[REGIONS[0]]
+        self.pids = [node.process.pid for node in self.cluster] + ([server.process.pid] if server else [])
+
+    def target(self, websocket: bool = False) -> list[str]:
+        return ["websocket", str(self.node.stream_port)] if websocket else ["http", str(self.node.http_port)]
+
+    def stored_writes(self) -> int:
+        return int(self.node.status()["counters"]["eventsLocal"])
+
+    def wait_replicated(self) -> None:
+        self.cluster.wait_converged(120)
+
+    @contextlib.contextmanager
+    def paused(self) -> Iterator[None]:
+        for node in self.cluster:
+            node.send_signal(signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            for node in self.cluster:
+                node.send_signal(signal.SIGCONT)
+
+    def disk_bytes(self) -> int:
+        """The size of all files in the data directory after a clean stop. The node is then started again."""
+        status = self.node.stop()
+        if status != 0:
+            raise RuntimeError(f"the node exited with status {status}: {self.node.log()[-2000:]}")
+        size = sum(os.path.getsize(os.path.join(folder, name))
+                   for folder, _, names in os.walk(self.node.environment()["GS_DATA_DIR"]) for name in names)
+        self.node.start()
+        self.pids[0] = self.node.process.pid
+        return size
+
+
+class RedisSide(Side):
+    """Redis that syncs each write before it responds, optionally with a history table in PostgreSQL."""
+
+    def __init__(self, stack: contextlib.ExitStack, history: bool = False) -> None:
+        super().__init__()
+        self.port = free_port()
+        self.redis = stack.enter_context(Redis(port=str(self.port), bind="127.0.0.1", appendonly="yes",
+                                               appendfsync="always", maxclients="16384"))
+        self.pids = [self.redis.process.pid]
+        self.postgres = stack.enter_context(Postgres(**POSTGRES_SETTINGS)) if history else None
+        if self.postgres:
+            self.postgres.query(HISTORY)
+            self.pids.append(self.postgres.process.pid)
+
+    def target(self, websocket: bool = False) -> list[str]:
+        return ["redis", str(self.port), *(["--postgres", str(self.postgres.port)] if self.postgres else [])]
+
+    def stored_writes(self) -> int:
+        if self.postgres:
+            return int(self.postgres.query("SELECT count(*) FROM history")[0][0])
+        return int(self.redis.run("INFO", "commandstats").partition("cmdstat_hincrby:calls=")[2].split(",")[0] or 0)
+
+
+def wait_stored(side: Side, count: int) -> None:
+    """Fails unless the server has counted at least as many writes as the load generator."""
+    wait_for(lambda: f"{count} stored writes; the server reports {side.stored_writes()}",
+             lambda: side.stored_writes() >= count, every=0.2)
+
+
+def wait_quiet(sides: list[Side], seconds: float) -> None:
+    """Waits until the background work of all sides has finished, but no longer than the given time."""
+    end = time.monotonic() + seconds
+    for side in sides:
+        side.wait_replicated()
+    after = [side.cpu_seconds() for side in sides]
+    while time.monotonic() < end:
+        time.sleep(QUIET_SECONDS)
+        before, after = after, [side.cpu_seconds() for side in sides]
+        if all(new - old < QUIET_CPU_SECONDS for old, new in zip(before, after)):
+            return
+    print(f"a server is still busy after {seconds:g} s", file=sys.stderr)
