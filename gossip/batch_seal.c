@@ -75,7 +75,7 @@ int gs_batch_seal(struct gs_batch_writer *writer, const struct gs_batch_seal_inp
     if (error != 0) {
         return error;
     }
-    struct gs_buffer batch = {0};
+    struct gs_buffer batch = {.memory = ret_record->memory};
     gs_hash hash;
     const size_t length = ret_record->length;
     error = write_batch(writer, input, &batch, &hash);

@@ -69,6 +69,9 @@ static int compare_aggregates(const void *a, const void *b) {
 /* Twice the same aggregate would make `previous` of the second one wrong. */
 static bool names_twice(const struct gs_event *event) {
     const struct gs_event_change *sorted[GS_EVENT_AGGREGATES_MAX];
+    if (event->change_count < 2) {
+        return false;
+    }
     for (uint32_t i = 0; i < event->change_count; i++) {
         sorted[i] = &event->changes[i];
     }

@@ -295,8 +295,6 @@ static int check_op(struct gs_preparing *preparing, const struct gs_op *op) {
         return error != 0 ? gs_preparing_fail(preparing, error, refusal.member, &op->path, refusal.text) : 0;
     }
     bool fits = true;
-    char member[16];
-    snprintf(member, sizeof(member), "/%s", info->member ? info->member : "by");
     if (op->kind == GS_OP_SET) {
         fits = op->value.length > 0;
     } else if (info->parts & GS_PART_VALUE) {
@@ -307,7 +305,12 @@ static int check_op(struct gs_preparing *preparing, const struct gs_op *op) {
     if ((info->parts & GS_PART_MEMBER) && !gs_name_valid(op->member)) {
         return gs_preparing_fail(preparing, GS_EINVAL, "/member", &op->path, "cannot have a member with this name");
     }
-    return fits ? 0 : gs_preparing_fail(preparing, GS_ETYPE, member, &op->path, "does not accept this kind of value");
+    if (fits) {
+        return 0;
+    }
+    char member[16];
+    snprintf(member, sizeof(member), "/%s", info->member ? info->member : "by");
+    return gs_preparing_fail(preparing, GS_ETYPE, member, &op->path, "does not accept this kind of value");
 }
 
 /* The alive field under the name that ops of this kind work on, and the kind that they are there. */

@@ -31,8 +31,9 @@ static int make_room(struct gs_buffer *buffer, size_t length) {
     return 0;
 }
 
-uint8_t *gs_buffer_reserve(struct gs_buffer *buffer, size_t length) {
-    if (make_room(buffer, length) != 0) {
+static inline uint8_t *reserve(struct gs_buffer *buffer, size_t length) {
+    bool fits = buffer->failed == 0 && buffer->bytes != NULL && length <= buffer->capacity - buffer->length;
+    if (!fits && make_room(buffer, length) != 0) {
         return NULL;
     }
     uint8_t *room = buffer->bytes + buffer->length;
@@ -40,11 +41,15 @@ uint8_t *gs_buffer_reserve(struct gs_buffer *buffer, size_t length) {
     return room;
 }
 
+uint8_t *gs_buffer_reserve(struct gs_buffer *buffer, size_t length) {
+    return reserve(buffer, length);
+}
+
 void gs_buffer_append(struct gs_buffer *buffer, const void *bytes, size_t length) {
     if (length == 0) {
         return;
     }
-    uint8_t *room = gs_buffer_reserve(buffer, length);
+    uint8_t *room = reserve(buffer, length);
     if (room != NULL) {
         memcpy(room, bytes, length);
     }

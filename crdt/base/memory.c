@@ -89,6 +89,9 @@ int gs_arena_grow(struct gs_arena *arena, void *array, uint32_t count, uint32_t 
 
 int gs_slice_compare(struct gs_slice a, struct gs_slice b) {
     size_t shared = a.length < b.length ? a.length : b.length;
+    if (shared > 0 && a.bytes[0] != b.bytes[0]) { /* most comparisons of names end here */
+        return a.bytes[0] - b.bytes[0];
+    }
     int order = shared > 0 ? memcmp(a.bytes, b.bytes, shared) : 0;
     if (order != 0) {
         return order;
@@ -97,5 +100,8 @@ int gs_slice_compare(struct gs_slice a, struct gs_slice b) {
 }
 
 bool gs_slice_is(struct gs_slice slice, const char *text) {
+    if (slice.length > 0 && slice.bytes[0] != (uint8_t)text[0]) {
+        return false;
+    }
     return slice.length == strlen(text) && (slice.length == 0 || memcmp(slice.bytes, text, slice.length) == 0);
 }

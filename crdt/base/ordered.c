@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <string.h>
 
-enum { FIRST_CAPACITY = 4 };
+enum { FIRST_CAPACITY = 4, SCANNED_MAX = 64 /* items among which comparing pointers beats comparing keys */ };
 
 static uint32_t chunk_count(const struct gs_ordered *ordered) {
     return ordered->chunks ? ordered->chunk_count : 1;
@@ -90,6 +90,17 @@ void *gs_ordered_after(const struct gs_ordered *ordered, gs_ordered_compare_fn c
         return chunk->items[index];
     }
     return c + 1 < chunk_count(ordered) ? chunk_peek(ordered, c + 1)->items[0] : NULL;
+}
+
+void *gs_ordered_after_item(const struct gs_ordered *ordered, gs_ordered_compare_fn compare, const void *key,
+                            const void *item) {
+    const struct gs_ordered_chunk *chunk = &ordered->one;
+    for (uint32_t i = 0; !ordered->chunks && chunk->count <= SCANNED_MAX && i < chunk->count; i++) {
+        if (chunk->items[i] == item) {
+            return i + 1 < chunk->count ? chunk->items[i + 1] : NULL;
+        }
+    }
+    return gs_ordered_after(ordered, compare, key);
 }
 
 void *gs_ordered_last(const struct gs_ordered *ordered, gs_ordered_compare_fn compare, const void *key, bool or_equal) {

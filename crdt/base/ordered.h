@@ -40,6 +40,9 @@ void *gs_ordered_find(const struct gs_ordered *ordered, gs_ordered_compare_fn co
 
 /* The least item greater than `key`, or NULL. Safe to step with while items are inserted and removed. */
 void *gs_ordered_after(const struct gs_ordered *ordered, gs_ordered_compare_fn compare, const void *key);
+/* The same for the key of `item`; faster if the item is in a small collection. */
+void *gs_ordered_after_item(const struct gs_ordered *ordered, gs_ordered_compare_fn compare, const void *key,
+                            const void *item);
 
 /* The greatest item less than `key`, or equal to it if `or_equal`; NULL if there is none. */
 void *gs_ordered_last(const struct gs_ordered *ordered, gs_ordered_compare_fn compare, const void *key, bool or_equal);

@@ -108,22 +108,23 @@ void gs_dot_map_prune(struct gs_dot_map *map, struct gs_memory *memory, struct g
 }
 
 struct gs_field *gs_dot_map_next(const struct gs_dot_map *map, const struct gs_field *field) {
-    struct field_key key = field ? key_of(field) : (struct field_key){.type = -1};
-    return gs_ordered_after(&map->fields, compare_field, &key);
+    if (!field) {
+        return gs_ordered_next(&(struct gs_ordered_cursor){.ordered = &map->fields});
+    }
+    struct field_key key = key_of(field);
+    return gs_ordered_after_item(&map->fields, compare_field, &key, field);
 }
 
-/* The least field after `key` that is alive. */
-static struct gs_field *next_alive(const struct gs_dot_map *map, struct field_key key) {
-    struct gs_field *field = gs_ordered_after(&map->fields, compare_field, &key);
+/* The least field from `field` on that is alive. */
+static struct gs_field *first_alive(const struct gs_dot_map *map, struct gs_field *field) {
     while (field && !gs_field_is_alive(field)) {
-        key = key_of(field);
-        field = gs_ordered_after(&map->fields, compare_field, &key);
+        field = gs_dot_map_next(map, field);
     }
     return field;
 }
 
 struct gs_field *gs_dot_map_next_alive(const struct gs_dot_map *map, const struct gs_field *field) {
-    return next_alive(map, field ? key_of(field) : (struct field_key){.type = -1});
+    return first_alive(map, gs_dot_map_next(map, field));
 }
 
 static struct gs_field *if_named(struct gs_field *field, struct gs_slice name) {
@@ -138,7 +139,8 @@ struct gs_field *gs_dot_map_next_named(const struct gs_dot_map *map, struct gs_s
 
 /* Looks at fields of that name only: behind it may lie 100,000 that are cancelled and still remembered. */
 static struct gs_field *next_type(const struct gs_dot_map *map, struct gs_slice name, const struct gs_field *before) {
-    struct gs_field *field = gs_dot_map_next_named(map, name, before);
+    struct gs_field *field =
+        before ? if_named(gs_dot_map_next(map, before), name) : gs_dot_map_next_named(map, name, NULL);
     while (field && !gs_field_is_alive(field)) {
         field = gs_dot_map_next_named(map, name, field);
     }
@@ -176,8 +178,11 @@ struct gs_field *gs_dot_map_next_type(const struct gs_dot_map *map, const struct
 }
 
 struct gs_field *gs_dot_map_next_shown(const struct gs_dot_map *map, const struct gs_field *field) {
-    return next_alive(map, field ? (struct field_key){.name = gs_field_name(field), .type = 256}
-                                 : (struct field_key){.type = -1});
+    struct gs_field *next = gs_dot_map_next(map, field);
+    while (field && if_named(next, gs_field_name(field))) {
+        next = gs_dot_map_next(map, next);
+    }
+    return first_alive(map, next);
 }
 
 uint32_t gs_dot_map_count_shown(struct gs_dot_map *map) {

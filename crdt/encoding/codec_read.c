@@ -121,7 +121,7 @@ static void read_any_head(struct gs_reader *reader, uint8_t byte, struct head *h
 }
 
 /* What a head promises must be there: each element takes a byte, each member two. */
-static bool fits(const struct gs_reader *reader, const struct head *head) {
+static inline bool fits(const struct gs_reader *reader, const struct head *head) {
     switch (head->kind) {
     case GS_KIND_STR:
     case GS_KIND_BIN:
@@ -162,7 +162,7 @@ static struct head read_kind(struct gs_reader *reader, enum gs_kind kind) {
 }
 
 /* Most heads are one byte long: takes one of `first` … `last`, if that is what comes, and says which. */
-static bool take_short(struct gs_reader *reader, uint8_t first, uint8_t last, uint8_t *ret_number) {
+static inline bool take_short(struct gs_reader *reader, uint8_t first, uint8_t last, uint8_t *ret_number) {
     if (reader->error != 0 || reader->at == reader->end || reader->nodes_left == 0 || *reader->at < first ||
         *reader->at > last) {
         return false;
@@ -239,7 +239,8 @@ double gs_read_double(struct gs_reader *reader) {
 }
 
 /* The length or count of a value of `kind`, whose short heads are these, if it has any; 0 on failure. */
-static uint64_t read_length(struct gs_reader *reader, enum gs_kind kind, uint8_t first, uint8_t last, bool has_short) {
+static inline uint64_t read_length(struct gs_reader *reader, enum gs_kind kind, uint8_t first, uint8_t last,
+                                   bool has_short) {
     uint8_t number;
     if (!has_short || !take_short(reader, first, last, &number)) {
         return read_kind(reader, kind).bits;

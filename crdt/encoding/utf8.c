@@ -57,7 +57,7 @@ bool gs_utf8_valid(const void *bytes, size_t length) {
                 continue;
             }
         }
-        size_t size = gs_utf8_sequence(at, length);
+        size_t size = *at < 0x80 ? 1 : gs_utf8_sequence(at, length);
         if (size == 0) {
             return false;
         }

@@ -1,5 +1,7 @@
 #include <globalstate/json_document.h>
 
+#include "crdt/base/integer_text.h"
+
 #include <globalstate/json.h>
 
 #include <math.h>
@@ -24,9 +26,14 @@ void gs_json_name(struct gs_buffer *out, const char *name) {
         gs_buffer_byte(out, ',');
     }
     if (name != NULL) {
-        gs_buffer_byte(out, '"');
-        gs_buffer_text(out, name);
-        gs_buffer_append(out, "\":", 2);
+        size_t length = strlen(name);
+        uint8_t *to = gs_buffer_reserve(out, length + 3);
+        if (to != NULL) {
+            to[0] = '"';
+            memcpy(to + 1, name, length + 1);
+            to[length + 1] = '"';
+            to[length + 2] = ':';
+        }
     }
 }
 
@@ -65,10 +72,7 @@ void gs_json_bool(struct gs_buffer *out, const char *name, bool value) {
 
 void gs_json_int(struct gs_buffer *out, const char *name, int64_t value) {
     gs_json_name(out, name);
-    if (value < 0) {
-        gs_buffer_byte(out, '-');
-    }
-    gs_buffer_number(out, value < 0 ? 0 - (uint64_t)value : (uint64_t)value);
+    gs_buffer_integer(out, value);
 }
 
 void gs_json_uint(struct gs_buffer *out, const char *name, uint64_t value) {

@@ -12,6 +12,7 @@
  * until it is drawn (pool.h): by the one writer that may, with the op that needs it.
  * Store: struct gs_bounded_counter, allocated with the first change. */
 #include "crdt/types/bounded_counter.h"
+#include "crdt/base/integer_text.h"
 #include "crdt/encoding/number.h"
 #include "crdt/types/excerpt.h"
 #include "crdt/types/release.h"
@@ -119,7 +120,7 @@ static void write_value(const union gs_store *store, struct gs_buffer *out) {
 }
 
 static void write_json(const union gs_store *store, struct gs_buffer *out) {
-    gs_buffer_printf(out, "%" PRId64, shown(store));
+    gs_buffer_integer(out, shown(store));
 }
 
 static void encode(const union gs_store *store, const struct gs_encoding *encoding) {

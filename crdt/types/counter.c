@@ -3,6 +3,7 @@
  * join: the greater of each (crdt/SEMANTICS.md, "Counters, exactly"). Sums over origins are exact and shown saturated
  * at int64. */
 #include "crdt/types/counter.h"
+#include "crdt/base/integer_text.h"
 #include "crdt/delta/path.h"
 #include "crdt/encoding/number.h"
 #include "crdt/types/release.h"
@@ -10,7 +11,6 @@
 
 #include <globalstate/json_document.h>
 
-#include <inttypes.h>
 #include <stdio.h>
 
 /* Index of the first tally whose origin is not less. */
@@ -205,7 +205,7 @@ static void write_value(const union gs_store *store, struct gs_buffer *out) {
 }
 
 static void write_json(const union gs_store *store, struct gs_buffer *out) {
-    gs_buffer_printf(out, "%" PRId64, shown(store));
+    gs_buffer_integer(out, shown(store));
 }
 
 static void encode_tally(const struct gs_tally *tally, const struct gs_encoding *encoding) {

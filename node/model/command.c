@@ -1,8 +1,32 @@
 #include "node/model/command.h"
+#include "node/base/local_memory.h"
 
 #include <stdlib.h>
+#include <string.h>
+
+/* A write shares one allocation with the first two chunks of its arena, which hold a small request and its result. */
+struct write_command {
+    struct gs_command command;
+    struct gs_local_memory local;
+    alignas(max_align_t) uint8_t block[3 * 1024 + 64];
+};
+
+static struct gs_command *new_write(void) {
+    struct write_command *write = malloc(sizeof *write);
+    if (write == NULL) {
+        return NULL;
+    }
+    gs_local_memory_init(&write->local, write->block, sizeof write->block);
+    memset(&write->command, 0, sizeof write->command);
+    write->command.kind = GS_COMMAND_WRITE;
+    write->command.arena.memory = &write->local.memory;
+    return &write->command;
+}
 
 struct gs_command *gs_command_new(enum gs_command_kind kind) {
+    if (kind == GS_COMMAND_WRITE) {
+        return new_write();
+    }
     struct gs_command *command = calloc(1, sizeof *command);
     if (command != NULL) {
         command->kind = kind;

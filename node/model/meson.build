@@ -22,6 +22,6 @@ model_lib = static_library(
     'render/violations.c',
   ),
   include_directories: [public_include, root_include],
-  dependencies: [gossip, sodium],
+  dependencies: [base, gossip, sodium],
 )
-model = declare_dependency(link_with: model_lib, include_directories: [public_include, root_include], dependencies: [gossip, sodium])
+model = declare_dependency(link_with: model_lib, include_directories: [public_include, root_include], dependencies: [base, gossip, sodium])

@@ -13,15 +13,17 @@ static struct gs_slice put(uint8_t **at, struct gs_slice slice) {
 }
 
 struct gs_view *gs_view_new(struct gs_slice key, struct gs_slice json, struct gs_slice tag) {
-    struct gs_view *view = calloc(1, sizeof *view + key.length + json.length + tag.length + 1);
+    struct gs_view *view = malloc(sizeof *view + key.length + json.length + tag.length + 1);
     if (view == NULL) {
         return NULL;
     }
     uint8_t *at = (uint8_t *)(view + 1);
+    memset(view, 0, sizeof *view);
     atomic_init(&view->references, 1);
     view->key = put(&at, key);
     view->json = put(&at, json);
     view->tag = put(&at, tag);
+    *at = '\0';
     return view;
 }
 

@@ -1,5 +1,6 @@
 #include "node/core/digest/digest.h"
 #include "gossip/attestation.h"
+#include "node/base/local_memory.h"
 #include "node/core/digest/digest_tree.h"
 #include "node/core/digest/whole.h"
 #include "node/core/replica.h"
@@ -102,7 +103,8 @@ int gs_digest_advanced(struct gs_core *core, const struct gs_head *head, bool ow
 
 int gs_digest_leaf_of(const struct gs_digest_tree *tree, struct gs_slice name, const struct gs_aggregate *aggregate,
                       gs_hash *ret_hash) {
-    struct gs_buffer bytes = {0};
+    GS_LOCAL_MEMORY(local, 2048);
+    struct gs_buffer bytes = {.memory = &local.memory};
     int error = tree->is_whole ? gs_aggregate_encode(aggregate, GS_ENCODE_CANONICAL, &bytes)
                                : gs_aggregate_fingerprint(aggregate, &bytes);
     if (error == 0) {

@@ -309,10 +309,22 @@ static struct gs_digest_node *with_leaf(const struct gs_digest_node *bucket, uin
     return wider;
 }
 
+/* Finds an existing leaf without computing its path again. Returns the bucket's count if there is none. */
+static uint64_t place_of_name(const struct gs_digest_node *bucket, const struct gs_digest_leaf *leaf) {
+    uint32_t head = head_of(&leaf->path);
+    uint64_t at = 0;
+    while (at < bucket->count &&
+           (leaves_of(bucket)[at].head != head || gs_slice_compare(name_at(bucket, at), leaf->name) != 0)) {
+        at++;
+    }
+    return at;
+}
+
 static int set_in_bucket(const uint8_t *key, struct gs_digest_node **node, const struct gs_digest_leaf *leaf,
                          uint32_t depth) {
-    bool found;
-    uint64_t at = place_of(key, *node, &leaf->path, &found);
+    bool found = true;
+    uint64_t at = place_of_name(*node, leaf);
+    at = at < (*node)->count ? at : place_of(key, *node, &leaf->path, &found);
     if (found) {
         int error = own(node);
         if (error == 0) {

@@ -1,5 +1,6 @@
 /* Signs this node's open events as a batch. */
 #include "node/base/assertion.h"
+#include "node/base/local_memory.h"
 #include "node/core/log/group.h"
 #include "node/core/log/lag.h"
 #include "node/core/origins/registry.h"
@@ -72,7 +73,8 @@ int gs_group_seal_own(struct gs_core *core, struct gs_group *group) {
     int error = collect_deps(core, &deps, &input.dep_count);
     input.deps = deps;
     gs_hash hash;
-    struct gs_buffer bytes = {0};
+    GS_LOCAL_MEMORY(local, 16384);
+    struct gs_buffer bytes = {.memory = &local.memory};
     if (error == 0) {
         error = gs_batch_seal(&core->log.writer, &input, &bytes, &hash);
     }

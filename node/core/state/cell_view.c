@@ -1,5 +1,6 @@
 /* Renders the state document of a cell as a view, and caches the most recently rendered views. */
 #include "node/base/assertion.h"
+#include "node/base/local_memory.h"
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
@@ -55,7 +56,8 @@ static int write_document(struct gs_core *core, const struct gs_cell *cell, cons
 
 /* `json` empty: a view without its document. */
 static struct gs_view *new_view(const struct gs_core *core, const struct gs_cell *cell, const struct gs_buffer *json) {
-    struct gs_buffer tag = {0};
+    GS_LOCAL_MEMORY(local, 512);
+    struct gs_buffer tag = {.memory = &local.memory};
     const struct gs_rules *rules = gs_rules_find(core, gs_cell_type(cell));
     uint64_t aliases = gs_document_aliases(rules != NULL ? &rules->schema : NULL, cell->aggregate);
     char etag[GS_ETAG_SIZE];
@@ -92,7 +94,8 @@ struct gs_view *gs_cell_view(struct gs_core *core, struct gs_cell *cell, struct 
     }
     cell->warm->loaded_mono_ms = 0;
     if (cell->warm->view == NULL) {
-        struct gs_buffer json = {0};
+        GS_LOCAL_MEMORY(local, 4096);
+        struct gs_buffer json = {.memory = &local.memory};
         struct gs_view *view = write_document(core, cell, NULL, &json) == 0 ? new_view(core, cell, &json) : NULL;
         gs_buffer_close(&json);
         if (view == NULL) {

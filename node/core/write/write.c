@@ -1,4 +1,5 @@
 #include "node/core/write/write.h"
+#include "node/base/local_memory.h"
 #include "node/core/closing/closing.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_import.h"
@@ -64,7 +65,8 @@ static void wait_for_shown(const struct gs_core *core, const struct gs_write *wr
 
 /* The name of the result's origin; NULL when out of memory. */
 static char *name_region(const struct gs_core *core, const gs_origin *origin, struct gs_arena *arena) {
-    struct gs_buffer name = {0};
+    GS_LOCAL_MEMORY(local, 128);
+    struct gs_buffer name = {.memory = &local.memory};
     gs_registry_write_name(core, origin, &name);
     gs_buffer_byte(&name, '\0');
     char *copy = name.failed == 0 ? gs_arena_copy(arena, name.bytes, name.length) : NULL;
@@ -179,7 +181,8 @@ static int accept_write(struct gs_core *core, struct gs_command *command, const 
     core->stats.events_local++;
     for (uint32_t i = 0; i < write->change_count; i++) {
         const struct gs_write_change *change = &write->changes[i];
-        struct gs_cell *cell = gs_cell_get(core, change->aggregate_type, change->aggregate_id);
+        struct gs_cell *cell = prepared->cells[i];
+        cell = cell != NULL ? cell : gs_cell_get(core, change->aggregate_type, change->aggregate_id);
         if (cell == NULL) {
             return GS_ENOMEM;
         }
@@ -326,8 +329,9 @@ static int carry_out(struct gs_core *core, struct gs_command *command, uint32_t 
     if (command->progress.write.in_parts) { /* to look at all that is to go, for each group, would cost its square */
         return carry_out_parts(core, command, index, group);
     }
+    GS_LOCAL_MEMORY(local, 4096);
     struct gs_prepared prepared = {0};
-    struct gs_arena arena = {0};
+    struct gs_arena arena = {.memory = &local.memory};
     int fatal = 0;
     int error = gs_write_prepare(core, NULL, write, &arena, &prepared, result);
     if (error == 0 && !prepared.has_changes && write->change_count > 0) {

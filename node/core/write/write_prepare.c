@@ -60,10 +60,10 @@ static int check_precondition(const struct gs_write_change *change, const struct
     uint64_t version = target->version;
     bool exists = gs_aggregate_exists(target->aggregate);
     struct gs_problem *problem = &result->problem;
-    char field[GS_PROBLEM_FIELD_MAX];
-    name_member(change->prefix, "expectedVersion", field);
     int error = 0;
     if (wanted->has_version && wanted->version != version) {
+        char field[GS_PROBLEM_FIELD_MAX];
+        name_member(change->prefix, "expectedVersion", field);
         error = gs_problem_set(problem, GS_EVERSIONCONFLICT, field, "the aggregate is at version %llu, not %llu",
                                (unsigned long long)version, (unsigned long long)wanted->version);
     } else if (wanted->has_base && strcmp(target->etag, wanted->base) != 0) {
@@ -305,7 +305,7 @@ static int check_reserved(const struct gs_write *write, struct gs_problem *probl
                                   "the aggregate types %s… are reserved for internal use", GS_HOME_PREFIX);
         }
         for (size_t j = 0; j < sizeof reserved / sizeof reserved[0]; j++) {
-            if (gs_slice_compare(type, gs_slice_make(reserved[j], strlen(reserved[j]))) == 0) {
+            if (gs_slice_is(type, reserved[j])) {
                 return gs_problem_set(problem, GS_EINVAL, "aggregateType",
                                       "the aggregate type %s is reserved for internal use", reserved[j]);
             }

@@ -27,11 +27,12 @@ void gs_document_etag(struct gs_slice key, const struct gs_context *context, cha
         }
     }
     crypto_generichash_final(&hash, digest, sizeof digest);
-    char hex[2 * sizeof digest + 1];
-    sodium_bin2hex(hex, sizeof hex, digest, sizeof digest);
     ret_etag[0] = '"';
-    memcpy(ret_etag + 1, hex, sizeof hex - 1);
-    memcpy(ret_etag + sizeof hex, "\"", 2);
+    for (size_t i = 0; i < sizeof digest; i++) {
+        ret_etag[1 + 2 * i] = "0123456789abcdef"[digest[i] >> 4];
+        ret_etag[2 + 2 * i] = "0123456789abcdef"[digest[i] & 15];
+    }
+    memcpy(ret_etag + 1 + 2 * sizeof digest, "\"", 2);
 }
 
 /* Little end first, seven bits a byte. */
@@ -70,12 +71,29 @@ static void write_aliases(uint64_t aliases, struct gs_buffer *out) {
     write_seq(0, out);
 }
 
+/* RFC 4648, section 5, without padding. libsodium's encoder runs in constant time and takes ten times as long. */
+static void write_base64url(struct gs_slice bytes, struct gs_buffer *out) {
+    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+    uint8_t *to = gs_buffer_reserve(out, (bytes.length * 8 + 5) / 6);
+    uint32_t bits = 0;
+    uint32_t count = 0;
+    for (size_t i = 0; to != NULL && i < bytes.length; i++) {
+        bits = (bits & 0xFF) << 8 | bytes.bytes[i];
+        for (count += 8; count >= 6; count -= 6) {
+            *to++ = (uint8_t)digits[bits >> (count - 6) & 63];
+        }
+    }
+    if (count > 0) {
+        *to = (uint8_t)digits[bits << (6 - count) & 63];
+    }
+}
+
 int gs_document_tag(const char *etag, const struct gs_context *context, uint64_t aliases, struct gs_buffer *out) {
-    enum { FORMAT = 1, BASE64 = sodium_base64_VARIANT_URLSAFE_NO_PADDING };
+    enum { FORMAT = 1 };
     bool has_context = context != NULL && context->count <= GS_TAG_ORIGINS_MAX;
     gs_buffer_append(out, etag, GS_ETAG_SIZE - 2);
     if (has_context || aliases != 0) {
-        struct gs_buffer bytes = {0};
+        struct gs_buffer bytes = {.memory = out->memory};
         gs_buffer_byte(&bytes, FORMAT);
         for (uint32_t i = 0; has_context && i < context->count; i++) {
             const gs_origin *origin = &context->entries[i].origin;
@@ -86,12 +104,7 @@ int gs_document_tag(const char *etag, const struct gs_context *context, uint64_t
             write_aliases(aliases, &bytes);
         }
         gs_buffer_byte(out, '.');
-        char *text =
-            bytes.failed == 0 ? (char *)gs_buffer_reserve(out, sodium_base64_encoded_len(bytes.length, BASE64)) : NULL;
-        if (text != NULL) {
-            sodium_bin2base64(text, sodium_base64_encoded_len(bytes.length, BASE64), bytes.bytes, bytes.length, BASE64);
-            out->length = (size_t)((uint8_t *)text - out->bytes) + strlen(text);
-        }
+        write_base64url(gs_slice_make(bytes.bytes, bytes.length), out);
         out->failed = out->failed != 0 ? out->failed : bytes.failed;
         gs_buffer_close(&bytes);
     }

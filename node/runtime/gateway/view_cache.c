@@ -104,10 +104,10 @@ static void replace(struct shard *shard, struct cached *cached, struct gs_view *
 void gs_view_cache_put(struct gs_view_cache *cache, struct gs_view *view) {
     struct shard *shard = shard_of(cache, view->key);
     bool fits = cached_bytes(view) <= cache->shard_bytes_max; /* else all others would leave before it does */
-    struct cached *fresh = fits ? calloc(1, sizeof *fresh) : NULL;
     pthread_mutex_lock(&shard->lock);
     struct cached *old = (struct cached *)gs_table_find(&shard->table, view->key);
-    if (old != NULL && fresh != NULL) { /* what is read is read again, also after a change */
+    struct cached *fresh = old == NULL && fits ? calloc(1, sizeof *fresh) : NULL;
+    if (old != NULL && fits) { /* what is read is read again, also after a change */
         replace(shard, old, view);
     } else if (old != NULL) {
         drop(shard, old, false);

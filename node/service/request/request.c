@@ -1,4 +1,5 @@
 #include "node/service/request/request.h"
+#include "node/base/local_memory.h"
 
 #include "node/base/clock.h"
 #include "node/service/context.h"
@@ -105,7 +106,8 @@ bool gs_request_prefers(const struct gs_request *request, const char *preference
 
 int gs_request_parse_body(struct gs_request *request, int depth_max, struct gs_arena *arena, struct gs_slice *ret_value,
                           struct gs_fault *fault) {
-    struct gs_buffer value = {0};
+    GS_LOCAL_MEMORY(local, 2048);
+    struct gs_buffer value = {.memory = &local.memory};
     int error = gs_text_parse_json(request->body, depth_max, &value, &fault->problem);
     if (error == 0 && value.failed != 0) {
         error = gs_fault_set(fault, value.failed);

@@ -1,6 +1,7 @@
 /* Writes to one aggregate by its address: PUT (the whole state), PATCH (ops), DELETE.
  *
  * Event types are "state.put", "state.patch" (unless the client names one) and "state.delete". */
+#include "node/base/local_memory.h"
 #include "node/service/handlers.h"
 #include "node/service/request/members.h"
 #include "node/service/request/text.h"
@@ -64,7 +65,8 @@ static int make_idempotency(struct gs_request *request, const struct making *mak
     if (gs_request_find_header(request, "Idempotency-Key") == NULL) {
         return 0;
     }
-    struct gs_buffer value = {0};
+    GS_LOCAL_MEMORY(local, 1024);
+    struct gs_buffer value = {.memory = &local.memory};
     const struct gs_write_change *change = making->change;
     const char *method = request->head.method;
     gs_write_array(&value, 4);
