@@ -30,6 +30,8 @@ enum {
     GS_KEEP_LARGE = 256 * 1024,    /* a state of so many bytes is stored in pieces, and the core has no hash of it */
     GS_KEEP_BEHIND_EVENTS = 50000, /* changes that a start may have to replay, before `low` is moved on */
     GS_KEEP_BEHIND_MS = 30000,     /* … and how old they may be */
+    GS_KEEP_BUSY_EVENTS = 400000,  /* the most changes that heavy traffic raises that bound to: gs_keep_slack */
+    GS_KEEP_BUSY_SECONDS = 15,
     GS_KEEP_INTERVAL_MS = 50,      /* between two keeps */
     GS_KEEP_STATES = 256,          /* in one keep, … */
     GS_KEEP_STATES_MAX = 1024,     /* … and where a start would have to replay more than it should */
@@ -40,6 +42,7 @@ enum {
 struct gs_keep_policy {
     uint32_t spacing;
     uint64_t behind_events;
+    uint64_t busy_events; /* 0: GS_KEEP_BUSY_EVENTS if `behind_events` is 0, too; else the same as that */
     uint64_t behind_ms;
     uint64_t interval_ms;
 };

@@ -33,7 +33,11 @@ static struct gs_core *make_core(struct sim_world *world, const struct sim_node 
         .retention = world->plan.retention_ms > 0 ? &world->retention : NULL,
         .judges = world->plan.verdicts,
         .sets_log_aside = world->plan.asides,
-        .keep = {.spacing = 4, .behind_events = 24, .behind_ms = 400, .interval_ms = 20},
+        .keep = {.spacing = 4,
+                 .behind_events = 24,
+                 .busy_events = world->plan.queues ? 96 : 0,
+                 .behind_ms = 400,
+                 .interval_ms = 20},
     };
     config.address_count = 1;
     sim_forms_configure(node, &config);

@@ -1,5 +1,6 @@
 /* Bookkeeping of what was cancelled goes out of memory once every origin that may still write has applied that, and
  * not before. */
+#include "node/core/replica.h"
 #include "tests/unit/core_fixture.h"
 
 /* Of the authors the first alone is trusted. */
@@ -172,12 +173,27 @@ static void test_places_stay(void **state) {
     assert_shows(fixture, "a", "{\"l\":[\"y\"]}");
 }
 
+static void test_heavy_traffic_defers_compaction(void **state) {
+    struct core_fixture *fixture = *state;
+    fixture->core->config.keep.behind_events = 4;
+    fixture->core->config.keep.busy_events = 100;
+    core_write(fixture, "a", "[{'op':'increment','path':'/n','by':5}]");
+    core_write(fixture, "a", "[{'op':'unset','path':''}]");
+    acknowledge(fixture, &fixture->authors[0]);
+    core_tick(fixture, 1000);
+    assert_true(gs_keep_slack(fixture->core) > 0);
+    assert_int_equal(core_stats(fixture).compacted, 0);
+    core_tick(fixture, 1000);
+    assert_int_equal(core_stats(fixture).compacted, 1);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_told_when_it_is_stored, setup, teardown),
         cmocka_unit_test_setup_teardown(test_deleted_and_acknowledged, setup, teardown),
         cmocka_unit_test_setup_teardown(test_an_earlier_life, setup, teardown),
         cmocka_unit_test_setup_teardown(test_places_stay, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_heavy_traffic_defers_compaction, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -65,6 +65,20 @@ static void test_a_keep_is_bounded(void **state) {
     assert_in_range(kept(fixture), 1, AGGREGATES - GS_KEEP_STATES_MAX);
 }
 
+/* The fixture's changes fall into one second, which is heavy traffic for this policy. */
+static void test_heavy_traffic_defers_checkpoints_until_it_ends(void **state) {
+    struct core_fixture *fixture = *state;
+    struct gs_core *core = fixture->core;
+    core->config.keep.behind_events = AGGREGATES / 2;
+    core->config.keep.busy_events = (uint64_t)2 * AGGREGATES;
+    core_tick(fixture, 1000);
+    assert_null(fixture->update.keep);
+    assert_int_equal(gs_keep_slack(core), 2 * AGGREGATES);
+    core_tick(fixture, 1000);
+    assert_int_equal(gs_keep_slack(core), 0);
+    assert_non_null(fixture->update.keep);
+}
+
 static void test_replayed_leaves_follow_a_start(void **state) {
     struct core_fixture *fixture = *state;
     core_restart(fixture);
@@ -85,6 +99,8 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_what_is_old_is_kept_by_and_by, open_with_many, close_fixture),
         cmocka_unit_test_setup_teardown(test_a_long_replay_is_shortened, open_with_many, close_fixture),
         cmocka_unit_test_setup_teardown(test_a_keep_is_bounded, open_with_many, close_fixture),
+        cmocka_unit_test_setup_teardown(test_heavy_traffic_defers_checkpoints_until_it_ends, open_with_many,
+                                        close_fixture),
         cmocka_unit_test_setup_teardown(test_replayed_leaves_follow_a_start, open_with_many, close_fixture),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

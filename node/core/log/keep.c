@@ -19,9 +19,35 @@ enum {
 
 void gs_keep_policy_fill(struct gs_keep_policy *policy) {
     policy->spacing = policy->spacing != 0 ? policy->spacing : GS_KEEP_SPACING;
+    uint64_t busy_events = policy->behind_events != 0 ? policy->behind_events : GS_KEEP_BUSY_EVENTS;
+    policy->busy_events = policy->busy_events != 0 ? policy->busy_events : busy_events;
     policy->behind_events = policy->behind_events != 0 ? policy->behind_events : GS_KEEP_BEHIND_EVENTS;
     policy->behind_ms = policy->behind_ms != 0 ? policy->behind_ms : GS_KEEP_BEHIND_MS;
     policy->interval_ms = policy->interval_ms != 0 ? policy->interval_ms : GS_KEEP_INTERVAL_MS;
+}
+
+static void measure_rate(struct gs_core *core) {
+    struct gs_keeping *keep = &core->keep;
+    uint64_t elapsed_ms = core->mono_ms - keep->window_mono_ms;
+    if (elapsed_ms >= 1000) {
+        bool is_first = keep->window_mono_ms == 0; /* its changes are those of the recovery */
+        keep->rate = is_first ? 0 : (keep->changes - keep->window_changes) * 1000 / elapsed_ms;
+        keep->window_mono_ms = core->mono_ms;
+        keep->window_changes = keep->changes;
+    }
+}
+
+uint64_t gs_keep_slack(const struct gs_core *core) {
+    const struct gs_keep_policy *policy = &core->config.keep;
+    uint64_t slack = core->keep.rate * GS_KEEP_BUSY_SECONDS;
+    slack = slack < policy->busy_events ? slack : policy->busy_events;
+    return slack > policy->behind_events ? slack : 0;
+}
+
+/* How many changes a start may have to replay. */
+static uint64_t behind_max(const struct gs_core *core) {
+    uint64_t slack = gs_keep_slack(core);
+    return slack > 0 ? slack : core->config.keep.behind_events;
 }
 
 static void unlink_cell(struct gs_core *core, struct gs_cell *cell) {
@@ -61,16 +87,16 @@ static struct gs_cell *first_behind(const struct gs_core *core) {
 
 static bool is_late(const struct gs_core *core) {
     const struct gs_cell *first = first_behind(core);
-    return first != NULL && (core->cold.is_pressed ||
-                             core->keep.changes - first->warm->behind_changes >= core->config.keep.behind_events ||
-                             core->mono_ms - first->warm->behind_mono_ms >= core->config.keep.behind_ms);
+    return first != NULL &&
+           (core->cold.is_pressed || core->keep.changes - first->warm->behind_changes >= behind_max(core) ||
+            core->mono_ms - first->warm->behind_mono_ms >= core->config.keep.behind_ms);
 }
 
 /* How many states go into the next keep. */
 static uint32_t states_at_once(const struct gs_core *core) {
     const struct gs_cell *first = first_behind(core);
     uint64_t behind = first != NULL ? core->keep.changes - first->warm->behind_changes : 0;
-    uint64_t count = GS_KEEP_STATES * behind / core->config.keep.behind_events;
+    uint64_t count = GS_KEEP_STATES * behind / behind_max(core);
     return count < GS_KEEP_STATES ? GS_KEEP_STATES : count < GS_KEEP_STATES_MAX ? (uint32_t)count : GS_KEEP_STATES_MAX;
 }
 
@@ -166,6 +192,7 @@ uint64_t gs_keep_deadline(const struct gs_core *core) {
 }
 
 int gs_keep_consider(struct gs_core *core, struct gs_update *update) {
+    measure_rate(core);
     if (!is_due(core) || !gs_group_is_empty(core) || core->mode.recovering || !gs_vouch_whole(core)) {
         return 0;
     }

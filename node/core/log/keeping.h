@@ -28,11 +28,20 @@ struct gs_keeping {
     bool under_way;       /* a checkpoint is being stored */
     uint64_t low;         /* `low` of that checkpoint; 0: it is not attested */
     struct gs_keep_undo undo;
+    uint64_t window_mono_ms;     /* when the current measurement of the rate began */
+    uint64_t window_changes;     /* `changes` at that time */
+    uint64_t rate;               /* changes per second in the previous measurement */
     uint64_t next_mono_ms;       /* the earliest time of the next checkpoint */
     uint64_t next_large_mono_ms; /* the same for a checkpoint with a large aggregate */
 };
 
 void gs_keep_policy_fill(struct gs_keep_policy *policy);
+/* How many changes checkpoints and compaction may lag while traffic is heavy; 0 at other times.
+ *
+ * Both cost time for each aggregate that they visit, however often it has changed. With a fixed lag, traffic over many
+ * aggregates would pay that for almost every write. The lag therefore grows to GS_KEEP_BUSY_SECONDS of the current
+ * traffic, up to the policy's `busy_events`. A start after a crash under such traffic replays correspondingly more. */
+uint64_t gs_keep_slack(const struct gs_core *core);
 /* An event was applied to the cell. */
 void gs_keep_touch(struct gs_core *core, struct gs_cell *cell);
 /* The cell is as the group that was just sealed leaves it: should it be kept for those who look back? */
