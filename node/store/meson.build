@@ -43,6 +43,8 @@ store_lib = static_library(
     'open.c',
     'audit/audit.c',
     'audit/blocks.c',
+    'audit/pack.c',
+    'audit/pack_table.c',
     'audit/postgres.c',
     'audit/sqlite.c',
     'finder/finder.c',

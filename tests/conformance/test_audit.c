@@ -1,6 +1,6 @@
 /* The audit log, whichever engine keeps it: entries, sums, questions, retention, hostile text. */
 #define _GNU_SOURCE /* syscall */
-#include "node/store/audit/audit.h"
+#include "node/store/audit/engine.h"
 #include "store_fixture.h"
 #include "tests/unit/random.h"
 
@@ -279,14 +279,113 @@ static void test_questions(void **state) {
         }
     }
     ask_many(&log, &random, entries, 60);
-    if (strcmp(*state, "sqlite") == 0) { /* as an earlier program has left it, and then as that is made up for */
-        gs_audit_close(log.audit);
-        run_sql(log.path, "DELETE FROM audit_blocks; UPDATE audit_covered SET covered = 0, last = 4000");
-        open_log(&log, *state, 0);
-        ask_many(&log, &random, entries, 20);
-        nanosleep(&(struct timespec){.tv_nsec = 900 * 1000 * 1000}, NULL);
-        ask_many(&log, &random, entries, 60);
+    close_log(&log);
+}
+
+/* Releases 0.1 and 0.2 wrote one row for each entry, and 0.1 wrote no block summaries. */
+static void test_rows_of_released_versions(void **state) {
+    enum { OLD = 4000 };
+    static struct written entries[MANY];
+    struct random random = {.state = 2};
+    struct gs_buffer sql = {0};
+    struct log log = {0};
+    (void)state;
+    open_log(&log, "sqlite", 0);
+    gs_audit_close(log.audit);
+    gs_buffer_text(&sql, "BEGIN; DROP TABLE audit_packs; DROP TABLE audit_blocks; DROP TABLE audit_covered;");
+    for (uint32_t i = 0; i < MANY; i++) {
+        draw_entry(&random, i, &entries[i]);
     }
+    for (uint32_t i = 0; i < OLD; i++) {
+        const unsigned long long ms = entries[i].ms;
+        gs_buffer_printf(
+            &sql, "INSERT INTO audit_log VALUES (NULL, %llu, %llu, %d, '%s', '', '', '%s', 200, '', '', 1, NULL);", ms,
+            ms, (int)entries[i].kind, entries[i].subject, entries[i].target);
+    }
+    gs_buffer_append(&sql, "COMMIT", sizeof "COMMIT");
+    run_sql(log.path, (const char *)sql.bytes);
+    gs_buffer_close(&sql);
+    open_log(&log, "sqlite", 0);
+    for (uint32_t i = OLD; i < MANY; i++) {
+        add(&log, entries[i].kind, entries[i].ms, entries[i].subject, entries[i].target);
+    }
+    ask_many(&log, &random, entries, 20);
+    nanosleep(&(struct timespec){.tv_nsec = 900 * 1000 * 1000}, NULL); /* the results are the same with summaries */
+    ask_many(&log, &random, entries, 60);
+    assert_int_equal(ask(&log, (struct gs_audit_query){.kind = -1, .limit = 2, .before = OLD + 2}), 2);
+    assert_true(shows(&log, "{\"number\":4001,") && shows(&log, "{\"number\":4000,"));
+    close_log(&log);
+}
+
+/* Every member of an entry comes back, whatever the entry before it was, and sums stand in their place between them. */
+static void test_members_and_order(void **state) {
+    static const char *const ids[] = {"0123456789abcdef", "0123456789abcdeg", "0123456789ABCDEF", "", "r", "r 1"};
+    static const char *const texts[] = {"/a", "/ab", "/ab/\xc3\xa9", "/b", "/ab/\xc3\xa8"};
+    enum { COUNT = 1500 };
+    struct random random = {.state = 3};
+    struct gs_buffer *expected = calloc(COUNT, sizeof *expected);
+    struct log log = {0};
+    open_log(&log, *state, 0);
+    for (uint32_t i = 0; i < COUNT; i++) {
+        const bool summed = random_below(&random, 10) == 0;
+        const struct gs_audit_entry entry = {.kind =
+                                                 summed ? GS_AUDIT_READ : (enum gs_audit_kind)random_below(&random, 2),
+                                             .time_ms = summed ? T0 + i * MINUTE : T0 + random_below(&random, 1000),
+                                             .subject = text(texts[random_below(&random, 5)]),
+                                             .address = text(texts[random_below(&random, 2)]),
+                                             .action = text(texts[random_below(&random, 2)]),
+                                             .target = text(summed ? "" : texts[random_below(&random, 5)]),
+                                             .status = 200 + (int)random_below(&random, 2),
+                                             .code = text(random_below(&random, 9) == 0 ? "code" : ""),
+                                             .request_id = text(summed ? "" : ids[random_below(&random, 6)])};
+        gs_audit_add(log.audit, &entry);
+        gs_audit_show(&(struct gs_audit_shown){i + 1, entry.time_ms, entry.time_ms,
+                                               text(gs_audit_kind_name(entry.kind)), entry.subject, entry.address,
+                                               entry.action, entry.target, entry.code, entry.request_id, entry.status,
+                                               1},
+                      &expected[i]);
+        gs_buffer_byte(&expected[i], 0);
+        if (i == 700) {
+            gs_audit_close(log.audit);
+            open_log(&log, *state, 0);
+        }
+    }
+    for (uint32_t left = COUNT; left > 0;) {
+        uint32_t count = ask(&log, (struct gs_audit_query){.kind = -1, .limit = 97, .before = log.next});
+        const char *at = (const char *)log.page.bytes;
+        assert_int_equal(count, left < 97 ? left : 97);
+        for (; count > 0; count--) {
+            at = strstr(at, (const char *)expected[--left].bytes);
+            assert_non_null(at);
+            gs_buffer_close(&expected[left]);
+        }
+    }
+    assert_int_equal(log.next, 0);
+    free(expected);
+    close_log(&log);
+}
+
+/* Retention removes a backlog that is larger than one step without waiting for its next period. */
+static void test_retention_catches_up(void **state) {
+    struct log log = {0};
+    uint32_t left = 2;
+    open_log(&log, *state, 0);
+    for (uint32_t i = 0; i < 400000; i++) {
+        add(&log, GS_AUDIT_WRITE, i == 5000 ? UINT64_C(4102444800000) : T0, "ada", "/");
+    }
+    gs_audit_close(log.audit);
+    open_log(&log, *state, 1000);
+    for (int i = 0; i < 2400 && left > 1; i++) {
+        nanosleep(&(struct timespec){.tv_nsec = 50000000}, NULL);
+        left = ask(&log, (struct gs_audit_query){.kind = -1, .limit = 2});
+    }
+    assert_int_equal(left, 1);
+    assert_true(shows(&log, "{\"number\":5001,"));
+    gs_audit_close(log.audit);
+    open_log(&log, *state, 0);
+    add(&log, GS_AUDIT_WRITE, T0, "ada", "/");
+    assert_int_equal(ask(&log, (struct gs_audit_query){.kind = -1}), 2);
+    assert_true(shows(&log, "{\"number\":400001,"));
     close_log(&log);
 }
 
@@ -315,7 +414,7 @@ static void test_a_clock_that_is_set_back(void **state) {
     for (int i = 0; i < 50 && count == 0; i++) {
         (void)nanosleep(&moment, NULL);
         sqlite3_stmt *ask_count = NULL;
-        assert_int_equal(sqlite3_prepare_v2(db, "SELECT count(*) FROM audit_log", -1, &ask_count, NULL), SQLITE_OK);
+        assert_int_equal(sqlite3_prepare_v2(db, "SELECT count(*) FROM audit_packs", -1, &ask_count, NULL), SQLITE_OK);
         assert_int_equal(sqlite3_step(ask_count), SQLITE_ROW);
         count = sqlite3_column_int(ask_count, 0);
         assert_int_equal(sqlite3_finalize(ask_count), SQLITE_OK);
@@ -328,6 +427,9 @@ static void test_a_clock_that_is_set_back(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_clock_that_is_set_back),
+        cmocka_unit_test(test_rows_of_released_versions),
+        cmocka_unit_test_prestate(test_members_and_order, "sqlite"),
+        cmocka_unit_test_prestate(test_retention_catches_up, "sqlite"),
         ON_EACH(test_entries, NULL, NULL),
         ON_EACH(test_sums, NULL, NULL),
         ON_EACH(test_reasons, NULL, NULL),

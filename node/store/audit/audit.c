@@ -22,7 +22,9 @@
 
 enum { WRITE_EVERY_MS = 200, RETRY_EVERY_MS = 1000, TRIM_EVERY = 1500, /* turns, five minutes */ TEXTS = 5 };
 
-enum { ID_AND_REASON_MAX = GS_AUDIT_TEXT_MAX + 1 + GS_AUDIT_REASON_MAX };
+enum {
+    WAKE_AT = GS_AUDIT_WAITING_MAX / 4
+}; /* waiting entries at which the thread writes without waiting for its turn */
 
 struct gs_audit {
     pthread_t thread;
@@ -31,15 +33,19 @@ struct gs_audit {
 
     pthread_mutex_t writing; /* guards what follows, and comes before the other one */
     struct gs_audit_engine *engine;
-    struct gs_audit_row *flight; /* owned */
+    struct gs_audit_row *flight;
+    struct gs_arena flight_rows; /* holds them */
     uint32_t flight_count;
     uint64_t batch; /* of the flight */
 
     pthread_mutex_t lock; /* guards the rest */
     pthread_cond_t wake;
     bool stopping;
-    struct gs_audit_row *first, *last; /* owned */
+    struct gs_audit_row *first, *last;
+    struct gs_arena rows; /* holds them */
     uint32_t count;
+    size_t bytes;
+    bool away; /* the thread's last attempt found the engine unavailable */
     struct gs_table sums;
     uint64_t lost; /* for want of memory or of room, or refused */
 };
@@ -69,6 +75,20 @@ static size_t character(const uint8_t *bytes, size_t left) {
     return 0;
 }
 
+/* Whether all bytes are ASCII characters other than NUL. Tests eight bytes at a time. */
+static bool is_plain(struct gs_slice text) {
+    uint64_t seen = 0;
+    size_t at = 0;
+    for (uint64_t word = 0; at + sizeof word <= text.length; at += sizeof word) {
+        memcpy(&word, text.bytes + at, sizeof word);
+        seen |= word | (word - UINT64_C(0x0101010101010101));
+    }
+    for (; at < text.length; at++) {
+        seen |= text.bytes[at] | (uint8_t)(text.bytes[at] - 1);
+    }
+    return (seen & UINT64_C(0x8080808080808080)) == 0;
+}
+
 /* Cut, and with a "?" for every byte that is no text: a path may hold anything. */
 static struct gs_slice clean_up_to(struct gs_slice text, uint8_t *space, size_t size) {
     size_t at = 0;
@@ -88,17 +108,19 @@ static struct gs_slice clean_up_to(struct gs_slice text, uint8_t *space, size_t 
 }
 
 static struct gs_slice clean(struct gs_slice text, uint8_t space[GS_AUDIT_TEXT_MAX]) {
-    return clean_up_to(text, space, GS_AUDIT_TEXT_MAX);
+    return text.length <= GS_AUDIT_TEXT_MAX && is_plain(text) ? text : clean_up_to(text, space, GS_AUDIT_TEXT_MAX);
 }
 
 /* The column request_id holds the id and, after a space, the reason. A column of its own would need a migration, after
  * which the previous release could not open the store. show_id_and_reason splits the two again. */
-static struct gs_slice join_id_and_reason(const struct gs_audit_entry *entry, uint8_t space[ID_AND_REASON_MAX]) {
-    size_t length = clean(entry->request_id, space).length;
-    if (entry->reason.length > 0) {
-        space[length++] = ' ';
-        length += clean_up_to(entry->reason, space + length, GS_AUDIT_REASON_MAX).length;
+static struct gs_slice join_id_and_reason(const struct gs_audit_entry *entry,
+                                          uint8_t space[GS_AUDIT_ID_AND_REASON_MAX]) {
+    if (entry->reason.length == 0) {
+        return clean(entry->request_id, space);
     }
+    size_t length = clean_up_to(entry->request_id, space, GS_AUDIT_TEXT_MAX).length;
+    space[length++] = ' ';
+    length += clean_up_to(entry->reason, space + length, GS_AUDIT_REASON_MAX).length;
     return gs_slice_make(space, length);
 }
 
@@ -125,15 +147,17 @@ static size_t write_key(const struct gs_audit_entry *entry, uint8_t *key) {
     return (size_t)(at - key) + sizeof numbers;
 }
 
-static struct gs_audit_row *row_new(const struct gs_audit_entry *entry, struct gs_slice key) {
+/* With the lock. */
+static struct gs_audit_row *row_new(struct gs_audit *audit, const struct gs_audit_entry *entry, struct gs_slice key) {
     size_t texts = entry->subject.length + entry->address.length + entry->action.length + entry->target.length +
                    entry->code.length + entry->request_id.length;
-    struct gs_audit_row *row = calloc(1, sizeof *row + texts + key.length);
+    struct gs_audit_row *row = gs_arena_alloc(&audit->rows, sizeof *row + texts + key.length);
     if (row == NULL) {
         return NULL;
     }
+    audit->bytes += sizeof *row + texts + key.length;
     uint8_t *at = row->text;
-    row->kept = *entry;
+    *row = (struct gs_audit_row){.kept = *entry};
     row->kept.subject = put(&at, entry->subject);
     row->kept.address = put(&at, entry->address);
     row->kept.action = put(&at, entry->action);
@@ -147,19 +171,13 @@ static struct gs_audit_row *row_new(const struct gs_audit_entry *entry, struct g
     return row;
 }
 
-static void free_rows(struct gs_audit_row *row) {
-    while (row != NULL) {
-        struct gs_audit_row *next = row->next;
-        free(row);
-        row = next;
-    }
-}
-
 /* With the lock. */
 static void push(struct gs_audit *audit, struct gs_audit_row *row) {
     *(audit->last != NULL ? &audit->last->next : &audit->first) = row;
     audit->last = row;
-    audit->count++;
+    if (++audit->count == WAKE_AT) {
+        pthread_cond_signal(&audit->wake);
+    }
 }
 
 /* With the lock: an entry that says how many there should have been. */
@@ -169,7 +187,7 @@ static void say_lost(struct gs_audit *audit) {
                                          .subject = gs_slice_make("globalstate", 11),
                                          .action = gs_slice_make("audit.lost", 10),
                                          .status = 503};
-    struct gs_audit_row *row = audit->lost > 0 ? row_new(&entry, (struct gs_slice){0}) : NULL;
+    struct gs_audit_row *row = audit->lost > 0 ? row_new(audit, &entry, (struct gs_slice){0}) : NULL;
     if (row != NULL) {
         row->count = audit->lost;
         audit->lost = 0;
@@ -186,8 +204,11 @@ static void take_off(struct gs_audit *audit) {
     say_lost(audit);
     audit->flight = audit->first;
     audit->flight_count = audit->count;
+    audit->flight_rows = audit->rows;
+    audit->rows = (struct gs_arena){0};
     audit->first = audit->last = NULL;
     audit->count = 0;
+    audit->bytes = 0;
     gs_table_close(&audit->sums);
     pthread_mutex_unlock(&audit->lock);
     audit->batch++;
@@ -204,7 +225,7 @@ static int land(struct gs_audit *audit) {
         audit->lost += audit->flight_count;
         pthread_mutex_unlock(&audit->lock);
     }
-    free_rows(audit->flight);
+    gs_arena_close(&audit->flight_rows);
     audit->flight = NULL;
     return 0;
 }
@@ -230,7 +251,9 @@ static void *run(void *argument) {
     uint32_t turns = 0;
     pthread_mutex_lock(&audit->lock);
     while (!audit->stopping) {
-        sleep_until_due(audit, away ? RETRY_EVERY_MS : WRITE_EVERY_MS);
+        if (away || audit->count < WAKE_AT) {
+            sleep_until_due(audit, away ? RETRY_EVERY_MS : WRITE_EVERY_MS);
+        }
         if (audit->stopping) {
             break;
         }
@@ -242,10 +265,11 @@ static void *run(void *argument) {
             audit->engine->methods->tend(audit->engine);
         }
         if (!away && audit->retention_ms != 0 && now > audit->retention_ms && turns++ % TRIM_EVERY == 0) {
-            audit->engine->methods->trim(audit->engine, now - audit->retention_ms);
+            turns = audit->engine->methods->trim(audit->engine, now - audit->retention_ms) ? 0 : turns;
         }
         pthread_mutex_unlock(&audit->writing);
         pthread_mutex_lock(&audit->lock);
+        audit->away = away;
     }
     pthread_mutex_unlock(&audit->lock);
     if (!away) { /* else what waits is not worth the wait for it */
@@ -299,8 +323,8 @@ void gs_audit_close(struct gs_audit *audit) {
         (void)pthread_join(audit->thread, NULL); /* fails only for a thread that is not there */
     }
     audit->engine->methods->close(audit->engine);
-    free_rows(audit->flight);
-    free_rows(audit->first);
+    gs_arena_close(&audit->flight_rows);
+    gs_arena_close(&audit->rows);
     gs_table_close(&audit->sums);
     pthread_cond_destroy(&audit->wake);
     pthread_mutex_destroy(&audit->lock);
@@ -318,29 +342,30 @@ static bool add_to_sum(struct gs_audit *audit, const struct gs_audit_entry *entr
     return row != NULL;
 }
 
-/* With the lock: takes the row, unless a sum that came meanwhile has what it says. False: the row is the caller's
- * still. */
-static bool add(struct gs_audit *audit, struct gs_audit_row *row) {
-    if (row != NULL && row->summed && add_to_sum(audit, &row->kept, row->entry.key)) {
+/* With the lock. Returns false, and does nothing, if the entry needs a row and the queue is full. */
+static bool add(struct gs_audit *audit, const struct gs_audit_entry *entry, struct gs_slice key) {
+    if (key.length > 0 && add_to_sum(audit, entry, key)) {
+        return true;
+    }
+    if (audit->away ? audit->count >= GS_AUDIT_WAITING_MAX : audit->bytes >= GS_AUDIT_BACKLOG_BYTES) {
         return false;
     }
-    if (row == NULL || audit->count >= GS_AUDIT_WAITING_MAX ||
-        (row->summed && gs_table_insert(&audit->sums, &row->entry) != 0)) {
+    struct gs_audit_row *row = row_new(audit, entry, key);
+    if (row == NULL || (row->summed && gs_table_insert(&audit->sums, &row->entry) != 0)) {
         audit->lost++;
-        return false;
+    } else {
+        push(audit, row);
     }
-    push(audit, row);
     return true;
 }
 
-/* Every request comes through here. The row is made without the lock: whoever holds it must not wait for the allocator,
- * because thousands would wait with him. */
+/* Every request comes through here. Rows come from an arena, which calls the allocator once for hundreds of them. */
 void gs_audit_add(struct gs_audit *audit, const struct gs_audit_entry *entry) {
     if (audit == NULL) {
         return;
     }
     uint8_t texts[TEXTS][GS_AUDIT_TEXT_MAX];
-    uint8_t id_and_reason[ID_AND_REASON_MAX];
+    uint8_t id_and_reason[GS_AUDIT_ID_AND_REASON_MAX];
     uint8_t key[3 * GS_AUDIT_TEXT_MAX + 3 + 3 * sizeof(uint64_t)];
     struct gs_audit_entry kept = *entry;
     bool summed = (entry->kind == GS_AUDIT_READ || entry->kind == GS_AUDIT_REFUSAL) && entry->reason.length == 0;
@@ -354,24 +379,17 @@ void gs_audit_add(struct gs_audit *audit, const struct gs_audit_entry *entry) {
     size_t key_length = summed ? write_key(&kept, key) : 0;
     const struct gs_slice sum = gs_slice_make(key, key_length);
     pthread_mutex_lock(&audit->lock);
-    bool added = summed && add_to_sum(audit, &kept, sum);
-    bool full = audit->count >= GS_AUDIT_WAITING_MAX;
-    pthread_mutex_unlock(&audit->lock);
-    if (added) {
-        return;
-    }
-    if (full && audit->engine->methods->local) {
+    bool added = add(audit, &kept, sum);
+    if (!added && audit->engine->methods->local) {
+        pthread_mutex_unlock(&audit->lock);
         pthread_mutex_lock(&audit->writing);
         (void)write_all(audit); /* what it does not write counts as lost below */
         pthread_mutex_unlock(&audit->writing);
+        pthread_mutex_lock(&audit->lock);
+        added = add(audit, &kept, sum);
     }
-    struct gs_audit_row *row = row_new(&kept, sum);
-    pthread_mutex_lock(&audit->lock);
-    bool taken = add(audit, row);
+    audit->lost += added ? 0 : 1;
     pthread_mutex_unlock(&audit->lock);
-    if (!taken) {
-        free(row);
-    }
 }
 
 static void show_text(const char *name, struct gs_slice text, struct gs_buffer *out) {

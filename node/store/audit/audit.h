@@ -22,9 +22,10 @@ struct gs_audit;
 enum gs_audit_kind { GS_AUDIT_WRITE, GS_AUDIT_ADMIN, GS_AUDIT_READ, GS_AUDIT_REFUSAL, GS_AUDIT_KINDS };
 
 enum {
-    GS_AUDIT_TEXT_MAX = 300,     /* bytes kept of each text */
-    GS_AUDIT_REASON_MAX = 1024,  /* bytes of a reason */
-    GS_AUDIT_WAITING_MAX = 8192, /* entries not yet written; more are written by who adds them, or are lost */
+    GS_AUDIT_TEXT_MAX = 300,                   /* bytes kept of each text */
+    GS_AUDIT_REASON_MAX = 1024,                /* bytes of a reason */
+    GS_AUDIT_WAITING_MAX = 8192,               /* entries that wait while the engine is unavailable; more are lost */
+    GS_AUDIT_BACKLOG_BYTES = 32 * 1024 * 1024, /* of entries that wait while it is available */
     GS_AUDIT_PAGE_MAX = 1000
 };
 
@@ -50,7 +51,8 @@ int gs_audit_open(const char *url, const char *directory, uint64_t retention_ms,
 /* Writes what waits, unless it has to wait for PostgreSQL to come back. NULL is allowed. */
 void gs_audit_close(struct gs_audit *audit);
 
-/* NULL is allowed: nothing is kept. */
+/* NULL is allowed: nothing is kept. The call does not wait for the engine, with one exception: if the backlog is full
+ * and the engine is SQLite, the caller writes the backlog so that no entry is lost. */
 void gs_audit_add(struct gs_audit *audit, const struct gs_audit_entry *entry);
 
 struct gs_audit_query {

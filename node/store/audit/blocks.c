@@ -27,7 +27,8 @@ static const char *const texts[STATEMENTS] = {
     [FIND] = "SELECT number, names FROM audit_blocks WHERE number <= ?1 AND number >= ?2 AND greatest >= ?3 AND least "
              "<= ?4 AND kinds & ?5 ORDER BY number DESC",
     [ENTRIES] = "SELECT number, time, last, kind, subject, target FROM audit_log WHERE number >= ?1 AND number < ?2",
-    [DROP] = "DELETE FROM audit_blocks WHERE number < (SELECT coalesce(min(number), 0) FROM audit_log) / ?1",
+    [DROP] = "DELETE FROM audit_blocks WHERE number < (SELECT min(lowest) FROM (SELECT min(number) AS lowest FROM "
+             "audit_log UNION ALL SELECT min(first) FROM audit_packs)) / ?1",
 };
 
 static_assert((int)STATEMENTS <= (int)GS_AUDIT_BLOCK_STATEMENTS, "each has its place");
@@ -78,9 +79,27 @@ static size_t stem_of(struct gs_slice path, size_t length) {
     return stem > 0 ? stem : folder;
 }
 
-static void add_path(uint8_t names[GS_AUDIT_NAMES], struct gs_slice path) {
-    for (size_t length = stem_of(path, path.length); length > 0; length = stem_of(path, length - 1)) {
-        (void)probe(names, PATH, gs_slice_make(path.bytes, length), true);
+/* Replaces the recent text, and returns the length of the prefix that the two have in common. */
+static size_t replace_recent(struct gs_audit_recent *recent, struct gs_slice text) {
+    size_t shared = 0;
+    while (shared < text.length && shared < recent->length && text.bytes[shared] == recent->bytes[shared]) {
+        shared++;
+    }
+    recent->length = text.length <= sizeof recent->bytes ? text.length : 0;
+    if (recent->length > shared) {
+        memcpy(recent->bytes + shared, text.bytes + shared, text.length - shared);
+    }
+    return shared;
+}
+
+static void add_names(struct gs_audit_blocks *blocks, struct gs_slice subject, struct gs_slice path) {
+    const bool same_length = subject.length == blocks->subject.length;
+    if (replace_recent(&blocks->subject, subject) < subject.length || !same_length) {
+        (void)probe(blocks->block.names, TEXT, subject, true);
+    }
+    const size_t shared = replace_recent(&blocks->path, path);
+    for (size_t length = stem_of(path, path.length); length > shared; length = stem_of(path, length - 1)) {
+        (void)probe(blocks->block.names, PATH, gs_slice_make(path.bytes, length), true);
     }
 }
 
@@ -114,6 +133,7 @@ static int load(struct gs_audit_blocks *blocks, int64_t number) {
     result = result == SQLITE_OK ? bind(blocks, READ, &number, 1) : result;
     result = result == SQLITE_OK ? sqlite3_step(read) : result;
     *block = (struct gs_audit_block){.number = number, .least = INT64_MAX};
+    blocks->subject.length = blocks->path.length = 0;
     if (result == SQLITE_ROW && sqlite3_column_bytes(read, 3) == GS_AUDIT_NAMES) {
         block->least = sqlite3_column_int64(read, 0);
         block->greatest = sqlite3_column_int64(read, 1);
@@ -136,8 +156,7 @@ int gs_audit_blocks_note(struct gs_audit_blocks *blocks, int64_t number, int64_t
     block->least = time_ms < block->least ? time_ms : block->least;
     block->greatest = last_ms > block->greatest ? last_ms : block->greatest;
     block->kinds |= INT64_C(1) << entry->kind;
-    (void)probe(block->names, TEXT, entry->subject, true);
-    add_path(block->names, entry->target);
+    add_names(blocks, entry->subject, entry->target);
     blocks->last = number > blocks->last ? number : blocks->last;
     blocks->changed = true;
     return SQLITE_OK;

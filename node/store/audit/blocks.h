@@ -26,9 +26,14 @@ struct gs_audit_blocks {
     int64_t last;                /* the last entry that is */
     struct gs_audit_block block; /* the one that was noted last; written when another one is, or before a commit */
     bool changed;
+    /* The subject and path that were added to `block` last. Their names need not be hashed again. */
+    struct gs_audit_recent {
+        size_t length; /* 0: none */
+        uint8_t bytes[GS_AUDIT_TEXT_MAX];
+    } subject, path;
 };
 
-/* Results of all are SQLite's. The table audit_log is there. */
+/* Results of all are SQLite's. The tables audit_log and audit_packs are there. */
 int gs_audit_blocks_open(struct gs_audit_blocks *blocks, sqlite3 *db);
 void gs_audit_blocks_close(struct gs_audit_blocks *blocks);
 

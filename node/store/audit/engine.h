@@ -28,7 +28,7 @@ struct gs_audit_shown {
     uint64_t count;
 };
 
-enum { GS_AUDIT_MINUTE_MS = 60000 };
+enum { GS_AUDIT_MINUTE_MS = 60000, GS_AUDIT_ID_AND_REASON_MAX = GS_AUDIT_TEXT_MAX + 1 + GS_AUDIT_REASON_MAX };
 
 struct gs_audit_engine;
 
@@ -38,8 +38,9 @@ struct gs_audit_engine_methods {
     /* Writes the rows, all of them or none. `batch` is another number for each list. 0; GS_ESTORE: away or full, the
      * same list with the same number may be tried again and counts once; others: they are lost. */
     int (*write)(struct gs_audit_engine *engine, const struct gs_audit_row *first, uint64_t batch);
-    /* Removes some of the entries that are older. What fails is tried again later. */
-    void (*trim)(struct gs_audit_engine *engine, uint64_t before_ms);
+    /* Removes some of the entries that are older. Returns true if more of them may be left. What fails is tried
+     * again later. */
+    bool (*trim)(struct gs_audit_engine *engine, uint64_t before_ms);
     /* gs_audit_query, without the brackets. */
     int (*query)(struct gs_audit_engine *engine, const struct gs_audit_query *query, struct gs_buffer *out,
                  uint64_t *ret_next);

@@ -181,14 +181,16 @@ static int write_rows(struct gs_audit_engine *base, const struct gs_audit_row *f
     return error;
 }
 
-static void trim(struct gs_audit_engine *base, uint64_t before_ms) {
+static bool trim(struct gs_audit_engine *base, uint64_t before_ms) {
     struct postgres_engine *engine = engine_of(base);
     struct gs_pg_parameters parameters = {.count = 0};
     gs_pg_add_number(&parameters, before_ms);
     gs_pg_add_number(&parameters, TRIM_ROWS);
-    if (connect(engine) == 0) {
-        (void)run(&engine->link, "trim", &parameters, NULL); /* the next turn tries again */
-    }
+    PGresult *result = NULL;
+    bool more = connect(engine) == 0 && gs_pg_link_run(&engine->link, "trim", &parameters, &result) == 0 &&
+                strtol(PQcmdTuples(result), NULL, 10) == TRIM_ROWS;
+    PQclear(result);
+    return more;
 }
 
 static struct gs_slice column(const PGresult *rows, int row, int index) {

@@ -1,6 +1,9 @@
-/* The audit log in a SQLite database of its own. */
+/* The audit log in a SQLite database of its own. Single entries are stored in packs (pack_table.h). The table
+ * audit_log has one row for each sum, and for each entry that release 0.1 or 0.2 wrote. Both tables share one sequence
+ * of entry numbers, and a query merges them. */
 #include "node/store/audit/blocks.h"
 #include "node/store/audit/engine.h"
+#include "node/store/audit/pack_table.h"
 
 #include <limits.h>
 #include <sqlite3.h>
@@ -24,8 +27,8 @@ static const char *const schema =
 
 static const char *const insert_text =
     "INSERT INTO audit_log (time, last, kind, subject, address, action, target, status, code, request_id, count, "
-    "minute) "
-    "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12) ON CONFLICT (minute, subject, kind, action, status, "
+    "minute, number) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13) "
+    "ON CONFLICT (minute, subject, kind, action, status, "
     "code) WHERE minute IS NOT NULL DO UPDATE SET count = count + excluded.count, last = excluded.last, address = "
     "excluded.address RETURNING number";
 
@@ -34,6 +37,8 @@ struct sqlite_engine {
     sqlite3 *db;
     sqlite3_stmt *insert;
     struct gs_audit_blocks blocks;
+    struct gs_audit_packs packs;
+    int64_t last_number; /* the greatest number that an entry has had */
 };
 
 static struct sqlite_engine *engine_of(struct gs_audit_engine *engine) {
@@ -45,7 +50,7 @@ static void bind_text(sqlite3_stmt *statement, int at, struct gs_slice text) {
     (void)sqlite3_bind_text(statement, at, bytes, (int)text.length, SQLITE_STATIC); /* a failure shows at the step */
 }
 
-static int write_one(struct sqlite_engine *engine, const struct gs_audit_row *row) {
+static int write_sum(struct sqlite_engine *engine, const struct gs_audit_row *row) {
     sqlite3_stmt *insert = engine->insert;
     const struct gs_audit_entry *entry = &row->kept;
     (void)sqlite3_bind_int64(insert, 1, (int64_t)entry->time_ms);
@@ -59,15 +64,34 @@ static int write_one(struct sqlite_engine *engine, const struct gs_audit_row *ro
     bind_text(insert, 9, entry->code);
     bind_text(insert, 10, entry->request_id);
     (void)sqlite3_bind_int64(insert, 11, (int64_t)row->count);
-    if (row->summed) {
-        (void)sqlite3_bind_int64(insert, 12, (int64_t)(entry->time_ms / GS_AUDIT_MINUTE_MS));
-    } else {
-        (void)sqlite3_bind_null(insert, 12);
-    }
+    (void)sqlite3_bind_int64(insert, 12, (int64_t)(entry->time_ms / GS_AUDIT_MINUTE_MS));
+    (void)sqlite3_bind_int64(insert, 13, engine->last_number + 1);
     int result = sqlite3_step(insert);
     int64_t number = result == SQLITE_ROW ? sqlite3_column_int64(insert, 0) : 0;
     (void)sqlite3_reset(insert); /* repeats the error of the step */
+    engine->last_number = number > engine->last_number ? number : engine->last_number;
     return result == SQLITE_ROW ? gs_audit_blocks_note(&engine->blocks, number, (int64_t)row->last_ms, entry) : result;
+}
+
+static int write_single(struct sqlite_engine *engine, const struct gs_audit_row *row) {
+    const int64_t number = ++engine->last_number;
+    const struct gs_audit_packed packed = {.number = (uint64_t)number, .count = row->count, .entry = row->kept};
+    int result = gs_audit_packs_add(&engine->packs, &packed);
+    return result == SQLITE_OK ? gs_audit_blocks_note(&engine->blocks, number, (int64_t)row->last_ms, &row->kept)
+                               : result;
+}
+
+/* Commits if `result` is SQLITE_OK, and rolls back otherwise. */
+static int end_transaction(struct sqlite_engine *engine, int result) {
+    result = result == SQLITE_OK ? sqlite3_exec(engine->db, "COMMIT", NULL, NULL, NULL) : result;
+    if (result != SQLITE_OK) {
+        gs_audit_blocks_forget(&engine->blocks);
+        gs_audit_packs_forget(&engine->packs);
+    }
+    if (result != SQLITE_OK && !sqlite3_get_autocommit(engine->db)) {
+        (void)sqlite3_exec(engine->db, "ROLLBACK", NULL, NULL, NULL); /* the next BEGIN tells if it failed */
+    }
+    return result;
 }
 
 /* A full disk is waited for by the region's log, not here. */
@@ -75,28 +99,29 @@ static int write_rows(struct gs_audit_engine *base, const struct gs_audit_row *f
     struct sqlite_engine *engine = engine_of(base);
     int result = sqlite3_exec(engine->db, "BEGIN IMMEDIATE", NULL, NULL, NULL);
     (void)batch;
-    for (const struct gs_audit_row *row = first; row != NULL; row = row->next) {
-        result = result == SQLITE_OK ? write_one(engine, row) : result;
+    for (const struct gs_audit_row *row = first; row != NULL && result == SQLITE_OK; row = row->next) {
+        result = row->summed ? write_sum(engine, row) : write_single(engine, row);
     }
+    result = result == SQLITE_OK ? gs_audit_packs_write(&engine->packs) : result;
     result = result == SQLITE_OK ? gs_audit_blocks_write(&engine->blocks) : result;
-    result = result == SQLITE_OK ? sqlite3_exec(engine->db, "COMMIT", NULL, NULL, NULL) : result;
-    if (result != SQLITE_OK) {
-        gs_audit_blocks_forget(&engine->blocks);
-    }
-    if (result != SQLITE_OK && !sqlite3_get_autocommit(engine->db)) {
-        (void)sqlite3_exec(engine->db, "ROLLBACK", NULL, NULL, NULL); /* the next BEGIN tells if it failed */
-    }
-    return result == SQLITE_OK ? 0 : GS_EIO;
+    return end_transaction(engine, result) == SQLITE_OK ? 0 : GS_EIO;
 }
 
 /* A bounded bite, so that who adds an entry does not wait long. */
-static void trim(struct gs_audit_engine *engine, uint64_t before_ms) {
+static bool trim(struct gs_audit_engine *base, uint64_t before_ms) {
+    struct sqlite_engine *engine = engine_of(base);
     char sql[160];
+    bool more_packs = false;
     sqlite3_snprintf(sizeof sql, sql,
                      "DELETE FROM audit_log WHERE number IN (SELECT number FROM audit_log WHERE time < %lld LIMIT %d)",
                      (long long)before_ms, TRIM_ROWS);
-    (void)sqlite3_exec(engine_of(engine)->db, sql, NULL, NULL, NULL); /* the next turn tries again */
-    gs_audit_blocks_trim(&engine_of(engine)->blocks);
+    int result = sqlite3_exec(engine->db, "BEGIN IMMEDIATE", NULL, NULL, NULL);
+    result = result == SQLITE_OK ? sqlite3_exec(engine->db, sql, NULL, NULL, NULL) : result;
+    const bool more_rows = sqlite3_changes(engine->db) == TRIM_ROWS;
+    result = result == SQLITE_OK ? gs_audit_packs_trim(&engine->packs, (int64_t)before_ms, &more_packs) : result;
+    result = end_transaction(engine, result);
+    gs_audit_blocks_trim(&engine->blocks);
+    return result == SQLITE_OK && (more_rows || more_packs);
 }
 
 static void tend(struct gs_audit_engine *engine) {
@@ -124,6 +149,26 @@ static void show(sqlite3_stmt *statement, struct gs_buffer *out) {
         .code = column(statement, 9),
         .request_id = column(statement, 10),
         .count = (uint64_t)sqlite3_column_int64(statement, 11),
+    };
+    gs_audit_show(&row, out);
+}
+
+static void show_packed(const struct gs_audit_packed *packed, struct gs_buffer *out) {
+    const struct gs_audit_entry *entry = &packed->entry;
+    const char *name = gs_audit_kind_name(entry->kind);
+    const struct gs_audit_shown row = {
+        .number = packed->number,
+        .time_ms = entry->time_ms,
+        .last_ms = entry->time_ms,
+        .kind = gs_slice_make(name, strlen(name)),
+        .subject = entry->subject,
+        .address = entry->address,
+        .action = entry->action,
+        .target = entry->target,
+        .status = entry->status,
+        .code = entry->code,
+        .request_id = entry->request_id,
+        .count = packed->count,
     };
     gs_audit_show(&row, out);
 }
@@ -160,8 +205,10 @@ static int prepare_query(sqlite3 *db, const struct gs_audit_query *query, sqlite
 }
 
 struct answer {
+    const struct gs_audit_query *query;
     sqlite3_stmt *statement;
-    uint32_t limit, count;
+    struct gs_audit_packs *packs;
+    uint32_t count;
     uint64_t last; /* number of the last entry that is shown */
     bool more;
     struct gs_buffer *out;
@@ -169,27 +216,39 @@ struct answer {
 
 /* Those with numbers from `from` on, but less than `end`. */
 static int show_rows(struct answer *answer, int64_t from, int64_t end) {
-    int result = SQLITE_DONE;
+    struct gs_audit_matches matches = {0};
     (void)sqlite3_bind_int64(answer->statement, 1, from); /* a failure shows at the step */
     (void)sqlite3_bind_int64(answer->statement, 2, end);
-    while (!answer->more && (result = sqlite3_step(answer->statement)) == SQLITE_ROW) {
-        if (answer->count == answer->limit) {
+    int row = sqlite3_step(answer->statement);
+    int found = gs_audit_packs_find(answer->packs, answer->query, from, &end, &matches);
+    while (found == SQLITE_OK && (row == SQLITE_ROW || (row == SQLITE_DONE && matches.count > 0))) {
+        if (answer->count == answer->query->limit) {
             answer->more = true;
             break;
         }
-        answer->last = (uint64_t)sqlite3_column_int64(answer->statement, 0);
         answer->count++;
-        show(answer->statement, answer->out);
+        answer->last = row == SQLITE_ROW ? (uint64_t)sqlite3_column_int64(answer->statement, 0) : 0;
+        if (matches.count == 0 || matches.entries[matches.count - 1].number < answer->last) {
+            show(answer->statement, answer->out);
+            row = sqlite3_step(answer->statement);
+            continue;
+        }
+        answer->last = matches.entries[--matches.count].number;
+        show_packed(&matches.entries[matches.count], answer->out);
+        if (matches.count == 0) {
+            found = gs_audit_packs_find(answer->packs, answer->query, from, &end, &matches);
+        }
     }
     (void)sqlite3_reset(answer->statement); /* repeats the error of the step */
-    return result == SQLITE_ROW || result == SQLITE_DONE ? 0 : GS_EIO;
+    gs_arena_close(&matches.arena);
+    return found == SQLITE_OK && (row == SQLITE_ROW || row == SQLITE_DONE) ? 0 : GS_EIO;
 }
 
 /* Block by block, and all of what is not in blocks yet. */
 static int query_rows(struct gs_audit_engine *base, const struct gs_audit_query *query, struct gs_buffer *out,
                       uint64_t *ret_next) {
     struct sqlite_engine *engine = engine_of(base);
-    struct answer answer = {.limit = query->limit, .out = out};
+    struct answer answer = {.query = query, .packs = &engine->packs, .out = out};
     int64_t end = query->before != 0 ? clamp(query->before) : INT64_MAX;
     int64_t block = (end - 1) / GS_AUDIT_BLOCK;
     int error = prepare_query(engine->db, query, &answer.statement);
@@ -212,6 +271,7 @@ static int query_rows(struct gs_audit_engine *base, const struct gs_audit_query 
 static void close_engine(struct gs_audit_engine *base) {
     struct sqlite_engine *engine = engine_of(base);
     gs_audit_blocks_close(&engine->blocks);
+    gs_audit_packs_close(&engine->packs);
     (void)sqlite3_finalize(engine->insert); /* repeats the error of the last step */
     (void)sqlite3_close(engine->db);        /* without statements it cannot be busy */
     free(engine);
@@ -219,6 +279,17 @@ static void close_engine(struct gs_audit_engine *base) {
 
 static const struct gs_audit_engine_methods methods = {
     .local = true, .write = write_rows, .trim = trim, .query = query_rows, .tend = tend, .close = close_engine};
+
+/* A number is never used again, even after retention has removed every entry. */
+static int read_last_number(struct sqlite_engine *engine) {
+    sqlite3_stmt *statement = NULL;
+    int result = sqlite3_prepare_v2(engine->db, "SELECT max(seq) FROM sqlite_sequence", -1, &statement, NULL);
+    result = result == SQLITE_OK ? sqlite3_step(statement) : result;
+    const int64_t last_row = result == SQLITE_ROW ? sqlite3_column_int64(statement, 0) : 0;
+    engine->last_number = last_row > engine->blocks.last ? last_row : engine->blocks.last;
+    (void)sqlite3_finalize(statement); /* repeats the error of the step */
+    return result == SQLITE_ROW ? SQLITE_OK : result;
+}
 
 static int open_database(struct sqlite_engine *engine, const char *path, struct gs_problem *problem) {
     int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX;
@@ -232,7 +303,9 @@ static int open_database(struct sqlite_engine *engine, const char *path, struct 
     if (result == SQLITE_OK) {
         result = sqlite3_prepare_v3(engine->db, insert_text, -1, SQLITE_PREPARE_PERSISTENT, &engine->insert, NULL);
     }
+    result = result == SQLITE_OK ? gs_audit_packs_open(&engine->packs, engine->db) : result;
     result = result == SQLITE_OK ? gs_audit_blocks_open(&engine->blocks, engine->db) : result;
+    result = result == SQLITE_OK ? read_last_number(engine) : result;
     if (result == SQLITE_OK) {
         return 0;
     }

@@ -1,0 +1,230 @@
+#include "node/store/audit/pack_table.h"
+
+#include "node/store/audit/blocks.h"
+
+#include <assert.h>
+#include <string.h>
+
+enum {
+    PACK_BYTES = 3900, /* a pack of this size is complete: its row almost fills a page of 4 KiB */
+    TRIM_PACKS = 256
+};
+
+enum { WRITE, NEWEST, OLDEST, DROP, STATEMENTS };
+
+static_assert((int)STATEMENTS == (int)GS_AUDIT_PACK_STATEMENTS, "every statement has a slot");
+
+static const char *const schema =
+    "CREATE TABLE IF NOT EXISTS audit_packs (first INTEGER PRIMARY KEY, least INTEGER NOT NULL, greatest INTEGER NOT "
+    "NULL, entries BLOB NOT NULL) STRICT;"
+    "CREATE INDEX IF NOT EXISTS audit_packs_by_time ON audit_packs (least)";
+
+static const char *const texts[STATEMENTS] = {
+    [WRITE] = "INSERT OR REPLACE INTO audit_packs VALUES (?1, ?2, ?3, ?4)",
+    [NEWEST] = "SELECT first, greatest, entries FROM audit_packs WHERE first >= ?1 AND first < ?2 AND greatest >= ?3 "
+               "AND +least <= ?4 ORDER BY first DESC LIMIT 1",
+    [OLDEST] = "SELECT first, greatest, entries FROM audit_packs WHERE least < ?1 ORDER BY least LIMIT 1",
+    [DROP] = "DELETE FROM audit_packs WHERE first = ?1",
+};
+
+/* Binds the numbers and steps once. The caller resets the statement. */
+static int step(sqlite3_stmt *statement, const int64_t *numbers, int count) {
+    int result = SQLITE_OK;
+    for (int i = 0; i < count && result == SQLITE_OK; i++) {
+        result = sqlite3_bind_int64(statement, i + 1, numbers[i]);
+    }
+    return result == SQLITE_OK ? sqlite3_step(statement) : result;
+}
+
+static int run(sqlite3_stmt *statement, const int64_t *numbers, int count) {
+    int result = step(statement, numbers, count);
+    (void)sqlite3_reset(statement);          /* repeats the error of the step */
+    (void)sqlite3_clear_bindings(statement); /* always SQLITE_OK */
+    return result == SQLITE_DONE ? SQLITE_OK : result;
+}
+
+static struct gs_slice entries_of(sqlite3_stmt *row) {
+    const void *bytes = sqlite3_column_blob(row, 2);
+    return gs_slice_make(bytes, (size_t)sqlite3_column_bytes(row, 2));
+}
+
+static int64_t clamp(uint64_t number) {
+    return number > INT64_MAX ? INT64_MAX : (int64_t)number;
+}
+
+/* --- writing --- */
+
+static void append(struct gs_audit_open_pack *pack, const struct gs_audit_packed *packed) {
+    const int64_t time_ms = clamp(packed->entry.time_ms);
+    if (pack->bytes.length == 0) {
+        memset(&pack->cursor, 0, sizeof pack->cursor);
+        pack->first = (int64_t)packed->number;
+        pack->least_ms = pack->greatest_ms = time_ms;
+    }
+    pack->least_ms = time_ms < pack->least_ms ? time_ms : pack->least_ms;
+    pack->greatest_ms = time_ms > pack->greatest_ms ? time_ms : pack->greatest_ms;
+    gs_audit_pack_write(&pack->cursor, packed, &pack->bytes);
+}
+
+static int write_row(struct gs_audit_packs *packs, const struct gs_audit_open_pack *pack) {
+    sqlite3_stmt *write = packs->statements[WRITE];
+    int result = pack->bytes.failed != 0
+                     ? SQLITE_NOMEM
+                     : sqlite3_bind_blob(write, 4, pack->bytes.bytes, (int)pack->bytes.length, SQLITE_STATIC);
+    return result == SQLITE_OK ? run(write, (const int64_t[]){pack->first, pack->least_ms, pack->greatest_ms}, 3)
+                               : result;
+}
+
+int gs_audit_packs_write(struct gs_audit_packs *packs) {
+    int result = packs->changed ? write_row(packs, &packs->newest) : SQLITE_OK;
+    packs->changed = false;
+    return result;
+}
+
+void gs_audit_packs_forget(struct gs_audit_packs *packs) {
+    gs_buffer_close(&packs->newest.bytes);
+    packs->newest.bytes = (struct gs_buffer){0};
+    packs->changed = false;
+}
+
+int gs_audit_packs_add(struct gs_audit_packs *packs, const struct gs_audit_packed *packed) {
+    struct gs_audit_open_pack *pack = &packs->newest;
+    int result = SQLITE_OK;
+    if (pack->bytes.length >= PACK_BYTES || pack->first / GS_AUDIT_BLOCK != (int64_t)packed->number / GS_AUDIT_BLOCK) {
+        result = gs_audit_packs_write(packs);
+        pack->bytes.length = 0;
+    }
+    append(pack, packed);
+    packs->changed = true;
+    return result == SQLITE_OK && pack->bytes.failed != 0 ? SQLITE_NOMEM : result;
+}
+
+/* --- retention --- */
+
+/* A malformed pack ends at its last readable entry, so that it cannot block retention. */
+static void copy_retained(struct gs_slice bytes, int64_t before_ms, struct gs_audit_open_pack *to) {
+    struct gs_audit_pack_cursor cursor = {0};
+    struct gs_audit_packed packed;
+    while (bytes.length > 0 && gs_audit_pack_read(&cursor, &bytes, &packed) == 0) {
+        if (clamp(packed.entry.time_ms) >= before_ms) {
+            append(to, &packed);
+        }
+    }
+}
+
+/* SQLITE_DONE: no pack has an expired entry. */
+static int trim_oldest(struct gs_audit_packs *packs, int64_t before_ms) {
+    sqlite3_stmt *oldest = packs->statements[OLDEST];
+    struct gs_audit_open_pack rest = {0};
+    int result = step(oldest, &before_ms, 1);
+    const int64_t first = result == SQLITE_ROW ? sqlite3_column_int64(oldest, 0) : 0;
+    if (result == SQLITE_ROW && sqlite3_column_int64(oldest, 1) >= before_ms) {
+        copy_retained(entries_of(oldest), before_ms, &rest);
+    }
+    (void)sqlite3_reset(oldest); /* repeats the error of the step */
+    if (result != SQLITE_ROW) {
+        return result;
+    }
+    if (first == packs->newest.first) {
+        gs_audit_packs_forget(packs); /* otherwise the next write would bring the expired entries back */
+    }
+    rest.first = first;
+    result = rest.bytes.length > 0 || rest.bytes.failed != 0 ? write_row(packs, &rest)
+                                                             : run(packs->statements[DROP], &first, 1);
+    gs_buffer_close(&rest.bytes);
+    return result;
+}
+
+int gs_audit_packs_trim(struct gs_audit_packs *packs, int64_t before_ms, bool *ret_more) {
+    int result = SQLITE_OK;
+    for (int i = 0; i < TRIM_PACKS && result == SQLITE_OK; i++) {
+        result = trim_oldest(packs, before_ms);
+    }
+    *ret_more = result == SQLITE_OK;
+    return result == SQLITE_DONE ? SQLITE_OK : result;
+}
+
+/* --- queries --- */
+
+static bool starts_with(struct gs_slice text, struct gs_slice prefix) {
+    if (prefix.length == 0) {
+        return true;
+    }
+    bool splits_a_character = text.length > prefix.length && (text.bytes[prefix.length] & 0xc0) == 0x80;
+    return text.length >= prefix.length && !splits_a_character && memcmp(text.bytes, prefix.bytes, prefix.length) == 0;
+}
+
+static bool is_match(const struct gs_audit_query *query, const struct gs_audit_entry *entry) {
+    return (query->kind < 0 || query->kind == (int)entry->kind) && entry->time_ms >= query->since_ms &&
+           entry->time_ms <= query->until_ms && starts_with(entry->target, query->target) &&
+           (query->subject.length == 0 || gs_slice_compare(query->subject, entry->subject) == 0);
+}
+
+static int add_match(struct gs_audit_matches *matches, struct gs_audit_packed packed) {
+    struct gs_audit_entry *entry = &packed.entry;
+    struct gs_slice *const members[] = {&entry->subject, &entry->address, &entry->action,
+                                        &entry->target,  &entry->code,    &entry->request_id};
+    for (size_t i = 0; i < GS_AUDIT_PACK_TEXTS; i++) {
+        members[i]->bytes = gs_arena_copy(&matches->arena, members[i]->bytes, members[i]->length);
+        if (members[i]->bytes == NULL) {
+            return SQLITE_NOMEM;
+        }
+    }
+    if (gs_arena_grow(&matches->arena, (void *)&matches->entries, matches->count, &matches->capacity, 16,
+                      sizeof packed) != 0) {
+        return SQLITE_NOMEM;
+    }
+    matches->entries[matches->count++] = packed;
+    return SQLITE_OK;
+}
+
+static int read_matches(struct gs_slice bytes, const struct gs_audit_query *query, int64_t end,
+                        struct gs_audit_matches *matches) {
+    struct gs_audit_pack_cursor cursor = {0};
+    int result = SQLITE_OK;
+    for (int count = 0; result == SQLITE_OK && bytes.length > 0; count++) {
+        struct gs_audit_packed packed;
+        if (count == GS_AUDIT_BLOCK || gs_audit_pack_read(&cursor, &bytes, &packed) != 0) {
+            return SQLITE_CORRUPT;
+        }
+        if ((int64_t)packed.number < end && is_match(query, &packed.entry)) {
+            result = add_match(matches, packed);
+        }
+    }
+    return result;
+}
+
+int gs_audit_packs_find(struct gs_audit_packs *packs, const struct gs_audit_query *query, int64_t from, int64_t *end,
+                        struct gs_audit_matches *matches) {
+    sqlite3_stmt *newest = packs->statements[NEWEST];
+    int result = SQLITE_OK;
+    gs_arena_close(&matches->arena);
+    *matches = (struct gs_audit_matches){0};
+    while (result == SQLITE_OK && matches->count == 0 && *end > from) {
+        result = step(newest, (const int64_t[]){from, *end, clamp(query->since_ms), clamp(query->until_ms)}, 4);
+        if (result == SQLITE_ROW) {
+            result = read_matches(entries_of(newest), query, *end, matches);
+            *end = sqlite3_column_int64(newest, 0);
+        } else if (result == SQLITE_DONE) {
+            result = SQLITE_OK;
+            *end = from;
+        }
+        (void)sqlite3_reset(newest); /* repeats the error of the step */
+    }
+    return result;
+}
+
+int gs_audit_packs_open(struct gs_audit_packs *packs, sqlite3 *db) {
+    int result = sqlite3_exec(db, schema, NULL, NULL, NULL);
+    for (int i = 0; result == SQLITE_OK && i < STATEMENTS; i++) {
+        result = sqlite3_prepare_v3(db, texts[i], -1, SQLITE_PREPARE_PERSISTENT, &packs->statements[i], NULL);
+    }
+    return result;
+}
+
+void gs_audit_packs_close(struct gs_audit_packs *packs) {
+    for (int i = 0; i < STATEMENTS; i++) {
+        (void)sqlite3_finalize(packs->statements[i]); /* repeats the error of the last step */
+    }
+    gs_buffer_close(&packs->newest.bytes);
+}
