@@ -373,7 +373,7 @@ static bool is_patient(const struct run *run, int64_t since_ns) {
 
 static void send_after_responses(struct run *run) {
     for (uint32_t i = 0; i < run->options->clients; i++) {
-        issue_due(run, &run->clients[i], now_ns());
+        issue_due(run, &run->clients[i], run->begun_ns);
         flush(run, &run->clients[i]);
     }
     while (run->open > 0 && now_ns() < run->end_ns && run->result->requests < run->request_limit &&

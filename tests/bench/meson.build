@@ -8,3 +8,8 @@ executable('finder_bench', files('finder_bench.c'), dependencies: [store, test_b
 executable('script_bench', files('script_bench.c'), dependencies: script_state, include_directories: root_include)
 executable('insight_bench', files('insight_bench.c'), dependencies: [insight, test_batches], include_directories: root_include)
 executable('cache_bench', files('cache_bench.c'), dependencies: [runtime], include_directories: root_include)
+
+# The benchmark measures only builds without sanitizers.
+if get_option('b_sanitize') == 'none'
+  test('benchmark', python3, args: [files('test_benchmark.py'), globalstate_exe, bench_load], suite: 'integration', timeout: 300)
+endif
