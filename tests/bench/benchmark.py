@@ -24,7 +24,7 @@ from http_client import token
 
 ROOT = os.path.normpath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", ".."))
 PAGE, README = os.path.join(ROOT, "docs", "performance.md"), os.path.join(ROOT, "README.md")
-SETTLE_SECONDS, SETTLE_AFTER_FILL_SECONDS = 15, 60
+SETTLE_SECONDS, SETTLE_AFTER_FILL_SECONDS = 10, 45
 SERVERS: dict[str, Callable[[contextlib.ExitStack, str], Side]] = {
     "sqlite": NodeSide,
     "postgres": lambda stack, program: NodeSide(stack, program, postgres=True),
@@ -97,9 +97,9 @@ class Benchmark:
             for side, turn in latest.items():
                 self.charge(turn, side)
 
-    def run_on_new_servers(self, cases: list[Case]) -> None:
+    def run_on_new_servers(self, cases: list[Case], rounds: int) -> None:
         """For growth of memory or disk: a server that has served an earlier turn would reuse its free space."""
-        for case in cases * self.options.rounds:
+        for case in cases * rounds:
             with contextlib.ExitStack() as stack:
                 side = self.start(stack, case.server, case.players)
                 wait_quiet([side], SETTLE_AFTER_FILL_SECONDS)
@@ -112,8 +112,11 @@ class Benchmark:
     def run(self) -> None:
         for group in dict.fromkeys(case.group for case in self.results):
             begun = time.monotonic()
-            run = self.run_on_new_servers if group in ("clients", "disk") else self.run_on_shared_servers
-            run([case for case in self.results if case.group == group])
+            cases = [case for case in self.results if case.group == group]
+            if group in ("clients", "disk"):
+                self.run_on_new_servers(cases, 1 if group == "disk" else self.options.rounds)
+            else:
+                self.run_on_shared_servers(cases)
             print(f"{group}: {time.monotonic() - begun:.0f} s", file=sys.stderr)
 
 
@@ -132,9 +135,9 @@ def parse_options() -> argparse.Namespace:
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--rows", default=",".join(ROWS), help="a comma-separated selection of: " + ", ".join(ROWS))
     parser.add_argument("--seconds", type=float, default=4,
-                        help="the duration of a turn (4); 1.5 times as long with 10,000 clients, and a quarter as long "
-                             "with batches or one client")
-    parser.add_argument("--rounds", type=int, default=3, help="turns for each workload (3)")
+                        help="the duration of a turn (4); 1.5 times as long with 10,000 clients, half as long with "
+                             "PostgreSQL or three regions, and a quarter as long with batches or one client")
+    parser.add_argument("--rounds", type=int, default=3, help="turns for each workload (3); the disk rows have one")
     parser.add_argument("--patience", type=float, default=10,
                         help="seconds after which a missing response counts as a failure (10)")
     parser.add_argument("--program", help="measures this globalstate program, instead of building one")

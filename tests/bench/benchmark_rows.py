@@ -3,8 +3,6 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-DISK_WRITES = 50000
-
 
 @dataclass(frozen=True)
 class Case:
@@ -34,8 +32,8 @@ def many_clients(server: str, options: str = "", websocket: bool = False) -> Cas
     return Case("clients", server, 10000, "--rate 15000 --writes 10 " + options, 10000, websocket, duration=1.5)
 
 
-def pipelined(group: str, server: str) -> Case:
-    return Case(group, server, 1000, "--depth 64", clients=4, websocket=True)
+def pipelined(group: str, server: str, duration: float = 1) -> Case:
+    return Case(group, server, 1000, "--depth 64", clients=4, websocket=True, duration=duration)
 
 
 def batches(group: str, server: str) -> Case:
@@ -62,16 +60,17 @@ ROWS = {
     "history": Row("writes, against Redis plus PostgreSQL", "rate", WRITES, Case("writes", "redis+postgres", 1000), 3),
     "million": Row("writes, 1,000,000 players, against 1,000", "cpu", Case("writes", "sqlite/million", 1000000),
                    WRITES, 1.3),
-    "disk": Row("disk per write with `Idempotency-Key`", "disk",
-                Case("disk", "sqlite", 1000, f"--keyed --requests {DISK_WRITES}"), None, 350),
+    "disk": Row("disk per write with `Idempotency-Key`, one client", "disk",
+                Case("disk", "sqlite", 1000, "--keyed --requests 10000", clients=1), None, 350),
+    "disk-64": Row("the same, 64 clients", "disk", Case("disk", "sqlite", 1000, "--keyed --requests 50000")),
     "batches": Row("100 events per request", "rate", batches("sqlite", "sqlite")),
     "one-client": Row("writes, one client", "latency", one_client("sqlite", "sqlite")),
-    "postgres": Row("PostgreSQL: writes", "rate", Case("postgres", "postgres", 1000)),
-    "postgres-100k": Row("PostgreSQL: 100,000 players", "rate", Case("postgres", "postgres", 100000)),
-    "postgres-pipelined": Row("PostgreSQL: pipelined", "rate", pipelined("postgres", "postgres")),
+    "postgres": Row("PostgreSQL: writes", "rate", Case("postgres", "postgres", 1000, duration=0.5)),
+    "postgres-100k": Row("PostgreSQL: 100,000 players", "rate", Case("postgres", "postgres", 100000, duration=0.5)),
+    "postgres-pipelined": Row("PostgreSQL: pipelined", "rate", pipelined("postgres", "postgres", 0.5)),
     "postgres-batches": Row("PostgreSQL: 100 events per request", "rate", batches("postgres", "postgres")),
     "postgres-one-client": Row("PostgreSQL: one client", "latency", one_client("postgres", "postgres")),
-    "regions": Row("three regions: writes", "rate", Case("regions", "regions", 1000)),
-    "regions-100k": Row("three regions: 100,000 players", "rate", Case("regions", "regions", 100000)),
-    "regions-pipelined": Row("three regions: pipelined", "rate", pipelined("regions", "regions")),
+    "regions": Row("three regions: writes", "rate", Case("regions", "regions", 1000, duration=0.5)),
+    "regions-100k": Row("three regions: 100,000 players", "rate", Case("regions", "regions", 100000, duration=0.5)),
+    "regions-pipelined": Row("three regions: pipelined", "rate", pipelined("regions", "regions", 0.5)),
 }
