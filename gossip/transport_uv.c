@@ -193,13 +193,7 @@ static void on_retry_closed(uv_handle_t *handle) {
     gs_transport_part_closed(handle->data);
 }
 
-void gs_transport_close(struct gs_transport *transport, void (*closed)(void *context), void *context) {
-    if (transport == NULL || transport->closing) {
-        return;
-    }
-    transport->closing = true;
-    transport->closed = closed;
-    transport->closed_context = context;
+static void disconnect(struct gs_transport *transport) {
     /* Nothing is freed in here, so the list stays as it is. */
     for (struct gs_connection *c = transport->oldest; c != NULL; c = c->newer) {
         if (c->state == GS_UP) {
@@ -209,14 +203,47 @@ void gs_transport_close(struct gs_transport *transport, void (*closed)(void *con
             gs_connection_close(c, GS_ESHUTDOWN);
         }
     }
-    for (uint32_t i = 0; i < transport->seed_count; i++) {
-        gs_seed_close(transport->seeds[i]);
-    }
-    transport->seed_count = 0;
     if (transport->listener != NULL) {
         uv_close((uv_handle_t *)transport->listener, on_listener_closed);
         transport->listener = NULL;
     }
+}
+
+void gs_transport_pause(struct gs_transport *transport) {
+    transport->paused = true;
+    (void)uv_timer_stop(&transport->retry);
+    disconnect(transport);
+}
+
+void gs_transport_resume(struct gs_transport *transport) {
+    if (!transport->paused) {
+        return;
+    }
+    transport->paused = false;
+    if (transport->port != 0) {
+        gs_listener_resume(transport);
+    }
+    for (uint32_t i = 0; i < transport->seed_count; i++) {
+        gs_seed_restart(transport->seeds[i]);
+    }
+}
+
+void gs_transport_set_cluster(struct gs_transport *transport, const gs_cluster *cluster) {
+    transport->config.cluster = *cluster;
+}
+
+void gs_transport_close(struct gs_transport *transport, void (*closed)(void *context), void *context) {
+    if (transport == NULL || transport->closing) {
+        return;
+    }
+    transport->closing = true;
+    transport->closed = closed;
+    transport->closed_context = context;
+    disconnect(transport);
+    for (uint32_t i = 0; i < transport->seed_count; i++) {
+        gs_seed_close(transport->seeds[i]);
+    }
+    transport->seed_count = 0;
     uv_close((uv_handle_t *)&transport->retry, on_retry_closed);
 }
 

@@ -78,6 +78,13 @@ int gs_transport_start(const struct gs_transport_config *config, struct gs_trans
  * calls `closed` (may be NULL). Queued data gets a second to leave. The transport must not be used after this call. */
 void gs_transport_close(struct gs_transport *transport, void (*closed)(void *context), void *context);
 
+/* Ends all links, with GS_ESHUTDOWN, and neither listens nor dials until gs_transport_resume. To its peers, a paused
+ * transport is the same as a closed one. If the address is in use at the resumption, listening is retried. */
+void gs_transport_pause(struct gs_transport *transport);
+void gs_transport_resume(struct gs_transport *transport);
+/* Replaces the cluster of the configuration. The transport must have no connections: it is paused, or has not run. */
+void gs_transport_set_cluster(struct gs_transport *transport, const gs_cluster *cluster);
+
 /* The port that is listened on (useful with port 0), 0 when none is. */
 uint16_t gs_transport_port(const struct gs_transport *transport);
 

@@ -95,6 +95,7 @@ struct gs_transport {
     uint64_t next_id;
     uint32_t parts_open; /* listener, retry timer, seeds and connections that are not freed yet */
     bool closing;
+    bool paused;
     void (*closed)(void *context);
     void *closed_context;
     struct gs_transport_stats stats;
@@ -147,6 +148,8 @@ struct gs_seed *gs_seed_new(struct gs_transport *transport, const struct gs_addr
 void gs_seed_lost(struct gs_seed *seed, const struct gs_connection *connection);
 /* The link to `key` is gone: seeds that waited because of it are dialed soon. */
 void gs_seed_wake(struct gs_transport *transport, const gs_public_key *key);
+/* Dials the seed now, and resets its backoff. */
+void gs_seed_restart(struct gs_seed *seed);
 /* Dials a learned address soon. */
 void gs_seed_begin_learned(struct gs_seed *seed);
 /* Forgets the address; a link over it stays. */

@@ -43,6 +43,9 @@ static void on_connected(uv_connect_t *request, int status) {
 }
 
 static void dial(struct gs_seed *seed, const struct sockaddr *address) {
+    if (seed->transport->paused) {
+        return; /* the name was resolved during the pause */
+    }
     struct gs_connection *connection = gs_connection_new(seed->transport, seed);
     if (connection == NULL) {
         retry_later(seed);
@@ -127,7 +130,7 @@ static bool is_spare(const struct gs_seed *seed) {
 static void on_timer(uv_timer_t *timer) {
     struct gs_seed *seed = timer->data;
     struct sockaddr_storage address;
-    if (seed->transport->closing || seed->connection != NULL || seed->lookup != NULL) {
+    if (seed->transport->closing || seed->transport->paused || seed->connection != NULL || seed->lookup != NULL) {
         return;
     }
     if (is_spare(seed) || (seed->key_known && gs_connection_find_key(seed->transport, &seed->key) != NULL)) {
@@ -236,6 +239,11 @@ void gs_seed_wake(struct gs_transport *transport, const gs_public_key *key) {
             arm(seed, seed->backoff_ms);
         }
     }
+}
+
+void gs_seed_restart(struct gs_seed *seed) {
+    seed->backoff_ms = GS_SEED_BACKOFF_MIN_MS;
+    (void)uv_timer_start(&seed->timer, on_timer, 0, 0);
 }
 
 static void on_seed_closed(uv_handle_t *handle) {

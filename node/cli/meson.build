@@ -21,6 +21,7 @@ globalstate_exe = executable(
     'export_state.c',
     'forks.c',
     'files.c',
+    'hand_over.c',
     'home.c',
     'http_client.c',
     'import.c',

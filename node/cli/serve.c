@@ -10,6 +10,7 @@
 #include "node/cli/command_line.h"
 #include "node/cli/commit.h"
 #include "node/cli/files.h"
+#include "node/cli/hand_over.h"
 #include "node/cli/leftovers.h"
 #include "node/cli/token_keys.h"
 #include "node/front/http/server.h"
@@ -50,6 +51,8 @@ struct service {
     bool said_ready;
     struct gs_leftovers leftovers;
     uv_work_t http_stop;
+    struct gs_lease *lease; /* NULL without GS_STANDBY */
+    struct gs_hand_over hand_over;
     struct gs_node *node;
     struct gs_service *api;
     struct gs_http_server *http;
@@ -166,12 +169,26 @@ static void begin_stop(struct service *service) {
     }
     service->stopping = true;
     gs_notify("STOPPING=1");
+    gs_hand_over_close(&service->hand_over);
     gs_node_shut(service->node);
     service->http_stop.data = service;
     if (uv_queue_work(&service->loop, &service->http_stop, stop_http, on_http_stopped) != 0) {
         stop_http(&service->http_stop);
         on_http_stopped(&service->http_stop, 0);
     }
+}
+
+static void on_handed_over(void *context) {
+    begin_stop(context);
+}
+
+static void begin_hand_over(struct service *service) {
+    service->hand_over = (struct gs_hand_over){.lease = service->lease,
+                                               .service = service->api,
+                                               .grace_ms = service->config.handover_grace_ms,
+                                               .finished = on_handed_over,
+                                               .context = service};
+    gs_hand_over_begin(&service->hand_over, &service->loop);
 }
 
 static void on_failed(void *context, const char *reason) {
@@ -248,21 +265,29 @@ static void on_signal(uv_signal_t *handle, int number) {
         }
         return;
     }
+    if (service->hand_over.begun_ms != 0) {
+        return;
+    }
     gs_log(GS_LOG_INFO, "stop", "stopping");
-    begin_stop(service);
+    if (service->lease != NULL && gs_lease_role(service->lease) == GS_ROLE_ACTIVE) {
+        begin_hand_over(service);
+    } else {
+        begin_stop(service);
+    }
 }
 
-/* Ready is a node that takes requests, or one that waits for its database and can be asked why. The watchdog hears from
- * the loop, and from a recovery that the loop waits for: a node whose loop hangs is silent. */
+/* Ready is a node that takes requests, a standby, or one that waits for its database and can be asked why. The watchdog
+ * hears from the loop, and from a recovery that the loop waits for: a node whose loop hangs is silent. */
 static void on_beat(uv_timer_t *timer) {
     struct service *service = timer->data;
     struct gs_node_status status;
     uint64_t now_ms = gs_mono_ms();
+    bool is_standby = service->lease != NULL && gs_lease_role(service->lease) != GS_ROLE_ACTIVE;
     gs_gateway_status(gs_node_gateway(service->node), &status);
     if (!service->said_ready && !service->stopping && service->http != NULL &&
-        (status.core.started || !status.store_ok)) {
+        (status.core.started || !status.store_ok || is_standby)) {
         service->said_ready = true;
-        gs_notify("READY=1");
+        gs_notify(is_standby ? "READY=1\nSTATUS=standby" : "READY=1");
     }
     if (service->watchdog_ms > 0 && now_ms - service->beat_ms >= service->watchdog_ms / 4) {
         service->beat_ms = now_ms;
@@ -356,6 +381,7 @@ static int start_node(struct service *service, struct gs_problem *problem) {
             },
         .links = gs_timeline_cluster(&cluster, service->timeline),
         .database_url = config->database_url,
+        .lease = service->lease,
         .witness_directory = config->witness_dir,
         .notes_directory = config->notes_directory,
         .gossip_addr = config->gossip_addr,
@@ -406,6 +432,8 @@ static int start_http(struct service *service, struct gs_problem *problem) {
         .version = GS_VERSION,
         .commit = gs_commit,
         .gateway = gs_node_gateway(service->node),
+        .lease = service->lease,
+        .handover_grace_ms = (uint32_t)config->handover_grace_ms,
         .scripts = &gs_script_calls,
     };
     if (error == 0) {
@@ -478,6 +506,10 @@ static void check_files(const struct service *service) {
 static int run(struct service *service, struct gs_problem *problem) {
     check_files(service);
     int error = gs_priority_raise(service->config.realtime, &service->request_priority, problem);
+    if (error == 0 && service->config.standby) {
+        error =
+            gs_lease_new(service->config.database_url, (uint32_t)service->config.lease_ms, &service->lease, problem);
+    }
     if (error == 0) {
         error = start_node(service, problem);
     }
@@ -503,6 +535,10 @@ static int run(struct service *service, struct gs_problem *problem) {
            service->config.server_addr, gs_http_server_port(service->http), service->config.gossip_addr);
     warn_of_unused(&service->config);
     warn_of_two_keys(&service->trust);
+    /* This comes last, because the active process may choose a standby as its successor at once. */
+    if (service->lease != NULL && gs_lease_start(service->lease, problem) != 0) {
+        on_failed(service, problem->detail);
+    }
     uv_run(&service->loop, UV_RUN_DEFAULT);
     return 0;
 }
@@ -534,6 +570,7 @@ int gs_cli_serve(int argc, char **argv) {
     int refused = error;
     sodium_memzero(&service.keys, sizeof service.keys);
     gs_audit_close(service.audit);
+    gs_lease_close(service.lease); /* after the last write to the database */
     if (refused != 0) {
         gs_leftovers_remove(&service.leftovers);
     }

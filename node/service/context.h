@@ -17,6 +17,7 @@
 #include <stdatomic.h>
 
 struct gs_finding_log;
+struct gs_lease;
 struct gs_queues;
 struct gs_script_calls;
 struct gs_trial_jobs;
@@ -24,6 +25,7 @@ struct gs_trial_jobs;
 struct gs_service {
     /* Borrowed; see gs_service_config. */
     struct gs_gateway *gateway;
+    struct gs_lease *lease;
     struct gs_audit *audit;
     struct gs_finding_log *finding;
     const struct gs_script_calls *scripts;
@@ -36,6 +38,7 @@ struct gs_service {
     atomic_uint stream_port;     /* of the WebSocket front; 0: there is none */
 
     /* Access. */
+    uint32_t handover_grace_ms;
     bool auth_off;
     struct gs_keyring keyring;
     struct gs_tickets *tickets;

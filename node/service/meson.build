@@ -107,6 +107,7 @@ service_lib = static_library(
     'access/handshake.c',
     'access/keyring.c',
     'access/rate_limit.c',
+    'access/role.c',
     'access/tickets.c',
     'live/catch_up.c',
     'live/change.c',

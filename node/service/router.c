@@ -6,6 +6,7 @@
 #include "node/service/access/client.h"
 #include "node/service/access/cors.h"
 #include "node/service/access/patterns.h"
+#include "node/service/access/role.h"
 #include "node/service/request/fields.h"
 #include "node/service/request/outline.h"
 #include "node/service/request/query.h"
@@ -140,8 +141,9 @@ static int read_fields(struct gs_request *request, struct gs_fault *fault) {
 }
 
 /* Everything here happens before the body is read. */
-static int admit(struct gs_request *request, struct gs_fault *fault) {
+static int admit(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     const struct gs_route *route = request->route;
+    (void)response;
     int error = check_access(request, route, fault);
     if (error == 0) {
         error = gs_query_check(request, fault);
@@ -190,7 +192,7 @@ int gs_router_dispatch(struct gs_request *request, struct gs_response *response,
         return error;
     }
     request->route = find_route(request, &allowed);
-    return request->route != NULL ? admit(request, fault) : reject(request, allowed, response, fault);
+    return request->route != NULL ? gs_role_admit(request, admit) : reject(request, allowed, response, fault);
 }
 
 void gs_router_write_allow(struct gs_request *request) {

@@ -40,6 +40,8 @@ static int open_access(struct gs_service *service, const struct gs_service_confi
 static int open_service(struct gs_service *service, const struct gs_service_config *config,
                         struct gs_problem *problem) {
     service->gateway = config->gateway;
+    service->lease = config->lease;
+    service->handover_grace_ms = config->handover_grace_ms;
     service->audit = config->audit;
     service->finding = config->finding;
     service->scripts = config->scripts;
@@ -95,6 +97,11 @@ void gs_service_stop(struct gs_service *service) {
         gs_trial_jobs_end(service->trials);
         gs_queues_end(service->queues);
     }
+}
+
+bool gs_service_drain(struct gs_service *service) {
+    gs_waits_stop(&service->waits);
+    return atomic_load(&service->metrics.under_way) == 0;
 }
 
 void gs_service_free(struct gs_service *service) {

@@ -16,6 +16,7 @@
 struct gs_audit;
 struct gs_finding_log;
 struct gs_gateway;
+struct gs_lease;
 struct gs_priority;
 struct gs_retention;
 struct gs_script_calls;
@@ -32,6 +33,8 @@ struct gs_service_config {
     uint32_t waits_max;                 /* requests that may be suspended at once, for each kind of long wait */
     const struct gs_priority *priority; /* of threads that serve requests; may be NULL */
     struct gs_gateway *gateway;
+    struct gs_lease *lease;                /* NULL without GS_STANDBY: the process is always active */
+    uint32_t handover_grace_ms;            /* access/role.h */
     struct gs_audit *audit;                /* NULL: no audit log */
     struct gs_finding_log *finding;        /* NULL: history is not searched */
     const struct gs_script_calls *scripts; /* NULL: backtests run no Lua checks */
@@ -43,6 +46,8 @@ int gs_service_new(const struct gs_service_config *config, struct gs_service **r
 /* Ends every cancellable wait, now and in the future, and cancels all jobs. Fronts continue to resume their requests
  * until all are done. Any thread; may be repeated. NULL is allowed. */
 void gs_service_stop(struct gs_service *service);
+/* Ends every cancellable wait like gs_service_stop, but never blocks. True if no request is in progress. */
+bool gs_service_drain(struct gs_service *service);
 /* All requests must have been released. NULL is allowed. */
 void gs_service_free(struct gs_service *service);
 

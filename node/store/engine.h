@@ -10,10 +10,12 @@
 #include <globalstate/error.h>
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct gs_audit_engine;
 struct gs_books;
 struct gs_history_reader;
+struct gs_lease_store;
 struct gs_store;
 
 /* The URL of the default store is the prefix, the data directory and the file name, concatenated. */
@@ -39,6 +41,9 @@ struct gs_store_engine {
     /* Opens the reporting tables (books.h), even while the server is unavailable. The URL is copied. GS_ENOMEM, or
      * GS_EIO if no thread can be started. NULL if the engine has no reporting tables. */
     int (*open_books)(const char *url, struct gs_books **ret_books);
+    /* Opens the lease store (lease.h) for the process `id`, without connecting. The URL is copied. GS_ENOMEM. NULL if
+     * several processes cannot share the store. */
+    int (*open_lease)(const char *url, uint64_t id, uint32_t lease_ms, struct gs_lease_store **ret_store);
 
     /* Writes a consistent copy of the store to the new file `to`, while a node may be writing to the store. The copy of
      * an embedded database is a database of the same engine. NULL if the engine does not support backups. */

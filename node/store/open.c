@@ -28,6 +28,7 @@ static const struct gs_store_engine engines[] = {
         .open_audit = gs_audit_postgres_open,
         .look = gs_postgres_look,
         .open_books = gs_postgres_open_books,
+        .open_lease = gs_postgres_open_lease,
         .dump = gs_postgres_dump,
         .dump_file = "store.dump",
         .load = gs_postgres_load,

@@ -27,6 +27,9 @@ enum setting {
     DATA_DIR,
     DATABASE_URL,
     WITNESS_DIR,
+    STANDBY,
+    LEASE,
+    HANDOVER_GRACE,
     JWT_SECRET,
     JWT_SECRET_FILE,
     JWT_PUBLIC_KEY_FILE,
@@ -102,6 +105,14 @@ static const struct {
     [WITNESS_DIR] = {"GS_WITNESS_DIR", "witness-dir", "/dev/shm",
                      "tmpfs directory that records the last write until the next reboot, so that a restarted node "
                      "resumes immediately; off: always consult the other regions first"},
+    [STANDBY] = {"GS_STANDBY", "standby", "off",
+                 "on: several processes share this region's key and PostgreSQL database, and one of them is active",
+                 .section = "High availability"},
+    [LEASE] = {"GS_LEASE", "lease", "5000", "milliseconds without a renewal of the lease before a standby takes over",
+               .least = 1000, .most = 60000},
+    [HANDOVER_GRACE] = {"GS_HANDOVER_GRACE", "handover-grace", "2000",
+                        "milliseconds that the active process keeps serving after SIGTERM if there is a standby",
+                        .least = 0, .most = 30000},
     [JWT_SECRET] = {"JWT_SECRET", "jwt-secret", NULL, "HS256 key of at least 32 bytes", .section = "Authentication"},
     [JWT_SECRET_FILE] = {"JWT_SECRET_FILE", "jwt-secret-file", NULL,
                          "file containing the HS256 key; reloaded on SIGHUP"},
@@ -499,6 +510,21 @@ static int read_auth(const char *values[SETTING_COUNT], struct gs_serve_config *
     return 0;
 }
 
+static int read_standby(const char *values[SETTING_COUNT], struct gs_serve_config *config, struct gs_problem *problem) {
+    static const char *const modes[] = {"off", "on", NULL};
+    const char *url = values[DATABASE_URL];
+    const struct gs_store_engine *engine = url != NULL ? gs_store_engine_of(url, NULL) : NULL;
+    uint32_t mode = 0;
+    int error = read_choice(values, STANDBY, modes, "on and off", &mode, problem);
+    config->standby = mode == 1;
+    if (error == 0 && config->standby && (engine == NULL || engine->open_lease == NULL)) {
+        error = gs_problem_set(problem, GS_EINVAL, settings[STANDBY].name,
+                               "a standby needs PostgreSQL; set DATABASE_URL to postgres://…");
+    }
+    error = error != 0 ? error : read_number(values, LEASE, &config->lease_ms, problem);
+    return error != 0 ? error : read_number(values, HANDOVER_GRACE, &config->handover_grace_ms, problem);
+}
+
 /* BEFORE ‖ data directory ‖ AFTER */
 static int in_data_dir(struct gs_serve_config *config, const char *before, const char *after, const char **ret_text) {
     size_t size = strlen(before) + strlen(config->data_dir) + strlen(after) + 1;
@@ -539,6 +565,9 @@ int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_conf
     }
     if (error == 0) {
         error = read_http(values, &config, problem);
+    }
+    if (error == 0) {
+        error = read_standby(values, &config, problem);
     }
     if (error == 0) {
         error = read_seeds(values[SEEDS], &config, problem);

@@ -22,6 +22,8 @@ struct gs_serve_config {
     const char *notes_directory; /* in data_dir */
     const char *database_url;
     const char *witness_dir; /* "off": none */
+    bool standby;
+    uint64_t lease_ms, handover_grace_ms;
     const char *server_addr;
     const char *stream_addr; /* "off": none; "": port 8088 beside server_addr */
     const char *gossip_addr;

@@ -18,6 +18,7 @@
 
 #include <uv.h>
 
+struct gs_lease;
 struct gs_node;
 
 struct gs_node_config {
@@ -25,6 +26,8 @@ struct gs_node_config {
     struct gs_core_config core; /* seed and now_ms are filled in by the node */
     gs_cluster links;           /* what links are of: the cluster, or its timeline (node/backup/timeline.h) */
     const char *database_url;
+    /* With GS_STANDBY, else NULL. The node opens the store when the process holds this lease. Borrowed. */
+    struct gs_lease *lease;
     const char *witness_directory; /* on tmpfs; "off": none */
     const char *notes_directory;   /* made if absent; borrowed for the node's life */
     const char *gossip_addr;

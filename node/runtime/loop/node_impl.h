@@ -85,6 +85,13 @@ struct gs_node {
     bool store_opening;      /* somebody is opening the next one (store_opener.h) */
     struct gs_store *opened; /* … and has: it is recovered from next */
     bool stopping;
+    struct {
+        uv_async_t changed;  /* by the thread of the lease; `data` is NULL without GS_STANDBY */
+        bool is_taking_over; /* the process has obtained the lease */
+        uint64_t opened_ms;  /* when it first recovered from the store; 0: not yet */
+        bool is_linked;      /* the transport is not paused */
+        uint64_t confirmed;  /* the last ticket of gs_lease_confirm that was confirmed */
+    } standby;
     uint64_t links[GS_CORE_PEERS_MAX]; /* that are up */
     uint32_t link_count;
     uint32_t closing; /* handles, transport and store that are not closed yet */
@@ -120,6 +127,7 @@ struct gs_store_callbacks gs_node_store_callbacks(struct gs_node *node);
 int gs_node_start_store(struct gs_node *node, struct gs_problem *problem);
 /* Schedules the next attempt to open the store, with exponential backoff. */
 void gs_node_retry_later(struct gs_node *node);
+void gs_node_retry_now(struct gs_node *node);
 /* The core is of no more use: another one is recovered from the store. */
 void gs_node_reload(struct gs_node *node);
 
@@ -157,6 +165,22 @@ enum { GS_NODE_REDIS_EXPIRY_S = 7 * 24 * 3600 };
 void gs_node_share_room(struct gs_node *node, const struct gs_core_stats *core);
 void gs_node_on_loaded(void *context, const struct gs_core_loaded *items, uint32_t count);
 int gs_node_open_redis(struct gs_node *node, struct gs_problem *problem);
+
+/* node_standby.c */
+/* With GS_STANDBY, replaces the first gs_node_start_store: pauses the transport and waits for the lease. GS_EIO. */
+int gs_node_stand_by(struct gs_node *node, struct gs_problem *problem);
+/* Stops following the lease. If there is one, this counts a part in `closing`, and `closed` is called for it. */
+void gs_node_leave_lease(struct gs_node *node, uv_close_cb closed);
+/* gs_node_start_store, during which the lease is renewed although the loop is blocked. */
+int gs_node_recover_with_lease(struct gs_node *node, struct gs_problem *problem);
+/* Fails the node, and returns true, if `error` occurred during a takeover and would also end an ordinary start. */
+bool gs_node_gives_up_takeover(struct gs_node *node, int error, const struct gs_problem *problem);
+/* Whether the node may exchange messages with peers now. Pauses or resumes the transport accordingly. */
+bool gs_node_may_link(struct gs_node *node);
+/* Adjusts a status before it is published. False for a standby, which has no health conditions. */
+bool gs_node_add_lease_status(struct gs_node *node, struct gs_node_status *status);
+/* After a status was published: reports that the loop is running, and completes a takeover. */
+void gs_node_follow_status(struct gs_node *node, const struct gs_node_status *status);
 
 /* node_status.c: what /health and /metrics show; a timer of the node. */
 void gs_node_on_status(uv_timer_t *timer);

@@ -139,7 +139,7 @@ int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node
     error = error != 0 ? error : gs_node_open_redis(node, problem);
     error = error != 0 ? error : gs_node_start_transport(node, problem);
     if (error == 0) {
-        error = gs_node_start_store(node, problem);
+        error = config->lease != NULL ? gs_node_stand_by(node, problem) : gs_node_start_store(node, problem);
     }
     if (error == GS_ESTORE) {
         wait_for_store(node, problem);
@@ -180,6 +180,7 @@ void gs_node_stop(struct gs_node *node, void (*closed)(void *context), void *con
     node->core = node->successor = NULL;
     gs_troubles_close(&node->troubles);
     close_handles(node);
+    gs_node_leave_lease(node, on_handle_closed);
     if (node->transport != NULL) {
         node->closing++;
         gs_transport_close(node->transport, on_part_closed, node);

@@ -9,7 +9,7 @@ static void on_peer_up(void *context, uint64_t link_id, const gs_public_key *key
     struct gs_core_event event = {.type = GS_CORE_PEER_UP, .peer = {.peer = link_id, .key = *key}};
     struct gs_node *node = context;
     (void)region;
-    if (node->link_count == GS_CORE_PEERS_MAX) {
+    if (node->link_count == GS_CORE_PEERS_MAX || !gs_node_may_link(node)) {
         (void)gs_transport_drop(node->transport, link_id);
         return;
     }
@@ -21,6 +21,9 @@ static void on_peer_up(void *context, uint64_t link_id, const gs_public_key *key
 }
 
 static void on_message(void *context, uint64_t link_id, struct gs_slice message) {
+    if (!gs_node_may_link(context)) {
+        return;
+    }
     gs_healer_message(((struct gs_node *)context)->healer, link_id, message, gs_mono_ms());
     gs_node_step(context,
                  &(struct gs_core_event){.type = GS_CORE_MESSAGE, .peer = {.peer = link_id, .message = message}});

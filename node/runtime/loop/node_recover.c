@@ -197,6 +197,10 @@ void gs_node_retry_later(struct gs_node *node) {
     uv_timer_start(&node->retry, on_retry, node->retry_ms, 0);
 }
 
+void gs_node_retry_now(struct gs_node *node) {
+    uv_timer_start(&node->retry, on_retry, 0, 0);
+}
+
 static void on_opened(void *context, struct gs_store *store, int error, const struct gs_problem *why) {
     struct gs_node *node = context;
     struct gs_problem problem = *why;
@@ -211,7 +215,11 @@ static void on_opened(void *context, struct gs_store *store, int error, const st
         return;
     }
     node->opened = store;
-    if (error != 0 || gs_node_start_store(node, &problem) != 0) {
+    error = error != 0 ? error : gs_node_recover_with_lease(node, &problem);
+    if (error != 0 && gs_node_gives_up_takeover(node, error, &problem)) {
+        return;
+    }
+    if (error != 0) {
         gs_log(GS_LOG_ERROR, "store_away", "the store is still unavailable: %s", problem.detail);
         gs_node_retry_later(node);
         return;
@@ -242,7 +250,7 @@ static void on_store_closed_for_reload(void *context) {
         gs_node_part_closed(node);
     } else if (!node->stopping && (node->installed || node->set_aside)) {
         node->installed = false;
-        uv_timer_start(&node->retry, on_retry, 0, 0); /* nothing is wrong with the store */
+        gs_node_retry_now(node); /* nothing is wrong with the store */
     } else if (!node->stopping) {
         gs_node_retry_later(node);
     }

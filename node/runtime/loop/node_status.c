@@ -59,7 +59,10 @@ void gs_node_on_status(uv_timer_t *timer) {
     status.history_damaged = node->damaged.beside;
     status.snapshot_chunks = node->snapshot_chunks + status.core.snapshot_chunks;
     status.snapshots_refused = node->snapshots_refused + status.core.snapshots_refused;
-    gs_troubles_look(node, &status);
+    if (gs_node_add_lease_status(node, &status)) {
+        gs_troubles_look(node, &status);
+    }
     gs_gateway_set_status(node->gateway, &status);
+    gs_node_follow_status(node, &status);
     gs_node_look_after_log(node);
 }

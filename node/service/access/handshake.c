@@ -2,6 +2,7 @@
 
 #include "node/service/access/audit.h"
 #include "node/service/access/caller.h"
+#include "node/service/access/role.h"
 #include "node/service/context.h"
 #include "node/service/request/text.h"
 
@@ -73,7 +74,8 @@ static int authenticate(struct gs_request *request, struct gs_slice ticket, stru
 }
 
 int gs_handshake_check(struct gs_request *request, struct gs_slice ticket, struct gs_fault *fault) {
-    int error = gs_request_limit_address(request, fault);
+    int error = gs_role_check(request, fault);
+    error = error != 0 ? error : gs_request_limit_address(request, fault);
     error = error != 0 ? error : check_origin(request, fault);
     error = error != 0 ? error : authenticate(request, ticket, fault);
     error = error != 0 ? error : gs_request_limit_subject(request, fault);

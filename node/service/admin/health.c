@@ -6,27 +6,19 @@
 
 #include "node/base/clock.h"
 #include "node/service/handlers.h"
+#include "node/service/request/query.h"
 
 #include <globalstate/json_document.h>
 
 #include <string.h>
 
-struct health {
-    struct gs_node_status node;
-    uint64_t loop_age_ms;
-    bool live;
-    bool ready;
-    bool degraded;
-    bool few_peers; /* fewer links than addresses, and than regions that are to be linked */
-};
-
-uint64_t gs_health_loop_age_ms(const struct gs_node_status *node) {
+static uint64_t loop_age_ms(const struct gs_node_status *node) {
     uint64_t now_ms = gs_mono_ms();
     return node->loop_mono_ms != 0 && now_ms > node->loop_mono_ms ? now_ms - node->loop_mono_ms : 0;
 }
 
-bool gs_health_is_ready(const struct gs_node_status *node, uint64_t loop_age_ms) {
-    bool ready = loop_age_ms < GS_LOOP_STUCK_MS && node->core.started && node->store_ok;
+static bool is_node_ready(const struct gs_node_status *node) {
+    bool ready = node->core.started && node->store_ok;
     for (uint32_t i = 0; i < node->trouble_count; i++) {
         ready = ready && !node->troubles[i].unready;
     }
@@ -47,27 +39,52 @@ static bool has_harmful_problem(const struct gs_node_status *node) {
     return false;
 }
 
-/* Fills in all members in place: a second copy would take a quarter of a request thread's stack. */
-static void look(struct gs_request *request, struct health *health) {
-    gs_gateway_status(request->service->gateway, &health->node);
+static void read_lease(const struct gs_service *service, struct gs_health *health) {
+    health->has_lease = service->lease != NULL;
+    if (health->has_lease) {
+        gs_lease_get_status(service->lease, &health->lease);
+    } else {
+        health->lease = (struct gs_lease_status){.role = GS_ROLE_ACTIVE, .is_valid = true};
+    }
+}
+
+static bool is_active(const struct gs_health *health) {
+    return health->lease.role == GS_ROLE_ACTIVE;
+}
+
+/* The lease is read first, so the status is at least as recent as the one with which the process became active. */
+void gs_health_read(const struct gs_service *service, struct gs_health *health) {
     const struct gs_node_status *node = &health->node;
-    health->loop_age_ms = gs_health_loop_age_ms(node);
-    health->live = health->loop_age_ms < GS_LOOP_STUCK_MS;
-    health->ready = gs_health_is_ready(node, health->loop_age_ms);
+    const struct gs_lease_status *lease = &health->lease;
+    read_lease(service, health);
+    gs_gateway_status(service->gateway, &health->node);
+    health->loop_age_ms = loop_age_ms(node);
+    health->live = health->loop_age_ms < GS_LOOP_STUCK_MS || lease->is_recovering;
+    if (!is_active(health)) {
+        health->ready = health->live && lease->role == GS_ROLE_SUCCESSOR;
+        health->few_peers = false;
+        health->degraded = !lease->is_eligible;
+        return;
+    }
+    health->ready = health->live && is_node_ready(node) && lease->is_valid && !lease->is_draining;
     health->few_peers = node->peers_alive < node->peers_configured && node->peers_alive < node->peer_count;
     health->degraded = !health->ready || lacks_redis(node) || health->few_peers || has_harmful_problem(node) ||
                        node->loads.is_silent || health->loop_age_ms >= GS_LOOP_SLOW_MS;
 }
 
-static const char *level(const struct health *health) {
+static const char *level(const struct gs_health *health) {
     return !health->live ? "down" : health->degraded ? "degraded" : "ok";
 }
 
-static void write_head(const struct gs_request *request, const char *status, struct gs_buffer *out) {
+static void write_head(const struct gs_request *request, const struct gs_health *health, const char *status,
+                       struct gs_buffer *out) {
     gs_json_object(out, NULL);
     gs_json_text(out, "status", status);
     gs_json_text(out, "region", request->service->region);
     gs_json_text(out, "version", request->service->version);
+    if (health->has_lease) {
+        gs_json_text(out, "role", is_active(health) ? "active" : "standby");
+    }
 }
 
 static void write_store(const struct gs_node_status *node, struct gs_buffer *out) {
@@ -81,17 +98,21 @@ static void write_store(const struct gs_node_status *node, struct gs_buffer *out
     gs_json_end_object(out);
 }
 
-static void write_core(const struct health *health, struct gs_buffer *out) {
+static void write_core(const struct gs_health *health, struct gs_buffer *out) {
     const struct gs_node_status *node = &health->node;
     gs_json_object(out, "core");
-    gs_json_text(out, "status", !health->live ? "down" : !node->core.started ? "starting" : "ok");
+    gs_json_text(out, "status",
+                 !health->live         ? "down"
+                 : !is_active(health)  ? "off"
+                 : !node->core.started ? "starting"
+                                       : "ok");
     gs_json_uint(out, "lastTurnMs", health->loop_age_ms);
     gs_json_uint(out, "aggregates", node->core.aggregates);
     gs_json_uint(out, "residentBytes", node->resident_bytes);
     gs_json_end_object(out);
 }
 
-static void write_gossip(const struct health *health, struct gs_buffer *out) {
+static void write_gossip(const struct gs_health *health, struct gs_buffer *out) {
     const struct gs_node_status *node = &health->node;
     gs_json_object(out, "gossip");
     gs_json_text(out, "status", health->few_peers ? "degraded" : "ok");
@@ -143,7 +164,18 @@ static void write_stream(unsigned port, struct gs_buffer *out) {
     gs_json_end_object(out);
 }
 
-static void write_checks(const struct health *health, unsigned stream_port, struct gs_buffer *out) {
+static void write_lease(const struct gs_health *health, struct gs_buffer *out) {
+    const struct gs_lease_status *lease = &health->lease;
+    bool is_ok = is_active(health) ? lease->is_valid : lease->is_eligible;
+    gs_json_object(out, "lease");
+    gs_json_text(out, "status", is_ok ? "ok" : "down");
+    gs_json_text(out, "holder", lease->holder[0] != '\0' ? lease->holder : NULL);
+    gs_json_uint(out, "epoch", lease->epoch);
+    gs_json_uint(out, "standbys", lease->standbys);
+    gs_json_end_object(out);
+}
+
+static void write_checks(const struct gs_health *health, unsigned stream_port, struct gs_buffer *out) {
     const struct gs_node_status *node = &health->node;
     gs_json_object(out, "checks");
     write_store(node, out);
@@ -152,6 +184,9 @@ static void write_checks(const struct health *health, unsigned stream_port, stru
     write_gossip(health, out);
     write_clock(node, out);
     write_stream(stream_port, out);
+    if (health->has_lease) {
+        write_lease(health, out);
+    }
     gs_json_end_object(out);
 }
 
@@ -175,10 +210,10 @@ static void write_problems(const struct gs_node_status *node, bool unready_only,
 }
 
 int gs_handle_get_health(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    struct health health;
+    struct gs_health health;
     (void)fault;
-    look(request, &health);
-    write_head(request, level(&health), &response->body);
+    gs_health_read(request->service, &health);
+    write_head(request, &health, level(&health), &response->body);
     write_checks(&health, atomic_load_explicit(&request->service->stream_port, memory_order_relaxed), &response->body);
     write_problems(&health.node, false, &response->body);
     gs_json_end_object(&response->body);
@@ -187,25 +222,34 @@ int gs_handle_get_health(struct gs_request *request, struct gs_response *respons
 }
 
 int gs_handle_get_health_live(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    struct health health;
+    struct gs_health health;
     (void)fault;
-    look(request, &health);
-    write_head(request, health.live ? "ok" : "down", &response->body);
+    gs_health_read(request->service, &health);
+    write_head(request, &health, health.live ? "ok" : "down", &response->body);
     gs_json_end_object(&response->body);
     response->status = health.live ? 200 : 503;
     return 0;
 }
 
+static const char *readiness(const struct gs_health *health) {
+    const struct gs_core_stats *core = &health->node.core;
+    if (health->ready || !health->live) {
+        return health->ready ? "ok" : "down";
+    }
+    if (!is_active(health) || health->lease.is_draining) {
+        return is_active(health) ? "shutting_down" : "standby";
+    }
+    return !core->started ? "starting" : core->clock_wrong ? "clock_wrong" : "down";
+}
+
 int gs_handle_get_health_ready(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    struct health health;
+    struct gs_health health;
     (void)fault;
-    look(request, &health);
-    const struct gs_core_stats *core = &health.node.core;
-    const char *waits = !core->started ? "starting" : core->clock_wrong ? "clock_wrong" : "down";
-    const char *status = health.ready ? "ok" : health.live ? waits : "down";
-    write_head(request, status, &response->body);
+    gs_health_read(request->service, &health);
+    bool can_take_over = !is_active(&health) && health.live && health.lease.is_eligible;
+    write_head(request, &health, readiness(&health), &response->body);
     write_problems(&health.node, true, &response->body);
     gs_json_end_object(&response->body);
-    response->status = health.ready ? 200 : 503;
+    response->status = health.ready || (can_take_over && gs_query_is(request, "standby", "true")) ? 200 : 503;
     return 0;
 }

@@ -3,12 +3,25 @@
 #define GS_NODE_SERVICE_ROUTES_HEALTH_H
 
 #include "node/runtime/gateway/gateway.h"
+#include "node/runtime/lease/lease.h"
+
+struct gs_service;
 
 /* Since the core's thread last turned. From GS_LOOP_STUCK_MS on the node is down. */
 enum { GS_LOOP_SLOW_MS = 2000, GS_LOOP_STUCK_MS = 10000 };
-uint64_t gs_health_loop_age_ms(const struct gs_node_status *node);
 
-/* Should it get requests? */
-bool gs_health_is_ready(const struct gs_node_status *node, uint64_t loop_age_ms);
+struct gs_health {
+    struct gs_node_status node;
+    bool has_lease;               /* GS_STANDBY is on */
+    struct gs_lease_status lease; /* without GS_STANDBY: active and valid */
+    uint64_t loop_age_ms;
+    bool live;
+    bool ready; /* the process should get requests */
+    bool degraded;
+    bool few_peers; /* fewer links than addresses, and than regions that are to be linked */
+};
+
+/* Fills in all members in place: a second copy would take a quarter of a request thread's stack. */
+void gs_health_read(const struct gs_service *service, struct gs_health *health);
 
 #endif

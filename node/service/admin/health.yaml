@@ -34,6 +34,15 @@
     tags: [operations]
     x-aggregates: public
     summary: Probe readiness
+    description: |
+      With `GS_STANDBY=on`, a standby returns 503 with the status `standby`. During a hand-over, the successor returns
+      200 and holds requests until it is active, and the old process returns 503 with the status `shutting_down`. An
+      active process that cannot renew its lease returns 503 with the health condition `store_away`.
+    parameters:
+      - name: standby
+        in: query
+        description: If `true`, a standby returns 200 if it could take over. Use this for a Kubernetes readiness probe.
+        schema: {type: string, enum: ["true", "false"]}
     responses:
       "200": *level
       "503":
@@ -46,7 +55,11 @@ Level:
   additionalProperties: false
   required: [status, region, version]
   properties:
-    status: {type: string, enum: [ok, starting, clock_wrong, down]}
+    status: {type: string, enum: [ok, starting, clock_wrong, down, standby, shutting_down]}
+    role: &role
+      type: string
+      enum: [active, standby]
+      description: The role of this process. Present only with `GS_STANDBY=on`.
     region: {$ref: "#/components/schemas/Region"}
     version: {type: string, description: "The software version of the node."}
     problems:
@@ -59,11 +72,15 @@ Health:
   required: [status, region, version, checks, problems]
   properties:
     status: {type: string, enum: [ok, degraded, down]}
+    role: *role
     region: {$ref: "#/components/schemas/Region"}
     version: {type: string, description: "The software version of the node."}
     checks:
       type: object
-      description: The status of each component and dependency of the node, by name.
+      description: >-
+        The status of each component and dependency of the node, by name. With `GS_STANDBY=on`, `lease` has the
+        `holder` (process id and host, or null), the `epoch`, which each takeover increments, and the number of
+        `standbys`. Its status is `down` if the active process cannot renew the lease, or if a standby could not take over.
       additionalProperties: {$ref: "#/components/schemas/Check"}
     problems:
       type: array

@@ -259,14 +259,27 @@ static void write_seconds(const char *name, const char *help, double ms, struct 
 }
 
 /* As /health/ready says it, and what it looks at. */
-static void write_readiness(const struct gs_node_status *node, struct gs_buffer *out) {
-    uint64_t loop_age_ms = gs_health_loop_age_ms(node);
+static void write_lease(const struct gs_lease_status *lease, struct gs_buffer *out) {
+    const struct number numbers[] = {
+        {"gs_active", "gauge", "1 in the active process of a region with GS_STANDBY, and 0 in a standby.",
+         lease->role == GS_ROLE_ACTIVE ? 1 : 0},
+        {"gs_standbys", "gauge", "Standbys of this region that could take over.", lease->standbys},
+        {"gs_takeovers_total", "counter", "Takeovers by this process, including hand-overs to it.", lease->takeovers},
+    };
+    write_numbers(numbers, sizeof numbers / sizeof numbers[0], out);
+}
+
+static void write_readiness(const struct gs_health *health, struct gs_buffer *out) {
+    const struct gs_node_status *node = &health->node;
+    if (health->has_lease) {
+        write_lease(&health->lease, out);
+    }
     gs_metric_write(out, "gs_ready", "gauge", "1 while /health/ready reports that the node is ready for requests.",
-                    gs_health_is_ready(node, loop_age_ms) ? 1 : 0);
+                    health->ready ? 1 : 0);
     write_seconds(
         "gs_core_turn_age_seconds",
         "Time since the last iteration of the core thread's event loop; at 10 or more, the node is considered down.",
-        (double)loop_age_ms, out);
+        (double)health->loop_age_ms, out);
     write_seconds("gs_clock_ahead_seconds",
                   "Offset of this machine's clock from the clocks of most regions; negative if it is behind.",
                   (double)node->core.clock_ahead_ms, out);
@@ -355,25 +368,26 @@ static void write_names(const struct gs_service *service, const struct gs_node_s
 }
 
 int gs_handle_get_metrics(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    struct gs_node_status node;
+    struct gs_health health;
+    const struct gs_node_status *node = &health.node;
     struct gs_buffer *out = &response->body;
     (void)fault;
-    gs_gateway_status(request->service->gateway, &node);
-    write_names(request->service, &node, out);
-    write_readiness(&node, out);
-    write_core(&node.core, out);
-    write_checks(&node, out);
-    write_problems(&node, out);
-    write_lags(&node, out);
-    write_node(&node, out);
-    write_caches(&node, out);
+    gs_health_read(request->service, &health);
+    write_names(request->service, node, out);
+    write_readiness(&health, out);
+    write_core(&node->core, out);
+    write_checks(node, out);
+    write_problems(node, out);
+    write_lags(node, out);
+    write_node(node, out);
+    write_caches(node, out);
     gs_metric_write(
         out, "gs_anomalies_total", "counter",
         "Anomalies detected in this region: unusually large gains or change rates. GET /analytics/state lists them.",
         gs_insight_feed_alarms(gs_gateway_insight(request->service->gateway)));
-    write_waits(&node, out);
-    write_breakers(&node, out);
-    write_disk(&node, out);
+    write_waits(node, out);
+    write_breakers(node, out);
+    write_disk(node, out);
     gs_queues_write_metrics(request->service->queues, out);
     write_process(request->service, out);
     gs_metrics_write(&request->service->metrics, out);

@@ -21,7 +21,7 @@ WITH_BODY = [("malformed_json", 400), ("duplicate_key", 400), ("invalid_utf8", 4
              ("number_out_of_range", 400), ("request_timeout", 408), ("unsupported_media_type", 415)]
 WITH_TOKEN = [("unauthorized", 401), ("forbidden", 403), ("banned", 403), ("not_caught_up", 409), ("rate_limited", 429),
               ("overloaded", 503), ("store_unavailable", 503),
-              ("out_of_memory", 503), ("shutting_down", 503)]
+              ("out_of_memory", 503), ("shutting_down", 503), ("standby", 503)]
 HEADERS = {401: {"WWW-Authenticate": "Authenticate"}, 429: {"Retry-After": "RetryAfter"},
            503: {"Retry-After": "RetryAfter"}, 409: {"ETag": "PresentETag"}, 412: {"ETag": "PresentETag"}}
 RATE = {name: {"$ref": f"#/components/headers/{name}"}

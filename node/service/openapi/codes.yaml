@@ -55,6 +55,7 @@ store_unavailable: [503, "Retry later. The region's database is unavailable or f
 store_outcome_unknown: [503, "The write may still be applied. Retry later with the same `Idempotency-Key`, so that it is applied only once."]
 out_of_memory: [503, "Retry later."]
 shutting_down: [503, "A write may have been committed, so retry it later in this region with the same `Idempotency-Key`. Reads can use another region."]
+standby: [503, "Retry through the region's proxy, or at its active process. The request was not applied."]
 not_yet_stored: [504, "The write is committed and is still replicating. Retry with the same `Idempotency-Key` to keep waiting. `storedIn` counts the regions that have it on disk."]
 http_version_not_supported: [505, "Use HTTP/1.1."]
 # A client receives these codes only if the node has a defect.

@@ -3,6 +3,7 @@
  *   postgres/link.c      one connection, every wait bounded
  *   postgres/session.c   what a connection must be before it is used: version, durability, encoding, time-outs
  *   postgres/lease.c     one node a database
+ *   postgres/active_lease.c, postgres/fence.c   which of several processes is that node
  *   postgres/migrate.c   the schema
  *   postgres/statement.c prepared statements, rows, heads
  *   postgres/append.c    commits, and what became of those whose answer was lost
@@ -59,6 +60,13 @@ int gs_pg_session_check(struct gs_pg_link *link);
  * there. Before anything is set. GS_EINVAL, GS_ESTORE, GS_EIO. */
 int gs_pg_session_is_own(struct gs_pg_link *link, const char *url, const char *name);
 
+/* Selects the advisory lock of the session that appends, in pg_locks. */
+#define GS_PG_IS_WRITER_LOCK                                                                    \
+    "locktype = 'advisory' AND classid = 26483 AND objid = 1 AND objsubid = 2 AND granted AND " \
+    "database = (SELECT oid FROM pg_database WHERE datname = current_database())"
+/* "process 4711 on host eu1", in ASCII and without characters that need quoting in SQL. */
+void gs_pg_name_process(char ret_name[GS_PG_HOLDER_MAX]);
+
 /* postgres/lease.c: makes this session the one that writes. GS_EBUSY names the holder in the link's trouble; GS_ESTORE,
  * GS_EIO. Before the schema exists there is nothing to be raised: two calls. */
 int gs_pg_lease_lock(struct gs_postgres *postgres);
@@ -68,6 +76,11 @@ bool gs_pg_lease_is_own(struct gs_postgres *postgres);
 
 /* postgres/migrate.c: GS_EINVAL (a schema of another program), GS_EVERSION (newer), GS_ESTORE, GS_EIO. */
 int gs_pg_migrate(struct gs_pg_link *link);
+/* The same errors without any change, except that a newer schema is accepted. */
+int gs_pg_schema_check(struct gs_pg_link *link);
+#define GS_PG_CREATE_MIGRATIONS                                                                                    \
+    "CREATE TABLE IF NOT EXISTS global_state.schema_migrations (version integer PRIMARY KEY, name text NOT NULL, " \
+    "applied_at timestamptz NOT NULL DEFAULT now())"
 
 /* postgres/probe.c: gs_store_methods.watch. 0 or GS_ESTORE. */
 int gs_postgres_probe(struct gs_store *store);

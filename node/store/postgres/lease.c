@@ -11,9 +11,9 @@
 
 /* "gs" and the lease: two numbers, so that other programs' locks in this database are unlikely to meet it. */
 #define LOCK_KEYS "26483, 1"
-#define LOCK_IS_OURS                                                                            \
-    "locktype = 'advisory' AND classid = 26483 AND objid = 1 AND objsubid = 2 AND granted AND " \
-    "database = (SELECT oid FROM pg_database WHERE datname = current_database())"
+#define OWN_SESSION_HAS_LOCK                                                 \
+    "pg_locks JOIN pg_stat_activity USING (pid) WHERE " GS_PG_IS_WRITER_LOCK \
+    " AND application_name = current_setting('application_name')"
 
 static int query_text(struct gs_pg_link *link, const char *sql, char *ret_text, size_t size) {
     PGresult *result = NULL;
@@ -47,22 +47,16 @@ static int name_holder(struct gs_pg_link *link) {
 /* Sessions of ours that the server still believes in would keep us out until its time-outs. They are known by their
  * name: of a connection that was lost while it took the lock, nothing else is known here. */
 static int end_own_sessions(struct gs_postgres *postgres) {
-    char sql[512];
-    (void)snprintf(
-        sql, sizeof sql,
-        "SELECT pg_terminate_backend(pid) FROM pg_locks JOIN pg_stat_activity USING (pid) WHERE " LOCK_IS_OURS
-        " AND application_name = '%s'",
-        postgres->name);
-    return gs_pg_link_command(&postgres->link, sql);
+    return gs_pg_link_command(&postgres->link, "SELECT pg_terminate_backend(pid) FROM " OWN_SESSION_HAS_LOCK);
 }
 
 bool gs_pg_lease_is_own(struct gs_postgres *postgres) {
     char sql[512];
     char own[8] = "";
     (void)snprintf(sql, sizeof sql,
-                   "SELECT EXISTS (SELECT FROM pg_locks JOIN pg_stat_activity USING (pid) WHERE " LOCK_IS_OURS
-                   " AND application_name = '%s') OR (SELECT epoch FROM global_state.lease) = %llu",
-                   postgres->name, (unsigned long long)postgres->epoch);
+                   "SELECT EXISTS (SELECT FROM " OWN_SESSION_HAS_LOCK
+                   ") OR (SELECT epoch FROM global_state.lease) = %llu",
+                   (unsigned long long)postgres->epoch);
     return query_text(&postgres->link, sql, own, sizeof own) == 0 && strcmp(own, "t") == 0;
 }
 
@@ -87,22 +81,27 @@ int gs_pg_lease_lock(struct gs_postgres *postgres) {
     }
 }
 
-/* This commit also waits, where replication is synchronous, until everything before it is replicated: what a lost
- * connection left behind counts as stored only after that. */
-int gs_pg_lease_raise(struct gs_postgres *postgres) {
+void gs_pg_name_process(char ret_name[GS_PG_HOLDER_MAX]) {
     char host[65] = "";
-    char sql[400];
-    PGresult *result = NULL;
     (void)gethostname(host, sizeof host - 1);
     for (char *at = host; *at != '\0'; at++) {
-        if (*at == '\'' || *at == '\\') {
+        if (*at == '\'' || *at == '\\' || (unsigned char)*at > '~') {
             *at = '-';
         }
     }
+    (void)snprintf(ret_name, GS_PG_HOLDER_MAX, "process %ld on host %s", (long)getpid(), host);
+}
+
+/* This commit also waits, where replication is synchronous, until everything before it is replicated: what a lost
+ * connection left behind counts as stored only after that. */
+int gs_pg_lease_raise(struct gs_postgres *postgres) {
+    char name[GS_PG_HOLDER_MAX];
+    char sql[400];
+    PGresult *result = NULL;
+    gs_pg_name_process(name);
     (void)snprintf(sql, sizeof sql,
-                   "UPDATE lease SET epoch = epoch + 1, holder = 'process %ld on host %s', since = now() "
-                   "RETURNING epoch, pg_backend_pid()",
-                   (long)getpid(), host);
+                   "UPDATE lease SET epoch = epoch + 1, holder = '%s', since = now() RETURNING epoch, pg_backend_pid()",
+                   name);
     int error = gs_pg_link_query(&postgres->link, sql, &result);
     if (error != 0) {
         return error;

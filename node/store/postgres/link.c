@@ -10,6 +10,8 @@
 #include <sys/socket.h>
 #include <time.h>
 
+enum { GENERATION_CHECK_MS = 100 };
+
 /* libpq's messages end in a newline and may have several lines: one line, cut to fit. */
 static void set_trouble(struct gs_pg_link *link, const char *text) {
     size_t length = 0;
@@ -52,17 +54,22 @@ static int64_t answer_deadline_ms(const struct gs_pg_link *link) {
 /* Waits for `events` on the socket. 0, or GS_ESTORE at the deadline. */
 static int wait_for(struct gs_pg_link *link, short events, int64_t deadline_ms) {
     for (;;) {
+        if (link->generation != NULL && *link->generation != link->opened_generation) {
+            return gs_pg_link_lose(link, "the connection is obsolete: the primary server or the lease has changed");
+        }
         int64_t left = deadline_ms - (int64_t)gs_mono_ms();
-        left = left < INT32_MAX ? left : INT32_MAX;
+        int64_t most = link->generation != NULL ? GENERATION_CHECK_MS : INT32_MAX;
+        bool is_last = left <= most;
+        left = is_last ? left : most;
         struct pollfd poll_fd = {.fd = PQsocket(link->conn), .events = events};
         int ready = poll(&poll_fd, 1, left > 0 ? (int)left : 0);
         if (ready > 0) {
             return 0;
         }
-        if (ready == 0) {
+        if (ready == 0 && is_last) {
             return gs_pg_link_lose(link, "the server does not respond");
         }
-        if (errno != EINTR) {
+        if (ready < 0 && errno != EINTR) {
             return gs_pg_link_lose(link, strerror(errno));
         }
     }
@@ -236,13 +243,14 @@ static int try_address(struct gs_pg_link *link, const char *url, const char *nam
 }
 
 /* The first that answers as asked; `trouble` says of each of the others why it is not. */
-int gs_pg_link_open(struct gs_pg_link *link, const char *url, const char *name) {
+int gs_pg_link_connect(struct gs_pg_link *link, const char *url, const char *name, uint32_t first) {
     struct address addresses[GS_PG_ADDRESSES_MAX];
     char troubles[GS_PG_TROUBLE_MAX] = "";
     uint32_t count = 0;
     int error = read_addresses(link, url, addresses, &count);
     for (uint32_t i = 0; error == 0 && i < count; i++) {
-        error = try_address(link, url, name, &addresses[i]);
+        link->address = (first + i) % count;
+        error = try_address(link, url, name, &addresses[link->address]);
         if (error != GS_ESTORE) {
             return error;
         }

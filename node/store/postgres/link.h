@@ -9,6 +9,7 @@
 #include <globalstate/error.h>
 
 #include <libpq-fe.h>
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -16,6 +17,7 @@ enum {
     GS_PG_CONNECT_MS = 5000, /* for each address of each host of a URL */
     GS_PG_ANSWER_MS = 30000, /* a server that is silent for longer is lost, unless the link says otherwise */
     GS_PG_ADDRESSES_MAX = 16,
+    GS_PG_NAME_MAX = 64, /* of a session, with the terminator */
     GS_PG_TROUBLE_MAX = 200,
     GS_PG_SQLSTATE_SIZE = 6
 };
@@ -30,12 +32,19 @@ struct gs_pg_link {
     /* The server has said that it gave up waiting for its standby: what it answers next may be gone after a failover.
      */
     bool unreplicated;
+    uint32_t address; /* the index of the connected address among those of the URL */
+    /* Unless NULL, a wait loses the connection when this counter differs from `opened_generation`. */
+    const _Atomic uint64_t *generation;
+    uint64_t opened_generation;
 };
 
 /* Connects to what `url` names (several hosts are tried in turn); `name` tells administrators who it is. Unless the URL
  * says otherwise, only a server that takes writes will do. GS_EINVAL (not a URL, or no such user, password or
- * database), GS_ESTORE (nobody answers as asked), GS_ENOMEM. */
+ * database), GS_ESTORE (nobody answers as asked), GS_ENOMEM. With GS_STANDBY, also GS_ESTORE unless the process holds
+ * the lease (fence.c). */
 int gs_pg_link_open(struct gs_pg_link *link, const char *url, const char *name);
+/* The same without the fence. The addresses are tried in turn, beginning with the index `first`. */
+int gs_pg_link_connect(struct gs_pg_link *link, const char *url, const char *name, uint32_t first);
 void gs_pg_link_close(struct gs_pg_link *link);
 
 /* Waits until what was sent is answered; the next result, or NULL at the end of a statement's results. After GS_ESTORE

@@ -49,6 +49,12 @@ static int read_version(struct gs_pg_link *link, long *ret_version) {
     return 0;
 }
 
+int gs_pg_schema_check(struct gs_pg_link *link) {
+    long version = 0;
+    int error = read_version(link, &version);
+    return error == GS_EVERSION ? 0 : error;
+}
+
 static int make_schema(struct gs_pg_link *link) {
     long exists = 0;
     int error = query_number(link, "SELECT (to_regnamespace('global_state') IS NOT NULL)::int", &exists);
@@ -56,9 +62,7 @@ static int make_schema(struct gs_pg_link *link) {
         error = gs_pg_link_command(link, "CREATE SCHEMA global_state");
     }
     if (error == 0) {
-        error = gs_pg_link_command(link, "CREATE TABLE IF NOT EXISTS global_state.schema_migrations ("
-                                         "version integer PRIMARY KEY, name text NOT NULL, "
-                                         "applied_at timestamptz NOT NULL DEFAULT now())");
+        error = gs_pg_link_command(link, GS_PG_CREATE_MIGRATIONS);
     }
     return error;
 }

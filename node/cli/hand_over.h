@@ -1,0 +1,28 @@
+/* The part of a hand-over that precedes the ordinary shutdown of `globalstate serve`: the active process names a
+ * successor, serves for the grace period while the proxy moves its traffic, and lets the last requests finish. */
+#ifndef GS_NODE_CLI_HAND_OVER_H
+#define GS_NODE_CLI_HAND_OVER_H
+
+#include "node/runtime/lease/lease.h"
+#include "node/service/service.h"
+
+#include <uv.h>
+
+/* The caller sets the first five members, and zeroes the rest. Pointers are borrowed. */
+struct gs_hand_over {
+    struct gs_lease *lease;
+    struct gs_service *service;
+    uint64_t grace_ms;
+    void (*finished)(void *context); /* on the loop; it must call gs_hand_over_close */
+    void *context;
+
+    uv_timer_t timer;
+    uint64_t begun_ms; /* 0: no hand-over is in progress */
+};
+
+/* `finished` is called as soon as it is clear that there is no standby, and otherwise after the grace period. */
+void gs_hand_over_begin(struct gs_hand_over *hand_over, uv_loop_t *loop);
+/* Ends a hand-over that is in progress, without calling `finished`. The struct must outlive the loop's next turn. */
+void gs_hand_over_close(struct gs_hand_over *hand_over);
+
+#endif

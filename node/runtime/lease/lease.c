@@ -1,0 +1,322 @@
+#include "node/runtime/lease/lease.h"
+
+#include "node/base/clock.h"
+#include "node/base/system/log.h"
+#include "node/runtime/lease/policy.h"
+#include "node/store/engine.h"
+
+#include <sodium.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum {
+    POLL_MS = 100,
+    RETRY_MS = 250,        /* after a failure */
+    BEAT_MISSED_MS = 2000, /* the event loop counts as hung after this long without a beat */
+    READ_STALE_MS = 3000,  /* the database counts as unavailable after this long without a successful read */
+    EXIT_MARGIN_MS = 1000
+};
+
+struct gs_lease {
+    struct gs_lease_store *store;
+    struct gs_signal role_signal;
+    pthread_t thread;
+    bool has_thread;
+    _Atomic enum gs_role role; /* written with the lock held */
+    _Atomic uint64_t valid_until_ms;
+    _Atomic uint64_t responsive_until_ms;
+
+    pthread_mutex_t lock; /* guards the members up to `context` */
+    pthread_cond_t wake;
+    struct gs_lease_status status;
+    uint64_t read_ms;
+    uint64_t requested; /* the highest ticket */
+    bool is_leaving, is_urgent, is_closing;
+    void (*changed)(void *context);
+    void *context;
+
+    /* The thread's own. */
+    struct gs_lease_policy policy;
+    bool has_connected, is_failing;
+    const char *obstacle; /* that was logged last */
+};
+
+static void set_role(struct gs_lease *lease, enum gs_role role) {
+    if (lease->role != GS_ROLE_ACTIVE && lease->role != role) {
+        lease->role = role;
+        gs_signal_raise(&lease->role_signal);
+    }
+}
+
+/* With the lock held. */
+static void publish(struct gs_lease *lease) {
+    lease->valid_until_ms = gs_lease_valid_until_ms(&lease->policy);
+    set_role(lease, lease->policy.is_invited ? GS_ROLE_SUCCESSOR : GS_ROLE_STANDBY);
+    if (lease->changed != NULL) {
+        lease->changed(lease->context);
+    }
+}
+
+static void publish_row(struct gs_lease *lease, const struct gs_lease_row *row, bool is_leaving) {
+    struct gs_lease_status *status = &lease->status;
+    pthread_mutex_lock(&lease->lock);
+    lease->read_ms = gs_mono_ms();
+    status->is_connected = true;
+    status->is_eligible = !row->is_too_new && lease->policy.phase != GS_LEASE_REPLACED;
+    status->epoch = row->epoch;
+    status->standbys = row->standbys;
+    status->takeovers = lease->policy.phase != GS_LEASE_WAITING && lease->policy.has_predecessor ? 1 : 0;
+    memcpy(status->holder, row->holder_name, sizeof status->holder);
+    if (is_leaving) {
+        status->offer = row->successor != 0   ? GS_OFFER_MADE
+                        : row->candidate != 0 ? GS_OFFER_PENDING
+                                              : GS_OFFER_NO_STANDBY;
+    }
+    if (lease->policy.phase == GS_LEASE_REPLACED) {
+        snprintf(status->failure, sizeof status->failure, "%s has taken over this region, so this process is stopping",
+                 row->holder != lease->policy.id && row->holder != 0 ? row->holder_name : "another process");
+    }
+    publish(lease);
+    pthread_mutex_unlock(&lease->lock);
+}
+
+/* A wrong setting ends a process that is starting. Later, the same error may be a server that is being repaired. */
+static void publish_failure(struct gs_lease *lease, int error) {
+    bool is_fatal = error == GS_EINVAL && !lease->has_connected;
+    gs_lease_disconnected(&lease->policy);
+    if (!is_fatal && !lease->is_failing) {
+        gs_log(GS_LOG_ERROR, "lease_unavailable", "cannot read or change the lease: %s; retrying",
+               lease->store->trouble);
+    }
+    lease->is_failing = true;
+    pthread_mutex_lock(&lease->lock);
+    lease->status.is_connected = false;
+    lease->status.offer =
+        lease->is_leaving && lease->status.offer == GS_OFFER_PENDING ? GS_OFFER_NO_STANDBY : lease->status.offer;
+    if (is_fatal) {
+        memcpy(lease->status.failure, lease->store->trouble, sizeof lease->status.failure);
+    }
+    publish(lease);
+    pthread_mutex_unlock(&lease->lock);
+}
+
+static void log_obstacle(struct gs_lease *lease, const struct gs_lease_row *row) {
+    static const char too_new[] = "a newer program has migrated the schema; upgrade this process";
+    static const char outsider[] = "a command or a process without GS_STANDBY has the database open";
+    const char *obstacle = row->is_too_new ? too_new : row->has_outsider ? outsider : NULL;
+    if (obstacle != NULL && obstacle != lease->obstacle && lease->policy.phase == GS_LEASE_WAITING) {
+        gs_log(GS_LOG_WARNING, "standby_blocked", "this standby does not take over: %s", obstacle);
+    }
+    lease->obstacle = obstacle;
+}
+
+static int perform(struct gs_lease *lease, enum gs_lease_action action, const struct gs_lease_row *row) {
+    const struct gs_lease_store_methods *methods = lease->store->methods;
+    switch (action) {
+    case GS_LEASE_CLAIM:
+        return methods->claim(lease->store, row);
+    case GS_LEASE_RENEW:
+        return methods->renew(lease->store);
+    case GS_LEASE_EVICT:
+        return methods->evict(lease->store);
+    case GS_LEASE_OFFER:
+        return methods->offer(lease->store, row->candidate);
+    default:
+        return 0;
+    }
+}
+
+static void publish_success(struct gs_lease *lease, enum gs_lease_action action, uint64_t sent_ms, uint64_t ticket) {
+    gs_lease_succeeded(&lease->policy, action, sent_ms);
+    pthread_mutex_lock(&lease->lock);
+    lease->status.confirmed = action == GS_LEASE_RENEW ? ticket : lease->status.confirmed;
+    publish(lease);
+    pthread_mutex_unlock(&lease->lock);
+}
+
+/* Reads the lease and carries out one action. Returns the time until the next turn. */
+static uint64_t turn(struct gs_lease *lease, struct gs_lease_process *process, uint64_t ticket) {
+    struct gs_lease_row row;
+    enum gs_lease_action action = GS_LEASE_REST;
+    process->is_responsive = gs_mono_ms() < lease->responsive_until_ms;
+    if (!process->is_responsive && lease->policy.phase == GS_LEASE_WAITING) {
+        return POLL_MS; /* a standby that does not poll is not chosen as a successor */
+    }
+    int error = lease->store->methods->read(lease->store, &row);
+    if (error == 0) {
+        lease->has_connected = true;
+        action = gs_lease_decide(&lease->policy, &row, process, gs_mono_ms());
+        publish_row(lease, &row, process->is_leaving);
+        log_obstacle(lease, &row);
+    }
+    uint64_t sent_ms = gs_mono_ms();
+    error = error != 0 ? error : perform(lease, action, &row);
+    if (error != 0 && error != GS_EBUSY) {
+        publish_failure(lease, error);
+        return RETRY_MS;
+    }
+    if (lease->is_failing) {
+        gs_log(GS_LOG_INFO, "lease_available", "the lease is accessible again");
+        lease->is_failing = false;
+    }
+    if (error == 0 && action != GS_LEASE_REST) {
+        publish_success(lease, action, sent_ms, ticket);
+    }
+    return action == GS_LEASE_REST || (action == GS_LEASE_RENEW && error == 0) ? POLL_MS : 0;
+}
+
+/* With the lock held. A hung event loop cannot stop the process, which would then serve old state indefinitely. */
+static void await_exit(struct gs_lease *lease) {
+    const struct timespec deadline = gs_mono_after(lease->policy.lease_ms + EXIT_MARGIN_MS);
+    while (!lease->is_closing) {
+        if (pthread_cond_timedwait(&lease->wake, &lease->lock, &deadline) != 0 && !lease->is_closing) {
+            gs_log(GS_LOG_ERROR, "failed", "%s; the orderly shutdown did not finish in time", lease->status.failure);
+            _exit(1);
+        }
+    }
+}
+
+static void *run(void *context) {
+    struct gs_lease *lease = context;
+    pthread_mutex_lock(&lease->lock);
+    while (!lease->is_closing && lease->status.failure[0] == '\0') {
+        const uint64_t ticket = lease->requested;
+        struct gs_lease_process process = {.is_active = lease->role == GS_ROLE_ACTIVE,
+                                           .is_leaving = lease->is_leaving,
+                                           .wants_renewal = ticket > lease->status.confirmed};
+        lease->is_urgent = false;
+        pthread_mutex_unlock(&lease->lock);
+        const struct timespec next = gs_mono_after(turn(lease, &process, ticket));
+        pthread_mutex_lock(&lease->lock);
+        if (!lease->is_urgent && !lease->is_closing) {
+            (void)pthread_cond_timedwait(&lease->wake, &lease->lock, &next);
+        }
+    }
+    if (lease->policy.phase == GS_LEASE_REPLACED) {
+        await_exit(lease);
+    }
+    pthread_mutex_unlock(&lease->lock);
+    /* Also while waiting: the last claim may have succeeded. If the release fails, the lease expires. */
+    if (lease->has_connected) {
+        (void)lease->store->methods->release(lease->store);
+    }
+    return NULL;
+}
+
+int gs_lease_new(const char *database_url, uint32_t lease_ms, struct gs_lease **ret_lease, struct gs_problem *problem) {
+    const struct gs_store_engine *engine = gs_store_engine_of(database_url, NULL);
+    if (engine == NULL || engine->open_lease == NULL) {
+        return gs_problem_set(problem, GS_EINVAL, "GS_STANDBY", "a standby needs PostgreSQL");
+    }
+    uint64_t id = 0;
+    randombytes_buf(&id, sizeof id);
+    id = id % GS_LEASE_ID_MAX + 1;
+    struct gs_lease *lease = calloc(1, sizeof *lease);
+    if (lease == NULL || engine->open_lease(database_url, id, lease_ms, &lease->store) != 0) {
+        free(lease);
+        return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the lease");
+    }
+    lease->policy = (struct gs_lease_policy){.id = id, .lease_ms = lease_ms};
+    gs_signal_init(&lease->role_signal);
+    pthread_mutex_init(&lease->lock, NULL);
+    gs_mono_cond_init(&lease->wake);
+    *ret_lease = lease;
+    return 0;
+}
+
+int gs_lease_start(struct gs_lease *lease, struct gs_problem *problem) {
+    gs_lease_beat(lease);
+    lease->has_thread = pthread_create(&lease->thread, NULL, run, lease) == 0;
+    return lease->has_thread ? 0 : gs_problem_set(problem, GS_ENOMEM, NULL, "cannot start the thread of the lease");
+}
+
+void gs_lease_close(struct gs_lease *lease) {
+    if (lease == NULL) {
+        return;
+    }
+    if (lease->has_thread) {
+        lease->store->methods->interrupt(lease->store);
+        pthread_mutex_lock(&lease->lock);
+        lease->is_closing = true;
+        pthread_cond_signal(&lease->wake);
+        pthread_mutex_unlock(&lease->lock);
+        pthread_join(lease->thread, NULL);
+    }
+    lease->store->methods->close(lease->store);
+    gs_signal_destroy(&lease->role_signal);
+    pthread_cond_destroy(&lease->wake);
+    pthread_mutex_destroy(&lease->lock);
+    free(lease);
+}
+
+void gs_lease_watch(struct gs_lease *lease, void (*changed)(void *context), void *context) {
+    pthread_mutex_lock(&lease->lock);
+    lease->changed = changed;
+    lease->context = context;
+    pthread_mutex_unlock(&lease->lock);
+}
+
+void gs_lease_get_status(struct gs_lease *lease, struct gs_lease_status *ret_status) {
+    pthread_mutex_lock(&lease->lock);
+    *ret_status = lease->status;
+    ret_status->role = lease->role;
+    ret_status->is_connected = lease->status.is_connected && gs_mono_ms() - lease->read_ms < READ_STALE_MS;
+    ret_status->is_valid = gs_lease_is_valid(lease);
+    pthread_mutex_unlock(&lease->lock);
+    ret_status->is_eligible = ret_status->is_eligible && ret_status->is_connected;
+    ret_status->is_recovering = lease->responsive_until_ms == GS_LEASE_RECOVERY;
+}
+
+enum gs_role gs_lease_role(const struct gs_lease *lease) {
+    return lease->role;
+}
+
+bool gs_lease_is_valid(const struct gs_lease *lease) {
+    return gs_mono_ms() < lease->valid_until_ms;
+}
+
+struct gs_signal *gs_lease_role_signal(struct gs_lease *lease) {
+    return &lease->role_signal;
+}
+
+void gs_lease_beat(struct gs_lease *lease) {
+    gs_lease_exempt(lease, BEAT_MISSED_MS);
+}
+
+void gs_lease_exempt(struct gs_lease *lease, uint64_t ms) {
+    lease->responsive_until_ms = ms == GS_LEASE_RECOVERY ? ms : gs_mono_ms() + ms;
+}
+
+void gs_lease_activate(struct gs_lease *lease) {
+    pthread_mutex_lock(&lease->lock);
+    set_role(lease, GS_ROLE_ACTIVE);
+    pthread_mutex_unlock(&lease->lock);
+}
+
+/* Makes the thread begin its next turn at once, and releases the lock. */
+static void hurry_and_unlock(struct gs_lease *lease) {
+    lease->is_urgent = true;
+    pthread_cond_signal(&lease->wake);
+    pthread_mutex_unlock(&lease->lock);
+}
+
+void gs_lease_confirm(struct gs_lease *lease, uint64_t ticket) {
+    pthread_mutex_lock(&lease->lock);
+    lease->requested = ticket > lease->requested ? ticket : lease->requested;
+    hurry_and_unlock(lease);
+}
+
+void gs_lease_offer(struct gs_lease *lease) {
+    pthread_mutex_lock(&lease->lock);
+    lease->is_leaving = true;
+    hurry_and_unlock(lease);
+}
+
+void gs_lease_drain(struct gs_lease *lease) {
+    pthread_mutex_lock(&lease->lock);
+    lease->status.is_draining = true;
+    pthread_mutex_unlock(&lease->lock);
+}

@@ -1,0 +1,73 @@
+/* The lease of a process that runs with GS_STANDBY, and the role that follows from it. README.md describes the
+ * protocol.
+ *
+ * A thread with its own connection polls the lease and carries out the decisions of policy.h. It also ends the process,
+ * with status 1, if the process was replaced and has not exited one lease period and one second later.
+ *
+ * Any thread may call the functions between gs_lease_start and gs_lease_close. None of them waits for the database. */
+#ifndef GS_NODE_RUNTIME_LEASE_LEASE_H
+#define GS_NODE_RUNTIME_LEASE_LEASE_H
+
+#include "node/runtime/gateway/signal.h"
+#include "node/store/lease.h"
+
+struct gs_lease;
+
+enum gs_role {
+    GS_ROLE_STANDBY,
+    GS_ROLE_SUCCESSOR, /* a standby to which a hand-over is in progress */
+    GS_ROLE_ACTIVE     /* final, even if the lease is lost */
+};
+
+enum gs_lease_offer { GS_OFFER_PENDING, GS_OFFER_MADE, GS_OFFER_NO_STANDBY };
+
+struct gs_lease_status {
+    enum gs_role role;
+    bool is_connected;  /* the last read succeeded, and is recent */
+    bool is_valid;      /* this process may act as the holder now */
+    bool is_eligible;   /* it holds the lease, or would claim the lease if it expired */
+    bool is_recovering; /* the event loop is blocked by a recovery */
+    bool is_draining;   /* it is handing over, and new requests should go to its successor */
+    enum gs_lease_offer offer;
+    uint64_t epoch;
+    uint64_t takeovers; /* by this process: 0 or 1 */
+    uint64_t confirmed; /* the highest ticket that gs_lease_confirm has confirmed */
+    uint32_t standbys;
+    char holder[GS_LEASE_HOLDER_MAX];    /* empty: the lease is vacant or was never read */
+    char failure[GS_PROBLEM_DETAIL_MAX]; /* why the process must exit; empty: it need not */
+};
+
+/* Fences the process (node/store/lease.h), so it must precede all other use of the database. It does not connect.
+ * GS_EINVAL if the engine has no lease, GS_ENOMEM. */
+int gs_lease_new(const char *database_url, uint32_t lease_ms, struct gs_lease **ret_lease, struct gs_problem *problem);
+/* Starts the thread. From then on, the process counts as a standby. GS_ENOMEM. */
+int gs_lease_start(struct gs_lease *lease, struct gs_problem *problem);
+/* Releases the lease if the process holds it and is connected, ends the thread and frees `lease`. NULL is allowed. */
+void gs_lease_close(struct gs_lease *lease);
+
+/* The thread calls `changed`, with a lock held, when the status may have changed. NULL removes the callback. */
+void gs_lease_watch(struct gs_lease *lease, void (*changed)(void *context), void *context);
+void gs_lease_get_status(struct gs_lease *lease, struct gs_lease_status *ret_status);
+/* Members of the status that are read without a lock. */
+enum gs_role gs_lease_role(const struct gs_lease *lease);
+bool gs_lease_is_valid(const struct gs_lease *lease);
+/* Raised when the role changes. Borrowed. */
+struct gs_signal *gs_lease_role_signal(struct gs_lease *lease);
+
+/* The event loop calls this several times a second. Without it, the lease is neither claimed nor renewed. */
+void gs_lease_beat(struct gs_lease *lease);
+/* The event loop will not beat for up to `ms`, or until a recovery ends. The next beat ends the exemption. */
+#define GS_LEASE_RECOVERY UINT64_MAX
+void gs_lease_exempt(struct gs_lease *lease, uint64_t ms);
+
+/* The process has recovered from the store and serves requests. */
+void gs_lease_activate(struct gs_lease *lease);
+/* Requests a renewal. When a renewal that was sent after this call has committed, status.confirmed is at least
+ * `ticket`. Tickets increase. */
+void gs_lease_confirm(struct gs_lease *lease, uint64_t ticket);
+/* Begins a hand-over: a standby becomes the successor, and status.offer has the result. */
+void gs_lease_offer(struct gs_lease *lease);
+/* Sets status.is_draining. */
+void gs_lease_drain(struct gs_lease *lease);
+
+#endif

@@ -1,0 +1,63 @@
+/* The decisions of a process about its region's lease, as a state machine. README.md describes the protocol.
+ *
+ * The caller reads the lease, passes it to gs_lease_decide, carries out the returned action, reports a success with
+ * gs_lease_succeeded, and begins again. An action whose outcome is unknown needs no report: the next read shows it.
+ *
+ * Pure: time is an input, in milliseconds of this process's monotonic clock. No other clock is involved. */
+#ifndef GS_NODE_RUNTIME_LEASE_POLICY_H
+#define GS_NODE_RUNTIME_LEASE_POLICY_H
+
+#include "node/store/lease.h"
+
+enum {
+    GS_LEASE_RENEWALS = 5, /* in each lease period */
+    /* After an outage of the database, a standby waits this much longer, so that the holder can reconnect first. */
+    GS_LEASE_RECONNECT_MS = 2000,
+    /* The same for a process without GS_STANDBY, which takes much longer to detect a frozen server. */
+    GS_LEASE_OUTSIDER_RECONNECT_MS = 45000
+};
+
+enum gs_lease_phase { GS_LEASE_WAITING, GS_LEASE_HOLDING, GS_LEASE_REPLACED /* final */ };
+
+enum gs_lease_action { GS_LEASE_REST, GS_LEASE_CLAIM, GS_LEASE_RENEW, GS_LEASE_EVICT, GS_LEASE_OFFER };
+
+/* The condition of the process itself. */
+struct gs_lease_process {
+    bool is_responsive; /* its event loop is running, or is recovering */
+    bool is_active;     /* it has opened the store */
+    bool is_leaving;    /* it wants to hand over */
+    bool wants_renewal; /* now, without waiting for the interval */
+};
+
+/* Set `id` and `lease_ms`, and zero the rest. */
+struct gs_lease_policy {
+    uint64_t id;
+    uint32_t lease_ms;
+    enum gs_lease_phase phase;
+    bool is_invited;      /* a hand-over to this process has begun */
+    bool has_predecessor; /* another process had the lease or the store while this one was waiting */
+
+    /* While waiting. */
+    bool is_watching; /* no read has failed since `unchanged_since_ms` */
+    uint64_t changes, unchanged_since_ms;
+    uint32_t extra_ms;    /* added to the lease period */
+    bool awaits_outsider; /* the last user of the store was a process that does not release the lease */
+    bool saw_outsider;    /* at the last read */
+
+    /* While holding. */
+    uint64_t renew_at_ms, valid_until_ms;
+    bool has_evicted;
+};
+
+/* `now_ms` is a time after `row` was read. GS_LEASE_OFFER names row->candidate. */
+enum gs_lease_action gs_lease_decide(struct gs_lease_policy *policy, const struct gs_lease_row *row,
+                                     const struct gs_lease_process *process, uint64_t now_ms);
+/* `sent_ms` is a time before the statement was sent. */
+void gs_lease_succeeded(struct gs_lease_policy *policy, enum gs_lease_action action, uint64_t sent_ms);
+/* A read or an action has failed. */
+void gs_lease_disconnected(struct gs_lease_policy *policy);
+
+/* The time until which the process may act as the holder: no standby claims the lease earlier. 0 if it may not. */
+uint64_t gs_lease_valid_until_ms(const struct gs_lease_policy *policy);
+
+#endif

@@ -1,0 +1,133 @@
+/* Makes the node follow its lease: a standby has no store, core or links until it holds the lease, and an active node
+ * has links only while its lease is valid. Without GS_STANDBY, the functions here do nothing. */
+#include "node/base/clock.h"
+#include "node/base/system/log.h"
+#include "node/runtime/health/notify.h"
+#include "node/runtime/lease/lease.h"
+#include "node/runtime/loop/node_impl.h"
+
+enum {
+    START_WAIT_MS = 5000,   /* a successor holds requests for this long while its core waits for other regions */
+    STOP_EXEMPT_MS = 10000, /* a node that stops renews its lease for this long without beats */
+};
+
+/* A renewal that was sent after gs_lease_confirm(lease, ticket) has committed. */
+static void gs_node_on_lease_confirmed(struct gs_node *node, uint64_t ticket) {
+    node->standby.confirmed = ticket;
+}
+
+bool gs_node_may_link(struct gs_node *node) {
+    if (node->config.lease == NULL) {
+        return true;
+    }
+    bool may = node->standby.opened_ms != 0 && gs_lease_is_valid(node->config.lease);
+    if (may && !node->standby.is_linked) {
+        gs_transport_resume(node->transport);
+    } else if (!may && node->standby.is_linked) {
+        gs_log(GS_LOG_ERROR, "lease_expired",
+               "the lease was not renewed in time; the links to other regions are closed until it is renewed");
+        gs_transport_pause(node->transport);
+    }
+    node->standby.is_linked = may;
+    return may;
+}
+
+static void on_lease_changed(uv_async_t *async) {
+    struct gs_node *node = async->data;
+    struct gs_lease_status lease;
+    gs_lease_get_status(node->config.lease, &lease);
+    if (lease.failure[0] != '\0') {
+        gs_node_fail(node, lease.failure);
+    }
+    if (lease.is_valid && !node->standby.is_taking_over && !node->stopping) {
+        node->standby.is_taking_over = true;
+        gs_log(GS_LOG_INFO, "takeover", "this process holds the lease (epoch %llu) and is opening the store",
+               (unsigned long long)lease.epoch);
+        gs_node_retry_now(node);
+    }
+    if (gs_node_may_link(node) && lease.confirmed > node->standby.confirmed) {
+        gs_node_on_lease_confirmed(node, lease.confirmed);
+    }
+}
+
+static void send_change(void *context) {
+    (void)uv_async_send(context); /* it fails only for a handle of another type */
+}
+
+int gs_node_stand_by(struct gs_node *node, struct gs_problem *problem) {
+    if (uv_async_init(node->config.loop, &node->standby.changed, on_lease_changed) != 0) {
+        return gs_problem_set(problem, GS_EIO, "", "cannot watch the lease");
+    }
+    node->standby.changed.data = node;
+    node->reloading = true;
+    gs_transport_pause(node->transport);
+    gs_lease_watch(node->config.lease, send_change, &node->standby.changed);
+    return 0;
+}
+
+void gs_node_leave_lease(struct gs_node *node, uv_close_cb closed) {
+    if (node->standby.changed.data != NULL) {
+        gs_lease_watch(node->config.lease, NULL, NULL);
+        gs_lease_exempt(node->config.lease, STOP_EXEMPT_MS);
+        node->closing++;
+        uv_close((uv_handle_t *)&node->standby.changed, closed);
+    }
+}
+
+int gs_node_recover_with_lease(struct gs_node *node, struct gs_problem *problem) {
+    struct gs_lease *lease = node->config.lease;
+    if (lease == NULL) {
+        return gs_node_start_store(node, problem);
+    }
+    gs_lease_exempt(lease, GS_LEASE_RECOVERY);
+    int error = gs_node_start_store(node, problem);
+    if (error == 0 && node->standby.opened_ms == 0) {
+        node->standby.opened_ms = gs_mono_ms();
+    }
+    uv_timer_start(&node->status, gs_node_on_status, 0, uv_timer_get_repeat(&node->status)); /* the next beat */
+    (void)gs_node_may_link(node);
+    return error;
+}
+
+bool gs_node_gives_up_takeover(struct gs_node *node, int error, const struct gs_problem *problem) {
+    bool gives_up =
+        node->config.lease != NULL && node->standby.opened_ms == 0 && error != GS_ESTORE && error != GS_EBUSY;
+    if (gives_up) {
+        gs_node_fail(node, problem->detail);
+    }
+    return gives_up;
+}
+
+bool gs_node_add_lease_status(struct gs_node *node, struct gs_node_status *status) {
+    struct gs_lease *lease = node->config.lease;
+    if (lease == NULL) {
+        return true;
+    }
+    bool is_valid = gs_node_may_link(node);
+    if (node->standby.opened_ms != 0) {
+        status->store_ok = status->store_ok && is_valid;
+        return true;
+    }
+    struct gs_lease_status now;
+    gs_lease_get_status(lease, &now);
+    status->store_ok = now.is_connected;
+    status->store_breaker.state = GS_BREAKER_CLOSED;
+    return false;
+}
+
+void gs_node_follow_status(struct gs_node *node, const struct gs_node_status *status) {
+    struct gs_lease *lease = node->config.lease;
+    if (lease == NULL) {
+        return;
+    }
+    gs_lease_beat(lease);
+    enum gs_role role = gs_lease_role(lease);
+    if (role == GS_ROLE_ACTIVE || node->standby.opened_ms == 0 || node->stopping) {
+        return;
+    }
+    if (role != GS_ROLE_SUCCESSOR || status->core.started || gs_mono_ms() - node->standby.opened_ms >= START_WAIT_MS) {
+        gs_lease_activate(lease);
+        gs_notify("STATUS=active");
+        gs_log(GS_LOG_INFO, "active", "this process is now the active process of its region");
+    }
+}

@@ -1,0 +1,63 @@
+/* The lease of a region that runs several processes, as its database stores it. node/runtime/lease/README.md describes
+ * the protocol.
+ *
+ * Opening a lease store fences the calling process: from then on, every other connection of the process to the database
+ * is rejected with GS_ESTORE, except between a successful `evict` and the loss of the lease. A process opens at most
+ * one lease store, before it opens anything else in the database. One thread at a time calls the methods.
+ *
+ * Methods connect if necessary, and wait for a bounded time. They return 0 or GS_ESTORE, after which the outcome of a
+ * change is unknown and `trouble` has the cause. GS_EINVAL means that the URL, the role or the server is unusable. */
+#ifndef GS_NODE_STORE_LEASE_H
+#define GS_NODE_STORE_LEASE_H
+
+#include <globalstate/error.h>
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum { GS_LEASE_HOLDER_MAX = 128 };
+
+/* Process ids are random numbers from 1 to this value. 0 means no process. */
+#define GS_LEASE_ID_MAX UINT64_C(999999999999999999)
+
+struct gs_lease_row {
+    uint64_t epoch;    /* incremented by each claim */
+    uint64_t changes;  /* incremented by every change of the lease, including each renewal */
+    uint64_t holder;   /* 0: the lease is vacant */
+    uint32_t lease_ms; /* the holder's GS_LEASE */
+    char holder_name[GS_LEASE_HOLDER_MAX];
+    uint32_t standbys;  /* other processes that poll the lease and support the schema */
+    uint64_t successor; /* the standby that the holder has chosen for a hand-over; 0 if it is no longer a standby */
+    uint64_t candidate; /* the standby that is best suited as the successor */
+    bool has_outsider;  /* a command, or a process without GS_STANDBY, has the store open */
+    bool is_too_new;    /* this program does not support the schema */
+};
+
+struct gs_lease_store;
+
+struct gs_lease_store_methods {
+    int (*read)(struct gs_lease_store *store, struct gs_lease_row *ret_row);
+
+    /* Compare-and-set: makes this process the holder if the lease has not changed since `seen` was read. The next
+     * `read` has the result. */
+    int (*claim)(struct gs_lease_store *store, const struct gs_lease_row *seen);
+
+    /* The next four have no effect, and return GS_EBUSY, unless this process is the holder. */
+    int (*renew)(struct gs_lease_store *store);
+    /* Terminates the sessions of all earlier holders, and allows this process to open connections. */
+    int (*evict)(struct gs_lease_store *store);
+    int (*offer)(struct gs_lease_store *store, uint64_t successor);
+    int (*release)(struct gs_lease_store *store);
+
+    /* Any thread: ends the current attempt to connect, and makes later ones fail. An open connection stays usable. */
+    void (*interrupt)(struct gs_lease_store *store);
+    void (*close)(struct gs_lease_store *store); /* frees `store` */
+};
+
+/* Engines embed this as their first member. */
+struct gs_lease_store {
+    const struct gs_lease_store_methods *methods;
+    char trouble[GS_PROBLEM_DETAIL_MAX];
+};
+
+#endif
