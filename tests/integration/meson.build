@@ -44,6 +44,8 @@ process_tests = [
   ['kill', files('test_kill.py'), [], 180],
   ['postgres', files('test_postgres.py'), [], 240],
   ['postgres_kept', files('test_postgres_kept.py'), [], 300],
+  ['standby', files('test_standby.py'), [], 300],
+  ['standby_database', files('test_standby_database.py'), [], 240],
   ['privacy', files('test_privacy.py'), [], 120],
   ['books', files('test_books.py'), [], 180],
   ['disk', files('test_disk.py'), [fail_fsync], 120],

@@ -141,6 +141,7 @@ unit_tests = [
   ['subscription_backlog', files('test_subscription_backlog.c'), [subscriptions]],
   ['bans', files('test_bans.c'), [runtime, core_fixture]],
   ['admission', files('test_admission.c'), [runtime]],
+  ['lease_policy', files('test_lease_policy.c'), [runtime]],
   ['durations', files('test_durations.c'), [core]],
   ['disk_room', files('test_disk_room.c'), [runtime]],
   ['stage', files('test_stage.c'), [runtime]],

@@ -5,14 +5,23 @@
 #include "node/service/access/address.h"
 #include "node/service/context.h"
 #include "node/service/request/text.h"
+#include "node/service/route.h"
 
 #include <globalstate/json_document.h>
+
+#include <string.h>
 
 enum { PATH_MAX_SHOWN = 256 };
 
 static bool is_wanted(const struct gs_access_log *log, int status) {
     return log->level == GS_ACCESS_LOG_ALL || (log->level == GS_ACCESS_LOG_REFUSALS && status >= 400) ||
            (log->level == GS_ACCESS_LOG_ERRORS && status >= 500);
+}
+
+/* A proxy probes a standby several times a second, and 503 is the expected response. */
+static bool is_standby_probe(const struct gs_request *request) {
+    return request->service->lease != NULL && request->route != NULL &&
+           strcmp(request->route->path, "/health/ready") == 0;
 }
 
 /* A few lines too many when a second ends are no harm. */
@@ -67,7 +76,8 @@ static void write_line(const struct gs_request *request, int status, const char 
 
 void gs_access_log_write(struct gs_access_log *log, const struct gs_request *request, int status, const char *code,
                          uint64_t duration_us) {
-    if (!is_wanted(log, status) || !has_room(log, status, (int64_t)(gs_mono_ms() / 1000))) {
+    if (!is_wanted(log, status) || (log->level != GS_ACCESS_LOG_ALL && is_standby_probe(request)) ||
+        !has_room(log, status, (int64_t)(gs_mono_ms() / 1000))) {
         return;
     }
     struct gs_buffer line = {0};
