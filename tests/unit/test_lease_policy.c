@@ -142,8 +142,6 @@ static void test_the_holder_renews(void **state) {
     assert_int_equal(at(&f, 999), GS_LEASE_REST);
     succeed(&f, 1000, GS_LEASE_RENEW);
     assert_int_equal(gs_lease_valid_until_ms(&f.policy), START_MS + 1000 + LEASE_MS);
-    f.process.wants_renewal = true;
-    assert_int_equal(at(&f, 1001), GS_LEASE_RENEW);
     f.process.is_responsive = false;
     assert_int_equal(at(&f, 3000), GS_LEASE_REST);
 }

@@ -33,8 +33,7 @@ struct gs_lease {
     pthread_cond_t wake;
     struct gs_lease_status status;
     uint64_t read_ms;
-    uint64_t requested; /* the highest ticket */
-    bool is_leaving, is_urgent, is_closing;
+    bool is_leaving, is_closing;
     void (*changed)(void *context);
     void *context;
 
@@ -129,16 +128,15 @@ static int perform(struct gs_lease *lease, enum gs_lease_action action, const st
     }
 }
 
-static void publish_success(struct gs_lease *lease, enum gs_lease_action action, uint64_t sent_ms, uint64_t ticket) {
+static void publish_success(struct gs_lease *lease, enum gs_lease_action action, uint64_t sent_ms) {
     gs_lease_succeeded(&lease->policy, action, sent_ms);
     pthread_mutex_lock(&lease->lock);
-    lease->status.confirmed = action == GS_LEASE_RENEW ? ticket : lease->status.confirmed;
     publish(lease);
     pthread_mutex_unlock(&lease->lock);
 }
 
 /* Reads the lease and carries out one action. Returns the time until the next turn. */
-static uint64_t turn(struct gs_lease *lease, struct gs_lease_process *process, uint64_t ticket) {
+static uint64_t turn(struct gs_lease *lease, struct gs_lease_process *process) {
     struct gs_lease_row row;
     enum gs_lease_action action = GS_LEASE_REST;
     process->is_responsive = gs_mono_ms() < lease->responsive_until_ms;
@@ -163,7 +161,7 @@ static uint64_t turn(struct gs_lease *lease, struct gs_lease_process *process, u
         lease->is_failing = false;
     }
     if (error == 0 && action != GS_LEASE_REST) {
-        publish_success(lease, action, sent_ms, ticket);
+        publish_success(lease, action, sent_ms);
     }
     return action == GS_LEASE_REST || (action == GS_LEASE_RENEW && error == 0) ? POLL_MS : 0;
 }
@@ -183,15 +181,11 @@ static void *run(void *context) {
     struct gs_lease *lease = context;
     pthread_mutex_lock(&lease->lock);
     while (!lease->is_closing && lease->status.failure[0] == '\0') {
-        const uint64_t ticket = lease->requested;
-        struct gs_lease_process process = {.is_active = lease->role == GS_ROLE_ACTIVE,
-                                           .is_leaving = lease->is_leaving,
-                                           .wants_renewal = ticket > lease->status.confirmed};
-        lease->is_urgent = false;
+        struct gs_lease_process process = {.is_active = lease->role == GS_ROLE_ACTIVE, .is_leaving = lease->is_leaving};
         pthread_mutex_unlock(&lease->lock);
-        const struct timespec next = gs_mono_after(turn(lease, &process, ticket));
+        const struct timespec next = gs_mono_after(turn(lease, &process));
         pthread_mutex_lock(&lease->lock);
-        if (!lease->is_urgent && !lease->is_closing) {
+        if (lease->is_leaving == process.is_leaving && !lease->is_closing) {
             (void)pthread_cond_timedwait(&lease->wake, &lease->lock, &next);
         }
     }
@@ -296,23 +290,11 @@ void gs_lease_activate(struct gs_lease *lease) {
     pthread_mutex_unlock(&lease->lock);
 }
 
-/* Makes the thread begin its next turn at once, and releases the lock. */
-static void hurry_and_unlock(struct gs_lease *lease) {
-    lease->is_urgent = true;
-    pthread_cond_signal(&lease->wake);
-    pthread_mutex_unlock(&lease->lock);
-}
-
-void gs_lease_confirm(struct gs_lease *lease, uint64_t ticket) {
-    pthread_mutex_lock(&lease->lock);
-    lease->requested = ticket > lease->requested ? ticket : lease->requested;
-    hurry_and_unlock(lease);
-}
-
 void gs_lease_offer(struct gs_lease *lease) {
     pthread_mutex_lock(&lease->lock);
     lease->is_leaving = true;
-    hurry_and_unlock(lease);
+    pthread_cond_signal(&lease->wake);
+    pthread_mutex_unlock(&lease->lock);
 }
 
 void gs_lease_drain(struct gs_lease *lease) {

@@ -31,7 +31,6 @@ struct gs_lease_status {
     enum gs_lease_offer offer;
     uint64_t epoch;
     uint64_t takeovers; /* by this process: 0 or 1 */
-    uint64_t confirmed; /* the highest ticket that gs_lease_confirm has confirmed */
     uint32_t standbys;
     char holder[GS_LEASE_HOLDER_MAX];    /* empty: the lease is vacant or was never read */
     char failure[GS_PROBLEM_DETAIL_MAX]; /* why the process must exit; empty: it need not */
@@ -62,9 +61,6 @@ void gs_lease_exempt(struct gs_lease *lease, uint64_t ms);
 
 /* The process has recovered from the store and serves requests. */
 void gs_lease_activate(struct gs_lease *lease);
-/* Requests a renewal. When a renewal that was sent after this call has committed, status.confirmed is at least
- * `ticket`. Tickets increase. */
-void gs_lease_confirm(struct gs_lease *lease, uint64_t ticket);
 /* Begins a hand-over: a standby becomes the successor, and status.offer has the result. */
 void gs_lease_offer(struct gs_lease *lease);
 /* Sets status.is_draining. */

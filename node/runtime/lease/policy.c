@@ -12,7 +12,7 @@ static enum gs_lease_action decide_as_holder(const struct gs_lease_policy *polic
     if (process->is_leaving && row->successor == 0 && row->candidate != 0) {
         return GS_LEASE_OFFER;
     }
-    return now_ms >= policy->renew_at_ms || process->wants_renewal ? GS_LEASE_RENEW : GS_LEASE_REST;
+    return now_ms >= policy->renew_at_ms ? GS_LEASE_RENEW : GS_LEASE_REST;
 }
 
 /* The lease period counts only while this process can see that nobody renews the lease or uses the store. */

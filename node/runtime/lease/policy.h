@@ -26,7 +26,6 @@ struct gs_lease_process {
     bool is_responsive; /* its event loop is running, or is recovering */
     bool is_active;     /* it has opened the store */
     bool is_leaving;    /* it wants to hand over */
-    bool wants_renewal; /* now, without waiting for the interval */
 };
 
 /* Set `id` and `lease_ms`, and zero the rest. */

@@ -90,7 +90,6 @@ struct gs_node {
         bool is_taking_over; /* the process has obtained the lease */
         uint64_t opened_ms;  /* when it first recovered from the store; 0: not yet */
         bool is_linked;      /* the transport is not paused */
-        uint64_t confirmed;  /* the last ticket of gs_lease_confirm that was confirmed */
     } standby;
     uint64_t links[GS_CORE_PEERS_MAX]; /* that are up */
     uint32_t link_count;

@@ -11,11 +11,6 @@ enum {
     STOP_EXEMPT_MS = 10000, /* a node that stops renews its lease for this long without beats */
 };
 
-/* A renewal that was sent after gs_lease_confirm(lease, ticket) has committed. */
-static void gs_node_on_lease_confirmed(struct gs_node *node, uint64_t ticket) {
-    node->standby.confirmed = ticket;
-}
-
 bool gs_node_may_link(struct gs_node *node) {
     if (node->config.lease == NULL) {
         return true;
@@ -45,9 +40,7 @@ static void on_lease_changed(uv_async_t *async) {
                (unsigned long long)lease.epoch);
         gs_node_retry_now(node);
     }
-    if (gs_node_may_link(node) && lease.confirmed > node->standby.confirmed) {
-        gs_node_on_lease_confirmed(node, lease.confirmed);
-    }
+    (void)gs_node_may_link(node);
 }
 
 static void send_change(void *context) {
