@@ -147,8 +147,8 @@ static void on_node_closed(void *context) {
 
 static void stop_http(uv_work_t *work) {
     struct service *service = work->data;
-    gs_stream_server_stop(service->streams);
     gs_service_stop(service->api);
+    gs_stream_server_stop(service->streams);
     gs_http_server_stop(service->http);
     gs_service_free(service->api);
     gs_finding_end(service->finding);

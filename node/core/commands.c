@@ -19,26 +19,41 @@
 #include "node/core/state/ledger.h"
 #include "node/core/volatile/volatile.h"
 #include "node/core/write/backlog.h"
+#include "node/core/write/order.h"
 #include "node/core/write/write.h"
 
 enum { STEP_EVENTS_MAX = 256 /* of several commands in one step; then the store gets its commit */ };
 
+static int begin_write(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    gs_write_begin(core, command);
+    if (gs_volatile_is_all(core, command)) { /* it waits for nothing, and no disk */
+        return gs_volatile_command(core, command, update);
+    }
+    if (core->mode.store_away) {
+        return gs_away_answer(command, update);
+    }
+    if (core->backlog.count >= GS_CORE_COMMANDS_MAX) {
+        command->error = GS_EOVERLOADED;
+        return gs_update_answer(update, command);
+    }
+    return core->backlog.count > 0 ? gs_backlog_push(core, command, update) : gs_write_command(core, command, update);
+}
+
+static int run_write(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    if (gs_write_order_rejects(command)) {
+        return gs_update_answer(update, command);
+    }
+    int error = begin_write(core, command, update);
+    if (error == 0) {
+        gs_write_order_note(command);
+    }
+    return error;
+}
+
 int gs_commands_run(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     switch (command->kind) {
     case GS_COMMAND_WRITE:
-        gs_write_begin(core, command);
-        if (gs_volatile_is_all(core, command)) { /* it waits for nothing, and no disk */
-            return gs_volatile_command(core, command, update);
-        }
-        if (core->mode.store_away) {
-            return gs_away_answer(command, update);
-        }
-        if (core->backlog.count >= GS_CORE_COMMANDS_MAX) {
-            command->error = GS_EOVERLOADED;
-            return gs_update_answer(update, command);
-        }
-        return core->backlog.count > 0 ? gs_backlog_push(core, command, update)
-                                       : gs_write_command(core, command, update);
+        return run_write(core, command, update);
     case GS_COMMAND_READ:
         return gs_read_command(core, command, update);
     case GS_COMMAND_STATUS:

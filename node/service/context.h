@@ -22,6 +22,16 @@ struct gs_queues;
 struct gs_script_calls;
 struct gs_trial_jobs;
 
+/* The numbers of requests in each kind of long wait. */
+struct gs_long_waits {
+    uint32_t max;          /* for each kind */
+    atomic_uint causal;    /* access/causal.h */
+    atomic_uint followers; /* requests that wait for changes: request/event_stream.h */
+    atomic_uint indexes;   /* state/state_list.c */
+};
+
+enum { GS_PIPELINED_WAITS_MAX = 4096 };
+
 struct gs_service {
     /* Borrowed; see gs_service_config. */
     struct gs_gateway *gateway;
@@ -60,14 +70,16 @@ struct gs_service {
     /* Waits. */
     struct gs_waits waits;
     struct gs_disk_pool *disk_pool;
-    uint32_t waits_max;         /* for each kind of long wait */
-    atomic_uint causal_waiters; /* access/causal.h */
-    atomic_uint followers;      /* requests that wait for changes: request/event_stream.h */
-    atomic_uint sync_watchers;  /* admin/sync_watch.h */
-    atomic_uint index_waiters;  /* state/state_list.c */
+    struct gs_long_waits long_waits, pipelined_waits;
+    atomic_uint sync_watchers; /* admin/sync_watch.h */
 
     struct gs_trial_jobs *trials; /* backtests: rules/trial_jobs.h */
     struct gs_queues *queues;     /* subscriptions/queues.h */
 };
+
+/* Pipelined requests are counted separately, because they occupy none of the HTTP front's request slots. */
+static inline struct gs_long_waits *gs_request_long_waits(const struct gs_request *request) {
+    return gs_request_is_pipelined(request) ? &request->service->pipelined_waits : &request->service->long_waits;
+}
 
 #endif

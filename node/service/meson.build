@@ -1,5 +1,6 @@
 # The service. The executable links the core and the gateway that it calls.
 threads = dependency('threads')
+msgpack = dependency('msgpack-c', 'msgpack') # its name differs between Debian releases
 # What routes do, and what the API's document says of them. A new route is a line in each.
 service_route_sources = files(
   'admin/analytics.c',
@@ -114,6 +115,7 @@ service_lib = static_library(
     'live/client.c',
     'live/hub.c',
     'live/journal.c',
+    'live/listener.c',
     'live/place.c',
     'live/progress.c',
     'live/recent.c',
@@ -124,11 +126,20 @@ service_lib = static_library(
     'live/subscription.c',
     'live/tail.c',
     'live/views.c',
+    'pipeline/envelope_read.c',
+    'pipeline/envelope_write.c',
+    'pipeline/footprint.c',
+    'pipeline/lanes.c',
+    'pipeline/outbox.c',
+    'pipeline/pipeline.c',
     'request/disk_pool.c',
+    'request/encoding.c',
     'request/event_stream.c',
     'request/fault.c',
     'request/fields.c',
     'request/json_walk.c',
+    'request/message_pack_read.c',
+    'request/message_pack_write.c',
     'request/metrics.c',
     'request/outline.c',
     'request/problem.c',
@@ -144,10 +155,10 @@ service_lib = static_library(
     'state/entries.c',
   ) + service_route_sources + [openapi_document[1], openapi_document[2], openapi_document[3]],
   include_directories: [public_include, root_include],
-  dependencies: [auth, base, system, crdt, dashboard, gossip, history, insight, subscriptions, sodium, threads],
+  dependencies: [auth, base, system, crdt, dashboard, gossip, history, insight, subscriptions, msgpack, sodium, threads],
 )
 service = declare_dependency(
   link_with: service_lib,
   include_directories: root_include,
-  dependencies: [auth, base, system, crdt, dashboard, gossip, history, insight, subscriptions, sodium, threads],
+  dependencies: [auth, base, system, crdt, dashboard, gossip, history, insight, subscriptions, msgpack, sodium, threads],
 )

@@ -7,6 +7,7 @@
 #include "node/service/access/cors.h"
 #include "node/service/access/patterns.h"
 #include "node/service/access/role.h"
+#include "node/service/request/encoding.h"
 #include "node/service/request/fields.h"
 #include "node/service/request/outline.h"
 #include "node/service/request/query.h"
@@ -92,7 +93,8 @@ static int check_media_type(struct gs_request *request, struct gs_fault *fault) 
     struct gs_slice type = {0};
     int error = gs_request_header(request, "Content-Type", &type, fault);
     struct gs_slice essence = {0};
-    if (error == 0 && (!gs_slice_next(&type, ';', &essence) || !gs_slice_is_nocase(essence, "application/json"))) {
+    bool is_json = gs_slice_next(&type, ';', &essence) && gs_slice_is_nocase(essence, "application/json");
+    if (error == 0 && !is_json && !gs_request_sends_msgpack(request)) {
         error = gs_fault_set(fault, GS_EMEDIA);
     }
     return error;
@@ -118,7 +120,7 @@ static int accept_body(struct gs_request *request, struct gs_response *response,
         request->body.length = 0;
     }
     if (request->route->may_lack_it && request->body.length == 0) {
-        request->body = gs_text_slice("{}");
+        request->body = gs_text_slice(gs_request_sends_msgpack(request) ? "\x80" : "{}");
     }
     return request->route->handle(request, response, fault);
 }
@@ -158,7 +160,8 @@ static int admit(struct gs_request *request, struct gs_response *response, struc
         !request->caller->admitted) {
         error = check_media_type(request, fault);
     }
-    if (error == 0 && (route->scopes & WRITES) != 0 && gs_gateway_is_overloaded(request->service->gateway)) {
+    if (error == 0 && (route->scopes & WRITES) != 0 && !gs_request_is_pipelined(request) &&
+        gs_gateway_is_overloaded(request->service->gateway)) {
         error = gs_fault_set(fault, GS_EOVERLOADED);
     }
     if (error != 0) {

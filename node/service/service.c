@@ -6,6 +6,7 @@
 #include "node/service/access/audit_reason.h"
 #include "node/service/access/handshake.h"
 #include "node/service/context.h"
+#include "node/service/request/encoding.h"
 #include "node/service/request/problem.h"
 #include "node/service/router.h"
 #include "node/service/rules/trial_jobs.h"
@@ -46,7 +47,8 @@ static int open_service(struct gs_service *service, const struct gs_service_conf
     service->finding = config->finding;
     service->scripts = config->scripts;
     service->priority = config->priority != NULL ? *config->priority : (struct gs_priority){0};
-    service->waits_max = config->waits_max;
+    service->long_waits.max = config->waits_max;
+    service->pipelined_waits.max = GS_PIPELINED_WAITS_MAX;
     snprintf(service->region, sizeof service->region, "%s", config->region);
     snprintf(service->version, sizeof service->version, "%s", config->version != NULL ? config->version : "");
     snprintf(service->commit, sizeof service->commit, "%s", config->commit != NULL ? config->commit : "");
@@ -170,6 +172,7 @@ static void finish(struct gs_request *request, int error) {
         gs_fault_respond(request, &request->fault, &request->response);
         gs_router_write_allow(request);
     }
+    gs_response_encode(request);
     if (request->head.method != NULL) {
         gs_request_audit(request, request->response.status, request->fault.problem.code != 0 ? &request->fault : NULL);
     }
@@ -239,6 +242,7 @@ int gs_service_admit(struct gs_service *service, struct gs_caller *caller, struc
     int error = request->fault.problem.code;
     error = error != 0 ? error : gs_handshake_check(request, ticket, &request->fault);
     caller->admitted = error == 0;
+    caller->needs_token = ticket.bytes != NULL && !service->auth_off;
     caller->client = request->client;
     return error;
 }
@@ -246,4 +250,24 @@ int gs_service_admit(struct gs_service *service, struct gs_caller *caller, struc
 void gs_service_conclude_admission(struct gs_request *request) {
     gs_handshake_audit(request);
     detach(request);
+}
+
+int gs_service_renew(struct gs_service *service, struct gs_caller *caller, struct gs_slice token,
+                     struct gs_fault *fault) {
+    GS_ASSERT(caller->admitted);
+    struct gs_caller renewed = {.peer = ""};
+    struct gs_request request;
+    gs_request_init(&request, &(struct gs_request_head){.method = "GET", .path = "/stream"}, NULL);
+    attach(service, &renewed, &request);
+    request.client = caller->client;
+    int error = gs_handshake_check_renewal(&request, token, gs_caller_principal(caller)->subject, &request.fault);
+    if (error == 0) {
+        gs_credentials_release(caller->credentials);
+        caller->credentials = gs_credentials_retain(renewed.credentials);
+        caller->needs_token = false;
+    }
+    gs_service_conclude_admission(&request);
+    gs_caller_close(&renewed);
+    *fault = request.fault;
+    return error;
 }

@@ -104,5 +104,9 @@ int gs_service_admit(struct gs_service *service, struct gs_caller *caller, struc
 /* Must follow gs_service_admit: audits the handshake and frees what it holds. In between, the front may reject the
  * connection for its own reasons by setting request->fault, which stays readable afterwards. */
 void gs_service_conclude_admission(struct gs_request *request);
+/* Replaces the token of an admitted caller with another one of the same subject. The token is checked and audited like
+ * that of a handshake. Returns 0, or the code in `fault`; the caller is then unchanged. */
+int gs_service_renew(struct gs_service *service, struct gs_caller *caller, struct gs_slice token,
+                     struct gs_fault *fault);
 
 #endif

@@ -21,7 +21,9 @@ build_library() {
     flock 9
     local http=$root/node/front/http
     local -a sources=("$root/crdt" "$root/gossip" "$root/node/auth" "$root/node/sheet"
-        "$http/framing.c" "$root/node/service/request/target.c" "$root/node/service/request/fault.c")
+        "$http/framing.c" "$root/node/service/request/target.c" "$root/node/service/request/fault.c"
+        "$root"/node/service/request/{members,message_pack_read,message_pack_write}.c
+        "$root/node/service/pipeline/envelope_read.c")
     local -a inputs=("${sources[@]}" "$root/include" "$root/tests/fuzz/run.sh")
     if [[ -f $out/library.a && -z $(find "${inputs[@]}" -newer "$out/library.a" -name '*.[chs]*') ]]; then
         return 0
@@ -39,7 +41,7 @@ build_library() {
 build_library
 exec 9>&- # other targets may go on
 clang "${flags[@]}" -fsanitize=fuzzer "$root/tests/fuzz/fuzz_$target.c" "$out/library.a" -lsodium -lzstd -lm \
-    -o "$out/fuzz_$target"
+    -lmsgpackc -o "$out/fuzz_$target"
 python3 "$root/tests/fuzz/seeds.py" "$root/tests/data" "$target" "$out/seeds/$target"
 mkdir -p "$out/corpus/$target"
 cd "$out"

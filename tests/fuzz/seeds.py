@@ -185,7 +185,20 @@ def sheets(_):
             yield text.encode(encoding)
 
 
+def message_packs(_):
+    yield from (b"\x01" + text.encode() for text in JSON)
+    for body in ("c0", "82a162dc0002c3d1ff00d9016180", "93ca3fc00000cb4000000000000000cf7fffffffffffffff", "91c40100",
+                 "81a161d6ff00000000", "df00000001da000161db0000000162"):
+        yield b"\x00" + bytes.fromhex(body)
+        yield (b"\x03\x81\xa7request\x85\xa2id\x07\xa6method\xa3PUT\xa4path\xa6/a?b=c\xa7headers\x81\xa1K\xa1v"
+               b"\xa4body" + bytes.fromhex(body))
+    for body in JSON:
+        yield ('\x02{"request": {"id":"\\n","method":"PUT","path":"\\/a?b=c","headers":{"K":"\\"v"}, "body":'
+               + body + "}}").encode()
+
+
 SEEDS = {
+    "message_pack": message_packs,
     "sheet": sheets,
     "compress": frames,
     "head": lambda data: ((text + "\r\n").encode() for text in HEADS),

@@ -1,4 +1,4 @@
-"""One adapter for each folder of node/front, with which test_policy.py runs the same cases against every front.
+"""Adapters for each folder of node/front, with which test_policy.py runs the same cases against every front.
 
 A result is "ok" or a problem code. An adapter has:
     read(aggregate, bearer, headers, source)  the result of reading "type/id" from the local address `source`
@@ -6,6 +6,7 @@ A result is "ok" or a problem code. An adapter has:
     waits                                     functions (type, bearer) that begin a lasting wait for changes, and return
                                               a function that returns the code that ended it once it has ended
     audit_action                              the action of a read in the audit log
+    rejection_action                          the action of a read whose token is rejected
     write(aggregate, ops, bearer, key)        the result of a write with an idempotency key; None if it cannot write
 """
 import itertools, json, socket
@@ -15,7 +16,7 @@ from websocket import Closed, Refused, WebSocket
 
 
 class Http:
-    audit_action = "GET /state/{}/{}"
+    audit_action = rejection_action = "GET /state/{}/{}"
 
     def __init__(self, node, cleanups):
         self.node, self.cleanups = node, cleanups
@@ -80,7 +81,7 @@ class Http:
 
 
 class Websocket:
-    audit_action = "GET /stream"
+    audit_action = rejection_action = "GET /stream"
     write = None
 
     def __init__(self, node, cleanups):
@@ -130,4 +131,43 @@ class Websocket:
         return self.listen(kind, None, path="/stream?ticket=" + ticket, headers={"Authorization": None})
 
 
-ADAPTERS = {"http": Http, "websocket": Websocket}
+class WebsocketRequests(Websocket):
+    """The same front, used for requests instead of live queries."""
+    audit_action = Http.audit_action
+
+    def __init__(self, node, cleanups):
+        super().__init__(node, cleanups)
+        self.waits = (self.take, self.take_after_ticket)
+
+    @staticmethod
+    def result(response):
+        if response["status"] == 200:
+            return "ok"
+        assert response["body"]["status"] == response["status"], response
+        return response["body"]["code"]
+
+    def query(self, connection, aggregate):
+        return self.result(connection.call("GET", "/state/" + aggregate))
+
+    def write(self, aggregate, ops, bearer, key):
+        with WebSocket(self.node.stream_port, bearer) as connection:
+            return self.result(connection.call("PATCH", "/state/" + aggregate, {"ops": ops}, {"Idempotency-Key": key}))
+
+    def wait(self, connection, kind):
+        assert self.node.call("PUT", "/subscriptions/" + kind, {"types": [kind]}).status in (200, 201)
+        connection.send_requests(("POST", f"/subscriptions/{kind}/take", {"waitMs": 60000}), ("GET", "/state/a/b"))
+        assert connection.response()["id"] == 1  # requests start in order, so the first one has been admitted
+        return lambda: self.result(connection.response())
+
+    def take(self, kind, bearer):
+        return self.wait(self.cleanups.enter_context(WebSocket(self.node.stream_port, bearer, timeout=45)), kind)
+
+    def take_after_ticket(self, kind, bearer):
+        ticket = self.node.call("POST", "/stream/ticket", bearer=bearer).json["ticket"]
+        connection = self.cleanups.enter_context(WebSocket(
+            self.node.stream_port, None, "/stream?ticket=" + ticket, {"Authorization": None}, timeout=45))
+        connection.send(token=bearer)
+        return self.wait(connection, kind)
+
+
+ADAPTERS = {"http": [Http], "websocket": [Websocket, WebsocketRequests]}

@@ -62,6 +62,8 @@ process_tests = [
   ['index', files('test_index.py'), [], 300],
   ['homes', files('test_homes.py'), [], 180],
   ['live', files('test_live.py'), [], 240],
+  ['websocket_requests', files('test_websocket_requests.py'), [], 240],
+  ['message_pack', files('test_message_pack.py'), [], 240],
   ['live_resume', files('test_live_resume.py'), [], 240],
   ['live_chaos', files('test_live_chaos.py'), [], 240],
   ['subscriptions', files('test_subscriptions.py'), [], 240],

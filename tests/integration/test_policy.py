@@ -2,7 +2,7 @@
 
 usage: test_policy.py GLOBALSTATE
 """
-import contextlib, pathlib, signal, sys, time, unittest
+import contextlib, itertools, pathlib, signal, sys, time, unittest
 
 from cluster import Cluster, wait_for
 from fronts import ADAPTERS
@@ -38,10 +38,10 @@ class Policy:
         self.assertEqual({name: end() for name, end in ends.items()}, dict.fromkeys(ends, code))
         self.assertEqual(self.front.read(ADA, bearer), code)
 
-    def audit(self, query):
+    def audit(self, query, action):
         entries = self.node.call("GET", "/audit?" + query).json["entries"]
         return {(entry["subject"], entry["address"], entry.get("code")) for entry in entries
-                if entry["action"] == self.front.audit_action}
+                if entry["action"] == action}
 
     def test_tokens_scopes_and_patterns(self):
         self.start()
@@ -103,8 +103,9 @@ class Policy:
             self.assertEqual(self.front.read(ADA, bearer, forwarded, source), result)
         self.assertEqual(self.node.stop(), 0)  # writes the summed entries
         self.node.start()
-        self.assertEqual(self.audit("kind=read"), {("far", "192.0.2.7", None), ("liar", "127.0.0.1", None)})
-        self.assertEqual(self.audit("kind=refusal"),
+        self.assertEqual(self.audit("kind=read", self.front.audit_action),
+                         {("far", "192.0.2.7", None), ("liar", "127.0.0.1", None)})
+        self.assertEqual(self.audit("kind=refusal", self.front.rejection_action),
                          {("", "192.0.2.7", "unauthorized"), ("rogue", "192.0.2.7", "banned")})
 
 
@@ -120,7 +121,7 @@ class WritePolicy:
         self.assertEqual(self.node.state(ADA), {"gold": 2})
 
 
-for _adapter in ADAPTERS.values():
+for _adapter in itertools.chain(*ADAPTERS.values()):
     _cases = (Policy, WritePolicy) if _adapter.write else (Policy,)
     globals()[_adapter.__name__] = type(_adapter.__name__, (*_cases, unittest.TestCase), {"adapter": _adapter})
 

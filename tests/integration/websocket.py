@@ -44,6 +44,7 @@ class WebSocket:
             self._fill()
         head, self.rest = self.rest.split(b"\r\n\r\n", 1)
         status = int(head.split()[1])
+        self.head = head.decode()
         if status != 101:
             length = next((int(line.split(b":")[1]) for line in head.lower().split(b"\r\n")
                            if line.startswith(b"content-length")), 0)
@@ -64,13 +65,17 @@ class WebSocket:
         taken, self.rest = self.rest[:count], self.rest[count:]
         return taken
 
-    def send_frame(self, opcode, payload, final=True):
+    @staticmethod
+    def frame(opcode, payload, final=True):
         mask = os.urandom(4)
         length = len(payload)
         size = (bytes([0x80 | length]) if length < 126 else
                 b"\xfe" + struct.pack(">H", length) if length < 65536 else b"\xff" + struct.pack(">Q", length))
-        masked = bytes(byte ^ mask[i % 4] for i, byte in enumerate(payload))
-        self.socket.sendall(bytes([(0x80 if final else 0) | opcode]) + size + mask + masked)
+        masked = int.from_bytes(payload, "big") ^ int.from_bytes((mask * (length // 4 + 1))[:length], "big")
+        return bytes([(0x80 if final else 0) | opcode]) + size + mask + masked.to_bytes(length, "big")
+
+    def send_frame(self, opcode, payload, final=True):
+        self.socket.sendall(self.frame(opcode, payload, final))
 
     def read_frame(self):
         first, second = self._take(2)
@@ -81,8 +86,37 @@ class WebSocket:
             length = struct.unpack(">Q", self._take(8))[0]
         return first & 0x0f, self._take(length)
 
+    opcode = TEXT
+    encode = staticmethod(lambda message: json.dumps(message).encode())
+    decode = staticmethod(json.loads)
+
     def send(self, **message):
-        self.send_frame(TEXT, json.dumps(message).encode())
+        self.send_frame(self.opcode, self.encode(message))
+
+    def send_requests(self, *requests):
+        """Each is (method, path[, body[, headers]]), and its position is its id. They are sent with one write."""
+        names = ("method", "path", "body", "headers")
+        self.socket.sendall(b"".join(
+            self.frame(self.opcode, self.encode({"request": {"id": id, **{
+                name: value for name, value in zip(names, request) if value is not None}}}))
+            for id, request in enumerate(requests)))
+
+    def response(self):
+        """The next response; skips notices."""
+        while "notice" in (message := self.receive()):
+            pass
+        assert list(message) == ["response"], message
+        return message["response"]
+
+    def pipeline(self, *requests):
+        """Sends all, and returns their responses in the order of the requests."""
+        self.send_requests(*requests)
+        responses = sorted((self.response() for _ in requests), key=lambda response: response["id"])
+        assert [response["id"] for response in responses] == list(range(len(requests)))
+        return responses
+
+    def call(self, *request):
+        return self.pipeline(request)[0]
 
     def receive(self, timeout=None):
         """The next message; answers pings."""
@@ -90,8 +124,9 @@ class WebSocket:
             self.socket.settimeout(timeout)
         while True:
             opcode, payload = self.read_frame()
-            if opcode == TEXT:
-                return json.loads(payload)
+            if opcode in (TEXT, BINARY):
+                assert opcode == self.opcode, payload
+                return self.decode(payload)
             if opcode == CLOSE:
                 raise Closed(struct.unpack(">H", payload[:2])[0] if payload else None, payload[2:].decode())
             if opcode == PING:

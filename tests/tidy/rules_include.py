@@ -22,6 +22,7 @@ ADAPTERS = {
     "libwebsockets.h": ("node/front/websocket/",),
     "uv.h": ("gossip/transport", "node/store/", "node/cache/", "node/runtime/", "node/front/",
              "node/base/system/process.c", "node/base/system/wake.h", "node/service/live/", "node/cli/"),
+    "msgpack.h": ("node/service/request/message_pack",),
     "zstd.h": ("gossip/compress.c",),
     "cmocka.h": (),
 }

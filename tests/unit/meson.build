@@ -9,7 +9,6 @@ log_fixture = fixtures['log']
 link_fixture = fixtures['link']
 
 # One line a test: name, source, the libraries it needs. The suite `crdt` is those that need the CRDT library alone.
-msgpack = dependency('msgpack-c', 'msgpack') # a second opinion on our encodings; its name differs between Debian releases
 unit_tests = [
   ['memory', files('test_memory.c'), [crdt]],
   ['error', files('test_error.c'), [crdt]],

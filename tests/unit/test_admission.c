@@ -12,7 +12,7 @@
 static void test_who_waits_long_keeps_others_out(void **state) {
     (void)state;
     struct gs_admission admission = {0};
-    struct gs_admission_call calls[GS_ADMISSION_ALWAYS + 3];
+    struct gs_admission_call calls[GS_ADMISSION_ALWAYS + 3] = {0};
     gs_admission_init(&admission);
     for (int i = 0; i < GS_ADMISSION_ALWAYS; i++) { /* few: however long they wait */
         assert_true(gs_admission_enter(&admission, &calls[i], false, 0, 1000 + (i > 0 ? 5000 : 0)));
@@ -37,7 +37,7 @@ static void test_who_waits_long_keeps_others_out(void **state) {
 static void test_a_wait_for_a_processor_counts(void **state) {
     (void)state;
     struct gs_admission admission = {0};
-    struct gs_admission_call calls[GS_ADMISSION_ALWAYS + 1];
+    struct gs_admission_call calls[GS_ADMISSION_ALWAYS + 1] = {0};
     gs_admission_init(&admission);
     for (int i = 0; i < GS_ADMISSION_ALWAYS; i++) {
         assert_true(gs_admission_enter(&admission, &calls[i], false, 10 * GS_ADMISSION_TARGET_MS, 1000));
@@ -62,7 +62,7 @@ static void test_what_the_store_needs_is_granted(void **state) {
     assert_int_equal(gs_admission_limit_ms(&admission), GS_ADMISSION_TARGET_MS + 40 * GS_ADMISSION_COMMITS);
     gs_admission_committed(&admission, 100, 70, 1000 + 3 * GS_ADMISSION_WINDOW_MS); /* … but in the end */
     assert_int_equal(gs_admission_limit_ms(&admission), GS_ADMISSION_TARGET_MS + 60 * GS_ADMISSION_COMMITS);
-    struct gs_admission_call calls[GS_ADMISSION_ALWAYS];
+    struct gs_admission_call calls[GS_ADMISSION_ALWAYS] = {0};
     for (int i = 0; i < GS_ADMISSION_ALWAYS; i++) {
         assert_true(gs_admission_enter(&admission, &calls[i], false, 0, 1000));
     }

@@ -9,14 +9,15 @@
 #include <string.h>
 
 enum {
-    MESSAGE_MAX = 65536, /* bytes, from a client */
     PING_MS = 25000,     /* proxies drop connections that are idle for a minute */
-    CLOSE_TIMEOUT_S = 5, /* for the closing handshake */
+    DRAIN_MS = 3000,     /* for the responses of a connection that closes */
+    CLOSE_TIMEOUT_S = 8, /* for those, and for the closing handshake */
     CLOSE_TOKEN = 4001,  /* the token is no longer accepted */
     CLOSE_REASON_MAX = 123,
-    AT_ONCE = 16,         /* messages to one client, before the other clients are served */
-    BACKLOG_MAX = 262144, /* bytes of unsent replies, above which reading pauses */
+    SCRATCH_MAX = 4 * GS_WEBSOCKET_WRITE_BYTES /* a larger buffer is freed after use */
 };
+
+enum opcode { TEXT = 1, BINARY = 2, CLOSE = 8, PING = 9 };
 
 void gs_websocket_free(struct gs_websocket *connection) {
     gs_session_close(connection->session);
@@ -28,6 +29,8 @@ void gs_websocket_end(struct gs_websocket *connection, int code, const char *rea
     if (connection->close_code == 0) {
         connection->close_code = code;
         connection->close_reason = reason;
+        connection->closing_since_ms = gs_mono_ms();
+        gs_session_end(connection->session);
         lws_set_timeout(connection->wsi, PENDING_TIMEOUT_CLOSE_SEND, CLOSE_TIMEOUT_S);
         lws_callback_on_writable(connection->wsi);
     }
@@ -44,6 +47,7 @@ static bool stays_open(struct gs_websocket *connection, uint64_t wall_ms) {
 void gs_websocket_tick(struct gs_websocket *connection) {
     uint64_t wall_ms = gs_wall_ms();
     if (!stays_open(connection, wall_ms)) {
+        lws_callback_on_writable(connection->wsi); /* the close frame may be overdue */
         return;
     }
     gs_session_tick(connection->session, wall_ms);
@@ -54,103 +58,137 @@ void gs_websocket_tick(struct gs_websocket *connection) {
 }
 
 /* The close reason for a message that is not valid UTF-8. */
-static const char *encoding_reason(const struct gs_buffer *message) {
-    const char *wide = gs_text_wide_encoding(gs_slice_make(message->bytes, message->length));
+static const char *encoding_reason(struct gs_slice message) {
+    const char *wide = gs_text_wide_encoding(message);
     if (wide == NULL) {
         return "messages must be UTF-8; this one may be Latin-1 or Windows-1252";
     }
     return strstr(wide, "16") != NULL ? "messages must be UTF-8, not UTF-16" : "messages must be UTF-8, not UTF-32";
 }
 
+/* A closing connection reads on, so that it receives the client's close frame. */
+static void control_flow(struct gs_websocket *connection) {
+    bool pauses = connection->close_code == 0 && gs_session_is_full(connection->session);
+    if (pauses != connection->paused) {
+        connection->paused = pauses;
+        lws_rx_flow_control(connection->wsi, !pauses);
+        if (!pauses) { /* libwebsockets delivers the input that it has buffered only after an event on a socket */
+            lws_callback_on_writable(connection->wsi);
+        }
+    }
+}
+
+static int deliver(struct gs_websocket *connection, struct gs_slice message) {
+    if (!connection->packed && !gs_utf8_valid(message.bytes, message.length)) {
+        gs_websocket_end(connection, LWS_CLOSE_STATUS_INVALID_PAYLOAD, encoding_reason(message));
+        return 0;
+    }
+    int error = gs_session_receive(connection->session, message);
+    if (error == GS_ETOOBIG) {
+        gs_websocket_end(connection, LWS_CLOSE_STATUS_MESSAGE_TOO_LARGE,
+                         "a message other than a request can have at most 64 KiB");
+        return 0;
+    }
+    control_flow(connection);
+    return error;
+}
+
 int gs_websocket_receive(struct gs_websocket *connection, const void *bytes, size_t length) {
     struct gs_buffer *message = &connection->message;
+    const size_t remaining = lws_remaining_packet_payload(connection->wsi);
     connection->quiet_since_ms = gs_mono_ms();
-    if (lws_frame_is_binary(connection->wsi)) {
-        gs_websocket_end(connection, LWS_CLOSE_STATUS_UNACCEPTABLE_OPCODE, "messages must be text frames");
-    } else if (message->length + length > MESSAGE_MAX) {
-        gs_websocket_end(connection, LWS_CLOSE_STATUS_MESSAGE_TOO_LARGE, "a message can have at most 64 KiB");
+    if ((lws_frame_is_binary(connection->wsi) != 0) != connection->packed) {
+        gs_websocket_end(connection, LWS_CLOSE_STATUS_UNACCEPTABLE_OPCODE,
+                         connection->packed ? "messages must be binary frames" : "messages must be text frames");
+    } else if (remaining > GS_SESSION_REQUEST_MAX || message->length + length + remaining > GS_SESSION_REQUEST_MAX) {
+        gs_websocket_end(connection, LWS_CLOSE_STATUS_MESSAGE_TOO_LARGE,
+                         "the message is too large: the body of a request can have at most 1 MiB");
     }
     if (connection->close_code != 0) {
         gs_buffer_close(message);
         return 0;
     }
+    const bool is_last = lws_is_final_fragment(connection->wsi) && remaining == 0;
+    if (is_last && message->length == 0) {
+        return deliver(connection, gs_slice_make(bytes, length));
+    }
     gs_buffer_append(message, bytes, length);
-    if (!lws_is_final_fragment(connection->wsi) || lws_remaining_packet_payload(connection->wsi) > 0) {
+    if (!is_last || message->failed != 0) {
         return message->failed;
     }
-    if (!gs_utf8_valid(message->bytes, message->length)) {
-        gs_websocket_end(connection, LWS_CLOSE_STATUS_INVALID_PAYLOAD, encoding_reason(message));
-        return 0;
-    }
-    int error = gs_session_receive(connection->session, gs_slice_make(message->bytes, message->length));
+    int error = deliver(connection, gs_slice_make(message->bytes, message->length));
     gs_buffer_close(message);
-    if (gs_session_backlog(connection->session) > BACKLOG_MAX) {
-        connection->paused = true;
-        lws_rx_flow_control(connection->wsi, 0);
-    }
     return error;
 }
 
-/* Writes the close frame once, as raw bytes: on a libuv loop, libwebsockets closes the socket before it has sent its
- * own frame. The client's reply ends the connection, or else the timeout that gs_websocket_end has set. */
-static bool write_close(struct gs_websocket *connection) {
-    uint8_t frame[LWS_PRE + 4 + CLOSE_REASON_MAX];
-    if (connection->close_sent) {
-        return true;
+/* RFC 6455 section 5.2. Frames are built here because libwebsockets makes a system call for each one. */
+static void add_frame(struct gs_buffer *out, enum opcode opcode, struct gs_slice payload) {
+    const size_t length_size = payload.length < 126 ? 0 : payload.length <= UINT16_MAX ? 2 : 8;
+    gs_buffer_byte(out, (uint8_t)(0x80 | opcode));
+    gs_buffer_byte(out, length_size == 0 ? (uint8_t)payload.length : length_size == 2 ? 126 : 127);
+    for (size_t i = length_size; i > 0; i--) {
+        gs_buffer_byte(out, (uint8_t)((uint64_t)payload.length >> (8 * (i - 1))));
     }
+    gs_buffer_append(out, payload.bytes, payload.length);
+}
+
+/* On a libuv loop, libwebsockets would close the socket before it has sent its own close frame. The client's reply ends
+ * the connection, or else the timeout that gs_websocket_end has set. */
+static void add_close(struct gs_websocket *connection, struct gs_buffer *out) {
+    uint8_t payload[2 + CLOSE_REASON_MAX] = {(uint8_t)(connection->close_code >> 8), (uint8_t)connection->close_code};
     size_t length = strnlen(connection->close_reason, CLOSE_REASON_MAX);
+    memcpy(payload + 2, connection->close_reason, length);
+    add_frame(out, CLOSE, gs_slice_make(payload, length + 2));
     connection->close_sent = true;
-    frame[LWS_PRE] = 0x88; /* FIN and the close opcode */
-    frame[LWS_PRE + 1] = (uint8_t)(length + 2);
-    frame[LWS_PRE + 2] = (uint8_t)(connection->close_code >> 8);
-    frame[LWS_PRE + 3] = (uint8_t)connection->close_code;
-    memcpy(frame + LWS_PRE + 4, connection->close_reason, length);
-    return lws_write(connection->wsi, frame + LWS_PRE, length + 4, LWS_WRITE_HTTP_HEADERS) >= 0;
+    gs_session_cancel(connection->session);
 }
 
-static bool write_ping(struct gs_websocket *connection) {
-    uint8_t ping[LWS_PRE + 1] = {0};
-    connection->ping = false;
-    return lws_write(connection->wsi, ping + LWS_PRE, 0, LWS_WRITE_PING) >= 0;
-}
-
-static bool write_text(struct gs_websocket *connection, const struct gs_buffer *text, struct gs_buffer *scratch) {
-    static const uint8_t padding[LWS_PRE];
-    scratch->length = 0;
-    gs_buffer_append(scratch, padding, sizeof padding);
-    gs_buffer_append(scratch, text->bytes, text->length);
-    return scratch->failed == 0 &&
-           lws_write(connection->wsi, scratch->bytes + LWS_PRE, text->length, LWS_WRITE_TEXT) >= (int)text->length;
-}
-
-enum gs_websocket_written gs_websocket_write(struct gs_websocket *connection, bool writable,
-                                             struct gs_buffer *scratch) {
-    if (!stays_open(connection, gs_wall_ms())) {
-        return write_close(connection) ? GS_WEBSOCKET_IDLE : GS_WEBSOCKET_FAILED;
+/* Like gs_session_next: 1 if there may be more. */
+static int add_frames(struct gs_websocket *connection, struct gs_buffer *out) {
+    struct gs_slice message = {0};
+    int found = 1;
+    if (connection->ping) {
+        connection->ping = false;
+        add_frame(out, PING, message);
     }
-    if (connection->ping && !write_ping(connection)) {
+    while (found == 1 && out->length < GS_WEBSOCKET_WRITE_BYTES) {
+        found = gs_session_next(connection->session, &message);
+        if (found == 1) {
+            add_frame(out, connection->packed ? BINARY : TEXT, message);
+            connection->quiet_since_ms = gs_mono_ms();
+        }
+    }
+    if (connection->close_code != 0 &&
+        (gs_session_is_idle(connection->session) || gs_mono_ms() - connection->closing_since_ms >= DRAIN_MS)) {
+        add_close(connection, out);
+        return 0;
+    }
+    return found;
+}
+
+/* libwebsockets buffers the part of a write that the socket does not take. No more is written until that has gone. */
+enum gs_websocket_written gs_websocket_write(struct gs_websocket *connection, struct gs_buffer *scratch) {
+    int found = 0;
+    (void)stays_open(connection, gs_wall_ms());
+    if (connection->close_sent) {
+        return GS_WEBSOCKET_IDLE;
+    }
+    scratch->length = 0;
+    (void)gs_buffer_reserve(scratch, LWS_PRE);
+    if (lws_partial_buffered(connection->wsi)) {
+        lws_callback_on_writable(connection->wsi);
+    } else {
+        found = add_frames(connection, scratch);
+    }
+    bool failed = found < 0 || scratch->failed != 0 ||
+                  (scratch->length > LWS_PRE && lws_write(connection->wsi, scratch->bytes + LWS_PRE,
+                                                          scratch->length - LWS_PRE, LWS_WRITE_HTTP_HEADERS) < 0);
+    if (scratch->failed != 0 || scratch->capacity > SCRATCH_MAX) {
+        gs_buffer_close(scratch);
+    }
+    if (failed) {
         return GS_WEBSOCKET_FAILED;
     }
-    for (int i = 0; i < AT_ONCE; i++) {
-        if (!gs_session_has_more(connection->session)) {
-            return GS_WEBSOCKET_IDLE;
-        }
-        if ((i > 0 || !writable) && lws_send_pipe_choked(connection->wsi)) {
-            lws_callback_on_writable(connection->wsi);
-            return GS_WEBSOCKET_IDLE;
-        }
-        struct gs_buffer text = {0};
-        int found = gs_session_next(connection->session, &text);
-        bool sent = found == 1 && write_text(connection, &text, scratch);
-        gs_buffer_close(&text);
-        if (!sent) {
-            return found == 0 ? GS_WEBSOCKET_IDLE : GS_WEBSOCKET_FAILED;
-        }
-        connection->quiet_since_ms = gs_mono_ms();
-        if (connection->paused && gs_session_backlog(connection->session) == 0) {
-            connection->paused = false;
-            lws_rx_flow_control(connection->wsi, 1);
-        }
-    }
-    return GS_WEBSOCKET_MORE;
+    control_flow(connection);
+    return found == 1 ? GS_WEBSOCKET_MORE : GS_WEBSOCKET_IDLE;
 }

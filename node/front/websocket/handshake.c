@@ -47,7 +47,8 @@ static bool offers_our_protocol(const char *list) {
     size_t length = 0;
     for (const char *at = list; *(at += strspn(at, ", \t")) != '\0'; at += length) {
         length = strcspn(at, ", \t");
-        if (length == strlen(GS_WEBSOCKET_PROTOCOL) && memcmp(at, GS_WEBSOCKET_PROTOCOL, length) == 0) {
+        const struct gs_slice name = gs_slice_make(at, length);
+        if (gs_slice_is(name, GS_WEBSOCKET_PROTOCOL) || gs_slice_is(name, GS_WEBSOCKET_PROTOCOL_MSGPACK)) {
             return true;
         }
     }
@@ -65,7 +66,8 @@ int gs_handshake_check_protocol(struct lws *wsi, const char *wanted) {
         (void)gs_problem_set(&fault.problem, GS_EUPGRADE, "Sec-WebSocket-Version", "must be 13");
     } else if (lws_hdr_copy(wsi, text, sizeof text, WSI_TOKEN_PROTOCOL) > 0 && !offers_our_protocol(text)) {
         (void)gs_problem_set(&fault.problem, GS_EREQUEST, "Sec-WebSocket-Protocol",
-                             "the only supported subprotocol is %s, and it is optional", GS_WEBSOCKET_PROTOCOL);
+                             "the supported subprotocols are %s, which is the default, and %s", GS_WEBSOCKET_PROTOCOL,
+                             GS_WEBSOCKET_PROTOCOL_MSGPACK);
     }
     return fault.problem.code != 0 ? reject(wsi, &fault) : 0;
 }
@@ -114,7 +116,9 @@ int gs_handshake_admit(struct gs_websocket *connection, struct gs_sessions *sess
         (void)gs_fault_set(&request.fault, GS_EROUTE);
     }
     const char *ticket = lws_get_urlarg_by_name(wsi, "ticket=", argument, sizeof argument);
-    connection->session = gs_session_open(sessions, &caller, &request,
-                                          gs_slice_make(ticket, ticket != NULL ? strlen(ticket) : 0), connection);
+    connection->packed = strcmp(lws_get_protocol(wsi)->name, GS_WEBSOCKET_PROTOCOL_MSGPACK) == 0;
+    connection->session =
+        gs_session_open(sessions, &caller, &request, gs_slice_make(ticket, ticket != NULL ? strlen(ticket) : 0),
+                        connection->packed, connection);
     return connection->session != NULL ? 0 : reject(wsi, &request.fault);
 }

@@ -7,6 +7,7 @@
 #include "node/front/websocket/connection.h"
 
 #define GS_WEBSOCKET_PROTOCOL "globalstate"
+#define GS_WEBSOCKET_PROTOCOL_MSGPACK "globalstate.msgpack"
 
 enum { GS_WEBSOCKET_HEAD_MAX = 16384 /* bytes */ };
 

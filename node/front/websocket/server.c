@@ -11,10 +11,12 @@
 
 enum {
     TICK_MS = 1000,
-    GOODBYE_MS = 1000,   /* for clients to answer */
-    DRAINED = 256,       /* clients that are written to before others are listened to */
-    REST_MS = 50,        /* without news: the cut of the log is given back */
-    SEND_BUFFER = 65536, /* what the system keeps for a client that does not read */
+    GOODBYE_MS = 1000,      /* for clients to answer */
+    GOODBYE_BUSY_MS = 5000, /* the same if requests are in progress */
+    CANCELLED_MS = 5,       /* between checks for the end of cancelled requests */
+    DRAINED = 256,          /* clients that are written to before others are listened to */
+    READ_BYTES = 8192,      /* of one read; libwebsockets allocates as much for each connection */
+    SEND_BUFFER = 65536,    /* what the system keeps for a client that does not read */
     ALIVE_S = 60,
     ALIVE_PROBES = 4,
     ALIVE_PROBE_S = 15 /* of TCP: finds out that a silent client is gone */
@@ -28,23 +30,19 @@ struct gs_stream_server {
     pthread_t thread;
     bool has_thread;
     atomic_bool stopping;
-    atomic_bool told; /* there is news */
     bool saying_goodbye;
     uint16_t port;
-    uv_async_t nudge; /* by other threads */
-    uv_timer_t turn, tick, rest, drain, end;
+    uv_async_t nudge;  /* by other threads */
+    uv_prepare_t work; /* runs before each wait for events */
+    uv_timer_t alarm;  /* only ends that wait */
+    uv_timer_t tick, end;
     struct gs_websocket *ready, **ready_end; /* who may have something to hear, in order */
     struct gs_buffer scratch;
 };
 
-static void on_drain(uv_timer_t *timer);
-static void on_turn(uv_timer_t *timer);
-
-static void heard(void *context) {
+static void notify(void *context) {
     struct gs_stream_server *server = context;
-    if (!atomic_exchange(&server->told, true)) {
-        uv_async_send(&server->nudge);
-    }
+    uv_async_send(&server->nudge);
 }
 
 /* Who has something to hear is written to without asking first whether its socket takes it: that would be more calls of
@@ -57,9 +55,6 @@ static void wake(void *owner) {
         connection->link = server->ready_end;
         *server->ready_end = connection;
         server->ready_end = &connection->next;
-    }
-    if (!uv_is_active((uv_handle_t *)&server->drain)) {
-        uv_timer_start(&server->drain, on_drain, 0, 0);
     }
 }
 
@@ -75,49 +70,35 @@ static void take_out(struct gs_stream_server *server, struct gs_websocket *conne
     }
 }
 
-static void turn_soon(struct gs_stream_server *server) {
-    if (gs_sessions_need_turn(server->sessions) && !uv_is_active((uv_handle_t *)&server->turn)) {
-        uv_timer_start(&server->turn, on_turn, 0, 0);
-    }
-}
-
-/* False: the connection must be closed. */
-static bool write_to(struct gs_stream_server *server, struct gs_websocket *connection, bool writable) {
-    enum gs_websocket_written written = gs_websocket_write(connection, writable, &server->scratch);
-    if (written == GS_WEBSOCKET_MORE) {
-        wake(connection);
-    }
-    return written != GS_WEBSOCKET_FAILED;
-}
-
-static void on_drain(uv_timer_t *timer) {
-    struct gs_stream_server *server = timer->data;
+static void write_ready(struct gs_stream_server *server) {
     for (int i = 0; i < DRAINED && server->ready != NULL; i++) {
         struct gs_websocket *connection = server->ready;
         take_out(server, connection);
-        if (!write_to(server, connection, false)) {
+        enum gs_websocket_written written = gs_websocket_write(connection, &server->scratch);
+        if (written == GS_WEBSOCKET_MORE) {
+            wake(connection);
+        } else if (written == GS_WEBSOCKET_FAILED) {
+            connection->close_code = LWS_CLOSE_STATUS_UNEXPECTED_CONDITION;
+            connection->close_sent = true; /* nothing may follow a lost message */
             lws_set_timeout(connection->wsi, PENDING_TIMEOUT_CLOSE_SEND, LWS_TO_KILL_ASYNC);
         }
     }
-    if (server->ready != NULL) {
-        uv_timer_start(timer, on_drain, 0, 0);
-    }
-    turn_soon(server);
 }
 
-static void on_rest(uv_timer_t *timer) {
-    struct gs_stream_server *server = timer->data;
-    gs_sessions_rest(server->sessions);
+static void on_alarm(uv_timer_t *timer) {
+    (void)timer;
 }
 
-static void on_turn(uv_timer_t *timer) {
-    struct gs_stream_server *server = timer->data;
-    atomic_store(&server->told, false);
-    uint32_t again_ms = gs_sessions_turn(server->sessions);
-    if (again_ms > 0) {
-        uv_timer_start(timer, on_turn, again_ms, 0);
+/* All that one round of events has caused is done together: commands reach the core in one batch, and the messages of a
+ * connection share a write. */
+static void on_work(uv_prepare_t *work) {
+    struct gs_stream_server *server = work->data;
+    int64_t due_ms = gs_sessions_work(server->sessions);
+    write_ready(server);
+    due_ms = server->ready != NULL ? 0 : due_ms;
+    if (due_ms >= 0) {
+        uv_timer_start(&server->alarm, on_alarm, (uint64_t)due_ms, 0);
     }
-    uv_timer_start(&server->rest, on_rest, REST_MS, 0);
 }
 
 static void tick(void *owner) {
@@ -131,17 +112,28 @@ static void on_tick(uv_timer_t *timer) {
 
 /* The loop ends when nothing is left in it. */
 static void finish(struct gs_stream_server *server) {
-    uv_handle_t *handles[] = {(uv_handle_t *)&server->nudge, (uv_handle_t *)&server->turn,
-                              (uv_handle_t *)&server->tick,  (uv_handle_t *)&server->rest,
-                              (uv_handle_t *)&server->drain, (uv_handle_t *)&server->end};
+    uv_handle_t *handles[] = {(uv_handle_t *)&server->nudge, (uv_handle_t *)&server->work,
+                              (uv_handle_t *)&server->alarm, (uv_handle_t *)&server->tick, (uv_handle_t *)&server->end};
     for (size_t i = 0; i < sizeof handles / sizeof handles[0]; i++) {
         uv_close(handles[i], NULL);
     }
     lws_context_destroy(server->lws);
 }
 
+static void cancel(void *owner) {
+    struct gs_websocket *connection = owner;
+    gs_session_cancel(connection->session);
+}
+
+/* The core and the disk threads may still hold requests, and would notify a closed handle. */
 static void on_end(uv_timer_t *timer) {
-    finish(timer->data);
+    struct gs_stream_server *server = timer->data;
+    gs_sessions_visit(server->sessions, cancel);
+    if (gs_sessions_busy(server->sessions)) {
+        uv_timer_start(timer, on_end, CANCELLED_MS, 0);
+    } else {
+        finish(server);
+    }
 }
 
 static void end_for_shutdown(void *owner) {
@@ -152,16 +144,14 @@ static void say_goodbye(struct gs_stream_server *server) {
     server->saying_goodbye = true;
     gs_sessions_stop(server->sessions);
     gs_sessions_visit(server->sessions, end_for_shutdown);
-    uv_timer_start(&server->end, on_end, gs_sessions_count(server->sessions) == 0 ? 0 : GOODBYE_MS, 0);
+    uint64_t wait_ms = gs_sessions_busy(server->sessions) ? GOODBYE_BUSY_MS : GOODBYE_MS;
+    uv_timer_start(&server->end, on_end, gs_sessions_count(server->sessions) == 0 ? 0 : wait_ms, 0);
 }
 
 static void on_nudge(uv_async_t *nudge) {
     struct gs_stream_server *server = nudge->data;
     if (atomic_load(&server->stopping) && !server->saying_goodbye) {
         say_goodbye(server);
-    }
-    if (atomic_load(&server->told) && !uv_is_active((uv_handle_t *)&server->turn)) { /* else it comes soon */
-        on_turn(&server->turn);
     }
 }
 
@@ -185,7 +175,6 @@ static int admit(struct gs_stream_server *server, struct lws *wsi) {
 static int on_event(struct lws *wsi, enum lws_callback_reasons reason, void *user, void *in, size_t length) {
     struct gs_stream_server *server = lws_context_user(lws_get_context(wsi));
     struct gs_websocket *connection = lws_get_opaque_user_data(wsi);
-    int result = 0;
     switch (reason) {
     case LWS_CALLBACK_HTTP:
         return gs_handshake_reject_http(wsi);
@@ -194,16 +183,17 @@ static int on_event(struct lws *wsi, enum lws_callback_reasons reason, void *use
     case LWS_CALLBACK_FILTER_PROTOCOL_CONNECTION:
         return admit(server, wsi);
     case LWS_CALLBACK_RECEIVE:
-        result = gs_websocket_receive(connection, in, length);
-        break;
+        return gs_websocket_receive(connection, in, length);
     case LWS_CALLBACK_SERVER_WRITEABLE:
-        result = write_to(server, connection, true) ? 0 : -1;
-        break;
-    case LWS_CALLBACK_WS_PEER_INITIATED_CLOSE:
-        result = connection->close_code != 0 ? -1 : 0; /* it answers ours */
+        wake(connection);
+        return 0;
+    case LWS_CALLBACK_WS_PEER_INITIATED_CLOSE: {
+        int result = connection->close_sent ? -1 : 0; /* it answers ours */
         connection->close_code = LWS_CLOSE_STATUS_NORMAL;
         connection->close_sent = true;
+        gs_session_cancel(connection->session);
         return result;
+    }
     case LWS_CALLBACK_RECEIVE_PONG:
         connection->quiet_since_ms = gs_mono_ms();
         return 0;
@@ -221,11 +211,16 @@ static int on_event(struct lws *wsi, enum lws_callback_reasons reason, void *use
     default:
         return lws_callback_http_dummy(wsi, reason, user, in, length);
     }
-    turn_soon(server);
-    return result;
 }
 
-static const struct lws_protocols protocols[] = {{.name = GS_WEBSOCKET_PROTOCOL, .callback = on_event}, {0}};
+/* The first one is the default. Without tx_packet_size, libwebsockets would split writes at rx_buffer_size. */
+static const struct lws_protocols protocols[] = {
+    {.name = GS_WEBSOCKET_PROTOCOL, .callback = on_event, .rx_buffer_size = READ_BYTES, .tx_packet_size = SEND_BUFFER},
+    {.name = GS_WEBSOCKET_PROTOCOL_MSGPACK,
+     .callback = on_event,
+     .rx_buffer_size = READ_BYTES,
+     .tx_packet_size = SEND_BUFFER},
+    {0}};
 
 static void *serve(void *context) {
     struct gs_stream_server *server = context;
@@ -283,10 +278,13 @@ static int open_doors(struct gs_stream_server *server, const char *text, struct 
 }
 
 static void init_loop(struct gs_stream_server *server) {
-    uv_timer_t *timers[] = {&server->turn, &server->tick, &server->rest, &server->drain, &server->end};
+    uv_timer_t *timers[] = {&server->alarm, &server->tick, &server->end};
     uv_loop_init(&server->loop);
     uv_async_init(&server->loop, &server->nudge, on_nudge);
     server->nudge.data = server;
+    uv_prepare_init(&server->loop, &server->work);
+    server->work.data = server;
+    uv_prepare_start(&server->work, on_work);
     for (size_t i = 0; i < sizeof timers / sizeof timers[0]; i++) {
         uv_timer_init(&server->loop, timers[i]);
         timers[i]->data = server;
@@ -326,7 +324,7 @@ int gs_stream_server_start(const struct gs_stream_config *config, struct gs_stre
     server->ready_end = &server->ready;
     init_loop(server);
     const struct gs_sessions_config sessions = {
-        .limit = config->clients, .changed = heard, .context = server, .wake = wake};
+        .limit = config->clients, .notify = notify, .context = server, .wake = wake};
     server->sessions = gs_sessions_new(config->service, &sessions);
     int error = server->sessions != NULL ? open_context(server, problem)
                                          : gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for live streams");

@@ -21,7 +21,8 @@ struct gs_stream_config {
 int gs_stream_server_start(const struct gs_stream_config *config, struct gs_stream_server **ret_server,
                            struct gs_problem *problem);
 uint16_t gs_stream_server_port(const struct gs_stream_server *server);
-/* Closes every connection with code 1001, waits for the thread, and frees the server. NULL is allowed. */
+/* Follows gs_service_stop. Sends the responses of requests in progress, closes every connection with code 1001, waits
+ * for the thread, and frees the server. NULL is allowed. */
 void gs_stream_server_stop(struct gs_stream_server *server);
 
 #endif

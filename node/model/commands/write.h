@@ -116,6 +116,14 @@ struct gs_write_result {
     struct gs_change_result *changes; /* as many as the write has; in the command's arena */
 };
 
+/* Lets a client submit a write before the previous write to the same aggregate has its result, so that both can share a
+ * commit. The core carries the command out only if `*applied` has reached `after`. All zero: there is no such order. */
+struct gs_write_order {
+    uint64_t *applied; /* the number of the last command carried out; borrowed, and used only by the core's thread */
+    uint64_t after, number;
+    bool is_early; /* result: nothing was done, and the command's error is GS_EOVERLOADED */
+};
+
 /* The core updates the preconditions of a waiting write when only rights of bounded counters have moved meanwhile. */
 struct gs_write_request {
     const struct gs_write *writes;
@@ -127,6 +135,7 @@ struct gs_write_request {
     bool want_tags;               /* the same, but with views that lack the document, which may be large */
     struct gs_view_fields fields; /* of the views */
     uint32_t stored_in; /* wait until this many regions, this one included, have stored the events; 0 or 1: do not */
+    struct gs_write_order order;
 };
 
 struct gs_write_results {

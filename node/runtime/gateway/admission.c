@@ -39,7 +39,7 @@ bool gs_admission_is_full(const struct gs_admission *admission, uint64_t delay_m
 bool gs_admission_enter(struct gs_admission *admission, struct gs_admission_call *call, bool must, uint64_t delay_ms,
                         int64_t now_ms) {
     if (!must && gs_admission_is_full(admission, delay_ms, now_ms)) {
-        admission->refused++;
+        admission->refused += call->will_retry ? 0 : 1;
         return false;
     }
     call->since_ms = now_ms;

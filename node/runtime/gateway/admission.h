@@ -27,6 +27,7 @@ enum {
 struct gs_admission_call {
     struct gs_admission_call *next, *previous;
     int64_t since_ms; /* CLOCK_MONOTONIC */
+    bool will_retry;  /* set by the submitter: a rejection only delays the call, and is not counted */
 };
 
 struct gs_admission {

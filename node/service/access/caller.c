@@ -15,7 +15,7 @@
 
 /* A verified token. The token and the principal never change, so disk steps may read them. */
 struct gs_credentials {
-    uint32_t references;
+    atomic_uint references;
     unsigned keys_seen;       /* the generation of the keys that verified it */
     unsigned bans_seen;       /* the generation of the bans that `banned_until_ms` reflects */
     uint64_t banned_until_ms; /* 0: the subject is not banned */
@@ -24,8 +24,17 @@ struct gs_credentials {
     char token[];
 };
 
+struct gs_credentials *gs_credentials_retain(struct gs_credentials *credentials) {
+    atomic_fetch_add_explicit(&credentials->references, 1, memory_order_relaxed);
+    return credentials;
+}
+
+const struct gs_principal *gs_credentials_principal(const struct gs_credentials *credentials) {
+    return &credentials->principal;
+}
+
 void gs_credentials_release(struct gs_credentials *credentials) {
-    if (credentials != NULL && --credentials->references == 0) {
+    if (credentials != NULL && atomic_fetch_sub(&credentials->references, 1) == 1) {
         gs_principal_close(&credentials->principal);
         free(credentials);
     }
@@ -98,7 +107,7 @@ static int verify(struct gs_caller *caller, struct gs_keyring *keyring, struct g
         memcpy(credentials->token, token.bytes, token.length);
     }
     credentials->token_length = token.length;
-    credentials->references = 1;
+    atomic_init(&credentials->references, 1);
     if (caller->admitted) {
         caller->credentials->keys_seen = credentials->keys_seen;
         gs_credentials_release(credentials);
@@ -118,16 +127,33 @@ int gs_request_authenticate_token(struct gs_request *request, struct gs_slice to
     if (error != 0) {
         return gs_keyring_fault(error, fault);
     }
-    caller->credentials->references++;
-    request->credentials = caller->credentials;
+    request->credentials = gs_credentials_retain(caller->credentials);
     request->principal = &caller->credentials->principal;
     return 0;
+}
+
+/* Another token in a header is rejected, because a client that sends one expects its restrictions to apply. */
+static int authenticate_admitted(struct gs_request *request, struct gs_fault *fault) {
+    const struct gs_slice token = token_of(request->caller->credentials);
+    struct gs_slice sent = {0};
+    if (request->caller->needs_token) {
+        return gs_problem_set(&fault->problem, GS_ETOKEN, NULL,
+                              "a connection opened with a ticket must send {\"token\":…} before its first request");
+    }
+    int error = gs_request_authenticate_token(request, token, fault);
+    error = error != 0 || request->service->auth_off ? error : gs_request_bearer(request, &sent, fault);
+    if (error == 0 && sent.length > 0 &&
+        (sent.length != token.length || sodium_memcmp(sent.bytes, token.bytes, token.length) != 0)) {
+        return gs_problem_set(&fault->problem, GS_EFORBIDDEN, "Authorization",
+                              "requests on a connection use its token; send {\"token\":…} to replace it");
+    }
+    return error;
 }
 
 int gs_request_authenticate(struct gs_request *request, struct gs_fault *fault) {
     struct gs_slice token = {0};
     if (request->caller->admitted) {
-        return gs_request_authenticate_token(request, token_of(request->caller->credentials), fault);
+        return authenticate_admitted(request, fault);
     }
     int error = request->service->auth_off ? check_host(request, fault) : gs_request_bearer(request, &token, fault);
     return error != 0 ? error : gs_request_authenticate_token(request, token, fault);

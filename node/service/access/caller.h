@@ -24,6 +24,7 @@ struct gs_caller {
 
     /* Set by the service. */
     bool admitted;                      /* by gs_service_admit: requests carry no token and no X-Forwarded-For */
+    bool needs_token;                   /* admitted by a ticket: requests are rejected until gs_service_renew */
     struct in6_addr client;             /* of an admitted caller, behind trusted proxies */
     struct gs_credentials *credentials; /* a reference, or NULL */
 };
@@ -31,7 +32,7 @@ struct gs_caller {
 /* Requests of the caller hold their own reference to the credentials. */
 void gs_caller_close(struct gs_caller *caller);
 
-/* The principal of an admitted caller; borrowed until the caller is closed. */
+/* The principal of an admitted caller; borrowed until the caller is closed or renewed. */
 const struct gs_principal *gs_caller_principal(const struct gs_caller *caller);
 
 enum gs_token_state { GS_TOKEN_VALID, GS_TOKEN_BANNED, GS_TOKEN_EXPIRED, GS_TOKEN_REVOKED };
@@ -57,6 +58,9 @@ int gs_request_check_ban(struct gs_request *request, struct gs_fault *fault);
  * must not be called from a disk step. */
 enum gs_token_state gs_request_check_token(struct gs_request *request);
 
+/* Any thread may use these three. Retaining returns its argument, and releasing accepts NULL. */
+struct gs_credentials *gs_credentials_retain(struct gs_credentials *credentials);
+const struct gs_principal *gs_credentials_principal(const struct gs_credentials *credentials);
 void gs_credentials_release(struct gs_credentials *credentials);
 
 #endif

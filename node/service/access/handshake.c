@@ -83,6 +83,18 @@ int gs_handshake_check(struct gs_request *request, struct gs_slice ticket, struc
     return error != 0 ? error : gs_request_read_reason(request, fault);
 }
 
+int gs_handshake_check_renewal(struct gs_request *request, struct gs_slice token, struct gs_slice subject,
+                               struct gs_fault *fault) {
+    int error = gs_request_limit_address(request, fault);
+    error = error != 0 ? error : gs_request_authenticate_token(request, token, fault);
+    error = error != 0 ? error : gs_request_limit_subject(request, fault);
+    if (error == 0 && gs_slice_compare(request->principal->subject, subject) != 0) {
+        return gs_problem_set(&fault->problem, GS_EFORBIDDEN, "/token",
+                              "the new token must have the same subject as the connection");
+    }
+    return error != 0 ? error : gs_request_check_ban(request, fault);
+}
+
 void gs_handshake_audit(struct gs_request *request) {
     static const struct gs_route stream = {.methods = GS_METHOD_GET, .path = "/stream", .scopes = GS_SCOPE_STATE_READ};
     int error = request->fault.problem.code;

@@ -2,8 +2,9 @@
 #include "node/service/live/catch_up.h"
 
 #include "node/service/live/resume.h"
+#include "node/service/pipeline/envelope.h"
 #include "node/service/request/members.h"
-#include "node/service/request/problem.h"
+#include "node/service/request/message_pack.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
@@ -16,21 +17,9 @@ enum { DEPTH_MAX = 8 };
 
 /* `{"error":{"id":…, problem}}`. */
 static void refuse(struct gs_client *client, const char *id, const struct gs_problem *problem) {
-    struct gs_fault fault = {.problem = *problem};
     struct gs_buffer text = {0};
-    struct gs_buffer document = {0};
-    gs_fault_write(&fault, NULL, &document);
-    gs_buffer_text(&text, "{\"error\":{");
-    if (id[0] != '\0') {
-        gs_json_text(&text, "id", id);
-        gs_buffer_byte(&text, ',');
-    }
-    if (document.length > 1) {
-        gs_buffer_append(&text, document.bytes + 1, document.length - 1);
-    }
-    gs_buffer_byte(&text, '}');
+    gs_envelope_write_error(id, problem, &text);
     gs_client_reply(client, &text);
-    gs_buffer_close(&document);
     gs_buffer_close(&text);
 }
 
@@ -69,6 +58,16 @@ static int subscribe(struct gs_hub *hub, struct gs_client *client, struct gs_sli
     return 0;
 }
 
+static void remove_query(struct gs_client *client, struct gs_subscription **link) {
+    struct gs_subscription *subscription = *link;
+    *link = subscription->next;
+    client->turn = NULL;
+    client->subscription_count--;
+    client->selector_count -= subscription->selector_count;
+    gs_hub_unwatch(subscription);
+    gs_subscription_free(subscription);
+}
+
 static int unsubscribe(struct gs_client *client, struct gs_slice id, struct gs_problem *problem) {
     char name[GS_SUBSCRIPTION_ID_MAX + 1] = "";
     if (id.length > 0 && id.length < sizeof name) {
@@ -76,33 +75,45 @@ static int unsubscribe(struct gs_client *client, struct gs_slice id, struct gs_p
         name[id.length] = '\0';
     }
     struct gs_subscription **link = find(client, name);
-    struct gs_subscription *subscription = *link;
-    if (subscription == NULL) {
+    if (*link == NULL) {
         return gs_problem_set(problem, GS_ENOTFOUND, "/unsubscribe", "there is no live query with this id");
     }
-    *link = subscription->next;
-    client->turn = NULL;
-    client->subscription_count--;
-    client->selector_count -= subscription->selector_count;
-    gs_hub_unwatch(subscription);
-    gs_subscription_free(subscription);
+    remove_query(client, link);
     return 0;
 }
 
-int gs_hub_hear(struct gs_hub *hub, struct gs_client *client, struct gs_slice message,
+int gs_client_renew(struct gs_client *client, const struct gs_principal *principal, struct gs_slice notice) {
+    client->principal = principal;
+    gs_buffer_append(&client->replies, notice.bytes, notice.length);
+    gs_buffer_byte(&client->replies, 0);
+    for (struct gs_subscription **link = &client->subscriptions; *link != NULL;) {
+        struct gs_problem problem = {0};
+        if (gs_subscription_authorize(*link, principal, &problem) == 0) {
+            link = &(*link)->next;
+        } else {
+            refuse(client, (*link)->id, &problem);
+            remove_query(client, link);
+        }
+    }
+    return client->replies.failed != 0 ? GS_ENOMEM : 0;
+}
+
+int gs_hub_hear(struct gs_hub *hub, struct gs_client *client, struct gs_slice message, bool packed,
                 const struct gs_problem *limited) {
     static const char *const names[] = {"subscribe", "unsubscribe"};
     struct gs_slice members[2] = {{0}};
     struct gs_buffer value = {0};
     struct gs_problem problem = {0};
     char id[GS_SUBSCRIPTION_ID_MAX + 1] = "";
-    int error = gs_text_parse_json(message, DEPTH_MAX, &value, &problem);
+    int error = packed ? gs_msgpack_parse(message, DEPTH_MAX, &value, &problem)
+                       : gs_text_parse_json(message, DEPTH_MAX, &value, &problem);
     if (error == 0) {
         error = gs_members_read(gs_slice_make(value.bytes, value.length), "", names, 2, members, &problem);
     }
     if (error == 0 && (members[0].bytes == NULL) == (members[1].bytes == NULL)) {
-        error = gs_problem_set(&problem, GS_EINVAL, NULL,
-                               "a message requires exactly one of \"subscribe\" and \"unsubscribe\"");
+        error = gs_problem_set(
+            &problem, GS_EINVAL, NULL,
+            "a message requires exactly one of \"request\", \"token\", \"subscribe\" and \"unsubscribe\"");
     } else if (error == 0 && members[0].bytes != NULL) {
         struct gs_slice name = gs_map_text(members[0], "id");
         if (gs_id_valid(name) && name.length < sizeof id) {

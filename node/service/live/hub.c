@@ -113,6 +113,7 @@ void gs_hub_leave(struct gs_hub *hub, struct gs_client *client) {
 }
 
 void gs_client_reply(struct gs_client *client, const struct gs_buffer *message) {
+    client->replies.failed = message->failed != 0 ? message->failed : client->replies.failed;
     gs_buffer_append(&client->replies, message->bytes, message->length);
     gs_buffer_byte(&client->replies, 0);
 }

@@ -12,7 +12,7 @@
  * 3. Versions of an aggregate rise from message to message, each by `merged`.
  * 4. Messages are in the order of the first event that each stands for.
  *
- * One thread owns a hub. It may wait for the core (views, lists), never for the index. */
+ * One thread owns a hub (listener.h). It may wait for the core (views, lists), never for the index. */
 #ifndef GS_NODE_STREAM_HUB_H
 #define GS_NODE_STREAM_HUB_H
 
@@ -74,10 +74,14 @@ void gs_hub_close(struct gs_hub *hub); /* there are no clients any more */
 struct gs_client *gs_hub_join(struct gs_hub *hub, const struct gs_principal *principal, void *owner);
 void gs_hub_leave(struct gs_hub *hub, struct gs_client *client);
 
-/* Handles a message; an invalid one gets an error message. Unless NULL, `limited` is the error with which a `subscribe`
- * is rejected. GS_ENOMEM: end the connection. */
-int gs_hub_hear(struct gs_hub *hub, struct gs_client *client, struct gs_slice message,
+/* Handles a message, which is MessagePack if `packed`; an invalid one gets an error message. Unless NULL, `limited` is
+ * the error with which a `subscribe` is rejected. GS_ENOMEM: end the connection. */
+int gs_hub_hear(struct gs_hub *hub, struct gs_client *client, struct gs_slice message, bool packed,
                 const struct gs_problem *limited);
+
+/* Borrows another principal. Queues `notice`, then ends each live query that the principal could not begin, with an
+ * error message. GS_ENOMEM: end the connection. */
+int gs_client_renew(struct gs_client *client, const struct gs_principal *principal, struct gs_slice notice);
 
 /* Reads what has been written; wakes whom it concerns. After how many milliseconds it has to be called again; 0: after
  * the next news. */

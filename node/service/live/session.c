@@ -1,107 +1,126 @@
 #include "node/service/live/session.h"
 
 #include "node/base/assertion.h"
-#include "node/runtime/gateway/news.h"
 #include "node/service/access/client.h"
 #include "node/service/context.h"
-#include "node/service/live/hub.h"
+#include "node/service/live/listener.h"
+#include "node/service/pipeline/envelope.h"
+#include "node/service/pipeline/pipeline.h"
+#include "node/service/request/message_pack.h"
 
+#include <globalstate/json.h>
 #include <globalstate/json_document.h>
 
 #include <stdlib.h>
+#include <sys/queue.h>
 
 enum { NOTICE_S = 30 /* before a token expires */ };
 
-struct gs_sessions {
-    struct gs_service *service;
-    struct gs_hub hub;
-    uint32_t limit;
-    bool stopped;
-};
+static const int64_t last_second = 253402300799; /* of the year 9999 */
 
 struct gs_session {
     struct gs_sessions *sessions;
+    LIST_ENTRY(gs_session) link;
+    void *owner;
     struct gs_caller caller;
-    struct gs_client *client;
-    bool notified; /* that its token is about to expire */
+    struct gs_pipeline *pipeline;
+    struct gs_listener *listener; /* NULL until a message needs the hub, which is idle without listeners */
+    bool packed;
+    bool notified;      /* that its token is about to expire */
+    bool listener_next; /* responses and live messages take turns */
+};
+
+struct gs_sessions {
+    struct gs_service *service;
+    struct gs_sessions_config config;
+    struct gs_pipelines *pipelines;
+    struct gs_listeners *listeners;
+    LIST_HEAD(, gs_session) open;
+    uint32_t count;
+    bool stopped;
 };
 
 struct gs_sessions *gs_sessions_new(struct gs_service *service, const struct gs_sessions_config *config) {
-    GS_ASSERT(config->changed != NULL && config->wake != NULL);
+    GS_ASSERT(config->notify != NULL && config->wake != NULL);
+    const struct gs_pipelines_config pipelines = {
+        .notify = config->notify, .context = config->context, .wake = config->wake};
     struct gs_sessions *sessions = calloc(1, sizeof *sessions);
     if (sessions == NULL) {
         return NULL;
     }
     sessions->service = service;
-    sessions->limit = config->limit;
-    if (gs_hub_open(&sessions->hub, service->gateway, service->region, config->wake) != 0) {
-        free(sessions);
+    sessions->config = *config;
+    sessions->pipelines = gs_pipelines_new(service, &pipelines);
+    sessions->listeners = gs_listeners_new(service, config->notify, config->context);
+    if (sessions->pipelines == NULL || sessions->listeners == NULL) {
+        gs_sessions_free(sessions);
         return NULL;
     }
-    gs_news_listen(gs_gateway_news(service->gateway), config->changed, config->context);
     return sessions;
 }
 
 void gs_sessions_stop(struct gs_sessions *sessions) {
-    if (sessions != NULL && !sessions->stopped) {
+    if (sessions != NULL) {
         sessions->stopped = true;
-        gs_news_listen(gs_gateway_news(sessions->service->gateway), NULL, NULL);
+        gs_listeners_stop(sessions->listeners);
     }
 }
 
 void gs_sessions_free(struct gs_sessions *sessions) {
     if (sessions != NULL) {
-        GS_ASSERT(sessions->hub.client_count == 0);
-        gs_sessions_stop(sessions);
-        gs_hub_close(&sessions->hub);
+        GS_ASSERT(sessions->count == 0);
+        gs_listeners_free(sessions->listeners);
+        gs_pipelines_free(sessions->pipelines);
         free(sessions);
     }
 }
 
 uint32_t gs_sessions_count(const struct gs_sessions *sessions) {
-    return sessions->hub.client_count;
+    return sessions->count;
+}
+
+bool gs_sessions_busy(const struct gs_sessions *sessions) {
+    return gs_pipelines_busy(sessions->pipelines);
 }
 
 void gs_sessions_visit(struct gs_sessions *sessions, void (*visit)(void *owner)) {
-    for (struct gs_client *client = sessions->hub.clients; client != NULL; client = client->next) {
-        visit(client->owner);
+    for (struct gs_session *one = LIST_FIRST(&sessions->open); one != NULL; one = LIST_NEXT(one, link)) {
+        visit(one->owner);
     }
 }
 
-uint32_t gs_sessions_turn(struct gs_sessions *sessions) {
-    return gs_hub_turn(&sessions->hub);
+int64_t gs_sessions_work(struct gs_sessions *sessions) {
+    gs_listeners_collect(sessions->listeners, sessions->config.wake);
+    return gs_pipelines_work(sessions->pipelines);
 }
 
-bool gs_sessions_need_turn(const struct gs_sessions *sessions) {
-    return sessions->hub.waiting > 0;
-}
-
-void gs_sessions_rest(struct gs_sessions *sessions) {
-    gs_tail_rest(&sessions->hub.tail);
-}
-
-static int join(struct gs_session *session, void *owner, struct gs_fault *fault) {
+static int join(struct gs_session *session, struct gs_fault *fault) {
     struct gs_sessions *sessions = session->sessions;
-    if (sessions->hub.client_count >= sessions->limit || sessions->stopped) {
+    if (sessions->count >= sessions->config.limit || sessions->stopped) {
         return gs_problem_set(&fault->problem, GS_EOVERLOADED, NULL, "the limit of %u connected clients is reached",
-                              (unsigned)sessions->limit);
+                              (unsigned)sessions->config.limit);
     }
-    session->client = gs_hub_join(&sessions->hub, gs_caller_principal(&session->caller), owner);
-    return session->client == NULL ? gs_fault_set(fault, GS_ENOMEM) : 0;
+    session->pipeline = gs_pipeline_open(sessions->pipelines, session->packed, session->owner);
+    if (session->pipeline == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    LIST_INSERT_HEAD(&sessions->open, session, link);
+    sessions->count++;
+    return 0;
 }
 
 struct gs_session *gs_session_open(struct gs_sessions *sessions, const struct gs_caller *caller,
-                                   struct gs_request *handshake, struct gs_slice ticket, void *owner) {
+                                   struct gs_request *handshake, struct gs_slice ticket, bool packed, void *owner) {
     GS_ASSERT(!caller->admitted && caller->credentials == NULL);
     struct gs_caller rejected = *caller;
     struct gs_session *session = malloc(sizeof *session);
     if (session == NULL) {
         (void)gs_fault_set(&handshake->fault, GS_ENOMEM);
     } else {
-        *session = (struct gs_session){.sessions = sessions, .caller = *caller};
+        *session = (struct gs_session){.sessions = sessions, .owner = owner, .caller = *caller, .packed = packed};
     }
     int error = gs_service_admit(sessions->service, session != NULL ? &session->caller : &rejected, handshake, ticket);
-    error = error == 0 && session != NULL ? join(session, owner, &handshake->fault) : error;
+    error = error == 0 && session != NULL ? join(session, &handshake->fault) : error;
     gs_service_conclude_admission(handshake);
     if (error != 0) {
         gs_session_close(session);
@@ -110,29 +129,39 @@ struct gs_session *gs_session_open(struct gs_sessions *sessions, const struct gs
     return session;
 }
 
+void gs_session_end(struct gs_session *session) {
+    gs_listener_close(session->listener);
+    session->listener = NULL;
+}
+
+void gs_session_cancel(struct gs_session *session) {
+    gs_session_end(session);
+    gs_pipeline_cancel(session->pipeline);
+}
+
 void gs_session_close(struct gs_session *session) {
     if (session == NULL) {
         return;
     }
-    if (session->client != NULL) {
-        gs_hub_leave(&session->sessions->hub, session->client);
+    if (session->pipeline != NULL) {
+        LIST_REMOVE(session, link);
+        session->sessions->count--;
     }
+    gs_listener_close(session->listener);
+    gs_pipeline_close(session->pipeline);
     gs_caller_close(&session->caller);
     free(session);
 }
 
-static void announce_expiry(struct gs_session *session, int64_t expires_s) {
-    struct gs_buffer notice = {0};
-    gs_json_object(&notice, NULL);
-    gs_json_object(&notice, "notice");
-    gs_json_text(&notice, "code", "token_expires");
-    gs_json_time(&notice, "at", (uint64_t)expires_s * 1000);
-    gs_json_end_object(&notice);
-    gs_json_end_object(&notice);
-    gs_client_reply(session->client, &notice);
-    gs_buffer_close(&notice);
-    session->notified = true;
-    session->sessions->hub.wake(session->client->owner);
+/* `at` is the time at which the token expires. */
+static void write_notice(const struct gs_session *session, const char *code, struct gs_buffer *out) {
+    int64_t expires_s = gs_caller_principal(&session->caller)->expires_s;
+    gs_json_object(out, NULL);
+    gs_json_object(out, "notice");
+    gs_json_text(out, "code", code);
+    gs_json_time(out, "at", (uint64_t)(expires_s < last_second ? expires_s : last_second) * 1000);
+    gs_json_end_object(out);
+    gs_json_end_object(out);
 }
 
 const char *gs_session_check(struct gs_session *session, uint64_t wall_ms) {
@@ -145,24 +174,99 @@ void gs_session_tick(struct gs_session *session, uint64_t wall_ms) {
     int64_t expires_s = gs_caller_principal(&session->caller)->expires_s;
     if (gs_service_authenticates(session->sessions->service) && !session->notified &&
         expires_s - (int64_t)(wall_ms / 1000) <= NOTICE_S) {
-        announce_expiry(session, expires_s);
+        struct gs_buffer notice = {0};
+        write_notice(session, "token_expires", &notice);
+        gs_pipeline_send(session->pipeline, &notice);
+        gs_buffer_close(&notice);
+        session->notified = true;
     }
 }
 
-int gs_session_receive(struct gs_session *session, struct gs_slice message) {
+/* With live queries, the hub sends the notice, so that every change after it was checked against the new token. */
+static int confirm_token(struct gs_session *session) {
+    struct gs_buffer notice = {0};
+    int error = 0;
+    session->notified = false;
+    write_notice(session, "token_accepted", &notice);
+    if (session->listener == NULL || notice.failed != 0) {
+        gs_pipeline_send(session->pipeline, &notice);
+    } else {
+        error = gs_listener_renew(session->listener, session->caller.credentials,
+                                  gs_slice_make(notice.bytes, notice.length));
+    }
+    gs_buffer_close(&notice);
+    return error;
+}
+
+static int renew_token(struct gs_session *session, struct gs_slice value) {
+    struct gs_buffer text = {0};
     struct gs_fault fault = {0};
+    struct gs_reader reader;
+    int error = session->packed ? gs_msgpack_parse(value, 0, &text, &fault.problem)
+                                : gs_json_parse((const char *)value.bytes, value.length, 0, &text, &fault.problem);
+    gs_reader_init(&reader, text.bytes, text.length);
+    const struct gs_slice token = gs_read_str(&reader, SIZE_MAX);
+    if (error != 0 || reader.error != 0) {
+        error = gs_problem_set(&fault.problem, GS_EINVAL, "/token", "must be a string");
+    } else {
+        error = gs_service_renew(session->sessions->service, &session->caller, token, &fault);
+    }
+    gs_buffer_close(&text);
+    if (error == 0) {
+        return confirm_token(session);
+    }
+    gs_pipeline_send_error(session->pipeline, &fault.problem);
+    return 0;
+}
+
+static int pass_to_hub(struct gs_session *session, struct gs_slice message) {
+    struct gs_fault fault = {0};
+    if (session->listener == NULL) {
+        session->listener = gs_listener_open(session->sessions->listeners, session->caller.credentials, session->packed,
+                                             session->owner);
+    }
     int limited = gs_caller_limit(session->sessions->service, &session->caller, &fault);
-    return gs_hub_hear(&session->sessions->hub, session->client, message, limited != 0 ? &fault.problem : NULL);
+    return session->listener == NULL
+               ? GS_ENOMEM
+               : gs_listener_receive(session->listener, message, limited != 0 ? &fault.problem : NULL);
 }
 
-size_t gs_session_backlog(const struct gs_session *session) {
-    return session->client->replies.length;
+int gs_session_receive(struct gs_session *session, struct gs_slice message) {
+    struct gs_slice value = {0};
+    struct gs_problem problem;
+    const enum gs_envelope_kind kind = gs_envelope_classify(message, session->packed, &value);
+    if (kind == GS_ENVELOPE_REQUEST) {
+        return gs_pipeline_receive(session->pipeline, &session->caller, value);
+    }
+    if (message.length > GS_SESSION_MESSAGE_MAX) {
+        return GS_ETOOBIG;
+    }
+    if (kind != GS_ENVELOPE_MIXED) {
+        return kind == GS_ENVELOPE_TOKEN ? renew_token(session, value) : pass_to_hub(session, message);
+    }
+    (void)gs_problem_set(&problem, GS_EINVAL, NULL, "a message with \"request\" or \"token\" has no other member");
+    gs_pipeline_send_error(session->pipeline, &problem);
+    return 0;
 }
 
-bool gs_session_has_more(const struct gs_session *session) {
-    return gs_client_has_more(session->client);
+bool gs_session_is_full(const struct gs_session *session) {
+    return gs_pipeline_is_full(session->pipeline) ||
+           (session->listener != NULL && gs_listener_is_full(session->listener));
 }
 
-int gs_session_next(struct gs_session *session, struct gs_buffer *out) {
-    return gs_hub_next(&session->sessions->hub, session->client, out);
+bool gs_session_is_idle(const struct gs_session *session) {
+    return gs_pipeline_is_idle(session->pipeline);
+}
+
+int gs_session_next(struct gs_session *session, struct gs_slice *ret_message) {
+    int result = 0;
+    for (int i = 0; i < 2 && result == 0; i++) {
+        session->listener_next = !session->listener_next;
+        if (!session->listener_next) {
+            result = gs_pipeline_next(session->pipeline, ret_message);
+        } else if (session->listener != NULL) {
+            result = gs_listener_next(session->listener, ret_message);
+        }
+    }
+    return result;
 }

@@ -1,10 +1,10 @@
-/* Live sessions: the service's interface for fronts that keep a connection open and exchange messages over it.
+/* Sessions: the service's interface for fronts that keep a connection open and exchange messages over it.
  *
- * A session is one admitted client with its token and its live queries (docs/live.md). The front frames messages and
- * runs the timers. The service decides who is admitted, for how long, and what each client receives.
+ * A session is one admitted client with its token, its requests (pipeline/pipeline.h) and its live queries
+ * (listener.h); docs/live.md describes the messages. The front frames messages and runs the timers. The service decides
+ * who is admitted, for how long, and what each client receives.
  *
- * One thread, the front's, calls every function here. The functions may wait for the core and read the store, so that
- * thread must not be the node's event loop. */
+ * One thread, the front's, calls every function here. Only gs_sessions_stop and gs_sessions_free block. */
 #ifndef GS_NODE_SERVICE_LIVE_SESSION_H
 #define GS_NODE_SERVICE_LIVE_SESSION_H
 
@@ -13,39 +13,48 @@
 struct gs_session;
 struct gs_sessions;
 
+/* Sizes of a client's messages, in bytes. A request whose body is too large still gets a response up to the first. */
+enum { GS_SESSION_REQUEST_MAX = 4 * 1024 * 1024, GS_SESSION_MESSAGE_MAX = 65536 };
+
 struct gs_sessions_config {
     uint32_t limit; /* of open sessions */
-    /* The log has changed. Any thread may call it, with locks held: it must only schedule gs_sessions_turn. */
-    void (*changed)(void *context);
+    /* Any thread may call it, with locks held: it must only schedule gs_sessions_work. */
+    void (*notify)(void *context);
     void *context;
-    /* The session of `owner` may have a message. It must only schedule gs_session_next, and may be repeated. */
+    /* The session of `owner` may have a message, or may no longer be full. It must only schedule gs_session_next, and
+     * may be repeated. */
     void (*wake)(void *owner);
 };
 
-/* A service has at most one set of sessions, which borrows it. NULL when out of memory. */
+/* A service has at most one set of sessions, which borrows it. NULL without memory or a thread. */
 struct gs_sessions *gs_sessions_new(struct gs_service *service, const struct gs_sessions_config *config);
-/* Admits no more sessions, and no longer calls `changed`. May be repeated. NULL is allowed. */
+/* Admits no more sessions, and ends all live queries. From then on, `notify` is called only while gs_sessions_busy is
+ * true. May be repeated. NULL is allowed. */
 void gs_sessions_stop(struct gs_sessions *sessions);
-/* Every session must have been closed. NULL is allowed. */
+/* Every session must have been closed, and gs_sessions_busy must be false. NULL is allowed. */
 void gs_sessions_free(struct gs_sessions *sessions);
 
 uint32_t gs_sessions_count(const struct gs_sessions *sessions);
+/* True while a request is in progress, even one of a closed session. */
+bool gs_sessions_busy(const struct gs_sessions *sessions);
 /* Calls `visit` with the owner of each session. `visit` must not open or close a session. */
 void gs_sessions_visit(struct gs_sessions *sessions, void (*visit)(void *owner));
 
-/* Reads new changes and wakes the sessions that they concern. Returns the milliseconds until the next turn is due, or 0
- * if none is due before `changed` is called or gs_sessions_need_turn becomes true. */
-uint32_t gs_sessions_turn(struct gs_sessions *sessions);
-/* Receiving or sending a message can make this true. */
-bool gs_sessions_need_turn(const struct gs_sessions *sessions);
-/* Ends the read transaction of the last turn. The front calls it when no turn has followed for a short time. */
-void gs_sessions_rest(struct gs_sessions *sessions);
+/* Advances requests, and wakes the sessions that have messages. The front calls it before each wait for events. Returns
+ * the milliseconds after which it is due again even without `notify`, or -1. */
+int64_t gs_sessions_work(struct gs_sessions *sessions);
 
 /* Admits and audits a handshake, as gs_service_admit does, and closes the request. `caller` has the members that a
- * front sets, and is copied. NULL if the client is rejected: handshake->fault then holds the reason. */
+ * front sets, and is copied. `packed`: all messages are MessagePack. NULL if the client is rejected: handshake->fault
+ * then holds the reason. */
 struct gs_session *gs_session_open(struct gs_sessions *sessions, const struct gs_caller *caller,
-                                   struct gs_request *handshake, struct gs_slice ticket, void *owner);
-/* NULL is allowed. */
+                                   struct gs_request *handshake, struct gs_slice ticket, bool packed, void *owner);
+/* The connection begins to close: live queries end, and only responses remain to be sent. The front passes no further
+ * messages. May be repeated. */
+void gs_session_end(struct gs_session *session);
+/* The same, but requests are cancelled, and their responses are discarded. */
+void gs_session_cancel(struct gs_session *session);
+/* Cancels and frees. NULL is allowed. */
 void gs_session_close(struct gs_session *session);
 
 /* NULL while the token is accepted; otherwise the reason to close the connection: "banned", "token_expired" or
@@ -54,15 +63,17 @@ const char *gs_session_check(struct gs_session *session, uint64_t wall_ms);
 /* The front calls it once a second. It queues the notice that the token is about to expire. */
 void gs_session_tick(struct gs_session *session, uint64_t wall_ms);
 
-/* Handles one message of the client; an invalid message gets an error message. GS_ENOMEM: close the connection. */
+/* Handles one message of the client; an invalid message gets an error message. The connection must be closed after
+ * GS_ENOMEM, and after GS_ETOOBIG: the message is not a request, and exceeds GS_SESSION_MESSAGE_MAX. */
 int gs_session_receive(struct gs_session *session, struct gs_slice message);
-/* The size in bytes of the replies that are queued for the client. Changes are never queued. */
-size_t gs_session_backlog(const struct gs_session *session);
+/* True if the front must not read from the connection. It checks again after each `wake`, once it has sent messages. */
+bool gs_session_is_full(const struct gs_session *session);
+/* True if every request has received its response. */
+bool gs_session_is_idle(const struct gs_session *session);
 
-/* False if gs_session_next would certainly find nothing. */
-bool gs_session_has_more(const struct gs_session *session);
-/* Writes the next message to the empty buffer `out`, and returns 1. Returns 0 if there is none until the next `wake`.
- * After an error the front closes the connection, and the client resumes from its cursor. */
-int gs_session_next(struct gs_session *session, struct gs_buffer *out);
+/* Returns 1 and the next message, which is borrowed until the next call of any function here. Returns 0 if there is
+ * none until the next `wake`. After an error the front closes the connection, and the client resumes from its cursor.
+ */
+int gs_session_next(struct gs_session *session, struct gs_slice *ret_message);
 
 #endif

@@ -28,6 +28,28 @@
       If an aggregate changed several times while a listener was behind, the node rebuilds the intermediate states from
       the log. It sends only the latest state if the state is 64 KiB or larger, or if rebuilding would exceed about
       2,000 events per second.
+
+      **Requests.** The message `{"request":{"id":7,"method":"GET","path":"/state/player/ada?fields=/gold"}}` is
+      answered by `{"response":{"id":7,"status":200,"headers":{…},"body":{…}}}`. `id` is an integer or a string. The
+      optional member `headers` maps names to strings, and the optional `body` is a JSON value. A request without a
+      valid `id` gets an `error` message. The connection serves `/state/{type}/{id}`, its `entries`, `/state/{type}`,
+      `POST /state/read`, `POST /events`, and `take` and `done` of a subscription, exactly as over HTTP. Other routes
+      return 404 `unknown_route`. `Accept`, `Content-Type` and `X-Forwarded-For` are ignored, and an `Authorization`
+      header with another token than the connection's returns 403.
+
+      Responses arrive in any order. Requests that name the same aggregate, in their path or body, take effect in the
+      order sent. The node stops reading while 1,024 requests or 8 MiB, including unsent responses, are in progress. If
+      the node is overloaded, a request waits for up to five seconds before it returns 503. When the connection closes,
+      requests that have not started are discarded; retry all unanswered writes with their idempotency keys.
+
+      **Token renewal.** `{"token":"JWT"}` replaces the token for all later messages. The subject must be the same. The
+      reply is `{"notice":{"code":"token_accepted","at":TIME}}`, where `at` is the new expiry, or an `error` message,
+      after which the old token remains in use. Each live query that the new token does not permit ends with an `error`
+      message that has its `id`. If the new token covers more aggregates, subscribe again to receive their states. On a
+      connection that was opened with a ticket, requests return 401 until a token has been accepted.
+
+      **MessagePack.** With the subprotocol `globalstate.msgpack`, every message in both directions is a binary frame
+      that holds one MessagePack value of the same shape.
     responses:
       "201":
         description: The ticket was created.

@@ -218,12 +218,35 @@ static int read_show(struct gs_slice value, struct gs_subscription *subscription
     return error;
 }
 
-static int read_content(struct gs_slice value, const struct gs_principal *principal,
-                        struct gs_subscription *subscription, struct gs_problem *problem) {
-    static const char *const names[] = {"state", "changes", "none", "versions"};
+static int check_scope(enum gs_subscription_content content, const struct gs_principal *principal,
+                       struct gs_problem *problem) {
     static const uint32_t scopes[] = {GS_SCOPE_STATE_READ, GS_SCOPE_EVENTS_READ,
                                       GS_SCOPE_STATE_READ | GS_SCOPE_EVENTS_READ,
                                       GS_SCOPE_STATE_READ | GS_SCOPE_EVENTS_READ};
+    return gs_principal_has(principal, scopes[content])
+               ? 0
+               : gs_problem_set(
+                     problem, GS_EFORBIDDEN, "/content", "the token does not have the scope %s",
+                     gs_scope_name(content == GS_CONTENT_CHANGES ? GS_SCOPE_EVENTS_READ : GS_SCOPE_STATE_READ));
+}
+
+int gs_subscription_authorize(const struct gs_subscription *subscription, const struct gs_principal *principal,
+                              struct gs_problem *problem) {
+    for (uint32_t i = 0; i < subscription->selector_count; i++) {
+        const struct gs_selector *selector = &subscription->selectors[i];
+        if (!covers(principal, selector)) {
+            return gs_problem_set(problem, GS_EFORBIDDEN, "/aggregates",
+                                  "the token's aggregates do not include %.*s/%.*s", (int)selector->type.length,
+                                  (const char *)selector->type.bytes, (int)selector->id.length,
+                                  (const char *)selector->id.bytes);
+        }
+    }
+    return check_scope(subscription->content, principal, problem);
+}
+
+static int read_content(struct gs_slice value, const struct gs_principal *principal,
+                        struct gs_subscription *subscription, struct gs_problem *problem) {
+    static const char *const names[] = {"state", "changes", "none", "versions"};
     struct gs_slice text = gs_slice_make("state", 5);
     if (value.bytes != NULL) {
         (void)read_text(value, FIELD_MAX, &text);
@@ -231,10 +254,7 @@ static int read_content(struct gs_slice value, const struct gs_principal *princi
     for (uint32_t i = 0; i < sizeof names / sizeof *names; i++) {
         if (gs_slice_is(text, names[i])) {
             subscription->content = (enum gs_subscription_content)i;
-            return gs_principal_has(principal, scopes[i])
-                       ? 0
-                       : gs_problem_set(problem, GS_EFORBIDDEN, "/content", "the token does not have the scope %s",
-                                        gs_scope_name(i == 1 ? GS_SCOPE_EVENTS_READ : GS_SCOPE_STATE_READ));
+            return check_scope(subscription->content, principal, problem);
         }
     }
     return gs_problem_set(problem, GS_EINVAL, "/content", "must be \"state\", \"changes\", \"none\" or \"versions\"");

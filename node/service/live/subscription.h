@@ -110,6 +110,9 @@ struct gs_subscription {
  * `ret_subscription` is owned by the caller. */
 int gs_subscription_read(struct gs_slice value, const struct gs_principal *principal,
                          struct gs_subscription **ret_subscription, struct gs_problem *problem);
+/* Checks the scopes and patterns of another principal, as gs_subscription_read does: GS_EFORBIDDEN. */
+int gs_subscription_authorize(const struct gs_subscription *subscription, const struct gs_principal *principal,
+                              struct gs_problem *problem);
 void gs_subscription_free(struct gs_subscription *subscription);
 
 /* False: it is never sent a state, not even in place of many changes. */

@@ -38,6 +38,16 @@ info:
     identifies the events that the node had applied at that time. If you send this token with a request to another
     region, that region processes the request only after it has applied the same events.
 
+    **MessagePack.** Every operation that requires a token also accepts a body with `Content-Type: application/msgpack`
+    (or `application/vnd.msgpack`, or `application/x-msgpack`). If `Accept` ranks that type above `application/json`,
+    or ranks them equally and lists it first, JSON responses and problem documents are sent as `application/msgpack`.
+    The schemas, limits and ETags are those of the JSON form, and an idempotency key matches a request in either
+    encoding. Any valid encoding of a value is accepted. Malformed input, `bin`, `ext` and map keys that are not text
+    return 400 `invalid_argument`.
+
+    **WebSocket.** The most frequent operations can also be pipelined over a WebSocket. `POST /stream/ticket` describes
+    the messages.
+
     **Problem codes.** The following table lists every problem code.
 servers:
   - {url: /, description: "The node that serves this document"}

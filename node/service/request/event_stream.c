@@ -8,26 +8,26 @@
 enum { KEEP_ALIVE_MS = 5000 /* a write reveals a client that has vanished */ };
 
 static void leave(void *state) {
-    struct gs_service **service = state;
-    atomic_fetch_sub(&(*service)->followers, 1);
+    struct gs_long_waits **waits = state;
+    atomic_fetch_sub(&(*waits)->followers, 1);
 }
 
 int gs_follower_enter(struct gs_request *request, struct gs_fault *fault) {
-    struct gs_service *service = request->service;
-    if (atomic_fetch_add(&service->followers, 1) >= service->waits_max) {
-        leave(&service);
+    struct gs_long_waits *waits = gs_request_long_waits(request);
+    if (atomic_fetch_add(&waits->followers, 1) >= waits->max) {
+        leave(&waits);
         return gs_problem_set(&fault->problem, GS_EOVERLOADED, NULL,
                               "%u requests are already waiting for changes: use a WebSocket live stream instead",
-                              (unsigned)service->waits_max);
+                              (unsigned)waits->max);
     }
     void *state = request->state;
-    struct gs_service **slot = gs_step_state(request, sizeof(struct gs_service *), leave);
+    struct gs_long_waits **slot = gs_step_state(request, sizeof(struct gs_long_waits *), leave);
     request->state = state;
     if (slot == NULL) {
-        leave(&service);
+        leave(&waits);
         return gs_fault_set(fault, GS_ENOMEM);
     }
-    *slot = service;
+    *slot = waits;
     return 0;
 }
 

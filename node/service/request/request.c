@@ -3,6 +3,8 @@
 
 #include "node/base/clock.h"
 #include "node/service/context.h"
+#include "node/service/request/encoding.h"
+#include "node/service/request/message_pack.h"
 #include "node/service/request/text.h"
 
 #include <globalstate/text.h>
@@ -106,9 +108,15 @@ bool gs_request_prefers(const struct gs_request *request, const char *preference
 
 int gs_request_parse_body(struct gs_request *request, int depth_max, struct gs_arena *arena, struct gs_slice *ret_value,
                           struct gs_fault *fault) {
+    if (request->parsed.value.bytes != NULL && request->parsed.depth_max <= depth_max) {
+        *ret_value = request->parsed.value;
+        return 0;
+    }
     GS_LOCAL_MEMORY(local, 2048);
     struct gs_buffer value = {.memory = &local.memory};
-    int error = gs_text_parse_json(request->body, depth_max, &value, &fault->problem);
+    int error = gs_request_sends_msgpack(request)
+                    ? gs_msgpack_parse(request->body, depth_max, &value, &fault->problem)
+                    : gs_text_parse_json(request->body, depth_max, &value, &fault->problem);
     if (error == 0 && value.failed != 0) {
         error = gs_fault_set(fault, value.failed);
     }

@@ -48,6 +48,10 @@ struct gs_request {
     struct gs_request_head head;
     struct gs_slice body;     /* at GS_REQUEST_NEEDS_BODY; it may be allocated in `arena` */
     struct gs_memory *memory; /* for the arena and the response; NULL: libc's allocator */
+    struct {
+        struct gs_slice value; /* optional: the canonical form of `body`, in `arena` */
+        int depth_max;         /* with which it was parsed */
+    } parsed;
 
     /* Results. */
     struct gs_response response;
@@ -89,6 +93,11 @@ struct gs_request {
  * be a thread of the pool: concurrent requests of a caller that may not block must not share it. */
 void gs_request_init(struct gs_request *request, const struct gs_request_head *head, struct gs_memory *memory);
 
+/* True for a submitted request that came through a pipeline (pipeline/pipeline.h). */
+static inline bool gs_request_is_pipelined(const struct gs_request *request) {
+    return request->steps.completion.submit != NULL;
+}
+
 /* Sets request->id: the client's X-Request-Id if it is harmless, otherwise a new one. */
 void gs_request_set_id(struct gs_request *request);
 
@@ -100,7 +109,8 @@ int gs_request_header(const struct gs_request *request, const char *name, struct
 /* True if a Prefer header (RFC 7240) lists this preference. */
 bool gs_request_prefers(const struct gs_request *request, const char *preference);
 
-/* Parses the body as one JSON value, at most `depth_max` deep; its canonical form lives in `arena`. */
+/* Parses the body as one JSON or MessagePack value, at most `depth_max` deep. Its canonical form lives in `arena`,
+ * unless it is request->parsed. */
 int gs_request_parse_body(struct gs_request *request, int depth_max, struct gs_arena *arena, struct gs_slice *ret_value,
                           struct gs_fault *fault);
 

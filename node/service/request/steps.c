@@ -265,6 +265,10 @@ static int begin_wait(struct gs_request *request) {
     case GS_AWAIT_COMMAND:
         steps->pending =
             (struct gs_pending_command){.done = steps->completion.wake, .context = steps->completion.context};
+        if (steps->completion.submit != NULL) {
+            steps->completion.submit(steps->completion.context);
+            return GS_PENDING;
+        }
         return gs_gateway_submit(request->service->gateway, steps->command, &steps->pending) ? GS_PENDING : 0;
     case GS_AWAIT_DISK:
         return begin_disk_wait(request);

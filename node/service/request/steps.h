@@ -77,6 +77,8 @@ struct gs_completion {
     /* Optional: true if the client has left, even if the request has not been cancelled yet. A disk step calls it, so
      * for a caller that may not block it runs on a thread of the pool. */
     bool (*has_left)(void *context);
+    /* Optional, for pipeline/: replaces gs_gateway_submit of steps.command and steps.pending, and handles overload. */
+    void (*submit)(void *context);
 };
 
 /* The rest is for the service's entry point. */

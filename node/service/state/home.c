@@ -47,7 +47,7 @@ int gs_await_newest_view(struct gs_request *request, struct gs_slice type, struc
     command->request.read.count = 1;
     command->request.read.fields = request->fields;
     command->request.read.newest = true;
-    command->waits_max = request->service->waits_max;
+    command->waits_max = gs_request_long_waits(request)->max;
     gs_step_push(request, next);
     return gs_await_command(request, command, take_newest_view);
 }

@@ -66,10 +66,10 @@ static void close_listing(void *state) {
     gs_command_free(listing->command);
 }
 
-static bool may_wait_for_index(struct gs_service *service, struct listing *listing) {
+static bool may_wait_for_index(struct gs_long_waits *waits, struct listing *listing) {
     if (listing->waiters == NULL) {
-        listing->waiters = &service->index_waiters;
-        if (atomic_fetch_add(listing->waiters, 1) >= service->waits_max) {
+        listing->waiters = &waits->indexes;
+        if (atomic_fetch_add(listing->waiters, 1) >= waits->max) {
             return false;
         }
     }
@@ -82,7 +82,7 @@ static int ask(struct gs_request *request, struct gs_response *response, struct 
 static int answer(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct listing *listing = request->state;
     const struct gs_command *command = listing->command;
-    if (command->error == GS_EINDEXING && may_wait_for_index(request->service, listing)) {
+    if (command->error == GS_EINDEXING && may_wait_for_index(gs_request_long_waits(request), listing)) {
         return gs_await_timer(request, INDEX_LOOK_MS, ask);
     }
     int error = gs_command_fault(command, fault);

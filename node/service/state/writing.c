@@ -294,7 +294,7 @@ int gs_await_write(struct gs_request *request, struct gs_command *command, gs_st
     if (error != 0) {
         return error;
     }
-    command->waits_max = request->service->waits_max;
+    command->waits_max = gs_request_long_waits(request)->max;
     gs_step_push(request, next);
     return gs_await_command(request, command, note_write);
 }

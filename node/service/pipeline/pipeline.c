@@ -1,0 +1,435 @@
+#include "node/service/pipeline/pipeline.h"
+
+#include "node/base/clock.h"
+#include "node/service/context.h"
+#include "node/service/pipeline/envelope.h"
+#include "node/service/pipeline/footprint.h"
+#include "node/service/pipeline/lanes.h"
+#include "node/service/pipeline/outbox.h"
+#include "node/service/route.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/queue.h>
+
+enum {
+    NAME_BYTES = 128,    /* charged for the lane of each aggregate that a request names */
+    RETRY_MS = 1,        /* while the gateway rejects commands */
+    DEADLINE_STEP_MS = 2 /* the least time between two scans of the deadlines */
+};
+
+/* One request. */
+struct call {
+    struct gs_lane_member member; /* first, so that on_ready can find the call */
+    struct gs_pipeline *pipeline;
+    LIST_ENTRY(call) of_pipeline;
+    LIST_ENTRY(call) of_timed;
+    STAILQ_ENTRY(call) queued; /* in at most one of the queues */
+    enum {
+        CALL_NEW,       /* not submitted to the service yet */
+        CALL_SUSPENDED, /* waits for its completion, or is queued after it */
+        CALL_RETURNED   /* the core has returned its write, which waits in its lane */
+    } state;
+    bool is_timed;
+    atomic_bool client_left;
+    size_t size;         /* charged to the pipeline */
+    uint64_t give_up_ms; /* monotonic: until then a command that the gateway rejects is submitted again */
+    struct gs_caller caller;
+    struct gs_request request;
+    struct gs_envelope envelope;
+    uint8_t bytes[]; /* of the message */
+};
+
+STAILQ_HEAD(call_queue, call);
+LIST_HEAD(call_list, call);
+
+struct gs_pipeline {
+    struct gs_pipelines *all;
+    void *owner;
+    bool packed, cancelled, closed;
+    uint32_t count;
+    size_t size; /* of the calls */
+    struct call_list calls;
+    struct call_queue stalled; /* could run, but the client is not reading its responses */
+    struct gs_outbox outbox;
+};
+
+struct gs_pipelines {
+    struct gs_service *service;
+    struct gs_pipelines_config config;
+    struct gs_lanes lanes;
+    uint64_t count; /* of calls */
+    struct call_queue runnable;
+    struct call_queue outgoing; /* have a command for the gateway */
+    struct call_list timed;     /* suspended with a deadline */
+    uint64_t deadline_ms;       /* monotonic: when `timed` is scanned next; 0: never */
+    uint64_t now_ms;            /* monotonic, as of the last gs_pipelines_work or the arrival of a request */
+    struct gs_buffer scratch;
+
+    pthread_mutex_t lock;
+    struct call_queue completed; /* guarded by the lock */
+};
+
+static void on_ready(struct gs_lane_member *member) {
+    struct call *call = (struct call *)member;
+    STAILQ_INSERT_TAIL(&call->pipeline->all->runnable, call, queued);
+}
+
+/* `notify` is called with the lock held, so the front cannot finish the call and shut down before it has returned. */
+static void on_completion(void *context) {
+    struct call *call = context;
+    struct gs_pipelines *all = call->pipeline->all;
+    pthread_mutex_lock(&all->lock);
+    bool is_first = STAILQ_EMPTY(&all->completed);
+    STAILQ_INSERT_TAIL(&all->completed, call, queued);
+    if (is_first) {
+        all->config.notify(all->config.context);
+    }
+    pthread_mutex_unlock(&all->lock);
+}
+
+static bool has_left(void *context) {
+    struct call *call = context;
+    return atomic_load(&call->client_left);
+}
+
+/* The command is request.steps.command. It joins the queue before gs_lanes_submit can release its successor. */
+static void on_command(void *context) {
+    struct call *call = context;
+    struct gs_pipelines *all = call->pipeline->all;
+    struct gs_command *command = call->request.steps.command;
+    call->give_up_ms = all->now_ms + GS_PIPELINE_OVERLOAD_MS;
+    STAILQ_INSERT_TAIL(&all->outgoing, call, queued);
+    if (command->kind == GS_COMMAND_WRITE) {
+        command->request.write.order = gs_lanes_submit(&all->lanes, &call->member);
+    }
+}
+
+struct gs_pipelines *gs_pipelines_new(struct gs_service *service, const struct gs_pipelines_config *config) {
+    struct gs_pipelines *all = calloc(1, sizeof *all);
+    if (all != NULL) {
+        all->service = service;
+        all->config = *config;
+        gs_lanes_open(&all->lanes, on_ready);
+        STAILQ_INIT(&all->runnable);
+        STAILQ_INIT(&all->outgoing);
+        STAILQ_INIT(&all->completed);
+        pthread_mutex_init(&all->lock, NULL);
+    }
+    return all;
+}
+
+void gs_pipelines_free(struct gs_pipelines *pipelines) {
+    if (pipelines != NULL) {
+        GS_ASSERT(pipelines->count == 0);
+        gs_lanes_close(&pipelines->lanes);
+        gs_buffer_close(&pipelines->scratch);
+        pthread_mutex_destroy(&pipelines->lock);
+        free(pipelines);
+    }
+}
+
+bool gs_pipelines_busy(const struct gs_pipelines *pipelines) {
+    return pipelines->count > 0;
+}
+
+static void free_call(struct call *call) {
+    struct gs_pipeline *pipeline = call->pipeline;
+    gs_lanes_leave(&pipeline->all->lanes, &call->member);
+    gs_caller_close(&call->caller);
+    LIST_REMOVE(call, of_pipeline);
+    pipeline->all->count--;
+    pipeline->count--;
+    pipeline->size -= call->size;
+    free(call);
+    if (pipeline->closed && pipeline->count == 0) {
+        free(pipeline);
+    }
+}
+
+static void discard(struct call *call) {
+    gs_arena_close(&call->request.arena);
+    free_call(call);
+}
+
+static void respond(struct call *call) {
+    struct gs_pipeline *pipeline = call->pipeline;
+    if (!pipeline->cancelled) {
+        const size_t begin = gs_outbox_begin(&pipeline->outbox);
+        gs_envelope_write_response(&call->request, call->envelope.id, pipeline->packed, &pipeline->all->scratch,
+                                   &pipeline->outbox.bytes);
+        gs_outbox_end(&pipeline->outbox, begin);
+        pipeline->all->config.wake(pipeline->owner);
+    }
+    gs_service_release(&call->request);
+    free_call(call);
+}
+
+static void watch_deadline(struct call *call) {
+    struct gs_pipelines *all = call->pipeline->all;
+    const uint64_t deadline_ms = gs_service_deadline(&call->request);
+    if (deadline_ms != 0) {
+        call->is_timed = true;
+        LIST_INSERT_HEAD(&all->timed, call, of_timed);
+        all->deadline_ms = all->deadline_ms == 0 || deadline_ms < all->deadline_ms ? deadline_ms : all->deadline_ms;
+    }
+}
+
+static void forget_deadline(struct call *call) {
+    if (call->is_timed) {
+        call->is_timed = false;
+        LIST_REMOVE(call, of_timed);
+    }
+}
+
+/* Client libraries write null for a missing body. */
+static void supply_body(struct call *call) {
+    struct gs_request *request = &call->request;
+    bool is_optional = request->route->may_lack_it || request->method == GS_METHOD_DELETE;
+    request->body = call->envelope.body_is_null && is_optional ? (struct gs_slice){0} : call->envelope.body;
+}
+
+static void proceed(struct call *call, enum gs_request_status status) {
+    for (; status == GS_REQUEST_NEEDS_BODY; status = gs_service_resume(&call->request)) {
+        supply_body(call);
+    }
+    GS_ASSERT(status != GS_REQUEST_HAS_OUTPUT); /* a stream needs an Accept header, which the envelope drops */
+    if (status == GS_REQUEST_DONE) {
+        respond(call);
+    } else {
+        call->state = CALL_SUSPENDED;
+        watch_deadline(call);
+    }
+}
+
+static bool is_out_of_order(const struct call *call) {
+    const struct gs_command *command = call->request.steps.command;
+    return call->request.steps.waiting == GS_AWAIT_COMMAND && command->kind == GS_COMMAND_WRITE &&
+           command->request.write.order.is_early;
+}
+
+/* A write that is returned after a cancellation fails with the error that the core has set. */
+static void run(struct call *call) {
+    struct gs_pipeline *pipeline = call->pipeline;
+    const struct gs_completion completion = {
+        .wake = on_completion, .has_left = has_left, .submit = on_command, .context = call};
+    if (call->state == CALL_NEW && pipeline->cancelled) {
+        discard(call);
+    } else if (call->state == CALL_NEW) {
+        proceed(call, gs_service_submit(pipeline->all->service, &call->caller, &call->request, completion));
+    } else if (pipeline->cancelled || !is_out_of_order(call)) {
+        proceed(call, gs_service_resume(&call->request));
+    } else if (call->state == CALL_RETURNED) {
+        call->state = CALL_SUSPENDED;
+        on_command(call);
+    } else {
+        call->state = CALL_RETURNED;
+        gs_lanes_return(&pipeline->all->lanes, &call->member);
+    }
+}
+
+/* A small read can have a large response, so the size of the queue is checked before each request runs. A write that
+ * has started always finishes, because its audit entry must not depend on the client. */
+static void run_all(struct gs_pipelines *all) {
+    while (!STAILQ_EMPTY(&all->runnable)) {
+        struct call *call = STAILQ_FIRST(&all->runnable);
+        struct gs_pipeline *pipeline = call->pipeline;
+        STAILQ_REMOVE_HEAD(&all->runnable, queued);
+        forget_deadline(call);
+        bool must_finish = call->member.is_write && call->state != CALL_NEW;
+        if (gs_outbox_size(&pipeline->outbox) >= GS_PIPELINE_BYTES_MAX && !must_finish) {
+            STAILQ_INSERT_TAIL(&pipeline->stalled, call, queued);
+        } else {
+            run(call);
+        }
+    }
+}
+
+/* Overload is backpressure here: the commands wait in their order, and so the connections fill up. */
+static void submit_commands(struct gs_pipelines *all) {
+    while (!STAILQ_EMPTY(&all->outgoing)) {
+        struct call *call = STAILQ_FIRST(&all->outgoing);
+        struct gs_steps *steps = &call->request.steps;
+        STAILQ_REMOVE_HEAD(&all->outgoing, queued); /* first: the completion may come at once, and uses the link */
+        steps->pending.waiting.will_retry = all->now_ms < call->give_up_ms;
+        if (gs_gateway_submit(all->service->gateway, steps->command, &steps->pending)) {
+            continue;
+        }
+        if (steps->command->error == GS_EOVERLOADED && steps->pending.waiting.will_retry) {
+            STAILQ_INSERT_HEAD(&all->outgoing, call, queued);
+            return;
+        }
+        STAILQ_INSERT_TAIL(&all->runnable, call, queued);
+    }
+}
+
+static void expire(struct gs_pipelines *all) {
+    uint64_t next_ms = UINT64_MAX;
+    for (struct call *call = LIST_FIRST(&all->timed), *next; call != NULL; call = next) {
+        const uint64_t deadline_ms = gs_service_deadline(&call->request);
+        next = LIST_NEXT(call, of_timed);
+        if (deadline_ms <= all->now_ms) {
+            forget_deadline(call);
+            gs_service_expire(&call->request);
+        } else if (deadline_ms < next_ms) {
+            next_ms = deadline_ms;
+        }
+    }
+    const uint64_t earliest_ms = all->now_ms + DEADLINE_STEP_MS;
+    all->deadline_ms = next_ms == UINT64_MAX ? 0 : next_ms > earliest_ms ? next_ms : earliest_ms;
+}
+
+int64_t gs_pipelines_work(struct gs_pipelines *pipelines) {
+    if (pipelines->count == 0) {
+        return -1;
+    }
+    pipelines->now_ms = gs_mono_ms();
+    if (pipelines->deadline_ms != 0 && pipelines->now_ms >= pipelines->deadline_ms) {
+        expire(pipelines);
+    }
+    pthread_mutex_lock(&pipelines->lock);
+    STAILQ_CONCAT(&pipelines->runnable, &pipelines->completed);
+    pthread_mutex_unlock(&pipelines->lock);
+    do {
+        run_all(pipelines);
+        submit_commands(pipelines);
+    } while (!STAILQ_EMPTY(&pipelines->runnable));
+    if (!STAILQ_EMPTY(&pipelines->outgoing)) {
+        return RETRY_MS;
+    }
+    const uint64_t deadline_ms = pipelines->deadline_ms;
+    return deadline_ms == 0 ? -1 : deadline_ms > pipelines->now_ms ? (int64_t)(deadline_ms - pipelines->now_ms) : 0;
+}
+
+struct gs_pipeline *gs_pipeline_open(struct gs_pipelines *pipelines, bool packed, void *owner) {
+    struct gs_pipeline *pipeline = malloc(sizeof *pipeline);
+    if (pipeline != NULL) {
+        *pipeline = (struct gs_pipeline){.all = pipelines, .owner = owner, .packed = packed};
+        STAILQ_INIT(&pipeline->stalled);
+    }
+    return pipeline;
+}
+
+static void unstall(struct gs_pipeline *pipeline) {
+    if (!STAILQ_EMPTY(&pipeline->stalled)) {
+        STAILQ_CONCAT(&pipeline->all->runnable, &pipeline->stalled);
+        pipeline->all->config.notify(pipeline->all->config.context);
+    }
+}
+
+/* Calls that wait in a lane are discarded when their turn comes. */
+void gs_pipeline_cancel(struct gs_pipeline *pipeline) {
+    pipeline->cancelled = true;
+    gs_outbox_close(&pipeline->outbox);
+    unstall(pipeline);
+    for (struct call *call = LIST_FIRST(&pipeline->calls); call != NULL; call = LIST_NEXT(call, of_pipeline)) {
+        atomic_store(&call->client_left, true);
+        if (call->state != CALL_NEW) {
+            gs_service_cancel(&call->request);
+        }
+    }
+}
+
+void gs_pipeline_close(struct gs_pipeline *pipeline) {
+    if (pipeline != NULL) {
+        gs_pipeline_cancel(pipeline);
+        pipeline->closed = true;
+        if (pipeline->count == 0) {
+            free(pipeline);
+        }
+    }
+}
+
+/* Only the members before `request` are cleared; the rest is large, and is initialized by its readers. */
+static struct call *new_call(struct gs_pipeline *pipeline, const struct gs_caller *caller, struct gs_slice value) {
+    struct call *call = malloc(sizeof *call + value.length);
+    if (call == NULL) {
+        return NULL;
+    }
+    memset(call, 0, offsetof(struct call, request));
+    memcpy(call->bytes, value.bytes, value.length);
+    call->pipeline = pipeline;
+    call->size = value.length;
+    call->caller = *caller;
+    gs_credentials_retain(caller->credentials);
+    LIST_INSERT_HEAD(&pipeline->calls, call, of_pipeline);
+    pipeline->size += call->size;
+    pipeline->count++;
+    pipeline->all->count++;
+    return call;
+}
+
+/* A request that is rejected before routing names no aggregate. It still counts toward the rate limits. */
+static int enter_lanes(struct call *call) {
+    struct gs_pipeline *pipeline = call->pipeline;
+    struct gs_request *request = &call->request;
+    struct gs_footprint footprint = {0};
+    if (request->fault.problem.code != 0 || gs_footprint_find(request, call->envelope.body, &footprint) != 0) {
+        (void)gs_caller_limit(pipeline->all->service, &call->caller, &request->fault);
+    }
+    call->member.is_write = footprint.is_write;
+    call->member.reads_first = footprint.reads_first;
+    if (footprint.count > 1) {
+        call->size += (size_t)footprint.count * NAME_BYTES;
+        pipeline->size += (size_t)footprint.count * NAME_BYTES;
+    }
+    return gs_lanes_join(&pipeline->all->lanes, pipeline, &call->member, footprint.names, footprint.count);
+}
+
+int gs_pipeline_receive(struct gs_pipeline *pipeline, const struct gs_caller *caller, struct gs_slice value) {
+    struct gs_problem problem;
+    struct call *call = new_call(pipeline, caller, value);
+    if (call == NULL) {
+        return GS_ENOMEM;
+    }
+    int error = gs_envelope_read(call->bytes, value.length, pipeline->packed, &call->envelope, &problem);
+    if (call->envelope.id.length == 0) {
+        gs_pipeline_send_error(pipeline, &problem);
+        free_call(call);
+        return 0;
+    }
+    gs_request_init(&call->request, &call->envelope.head, NULL);
+    pipeline->all->now_ms = call->request.begun_us / 1000;
+    if (error != 0) {
+        call->request.fault.problem = problem;
+    }
+    error = enter_lanes(call);
+    if (error != 0) {
+        discard(call);
+    }
+    run_all(pipeline->all);
+    return error;
+}
+
+bool gs_pipeline_is_full(const struct gs_pipeline *pipeline) {
+    return pipeline->count >= GS_PIPELINE_REQUESTS_MAX ||
+           pipeline->size + gs_outbox_size(&pipeline->outbox) >= GS_PIPELINE_BYTES_MAX;
+}
+
+bool gs_pipeline_is_idle(const struct gs_pipeline *pipeline) {
+    return pipeline->count == 0 && gs_outbox_size(&pipeline->outbox) == 0;
+}
+
+void gs_pipeline_send(struct gs_pipeline *pipeline, const struct gs_buffer *json) {
+    if (json->failed != 0) {
+        pipeline->outbox.bytes.failed = json->failed;
+    } else {
+        gs_outbox_add(&pipeline->outbox, gs_slice_make(json->bytes, json->length), pipeline->packed);
+    }
+    pipeline->all->config.wake(pipeline->owner);
+}
+
+void gs_pipeline_send_error(struct gs_pipeline *pipeline, const struct gs_problem *problem) {
+    struct gs_buffer json = {0};
+    gs_envelope_write_error("", problem, &json);
+    gs_pipeline_send(pipeline, &json);
+    gs_buffer_close(&json);
+}
+
+int gs_pipeline_next(struct gs_pipeline *pipeline, struct gs_slice *ret_message) {
+    int result = gs_outbox_take(&pipeline->outbox, ret_message);
+    if (gs_outbox_size(&pipeline->outbox) < GS_PIPELINE_BYTES_MAX / 2) {
+        unstall(pipeline);
+    }
+    return result;
+}

@@ -1,0 +1,62 @@
+/* A pipeline runs the requests of one connection concurrently, and queues their responses.
+ *
+ * Every request goes through gs_service_submit, with the token that the connection had when the request arrived.
+ * Requests that name the same aggregate take effect in the order of arrival (lanes.h).
+ *
+ * One thread, the front's, calls every function. None of them blocks. */
+#ifndef GS_NODE_SERVICE_PIPELINE_PIPELINE_H
+#define GS_NODE_SERVICE_PIPELINE_PIPELINE_H
+
+#include "node/service/service.h"
+
+struct gs_pipeline;
+struct gs_pipelines;
+
+enum {
+    GS_PIPELINE_REQUESTS_MAX = 1024,         /* in progress */
+    GS_PIPELINE_BYTES_MAX = 8 * 1024 * 1024, /* of those requests, and of responses that have not been taken */
+    GS_PIPELINE_OVERLOAD_MS = 5000           /* for which a command waits while the core is overloaded */
+};
+
+struct gs_pipelines_config {
+    /* Any thread may call it, with locks held: it must only schedule gs_pipelines_work. */
+    void (*notify)(void *context);
+    void *context;
+    /* The pipeline of `owner` has a new message, or a request of it has ended. It must not call this module. */
+    void (*wake)(void *owner);
+};
+
+/* The state that the pipelines of one thread share. Borrows the service. NULL when out of memory. */
+struct gs_pipelines *gs_pipelines_new(struct gs_service *service, const struct gs_pipelines_config *config);
+/* Every pipeline must be closed, and gs_pipelines_busy false. NULL is allowed. */
+void gs_pipelines_free(struct gs_pipelines *pipelines);
+/* True while a request is in progress, even one of a closed pipeline. */
+bool gs_pipelines_busy(const struct gs_pipelines *pipelines);
+/* Resumes requests, and submits their commands to the core together. The front calls it before each wait for events.
+ * Returns the milliseconds after which it is due again even without `notify`, or -1. */
+int64_t gs_pipelines_work(struct gs_pipelines *pipelines);
+
+/* `packed`: all messages are MessagePack. NULL when out of memory. */
+struct gs_pipeline *gs_pipeline_open(struct gs_pipelines *pipelines, bool packed, void *owner);
+/* Discards all messages. Requests that have not started never will, and the others are cancelled (gs_service_cancel).
+ * May be repeated. */
+void gs_pipeline_cancel(struct gs_pipeline *pipeline);
+/* Cancels, and frees the pipeline when its last request has ended. NULL is allowed. */
+void gs_pipeline_close(struct gs_pipeline *pipeline);
+
+/* Copies and starts a request; `value` is that of the member "request". `caller` is admitted, and is copied. An
+ * invalid request gets an error response. GS_ENOMEM: close the connection. */
+int gs_pipeline_receive(struct gs_pipeline *pipeline, const struct gs_caller *caller, struct gs_slice value);
+/* True if the front must not read from the connection until a later `wake`, or until it has taken messages. */
+bool gs_pipeline_is_full(const struct gs_pipeline *pipeline);
+/* True if no request is in progress and no message is queued. */
+bool gs_pipeline_is_idle(const struct gs_pipeline *pipeline);
+
+/* Queues a message that is not a response. It is given as JSON. */
+void gs_pipeline_send(struct gs_pipeline *pipeline, const struct gs_buffer *json);
+/* Queues {"error":…}. */
+void gs_pipeline_send_error(struct gs_pipeline *pipeline, const struct gs_problem *problem);
+/* As gs_outbox_take. */
+int gs_pipeline_next(struct gs_pipeline *pipeline, struct gs_slice *ret_message);
+
+#endif
