@@ -639,6 +639,20 @@ class Everything(unittest.TestCase):
             if self.contract.operation("GET", path) is None:
                 self.call("GET", path)
 
+    def test_8_a_standby_serves_no_state(self):
+        served = set()
+        with Server(PROGRAM, "secret=" + SECRET, "standby=on") as standby:
+            for operation in self.contract.operations:
+                method, path = operation.method.upper(), self.path(operation)
+                answer = standby.call(method, path)
+                self.contract.check(method, path, answer)
+                if answer.status != 503 or "retry-after" not in answer.headers:
+                    served.add(path)
+                elif method != "HEAD":
+                    self.assertEqual(answer.json["code"], "standby", path)
+        self.assertEqual(served, {"/", "/dashboard/style.css", "/health", "/health/live", "/health/ready", "/metrics",
+                                  "/openapi.json"})
+
     def test_9_every_answer_was_seen(self):
         missing = []
         for operation in self.contract.operations:

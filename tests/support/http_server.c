@@ -2,13 +2,14 @@
  *
  *     http_server REGION KEY=VALUE…      listen, threads, request-timeout, idle-timeout, rate-address, rate-subject,
  *                                        trusted-proxies, cors-origins, log (all), secret, public-key (64 hex
- *                                        digits), issuer, audience, auth (off)
+ *                                        digits), issuer, audience, auth (off), standby (on)
  *     http_server --describe             prints a JSON document of all routes and problem codes, for tests/openapi
  *
  * Prints "port N" once it listens, and serves until its standard input ends. Exit status 3 and a line on standard error
  * if it cannot start. */
 #include "node/front/http/server.h"
 #include "node/history/finding.h"
+#include "node/runtime/lease/lease.h"
 #include "node/service/route.h"
 #include "node/store/audit/audit.h"
 #include "tests/support/fake_gateway.h"
@@ -66,6 +67,8 @@ static bool set_option(struct options *options, const char *name, size_t length,
         service->auth.audience = value;
     } else if (IS("auth")) {
         service->auth.off = strcmp(value, "off") == 0;
+    } else if (IS("standby")) { /* The lease is never started, so it opens no connection. */
+        return gs_lease_new("postgres://", 5000, &service->lease, NULL) == 0;
     } else {
         return false;
     }
@@ -149,6 +152,7 @@ int main(int argc, char **argv) {
     gs_service_free(options.http.service);
     gs_finding_end(options.service.finding);
     gs_audit_close(options.service.audit);
+    gs_lease_close(options.service.lease);
     fake_gateway_free(options.service.gateway);
     return 0;
 }
