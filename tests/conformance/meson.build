@@ -27,7 +27,7 @@ postgres_conformance_tests = [
   ['migrations', files('test_migrations.c'), [store_fixture]],
   ['remembered', files('test_remembered.c'), [store_fixture, core_fixture, runtime]],
   ['store_heal', files('test_store_heal.c'), [store_fixture, sqlite]],
-  ['store_history', files('test_store_history.c'), [store_fixture]],
+  ['store_history', files('test_store_history.c'), [store_fixture, sqlite]],
   ['postgres_server', files('test_postgres_server.c'), [store_fixture]],
   ['postgres_crash', files('test_postgres_crash.c'), [store_fixture]],
 ]

@@ -2,6 +2,7 @@
 #include "store_fixture.h"
 
 #include <setjmp.h>
+#include <sqlite3.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -259,8 +260,206 @@ static void test_reader_stands_still(void **state) {
     free(expected);
 }
 
+/* --- SQLite: entries that are pending in memory, and their merge --- */
+
+static void run_sql(const char *path, const char *sql, int64_t *ret_number) {
+    sqlite3 *db = NULL;
+    sqlite3_stmt *statement = NULL;
+    assert_int_equal(sqlite3_open(path, &db), SQLITE_OK);
+    assert_int_equal(sqlite3_prepare_v2(db, sql, -1, &statement, NULL), SQLITE_OK);
+    assert_int_equal(sqlite3_step(statement), ret_number != NULL ? SQLITE_ROW : SQLITE_DONE);
+    if (ret_number != NULL) {
+        *ret_number = sqlite3_column_int64(statement, 0);
+    }
+    assert_int_equal(sqlite3_finalize(statement), SQLITE_OK);
+    assert_int_equal(sqlite3_close(db), SQLITE_OK);
+}
+
+static int64_t merged_entries(const struct store_fixture *fixture) {
+    int64_t count = 0;
+    run_sql(fixture->path, "SELECT count(*) FROM aggregate_events", &count);
+    return count;
+}
+
+/* The reader has exactly the entries up to the end of its index, also in pages and in both directions. */
+static uint64_t check_up_to_extent(struct gs_history_reader *reader, const struct expected *expected) {
+    uint64_t last = 0;
+    uint64_t indexed = 0;
+    assert_int_equal(reader->methods->extent(reader, &last, &indexed), 0);
+    for (uint32_t i = 0; i < 2 * AGGREGATES; i++) {
+        const struct gs_history_entry *entries = expected->entries[i / 2];
+        struct gs_history_range range = {.first = 0, .last = UINT64_MAX, .descending = i % 2 == 1};
+        struct gs_history_entry page[37];
+        char buffer[8];
+        uint64_t count = 0;
+        uint64_t version = 0;
+        uint64_t seen = 0;
+        while (count < expected->counts[i / 2] && entries[count].position <= indexed) {
+            count++;
+        }
+        assert_int_equal(reader->methods->version(reader, text("player"), id_of(i / 2, buffer), &version), 0);
+        assert_int_equal(version, count);
+        for (uint32_t got = 37; got == 37;) {
+            assert_int_equal(reader->methods->entries(reader, text("player"), text(buffer), &range, page, 37, &got), 0);
+            for (uint32_t j = 0; j < got; j++, seen++) {
+                assert_true(seen < count);
+                const struct gs_history_entry *entry = &entries[range.descending ? count - 1 - seen : seen];
+                assert_true(page[j].version == entry->version && page[j].position == entry->position &&
+                            page[j].event == entry->event && page[j].clock == entry->clock);
+            }
+            *(range.descending ? &range.last : &range.first) = range.descending ? count - seen : seen + 1;
+        }
+        assert_int_equal(seen, count);
+    }
+    return indexed;
+}
+
+static uint64_t check_new_reader(struct store_fixture *fixture, const struct expected *expected, bool other_process) {
+    struct gs_history_reader *reader = NULL;
+    if (other_process) {
+        assert_int_equal(gs_store_look(fixture->url, &reader, &(struct gs_problem){0}), 0);
+        assert_int_equal(reader->methods->begin(reader), 0);
+    } else {
+        reader = open_reader(fixture);
+    }
+    uint64_t indexed = check_up_to_extent(reader, expected);
+    reader->methods->close(reader);
+    return indexed;
+}
+
+static bool project_step(struct store_fixture *fixture, uint32_t events) {
+    bool more = false;
+    assert_int_equal(fixture->store->methods->project(fixture->store, events, &more), 0);
+    return more;
+}
+
+/* Continues with a copy of the database as it is now, so the pending entries are lost. */
+static void crash(struct store_fixture *fixture, int number) {
+    char sql[160];
+    (void)snprintf(sql, sizeof sql, "VACUUM INTO '%s/crash-%d.db'", fixture->directory, number);
+    run_sql(fixture->path, sql, NULL);
+    store_fixture_close(fixture);
+    (void)snprintf(fixture->path, sizeof fixture->path, "%s/crash-%d.db", fixture->directory, number);
+    (void)snprintf(fixture->url, sizeof fixture->url, "sqlite:%s", fixture->path);
+    store_fixture_open(fixture);
+}
+
+static void append_records(struct store_fixture *fixture, struct expected *expected, uint32_t count) {
+    for (uint32_t i = 0; i < count; i++) {
+        append_record(fixture, expected, expected->number);
+    }
+}
+
+static void test_readers_during_a_merge(void **state) {
+    struct store_fixture *fixture = *state;
+    struct expected *expected = expected_new();
+    append_records(fixture, expected, 600);
+    project_all(fixture, 100);
+    assert_int_equal(merged_entries(fixture), 0);
+    struct gs_history_reader *early = open_reader(fixture);
+    assert_true(project_step(fixture, 100)); /* there is nothing to index, so the merge starts */
+    assert_true(merged_entries(fixture) > 0);
+    assert_int_equal(check_new_reader(fixture, expected, true), 0);
+    for (bool more = true; more;) {
+        append_records(fixture, expected, 10);
+        more = project_step(fixture, 1000);
+        assert_int_equal(check_new_reader(fixture, expected, false), expected->number);
+        assert_int_equal(check_new_reader(fixture, expected, true), more ? 0 : 600);
+    }
+    assert_int_equal(check_up_to_extent(early, expected), 600);
+    early->methods->close(early);
+    store_fixture_close(fixture);
+    assert_int_equal(check_new_reader(fixture, expected, true), expected->number);
+    store_fixture_open(fixture);
+    check_all(fixture, expected);
+    free(expected);
+}
+
+static void test_crashes_during_a_merge(void **state) {
+    struct store_fixture *fixture = *state;
+    struct expected *expected = expected_new();
+    for (int round = 0; round < 4; round++) {
+        append_records(fixture, expected, round == 0 ? 400 : 60);
+        project_all(fixture, 100);
+        assert_true(project_step(fixture, 1 + 70 * (uint32_t)round));
+        crash(fixture, round);
+        assert_true(check_new_reader(fixture, expected, false) < expected->number);
+        assert_true(project_step(fixture, 150));
+        if (round % 2 == 1) { /* this merges a part of what has been restored */
+            store_fixture_close(fixture);
+            store_fixture_open(fixture);
+        }
+        assert_true(check_new_reader(fixture, expected, false) < expected->number);
+    }
+    append_records(fixture, expected, 20);
+    project_all(fixture, 100);
+    check_all(fixture, expected);
+    store_fixture_close(fixture);
+    store_fixture_open(fixture);
+    append_records(fixture, expected, 20); /* their version lists continue from the merged rows */
+    project_all(fixture, 100);
+    check_all(fixture, expected);
+    free(expected);
+}
+
+static void test_a_failed_slice_leaves_no_entries(void **state) {
+    struct store_fixture *fixture = *state;
+    struct expected *expected = expected_new();
+    bool more = false;
+    append_records(fixture, expected, 20);
+    project_all(fixture, 100);
+    append_records(fixture, expected, 20);
+    run_sql(fixture->path, "UPDATE delta_log SET first_seq = first_seq + 1 WHERE position = 30", NULL);
+    assert_int_equal(fixture->store->methods->project(fixture->store, 1000, &more), GS_ECORRUPT);
+    assert_int_equal(check_new_reader(fixture, expected, false), 20);
+    run_sql(fixture->path, "UPDATE delta_log SET first_seq = first_seq - 1 WHERE position = 30", NULL);
+    project_all(fixture, 100);
+    check_all(fixture, expected);
+    free(expected);
+}
+
+/* The store is never idle here, so only the size of the pending index starts a merge. */
+static void test_a_full_generation_is_merged(void **state) {
+    enum { EVENTS = 2000, COUNT = 100, NAMES = 90000 };
+    static struct gs_event events[EVENTS];
+    static struct gs_event_change changes[EVENTS];
+    static char ids[EVENTS][128];
+    struct store_fixture *fixture = *state;
+    struct test_author author;
+    test_author_init(&author, 1);
+    for (uint32_t number = 0; number < COUNT; number++) {
+        struct gs_buffer record = {0};
+        for (uint32_t i = 0; i < EVENTS; i++) {
+            (void)snprintf(ids[i], sizeof ids[i], "%0120u", (number * EVENTS + i) * 7919 % NAMES);
+            events[i] = (struct gs_event){.event_type = text("e"), .change_count = 1, .changes = &changes[i]};
+            events[i].clock = author.clock + i + 1;
+            events[i].seq = author.next_seq + i;
+            changes[i] = (struct gs_event_change){
+                .aggregate_type = text("player"),
+                .aggregate_id = text(ids[i]),
+                .delta = {.origin = author.origin, .seq = events[i].seq, .clock = events[i].clock}};
+        }
+        test_author_seal(&author, events, EVENTS, NULL, 0, &record);
+        assert_int_equal(fixture->store->methods->append(fixture->store, gs_slice_make(record.bytes, record.length), 1),
+                         0);
+        gs_buffer_close(&record);
+        (void)project_step(fixture, 512);
+    }
+    assert_in_range(merged_entries(fixture), NAMES / 2, EVENTS * COUNT - 1);
+    store_fixture_close(fixture);
+    int64_t versions = 0;
+    run_sql(fixture->path, "SELECT sum(version) FROM aggregates", &versions);
+    assert_int_equal(versions, EVENTS * COUNT);
+    assert_int_equal(merged_entries(fixture), EVENTS * COUNT);
+    store_fixture_open(fixture);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
+        ON_ENGINE("sqlite", test_readers_during_a_merge, setup, teardown),
+        ON_ENGINE("sqlite", test_crashes_during_a_merge, setup, teardown),
+        ON_ENGINE("sqlite", test_a_failed_slice_leaves_no_entries, setup, teardown),
+        ON_ENGINE("sqlite", test_a_full_generation_is_merged, setup, teardown),
         ON_ALL(test_index_in_slices),
         ON_ALL(test_reader_stands_still),
     };

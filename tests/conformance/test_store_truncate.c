@@ -403,6 +403,7 @@ static void test_bounded_changes(void **state) {
         append_events(truncating, EVENTS_MAX);
     }
     allow_all(truncating);
+    project(truncating); /* with nothing left to index, SQLite merges its pending entries */
     step(truncating, "1s");
     assert_true(truncating->result.more);
     uint64_t changes = 0;

@@ -12,6 +12,7 @@ struct aggregate {
     uint64_t number;
     uint64_t version;
     struct gs_version_vector vector;
+    bool changed; /* in this slice */
     uint8_t key[];
 };
 
@@ -46,6 +47,24 @@ static struct aggregate *load(struct gs_projection *projection, const struct gs_
     return aggregate;
 }
 
+/* Takes the change's entry off the earlier list, and sets the aggregate back if it has that version already. A damaged
+ * list is ignored, because the log alone determines the entry of every aggregate that is not ahead. */
+static int follow_earlier_list(struct gs_slice *list, struct aggregate *aggregate) {
+    struct gs_version_vector vector = {0};
+    uint64_t version = 0;
+    int error = gs_version_number_read(list, &version);
+    error = error == 0 ? gs_version_vector_read(list, &vector) : error;
+    if (error == 0 && version > 0 && version <= aggregate->version && !aggregate->changed) {
+        gs_version_vector_close(&aggregate->vector);
+        aggregate->vector = vector;
+        aggregate->version = version - 1;
+        return 0;
+    }
+    gs_version_vector_close(&vector);
+    list->length = error == 0 ? list->length : 0;
+    return error == GS_ENOMEM ? error : 0;
+}
+
 static int index_change(struct gs_projection *projection, const struct gs_event_change *change, uint32_t origin,
                         struct gs_history_entry *entry, struct gs_buffer *list) {
     int error = 0;
@@ -59,7 +78,9 @@ static int index_change(struct gs_projection *projection, const struct gs_event_
     if (aggregate == NULL) {
         return error;
     }
-    error = gs_version_vector_set(&aggregate->vector, origin, change->delta.seq);
+    error = projection->earlier_list.length > 0 ? follow_earlier_list(&projection->earlier_list, aggregate) : 0;
+    error = error == 0 ? gs_version_vector_set(&aggregate->vector, origin, change->delta.seq) : error;
+    aggregate->changed = true;
     if (error != 0) {
         return error;
     }
@@ -91,7 +112,7 @@ int gs_projection_record(struct gs_projection *projection, uint64_t position, st
     struct gs_buffer list = {0};
     int error = gs_record_parse(bytes, &record);
     if (error == 0) {
-        error = gs_batch_parse_head(record.batch.bytes, record.batch.length, &head);
+        error = gs_batch_read_head(record.batch.bytes, record.batch.length, &head);
     }
     if (error == 0) {
         error = gs_batch_decode(&head, &arena, &events);

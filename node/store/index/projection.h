@@ -28,6 +28,9 @@ struct gs_projection {
     struct gs_projection_sink sink;
     /* Events up to its floors are not indexed: in the version list they have version 0 and no clock. NULL: all are. */
     const struct gs_base *base;
+    /* The version list that the next record got when it was first indexed, or empty. It overrides an aggregate that the
+     * sink loads with later events already counted. */
+    struct gs_slice earlier_list;
     struct gs_table aggregates; /* of this slice */
     uint32_t events;            /* indexed in this slice */
 };

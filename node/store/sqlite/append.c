@@ -64,7 +64,7 @@ int gs_sqlite_settle(struct gs_sqlite *sqlite) {
 }
 
 /* Moves the WAL into the database. Without room the WAL just goes on growing; an error of the disk is final. */
-static int checkpoint_if_due(struct gs_sqlite *sqlite) {
+int gs_sqlite_checkpoint_if_due(struct gs_sqlite *sqlite) {
     int result = SQLITE_OK;
     if (sqlite->unsettled) {
         result = gs_sqlite_settle(sqlite);
@@ -140,7 +140,7 @@ int gs_sqlite_append(struct gs_store *store, struct gs_slice records, uint32_t c
     if (error != 0) {
         return error == GS_ENOMEM ? GS_ESTORE : error;
     }
-    error = checkpoint_if_due(sqlite);
+    error = gs_sqlite_checkpoint_if_due(sqlite);
     if (error == 0) {
         error = write_links(sqlite);
     }

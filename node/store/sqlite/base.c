@@ -128,7 +128,7 @@ int gs_sqlite_install(struct gs_store *store, const struct gs_base *base, gs_sto
     store->log_base = copy;
     sqlite->chain.heads = heads;
     sqlite->next_position = base->position + 1;
-    sqlite->indexed = base->position;
+    sqlite->indexed = sqlite->listed = sqlite->merged = base->position;
     sqlite->indexed_known = true;
     store->stored = store->projected = base->position;
     return 0;

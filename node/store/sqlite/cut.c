@@ -21,7 +21,7 @@ static int forget_after(struct gs_sqlite *sqlite, uint64_t after) {
                : sqlite3_exec(sqlite->db,
                               "DELETE FROM aggregate_events; DELETE FROM event_versions; DELETE FROM aggregates; "
                               "DELETE FROM origins; DELETE FROM checkpoints; DELETE FROM kept_entries; "
-                              "DELETE FROM aggregate_states",
+                              "DELETE FROM aggregate_states; DELETE FROM index_merged",
                               NULL, NULL, NULL);
 }
 
@@ -125,7 +125,7 @@ int gs_sqlite_cut(struct gs_store *store, uint64_t after, struct gs_slice kept, 
         gs_chain_accept(&sqlite->chain);
     }
     sqlite->next_position = after + count + 1;
-    sqlite->indexed_known = false;
+    gs_sqlite_reset_index(sqlite);
     store->stored = after + count;
     store->projected = 0;
     return 0;

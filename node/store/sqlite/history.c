@@ -1,4 +1,7 @@
-/* Readers of the past: read-only connections of their own, which neither checkpoint nor delay a commit (WAL). */
+/* Readers of the past: read-only connections of their own, which neither checkpoint nor delay a commit (WAL).
+ *
+ * A reader of an open store combines the index tables with the store's pending index. A reader in another process has
+ * only the tables, so its index ends where the last merge ended. */
 #include "node/store/history.h"
 #include "node/store/engines.h"
 #include "node/store/sqlite/impl.h"
@@ -20,21 +23,20 @@ enum statement {
     ORIGIN_RECORD,
     STATE,
     INDEXED_STATE,
+    NEWEST_ENTRIES,
     STATEMENT_COUNT
 };
 
 #define ROW_COLUMNS "position, origin, first_seq, last_seq, checksum, record"
-#define BASE_POSITION "(SELECT coalesce(max(position), 0) FROM log_base)"
-#define INDEXED_POSITION "max((SELECT coalesce(max(position), 0) FROM event_versions), " BASE_POSITION ")"
 #define ENTRY_QUERY                                                                                                    \
     "SELECT version, position, event, clock FROM aggregate_events WHERE aggregate = ?1 AND version >= ?2 AND version " \
-    "<= ?3 ORDER BY version"
+    "<= ?3 AND position <= ?5 ORDER BY version"
 
 static const char *const texts[STATEMENT_COUNT] = {
     [BEGIN] = "BEGIN",
     [END] = "ROLLBACK",
-    [LAST] = "SELECT max((SELECT coalesce(max(position), 0) FROM delta_log), " BASE_POSITION ")",
-    [INDEXED] = "SELECT " INDEXED_POSITION,
+    [LAST] = "SELECT max((SELECT coalesce(max(position), 0) FROM delta_log), " GS_SQLITE_BASE_POSITION ")",
+    [INDEXED] = GS_SQLITE_INDEX_POSITIONS,
     [RECORD] = "SELECT " ROW_COLUMNS " FROM delta_log WHERE position = ?1",
     [VERSIONS] = "SELECT list FROM event_versions WHERE position = ?1",
     [ORIGIN] = "SELECT origin FROM origins WHERE number = ?1",
@@ -46,8 +48,12 @@ static const char *const texts[STATEMENT_COUNT] = {
     [STATE] = "SELECT version, position, updated, hash, state FROM aggregate_states WHERE type = ?1 AND id = ?2 AND "
               "version <= ?3 ORDER BY version DESC LIMIT 1",
     [INDEXED_STATE] = "SELECT version FROM aggregate_states WHERE type = ?1 AND id = ?2 AND position <= "
-                      "(SELECT " INDEXED_POSITION ") ORDER BY version DESC LIMIT 1",
+                      "?3 ORDER BY version DESC LIMIT 1",
+    [NEWEST_ENTRIES] = "SELECT version, position FROM aggregate_events WHERE aggregate = ?1 ORDER BY version DESC",
 };
+
+/* Replaces INDEXED for a store of release 0.1 or 0.2, which has no table index_merged and no pending entries. */
+static const char *const all_merged = "SELECT " GS_SQLITE_LISTED_POSITION ", " GS_SQLITE_LISTED_POSITION;
 
 struct reader {
     struct gs_history_reader base;
@@ -55,6 +61,11 @@ struct reader {
     sqlite3_stmt *statements[STATEMENT_COUNT];
     gs_origin *origins; /* by number − 1, as far as they were asked for; owned */
     uint32_t origin_count;
+    struct gs_pending *pending; /* held; NULL if the store is not open in this process */
+    /* The index of the current transaction. */
+    struct gs_pending_view view;
+    int index_error;   /* methods that do not use the index work despite it */
+    bool tables_ahead; /* the tables may have entries after `view.indexed`, which must stay hidden */
 };
 
 static struct reader *reader_of(struct gs_history_reader *base) {
@@ -78,15 +89,38 @@ static int step(sqlite3_stmt *statement, int bound) {
     return result == SQLITE_ROW ? 0 : result == SQLITE_DONE ? GS_ENOTFOUND : gs_sqlite_error(result);
 }
 
-static int begin(struct gs_history_reader *base) {
-    return run(reader_of(base)->statements[BEGIN]);
-}
-
 static void end(struct gs_history_reader *base) {
     struct reader *reader = reader_of(base);
+    gs_pending_view_close(&reader->view);
     if (!sqlite3_get_autocommit(reader->db)) {
         (void)run(reader->statements[END]); /* a read transaction loses nothing */
     }
+}
+
+/* Takes the transaction's snapshot. Returns false if the transaction must be started again. */
+static bool open_index(struct reader *reader) {
+    sqlite3_stmt *positions = reader->statements[INDEXED];
+    if (reader->pending != NULL) {
+        gs_pending_view_open(reader->pending, &reader->view);
+    }
+    reader->index_error = step(positions, SQLITE_OK);
+    const uint64_t listed = reader->index_error == 0 ? (uint64_t)sqlite3_column_int64(positions, 0) : 0;
+    const uint64_t merged = reader->index_error == 0 ? (uint64_t)sqlite3_column_int64(positions, 1) : 0;
+    release(positions);
+    reader->view.indexed = merged < listed ? merged : listed;
+    const bool fits = reader->pending == NULL || gs_pending_view_fit(&reader->view, merged, listed);
+    reader->tables_ahead = reader->view.indexed < listed;
+    return fits;
+}
+
+static int begin(struct gs_history_reader *base) {
+    struct reader *reader = reader_of(base);
+    int error = run(reader->statements[BEGIN]);
+    while (error == 0 && !open_index(reader)) {
+        end(base);
+        error = run(reader->statements[BEGIN]);
+    }
+    return error;
 }
 
 static int number_of(sqlite3_stmt *statement, uint64_t *ret_number) {
@@ -100,7 +134,8 @@ static int number_of(sqlite3_stmt *statement, uint64_t *ret_number) {
 static int extent(struct gs_history_reader *base, uint64_t *ret_last, uint64_t *ret_indexed) {
     struct reader *reader = reader_of(base);
     int error = number_of(reader->statements[LAST], ret_last);
-    return error != 0 ? error : number_of(reader->statements[INDEXED], ret_indexed);
+    *ret_indexed = reader->view.indexed;
+    return error != 0 ? error : reader->index_error;
 }
 
 static int log_base(struct gs_history_reader *reader, struct gs_base *ret_base) {
@@ -197,15 +232,37 @@ static int find_aggregate(struct reader *reader, struct gs_slice type, struct gs
     return error;
 }
 
+/* Lowers the version of an aggregate's row to the one that the aggregate had at the end of the reader's index. */
+static int hide_later_versions(struct reader *reader, int64_t number, uint64_t *version) {
+    sqlite3_stmt *statement = reader->statements[NEWEST_ENTRIES];
+    const int bound = sqlite3_bind_int64(statement, 1, number);
+    int error = step(statement, bound);
+    while (error == 0 && (uint64_t)sqlite3_column_int64(statement, 1) > reader->view.indexed) {
+        *version = (uint64_t)sqlite3_column_int64(statement, 0) - 1;
+        error = step(statement, bound);
+    }
+    release(statement);
+    return error == GS_ENOTFOUND ? 0 : error;
+}
+
 static int version(struct gs_history_reader *base, struct gs_slice type, struct gs_slice id, uint64_t *ret_version) {
+    struct reader *reader = reader_of(base);
+    struct gs_history_range pending = {0};
     int64_t number = 0;
-    *ret_version = 0;
-    int error = find_aggregate(reader_of(base), type, id, &number, ret_version);
+    const bool is_pending = gs_pending_versions(&reader->view, type, id, &pending);
+    *ret_version = pending.last;
+    if (reader->index_error != 0 || is_pending) {
+        return reader->index_error;
+    }
+    int error = find_aggregate(reader, type, id, &number, ret_version);
     if (error == GS_ENOTFOUND) { /* no event since the base: then a state says what it was there (sqlite/project.c) */
-        sqlite3_stmt *statement = reader_of(base)->statements[INDEXED_STATE];
-        error = step(statement, bind_names(statement, type, id));
+        sqlite3_stmt *statement = reader->statements[INDEXED_STATE];
+        int bound = sqlite3_bind_int64(statement, 3, (int64_t)reader->view.indexed);
+        error = step(statement, bound == SQLITE_OK ? bind_names(statement, type, id) : bound);
         *ret_version = error == 0 ? (uint64_t)sqlite3_column_int64(statement, 0) : 0;
         release(statement);
+    } else if (error == 0 && reader->tables_ahead) {
+        error = hide_later_versions(reader, number, ret_version);
     }
     return error == GS_ENOTFOUND ? 0 : error;
 }
@@ -214,21 +271,24 @@ static int64_t clamp(uint64_t number) {
     return number > INT64_MAX ? INT64_MAX : (int64_t)number;
 }
 
-static int entries(struct gs_history_reader *base, struct gs_slice type, struct gs_slice id,
-                   const struct gs_history_range *range, struct gs_history_entry *ret_entries, uint32_t max,
-                   uint32_t *ret_count) {
-    struct reader *reader = reader_of(base);
+static int stored_entries(struct reader *reader, struct gs_slice type, struct gs_slice id,
+                          const struct gs_history_range *range, struct gs_history_entry *ret_entries, uint32_t max,
+                          uint32_t *ret_count) {
     int64_t number = 0;
     uint64_t last = 0;
     *ret_count = 0;
+    if (range->first > range->last || max == 0) {
+        return 0;
+    }
     int error = find_aggregate(reader, type, id, &number, &last);
     if (error != 0) {
         return error == GS_ENOTFOUND ? 0 : error;
     }
     sqlite3_stmt *statement = reader->statements[range->descending ? ENTRIES_DOWN : ENTRIES_UP];
-    const int64_t values[] = {number, clamp(range->first), clamp(range->last), max};
+    const int64_t values[] = {number, clamp(range->first), clamp(range->last), max,
+                              reader->tables_ahead ? clamp(reader->view.indexed) : INT64_MAX};
     int bound = SQLITE_OK;
-    for (int i = 0; i < 4 && bound == SQLITE_OK; i++) {
+    for (int i = 0; i < 5 && bound == SQLITE_OK; i++) {
         bound = sqlite3_bind_int64(statement, i + 1, values[i]);
     }
     uint32_t count = 0;
@@ -243,6 +303,46 @@ static int entries(struct gs_history_reader *base, struct gs_slice type, struct 
     release(statement);
     *ret_count = count;
     return error == GS_ENOTFOUND ? 0 : error;
+}
+
+static int pending_entries(struct reader *reader, struct gs_slice type, struct gs_slice id,
+                           struct gs_history_range range, struct gs_history_entry *ret_entries, uint32_t max,
+                           uint32_t *ret_count) {
+    *ret_count = 0;
+    if (range.first > range.last || max == 0) {
+        return 0;
+    }
+    const uint32_t count = range.last - range.first < max ? (uint32_t)(range.last - range.first) + 1 : max;
+    range.first = range.descending ? range.last - (count - 1) : range.first;
+    range.last = range.first + (count - 1);
+    int error = gs_pending_read(&reader->view, type, id, &range, ret_entries);
+    *ret_count = error == 0 ? count : 0;
+    return error;
+}
+
+/* The tables supply the versions before the first pending one. */
+static int entries(struct gs_history_reader *base, struct gs_slice type, struct gs_slice id,
+                   const struct gs_history_range *range, struct gs_history_entry *ret_entries, uint32_t max,
+                   uint32_t *ret_count) {
+    struct reader *reader = reader_of(base);
+    struct gs_history_range stored = *range;
+    struct gs_history_range pending = {.first = 1, .last = 0};
+    uint32_t counts[2] = {0, 0};
+    if (gs_pending_versions(&reader->view, type, id, &pending)) {
+        stored.last = range->last < pending.first ? range->last : pending.first - 1;
+        pending.first = range->first > pending.first ? range->first : pending.first;
+        pending.last = range->last < pending.last ? range->last : pending.last;
+        pending.descending = range->descending;
+    }
+    int error = reader->index_error;
+    for (int i = 0; error == 0 && i < 2; i++) {
+        struct gs_history_entry *rest = ret_entries + counts[0];
+        error = range->descending == (i == 0)
+                    ? pending_entries(reader, type, id, pending, rest, max - counts[0], &counts[i])
+                    : stored_entries(reader, type, id, &stored, rest, max - counts[0], &counts[i]);
+    }
+    *ret_count = counts[0] + counts[1];
+    return error;
 }
 
 static int origin_record(struct gs_history_reader *base, const gs_origin *wanted, uint64_t seq,
@@ -284,6 +384,8 @@ static void close_reader(struct gs_history_reader *base) {
         (void)sqlite3_finalize(reader->statements[i]); /* repeats the error of the last step */
     }
     (void)sqlite3_close(reader->db); /* without statements it cannot be busy */
+    gs_pending_view_close(&reader->view);
+    gs_pending_release(reader->pending);
     free(reader->origins);
     free(reader);
 }
@@ -304,7 +406,12 @@ static const struct gs_history_methods methods = {
 };
 
 int gs_sqlite_open_history(struct gs_store *store, struct gs_history_reader **ret_reader) {
-    return gs_sqlite_look(sqlite3_db_filename(gs_sqlite_of(store)->db, NULL), ret_reader);
+    struct gs_sqlite *sqlite = gs_sqlite_of(store);
+    int error = gs_sqlite_look(sqlite3_db_filename(sqlite->db, NULL), ret_reader);
+    if (error == 0) {
+        reader_of(*ret_reader)->pending = gs_pending_hold(sqlite->pending);
+    }
+    return error;
 }
 
 int gs_sqlite_look(const char *path, struct gs_history_reader **ret_reader) {
@@ -319,6 +426,10 @@ int gs_sqlite_look(const char *path, struct gs_history_reader **ret_reader) {
     }
     for (int i = 0; result == SQLITE_OK && i < STATEMENT_COUNT; i++) {
         result = sqlite3_prepare_v3(reader->db, texts[i], -1, SQLITE_PREPARE_PERSISTENT, &reader->statements[i], NULL);
+        if (i == INDEXED && result == SQLITE_ERROR) {
+            result =
+                sqlite3_prepare_v3(reader->db, all_merged, -1, SQLITE_PREPARE_PERSISTENT, &reader->statements[i], NULL);
+        }
     }
     if (result != SQLITE_OK) {
         close_reader(&reader->base);

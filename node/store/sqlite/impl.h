@@ -7,6 +7,7 @@
 #define GS_NODE_STORE_SQLITE_IMPL_H
 
 #include "node/store/history.h"
+#include "node/store/index/row_cache.h"
 #include "node/store/log/chain.h"
 #include "node/store/log/row.h"
 #include "node/store/store.h"
@@ -17,6 +18,15 @@ enum {
     GS_SQLITE_WAL_PAGES = 2000,                 /* checkpoint before the next append when the WAL is longer */
     GS_SQLITE_WAL_BYTES_KEPT = 64 * 1024 * 1024 /* a WAL that grew past it is cut when it is reset */
 };
+
+/* Selects the position of the last version list, and the position up to which the index is merged. Records that
+ * retention has removed had been indexed and merged. */
+#define GS_SQLITE_BASE_POSITION "(SELECT coalesce(max(position), 0) FROM log_base)"
+#define GS_SQLITE_LISTED_POSITION \
+    "max((SELECT coalesce(max(position), 0) FROM event_versions), " GS_SQLITE_BASE_POSITION ")"
+#define GS_SQLITE_INDEX_POSITIONS       \
+    "SELECT " GS_SQLITE_LISTED_POSITION \
+    ", max((SELECT coalesce(max(position), 0) FROM index_merged), " GS_SQLITE_BASE_POSITION ")"
 
 enum gs_sqlite_statement {
     GS_SQLITE_BEGIN_WRITE,
@@ -31,7 +41,9 @@ enum gs_sqlite_statement {
     GS_SQLITE_LAST,          /* the last row of origin ?1 */
     GS_SQLITE_NEXT_ORIGIN,   /* the least origin greater than ?1 */
     GS_SQLITE_LAST_POSITION, /* 0 when the log is empty */
-    GS_SQLITE_INDEXED,       /* the last position that is indexed */
+    GS_SQLITE_INDEXED,       /* GS_SQLITE_INDEX_POSITIONS */
+    GS_SQLITE_MERGED_SET,
+    GS_SQLITE_VERSIONS_FIND,
     GS_SQLITE_AGGREGATE_FIND,
     GS_SQLITE_AGGREGATE_ADD,
     GS_SQLITE_AGGREGATE_SET,
@@ -72,9 +84,17 @@ struct gs_sqlite {
     sqlite3_stmt *statements[GS_SQLITE_STATEMENT_COUNT];
     struct gs_chain chain;
     uint64_t next_position;
-    uint64_t indexed; /* the last position that is indexed, once it is known */
+    /* Positions of the history index; they are 0 until `indexed_known`. Only a crash leaves `indexed` below `listed`.
+     */
+    uint64_t merged;   /* the tables aggregates and aggregate_events are complete up to here */
+    uint64_t indexed;  /* `pending` has the entries from there up to here */
+    uint64_t listed;   /* the table event_versions ended here when the positions were read */
+    uint64_t merge_to; /* a merge up to here is due, even if the pending index is not full */
     bool indexed_known;
-    int wal_pages; /* in the WAL after the last commit */
+    struct gs_pending *pending; /* held */
+    struct gs_row_cache rows;
+    uint64_t merging_number; /* of the aggregate whose entries are being merged */
+    int wal_pages;           /* in the WAL after the last commit */
     struct gs_file_identity database, wal;
     bool unsettled; /* see gs_sqlite_settle */
     bool failed;    /* what is on disk is not known: nothing is written any more */
@@ -126,6 +146,8 @@ int gs_sqlite_insert_link(struct gs_sqlite *sqlite, const struct gs_chain_link *
  * So at open all of the WAL is written to the database, and that fsynced. Where there is no room for that
  * the log can be read, but nothing is appended until there is. SQLITE_OK (also without room) or an SQLite error. */
 int gs_sqlite_settle(struct gs_sqlite *sqlite);
+/* Moves a long WAL into the database, outside a transaction. GS_ESTORE (see gs_sqlite_settle), GS_EIO (fail-stop). */
+int gs_sqlite_checkpoint_if_due(struct gs_sqlite *sqlite);
 /* Rolls back after `result`: GS_ESTORE if nothing was written, else GS_EIO, and the engine stops (fail-stop). */
 int gs_sqlite_undo(struct gs_sqlite *sqlite, int result, bool committing);
 /* A wal_hook: remembers how long the WAL is. */
@@ -145,6 +167,15 @@ int gs_sqlite_truncate(struct gs_store *store, const struct gs_truncation *trunc
 /* sqlite/project.c, sqlite/history.c */
 int gs_sqlite_project(struct gs_store *store, uint32_t events_max, bool *ret_more);
 int gs_sqlite_open_history(struct gs_store *store, struct gs_history_reader **ret_reader);
+
+/* sqlite/merge.c */
+bool gs_sqlite_merge_is_due(const struct gs_sqlite *sqlite);
+/* Merges about `entries_max` pending entries if a merge is due. GS_ESTORE, GS_ENOMEM, GS_EIO (fail-stop). */
+int gs_sqlite_merge(struct gs_sqlite *sqlite, uint64_t entries_max);
+/* Merges all pending entries. If that fails, the next process rebuilds them from the log. */
+void gs_sqlite_merge_all(struct gs_sqlite *sqlite);
+/* Discards the pending index after the index tables have been emptied. */
+void gs_sqlite_reset_index(struct gs_sqlite *sqlite);
 
 /* Whether commits from now on are left to be synced by the next one that is. SQLITE_OK or an SQLite error. */
 int gs_sqlite_sync_lazily(struct gs_sqlite *sqlite, bool lazily);

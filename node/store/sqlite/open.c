@@ -12,12 +12,23 @@
 #include <string.h>
 #include <unistd.h>
 
+/* SQLite's memory statistics take a process-wide lock for every allocation. They can be turned off only before its
+ * first use, which may be by the audit log or the search index. */
+__attribute__((constructor)) static void disable_memory_statistics(void) {
+    (void)sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0); /* a failure only costs time */
+}
+
 struct gs_sqlite *gs_sqlite_of(struct gs_store *store) {
     return (struct gs_sqlite *)store;
 }
 
 static void sqlite_close(struct gs_store *store) {
     struct gs_sqlite *sqlite = gs_sqlite_of(store);
+    if (sqlite->indexed_known) {
+        gs_sqlite_merge_all(sqlite);
+    }
+    gs_pending_release(sqlite->pending);
+    gs_row_cache_clear(&sqlite->rows);
     gs_sqlite_finalize(sqlite);
     /* Without statements it cannot be busy; what its last checkpoint does not manage is still in the WAL. */
     (void)sqlite3_close(sqlite->db);
@@ -201,11 +212,14 @@ int gs_sqlite_open(const char *path, struct gs_store **ret_store, struct gs_prob
         return error;
     }
     struct gs_sqlite *sqlite = calloc(1, sizeof *sqlite);
-    if (sqlite == NULL) {
+    struct gs_pending *pending = sqlite != NULL ? gs_pending_new() : NULL;
+    if (pending == NULL) {
+        free(sqlite);
         return gs_problem_set(problem, GS_ENOMEM, NULL, "%s: not enough memory to open the store", path);
     }
     sqlite->base.methods = &sqlite_methods;
     sqlite->lock_fd = -1;
+    sqlite->pending = pending;
     error = open_database(sqlite, resolved, problem);
     if (error != 0) {
         sqlite_close(&sqlite->base);

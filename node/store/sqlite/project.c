@@ -1,16 +1,17 @@
 /* The index over the log, written behind: sql/sqlite/0002_history.sql.
  *
- * Not in the transaction of the append: that writes one row and the commit's latency stays that of one page or two,
- * where an index row for every event would touch pages all over the tree. Behind, a slice of some thousand events
- * sorts them by aggregate. A slice is not synced: it can be rebuilt, and whatever is appended after it is synced with
- * it, as the WAL is one file. */
+ * A slice is not part of the append's transaction. It writes the version lists of its records, which are in log order,
+ * and adds the entries of their aggregates to the pending index, which merge.c moves into the database. A slice is not
+ * synced: it can be rebuilt, and whatever is appended after it is synced with it, as the WAL is one file.
+ *
+ * After a crash, the first slices restore the pending index from the records that already have version lists. */
 #include "node/store/failpoint.h"
 #include "node/store/index/projection.h"
 #include "node/store/sqlite/impl.h"
 
 #include <string.h>
 
-enum { COLUMN_ERROR = SQLITE_CORRUPT };
+enum { MERGE_SPEED = 2 }; /* entries merged for each one indexed, so a merge ends before the next generation is full */
 
 /* Steps a statement whose parameters are bound: SQLITE_ROW, SQLITE_DONE or an error. The caller resets. */
 static int bind_names(sqlite3_stmt *statement, struct gs_slice type, struct gs_slice id) {
@@ -41,37 +42,10 @@ static int fail(struct slice *slice, int result) {
     return gs_sqlite_error(result);
 }
 
-static int add_aggregate(struct slice *slice, struct gs_slice type, struct gs_slice id, uint64_t *ret_number) {
-    sqlite3_stmt *add = slice->sqlite->statements[GS_SQLITE_AGGREGATE_ADD];
-    int result = bind_names(add, type, id);
-    if (result == SQLITE_OK) {
-        result = sqlite3_step(add);
-        result = result == SQLITE_DONE ? SQLITE_OK : result;
-    }
-    release(add);
-    *ret_number = (uint64_t)sqlite3_last_insert_rowid(slice->sqlite->db);
-    return fail(slice, result);
-}
-
-static int store(void *context, uint64_t number, uint64_t version, const struct gs_version_vector *vector) {
+static int store(void *context, uint64_t handle, uint64_t version, const struct gs_version_vector *vector) {
     struct slice *slice = context;
-    sqlite3_stmt *set = slice->sqlite->statements[GS_SQLITE_AGGREGATE_SET];
-    struct gs_buffer bytes = {0};
-    gs_version_vector_write(vector, &bytes);
-    int result = bytes.failed != 0 ? SQLITE_NOMEM : sqlite3_bind_int64(set, 1, (int64_t)number);
-    if (result == SQLITE_OK) {
-        result = sqlite3_bind_int64(set, 2, (int64_t)version);
-    }
-    if (result == SQLITE_OK) {
-        result = sqlite3_bind_blob(set, 3, bytes.bytes, (int)bytes.length, SQLITE_STATIC);
-    }
-    if (result == SQLITE_OK) {
-        result = sqlite3_step(set);
-        result = result == SQLITE_DONE ? SQLITE_OK : result;
-    }
-    release(set);
-    gs_buffer_close(&bytes);
-    return fail(slice, result);
+    (void)version; /* it is that of the last entry */
+    return gs_pending_set_vector(slice->sqlite->pending, handle, vector);
 }
 
 static int add_origin(struct slice *slice, const gs_origin *origin, uint32_t *ret_number) {
@@ -134,9 +108,8 @@ static int load_from_state(struct slice *slice, struct gs_slice type, struct gs_
     return error;
 }
 
-static int load(void *context, struct gs_slice type, struct gs_slice id, uint64_t *ret_number, uint64_t *ret_version,
-                struct gs_version_vector *ret_vector) {
-    struct slice *slice = context;
+static int load_row(struct slice *slice, struct gs_slice type, struct gs_slice id, uint64_t handle,
+                    uint64_t *ret_version, struct gs_version_vector *ret_vector) {
     sqlite3_stmt *find = slice->sqlite->statements[GS_SQLITE_AGGREGATE_FIND];
     int result = bind_names(find, type, id);
     int error = 0;
@@ -145,38 +118,45 @@ static int load(void *context, struct gs_slice type, struct gs_slice id, uint64_
     }
     if (result == SQLITE_ROW) {
         struct gs_slice vector = gs_slice_make(sqlite3_column_blob(find, 2), (size_t)sqlite3_column_bytes(find, 2));
-        *ret_number = (uint64_t)sqlite3_column_int64(find, 0);
+        gs_pending_set_number(slice->sqlite->pending, handle, (uint64_t)sqlite3_column_int64(find, 0));
         *ret_version = (uint64_t)sqlite3_column_int64(find, 1);
         error = gs_version_vector_read(&vector, ret_vector);
         result = SQLITE_OK;
-    } else if (result == SQLITE_DONE) {
-        release(find);
-        error = load_from_state(slice, type, id, ret_version, ret_vector);
-        return error != 0 ? error : add_aggregate(slice, type, id, ret_number);
     }
     release(find);
+    if (result == SQLITE_DONE) {
+        return slice->sqlite->base.log_base.position > 0 ? load_from_state(slice, type, id, ret_version, ret_vector)
+                                                         : 0;
+    }
     return error != 0 ? error : fail(slice, result);
 }
 
-static int add_event(void *context, uint64_t number, const struct gs_history_entry *entry) {
+static int load(void *context, struct gs_slice type, struct gs_slice id, uint64_t *ret_handle, uint64_t *ret_version,
+                struct gs_version_vector *ret_vector) {
     struct slice *slice = context;
-    sqlite3_stmt *add = slice->sqlite->statements[GS_SQLITE_EVENT_ADD];
-    const uint64_t values[] = {number, entry->version, entry->position, entry->event, entry->clock};
-    int result = SQLITE_OK;
-    for (int i = 0; i < 5 && result == SQLITE_OK; i++) {
-        result = sqlite3_bind_int64(add, i + 1, (int64_t)values[i]);
+    struct gs_pending_row row;
+    int error = gs_pending_touch(slice->sqlite->pending, type, id, ret_handle, &row);
+    if (error == 0 && row.version == 0 && gs_row_cache_get(&slice->sqlite->rows, type, id, &row)) {
+        gs_pending_set_number(slice->sqlite->pending, *ret_handle, row.number);
     }
-    if (result == SQLITE_OK) {
-        result = sqlite3_step(add);
-        result = result == SQLITE_DONE ? SQLITE_OK : result;
+    if (error != 0 || row.version == 0) {
+        return error != 0 ? error : load_row(slice, type, id, *ret_handle, ret_version, ret_vector);
     }
-    release(add);
-    return fail(slice, result);
+    *ret_version = row.version;
+    return gs_version_vector_read(&row.vector, ret_vector);
+}
+
+static int add_event(void *context, uint64_t handle, const struct gs_history_entry *entry) {
+    struct slice *slice = context;
+    return gs_pending_add(slice->sqlite->pending, handle, entry);
 }
 
 static int add_versions(void *context, uint64_t position, struct gs_slice list) {
     struct slice *slice = context;
     sqlite3_stmt *add = slice->sqlite->statements[GS_SQLITE_VERSIONS_ADD];
+    if (position <= slice->sqlite->listed) {
+        return 0;
+    }
     int result = sqlite3_bind_int64(add, 1, (int64_t)position);
     if (result == SQLITE_OK) {
         result = list.length > 0 ? sqlite3_bind_blob(add, 2, list.bytes, (int)list.length, SQLITE_STATIC)
@@ -190,15 +170,31 @@ static int add_versions(void *context, uint64_t position, struct gs_slice list) 
     return fail(slice, result);
 }
 
-/* Where the index ends: what was removed from the log had been indexed. */
-static int load_indexed(struct slice *slice, uint64_t *ret_position) {
-    sqlite3_stmt *indexed = slice->sqlite->statements[GS_SQLITE_INDEXED];
-    int result = sqlite3_step(indexed);
-    uint64_t base = slice->sqlite->base.log_base.position;
-    *ret_position = result == SQLITE_ROW ? (uint64_t)sqlite3_column_int64(indexed, 0) : 0;
-    *ret_position = *ret_position < base ? base : *ret_position;
-    release(indexed);
-    return fail(slice, result == SQLITE_ROW ? SQLITE_OK : result);
+static int load_positions(struct gs_sqlite *sqlite) {
+    sqlite3_stmt *positions = sqlite->statements[GS_SQLITE_INDEXED];
+    int result = sqlite3_step(positions);
+    if (result == SQLITE_ROW) {
+        const uint64_t merged = (uint64_t)sqlite3_column_int64(positions, 1);
+        sqlite->listed = (uint64_t)sqlite3_column_int64(positions, 0);
+        sqlite->indexed = sqlite->merged = merged < sqlite->listed ? merged : sqlite->listed;
+        sqlite->indexed_known = true;
+    }
+    release(positions);
+    sqlite->base.stored = sqlite->next_position - 1;
+    sqlite->base.projected = sqlite->indexed;
+    return result == SQLITE_ROW ? 0 : gs_sqlite_error(result);
+}
+
+/* The list is borrowed from the statement, which the caller releases. */
+static int find_earlier_list(struct slice *slice, struct gs_slice *ret_list) {
+    sqlite3_stmt *find = slice->sqlite->statements[GS_SQLITE_VERSIONS_FIND];
+    int result = sqlite3_bind_int64(find, 1, (int64_t)slice->position);
+    result = result == SQLITE_OK ? sqlite3_step(find) : result;
+    if (result == SQLITE_ROW) {
+        const void *bytes = sqlite3_column_blob(find, 0);
+        *ret_list = gs_slice_make(bytes, (size_t)sqlite3_column_bytes(find, 0));
+    }
+    return result == SQLITE_ROW || result == SQLITE_DONE ? 0 : fail(slice, result);
 }
 
 static int project_row(struct slice *slice, struct gs_projection *projection, uint64_t position) {
@@ -212,7 +208,12 @@ static int project_row(struct slice *slice, struct gs_projection *projection, ui
     int error = 0;
     if (result == SQLITE_ROW) {
         error = gs_sqlite_row_load(row, &loaded);
+        if (error == 0 && position <= slice->sqlite->listed) {
+            error = find_earlier_list(slice, &projection->earlier_list);
+        }
         error = error != 0 ? error : gs_projection_record(projection, position, loaded.record);
+        projection->earlier_list = (struct gs_slice){0};
+        release(slice->sqlite->statements[GS_SQLITE_VERSIONS_FIND]);
     } else {
         error = result == SQLITE_DONE ? GS_ECORRUPT : fail(slice, result);
     }
@@ -220,11 +221,18 @@ static int project_row(struct slice *slice, struct gs_projection *projection, ui
     return error;
 }
 
-static int project_rows(struct slice *slice, struct gs_projection *projection, uint32_t events_max, bool *ret_more) {
+/* A slice either restores or indexes new records. New entries are in the pending index before their lists are
+ * committed, so from then on a reader's snapshot alone limits what the reader sees. */
+static int project_rows(struct slice *slice, struct gs_projection *projection, uint32_t events_max) {
     struct gs_sqlite *sqlite = slice->sqlite;
+    const bool restores = sqlite->indexed < sqlite->listed;
     uint64_t position = sqlite->indexed;
     int error = 0;
-    while (error == 0 && position + 1 < sqlite->next_position && projection->events < events_max) {
+    if (!restores) {
+        gs_pending_set_complete(sqlite->pending, UINT64_MAX);
+    }
+    while (error == 0 && position + 1 < sqlite->next_position && (!restores || position < sqlite->listed) &&
+           projection->events < events_max && (position == sqlite->indexed || !gs_pending_is_full(sqlite->pending))) {
         error = project_row(slice, projection, ++position);
     }
     if (error == 0) {
@@ -237,7 +245,9 @@ static int project_rows(struct slice *slice, struct gs_projection *projection, u
     if (error == 0) {
         sqlite->indexed = position;
         sqlite->base.projected = position;
-        *ret_more = position + 1 < sqlite->next_position;
+    }
+    if (error == 0 && restores) {
+        gs_pending_set_complete(sqlite->pending, position);
     }
     return error;
 }
@@ -247,8 +257,7 @@ int gs_sqlite_sync_lazily(struct gs_sqlite *sqlite, bool lazily) {
     return sqlite3_exec(sqlite->db, pragma, NULL, NULL, NULL);
 }
 
-int gs_sqlite_project(struct gs_store *base, uint32_t events_max, bool *ret_more) {
-    struct gs_sqlite *sqlite = gs_sqlite_of(base);
+static int index_slice(struct gs_sqlite *sqlite, uint32_t events_max, uint32_t *ret_events) {
     struct slice slice = {.sqlite = sqlite, .result = SQLITE_OK};
     struct gs_projection projection = {.sink = {.context = &slice,
                                                 .load = load,
@@ -256,24 +265,15 @@ int gs_sqlite_project(struct gs_store *base, uint32_t events_max, bool *ret_more
                                                 .origin = find_origin,
                                                 .event = add_event,
                                                 .versions = add_versions}};
-    int error = sqlite->failed ? GS_EIO : 0;
-    if (error == 0 && !sqlite->indexed_known) {
-        error = load_indexed(&slice, &sqlite->indexed);
-        sqlite->indexed_known = error == 0;
-        base->stored = sqlite->next_position - 1;
-        base->projected = sqlite->indexed;
-    }
-    *ret_more = false;
-    if (error != 0 || sqlite->indexed + 1 >= sqlite->next_position) {
-        return error;
-    }
-    error = fail(&slice, gs_sqlite_sync_lazily(sqlite, true));
+    int error = fail(&slice, gs_sqlite_sync_lazily(sqlite, true));
     if (error == 0) {
         error = fail(&slice, gs_sqlite_run(sqlite, GS_SQLITE_BEGIN_WRITE));
     }
     if (error == 0) {
-        error = project_rows(&slice, &projection, events_max, ret_more);
+        error = project_rows(&slice, &projection, events_max);
     }
+    *ret_events = projection.events;
+    gs_pending_end_slice(sqlite->pending, sqlite->indexed);
     gs_projection_reset(&projection);
     if (error != 0) {
         int undone = gs_sqlite_undo(sqlite, slice.result != SQLITE_OK ? slice.result : SQLITE_FULL, false);
@@ -283,5 +283,20 @@ int gs_sqlite_project(struct gs_store *base, uint32_t events_max, bool *ret_more
     if (gs_sqlite_sync_lazily(sqlite, false) != SQLITE_OK) {
         error = gs_sqlite_undo(sqlite, SQLITE_IOERR, false);
     }
+    return error;
+}
+
+/* A call that finds nothing to index means that the store is idle, which is the time to merge. */
+int gs_sqlite_project(struct gs_store *store, uint32_t events_max, bool *ret_more) {
+    struct gs_sqlite *sqlite = gs_sqlite_of(store);
+    uint32_t events = events_max;
+    int error = sqlite->failed ? GS_EIO : sqlite->indexed_known ? 0 : load_positions(sqlite);
+    if (error == 0 && sqlite->indexed + 1 >= sqlite->next_position) {
+        sqlite->merge_to = sqlite->indexed;
+    } else if (error == 0 && !gs_pending_is_full(sqlite->pending)) {
+        error = index_slice(sqlite, events_max, &events);
+    }
+    error = error == 0 ? gs_sqlite_merge(sqlite, (uint64_t)events * MERGE_SPEED) : error;
+    *ret_more = error == 0 && (sqlite->indexed + 1 < sqlite->next_position || gs_sqlite_merge_is_due(sqlite));
     return error;
 }

@@ -6,6 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
+enum { MERGE_ENTRIES = 2048 };
+
 /* Errors travel as SQLite's beside the library's, so that the end of the step can tell a full disk from a broken one.
  */
 struct step {
@@ -136,10 +138,16 @@ int gs_sqlite_truncate(struct gs_store *store, const struct gs_truncation *trunc
                        struct gs_truncated *ret_truncated) {
     struct gs_sqlite *sqlite = gs_sqlite_of(store);
     struct step step = {.sqlite = sqlite, .result = SQLITE_OK};
+    bool merging = false;
+    if (truncation->low > sqlite->merged) { /* only merged events can be removed */
+        sqlite->merge_to = truncation->low < sqlite->indexed ? truncation->low : sqlite->indexed;
+        /* A final error sets `failed`. After any other error, this step removes less. */
+        merging = gs_sqlite_merge(sqlite, MERGE_ENTRIES) == 0 && gs_sqlite_merge_is_due(sqlite);
+    }
     const struct gs_truncate_engine engine = {
         .context = &step,
         .base = &store->log_base,
-        .indexed = sqlite->indexed_known ? sqlite->indexed : 0,
+        .indexed = sqlite->merged,
         .read = read_rows,
         .cut = cut,
         .drop = drop,
@@ -174,5 +182,6 @@ int gs_sqlite_truncate(struct gs_store *store, const struct gs_truncation *trunc
         gs_base_close(&store->log_base);
         store->log_base = base;
     }
+    ret_truncated->more = ret_truncated->more || merging;
     return gs_truncated_describe(&store->log_base, ret_truncated);
 }

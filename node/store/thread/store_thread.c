@@ -18,7 +18,7 @@
 enum {
     INDEX_IDLE_MS = 20,          /* without work for so long, the log is indexed */
     INDEX_RECORDS_BEHIND = 1024, /* records not indexed: then between two appends, too */
-    INDEX_SLICE = 256,           /* events a slice: an append that comes meanwhile waits a millisecond or two */
+    INDEX_SLICE = 512,           /* events a slice: an append that comes meanwhile waits a millisecond or two */
     INDEX_RECORDS_MAX = 16384,   /* records not indexed at which slices become, while there are ever more, … */
     INDEX_SLICE_LATE = 8192,     /* … this large, so that the lag stays bounded */
     INDEX_LONG_MS = 10,          /* a slice of so long, as a record of thousands of events makes it, … */
@@ -80,6 +80,7 @@ struct gs_store_thread {
 
     /* The thread's own. */
     bool behind;      /* there may be something to index */
+    bool unmerged;    /* records were indexed since the last slice that found none (gs_sqlite_project) */
     uint64_t lag;     /* records that were not indexed, before the last slice */
     uint64_t rest_ns; /* until then no slice between two appends */
 
@@ -290,6 +291,7 @@ static void index_slice(struct gs_store_thread *thread) {
     uint64_t lag = records_behind(store);
     bool late = lag > INDEX_RECORDS_MAX && lag > thread->lag;
     bool more = false;
+    uint64_t projected = store->projected;
     uint64_t begun_ns = uv_hrtime();
     thread->lag = lag;
     thread->hurry = false;
@@ -306,6 +308,7 @@ static void index_slice(struct gs_store_thread *thread) {
     }
     uv_mutex_lock(&thread->mutex);
     thread->behind = error == 0 && more;
+    thread->unmerged = error == 0 && (lag > 0 || store->projected > projected);
 }
 
 /* With the mutex held: waits for work; what is found wrong meanwhile, the next append says. */
@@ -317,6 +320,7 @@ static void watch(struct gs_store_thread *thread) {
         uv_mutex_unlock(&thread->mutex);
         begin_operation(thread, GS_STALL_PROBE, 0);
         end_operation(thread, store->methods->watch(store));
+        thread->behind = thread->unmerged;
         uv_mutex_lock(&thread->mutex);
     }
 }
