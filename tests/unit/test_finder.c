@@ -5,6 +5,7 @@
 #include "tests/unit/random.h"
 
 #include <setjmp.h>
+#include <sqlite3.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -288,12 +289,46 @@ static void test_another_log(void **state) {
     TEST_REQUIRE(unlink(path) == 0 && rmdir(directory) == 0);
 }
 
+/* Release 0.2 wrote one row for each name and record. Its index is used as it is, and is not rebuilt. */
+static void test_index_of_release_0_2(void **state) {
+    (void)state;
+    char directory[] = "/tmp/gs-finder-XXXXXX";
+    char path[64];
+    sqlite3 *db = NULL;
+    TEST_REQUIRE(mkdtemp(directory) != NULL);
+    (void)snprintf(path, sizeof path, "%s/finder.db", directory);
+    struct log *log = log_new(10, 500);
+    struct gs_finder *finder = open_finder(directory);
+    follow(finder, log);
+    gs_finder_close(finder);
+    TEST_REQUIRE(sqlite3_open(path, &db) == SQLITE_OK);
+    assert_int_equal(
+        sqlite3_exec(db,
+                     "WITH RECURSIVE bits (i) AS (VALUES (0) UNION ALL SELECT i + 1 FROM bits WHERE i < 62) "
+                     "INSERT INTO sightings SELECT name, position + 1 + i, 0 FROM sightings, bits WHERE "
+                     "following >> i & 1; ALTER TABLE sightings DROP COLUMN following; PRAGMA user_version = 2",
+                     NULL, NULL, NULL),
+        SQLITE_OK);
+    TEST_REQUIRE(sqlite3_close(db) == SQLITE_OK);
+    finder = open_finder(directory);
+    ask_many(finder, log, 50);
+    while (log->last < 900) {
+        append(log);
+    }
+    follow(finder, log);
+    ask_many(finder, log, 50);
+    gs_finder_close(finder);
+    log_free(log);
+    TEST_REQUIRE(unlink(path) == 0 && rmdir(directory) == 0);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_questions),
         cmocka_unit_test(test_costs_what_is_found),
         cmocka_unit_test(test_log_loses_its_beginning),
         cmocka_unit_test(test_another_log),
+        cmocka_unit_test(test_index_of_release_0_2),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,18 +12,21 @@
 #include <unistd.h>
 
 enum {
-    VERSION = 2,                         /* of what is noted: another one is made anew; it stands in the schema, too */
+    VERSION = 3,                         /* of what is noted: another one is made anew; it stands in the schema, too */
     NAME_BYTES = GS_ACTOR_BYTES_MAX + 1, /* with its kind; those of types are shorter */
     KNOWN_MAX = 65536,                   /* numbers of names that are remembered */
     SLICE_BYTES = 16 * 1024 * 1024,      /* … of records */
     CLEAN_EVERY = 256,                   /* turns without anything to note */
     CLEAN_POSITIONS = 10000,             /* … and how far such a turn looks */
-    CLEAN_NAMES = 1000
+    CLEAN_NAMES = 1000,
+    FOLLOWING = 63 /* records after its own position that one row of `sightings` covers */
 };
 
 static const char *const schema =
     "CREATE TABLE IF NOT EXISTS names (number INTEGER PRIMARY KEY, name BLOB NOT NULL UNIQUE) STRICT;"
-    "CREATE TABLE IF NOT EXISTS sightings (name INTEGER NOT NULL, position INTEGER NOT NULL, PRIMARY KEY (name, "
+    /* The name occurs at `position`, and at position + 1 + i for each bit i of `following`. Rows do not overlap. */
+    "CREATE TABLE IF NOT EXISTS sightings (name INTEGER NOT NULL, position INTEGER NOT NULL, following INTEGER NOT "
+    "NULL DEFAULT 0, PRIMARY KEY (name, "
     "position)) STRICT, WITHOUT ROWID;"
     /* Between which times the events of a block of positions lie. */
     "CREATE TABLE IF NOT EXISTS blocks (number INTEGER PRIMARY KEY, least INTEGER NOT NULL, greatest INTEGER NOT NULL) "
@@ -31,7 +34,11 @@ static const char *const schema =
     /* Of the last record that was noted: the hash of its batch, or an empty one where that was gone. One row. */
     "CREATE TABLE IF NOT EXISTS noted (only_row INTEGER PRIMARY KEY CHECK (only_row = 1), position INTEGER NOT NULL, "
     "hash BLOB NOT NULL, gone INTEGER NOT NULL) STRICT;"
-    "INSERT OR IGNORE INTO noted VALUES (1, 0, x'', 0); PRAGMA user_version = 2";
+    "INSERT OR IGNORE INTO noted VALUES (1, 0, x'', 0); PRAGMA user_version = 3";
+
+/* A row of version 2 is a row without following records, so the upgrade does not touch the rows. */
+static const char *const upgrade_from_2 =
+    "BEGIN; ALTER TABLE sightings ADD COLUMN following INTEGER DEFAULT 0; PRAGMA user_version = 3; COMMIT";
 
 enum statement {
     BEGIN,
@@ -58,19 +65,20 @@ static const char *const texts[STATEMENT_COUNT] = {
     [ROLLBACK] = "ROLLBACK",
     [NAME_FIND] = "SELECT number FROM names WHERE name = ?1",
     [NAME_ADD] = "INSERT INTO names (name) VALUES (?1)",
-    [SIGHT] = "INSERT OR IGNORE INTO sightings VALUES (?1, ?2)",
+    [SIGHT] = "INSERT OR IGNORE INTO sightings VALUES (?1, ?2, ?3)",
     [WIDEN] = "INSERT INTO blocks VALUES (?1, ?2, ?3) ON CONFLICT DO UPDATE SET least = min(least, excluded.least), "
               "greatest = max(greatest, excluded.greatest)",
     [NOTED] = "SELECT position, hash, gone FROM noted",
     [NOTE] = "UPDATE noted SET position = ?1, hash = ?2, gone = ?3",
     [UP] = "SELECT position FROM sightings WHERE name = ?1 AND position >= ?2 ORDER BY position LIMIT 1",
-    [DOWN] = "SELECT position FROM sightings WHERE name = ?1 AND position <= ?2 ORDER BY position DESC LIMIT 1",
+    [DOWN] =
+        "SELECT position, following FROM sightings WHERE name = ?1 AND position <= ?2 ORDER BY position DESC LIMIT 1",
     [BLOCK_UP] =
         "SELECT number FROM blocks WHERE number >= ?1 AND greatest >= ?2 AND least <= ?3 ORDER BY number LIMIT 1",
     [BLOCK_DOWN] =
         "SELECT number FROM blocks WHERE number <= ?1 AND greatest >= ?2 AND least <= ?3 ORDER BY number DESC LIMIT 1",
     [NEXT_NAMES] = "SELECT number FROM names WHERE number > ?1 ORDER BY number LIMIT 1",
-    [FORGET] = "DELETE FROM sightings WHERE name = ?1 AND position <= ?2",
+    [FORGET] = "DELETE FROM sightings WHERE name = ?1 AND position <= ?2 AND following >> (?2 - position) = 0",
 };
 
 /* What a name is one of, as its first byte. */
@@ -79,7 +87,8 @@ enum kind { ACTOR = 'a', EVENT_TYPE = 'e', AGGREGATE_TYPE = 't', CHANGE = 'c' /*
 struct known {
     struct gs_table_entry entry; /* key: kind and name */
     int64_t number;
-    uint64_t seen; /* position of the last record in which it was sighted */
+    uint64_t position, following; /* the name's row that is not written yet; position 0: none */
+    struct known *next_unwritten;
     uint8_t key[];
 };
 
@@ -89,11 +98,12 @@ struct gs_finder {
     sqlite3_stmt *statements[STATEMENT_COUNT];
     char *path; /* owned; NULL: in memory */
     struct gs_table known;
-    uint64_t position; /* of the last record that was noted */
-    gs_hash hash;      /* of its batch; zeros: it was gone */
-    uint64_t gone;     /* records up to there are not in the log, and forgotten here once `cleaned` is at the end */
-    uint64_t forgets;  /* … up to there, at the moment; 0: nothing */
-    int64_t cleaned;   /* the last name of which they were */
+    struct known *unwritten; /* the names that have such a row */
+    uint64_t position;       /* of the last record that was noted */
+    gs_hash hash;            /* of its batch; zeros: it was gone */
+    uint64_t gone;    /* records up to there are not in the log, and forgotten here once `cleaned` is at the end */
+    uint64_t forgets; /* … up to there, at the moment; 0: nothing */
+    int64_t cleaned;  /* the last name of which they were */
     uint32_t turns;
 };
 
@@ -128,6 +138,7 @@ static void forget_known(struct gs_finder *finder) {
         entry = next;
     }
     gs_table_close(&finder->known);
+    finder->unwritten = NULL;
 }
 
 /* `name` is no longer than events may have it. */
@@ -141,6 +152,20 @@ static struct gs_slice make_key(enum kind kind, struct gs_slice name, uint8_t by
 
 /* --- noting --- */
 
+static int write_sighting(struct gs_finder *finder, const struct known *known) {
+    const int64_t numbers[] = {known->number, (int64_t)known->position, (int64_t)known->following};
+    return run(finder, SIGHT, numbers, 3, NULL);
+}
+
+static int write_sightings(struct gs_finder *finder) {
+    int error = 0;
+    for (; error == 0 && finder->unwritten != NULL; finder->unwritten = finder->unwritten->next_unwritten) {
+        error = write_sighting(finder, finder->unwritten);
+        finder->unwritten->position = 0;
+    }
+    return error;
+}
+
 static int know(struct gs_finder *finder, struct gs_slice key, struct known **ret_known) {
     int64_t number = 0;
     int error = run_name(finder, NAME_FIND, key, &number);
@@ -149,6 +174,7 @@ static int know(struct gs_finder *finder, struct gs_slice key, struct known **re
         number = sqlite3_last_insert_rowid(finder->db);
     }
     if (error == 0 && finder->known.count >= KNOWN_MAX) {
+        error = write_sightings(finder);
         forget_known(finder);
     }
     struct known *known = error == 0 ? malloc(sizeof *known + key.length) : NULL;
@@ -171,26 +197,47 @@ static int sight(struct gs_finder *finder, enum kind kind, struct gs_slice name,
     struct gs_slice key = make_key(kind, name, bytes);
     struct known *known = (struct known *)gs_table_find(&finder->known, key);
     int error = known == NULL ? know(finder, key, &known) : 0;
-    if (error != 0 || known->seen == position) {
+    if (error != 0 || known->position == position) {
         return error;
     }
-    known->seen = position;
-    const int64_t numbers[] = {known->number, (int64_t)position};
-    return run(finder, SIGHT, numbers, 2, NULL);
+    if (known->position == 0) {
+        known->next_unwritten = finder->unwritten;
+        finder->unwritten = known;
+    } else if (position - known->position <= FOLLOWING) {
+        known->following |= UINT64_C(1) << (position - known->position - 1);
+        return 0;
+    } else {
+        error = write_sighting(finder, known);
+    }
+    known->position = position;
+    known->following = 0;
+    return error;
+}
+
+/* Consecutive events usually have the same names, and comparing a name costs less than looking it up. */
+static int sight_if_new(struct gs_finder *finder, enum kind kind, struct gs_slice name, struct gs_slice *previous,
+                        uint64_t position) {
+    const bool same = previous->bytes != NULL && gs_slice_compare(*previous, name) == 0;
+    *previous = name;
+    return same ? 0 : sight(finder, kind, name, position);
 }
 
 static int sight_events(struct gs_finder *finder, const struct gs_event *events, uint32_t count, uint64_t position) {
+    struct gs_slice actor = {0};
+    struct gs_slice event_type = {0};
+    struct gs_slice aggregate_type = {0};
+    bool changes = false;
     int error = 0;
     for (uint32_t i = 0; i < count && error == 0; i++) {
-        error = sight(finder, ACTOR, events[i].actor, position);
-        error = error != 0 ? error : sight(finder, EVENT_TYPE, events[i].event_type, position);
-        error =
-            error == 0 && events[i].change_count > 0 ? sight(finder, CHANGE, (struct gs_slice){0}, position) : error;
+        error = sight_if_new(finder, ACTOR, events[i].actor, &actor, position);
+        error = error != 0 ? error : sight_if_new(finder, EVENT_TYPE, events[i].event_type, &event_type, position);
         for (uint32_t j = 0; j < events[i].change_count && error == 0; j++) {
-            error = sight(finder, AGGREGATE_TYPE, events[i].changes[j].aggregate_type, position);
+            error =
+                sight_if_new(finder, AGGREGATE_TYPE, events[i].changes[j].aggregate_type, &aggregate_type, position);
+            changes = true;
         }
     }
-    return error;
+    return error == 0 && changes ? sight(finder, CHANGE, (struct gs_slice){0}, position) : error;
 }
 
 static int read_head(struct gs_slice bytes, struct gs_batch_head *ret_head) {
@@ -204,7 +251,11 @@ static int note_record(struct gs_finder *finder, uint64_t position, struct gs_sl
     struct gs_batch_head head;
     struct gs_arena arena = {0};
     struct gs_event *events = NULL;
-    int error = read_head(bytes, &head);
+    struct gs_record record;
+    int error =
+        gs_record_parse(bytes, &record) == 0 && gs_batch_read_head(record.batch.bytes, record.batch.length, &head) == 0
+            ? 0
+            : GS_ECORRUPT;
     if (error == 0) {
         error = gs_batch_decode(&head, &arena, &events);
         error = error == 0 || error == GS_ENOMEM ? error : GS_ECORRUPT;
@@ -215,7 +266,6 @@ static int note_record(struct gs_finder *finder, uint64_t position, struct gs_sl
         error = run(finder, WIDEN, block, 3, NULL);
     }
     error = error == 0 ? sight_events(finder, events, head.count, position) : error;
-    finder->hash = error == 0 ? head.hash : finder->hash;
     gs_arena_close(&arena);
     return error;
 }
@@ -248,6 +298,11 @@ static int note_records(struct gs_finder *finder, struct gs_history_reader *read
         finder->position += error == 0 ? 1 : 0;
         bytes += record.length;
     }
+    if (error == 0 && record.length > 0) { /* only the last batch is hashed */
+        struct gs_batch_head head = {0};
+        error = read_head(gs_slice_make(record.bytes, record.length), &head);
+        finder->hash = head.hash;
+    }
     gs_buffer_close(&record);
     return error;
 }
@@ -269,6 +324,7 @@ static int read_noted(struct gs_finder *finder) {
 
 /* All or nothing; a name that was added in vain is not remembered. */
 static int end_slice(struct gs_finder *finder, int error) {
+    error = error == 0 ? write_sightings(finder) : error;
     error = error == 0 ? write_noted(finder) : error;
     error = error == 0 ? run(finder, COMMIT, NULL, 0, NULL) : error;
     if (error != 0) {
@@ -417,15 +473,36 @@ static int move_to_time(struct gs_finder *finder, const struct gs_finder_questio
     return error;
 }
 
+/* Finds the nearest record with the name, from `at` on or back from there. */
+static int find_name(struct gs_finder *finder, int64_t name, int64_t at, bool back, int64_t *ret_position) {
+    sqlite3_stmt *down = finder->statements[DOWN];
+    (void)sqlite3_bind_int64(down, 1, name); /* a failure shows at the step */
+    (void)sqlite3_bind_int64(down, 2, at);
+    const int result = sqlite3_step(down);
+    const int64_t start = result == SQLITE_ROW ? sqlite3_column_int64(down, 0) : 0;
+    const uint64_t bits = result == SQLITE_ROW ? (uint64_t)sqlite3_column_int64(down, 1) << 1 | 1 : 0;
+    (void)sqlite3_reset(down); /* repeats the error of the step */
+    if (result != SQLITE_ROW && result != SQLITE_DONE) {
+        return GS_EIO;
+    }
+    int64_t bit = back && at - start > FOLLOWING ? FOLLOWING : at - start;
+    for (; bit >= 0 && bit <= FOLLOWING; bit += back ? -1 : 1) {
+        if ((bits >> bit & 1) != 0) {
+            *ret_position = start + bit;
+            return 0;
+        }
+    }
+    return back ? GS_ENOTFOUND : run(finder, UP, (const int64_t[]){name, at}, 2, ret_position);
+}
+
 /* Each name in turn moves on to where it is next, until all are in one place. */
 static int find(struct gs_finder *finder, const struct gs_finder_question *question, const struct names *names,
                 bool back, int64_t *at) {
     int agree = 0;
     int error = move_to_time(finder, question, back, at);
     for (int i = 0; error == 0 && agree < names->count; i = (i + 1) % names->count) {
-        const int64_t numbers[] = {names->numbers[i], *at};
         int64_t next = *at;
-        error = run(finder, back ? DOWN : UP, numbers, 2, &next);
+        error = find_name(finder, names->numbers[i], *at, back, &next);
         agree = next == *at ? agree + 1 : 1;
         bool other_block = next / GS_FINDER_BLOCK != *at / GS_FINDER_BLOCK;
         *at = next;
@@ -443,9 +520,11 @@ int gs_finder_next(struct gs_finder *finder, const struct gs_finder_question *qu
     pthread_mutex_lock(&finder->lock);
     bool outside = position == 0 || (!back && position > finder->position);
     int64_t at = (int64_t)(position < finder->position ? position : finder->position);
+    const int64_t gone = (int64_t)finder->gone; /* a row that is partly gone is retained whole */
+    at = !back && at <= gone ? gone + 1 : at;
     int error = outside ? GS_ENOTFOUND : find_names(finder, question, &names);
     error = error == 0 ? find(finder, question, &names, back, &at) : error;
-    error = error == 0 && (at <= 0 || at > (int64_t)finder->position) ? GS_ENOTFOUND : error;
+    error = error == 0 && (at <= gone || at > (int64_t)finder->position) ? GS_ENOTFOUND : error;
     pthread_mutex_unlock(&finder->lock);
     if (error == 0) {
         *ret_position = (uint64_t)at;
@@ -469,6 +548,9 @@ static int open_database(struct gs_finder *finder) {
     int result = sqlite3_open_v2(finder->path != NULL ? finder->path : ":memory:", &finder->db, flags, NULL);
     if (result == SQLITE_OK) {
         result = sqlite3_exec(finder->db, "PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL", NULL, NULL, NULL);
+    }
+    if (result == SQLITE_OK && read_pragma(finder->db, "PRAGMA user_version") == 2) {
+        result = sqlite3_exec(finder->db, upgrade_from_2, NULL, NULL, NULL);
     }
     if (result == SQLITE_OK && read_pragma(finder->db, "PRAGMA user_version") != VERSION &&
         read_pragma(finder->db, "PRAGMA schema_version") != 0) {
