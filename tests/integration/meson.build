@@ -94,6 +94,7 @@ process_tests = [
   ['late_retries', files('test_late_retries.py'), [], 120],
   ['truncation', files('test_truncation.py'), [], 120],
   ['store_commands', files('test_store_commands.py'), [], 120],
+  ['disk_per_write', files('test_disk_per_write.py'), [], 240],
   ['sync', files('test_sync.py'), [], 240],
   ['ipv6', files('test_ipv6.py'), [http_test_server], 240],
   ['converged', files('test_converged.py'), [], 120],
