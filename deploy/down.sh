@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # usage: deploy/down.sh
-# Stops the nodes, TLS proxies, Redis servers and PostgreSQL server that deploy/up.sh started from this checkout.
+# Stops the nodes, proxies, Redis servers and PostgreSQL server that deploy/up.sh started from this checkout.
 # Keys, secrets and data remain in var/cluster/.
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd -P)
@@ -25,6 +25,17 @@ case ${1-} in
     ;;
 esac
 
+stop_node() { # NODE
+    local pid
+    if pid=$(node_pid "$1"); then
+        node_stop "$1"
+        echo "$1 stopped (process $pid)"
+        stopped=$((stopped + 1))
+    else
+        rm -f "$cluster/$1/pid"
+    fi
+}
+
 stopped=0
 for region in "${regions[@]}"; do
     if pid=$(proxy_pid "$region"); then
@@ -32,13 +43,9 @@ for region in "${regions[@]}"; do
         echo "$region: proxy stopped (process $pid)"
         stopped=$((stopped + 1))
     fi
-    if pid=$(node_pid "$region"); then
-        node_stop "$region"
-        echo "$region stopped (process $pid)"
-        stopped=$((stopped + 1))
-    else
-        rm -f "$cluster/$region/pid"
-    fi
+    # Stop the standby first, so that the active process does not hand over to it.
+    if has_standbys && node_answers "$region/a"; then stop_node "$region/b"; fi
+    for node in $(nodes_of "$region"); do stop_node "$node"; done
     if pid=$(redis_pid "$region"); then
         redis_stop "$region"
         echo "$region: Redis stopped (process $pid)"

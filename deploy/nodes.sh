@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # The demonstration's nodes: where they live, whether they run, how they start and stop. To be sourced, with `root` set
-# to the folder of the repository.
+# to the folder of the repository. A NODE is the name of one process and of its folder: REGION, or, if the file
+# var/cluster/standby exists, REGION/a and REGION/b.
 set -euo pipefail
 
 : "${root:?the folder of the repository}"
@@ -12,19 +13,40 @@ declare -A http_port=([eu-west]=$first_port [us-east]=$((first_port + 10)) [ap-s
 declare -A location=([eu-west]="53.3,-6.3 Dublin" [us-east]="39.0,-77.5 Virginia" [ap-south]="19.1,72.9 Mumbai")
 stop_seconds=15
 
-gossip_port() { # REGION
-    echo $((http_port[$1] + 2))
+has_standbys() {
+    [[ -f $cluster/standby ]]
 }
 
-stream_port() { # REGION
-    echo $((http_port[$1] + 1))
+# nodes_of REGION…: prints the names of their nodes, one per line.
+nodes_of() {
+    local region
+    for region in "$@"; do
+        if has_standbys; then printf '%s\n' "$region/a" "$region/b"; else echo "$region"; fi
+    done
 }
 
-node_url() { # REGION
-    echo "http://127.0.0.1:${http_port[$1]}"
+# The next four functions also accept a region with standbys, and then print the addresses of its proxy.
+node_port() { # NODE
+    case $1 in
+    */a) echo $((http_port[${1%/*}] + 4)) ;;
+    */b) echo $((http_port[${1%/*}] + 7)) ;;
+    *) echo "${http_port[$1]}" ;;
+    esac
 }
 
-# node_owns REGION PID: whether PID is this region's node, by the data folder it was given; a process id that was used
+gossip_port() { # NODE
+    echo $(($(node_port "$1") + 2))
+}
+
+stream_port() { # NODE
+    echo $(($(node_port "$1") + 1))
+}
+
+node_url() { # NODE
+    echo "http://127.0.0.1:$(node_port "$1")"
+}
+
+# node_owns NODE PID: whether PID is this node, by the data folder it was given; a process id that was used
 # again, or another copy's node, is not.
 node_owns() {
     local arguments environment
@@ -34,40 +56,41 @@ node_owns() {
     [[ $arguments == *globalstate*\ serve* ]] && grep -Fqx "GS_DATA_DIR=$cluster/$1/data" <<<"$environment"
 }
 
-# node_pid REGION: prints the process id of the region's running node; fails when it does not run.
+# node_pid NODE: prints the process id of the running node; fails when it does not run.
 node_pid() {
     local pid
     pid=$(cat "$cluster/$1/pid" 2>/dev/null) || return 1
     node_owns "$1" "$pid" && echo "$pid"
 }
 
-# node_start REGION: starts it in a session of its own, with nothing from this environment, and writes its process id.
+# node_start NODE: starts it in a session of its own, with nothing from this environment, and writes its process id.
 # Does not wait until it answers.
 node_start() {
-    local region=$1 other seeds=() database=() cache=()
-    for other in "${regions[@]}"; do
-        [[ $other == "$region" ]] || seeds+=("127.0.0.1:$(gossip_port "$other")")
+    local node=$1 region=${1%/*} other seeds=() database=() cache=() role=()
+    for other in $(nodes_of "${regions[@]}"); do
+        [[ ${other%/*} == "$region" ]] || seeds+=("127.0.0.1:$(gossip_port "$other")")
     done
-    mkdir -p "$cluster/$region/data"
-    rm -f "$cluster/$region/pid"
+    mkdir -p "$cluster/$node/data"
+    rm -f "$cluster/$node/pid"
     if [[ $(cat "$cluster/store" 2>/dev/null) == postgres ]]; then
         database=("DATABASE_URL=$(postgres_url "$region")")
     fi
     if [[ -f $cluster/redis ]]; then cache=("REDIS_URL=$(redis_url "$region")"); fi
-    env -i PATH="$PATH" "${database[@]}" "${cache[@]}" GS_REGION="$region" GS_CLUSTER=demo \
+    if has_standbys; then role=(GS_STANDBY=on); fi
+    env -i PATH="$PATH" "${database[@]}" "${cache[@]}" "${role[@]}" GS_REGION="$region" GS_CLUSTER=demo \
         GS_LOCATION="${location[$region]}" \
-        SERVER_ADDR="127.0.0.1:${http_port[$region]}" STREAM_ADDR="127.0.0.1:$(stream_port "$region")" \
-        GOSSIP_ADDR="127.0.0.1:$(gossip_port "$region")" \
+        SERVER_ADDR="127.0.0.1:$(node_port "$node")" STREAM_ADDR="127.0.0.1:$(stream_port "$node")" \
+        GOSSIP_ADDR="127.0.0.1:$(gossip_port "$node")" \
         GS_SEEDS="$(IFS=,; echo "${seeds[*]}")" GS_KEY_FILE="$cluster/$region/key" GS_TRUST_FILE="$cluster/trust" \
-        GS_DATA_DIR="$cluster/$region/data" JWT_SECRET_FILE="$cluster/jwt-secret" \
+        GS_DATA_DIR="$cluster/$node/data" JWT_SECRET_FILE="$cluster/jwt-secret" \
         JWT_DENY_FILE="$cluster/denied" \
         GS_TRUSTED_PROXIES=127.0.0.1 \
-        setsid "$binary" serve >>"$cluster/$region/node.log" 2>&1 </dev/null 9>&- &
-    echo $! >"$cluster/$region/pid"
-    node_settle "$region" $!
+        setsid "$binary" serve >>"$cluster/$node/node.log" 2>&1 </dev/null 9>&- &
+    echo $! >"$cluster/$node/pid"
+    node_settle "$node" $!
 }
 
-# node_settle REGION PID: waits until a process that was just started has become the node, or is gone.
+# node_settle NODE PID: waits until a process that was just started has become the node, or is gone.
 node_settle() {
     local tries
     for ((tries = 0; tries < 100; tries++)); do
@@ -76,7 +99,7 @@ node_settle() {
     done
 }
 
-# node_stop REGION: asks it to stop, waits, kills it when it does not. Nothing to do is fine.
+# node_stop NODE: asks it to stop, waits, kills it when it does not. Nothing to do is fine.
 node_stop() {
     local pid tries
     if pid=$(node_pid "$1"); then
@@ -94,7 +117,13 @@ node_stop() {
     rm -f "$cluster/$1/pid"
 }
 
-# node_answers REGION: whether it says that it is ready for requests, and that it is this region.
+# node_answers NODE [QUERY]: whether it reports that it is ready for requests, and that it belongs to this region.
 node_answers() {
-    curl -fsS --noproxy '*' --max-time 2 "$(node_url "$1")/health/ready" 2>/dev/null | grep -q "\"region\" *: *\"$1\""
+    curl -fsS --noproxy '*' --max-time 2 "$(node_url "$1")/health/ready${2-}" 2>/dev/null |
+        grep -q "\"region\" *: *\"${1%/*}\""
+}
+
+# node_works NODE: whether it is ready for requests or, as a standby, ready to take over.
+node_works() {
+    node_answers "$1" '?standby=true'
 }

@@ -48,11 +48,11 @@ packages_install() {
         "$@" env DEBIAN_FRONTEND=noninteractive \
             apt-get install -y --no-install-recommends "${missing[@]}" >>"$log" 2>&1; then
         rm -f "$log"
-        # Debian starts what it installs, and nobody asked for these two: tests and up.sh start servers of their own.
-        local service
-        for service in prometheus redis-server; do
-            if [[ " ${missing[*]} " == *" $service "* ]]; then
-                "$@" systemctl disable --now "$service" >/dev/null 2>&1 || true
+        # Debian starts the services that it installs, but the tests and up.sh start servers of their own.
+        local package
+        for package in prometheus redis-server patroni etcd-server; do
+            if [[ " ${missing[*]} " == *" $package "* ]]; then
+                "$@" systemctl disable --now "${package/etcd-server/etcd}" >/dev/null 2>&1 || true
             fi
         done
         return 0

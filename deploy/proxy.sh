@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# The TLS proxies of the demonstration: one HAProxy a region, on the region's HTTP port + 3, with deploy/haproxy.cfg.
+# The proxies of the demonstration: one HAProxy per region, with deploy/haproxy.cfg. It serves TLS on the region's HTTP
+# port + 3, unless `proxy_tls` is `no`. With standbys, it also serves the region's HTTP and stream ports.
 # To be sourced after nodes.sh.
 set -euo pipefail
 
@@ -7,6 +8,7 @@ set -euo pipefail
 proxy_config="$root/deploy/haproxy.cfg"
 proxy_cert="$cluster/tls/proxy.pem"
 proxy_certificate_days=365
+proxy_tls=yes
 
 proxy_port() { # REGION
     local url
@@ -41,22 +43,35 @@ proxy_make_certificate() {
 
 # proxy_run REGION ARGUMENT…: haproxy with this region's settings.
 proxy_run() {
-    local region=$1 node
-    node=$(node_url "$region")
+    local region=$1 node=$1 settings=()
     shift
-    env -i PATH="$PATH:/usr/sbin" GS_PROXY_BIND="127.0.0.1:$(proxy_port "$region")" GS_PROXY_CERT="$proxy_cert" \
-        GS_PROXY_NODE="${node#http://}" GS_PROXY_STREAM="127.0.0.1:$((${node##*:} + 1))" \
+    if [[ $proxy_tls == yes ]]; then
+        settings+=("GS_PROXY_BIND=127.0.0.1:$(proxy_port "$region")" "GS_PROXY_CERT=$proxy_cert")
+    fi
+    if has_standbys; then
+        node=$region/a
+        settings+=("GS_PROXY_PLAIN=127.0.0.1:$(node_port "$region"),127.0.0.1:$(stream_port "$region")"
+            "GS_PROXY_NODE_B=127.0.0.1:$(node_port "$region/b")"
+            "GS_PROXY_STREAM_B=127.0.0.1:$(stream_port "$region/b")")
+    fi
+    env -i PATH="$PATH:/usr/sbin" "${settings[@]}" \
+        GS_PROXY_NODE="127.0.0.1:$(node_port "$node")" GS_PROXY_STREAM="127.0.0.1:$(stream_port "$node")" \
         ${GS_CORS_ORIGINS:+"GS_CORS_ORIGINS=$GS_CORS_ORIGINS"} \
         ${GS_PROXY_METRICS_FROM:+"GS_PROXY_METRICS_FROM=$GS_PROXY_METRICS_FROM"} "$@"
 }
 
-# proxy_start REGION: starts it, or lets a running one read configuration and certificate again.
+# proxy_start REGION: starts it. With TLS, a running proxy reloads its configuration and certificate. A reload keeps the
+# environment, so a proxy that was started without TLS is restarted instead.
 proxy_start() {
     local region=$1 pid log="$cluster/$1/proxy.log"
     proxy_run "$region" haproxy -c -q -f "$proxy_config" >>"$log" 2>&1 || return 1
     if pid=$(proxy_pid "$region"); then
-        kill -USR2 "$pid"
-        return 0
+        [[ $proxy_tls == yes ]] || return 0
+        if grep -zq '^GS_PROXY_BIND=' "/proc/$pid/environ"; then
+            kill -USR2 "$pid"
+            return 0
+        fi
+        proxy_stop "$region"
     fi
     rm -f "$cluster/$region/proxy.pid"
     proxy_run "$region" setsid haproxy -W -f "$proxy_config" -p "$cluster/$region/proxy.pid" \
@@ -65,6 +80,10 @@ proxy_start() {
 
 # proxy_answers REGION: whether the node can be reached through it.
 proxy_answers() {
+    if [[ $proxy_tls == no ]]; then
+        node_answers "$1"
+        return
+    fi
     curl -fsS --noproxy '*' --max-time 2 --cacert "$cluster/tls/certificate.pem" "$(proxy_url "$1")/health/ready" \
         2>/dev/null | grep -q "\"region\" *: *\"$1\""
 }

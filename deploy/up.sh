@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# usage: deploy/up.sh [--no-demo] [--postgres] [--redis] [--tls]
+# usage: deploy/up.sh [--no-demo] [--postgres] [--redis] [--standby] [--tls]
 # Installs missing packages, builds the program, and starts the regions eu-west, us-east and ap-south on this machine.
 # It then replays the bundled battle trace through all three and verifies that they converge. A later run starts only
 # the processes that are not running, and preserves keys, secrets and data.
@@ -9,9 +9,13 @@
 #   --postgres      Use a private PostgreSQL server in var/cluster/postgres/ instead of SQLite, with one database per
 #                   region. The first run selects the store permanently.
 #   --redis         Start one Redis per region to cache state that is evicted from memory. Later runs keep using it.
+#   --standby       Run each region as two processes, `a` and `b`, of which one is active. HAProxy serves the region's
+#                   HTTP and WebSocket ports. `a` uses the HTTP port + 4 to + 6, and `b` + 7 to + 9. Implies --postgres.
+#                   Later runs keep the standbys.
 #   UP_FIRST_PORT   Environment variable: the first region's HTTP port (default 8087). The other regions use +10 and
 #                   +20. Each region serves WebSocket on its HTTP port + 1 and gossip on its HTTP port + 2.
-# Data, logs and process ids are in var/cluster/REGION/. To stop the cluster, run deploy/down.sh.
+# Data, logs and process ids are in var/cluster/REGION/, or in its folders a/ and b/. To stop the cluster, run
+# deploy/down.sh.
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd -P)
 # shellcheck source=deploy/packages.sh
@@ -34,7 +38,8 @@ demo=yes
 store=
 redis=no
 said=no
-tls=no
+standby=no
+proxy_tls=no
 started=()
 started_postgres=no
 
@@ -49,7 +54,8 @@ read_arguments() {
     for argument in "$@"; do
         case $argument in
         --no-demo) demo=no ;;
-        --tls) tls=yes ;;
+        --tls) proxy_tls=yes ;;
+        --standby) standby=yes store=postgres ;;
         --postgres) store=postgres ;;
         --redis) redis=yes ;;
         -h | --help)
@@ -64,17 +70,21 @@ read_arguments() {
 # On the way out of a run that failed: stop what this run started and what does not work. A node that answers goes on,
 # and the server that has its data.
 clean_up() {
-    local status=$? region running=()
+    local status=$? region node running=() before
     trap - EXIT
     trap '' INT TERM HUP
     if ((status != 0)); then
-        for region in "${started[@]}"; do
-            node_answers "$region" && continue
-            [[ ! -s $cluster/$region/pid ]] || node_settle "$region" "$(<"$cluster/$region/pid")"
-            node_stop "$region"
+        for node in "${started[@]}"; do
+            node_works "$node" && continue
+            [[ ! -s $cluster/$node/pid ]] || node_settle "$node" "$(<"$cluster/$node/pid")"
+            node_stop "$node"
         done
         for region in "${regions[@]}"; do
-            if node_pid "$region" >/dev/null; then running+=("$region"); else redis_stop "$region"; fi
+            before=${#running[@]}
+            for node in $(nodes_of "$region"); do
+                if node_pid "$node" >/dev/null; then running+=("$node"); fi
+            done
+            ((${#running[@]} > before)) || redis_stop "$region"
         done
         if ((${#running[@]} == 0)) && [[ $started_postgres == yes ]]; then postgres_stop; fi
         ((${#running[@]} == 0)) || echo "still running: ${running[*]} (deploy/down.sh stops them)"
@@ -92,18 +102,24 @@ take_lock() {
 }
 
 find_down() {
-    local region
+    local node
     down=()
-    for region in "${regions[@]}"; do
-        if ! node_pid "$region" >/dev/null; then down+=("$region"); fi
+    for node in $(nodes_of "${regions[@]}"); do
+        if ! node_pid "$node" >/dev/null; then down+=("$node"); fi
     done
 }
 
 check_ports() {
-    local region ports=() busy
-    for region in "${down[@]}"; do
-        ports+=("${http_port[$region]}" "$(stream_port "$region")" "$(gossip_port "$region")")
+    local region node ports=() busy
+    for node in "${down[@]}"; do
+        ports+=("$(node_port "$node")" "$(stream_port "$node")" "$(gossip_port "$node")")
     done
+    for region in "${regions[@]}"; do
+        if has_standbys && ! proxy_pid "$region" >/dev/null; then
+            ports+=("$(node_port "$region")" "$(stream_port "$region")")
+        fi
+    done
+    ((${#ports[@]} > 0)) || return 0
     busy=$(python3 "$root/deploy/port.py" "${ports[@]}") || die "${busy:-the port check failed}"
 }
 
@@ -151,6 +167,20 @@ choose_store() {
     echo "$store" | write_file "$cluster/store"
 }
 
+# A stopped cluster on PostgreSQL can get standbys. Each region's data directory then becomes that of its process `a`.
+choose_standbys() {
+    local region
+    if [[ $standby == no ]] || has_standbys; then return 0; fi
+    for region in "${regions[@]}"; do
+        ! node_pid "$region" >/dev/null || die "$region is running without a standby; run deploy/down.sh first"
+    done
+    for region in "${regions[@]}"; do
+        mkdir -p "$cluster/$region/a"
+        [[ ! -d $cluster/$region/data ]] || mv "$cluster/$region/data" "$cluster/$region/a/data"
+    done
+    touch "$cluster/standby"
+}
+
 start_store() {
     [[ $store == postgres ]] || return 0
     packages_ensure postgres || { said=yes; exit 1; }
@@ -164,12 +194,16 @@ start_store() {
 
 # Before the nodes. One that runs already does not hear of it.
 start_redis() {
-    local region node
+    local region node pid is_used
     [[ $redis == yes || -f $cluster/redis ]] || return 0
     packages_ensure redis || { said=yes; exit 1; }
     for region in "${regions[@]}"; do
         redis_start "$region" || die "Redis for $region failed to start; see $cluster/$region/redis/log"
-        if node=$(node_pid "$region") && ! tr '\0' '\n' <"/proc/$node/environ" | grep -q '^REDIS_URL='; then
+        is_used=yes
+        for node in $(nodes_of "$region"); do
+            if pid=$(node_pid "$node") && ! grep -zq '^REDIS_URL=' "/proc/$pid/environ"; then is_used=no; fi
+        done
+        if [[ $is_used == no ]]; then
             echo "$region: will use Redis after a restart (run deploy/down.sh, then up.sh)"
         else
             echo "$region: Redis (process $(redis_pid "$region"))"
@@ -205,26 +239,41 @@ make_secrets() {
     fi
 }
 
+# The processes `b` start last, so that `a` is the active process of a new region.
 start_nodes() {
-    local region
-    for region in "${down[@]}"; do
-        started+=("$region")
-        node_start "$region"
-    done
-    for region in "${regions[@]}"; do wait_for "$region"; done
+    if has_standbys; then
+        start_group "${regions[@]/%//a}"
+        start_group "${regions[@]/%//b}"
+    else
+        start_group "${regions[@]}"
+    fi
 }
 
-wait_for() { # REGION
-    local region=$1 deadline=$((SECONDS + start_seconds))
-    until node_answers "$region"; do
-        node_pid "$region" >/dev/null || node_failed "$region" "exited during startup"
-        ((SECONDS < deadline)) || node_failed "$region" "is not ready after $start_seconds s"
+start_group() { # NODE…
+    local node
+    for node in "$@"; do start_if_down "$node"; done
+    for node in "$@"; do wait_for "$node"; done
+}
+
+start_if_down() { # NODE
+    ! node_pid "$1" >/dev/null || return 0
+    started+=("$1")
+    node_start "$1"
+}
+
+wait_for() { # NODE
+    local node=$1 deadline=$((SECONDS + start_seconds))
+    until node_works "$node"; do
+        # A process that was running before this script may exit now, because it has handed over or was replaced.
+        [[ " ${started[*]} " == *" $node "* ]] || start_if_down "$node"
+        node_pid "$node" >/dev/null || node_failed "$node" "exited during startup"
+        ((SECONDS < deadline)) || node_failed "$node" "is not ready after $start_seconds s"
         sleep 0.2
     done
-    echo "$region: $(node_url "$region") (process $(node_pid "$region"))"
+    echo "$node: $(node_url "$node") (process $(node_pid "$node"))"
 }
 
-node_failed() { # REGION WHAT
+node_failed() { # NODE WHAT
     tail -n "$log_lines" "$cluster/$1/node.log" >&2
     die "$1 $2; see $cluster/$1/node.log"
 }
@@ -276,9 +325,10 @@ show_convergence() {
 # The nodes believe what their proxies say of clients' addresses: nodes.sh names them.
 start_proxies() {
     local region deadline=$((SECONDS + start_seconds))
-    [[ $tls == yes ]] || return 0
     packages_ensure tls || { said=yes; exit 1; }
-    proxy_make_certificate || die "certificate creation failed; see $cluster/tls/openssl.log"
+    if [[ $proxy_tls == yes ]]; then
+        proxy_make_certificate || die "certificate creation failed; see $cluster/tls/openssl.log"
+    fi
     for region in "${regions[@]}"; do
         proxy_start "$region" || die "$(tail -n 1 "$cluster/$region/proxy.log")"
     done
@@ -287,8 +337,10 @@ start_proxies() {
             ((SECONDS < deadline)) || die "the proxy of $region does not respond; see $cluster/$region/proxy.log"
             sleep 0.1
         done
-        echo "$region: $(proxy_url "$region") (HAProxy, process $(proxy_pid "$region"))"
+        if has_standbys; then echo "$region: $(node_url "$region") (HAProxy, process $(proxy_pid "$region"))"; fi
+        [[ $proxy_tls == no ]] || echo "$region: $(proxy_url "$region") (HAProxy, process $(proxy_pid "$region"))"
     done
+    [[ $proxy_tls == yes ]] || return 0
     printf 'Try: curl -s --cacert %q %s/health\n' "$cluster/tls/certificate.pem" "$(proxy_url eu-west)"
 }
 
@@ -323,17 +375,19 @@ main() {
     packages_ensure run || { said=yes; exit 1; }
     take_lock
     choose_store
+    choose_standbys
     find_down
-    ((${#down[@]} == 0)) || check_ports
+    check_ports
     build
     make_secrets
     start_store
     start_redis
     start_nodes
+    if has_standbys; then start_proxies; fi
     [[ $demo == no ]] || replay
     show_convergence
     show_lines_to_try
-    start_proxies
+    if [[ $proxy_tls == yes ]] && ! has_standbys; then start_proxies; fi
 }
 
 main "$@"

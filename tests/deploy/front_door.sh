@@ -288,6 +288,51 @@ check_redis() {
     expect 0 "$copy/deploy/up.sh" --no-demo
 }
 
+# active_of REGION PORT: sets `active` to the process that the region's proxy uses, once that process accepts a write.
+active_of() {
+    local deadline=$((SECONDS + 300))
+    until curl -fs --noproxy '*' --max-time 20 -D "$home/head" -o "$home/body" "http://127.0.0.1:$2/state/player/$1" \
+        -H "Authorization: Bearer $(<"$cluster/token")" -X PUT --json "{\"second\":$SECONDS}"; do
+        ((SECONDS < deadline)) || fail "$1 accepts no write: $(<"$home/head")"
+        sleep 0.2
+    done
+    active=$(sed -n 's/^served-by: \([ab]\)\r$/\1/ip' "$home/head")
+    [[ -n $active ]] || fail "the proxy of $1 names no process: $(<"$home/head")"
+}
+
+# Standbys for the existing PostgreSQL cluster: the ports, a takeover, a second run, TLS, and down again.
+check_standby() {
+    local offset killed proxy
+    expect 1 "$copy/deploy/up.sh" --no-demo --standby
+    [[ $complained == *"run deploy/down.sh first"* ]] || fail "standbys for running nodes: $complained"
+    expect 0 "$copy/deploy/down.sh"
+    expect 0 "$copy/deploy/up.sh" --no-demo --standby
+    [[ $said == *"eu-west: http://127.0.0.1:$UP_FIRST_PORT (HAProxy"* && $said == *CONVERGED* ]] || fail "up: $said"
+    [[ $(running | sort) == $(cat "$cluster"/*/[ab]/pid | sort) && $(count_running) == 6 ]] || fail "not six processes"
+    for offset in 4 7; do
+        curl -fsS --noproxy '*' "http://127.0.0.1:$((UP_FIRST_PORT + offset))/health/live" >/dev/null ||
+            fail "no process on the HTTP port + $offset"
+    done
+    said=$(curl -s --noproxy '*' "http://127.0.0.1:$((UP_FIRST_PORT + 1))/stream" -H 'Connection: Upgrade' \
+        -H 'Upgrade: websocket' -H 'Sec-WebSocket-Version: 13' -H 'Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==')
+    [[ $said == *'"code":"unauthorized"'* ]] || fail "the stream port does not reach the node: $said"
+    active_of eu-west "$UP_FIRST_PORT"
+    killed=$active proxy=$(<"$cluster/eu-west/proxy.pid")
+    kill -KILL "$(<"$cluster/eu-west/$killed/pid")"
+    while [[ $active == "$killed" ]]; do active_of eu-west "$UP_FIRST_PORT"; done
+    said=$(curl -s --noproxy '*' -H "Authorization: Bearer $(<"$cluster/token")" \
+        "http://127.0.0.1:$UP_FIRST_PORT/state/player/me")
+    [[ $said == *'"wins":'* ]] || fail "the successor lacks the data: $said"
+    expect 0 "$copy/deploy/up.sh" --no-demo
+    (($(count_running) == 6)) || fail "the killed process did not come back"
+    [[ $(<"$cluster/eu-west/proxy.pid") == "$proxy" ]] || fail "a second run replaced the proxy"
+    expect 0 "$copy/deploy/up.sh" --no-demo --tls
+    fetch 200 "https://localhost:$((UP_FIRST_PORT + 3))/health/live"
+    expect 0 "$copy/deploy/down.sh"
+    (($(count_running) == 0)) || fail "down.sh left processes running"
+    python3 "$copy/deploy/port.py" $(seq "$UP_FIRST_PORT" $((UP_FIRST_PORT + 29))) || fail "down.sh left a port open"
+}
+
 # In a container: root, no user namespaces, and a folder that nobody else can look into.
 check_closed_folder() {
     local place
@@ -318,5 +363,6 @@ check_failing_node
 check_foreign_process
 check_postgres
 check_redis
+check_standby
 check_closed_folder
 echo "front door: all well"
