@@ -201,7 +201,12 @@ static int read_addresses(struct gs_pg_link *link, const char *url, struct addre
         if (!host && !numeric) {
             break;
         }
-        (void)list_entry(option(options, "port"), i, named.port, sizeof named.port);
+        const char *ports = option(options, "port");
+        (void)list_entry(ports, i, named.port, sizeof named.port);
+        if (named.port[0] == '\0' && ports != NULL && strchr(ports, ',') != NULL) {
+            /* libpq ignores an empty value, and would apply the URL's whole list of ports to this one host. */
+            (void)snprintf(named.port, sizeof named.port, "5432");
+        }
         count = add_addresses(&named, addresses, count);
     }
     PQconninfoFree(options);
