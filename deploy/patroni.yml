@@ -2,12 +2,15 @@
 # environment variables on each:
 #   PATRONI_SCOPE                       The name of the database cluster, such as the region's name.
 #   PATRONI_NAME                        This server's name, unique in the cluster.
-#   PATRONI_ETCD3_HOSTS                 The etcd members: HOST:PORT,HOST:PORT,… Run three, on different machines.
+#   PATRONI_ETCD_HOSTS                  The etcd members: HOST:PORT,HOST:PORT,… Run three, on different machines.
 #   PATRONI_POSTGRESQL_CONNECT_ADDRESS  HOST:5432, at which the other servers reach this server's PostgreSQL.
 #   PATRONI_RESTAPI_CONNECT_ADDRESS     HOST:8008, at which the other servers reach this server's Patroni.
 #   PATRONI_SUPERUSER_PASSWORD, PATRONI_REPLICATION_PASSWORD, PATRONI_RESTAPI_PASSWORD
 #                                       The same three secrets on every server.
-# Start, as the user postgres:  patroni patroni.yml
+# Start etcd with --enable-v2=true (ETCD_ENABLE_V2=true in /etc/default/etcd). Do NOT use PATRONI_ETCD3_HOSTS with
+# Debian 12's Patroni 3.0.2: over the v3 API, a primary that wakes up after a freeze can overwrite its successor's leader
+# key, and the writes that the successor has acknowledged are then lost. Patroni's pull request 2689 fixes this defect.
+# Start Patroni, as the user postgres:  patroni patroni.yml
 # Then create the node's role, which need not be a superuser, and its database:
 #   CREATE ROLE globalstate LOGIN PASSWORD '…';  CREATE DATABASE eu_west OWNER globalstate;
 # List every server in the node's DATABASE_URL:
@@ -59,6 +62,9 @@ postgresql:
   data_dir: /var/lib/postgresql/15/globalstate
   bin_dir: /usr/lib/postgresql/15/bin
   use_unix_socket: true
+  # Without this option, a new standby waits for minutes until the primary has finished a slow checkpoint.
+  basebackup:
+    checkpoint: fast
   authentication:
     superuser:
       username: postgres

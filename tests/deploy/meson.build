@@ -6,3 +6,6 @@ test('alerts', find_program('python3'), args: [files('alerts.py'), meson.project
 
 # The Debian package, in a copy of this machine's files.
 test('package', files('package.sh'), args: [meson.project_source_root(), globalstate_exe], suite: 'deploy', timeout: 600)
+
+# Hand-over, takeover and a database outage behind haproxy.cfg.
+test('hand_over', python3, args: [files('hand_over.py'), globalstate_exe], suite: 'deploy', timeout: 400)

@@ -26,14 +26,14 @@ class Closed(Exception):
 
 class WebSocket:
     def __init__(self, port, bearer=None, path="/stream", headers=None, timeout=15, receive_buffer=None, tls=None,
-                 source=None):
+                 source=None, host="127.0.0.1"):
         self.socket = socket.socket() if tls is None else tls.wrap_socket(socket.socket(), server_hostname="127.0.0.1")
         if receive_buffer is not None:
             self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, receive_buffer)
         self.socket.settimeout(timeout)
         if source is not None:
             self.socket.bind((source, 0))
-        self.socket.connect(("127.0.0.1", port))
+        self.socket.connect((host, port))
         self.rest = b""
         fields = {"Host": f"127.0.0.1:{port}", "Upgrade": "websocket", "Connection": "Upgrade",
                   "Sec-WebSocket-Key": base64.b64encode(os.urandom(16)).decode(), "Sec-WebSocket-Version": "13",

@@ -29,19 +29,19 @@ PLANS: Dict[str, Dict[str, Dict[str, float]]] = {
     },
     "normal": {
         "plain": {"unit": 1, "tidy": 1, "deploy": 1, "integration": 1, "mutants": 0.06, "simulation": 0.4,
-                  "fuzz": 0.3},
+                  "fuzz": 0.3, "chaos": 1},
         "asan": {"unit": 1, "property": 0.4, "conformance": 1, "simulation": 0.1, "integration": 0.15},
         "tsan": {"integration": 0.1},
     },
     "all": {
         "plain": {"tidy": 1, "unit": 1, "property": 1, "conformance": 1, "simulation": 1, "integration": 1,
-                  "deploy": 1, "mutants": 1, "fuzz": 1},
+                  "deploy": 1, "mutants": 1, "fuzz": 1, "chaos": 1},
         "asan": {"unit": 1, "property": 1, "conformance": 1, "simulation": 1, "integration": 1},
         "tsan": {"conformance": 1, "integration": 1},
     },
 }
 THINNED = {"integration"}
-WAITING = {"integration", "deploy"}  # suites whose tests leave most of a core to others
+WAITING = {"integration", "deploy", "chaos"}  # suites whose tests leave most of a core to others
 # Tests that run after all others. On busy cores more of the node's periodic work falls into each counted request.
 ALONE = {"allocations"}
 SEEDS_APART = 1_000_000
@@ -78,6 +78,7 @@ DRAWS: Dict[str, Callable[[List[str], int, float], List[str]]] = {
     "test_dashboard.py": lambda words, seed, part: [str(seed)],
     "tidy/lint.py": lambda words, seed, part: ["--seed", str(seed), "--part", str(ANALYZED_PART)],
     "kill_points.py": lambda words, seed, part: ["--seed", str(seed)],
+    "chaos/run.sh": lambda words, seed, part: ["--seed", str(seed)],
     "test_api_model.py": lambda words, seed, part: ["--seed", str(seed)],
     "mutants.py": lambda words, seed, part: ["--seed", str(seed), "--part", str(part)],
     "fuzz/run.sh": lambda words, seed, part: [

@@ -34,7 +34,7 @@ ANALYZER = ["-Xclang", "-analyzer-config", "-Xclang", "max-nodes=75000"]
 RECENT_COMMITS = 30
 PROGRAMS = ("clang-tidy", "shellcheck", "flake8", "mypy")
 # Tests need no types; the tools that run them have some.
-TYPED = re.compile(r"(?!tests/)|tests/run\.py|tests/runner/(?!test_)|tests/tidy/lint\.py|tests/economy/")
+TYPED = re.compile(r"(?!tests/)|tests/run\.py|tests/(runner|chaos)/(?!test_)|tests/tidy/lint\.py|tests/economy/")
 
 
 class Job(NamedTuple):
