@@ -1,13 +1,14 @@
 """A region with a standby behind the real HAProxy with deploy/haproxy.cfg.
 
 usage: hand_over.py GLOBALSTATE"""
-import concurrent.futures, copy, os, pathlib, signal, subprocess, sys, threading, time, unittest
+import concurrent.futures, os, pathlib, signal, subprocess, sys, threading, time, unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests/integration"))
 from cluster import Client, Cluster, wait_for
 from ports import free_port
 from postgres import Postgres
+from standbys import LONG_LEASE, add_process, start_standby
 from websocket import Closed, Refused, WebSocket
 
 PROGRAM = sys.argv.pop(1)
@@ -17,20 +18,14 @@ PATIENCE = 120
 
 
 class BehindTheProxy(unittest.TestCase):
-    hand_overs, clients, pause_seconds, grace = 2, 4, 0.04, "6000"
+    hand_overs, clients, pause_seconds, grace = 2, 4, 0.04, "4000"
 
     def start(self, **settings):
         self.database = self.enterContext(Postgres())
         cluster = self.enterContext(Cluster(PROGRAM, regions=[EU], DATABASE_URL=self.database.url(), GS_STANDBY="on",
                                             GS_HTTP_THREADS=None, **settings))
-        a, b = cluster[EU], copy.copy(cluster[EU])
-        b.directory, b.process = os.path.join(cluster.directory, "b"), None
-        b.log_path = os.path.join(cluster.directory, "b.log")
-        b.http_port, b.stream_port, b.gossip_port = free_port(), free_port(), free_port()
-        os.mkdir(b.directory)
-        self.addCleanup(b.kill)
+        a, b = cluster[EU], start_standby(add_process(cluster[EU], "b"))
         self.nodes, self.port, self.log = {"a": a, "b": b}, free_port(), pathlib.Path(cluster.directory, "proxy.log")
-        self.start_standby(b)
         proxy = self.enterContext(subprocess.Popen(
             ["setpriv", "--pdeathsig", "KILL", "haproxy", "-f", ROOT / "deploy/haproxy.cfg"],
             stderr=self.enterContext(open(self.log, "wb")),
@@ -40,17 +35,12 @@ class BehindTheProxy(unittest.TestCase):
         self.addCleanup(proxy.kill)
         self.wait_logged("Server node/b is DOWN")
 
-    def start_standby(self, node):
-        node.start(wait=False)
-        wait_for("the standby can take over", lambda: self.attempt("GET", "/health/ready?standby=true",
-                                                                   port=node.http_port), PATIENCE)
-
     def wait_logged(self, text):
         wait_for(f"the proxy logs {text}", lambda: text in self.log.read_text(), PATIENCE)
 
-    def attempt(self, method, path, body=None, port=None, **headers):
+    def attempt(self, method, path, body=None, **headers):
         """The response if the request succeeds, else None."""
-        client = Client(port or self.port, timeout=PATIENCE)
+        client = Client(self.port, timeout=PATIENCE)
         try:
             response = client.call(method, path, body, headers)
             return response if response.status < 300 else None
@@ -112,11 +102,11 @@ class BehindTheProxy(unittest.TestCase):
             with self.assertRaises(Closed) as closed:
                 listener.receive()
             self.assertEqual(closed.exception.code, 1001)
-        self.start_standby(old)
+        start_standby(old)
         return sum(user.result()[0] for user in users) if applies else 0
 
     def test_no_request_fails_during_a_hand_over(self):
-        self.start(GS_LEASE="60000", GS_HANDOVER_GRACE=self.grace)
+        self.start(GS_LEASE=LONG_LEASE, GS_HANDOVER_GRACE=self.grace)
         writes = []
 
         def is_done():
@@ -137,7 +127,7 @@ class BehindTheProxy(unittest.TestCase):
         self.assertEqual(response.json["state"], {"gold": 2})
 
     def test_reads_continue_without_the_database(self):
-        self.start(GS_LEASE="60000")
+        self.start(GS_LEASE=LONG_LEASE)
         self.succeed("PUT", "/state/player/ada", {"gold": 1})
         self.assertEqual(self.succeed("GET", "/state/player/ada").headers["served-by"], "a")
         self.database.stop()
