@@ -12,7 +12,7 @@
 #include "node/model/command.h"
 
 enum {
-    GS_GATHER_MS = 2,
+    GS_GATHER_MS = 3,
     GS_GATHER_CALLERS_MIN = 8,
     GS_GATHER_EVENTS_MAX = 128 /* a larger commit saves little more */
 };

@@ -6,12 +6,21 @@ enum {
     COMMANDS_PER_WAKE = 1024, /* then the links, the store and the timers are served */
 };
 
+/* Too few writes have arrived in time, so the loop takes those that have. The gathering continues while they are being
+ * stored, and ends at the second timeout without a commit. */
 static void on_gathered(uv_timer_t *timer) {
     struct gs_node *node = timer->data;
-    (void)gs_gateway_gather(node->gateway, false);
+    if (node->gather_timed_out) {
+        (void)gs_gateway_gather(node->gateway, false);
+        return;
+    }
+    node->gather_timed_out = true;
+    uv_timer_start(timer, on_gathered, GS_GATHER_MS, 0);
+    gs_wake_send(&node->wake);
 }
 
 void gs_node_gather_writes(struct gs_node *node) {
+    node->gather_timed_out = false;
     if (!gs_gateway_gather(node->gateway, true)) {
         uv_timer_stop(&node->gather);
     } else if (uv_is_active((uv_handle_t *)&node->gather) == 0) {

@@ -64,6 +64,7 @@ struct gs_node {
     struct gs_wake wake;               /* by threads that have commands */
     uv_timer_t timer;                  /* the core's next deadline */
     uv_timer_t gather;                 /* runs while writes collect in the gateway's queue */
+    bool gather_timed_out;             /* since the last commit */
     uv_timer_t status;                 /* refreshes what /health shows */
     uv_timer_t retry;                  /* the next attempt to recover */
     uint64_t retry_ms;                 /* after which it comes */
