@@ -47,6 +47,16 @@ struct gs_table_entry *gs_table_find(const struct gs_table *table, struct gs_sli
     return entry;
 }
 
+uint64_t gs_table_prefetch(const struct gs_table *table, struct gs_slice key) {
+    uint64_t hash = hash_key(table, key);
+    __builtin_prefetch(bucket_of(table, hash));
+    return hash;
+}
+
+struct gs_table_entry *gs_table_first_like(const struct gs_table *table, uint64_t hash) {
+    return *bucket_of(table, hash);
+}
+
 static int grow(struct gs_table *table) {
     if (table->bucket_count == table->bucket_capacity) {
         size_t capacity = table->bucket_capacity == 0 ? BUCKETS_MIN : table->bucket_capacity * 2;

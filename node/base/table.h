@@ -23,6 +23,10 @@ struct gs_table {
 /* Frees the buckets; entries belong to their owner. */
 void gs_table_close(struct gs_table *table);
 struct gs_table_entry *gs_table_find(const struct gs_table *table, struct gs_slice key);
+/* A lookup in two steps, so that the cache misses of many lookups overlap. The first starts to load the key's bucket
+ * and returns its hash. The second returns the first entry of that bucket, or NULL. The table must not be empty. */
+uint64_t gs_table_prefetch(const struct gs_table *table, struct gs_slice key);
+struct gs_table_entry *gs_table_first_like(const struct gs_table *table, uint64_t hash);
 /* Adds an entry whose key is set and is not in the table. 0 or GS_ENOMEM. */
 int gs_table_insert(struct gs_table *table, struct gs_table_entry *entry);
 /* The same if its key is not there yet; else `*ret_there` is the entry that has it, and nothing happens. */

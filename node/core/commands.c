@@ -20,6 +20,7 @@
 #include "node/core/volatile/volatile.h"
 #include "node/core/write/backlog.h"
 #include "node/core/write/order.h"
+#include "node/core/write/prefetch.h"
 #include "node/core/write/write.h"
 
 enum { STEP_EVENTS_MAX = 256 /* of several commands in one step; then the store gets its commit */ };
@@ -102,6 +103,7 @@ static bool may_take_more(const struct gs_core *core, const struct gs_update *up
 int gs_commands_run_queue(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
     bool writes = event->command->kind == GS_COMMAND_WRITE;
     uint64_t events = writes ? event->command->request.write.count : 0;
+    gs_write_prefetch(core, event);
     int error = gs_commands_run(core, event->command, update);
     update->queued_taken = 0;
     while (error == 0 && writes && update->queued_taken < event->queued_count && may_take_more(core, update)) {

@@ -154,6 +154,7 @@ core_lib = static_library(
     'write/backlog.c',
     'write/counted.c',
     'write/given.c',
+    'write/prefetch.c',
     'write/readable.c',
     'write/spend.c',
     'write/spend_tick.c',

@@ -58,7 +58,7 @@ void gs_causal_token_write(const struct gs_causal_head *heads, uint32_t count,
         }
         bytes[length++] = (uint8_t)seq;
     }
-    sodium_bin2base64(ret_token, GS_CAUSAL_TOKEN_MAX + 1, bytes, length, BASE64);
+    sodium_bin2base64(ret_token, sodium_base64_encoded_len(length, BASE64), bytes, length, BASE64);
 }
 
 int gs_causal_gate_announce(struct gs_causal_gate *gate, const struct gs_causal_head *heads, uint32_t count) {
