@@ -24,7 +24,8 @@ from http_client import token
 
 ROOT = os.path.normpath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", ".."))
 PAGE, README = os.path.join(ROOT, "docs", "performance.md"), os.path.join(ROOT, "README.md")
-SETTLE_SECONDS, SETTLE_AFTER_FILL_SECONDS = 10, 45
+SETTLE_SECONDS, SETTLE_AFTER_FILL_SECONDS = 10, 60
+DEFERRED_INTERVALS = 5  # A node starts its deferred checkpoints up to two seconds after heavy traffic has ended.
 SERVERS: dict[str, Callable[[contextlib.ExitStack, str], Side]] = {
     "sqlite": NodeSide,
     "postgres": lambda stack, program: NodeSide(stack, program, postgres=True),
@@ -87,13 +88,14 @@ class Benchmark:
         with contextlib.ExitStack() as stack:
             sides = {server: self.start(stack, server, max(case.players for case in cases if case.server == server))
                      for server in dict.fromkeys(case.server for case in cases)}
-            wait_quiet(list(sides.values()), SETTLE_AFTER_FILL_SECONDS)
+            wait_quiet(list(sides.values()), SETTLE_AFTER_FILL_SECONDS, DEFERRED_INTERVALS)
             latest: dict[Side, Turn] = {}
             for case in cases * self.options.rounds:
                 side = sides[case.server]
                 if side in latest:
                     self.charge(latest[side], side)
                 latest[side] = self.turn(case, side, [other for other in sides.values() if other is not side])
+            wait_quiet(list(sides.values()), 2 * SETTLE_SECONDS, DEFERRED_INTERVALS)
             for side, turn in latest.items():
                 self.charge(turn, side)
 
@@ -134,8 +136,8 @@ def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="tests/bench/run.sh", description=__doc__, allow_abbrev=False,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--rows", default=",".join(ROWS), help="a comma-separated selection of: " + ", ".join(ROWS))
-    parser.add_argument("--seconds", type=float, default=4,
-                        help="the duration of a turn (4); 1.5 times as long with 10,000 clients, half as long with "
+    parser.add_argument("--seconds", type=float, default=3,
+                        help="the duration of a turn (3); 1.5 times as long with 10,000 clients, half as long with "
                              "PostgreSQL or three regions, and a quarter as long with batches or one client")
     parser.add_argument("--rounds", type=int, default=3, help="turns for each workload (3); the disk rows have one")
     parser.add_argument("--patience", type=float, default=10,

@@ -128,15 +128,16 @@ def wait_stored(side: Side, count: int) -> None:
              lambda: side.stored_writes() >= count, every=0.2)
 
 
-def wait_quiet(sides: list[Side], seconds: float) -> None:
-    """Waits until the background work of all sides has finished, but no longer than the given time."""
-    end = time.monotonic() + seconds
+def wait_quiet(sides: list[Side], seconds: float, intervals: int = 1) -> None:
+    """Waits until all sides have been idle for consecutive intervals, but no longer than `seconds`."""
+    end, idle = time.monotonic() + seconds, 0
     for side in sides:
         side.wait_replicated()
     after = [side.cpu_seconds() for side in sides]
     while time.monotonic() < end:
         time.sleep(QUIET_SECONDS)
         before, after = after, [side.cpu_seconds() for side in sides]
-        if all(new - old < QUIET_CPU_SECONDS for old, new in zip(before, after)):
+        idle = idle + 1 if all(new - old < QUIET_CPU_SECONDS for old, new in zip(before, after)) else 0
+        if idle == intervals:
             return
     print(f"a server is still busy after {seconds:g} s", file=sys.stderr)
