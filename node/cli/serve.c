@@ -56,6 +56,7 @@ struct service {
     struct gs_node *node;
     struct gs_service *api;
     struct gs_http_server *http;
+    uint32_t http_descriptors;        /* see gs_http_config */
     struct gs_stream_server *streams; /* NULL: there are none */
     struct gs_audit *audit;
     struct gs_finding_log *finding; /* NULL: history is not searched */
@@ -417,7 +418,10 @@ static int start_http(struct service *service, struct gs_problem *problem) {
     const struct gs_serve_config *config = &service->config;
     struct gs_token_keys keys;
     int error = gs_token_keys_read(config, &keys, problem);
-    struct gs_http_config http = {.listen = config->server_addr, .threads = config->http_threads};
+    struct gs_http_config http = {.listen = config->server_addr,
+                                  .threads = config->http_threads,
+                                  .connections = config->http_connections,
+                                  .descriptors = service->http_descriptors};
     struct gs_service_config api = {
         .waits_max = gs_http_waits_max(&http),
         .retention = &config->retention,
@@ -490,21 +494,27 @@ static void warn_of_unused(const struct gs_serve_config *config) {
     }
 }
 
-/* Each connection is a file; a region that runs out of them answers neither clients nor other regions. */
-static void check_files(const struct service *service) {
-    uint64_t needed = (uint64_t)service->config.http_threads + service->config.stream_clients + FILES_BESIDE_HTTP;
-    uint64_t allowed = gs_allow_files();
-    if (allowed < needed) {
+/* Each connection needs a file descriptor. HTTP connections leave some for the store and for other regions. */
+static void limit_connections(struct service *service) {
+    struct gs_serve_config *config = &service->config;
+    const uint64_t allowed = gs_allow_files();
+    const uint64_t reserved = allowed / 2 < FILES_BESIDE_HTTP ? allowed / 2 : FILES_BESIDE_HTTP;
+    const uint64_t available = allowed - reserved;
+    service->http_descriptors = allowed < UINT32_MAX ? (uint32_t)(allowed - reserved / 4) : 0;
+    if (available < config->http_connections || available < config->stream_clients) {
+        const uint32_t possible = available < config->http_connections ? (uint32_t)available : config->http_connections;
         gs_log(GS_LOG_WARNING, "files",
-               "with GS_HTTP_THREADS=%u and GS_STREAM_CLIENTS=%u this process may need %llu open files, but the limit "
-               "is %llu; raise the limit (LimitNOFILE=, ulimit -n) or lower these settings",
-               service->config.http_threads, service->config.stream_clients, (unsigned long long)needed,
-               (unsigned long long)allowed);
+               "the limit of %llu open files allows %u HTTP connections, and fewer while WebSocket clients are "
+               "connected; for GS_HTTP_CONNECTIONS=%u and GS_STREAM_CLIENTS=%u, raise the limit to %llu "
+               "(LimitNOFILE=, ulimit -n)",
+               (unsigned long long)allowed, possible, config->http_connections, config->stream_clients,
+               (unsigned long long)config->http_connections + config->stream_clients + FILES_BESIDE_HTTP);
+        config->http_connections = possible;
     }
 }
 
 static int run(struct service *service, struct gs_problem *problem) {
-    check_files(service);
+    limit_connections(service);
     int error = gs_priority_raise(service->config.realtime, &service->request_priority, problem);
     if (error == 0 && service->config.standby) {
         error =

@@ -95,7 +95,7 @@ uint16_t gs_listen_port(const struct gs_listen *where) {
 }
 
 /* A socket that is bound to `address`, where port 0 becomes the one that it got; or -1 with errno. Another may be bound
- * to the same as long as this one does not listen: so CivetWeb can. */
+ * to the same as long as this one does not listen. */
 static int bind_socket(struct sockaddr *address, socklen_t size, bool any_port) {
     const int one = 1;
     int descriptor = socket(address->sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);

@@ -1,6 +1,4 @@
-/* Where the server listens: IPv4, IPv6, or both at one port.
- *
- * Debian's CivetWeb is built without IPv6: it gets an IPv4 address always, and ipv6_door.h listens on the IPv6 one. */
+/* Where the server listens: IPv4, IPv6, or both at one port. */
 #ifndef GS_NODE_FRONT_LISTEN_H
 #define GS_NODE_FRONT_LISTEN_H
 
@@ -10,14 +8,14 @@
 #include <stdbool.h>
 
 struct gs_listen {
-    struct sockaddr_in ipv4;  /* where CivetWeb listens */
+    struct sockaddr_in ipv4;  /* unused if `ipv4_hidden` */
     struct sockaddr_in6 ipv6; /* sin6_family 0: nowhere */
-    bool ipv4_hidden;         /* only IPv6 was asked for: CivetWeb's address is for the door alone */
+    bool ipv4_hidden;         /* only IPv6 was asked for */
     bool ipv6_optional;       /* a machine that has none does without */
 };
 
 struct gs_listen_sockets {
-    int ipv4; /* bound, and keeps the port until CivetWeb has it */
+    int ipv4; /* bound, but not listening */
     int ipv6; /* listens; -1: none */
 };
 
@@ -27,8 +25,8 @@ int gs_listen_parse(const char *text, struct gs_listen *ret_listen, struct gs_pr
 
 bool gs_listen_is_loopback(const struct gs_listen *where);
 
-/* Takes the ports, and puts them into `where` in place of 0; its IPv6 address goes where the machine has none. CivetWeb
- * would only say that it could not start. GS_EBUSY, GS_EIO; `text` is what was parsed. */
+/* Takes the ports, and puts them into `where` in place of 0; its IPv6 address goes where the machine has none.
+ * GS_EBUSY, GS_EIO; `text` is what was parsed. */
 int gs_listen_open(struct gs_listen *where, const char *text, struct gs_listen_sockets *ret_sockets,
                    struct gs_problem *problem);
 

@@ -203,6 +203,11 @@ enum gs_request_status gs_service_resume(struct gs_request *request) {
     return report(request, gs_steps_resume(request));
 }
 
+enum gs_request_status gs_service_resume_on_pool(struct gs_request *request) {
+    GS_ASSERT(request->steps.waiting == GS_AWAIT_BODY && request->fault.problem.code == 0);
+    return report(request, gs_steps_run(request, gs_await_disk(request, NULL)));
+}
+
 void gs_service_release(struct gs_request *request) {
     GS_ASSERT(request->steps.waiting == GS_AWAIT_NONE);
     struct gs_service *service = request->service;

@@ -82,6 +82,9 @@ enum gs_request_status {
 enum gs_request_status gs_service_submit(struct gs_service *service, struct gs_caller *caller,
                                          struct gs_request *request, struct gs_completion completion);
 enum gs_request_status gs_service_resume(struct gs_request *request);
+/* Replaces gs_service_resume when a large body has been set: the handler, which parses the body, runs as a disk step.
+ * The caller must have no other request in progress. */
+enum gs_request_status gs_service_resume_on_pool(struct gs_request *request);
 /* Counts and logs the request, and frees all that it holds except the struct itself. */
 void gs_service_release(struct gs_request *request);
 

@@ -1,162 +1,203 @@
-/* Heads of requests, as CivetWeb 1.15 cuts them into strings in its buffer: whatever the framing check lets through is
- * a head that no other reader can take in another way. The oracle reads the bytes as they came, line by line. */
+/* The front's parser against the real CivetWeb. The input is what a client sends on one connection.
+ *
+ * Each request that the front accepts is sent to a CivetWeb server in this process, followed by a marker request.
+ * CivetWeb must report the same method, target, header fields and body, and then the marker, so both agree on where the
+ * request ends. The same is checked for the form in which the front forwards the request. The front must also reach the
+ * same result when the bytes arrive one at a time, and an accepted head must have no ambiguous line. */
 #include "tests/fuzz/fuzz.h"
 
-#include "node/front/http/framing.h"
+#include "node/front/http/body.h"
 #include "node/service/request/target.h"
 
-#include <ctype.h>
+#include <arpa/inet.h>
+#include <civetweb.h>
+#include <errno.h>
+#include <netinet/tcp.h>
+#include <pthread.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
-enum { HEADERS_MAX = 64, SLACK = 8 };
+enum { REQUESTS_MAX = 4 };
 
-static bool is_name_byte(char c) {
-    return c > ' ' && c < 0x7f && c != ':';
-}
+static const char marker[] = "GET /marker HTTP/1.1\r\n\r\n";
+static const char marker_description[] = "GET /marker\n\n";
 
-/* "METHOD TARGET HTTP/VERSION": each cut off in place; returns where the fields begin, or NULL. */
-static char *cut_line(char *text, struct mg_request_info *info) {
-    info->request_method = text;
-    char *at = strchr(text, ' ');
-    char *end = at != NULL ? strpbrk(text, "\r\n") : NULL;
-    if (end == NULL || at > end) {
-        return NULL;
-    }
-    *at++ = '\0';
-    info->local_uri_raw = at;
-    char *version = memchr(at, ' ', (size_t)(end - at));
-    if (version == NULL || strncmp(version + 1, "HTTP/", 5) != 0) {
-        return NULL;
-    }
-    *version = '\0';
-    info->http_version = version + 6;
-    char *next = end[0] == '\r' && end[1] == '\n' ? end + 2 : end + 1;
-    memset(end, 0, (size_t)(next - end));
-    return next;
-}
+static struct {
+    struct sockaddr_in address;
+    int socket; /* -1: not connected */
+    pthread_mutex_t lock;
+    struct gs_buffer seen; /* the descriptions of the requests that CivetWeb has parsed */
+} oracle = {.socket = -1, .lock = PTHREAD_MUTEX_INITIALIZER};
 
-/* One field; the name ends before the colon, the value at the end of the line. False: no field begins here. */
-static bool cut_field(char **at, struct mg_header *field, bool *ret_broken) {
-    char *name = *at;
-    char *p = name;
-    while (is_name_byte(*p)) {
-        p++;
-    }
-    if (p == name) {
-        return false;
-    }
-    while (*p == ' ') {
-        *p++ = '\0';
-    }
-    if (*p != ':') {
-        *ret_broken = true;
-        return false;
-    }
-    *p++ = '\0';
-    while (*p == ' ' || *p == '\t') {
-        p++;
-    }
-    *field = (struct mg_header){.name = name, .value = p};
-    while (*p != '\0' && *p != '\r' && *p != '\n') {
-        p++;
-    }
-    if (*p == '\r') {
-        *p++ = '\0';
-        *ret_broken = *p != '\n';
-    }
-    if (*p == '\n') {
-        *p++ = '\0';
-    }
-    *at = p;
-    return !*ret_broken;
-}
-
-static bool cut(char *text, struct mg_request_info *info) {
-    bool broken = false;
-    char *at = cut_line(text, info);
-    if (at == NULL) {
-        return false;
-    }
-    while (info->num_headers < HEADERS_MAX && cut_field(&at, &info->http_headers[info->num_headers], &broken)) {
-        info->num_headers++;
-        if (*at == '\r' || *at == '\n' || *at == '\0') {
-            break;
-        }
-    }
-    return !broken;
-}
-
-struct fields {
-    int lengths, encodings, hosts, count;
-    bool plain; /* each line "Name: value" CR LF, and nothing folded */
-    const char *length;
-    size_t length_size;
+struct parsed {
+    char *text; /* owned */
+    struct gs_http_head head;
+    struct gs_http_framing framing;
+    struct gs_http_body body;
+    size_t head_length, length;
 };
 
-static void look_at_line(const char *line, size_t size, struct fields *fields) {
-    const char *colon = memchr(line, ':', size);
-    size_t name = colon != NULL ? (size_t)(colon - line) : 0;
-    for (size_t i = 0; i < name; i++) {
-        fields->plain = fields->plain && is_name_byte(line[i]);
-    }
-    fields->plain = fields->plain && name > 0;
-    fields->count++;
-#define NAMED(text) (name == sizeof(text) - 1 && strncasecmp(line, text, name) == 0)
-    fields->encodings += NAMED("Transfer-Encoding");
-    fields->hosts += NAMED("Host");
-    if (NAMED("Content-Length")) {
-        fields->lengths++;
-        fields->length = colon + 1;
-        fields->length_size = size - name - 1;
-    }
-#undef NAMED
+static void describe_target(const char *method, const char *path, const char *query, struct gs_buffer *out) {
+    gs_buffer_printf(out, "%s %s%s%s\n", method, path, query != NULL ? "?" : "", query != NULL ? query : "");
 }
 
-/* The lines of a head that ends in CR LF CR LF, first to last. */
-static struct fields read_lines(const char *text, size_t size) {
-    struct fields fields = {.plain = true};
-    const char *at = memchr(text, '\n', size);
-    const char *end = text + size;
-    fields.plain = at != NULL && at > text && at[-1] == '\r';
-    for (at = at != NULL ? at + 1 : end; at < end && *at != '\r';) {
-        const char *line_end = memchr(at, '\n', (size_t)(end - at));
-        if (line_end == NULL || line_end == at || line_end[-1] != '\r') {
-            fields.plain = false;
-            break;
+/* Each request gets one byte as its response. The Connection fields are overwritten, so that CivetWeb continues. */
+static int on_request(struct mg_connection *connection) {
+    struct mg_request_info *info = (struct mg_request_info *)mg_get_request_info(connection);
+    char bytes[4096];
+    int length = 0;
+    pthread_mutex_lock(&oracle.lock);
+    describe_target(info->request_method, info->local_uri_raw, info->query_string, &oracle.seen);
+    for (int i = 0; i < info->num_headers; i++) {
+        gs_buffer_printf(&oracle.seen, "%s: %s\n", info->http_headers[i].name, info->http_headers[i].value);
+        if (strcasecmp(info->http_headers[i].name, "Connection") == 0) {
+            info->http_headers[i].value = "keep-alive";
         }
-        look_at_line(at, (size_t)(line_end - at) - 1, &fields);
-        at = line_end + 1;
     }
-    return fields;
+    info->http_version = "1.1";
+    gs_buffer_byte(&oracle.seen, '\n');
+    while ((length = mg_read(connection, bytes, sizeof bytes)) > 0) {
+        gs_buffer_append(&oracle.seen, bytes, (size_t)length);
+    }
+    gs_buffer_text(&oracle.seen, length < 0 ? "(malformed body)" : "");
+    pthread_mutex_unlock(&oracle.lock);
+    (void)mg_write(connection, "+", 1);
+    return 200;
 }
 
-static void require_unambiguous(const char *text, size_t size, const struct gs_http_framing *framing) {
-    struct fields fields = read_lines(text, size);
-    FUZZ_REQUIRE(fields.plain);
-    FUZZ_REQUIRE(fields.count <= GS_HTTP_HEADERS_MAX && size <= GS_HTTP_HEAD_MAX);
-    FUZZ_REQUIRE(fields.encodings == 0 && fields.lengths <= 1 && fields.hosts <= 1);
-    FUZZ_REQUIRE(framing->has_length == (fields.lengths == 1));
-    uint64_t length = 0;
-    for (size_t i = 0; i < fields.length_size; i++) {
-        char c = fields.length[i];
-        FUZZ_REQUIRE(isdigit((unsigned char)c) || c == ' ' || c == '\t');
-        length = isdigit((unsigned char)c) ? length * 10 + (uint64_t)(c - '0') : length;
-    }
-    FUZZ_REQUIRE(framing->length == length);
+static void start_oracle(void) {
+    const char *options[] = {"listening_ports", "127.0.0.1:0", "num_threads", "2", "tcp_nodelay", "1",
+                             "enable_keep_alive", "yes", "max_request_size", "32768",
+                             /* no time limit, and targets as they were sent */
+                             "keep_alive_timeout_ms", "-1000", "decode_url", "no", "decode_query_string", "no", NULL};
+    struct mg_server_port port = {0};
+    static struct mg_context *civetweb;
+    (void)mg_init_library(0);
+    civetweb = mg_start(&(struct mg_callbacks){.begin_request = on_request}, NULL, options);
+    FUZZ_REQUIRE(civetweb != NULL && mg_get_server_ports(civetweb, 1, &port) == 1);
+    oracle.address = (struct sockaddr_in){
+        .sin_family = AF_INET, .sin_port = htons((uint16_t)port.port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
 }
 
-static void check_target(const struct mg_request_info *info) {
+/* The socket is closed with a reset, so that no port stays in TIME_WAIT. */
+static void connect_oracle(void) {
+    const int on = 1;
+    const struct linger reset = {.l_onoff = 1};
+    if (oracle.address.sin_port == 0) {
+        start_oracle();
+    }
+    oracle.socket = socket(AF_INET, SOCK_STREAM, 0);
+    FUZZ_REQUIRE(setsockopt(oracle.socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on) == 0);
+    FUZZ_REQUIRE(setsockopt(oracle.socket, SOL_SOCKET, SO_LINGER, &reset, sizeof reset) == 0);
+    FUZZ_REQUIRE(connect(oracle.socket, (const struct sockaddr *)&oracle.address, sizeof oracle.address) == 0);
+}
+
+/* False if CivetWeb has closed the connection. libFuzzer's time limit ends a wait for a response that never comes. */
+static bool receive_response(void) {
+    char byte = 0;
+    ssize_t length = 0;
+    do {
+        length = recv(oracle.socket, &byte, 1, 0);
+    } while (length < 0 && errno == EINTR);
+    FUZZ_REQUIRE(length <= 0 || byte == '+');
+    return length > 0;
+}
+
+/* `may_close`: CivetWeb may close the connection after the request, instead of reading the marker. */
+static void require_agreement(struct gs_slice request, struct gs_buffer *description, bool may_close) {
+    struct gs_buffer sent = {0};
+    gs_buffer_append(&sent, request.bytes, request.length);
+    gs_buffer_text(&sent, marker);
+    if (oracle.socket < 0) {
+        connect_oracle();
+    }
+    FUZZ_REQUIRE(send(oracle.socket, sent.bytes, sent.length, MSG_NOSIGNAL) == (ssize_t)sent.length);
+    FUZZ_REQUIRE(receive_response());
+    if (receive_response()) {
+        gs_buffer_text(description, marker_description);
+    } else {
+        FUZZ_REQUIRE(may_close);
+        (void)close(oracle.socket);
+        oracle.socket = -1;
+    }
+    pthread_mutex_lock(&oracle.lock);
+    fuzz_require_equal(&oracle.seen, description->bytes, description->length);
+    gs_buffer_close(&oracle.seen);
+    pthread_mutex_unlock(&oracle.lock);
+    gs_buffer_close(&sent);
+    gs_buffer_close(description);
+}
+
+static bool concerns_connection(const char *name) {
+    return strcasecmp(name, "Connection") == 0 || strcasecmp(name, "Upgrade") == 0 || strcasecmp(name, "Expect") == 0;
+}
+
+static struct gs_buffer describe(const struct parsed *request, bool forwarded) {
+    const struct gs_http_head *head = &request->head;
+    struct gs_buffer out = {0};
+    describe_target(head->method, head->path, head->query, &out);
+    for (uint32_t i = 0; i < head->header_count; i++) {
+        if (!forwarded || !concerns_connection(head->headers[i].name)) {
+            gs_buffer_printf(&out, "%s: %s\n", head->headers[i].name, head->headers[i].value);
+        }
+    }
+    gs_buffer_byte(&out, '\n');
+    gs_buffer_append(&out, request->body.content.bytes, request->body.content.length);
+    return out;
+}
+
+static uint32_t count_fields(const struct gs_http_head *head, const char *name) {
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < head->header_count; i++) {
+        count += strcasecmp(head->headers[i].name, name) == 0 ? 1 : 0;
+    }
+    return count;
+}
+
+static void compare_with_civetweb(const struct parsed *request, const uint8_t *bytes) {
+    /* CivetWeb drops a request whose absolute target names another port. */
+    const bool is_absolute = request->head.path[-1] != ' ' && request->head.path[-1] != '\0';
+    if (!is_absolute && !request->body.has_trailers) {
+        struct gs_buffer description = describe(request, false);
+        require_agreement(gs_slice_make(bytes, request->length), &description,
+                          count_fields(&request->head, "Upgrade") > 0);
+    }
+    if (!request->framing.chunked) {
+        struct gs_buffer forwarded = {0};
+        struct gs_buffer description = describe(request, true);
+        gs_http_framing_forward(&request->head, gs_slice_make(bytes + request->head_length, request->framing.length),
+                                &forwarded);
+        require_agreement(gs_slice_make(forwarded.bytes, forwarded.length), &description, false);
+        gs_buffer_close(&forwarded);
+    }
+}
+
+/* CivetWeb accepts more than a proxy might, so agreement with it does not suffice. */
+static void require_unambiguous(const struct parsed *request, const uint8_t *bytes) {
+    const struct gs_http_head *head = &request->head;
+    uint32_t lines = 0;
+    FUZZ_REQUIRE(count_fields(head, "Content-Length") + count_fields(head, "Transfer-Encoding") <= 1);
+    FUZZ_REQUIRE(count_fields(head, "Host") <= 1 && request->head_length <= GS_HTTP_HEAD_MAX);
+    for (size_t i = (size_t)(head->method - request->text) + 1; head->header_count > 0 && i < request->head_length;
+         i++) {
+        FUZZ_REQUIRE((bytes[i] == '\n') == (bytes[i - 1] == '\r'));
+        FUZZ_REQUIRE(bytes[i - 1] != '\n' || (bytes[i] != ' ' && bytes[i] != ':'));
+        lines += bytes[i] == '\n' ? 1 : 0;
+    }
+    FUZZ_REQUIRE(head->header_count == 0 || lines == head->header_count + 2);
+    for (uint32_t i = 0; i < head->header_count; i++) {
+        FUZZ_REQUIRE(bytes[head->headers[i].name - request->text + (ptrdiff_t)strlen(head->headers[i].name)] == ':');
+        FUZZ_REQUIRE(strchr(head->headers[i].name, ' ') == NULL);
+    }
+}
+
+static void check_target(const struct gs_http_head *head) {
     struct gs_arena arena = {0};
     struct gs_target target;
     struct gs_fault fault = {0};
-    char *path = strdup(info->local_uri_raw);
-    FUZZ_REQUIRE(path != NULL);
-    char *query = strchr(path, '?');
-    if (query != NULL) {
-        *query++ = '\0';
-    }
-    if (path[0] == '/' && gs_target_parse(path, query, &arena, &target, &fault) == 0) {
+    if (gs_target_parse(head->path, head->query, &arena, &target, &fault) == 0) {
         FUZZ_REQUIRE(target.segment_count >= 1 && target.segment_count <= GS_SEGMENTS_MAX);
         for (uint32_t i = 0; i < target.segment_count; i++) {
             struct gs_slice segment = target.segments[i];
@@ -166,33 +207,59 @@ static void check_target(const struct mg_request_info *info) {
         }
     }
     gs_arena_close(&arena);
-    free(path);
+}
+
+/* Parses the first request as if the input arrived `step` bytes at a time. False if it is incomplete or rejected. */
+static bool parse(struct gs_slice input, size_t step, struct parsed *request) {
+    struct gs_fault fault = {0};
+    enum gs_http_scan scan = GS_HTTP_SCAN_INCOMPLETE;
+    for (size_t arrived = 0; scan == GS_HTTP_SCAN_INCOMPLETE && arrived < input.length;) {
+        arrived += step < input.length - arrived ? step : input.length - arrived;
+        scan = gs_http_head_scan(gs_slice_make(input.bytes, arrived), &request->head_length);
+    }
+    if (scan != GS_HTTP_SCAN_COMPLETE) {
+        return false;
+    }
+    request->text = strndup((const char *)input.bytes, request->head_length);
+    FUZZ_REQUIRE(request->text != NULL && strlen(request->text) == request->head_length);
+    int error = gs_http_head_parse(request->text, request->head_length, &request->head, &fault);
+    error = error != 0 ? error : gs_http_framing_check(&request->head, &request->framing, &fault);
+    gs_http_body_init(&request->body, &request->framing, NULL);
+    request->length = request->head_length;
+    while (error == 0 && !gs_http_body_is_complete(&request->body) && request->length < input.length) {
+        const size_t left = input.length - request->length;
+        struct gs_slice piece = gs_slice_make(input.bytes + request->length, step < left ? step : left);
+        error = gs_http_body_feed(&request->body, &piece, &fault);
+        request->length = (size_t)(piece.bytes - input.bytes);
+    }
+    FUZZ_REQUIRE(error == 0 || (fault.problem.code == error && gs_fault_info(error).status >= 400));
+    return error == 0 && gs_http_body_is_complete(&request->body);
+}
+
+static void close_parsed(struct parsed *request) {
+    gs_buffer_close(&request->body.content);
+    free(request->text);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
-    static const char end[] = "\r\n\r\n";
-    const char *raw = (const char *)data;
-    size_t head = 0;
-    for (size_t i = 0; i + 4 <= size && head == 0; i++) {
-        head = memcmp(raw + i, end, 4) == 0 ? i + 4 : 0;
-    }
-    if (head == 0 || memchr(raw, '\0', head) != NULL) {
-        return 0; /* CivetWeb waits for more, or refuses it itself */
-    }
-    char *text = calloc(1, size + SLACK);
-    struct mg_request_info info = {0};
-    struct gs_http_framing framing;
-    struct gs_fault fault = {0};
-    FUZZ_REQUIRE(text != NULL);
-    memcpy(text, raw, size);
-    if (cut(text, &info) && gs_http_framing_check(&info, &framing, &fault) == 0) {
-        if (info.num_headers > 0) {
-            require_unambiguous(raw, head, &framing);
+    bool continues = true;
+    for (int i = 0; continues && i < REQUESTS_MAX; i++) {
+        struct parsed request = {0};
+        struct parsed bytewise = {0};
+        const bool accepted = parse(gs_slice_make(data, size), size, &request);
+        FUZZ_REQUIRE(parse(gs_slice_make(data, size), 1, &bytewise) == accepted);
+        if (accepted) {
+            FUZZ_REQUIRE(bytewise.length == request.length);
+            fuzz_require_equal(&bytewise.body.content, request.body.content.bytes, request.body.content.length);
+            require_unambiguous(&request, data);
+            check_target(&request.head);
+            compare_with_civetweb(&request, data);
+            data += request.length;
+            size -= request.length;
         }
-        check_target(&info);
-    } else {
-        FUZZ_REQUIRE(fault.problem.code == 0 || gs_fault_info(fault.problem.code).status >= 400);
+        continues = accepted && request.framing.keep_alive && !request.body.has_trailers;
+        close_parsed(&request);
+        close_parsed(&bytewise);
     }
-    free(text);
     return 0;
 }

@@ -21,7 +21,7 @@ build_library() {
     flock 9
     local http=$root/node/front/http
     local -a sources=("$root/crdt" "$root/gossip" "$root/node/auth" "$root/node/sheet"
-        "$http/framing.c" "$root/node/service/request/target.c" "$root/node/service/request/fault.c"
+        "$http"/{head,framing,body}.c "$root/node/service/request/target.c" "$root/node/service/request/fault.c"
         "$root"/node/service/request/{members,message_pack_read,message_pack_write}.c
         "$root/node/service/pipeline/envelope_read.c")
     local -a inputs=("${sources[@]}" "$root/include" "$root/tests/fuzz/run.sh")
@@ -40,8 +40,12 @@ build_library() {
 
 build_library
 exec 9>&- # other targets may go on
-clang "${flags[@]}" -fsanitize=fuzzer "$root/tests/fuzz/fuzz_$target.c" "$out/library.a" -lsodium -lzstd -lm \
-    -lmsgpackc -o "$out/fuzz_$target"
+libraries=(-lsodium -lzstd -lm -lmsgpackc)
+if [[ $target == head ]]; then
+    libraries+=(-lcivetweb)
+fi
+clang "${flags[@]}" -fsanitize=fuzzer "$root/tests/fuzz/fuzz_$target.c" "$out/library.a" "${libraries[@]}" \
+    -o "$out/fuzz_$target"
 python3 "$root/tests/fuzz/seeds.py" "$root/tests/data" "$target" "$out/seeds/$target"
 mkdir -p "$out/corpus/$target"
 cd "$out"

@@ -115,7 +115,14 @@ HEADS = ["GET /state/a/b?limit=1&cursor=%41 HTTP/1.1\r\nHost: x\r\n",
          "POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\nContent-Length: 6\r\n",
          "PUT /%2e%2e/a HTTP/1.1\r\nHost: x\r\n y\r\n",
          "POST / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\nContent-Length: 5abc\r\n", "GET / HTTP/1.0\r\n",
-         "GET / HTTP/1.1\r\nHost : x\r\nExpect: 100-continue\r\nConnection: close, x\r\n", "GET / HTTP/1.1\nHost: x\n"]
+         "GET / HTTP/1.1\r\nHost : x\r\nExpect: 100-continue\r\nConnection: close, x\r\n", "GET / HTTP/1.1\nHost: x\n",
+         "PUT /a HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\n\r\n{}\r\nHEAD  /b?c HTTP/1.1\r\nHost:x\r\n",
+         "PATCH /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n"
+         "01\r\n{\r\nA\r\n\"a\":12345}\r\n0\r\n\r\nGET / HTTP/1.0\r\nConnection: keep-alive\r\n",
+         "POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n0\r\nTrailer: x\r\n",
+         "POST /a HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: 0\r\n",
+         "GET / HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n",
+         "OPTIONS http://x:1/a?b HTTP/1.1\r\nHost: x\r\n", "GET / HTTP/1.0\n\n"]
 
 CLAIMS = [{"sub": "a", "exp": 1700000100, "scope": "state:read admin", "aggregates": ["player/*", "*"]},
           {"sub": "a", "exp": 1.7e9, "nbf": 1600000000, "aud": ["x"], "iss": "y"}, {"sub": "", "exp": None}]

@@ -96,6 +96,7 @@ process_tests = [
   ['store_commands', files('test_store_commands.py'), [], 120],
   ['disk_per_write', files('test_disk_per_write.py'), [], 240],
   ['sync', files('test_sync.py'), [], 240],
+  ['http_connections', files('test_http_connections.py'), [http_test_server], 240],
   ['ipv6', files('test_ipv6.py'), [http_test_server], 240],
   ['converged', files('test_converged.py'), [], 120],
   ['health', files('test_health.py'), [], 180],

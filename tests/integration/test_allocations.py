@@ -15,7 +15,6 @@ COUNTING = sys.argv.pop(2)
 PROGRAM = sys.argv.pop(1)
 WRITE = {"ops": [{"op": "increment", "path": "/gold", "by": 1}]}
 READS, WRITES = 5000, 1000
-CIVETWEB = 1  # block that it takes for the address of each request
 A_WRITE = 75  # blocks: request, event, batch, commit, view and answer
 
 
@@ -45,7 +44,7 @@ class Allocations(unittest.TestCase):
             write = count(WRITES, "PATCH", "/state/player/ada", WRITE)
             client.close()
             print(f"{read:.2f} blocks a read that is cached, {write:.1f} a write", file=sys.stderr)
-            self.assertLess(read, CIVETWEB + 0.5, "beside what the node does by itself")
+            self.assertLess(read, 0.5, "a cached read allocates nothing; the rest is background work")
             self.assertLess(write, A_WRITE)
 
 

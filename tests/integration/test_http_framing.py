@@ -202,7 +202,7 @@ class Framing(Raw):
             self.assertIn(self.ask(long(size))[0].status, (200, 400, 431))
             blanks = b" " * 50 + long(size - 50)[:-4] + b"\n\n"
             self.assertIn(self.ask(blanks)[0].status, (200, 400,
-                                                       431))  # see head_is_plain: the sanitizer is the judge here
+                                                       431))  # the sanitizer detects an overrun
 
     def test_bodies_too_large(self):
         for length in (1024 * 1024 + 1, 1 << 30, 10**17):
@@ -409,7 +409,7 @@ class Slow(Raw):
             connection.send(self.server.head("GET", "/state/player/large") * 20)
             held.append(connection)
         end = time.time() + 8 * TIMEOUT_MS / 1000
-        while time.time() < end:  # always a little: CivetWeb's own limits see progress
+        while time.time() < end:  # always a little, so that the server sees progress
             for connection in held:
                 try:
                     connection.socket.recv(20000)

@@ -7,7 +7,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 from waits import in_time
 
 PROGRAM = sys.argv.pop(1)
-THREADS = 32
+CONNECTIONS = 32
 SECRET_OPTION = "secret=" + SECRET
 
 
@@ -69,10 +69,11 @@ class Rates(unittest.TestCase):
 
 
 class Idle(unittest.TestCase):
-    """As many connections as threads, all idle, do not keep anyone out."""
+    """Idle connections at the connection limit do not keep new clients out."""
 
     def server(self):
-        return Server(PROGRAM, SECRET_OPTION, f"threads={THREADS}", "request-timeout=30000", "idle-timeout=60000")
+        return Server(PROGRAM, SECRET_OPTION, f"connections={CONNECTIONS}", "request-timeout=30000",
+                      "idle-timeout=60000")
 
     def hold(self, server, count, first):
         held = []
@@ -96,7 +97,7 @@ class Idle(unittest.TestCase):
 
     def attack(self, first):
         with self.server() as server:
-            held = self.hold(server, 2 * THREADS, first)
+            held = self.hold(server, 2 * CONNECTIONS, first)
             time.sleep(0.2)
             slowest, ended = self.served(server), self.ended(server)
             for connection in held:
@@ -115,7 +116,7 @@ class Idle(unittest.TestCase):
         """Who works is left alone while others come and idle."""
         with self.server() as server, server.connect() as working:
             held = []
-            for _ in range(3 * THREADS):
+            for _ in range(3 * CONNECTIONS):
                 held += self.hold(server, 1, b"GET /health HTTP/1.1\r\nHost: x\r\n\r\n")
                 self.assertEqual(server.call("GET", "/health", connection=working).status, 200)
                 time.sleep(0.02)

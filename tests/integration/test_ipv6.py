@@ -87,13 +87,11 @@ class Where(unittest.TestCase):
                 self.assertEqual(server.call("GET", "/state/a/b", headers={"Host": host}, bearer="").status, status)
         self.assertIn("loopback", self.refused("auth=off", "listen=[::]:0"))
 
-    def test_nobody_is_served_where_only_the_door_may_come(self):
+    def test_civetweb_has_no_listening_port(self):
         with serve(listen="[::1]:0") as server:
-            ports = listening_ports(server.process.pid)
-            self.assertEqual(len(ports), 1)
-            with Connection(ports[0]) as connection:
-                connection.send(server.head("GET", "/health"))
-                self.assertTrue(connection.closed())
+            self.assertEqual(listening_ports(server.process.pid), [])
+        with serve(listen="127.0.0.1:0") as server:
+            self.assertEqual(listening_ports(server.process.pid), [server.port])
 
     def test_machine_without_ipv6(self):
         alone = ["unshare", "--net", "sh", "-ec", "ip link set lo up; sysctl -qw net.ipv6.conf.all.disable_ipv6=1; "
@@ -161,7 +159,7 @@ class Served(unittest.TestCase):
 
     def test_idle_ones_make_room(self):
         for first in (b"", b"GET /health HTTP/1.1\r\nHost:", b"GET /health HTTP/1.1\r\nHost: x\r\n\r\n"):
-            with self.subTest(first), serve("threads=8", *LONG) as server:
+            with self.subTest(first), serve("connections=8", *LONG) as server:
                 held = [server.connect() for _ in range(16)]
                 for connection in held:
                     connection.send(first)

@@ -2,7 +2,8 @@
  *
  *     http_server REGION KEY=VALUE…      listen, threads, request-timeout, idle-timeout, rate-address, rate-subject,
  *                                        trusted-proxies, cors-origins, log (all), secret, public-key (64 hex
- *                                        digits), issuer, audience, auth (off), standby (on)
+ *                                        digits), issuer, audience, auth (off), standby (on),
+ *                                        connections, loops, unsent-bytes
  *     http_server --describe             prints a JSON document of all routes and problem codes, for tests/openapi
  *
  * Prints "port N" once it listens, and serves until its standard input ends. Exit status 3 and a line on standard error
@@ -43,6 +44,12 @@ static bool set_option(struct options *options, const char *name, size_t length,
         http->listen = value;
     } else if (IS("threads")) {
         http->threads = (uint32_t)strtoul(value, NULL, 10);
+    } else if (IS("connections")) {
+        http->connections = (uint32_t)strtoul(value, NULL, 10);
+    } else if (IS("loops")) {
+        http->loops = (uint32_t)strtoul(value, NULL, 10);
+    } else if (IS("unsent-bytes")) {
+        http->unsent_bytes = (uint32_t)strtoul(value, NULL, 10);
     } else if (IS("request-timeout")) {
         http->request_timeout_ms = (uint32_t)strtoul(value, NULL, 10);
     } else if (IS("idle-timeout")) {

@@ -1,87 +1,89 @@
 #include "node/front/http/body.h"
 
-#include "node/base/clock.h"
-#include "node/service/request/text.h"
-#include "node/service/route.h"
+enum { SIZE_DIGITS_MAX = 32, SIZE_BITS_MAX = 60 };
 
-enum { CHUNKS_PIECE = 16384 };
-
-/* CivetWeb takes the chunks apart, and is strict: extensions, signs, bare line feeds and sizes that overflow are
- * errors. After trailers it closes the connection. */
-static int read_chunks(struct gs_http_exchange *exchange, struct gs_fault *fault) {
-    struct gs_buffer body = {0};
-    struct gs_watch watch;
-    int got = 1;
-    gs_watch_begin(&exchange->server->watchdog, &watch, exchange->info, exchange->server->request_timeout_ms);
-    while (got > 0 && body.length <= GS_HTTP_BODY_MAX && body.failed == 0) {
-        uint8_t *piece = gs_buffer_reserve(&body, CHUNKS_PIECE);
-        got = piece != NULL ? mg_read(exchange->connection, piece, CHUNKS_PIECE) : 0;
-        body.length -= piece != NULL ? CHUNKS_PIECE - (size_t)(got > 0 ? got : 0) : 0;
-    }
-    bool late = (int64_t)gs_mono_ms() >= watch.deadline_ms;
-    gs_watch_end(&exchange->server->watchdog, &watch);
-    int error = 0;
-    if (got < 0) {
-        exchange->body_read = true; /* where it ends is in doubt */
-        error = gs_problem_set(&fault->problem, late ? GS_ETIMEOUT : GS_EREQUEST, "Transfer-Encoding",
-                               "the chunked body is malformed or incomplete");
-    } else if (body.length > GS_HTTP_BODY_MAX) {
-        error = gs_problem_set(&fault->problem, GS_EBODY, NULL, "the body has more than %d bytes", GS_HTTP_BODY_MAX);
-    } else {
-        const void *copy = body.failed == 0 ? gs_arena_copy(&exchange->request->arena, body.bytes, body.length) : NULL;
-        exchange->body_read = body.failed == 0;
-        exchange->request->body = gs_slice_make(copy, copy != NULL ? body.length : 0);
-        error = copy != NULL ? 0 : gs_fault_set(fault, GS_ENOMEM);
-    }
-    exchange->close = exchange->close || error != 0;
-    gs_buffer_close(&body);
-    return error;
+void gs_http_body_init(struct gs_http_body *body, const struct gs_http_framing *framing, struct gs_memory *memory) {
+    *body = (struct gs_http_body){.content.memory = memory, .chunked = framing->chunked, .missing = framing->length};
+    body->next = framing->chunked ? GS_HTTP_BODY_SIZE : framing->length > 0 ? GS_HTTP_BODY_DATA : GS_HTTP_BODY_COMPLETE;
 }
 
-static int check_encoding(const struct gs_http_exchange *exchange, struct gs_fault *fault) {
-    struct gs_slice encoding = {0};
-    int error = gs_request_header(exchange->request, "Content-Encoding", &encoding, fault);
-    if (error == 0 && encoding.length > 0 && !gs_slice_is_nocase(encoding, "identity")) {
-        error = gs_problem_set(&fault->problem, GS_EMEDIA, "Content-Encoding",
-                               "content encodings are not supported: send the body uncompressed");
-    }
-    return error;
+static int fail_chunks(int code, struct gs_fault *fault) {
+    return gs_problem_set(&fault->problem, code, "Transfer-Encoding", "the chunked body is malformed or incomplete");
 }
 
-int gs_http_body_read(struct gs_http_exchange *exchange, struct gs_fault *fault) {
-    static const char go_on[] = "HTTP/1.1 100 Continue\r\n\r\n";
-    const struct gs_http_framing *framing = &exchange->framing;
-    if (!framing->has_length && !framing->chunked && exchange->request->route->may_lack_it) {
-        return 0;
+static int hex_digit(uint8_t byte) {
+    const int letter = byte | ' ';
+    return byte >= '0' && byte <= '9' ? byte - '0' : letter >= 'a' && letter <= 'f' ? letter - 'a' + 10 : -1;
+}
+
+static bool take_size_byte(struct gs_http_body *body, uint8_t byte) {
+    const int digit = hex_digit(byte);
+    if (digit < 0) {
+        body->next = GS_HTTP_BODY_SIZE_LF;
+        return byte == '\r' && body->digits > 0;
     }
-    if (!framing->has_length && !framing->chunked && exchange->request->method != GS_METHOD_DELETE) {
-        return gs_fault_set(fault, GS_ELENGTH);
+    body->missing = body->missing * 16 + (uint64_t)digit;
+    return ++body->digits <= SIZE_DIGITS_MAX && body->missing >> SIZE_BITS_MAX == 0;
+}
+
+/* Takes one byte of the chunked coding that is not data. False if the byte is not allowed here. */
+static bool take_delimiter(struct gs_http_body *body, uint8_t byte) {
+    switch (body->next) {
+    case GS_HTTP_BODY_SIZE:
+        return take_size_byte(body, byte);
+    case GS_HTTP_BODY_SIZE_LF:
+        body->digits = 0;
+        body->next = body->missing > 0 ? GS_HTTP_BODY_DATA : GS_HTTP_BODY_LAST_CR;
+        return byte == '\n';
+    case GS_HTTP_BODY_DATA_CR:
+        body->next = GS_HTTP_BODY_DATA_LF;
+        return byte == '\r';
+    case GS_HTTP_BODY_DATA_LF:
+        body->next = GS_HTTP_BODY_SIZE;
+        return byte == '\n';
+    case GS_HTTP_BODY_LAST_CR:
+        body->has_trailers = byte != '\r';
+        body->next = body->has_trailers ? GS_HTTP_BODY_COMPLETE : GS_HTTP_BODY_LAST_LF;
+        return true;
+    default:
+        body->has_trailers = byte != '\n';
+        body->next = GS_HTTP_BODY_COMPLETE;
+        return true;
     }
-    int error = check_encoding(exchange, fault);
-    if (error != 0 || exchange->body_read) {
-        return error;
+}
+
+/* Returns the number of bytes taken. */
+static size_t take_data(struct gs_http_body *body, struct gs_slice input) {
+    const size_t length = input.length < body->missing ? input.length : (size_t)body->missing;
+    gs_buffer_append(&body->content, input.bytes, length);
+    body->missing -= length;
+    if (body->missing == 0) {
+        body->next = body->chunked ? GS_HTTP_BODY_DATA_CR : GS_HTTP_BODY_COMPLETE;
     }
-    if (framing->expects_continue) {
-        (void)gs_departure_write(exchange->departure, exchange->connection, go_on, sizeof go_on - 1);
+    return length;
+}
+
+int gs_http_body_feed(struct gs_http_body *body, struct gs_slice *input, struct gs_fault *fault) {
+    while (input->length > 0 && !gs_http_body_is_complete(body)) {
+        size_t taken = 1;
+        if (body->next != GS_HTTP_BODY_DATA) {
+            if (!take_delimiter(body, input->bytes[0])) {
+                return fail_chunks(GS_EREQUEST, fault);
+            }
+        } else if (body->missing > GS_HTTP_BODY_MAX - body->content.length) {
+            return gs_problem_set(&fault->problem, GS_EBODY, NULL, "the body has more than %d bytes", GS_HTTP_BODY_MAX);
+        } else {
+            taken = take_data(body, *input);
+        }
+        *input = gs_slice_make(input->bytes + taken, input->length - taken);
     }
-    if (framing->chunked) {
-        return read_chunks(exchange, fault);
+    return body->content.failed != 0 ? gs_fault_set(fault, GS_ENOMEM) : 0;
+}
+
+int gs_http_body_fail(const struct gs_http_body *body, bool late, struct gs_fault *fault) {
+    if (body->chunked) {
+        return fail_chunks(late ? GS_ETIMEOUT : GS_EREQUEST, fault);
     }
-    size_t length = (size_t)framing->length;
-    uint8_t *bytes = gs_arena_alloc(&exchange->request->arena, length);
-    if (bytes == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
-    struct gs_watch watch;
-    gs_watch_begin(&exchange->server->watchdog, &watch, exchange->info, exchange->server->request_timeout_ms);
-    int got = mg_read(exchange->connection, bytes, length);
-    gs_watch_end(&exchange->server->watchdog, &watch);
-    exchange->body_read = true; /* there is no second try */
-    if (got < 0 || (size_t)got != length) {
-        exchange->close = true;
-        return gs_problem_set(&fault->problem, GS_ETIMEOUT, NULL, "only %d of %zu bytes of the body arrived",
-                              got < 0 ? 0 : got, length);
-    }
-    exchange->request->body = gs_slice_make(bytes, length);
-    return 0;
+    return gs_problem_set(&fault->problem, GS_ETIMEOUT, NULL, "only %zu of %zu bytes of the body arrived",
+                          body->content.length, body->content.length + (size_t)body->missing);
 }

@@ -1,10 +1,44 @@
-/* Reads the body of an HTTP request. */
+/* Collects the body of a request from the bytes that follow its head. The functions do no I/O.
+ *
+ * The chunked coding (RFC 9112 section 7.1) is decoded as strictly as CivetWeb decodes it: extensions, signs and bare
+ * line feeds are errors, and the connection must be closed after a body with trailers. */
 #ifndef GS_NODE_HTTP_BODY_H
 #define GS_NODE_HTTP_BODY_H
 
-#include "node/front/http/exchange.h"
+#include "node/front/http/framing.h"
 
-/* Reads the body into the request's arena. GS_ELENGTH, GS_EMEDIA, GS_EBODY, GS_EREQUEST, GS_ETIMEOUT, GS_ENOMEM. */
-int gs_http_body_read(struct gs_http_exchange *exchange, struct gs_fault *fault);
+enum gs_http_body_part {
+    GS_HTTP_BODY_SIZE, /* of a chunk */
+    GS_HTTP_BODY_SIZE_LF,
+    GS_HTTP_BODY_DATA,
+    GS_HTTP_BODY_DATA_CR,
+    GS_HTTP_BODY_DATA_LF,
+    GS_HTTP_BODY_LAST_CR,
+    GS_HTTP_BODY_LAST_LF,
+    GS_HTTP_BODY_COMPLETE
+};
+
+struct gs_http_body {
+    struct gs_buffer content;    /* owned; grows as the bytes arrive, up to GS_HTTP_BODY_MAX */
+    enum gs_http_body_part next; /* what the next byte must be */
+    uint64_t missing;            /* bytes of the current chunk, or of a body that is not chunked */
+    uint32_t digits;             /* of the current chunk's size */
+    bool chunked;
+    bool has_trailers; /* they have not been consumed */
+};
+
+/* `memory` is borrowed and may be NULL. Close body->content afterward. */
+void gs_http_body_init(struct gs_http_body *body, const struct gs_http_framing *framing, struct gs_memory *memory);
+
+/* Consumes the bytes of `input` that belong to the body. 0, GS_EBODY, GS_EREQUEST or GS_ENOMEM. */
+int gs_http_body_feed(struct gs_http_body *body, struct gs_slice *input, struct gs_fault *fault);
+
+static inline bool gs_http_body_is_complete(const struct gs_http_body *body) {
+    return body->next == GS_HTTP_BODY_COMPLETE;
+}
+
+/* Sets the fault for a body that will not be completed, because its time limit has passed (`late`) or its client has
+ * stopped sending. Returns the code. */
+int gs_http_body_fail(const struct gs_http_body *body, bool late, struct gs_fault *fault);
 
 #endif

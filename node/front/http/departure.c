@@ -3,21 +3,19 @@
 
 #include "node/base/assertion.h"
 #include "node/base/clock.h"
-#include "node/front/http/sockets.h"
 
 #include <linux/sockios.h>
 #include <poll.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/socket.h>
 
 enum {
-    PROBE_EVERY_MS = 8000, /* eight probes cover the longest wait, and the ninth byte is left for the final check */
-    REPLY_WAIT_MS = 250,   /* a round trip and a delayed acknowledgment */
+    REPLY_WAIT_MS = 250, /* a round trip and a delayed acknowledgment */
     REPLY_POLL_MS = 2
 };
 
 static const char response_start[] = "HTTP/1.1 ";
-static const char stream_comment[] = ": \n\n";
 
 /* POLLRDHUP after a FIN; also POLLHUP after a reset. Waits for `events`, or for a reset if `events` is 0. */
 static int poll_socket(int socket, short events, int timeout_ms) {
@@ -25,26 +23,16 @@ static int poll_socket(int socket, short events, int timeout_ms) {
     return poll(&entry, 1, timeout_ms) > 0 ? entry.revents : 0;
 }
 
-static bool find_socket(struct gs_departure *departure, const struct mg_connection *connection) {
-    const struct mg_request_info *info = mg_get_request_info(connection);
-    struct gs_peer peer;
-    if (!departure->has_socket && gs_peer_from_request(info, &peer)) {
-        departure->socket = gs_sockets_find(&peer, (uint16_t)info->server_port);
-        departure->has_socket = departure->socket >= 0;
+/* Does nothing unless more than `spared` bytes are left. A send that fails leaves the socket in the state POLLHUP. */
+static void send_probe(struct gs_departure *departure, int socket, size_t spared) {
+    if (strlen(response_start) - departure->sent_ahead > spared &&
+        send(socket, &response_start[departure->sent_ahead], 1, MSG_NOSIGNAL) == 1) {
+        departure->sent_ahead++;
     }
-    return departure->has_socket;
 }
 
-/* False if the write has failed. Does nothing if no byte is left for a probe. */
-static bool send_probe(struct gs_departure *departure, struct mg_connection *connection,
-                       enum gs_departure_check check) {
-    size_t left = strlen(response_start) - departure->sent_ahead;
-    departure->next_probe_ms = gs_mono_ms() + PROBE_EVERY_MS;
-    if (check == GS_DEPARTURE_STREAMING) {
-        return mg_write(connection, stream_comment, strlen(stream_comment)) > 0;
-    }
-    return left <= (check == GS_DEPARTURE_FINAL ? 0U : 1U) ||
-           mg_write(connection, &response_start[departure->sent_ahead++], 1) == 1;
+void gs_departure_probe(struct gs_departure *departure, int socket) {
+    send_probe(departure, socket, 1);
 }
 
 static bool probe_causes_reset(int socket) {
@@ -58,30 +46,21 @@ static bool probe_causes_reset(int socket) {
     return poll_socket(socket, 0, 0) != 0;
 }
 
-static bool has_left(struct gs_departure *departure, struct mg_connection *connection, enum gs_departure_check check) {
-    bool probe_is_due = check == GS_DEPARTURE_FINAL || gs_mono_ms() >= departure->next_probe_ms;
-    if (!departure->has_socket && !(probe_is_due && find_socket(departure, connection))) {
-        /* A socket that was reset has no peer address by which it could be found, and a write to it fails. */
-        return probe_is_due && !send_probe(departure, connection, check);
-    }
-    int events = poll_socket(departure->socket, POLLRDHUP, 0);
+bool gs_departure_has_left(struct gs_departure *departure, int socket) {
+    int events = poll_socket(socket, POLLRDHUP, 0);
     if (events != POLLRDHUP) {
         return events != 0;
     }
-    return probe_is_due && (!send_probe(departure, connection, check) || probe_causes_reset(departure->socket));
+    send_probe(departure, socket, 0);
+    return probe_causes_reset(socket);
 }
 
-bool gs_departure_has_left(struct gs_departure *departure, struct mg_connection *connection,
-                           enum gs_departure_check check) {
-    departure->left = departure->left || has_left(departure, connection, check);
-    return departure->left;
-}
-
-bool gs_departure_write(struct gs_departure *departure, struct mg_connection *connection, const void *bytes,
-                        size_t length) {
+struct gs_slice gs_departure_skip_probes(struct gs_departure *departure, struct gs_slice bytes) {
     size_t skipped = departure->sent_ahead;
-    GS_ASSERT(skipped == 0 || (length >= skipped && memcmp(bytes, response_start, skipped) == 0));
+    if (skipped == 0) {
+        return bytes;
+    }
+    GS_ASSERT(bytes.length >= skipped && memcmp(bytes.bytes, response_start, skipped) == 0);
     departure->sent_ahead = 0;
-    return !departure->left &&
-           mg_write(connection, (const char *)bytes + skipped, length - skipped) == (int)(length - skipped);
+    return gs_slice_make(bytes.bytes + skipped, bytes.length - skipped);
 }

@@ -6,38 +6,30 @@
  * every response begins, or a comment in an event stream. Probes are repeated, because a client that has half-closed
  * sends nothing when it closes later.
  *
- * Only the connection's thread uses these functions. A request that does not wait costs no system call here. */
+ * The thread that runs the request's steps calls these functions, and only while the connection has no unsent bytes. */
 #ifndef GS_NODE_FRONT_HTTP_DEPARTURE_H
 #define GS_NODE_FRONT_HTTP_DEPARTURE_H
 
-#include <civetweb.h>
-#include <stdbool.h>
-#include <stdint.h>
+#include <globalstate/memory.h>
 
-enum { GS_DEPARTURE_CHECK_MS = 200 /* between two checks of a waiting request */ };
+/* Eight probes cover the longest wait, and the ninth byte is left for the final check. */
+enum { GS_DEPARTURE_PROBE_EVERY_MS = 8000 };
+
+#define GS_DEPARTURE_STREAM_PROBE ": \n\n"
 
 /* One for each connection; zero-initialize. */
 struct gs_departure {
-    bool has_socket;
-    int socket;         /* borrowed from CivetWeb */
     uint8_t sent_ahead; /* bytes of the next response that have been sent as probes */
-    bool left;
-    uint64_t next_probe_ms; /* monotonic */
 };
 
-enum gs_departure_check {
-    GS_DEPARTURE_PERIODIC,  /* of a request whose response has not begun */
-    GS_DEPARTURE_STREAMING, /* of an event stream, between two events */
-    GS_DEPARTURE_FINAL      /* before an action for the client: a half-closed connection is always probed */
-};
+/* Sends a probe before the response has begun, unless only the last byte is left. The event loop reports the reset. */
+void gs_departure_probe(struct gs_departure *departure, int socket);
 
-/* True if the client has left. After a probe, waits a short time for its acknowledgment or the reset. */
-bool gs_departure_has_left(struct gs_departure *departure, struct mg_connection *connection,
-                           enum gs_departure_check check);
+/* The final check before an action for the client: true if the client has left. A half-closed connection is probed, and
+ * the function then blocks for a short time until the probe is acknowledged or causes a reset. */
+bool gs_departure_has_left(struct gs_departure *departure, int socket);
 
-/* Every write to the connection goes through this function, which omits the bytes that were sent as probes. False if
- * the write has failed. */
-bool gs_departure_write(struct gs_departure *departure, struct mg_connection *connection, const void *bytes,
-                        size_t length);
+/* The start of a response without the bytes that were sent as probes. Every write to the connection must use it. */
+struct gs_slice gs_departure_skip_probes(struct gs_departure *departure, struct gs_slice bytes);
 
 #endif

@@ -1,151 +1,348 @@
-#define _GNU_SOURCE /* sem_clockwait */
 #include "node/front/http/exchange.h"
 
 #include "node/base/clock.h"
-#include "node/front/http/body.h"
-#include "node/front/http/response.h"
+#include "node/front/http/body_fields.h"
+#include "node/front/http/link.h"
 #include "node/front/http/session.h"
+#include "node/service/request/text.h"
 
-#include <strings.h>
+#include <stdlib.h>
 
-/* The semaphore already orders memory, but ThreadSanitizer does not know sem_clockwait; the atomic tells it. */
-static void wake(void *context) {
-    struct gs_http_exchange *exchange = context;
-    sem_t *woken = &exchange->woken;
-    atomic_store_explicit(&exchange->wake_order, true, memory_order_release);
-    sem_post(woken);
+enum {
+    SPARE_MAX = 256,        /* exchanges that a loop keeps for reuse */
+    COPIED_MAX = 4096,      /* bytes of content that are copied behind the head, which is cheaper than sendmsg */
+    PARSED_HERE_MAX = 65536 /* bytes of a body; parsing a larger one would delay the loop's other connections */
+};
+
+static struct gs_http_exchange *take_exchange(struct gs_http_loop *loop) {
+    struct gs_http_exchange *exchange = loop->spare_exchanges.previous->owner; /* the most recently used one */
+    if (exchange != NULL) {
+        gs_ring_remove(&exchange->spare);
+        loop->spare_count--;
+        return exchange;
+    }
+    exchange = calloc(1, sizeof *exchange);
+    if (exchange != NULL) {
+        gs_ring_init(&exchange->spare, exchange);
+        exchange->text.memory = gs_recycler_memory(&exchange->recycler);
+        (void)uv_timer_init(&loop->uv, &exchange->timer);
+        exchange->timer.data = exchange;
+    }
+    return exchange;
 }
 
-static bool woken_before(struct gs_http_exchange *exchange, uint64_t mono_ms) {
-    const struct timespec until = {.tv_sec = (time_t)(mono_ms / 1000), .tv_nsec = (long)(mono_ms % 1000) * 1000000};
-    return sem_clockwait(&exchange->woken, CLOCK_MONOTONIC, &until) == 0;
+static void free_exchange(uv_handle_t *timer) {
+    struct gs_http_exchange *exchange = timer->data;
+    gs_recycler_close(&exchange->recycler);
+    free(exchange);
 }
 
-/* Watches the deadline and the client of a cancellable wait. True if the request was woken; false if this function has
- * ended the wait, so that the wake-up is about to come. */
-static bool supervise(struct gs_http_exchange *exchange) {
-    const uint64_t deadline_ms = gs_service_deadline(exchange->request);
-    const enum gs_departure_check check = exchange->head_sent ? GS_DEPARTURE_STREAMING : GS_DEPARTURE_PERIODIC;
-    uint64_t until_ms = 0;
-    do {
-        const uint64_t now_ms = gs_mono_ms();
-        if (now_ms >= exchange->check_ms) {
-            if (exchange->check_ms != 0 && gs_departure_has_left(exchange->departure, exchange->connection, check)) {
-                gs_service_cancel(exchange->request);
-                return false;
-            }
-            exchange->check_ms = now_ms + GS_DEPARTURE_CHECK_MS;
-        }
-        if (deadline_ms != 0 && now_ms >= deadline_ms) {
-            gs_service_expire(exchange->request);
-            return false;
-        }
-        until_ms = deadline_ms != 0 && deadline_ms < exchange->check_ms ? deadline_ms : exchange->check_ms;
-    } while (!woken_before(exchange, until_ms));
+void gs_http_exchanges_free(struct gs_http_loop *loop) {
+    while (loop->spare_count > 0) {
+        uv_close((uv_handle_t *)&take_exchange(loop)->timer, free_exchange);
+    }
+}
+
+/* False if the connection is suspended until it gets the slot. */
+static bool acquire_slot(struct gs_http_exchange *exchange) {
+    struct gs_http_connection *connection = exchange->connection;
+    if (!exchange->has_slot && exchange->lane != GS_HTTP_LANE_MONITORING) {
+        exchange->has_slot = true;
+        connection->suspended = !gs_slots_acquire(&connection->loop->server->slots, &connection->wake_up);
+    }
+    return !connection->suspended;
+}
+
+static void release_slot(struct gs_http_exchange *exchange) {
+    if (exchange->has_slot) {
+        exchange->has_slot = false;
+        gs_slots_release(&exchange->connection->loop->server->slots);
+    }
+}
+
+void gs_http_exchange_end(struct gs_http_exchange *exchange) {
+    struct gs_http_connection *connection = exchange->connection;
+    struct gs_http_loop *loop = connection->loop;
+    release_slot(exchange);
+    gs_buffer_close(&exchange->text);
+    gs_buffer_close(&exchange->body.content);
+    connection->exchange = NULL;
+    connection->phase = GS_HTTP_PHASE_DISCARD;
+    if (loop->spare_count < SPARE_MAX) {
+        gs_ring_append(&loop->spare_exchanges, &exchange->spare);
+        loop->spare_count++;
+    } else {
+        uv_close((uv_handle_t *)&exchange->timer, free_exchange);
+    }
+}
+
+static int parse_head(struct gs_http_exchange *exchange, size_t length, struct gs_fault *fault) {
+    struct gs_buffer *text = &exchange->text;
+    gs_buffer_append(text, exchange->connection->unread.bytes, length);
+    gs_buffer_byte(text, '\0');
+    gs_http_connection_consume(exchange->connection, length);
+    if (text->failed != 0) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    int error = gs_http_head_parse((char *)text->bytes, length, &exchange->head, fault);
+    error = error != 0 ? error : gs_http_framing_check(&exchange->head, &exchange->framing, fault);
+    if (error == 0 && exchange->framing.length > GS_HTTP_BODY_MAX) {
+        error = gs_problem_set(&fault->problem, GS_EBODY, NULL, "the body has %llu bytes; the maximum is %d",
+                               (unsigned long long)exchange->framing.length, GS_HTTP_BODY_MAX);
+    }
+    return error;
+}
+
+/* A connection above the limit serves one health check or one request for metrics. */
+static int check_surplus(struct gs_http_exchange *exchange, struct gs_fault *fault) {
+    struct gs_http_connection *connection = exchange->connection;
+    const struct gs_http_server *server = connection->loop->server;
+    connection->surplus = connection->surplus && atomic_load(&server->connection_count) > server->connections_max;
+    if (connection->surplus && exchange->lane != GS_HTTP_LANE_MONITORING) {
+        return gs_problem_set(&fault->problem, GS_EOVERLOADED, NULL,
+                              "all %u connections (GS_HTTP_CONNECTIONS) have a request in progress",
+                              (unsigned)server->connections_max);
+    }
+    return 0;
+}
+
+void gs_http_exchange_begin(struct gs_http_connection *connection, size_t length, int fault_code) {
+    struct gs_http_exchange *exchange = take_exchange(connection->loop);
+    if (exchange == NULL) {
+        gs_http_connection_close(connection);
+        return;
+    }
+    connection->exchange = exchange;
+    connection->phase = GS_HTTP_PHASE_SUBMIT;
+    exchange->connection = connection;
+    exchange->framing = (struct gs_http_framing){0};
+    exchange->is_submitted = false;
+    exchange->next_probe_ms = 0;
+    gs_http_head_clear(&exchange->head);
+
+    struct gs_fault fault; /* large, so it is cleared and copied only after an error */
+    fault.problem = (struct gs_problem){0};
+    int error = fault_code != 0 ? gs_fault_set(&fault, fault_code) : parse_head(exchange, length, &fault);
+    if (error == 0) {
+        exchange->lane = gs_http_lane_of(&exchange->head);
+        error = check_surplus(exchange, &fault);
+    }
+    const struct gs_request_head head = gs_http_head_for_service(&exchange->head);
+    gs_request_init(&exchange->request, &head, exchange->text.memory);
+    gs_http_body_init(&exchange->body, &exchange->framing, exchange->text.memory);
+    if (error != 0) {
+        exchange->request.fault.problem = fault.problem;
+        exchange->lane = GS_HTTP_LANE_MONITORING; /* the rejection is immediate, so it needs no slot */
+        connection->lingers = error != GS_ETIMEOUT;
+    }
+    connection->closes = error != 0 || !exchange->framing.keep_alive || connection->surplus;
+}
+
+/* Decides what happens to a body that has not been read. A client that expected "100 Continue" may send its body or
+ * not, so the start of its next request is unknown. */
+static void plan_discard(const struct gs_http_exchange *exchange) {
+    struct gs_http_connection *connection = exchange->connection;
+    const struct gs_http_framing *framing = &exchange->framing;
+    if (gs_http_body_is_complete(&exchange->body)) {
+        return;
+    }
+    if (framing->expects_continue || framing->chunked || framing->length > GS_HTTP_DISCARD_MAX) {
+        connection->closes = true;
+    }
+    connection->lingers = connection->closes;
+    connection->skipping = connection->closes ? 0 : exchange->body.missing;
+}
+
+static void send_head(struct gs_http_exchange *exchange, struct gs_slice content) {
+    struct gs_http_connection *connection = exchange->connection;
+    struct gs_http_loop *loop = connection->loop;
+    struct gs_buffer *rendered = &loop->rendered;
+    rendered->length = 0;
+    gs_http_response_write_head(&exchange->request, connection->closes, &loop->date, rendered);
+    if (content.length <= COPIED_MAX) {
+        gs_buffer_append(rendered, content.bytes, content.length);
+        content.length = 0;
+    }
+    if (rendered->failed == 0) {
+        gs_http_connection_send(connection, gs_slice_make(rendered->bytes, rendered->length), content);
+        return;
+    }
+    gs_buffer_close(rendered);
+    gs_http_connection_send(connection, gs_text_slice(GS_HTTP_RESPONSE_FALLBACK), (struct gs_slice){0});
+    gs_http_connection_break(connection);
+}
+
+static void respond(struct gs_http_exchange *exchange) {
+    struct gs_http_connection *connection = exchange->connection;
+    const bool streamed = exchange->request.response.streamed;
+    connection->closes = connection->closes || streamed || connection->loop->stopping;
+    plan_discard(exchange);
+    if (!streamed) {
+        send_head(exchange, gs_http_response_content(&exchange->request));
+    }
+    gs_service_release(&exchange->request);
+    gs_http_exchange_end(exchange);
+}
+
+static void send_part(struct gs_http_exchange *exchange) {
+    struct gs_http_connection *connection = exchange->connection;
+    const struct gs_slice part = gs_response_body(&exchange->request.response);
+    if (connection->streaming) {
+        gs_http_connection_send(connection, part, (struct gs_slice){0});
+        return;
+    }
+    connection->streaming = connection->closes = true;
+    exchange->next_probe_ms = 0;
+    send_head(exchange, part);
+}
+
+static void ask_for_body(struct gs_http_exchange *exchange) {
+    const struct gs_http_framing *framing = &exchange->framing;
+    struct gs_request *request = &exchange->request;
+    if (gs_http_body_fields_check(request, framing->has_length || framing->chunked, &request->fault) != 0) {
+        return;
+    }
+    exchange->connection->phase = GS_HTTP_PHASE_BODY;
+    if (framing->expects_continue && !gs_http_body_is_complete(&exchange->body)) {
+        gs_http_connection_send(exchange->connection, gs_text_slice("HTTP/1.1 100 Continue\r\n\r\n"),
+                                (struct gs_slice){0});
+    }
+}
+
+static bool follow(struct gs_http_exchange *exchange, enum gs_request_status status) {
+    exchange->connection->phase = GS_HTTP_PHASE_RESUME;
+    switch (status) {
+    case GS_REQUEST_DONE:
+        respond(exchange);
+        break;
+    case GS_REQUEST_SUSPENDED:
+        exchange->connection->suspended = true;
+        break;
+    case GS_REQUEST_NEEDS_BODY:
+        ask_for_body(exchange);
+        break;
+    case GS_REQUEST_HAS_OUTPUT:
+        send_part(exchange);
+        break;
+    }
     return true;
 }
 
-static void await_wake(struct gs_http_exchange *exchange) {
-    bool woken = gs_service_is_cancellable(exchange->request) && supervise(exchange);
-    while (!woken) {
-        woken = sem_wait(&exchange->woken) == 0;
-    }
-    (void)atomic_load_explicit(&exchange->wake_order, memory_order_acquire);
+static void wake(void *context) {
+    struct gs_http_connection *connection = context;
+    gs_message_post(&connection->wake_up);
 }
 
 static bool has_left(void *context) {
-    struct gs_http_exchange *exchange = context;
-    return gs_departure_has_left(exchange->departure, exchange->connection, GS_DEPARTURE_FINAL);
+    struct gs_http_connection *connection = context;
+    return gs_departure_has_left(&connection->departure, connection->socket);
 }
 
-static int run(struct gs_http_exchange *exchange, struct gs_caller *caller) {
-    struct gs_request *request = exchange->request;
-    const struct gs_completion completion = {.wake = wake, .has_left = has_left, .context = exchange};
-    sem_init(&exchange->woken, 0, 0);
-    enum gs_request_status status = gs_service_submit(exchange->server->service, caller, request, completion);
-    for (; status != GS_REQUEST_DONE; status = gs_service_resume(request)) {
-        if (status == GS_REQUEST_SUSPENDED) {
-            await_wake(exchange);
-        } else if (status == GS_REQUEST_NEEDS_BODY) {
-            (void)gs_http_body_read(exchange, &request->fault);
-        } else if (!gs_http_response_send_part(exchange, gs_response_body(&request->response))) {
-            gs_service_cancel(request);
-        }
-    }
-    sem_destroy(&exchange->woken);
-    int http_status = request->response.status;
-    gs_http_response_send(exchange);
-    gs_service_release(request);
-    return http_status;
-}
-
-/* CivetWeb closes after a Connection header that does not name keep-alive, whatever else it says. The fields are its
- * own, and it looks at them again when the request is answered. */
-static void keep_alive(const struct mg_request_info *info) {
-    for (int i = 0; i < info->num_headers; i++) {
-        if (strcasecmp(info->http_headers[i].name, "Connection") == 0) {
-            ((struct mg_header *)&info->http_headers[i])->value = "keep-alive";
-        }
-    }
-}
-
-/* Leaves a fault in the request if the message is malformed. */
-static void check_framing(struct gs_http_exchange *exchange, struct gs_fault *fault) {
+/* A worker must not wait for a client, so CivetWeb gets only requests that have arrived completely. */
+static bool can_forward(const struct gs_http_exchange *exchange) {
     const struct gs_http_framing *framing = &exchange->framing;
-    if (gs_http_framing_check(exchange->info, &exchange->framing, fault) != 0) {
-        exchange->body_read = true; /* its end is in doubt, so none of it is worth reading */
-        return;
+    return exchange->lane == GS_HTTP_LANE_CIVETWEB && !framing->chunked && !framing->expects_continue &&
+           framing->length <= exchange->connection->unread.length && exchange->connection->loop->open_link_count > 0;
+}
+
+bool gs_http_exchange_submit(struct gs_http_exchange *exchange) {
+    struct gs_http_connection *connection = exchange->connection;
+    if (connection->broken) {
+        gs_http_exchange_end(exchange);
+        return true;
     }
-    exchange->body_read = framing->length == 0 && !framing->chunked;
-    if (framing->length > GS_HTTP_BODY_MAX) {
-        (void)gs_problem_set(&fault->problem, GS_EBODY, NULL, "the body has %llu bytes; the maximum is %d",
-                             (unsigned long long)framing->length, GS_HTTP_BODY_MAX);
-        return;
+    if (!acquire_slot(exchange)) {
+        return true;
     }
-    exchange->close = !framing->keep_alive;
-    if (framing->keep_alive) {
-        keep_alive(exchange->info);
+    if (can_forward(exchange)) {
+        gs_http_link_forward(connection);
+        return true;
+    }
+    const struct gs_completion completion = {.wake = wake, .has_left = has_left, .context = connection};
+    exchange->is_submitted = true;
+    return follow(exchange, gs_service_submit(connection->loop->server->service, &connection->caller,
+                                              &exchange->request, completion));
+}
+
+/* A request with a large body keeps its slot while the rest arrives, which bounds the memory for such bodies. */
+static bool await_body(struct gs_http_exchange *exchange) {
+    if (exchange->body.content.length <= GS_HTTP_SMALL_BODY_MAX) {
+        release_slot(exchange);
+    } else if (!acquire_slot(exchange)) {
+        gs_http_connection_end_wait(exchange->connection);
+        return true;
+    }
+    gs_http_connection_await(exchange->connection, GS_HTTP_WAIT_BODY);
+    return false;
+}
+
+bool gs_http_exchange_read_body(struct gs_http_exchange *exchange) {
+    struct gs_http_connection *connection = exchange->connection;
+    struct gs_request *request = &exchange->request;
+    struct gs_http_body *body = &exchange->body;
+    int error = gs_http_body_feed(body, &connection->unread, &request->fault);
+    if (error == 0 && !gs_http_body_is_complete(body)) {
+        if (!connection->late && !connection->ended) {
+            return await_body(exchange);
+        }
+        error = gs_http_body_fail(body, connection->late, &request->fault);
+    }
+    gs_http_connection_end_wait(connection);
+    if (error != 0 || body->has_trailers) {
+        connection->closes = connection->lingers = true;
+    }
+    if (error == 0 && !acquire_slot(exchange)) {
+        return true;
+    }
+    request->body = gs_slice_make(body->content.bytes, body->content.length);
+    return follow(exchange, error == 0 && request->body.length > PARSED_HERE_MAX ? gs_service_resume_on_pool(request)
+                                                                                 : gs_service_resume(request));
+}
+
+bool gs_http_exchange_resume(struct gs_http_exchange *exchange) {
+    (void)uv_timer_stop(&exchange->timer);
+    if (exchange->connection->broken) {
+        gs_service_cancel(&exchange->request);
+    }
+    return follow(exchange, gs_service_resume(&exchange->request));
+}
+
+static void probe(struct gs_http_connection *connection) {
+    if (gs_http_connection_has_output(connection)) {
+        return; /* the unsent bytes serve as a probe */
+    }
+    if (connection->streaming) {
+        gs_http_connection_send(connection, gs_text_slice(GS_DEPARTURE_STREAM_PROBE), (struct gs_slice){0});
+    } else {
+        gs_departure_probe(&connection->departure, connection->socket);
     }
 }
 
-int gs_http_exchange_serve(struct gs_http_server *server, struct mg_connection *connection) {
-    const struct mg_request_info *info = mg_get_request_info(connection);
-    struct gs_http_session *session = mg_get_user_connection_data(connection);
-    struct gs_header headers[MG_MAX_HEADERS];
-    for (int i = 0; i < info->num_headers; i++) {
-        headers[i] = (struct gs_header){.name = info->http_headers[i].name, .value = info->http_headers[i].value};
-    }
-    const struct gs_request_head head = {.method = info->request_method,
-                                         .path = info->local_uri_raw,
-                                         .query = info->query_string,
-                                         .headers = headers,
-                                         .header_count = (uint32_t)info->num_headers,
-                                         .audit_path = info->local_uri};
-    struct gs_request request;
-    struct gs_http_exchange exchange = {
-        .server = server, .connection = connection, .info = info, .close = true, .request = &request};
-    gs_request_init(&request, &head, session != NULL ? gs_recycler_memory(&session->connection.recycler) : NULL);
-    check_framing(&exchange, &request.fault);
-    struct gs_caller single = {0}; /* there was no memory for a session */
-    struct gs_departure departure = {0};
-    exchange.departure = session != NULL ? &session->departure : &departure;
-    struct gs_caller *caller = session != NULL ? &session->caller : &single;
-    caller->peer = info->remote_addr;
-    caller->port = (uint16_t)info->server_port;
-    caller->may_block = true;
-    int status = run(&exchange, caller);
-    gs_caller_close(&single);
-    return status;
+static void on_timer(uv_timer_t *timer) {
+    const struct gs_http_exchange *exchange = timer->data;
+    gs_http_session_advance(exchange->connection);
 }
 
-void gs_http_exchange_reject(struct gs_http_server *server, struct mg_connection *connection, int code) {
-    struct gs_request request;
-    struct gs_caller caller = {.peer = ""};
-    struct gs_http_exchange exchange = {
-        .server = server, .connection = connection, .close = true, .body_read = true, .request = &request};
-    gs_request_init(&request, &(struct gs_request_head){0}, NULL);
-    gs_fault_set(&request.fault, code);
-    struct gs_departure departure = {0};
-    exchange.departure = &departure;
-    (void)run(&exchange, &caller);
+void gs_http_exchange_supervise(struct gs_http_exchange *exchange) {
+    struct gs_http_connection *connection = exchange->connection;
+    struct gs_request *request = &exchange->request;
+    if (!exchange->is_submitted || !gs_service_is_cancellable(request)) {
+        return;
+    }
+    const uint64_t now_ms = gs_mono_ms();
+    uint64_t next_ms = gs_service_deadline(request) != 0 ? gs_service_deadline(request) : UINT64_MAX;
+    if (connection->ended && !connection->broken && now_ms >= exchange->next_probe_ms) {
+        exchange->next_probe_ms = now_ms + GS_DEPARTURE_PROBE_EVERY_MS;
+        probe(connection);
+    }
+    if (connection->broken) {
+        gs_service_cancel(request);
+    } else if (now_ms >= next_ms) {
+        gs_service_expire(request);
+    } else {
+        next_ms = connection->ended && exchange->next_probe_ms < next_ms ? exchange->next_probe_ms : next_ms;
+        if (next_ms != UINT64_MAX) {
+            (void)uv_timer_start(&exchange->timer, on_timer, next_ms - now_ms, 0);
+        }
+    }
 }

@@ -1,34 +1,48 @@
-/* An exchange: one HTTP request and its response. The connection's thread runs the request's steps, and blocks while
- * the request is suspended. */
+/* An exchange: one request of a connection, from its parsed head to its response.
+ *
+ * Each function below performs one phase of the connection and selects the next one. It returns false if the phase has
+ * to wait for the client. Exchanges are reused together with their memory, so a small request allocates nothing. */
 #ifndef GS_NODE_HTTP_EXCHANGE_H
 #define GS_NODE_HTTP_EXCHANGE_H
 
-#include "node/front/http/context.h"
-#include "node/front/http/departure.h"
-#include "node/front/http/framing.h"
+#include "node/front/http/body.h"
+#include "node/front/http/connection.h"
+#include "node/front/http/lane.h"
+#include "node/front/http/recycler.h"
 
-#include <semaphore.h>
-
-/* It lives on the stack of the connection's thread. */
-struct gs_http_exchange {
-    struct gs_http_server *server;
-    struct mg_connection *connection;
-    const struct mg_request_info *info; /* NULL: CivetWeb could not parse the head */
-    struct gs_http_framing framing;
-    bool close;                     /* the connection ends after this exchange */
-    bool body_read;                 /* also true if there is no body */
-    bool head_sent;                 /* of a stream */
-    struct gs_departure *departure; /* of the connection */
-    uint64_t
-        check_ms; /* monotonic: when a waiting request next checks whether its client has left; 0: it has not waited */
-    sem_t woken;
-    atomic_bool wake_order; /* see `wake` in exchange.c */
-    struct gs_request *request;
+enum {
+    GS_HTTP_SMALL_BODY_MAX = 32768, /* bytes of a body that can arrive while its request holds no slot */
+    GS_HTTP_DISCARD_MAX = 65536     /* bytes of an unneeded body that are read in order to keep the connection */
 };
 
-/* Serves the connection's current request, up to the last byte of the response. Returns the status. */
-int gs_http_exchange_serve(struct gs_http_server *server, struct mg_connection *connection);
-/* Responds with a fault to a head that CivetWeb could not parse. */
-void gs_http_exchange_reject(struct gs_http_server *server, struct mg_connection *connection, int code);
+struct gs_http_exchange {
+    struct gs_http_connection *connection;
+    struct gs_ring spare; /* in the loop's spare_exchanges */
+    struct gs_recycler recycler;
+    uv_timer_t timer; /* of a cancellable wait */
+    uint64_t next_probe_ms;
+
+    struct gs_buffer text; /* of the head */
+    struct gs_http_head head;
+    struct gs_http_framing framing;
+    struct gs_http_body body;
+    enum gs_http_lane lane;
+    bool has_slot; /* also while the connection is suspended until the slot is granted */
+    bool is_submitted;
+    struct gs_request request;
+};
+
+/* Begins an exchange with the first `length` unread bytes as its head, or one that is rejected with `fault_code`. */
+void gs_http_exchange_begin(struct gs_http_connection *connection, size_t length, int fault_code);
+bool gs_http_exchange_submit(struct gs_http_exchange *exchange);
+bool gs_http_exchange_read_body(struct gs_http_exchange *exchange);
+bool gs_http_exchange_resume(struct gs_http_exchange *exchange);
+/* Ends an exchange whose response has been passed to the connection. */
+void gs_http_exchange_end(struct gs_http_exchange *exchange);
+
+/* For a suspended connection: ends a cancellable wait if its deadline has passed or its client has left. */
+void gs_http_exchange_supervise(struct gs_http_exchange *exchange);
+
+void gs_http_exchanges_free(struct gs_http_loop *loop);
 
 #endif

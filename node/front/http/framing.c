@@ -2,73 +2,32 @@
 
 #include "node/service/request/text.h"
 
+static bool is_named(const struct gs_header *header, const char *name) {
+    return (header->name[0] | ' ') == (name[0] | ' ') && strcasecmp(header->name, name) == 0;
+}
+
 /* The only value of a header; its bytes are NULL if it is absent. */
-static int header_single(const struct mg_request_info *info, const char *name, struct gs_slice *ret_value,
+static int header_single(const struct gs_http_head *head, const char *name, struct gs_slice *ret_value,
                          struct gs_fault *fault) {
     struct gs_slice value = {0};
-    for (int i = 0; i < info->num_headers; i++) {
-        if (strcasecmp(info->http_headers[i].name, name) != 0) {
+    for (uint32_t i = 0; i < head->header_count; i++) {
+        if (!is_named(&head->headers[i], name)) {
             continue;
         }
         if (value.bytes != NULL) {
             return gs_problem_set(&fault->problem, GS_EREQUEST, name, "the header appears more than once");
         }
-        value = gs_slice_trim(gs_text_slice(info->http_headers[i].value));
+        value = gs_slice_trim(gs_text_slice(head->headers[i].value));
     }
     *ret_value = value;
     return 0;
 }
 
-/* CivetWeb cuts its buffer into strings in place: a line that ended in CR LF leaves two NULs after its last byte. */
-static bool ends_in_crlf(const char *line_end, const char *next) {
-    return next == line_end + 2;
-}
-
-/* Did CivetWeb see all of the head as fields, each on a line of its own that ends in CR LF? After the last field there
- * must be the empty line: CR and a NUL (in place of its LF). A folded line, a line that begins with ":", or anything
- * else that stopped the parser stands there otherwise. */
-static bool head_is_plain(const struct mg_request_info *info) {
-    const struct mg_header *headers = info->http_headers;
-    int count = info->num_headers;
-    const char *line_end = info->http_version + strlen(info->http_version);
-    for (int i = 0; i < count; i++) {
-        if (!ends_in_crlf(line_end, headers[i].name)) {
-            return false;
-        }
-        /* "Name : value" leaves a NUL in place of the blank, too. */
-        const char *name_end = headers[i].name + strlen(headers[i].name);
-        if (headers[i].value > name_end + 1 && name_end[1] == '\0') {
-            return false;
-        }
-        line_end = headers[i].value + strlen(headers[i].value);
-    }
-    /* A head that ends in two bare LFs has the body (or what an earlier request left in CivetWeb's buffer) in this
-     * place, and passes if that happens to be CR NUL. Nothing is hidden then: all fields were seen, and RFC 9112
-     * section 2.2 lets a server take a bare LF. */
-    return count == 0 || (line_end[1] == '\0' && line_end[2] == '\r' && line_end[3] == '\0');
-}
-
-static int check_head(const struct mg_request_info *info, struct gs_fault *fault) {
-    struct gs_problem *problem = &fault->problem;
-    if (info->num_headers > GS_HTTP_HEADERS_MAX) {
-        return gs_problem_set(problem, GS_EHEAD, NULL, "the request has more than %d header fields",
-                              GS_HTTP_HEADERS_MAX);
-    }
-    if (info->num_headers > 0) {
-        const struct mg_header *last = &info->http_headers[info->num_headers - 1];
-        if (last->value + strlen(last->value) + 4 - info->request_method > GS_HTTP_HEAD_MAX) {
-            return gs_problem_set(problem, GS_EHEAD, NULL, "the request line and headers exceed %d bytes",
-                                  GS_HTTP_HEAD_MAX);
-        }
-    }
-    if (!head_is_plain(info)) {
-        return gs_problem_set(problem, GS_EREQUEST, NULL,
-                              "a header line is folded, has whitespace around its name, or does not end in CR LF");
-    }
-    struct gs_slice host;
-    int error = header_single(info, "Host", &host, fault);
-    if (error == 0 && host.bytes == NULL && strcmp(info->http_version, "1.0") != 0) {
-        error = gs_problem_set(problem, GS_EREQUEST, "Host", "the header is missing");
+static int check_host(const struct gs_http_head *head, struct gs_fault *fault) {
+    struct gs_slice host = {0};
+    int error = header_single(head, "Host", &host, fault);
+    if (error == 0 && host.bytes == NULL && !head->is_1_0) {
+        error = gs_problem_set(&fault->problem, GS_EREQUEST, "Host", "the header is missing");
     }
     return error;
 }
@@ -87,12 +46,12 @@ static int parse_length(struct gs_slice text, uint64_t *ret_length, struct gs_fa
     return 0;
 }
 
-static int check_length(const struct mg_request_info *info, struct gs_http_framing *framing, struct gs_fault *fault) {
+static int check_length(const struct gs_http_head *head, struct gs_http_framing *framing, struct gs_fault *fault) {
     struct gs_slice length;
     struct gs_slice encoding;
-    int error = header_single(info, "Content-Length", &length, fault);
+    int error = header_single(head, "Content-Length", &length, fault);
     if (error == 0) {
-        error = header_single(info, "Transfer-Encoding", &encoding, fault);
+        error = header_single(head, "Transfer-Encoding", &encoding, fault);
     }
     if (error != 0) {
         return error;
@@ -103,7 +62,7 @@ static int check_length(const struct mg_request_info *info, struct gs_http_frami
                                   length.bytes != NULL ? "cannot be combined with Content-Length"
                                                        : "only chunked is supported");
         }
-        if (strcmp(info->http_version, "1.1") != 0) {
+        if (head->is_1_0) {
             return gs_problem_set(&fault->problem, GS_EREQUEST, "Transfer-Encoding", "is not supported in HTTP/1.0");
         }
         framing->chunked = true;
@@ -116,9 +75,9 @@ static int check_length(const struct mg_request_info *info, struct gs_http_frami
     return 0;
 }
 
-static int check_expect(const struct mg_request_info *info, struct gs_http_framing *framing, struct gs_fault *fault) {
+static int check_expect(const struct gs_http_head *head, struct gs_http_framing *framing, struct gs_fault *fault) {
     struct gs_slice expect;
-    int error = header_single(info, "Expect", &expect, fault);
+    int error = header_single(head, "Expect", &expect, fault);
     if (error == 0 && expect.bytes != NULL) {
         framing->expects_continue = gs_slice_is_nocase(expect, "100-continue");
         if (!framing->expects_continue) {
@@ -128,47 +87,72 @@ static int check_expect(const struct mg_request_info *info, struct gs_http_frami
     return error;
 }
 
-/* CivetWeb closes after a request that would change to another protocol, unless that is HTTP/2. */
-static bool asks_for_http2(const struct mg_request_info *info) {
+/* The connection is closed after a request for another protocol, unless that is HTTP/2. */
+static bool asks_for_http2(const struct gs_http_head *head) {
     struct gs_slice upgrade = {0};
     struct gs_fault ignored = {0};
-    return header_single(info, "Upgrade", &upgrade, &ignored) == 0 && gs_slice_is_nocase(upgrade, "h2c");
+    return header_single(head, "Upgrade", &upgrade, &ignored) == 0 && gs_slice_is_nocase(upgrade, "h2c");
 }
 
 /* RFC 9112 section 9.3: an HTTP/1.1 connection is kept unless "close" is said. Java's client says "Upgrade,
  * HTTP2-Settings" each time: what it would like beside that changes nothing. */
-static bool wants_keep_alive(const struct mg_request_info *info) {
+static bool wants_keep_alive(const struct gs_http_head *head) {
     bool keep = false;
     bool close = false;
-    for (int i = 0; i < info->num_headers; i++) {
-        if (strcasecmp(info->http_headers[i].name, "Connection") != 0) {
+    for (uint32_t i = 0; i < head->header_count; i++) {
+        if (!is_named(&head->headers[i], "Connection")) {
             continue;
         }
-        struct gs_slice rest = gs_text_slice(info->http_headers[i].value);
+        struct gs_slice rest = gs_text_slice(head->headers[i].value);
         struct gs_slice option;
         while (gs_slice_next(&rest, ',', &option)) {
             keep = keep || gs_slice_is_nocase(option, "keep-alive");
             close = close || gs_slice_is_nocase(option, "close") ||
-                    (gs_slice_is_nocase(option, "upgrade") && !asks_for_http2(info));
+                    (gs_slice_is_nocase(option, "upgrade") && !asks_for_http2(head));
         }
     }
-    return !close && (keep || strcmp(info->http_version, "1.1") == 0);
+    return !close && (keep || !head->is_1_0);
 }
 
-int gs_http_framing_check(const struct mg_request_info *info, struct gs_http_framing *ret_framing,
+int gs_http_framing_check(const struct gs_http_head *head, struct gs_http_framing *ret_framing,
                           struct gs_fault *fault) {
     struct gs_http_framing framing = {0};
-    int error = check_head(info, fault);
+    int error = check_host(head, fault);
     if (error == 0) {
-        error = check_length(info, &framing, fault);
+        error = check_length(head, &framing, fault);
     }
     if (error == 0) {
-        error = check_expect(info, &framing, fault);
+        error = check_expect(head, &framing, fault);
     }
     if (error != 0) {
         return error;
     }
-    framing.keep_alive = wants_keep_alive(info);
+    framing.keep_alive = wants_keep_alive(head);
     *ret_framing = framing;
     return 0;
+}
+
+static bool concerns_connection(const struct gs_header *header) {
+    return is_named(header, "Connection") || is_named(header, "Upgrade") || is_named(header, "Expect");
+}
+
+void gs_http_framing_forward(const struct gs_http_head *head, struct gs_slice body, struct gs_buffer *out) {
+    gs_buffer_text(out, head->method);
+    gs_buffer_byte(out, ' ');
+    gs_buffer_text(out, head->path);
+    if (head->query != NULL) {
+        gs_buffer_byte(out, '?');
+        gs_buffer_text(out, head->query);
+    }
+    gs_buffer_text(out, " HTTP/1.1\r\n");
+    for (uint32_t i = 0; i < head->header_count; i++) {
+        if (!concerns_connection(&head->headers[i])) {
+            gs_buffer_text(out, head->headers[i].name);
+            gs_buffer_text(out, ": ");
+            gs_buffer_text(out, head->headers[i].value);
+            gs_buffer_text(out, "\r\n");
+        }
+    }
+    gs_buffer_text(out, "\r\n");
+    gs_buffer_append(out, body.bytes, body.length);
 }

@@ -1,37 +1,28 @@
-/* Framing: is it beyond doubt where this request ends, and what it says?
+/* Framing: where the body of a request ends, and whether the connection continues after it (RFC 9112 sections 6, 9).
  *
- * CivetWeb 1.15 believes the first of two headers, takes "5abc" for a length, prefers Transfer-Encoding to
- * Content-Length, and stops reading headers without a word at a folded line or after the 64th. Behind a proxy that
- * reads differently each of these lets one client's bytes become the head of another's request (request smuggling), so
- * they are refused before anything else is looked at, and the connection is closed. RFC 9112 sections 2.2, 5, 6.3. */
+ * If a proxy and a server disagree on the end of a request, one client's bytes can become the head of another client's
+ * request (request smuggling). So a request with a repeated or malformed length, or with both a length and a transfer
+ * coding, is rejected, and its connection is closed. */
 #ifndef GS_NODE_HTTP_FRAMING_H
 #define GS_NODE_HTTP_FRAMING_H
 
-#include "node/service/request/fault.h"
+#include "node/front/http/head.h"
 
-#include <globalstate/memory.h>
-
-#include <civetweb.h>
-
-enum {
-    GS_HTTP_HEAD_MAX = 16384,            /* bytes of request line and header fields */
-    GS_HTTP_HEAD_BUFFER = 32768,         /* what CivetWeb reads at most; longer heads it calls malformed */
-    GS_HTTP_HEADERS_MAX = 63,            /* one less than CivetWeb parses: whether there were more cannot be seen */
-    GS_HTTP_BODY_MAX = 1024 * 1024,      /* bytes */
-    GS_HTTP_DRAIN_MAX = 2 * 1024 * 1024, /* bytes read and thrown away so that a client gets to read its refusal */
-    GS_HTTP_DRAIN_MS = 2000
-};
+enum { GS_HTTP_BODY_MAX = 1024 * 1024 /* bytes */ };
 
 struct gs_http_framing {
     bool has_length;
     uint64_t length; /* of the body */
-    bool chunked;    /* its length shows when it has been read; `has_length` is false */
-    bool keep_alive; /* what the client wants */
+    bool chunked;    /* `has_length` is false */
+    bool keep_alive; /* as the client requests it */
     bool expects_continue;
 };
 
 /* 0, or a fault code with the fault filled in; the connection must then be closed. */
-int gs_http_framing_check(const struct mg_request_info *info, struct gs_http_framing *ret_framing,
-                          struct gs_fault *fault);
+int gs_http_framing_check(const struct gs_http_head *head, struct gs_http_framing *ret_framing, struct gs_fault *fault);
+
+/* Appends a checked request that is not chunked, in the form in which CivetWeb receives it: as HTTP/1.1, and without
+ * the header fields that could make CivetWeb close the connection. */
+void gs_http_framing_forward(const struct gs_http_head *head, struct gs_slice body, struct gs_buffer *out);
 
 #endif

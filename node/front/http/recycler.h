@@ -1,13 +1,13 @@
-/* Memory of one connection: blocks that its last request has given back are used again, so that the next one of the
- * same kind asks the system for none. For one thread at a time, as a connection is. Zero-initialise. */
+/* The memory of one request at a time. Blocks that a request has freed are kept for the next one, so that a request of
+ * the same kind allocates nothing. Only one thread at a time may use a recycler. Zero-initialize. */
 #ifndef GS_NODE_HTTP_RECYCLER_H
 #define GS_NODE_HTTP_RECYCLER_H
 
 #include <globalstate/memory.h>
 
 enum {
-    GS_RECYCLER_BLOCKS = 4,           /* that are kept … */
-    GS_RECYCLER_BYTES_MAX = 64 * 1024 /* … if they are no larger */
+    GS_RECYCLER_BLOCKS = 8,           /* that are kept … */
+    GS_RECYCLER_BYTES_MAX = 16 * 1024 /* … if they are no larger */
 };
 
 struct gs_recycler {

@@ -1,16 +1,26 @@
-/* Sends an HTTP response. The status line, the head and the body leave in one write; CivetWeb's helpers make ten. */
+/* Renders the response of a request as HTTP/1.1, for the event loops and for CivetWeb's workers. */
 #ifndef GS_NODE_HTTP_RESPONSE_H
 #define GS_NODE_HTTP_RESPONSE_H
 
-#include "node/front/http/exchange.h"
+#include "node/service/request/request.h"
 
-enum { GS_HTTP_DISCARD_MAX = 65536 /* bytes of an unwanted body that are read in order to keep the connection */ };
+/* Replaces a response that could not be rendered. The connection is closed after it. */
+#define GS_HTTP_RESPONSE_FALLBACK \
+    "HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\nRetry-After: 1\r\nConnection: close\r\n\r\n"
 
-/* Sends the response, unless it was streamed. If the connection is to be closed, the function then reads what the
- * client still sends, for a limited time, so that a reset does not destroy the response. */
-void gs_http_response_send(struct gs_http_exchange *exchange);
+/* The Date header of the current second. Each thread has its own; zero-initialize. */
+struct gs_http_date {
+    uint64_t second;
+    size_t length;
+    char line[40];
+};
 
-/* Sends a part of a stream, after the head if it is the first. False if the client has left. */
-bool gs_http_response_send_part(struct gs_http_exchange *exchange, struct gs_slice part);
+/* Appends the status line and the header fields. The head of a stream has no length, so `closes` must be true for it.
+ * Sets out->failed if memory was lacking for any part of the response. */
+void gs_http_response_write_head(const struct gs_request *request, bool closes, struct gs_http_date *date,
+                                 struct gs_buffer *out);
+
+/* The bytes that follow the head, borrowed from the request: none for HEAD, 204 and 304. */
+struct gs_slice gs_http_response_content(const struct gs_request *request);
 
 #endif

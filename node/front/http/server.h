@@ -1,7 +1,7 @@
-/* The HTTP server: CivetWeb, one thread a connection, in front of the service.
+/* The HTTP server: event loops that hold the clients' connections, and CivetWeb behind them.
  *
- * As many keep-alive connections are served as there are threads; others wait. Everything that a client can make large
- * or slow is bounded (framing.h, and the times below). */
+ * The number of threads does not depend on the number of connections. Everything that a client can make large or slow
+ * is bounded; README.md lists the limits. */
 #ifndef GS_NODE_HTTP_SERVER_H
 #define GS_NODE_HTTP_SERVER_H
 
@@ -10,22 +10,29 @@
 struct gs_http_server;
 
 enum {
-    GS_HTTP_THREADS_DEFAULT = 1024,
+    GS_HTTP_THREADS_DEFAULT = 256,
     GS_HTTP_THREADS_MAX = 16384,
-    GS_HTTP_REQUEST_TIMEOUT_MS = 10000, /* for a head, and for a body, to arrive as a whole */
-    GS_HTTP_IDLE_TIMEOUT_MS = 60000     /* between two requests of a connection */
+    GS_HTTP_CONNECTIONS_DEFAULT = 16384,
+    GS_HTTP_LOOPS_MAX = 8,
+    GS_HTTP_UNSENT_BYTES_DEFAULT = 256 * 1024 * 1024,
+    GS_HTTP_REQUEST_TIMEOUT_MS = 10000, /* for the first head, and for a body, to arrive as a whole */
+    GS_HTTP_IDLE_TIMEOUT_MS = 60000     /* from a response to the end of the next head */
 };
 
+/* A number that is 0 has its default. */
 struct gs_http_config {
-    const char *listen;          /* as listen.h has it: "127.0.0.1:8087", "[::1]:8087", "localhost:8087", ":8087" */
-    uint32_t threads;            /* 0: GS_HTTP_THREADS_DEFAULT */
-    uint32_t request_timeout_ms; /* 0: GS_HTTP_REQUEST_TIMEOUT_MS */
-    uint32_t idle_timeout_ms;    /* 0: GS_HTTP_IDLE_TIMEOUT_MS */
-    struct gs_service *service;  /* borrowed until gs_http_server_stop returns */
+    const char *listen;    /* as listen.h has it: "127.0.0.1:8087", "[::1]:8087", "localhost:8087", ":8087" */
+    uint32_t threads;      /* requests in progress */
+    uint32_t connections;  /* above this number, a new connection replaces the longest idle one */
+    uint32_t descriptors;  /* so does a connection that gets this file descriptor or a higher one; default: no limit */
+    uint32_t loops;        /* default: one for every two processors */
+    uint32_t unsent_bytes; /* of responses that wait for slow clients */
+    uint32_t request_timeout_ms;
+    uint32_t idle_timeout_ms;
+    struct gs_service *service; /* borrowed until gs_http_server_stop returns */
 };
 
-/* For gs_service_config.waits_max. A suspended request occupies its connection's thread, so each kind of long wait may
- * take a quarter of the threads. */
+/* For gs_service_config.waits_max: each kind of long wait may take a quarter of the requests in progress. */
 static inline uint32_t gs_http_waits_max(const struct gs_http_config *config) {
     return (config->threads != 0 ? config->threads : GS_HTTP_THREADS_DEFAULT) / 4;
 }
@@ -35,8 +42,9 @@ static inline uint32_t gs_http_waits_max(const struct gs_http_config *config) {
 int gs_http_server_start(const struct gs_http_config *config, struct gs_http_server **ret_server,
                          struct gs_problem *problem);
 uint16_t gs_http_server_port(const struct gs_http_server *server);
-/* Closes all connections and joins the threads. Call gs_service_stop first, which ends the requests that wait; a
- * command that the core has is awaited. NULL is allowed. */
+/* Stops listening, closes the idle connections, sends the responses of the requests that have arrived, and joins the
+ * threads. Slow clients get two seconds. Call gs_service_stop first, which ends the requests that wait; a command that
+ * the core has is awaited. NULL is allowed. */
 void gs_http_server_stop(struct gs_http_server *server);
 
 #endif

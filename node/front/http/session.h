@@ -1,33 +1,26 @@
-/* A session: what the HTTP front keeps about one connection between requests. It is CivetWeb's user data. */
+/* Drives a connection through its phases, one request at a time, so pipelined requests get their responses in order.
+ *
+ * The next request does not begin until the socket has taken the previous response, and reading stops when
+ * GS_HTTP_HEAD_BUFFER bytes are unread. A client that does not read therefore slows only itself. */
 #ifndef GS_NODE_HTTP_SESSION_H
 #define GS_NODE_HTTP_SESSION_H
 
-#include "node/front/http/context.h"
-#include "node/front/http/departure.h"
+#include "node/front/http/connection.h"
 
-struct gs_http_session {
-    struct gs_http_connection connection;
-    struct gs_caller caller;
-    struct gs_departure departure;
-    struct gs_watch first_head;
-    bool awaits_head;
-    uint64_t head_deadline_ms; /* monotonic: when the time for the next request's head ends */
-};
+/* Passes an accepted socket to a loop, which takes it. `displaces`: the connection limit has been reached, so the loop
+ * closes its longest idle connection. Any thread. */
+void gs_http_session_start(struct gs_http_loop *loop, int socket, const struct sockaddr_storage *peer, bool displaces);
 
-/* Of a connection that begins; NULL when out of memory. */
-struct gs_http_session *gs_http_session_new(struct gs_http_server *server);
-void gs_http_session_free(struct gs_http_server *server, struct gs_http_session *session);
+/* The functions below run on the loop's thread, and never within another call for a connection. */
 
-/* The client came through ipv6_door.h. CivetWeb, which has had a request already, would give the head of the first one
- * as long as an idle connection: it ends when the time of a new one is over. NULL is allowed. */
-void gs_http_session_await(struct gs_http_server *server, struct gs_http_session *session,
-                           const struct mg_request_info *info);
-/* A request of the connection begins, and has been answered. NULL is allowed. */
-void gs_http_session_begin(struct gs_http_server *server, struct gs_http_session *session,
-                           const struct mg_request_info *info);
-void gs_http_session_end(const struct gs_http_server *server, struct gs_http_session *session);
-/* True if the time for the head of the next request has ended: the request timeout for the first request of a
- * connection, the idle timeout for later ones. NULL is allowed. */
-bool gs_http_session_head_is_late(const struct gs_http_session *session);
+/* Performs all phases that need not wait. This may close the connection. */
+void gs_http_session_advance(struct gs_http_connection *connection);
+/* Ends the connection's wait for its client, after one last attempt to read and write. */
+void gs_http_session_expire(struct gs_http_connection *connection);
+/* Gives up on the client: the connection closes as soon as its request has left the service. */
+void gs_http_session_abort(struct gs_http_connection *connection);
+
+/* Closes the connection that has been idle longest. False if no connection is idle. */
+bool gs_http_sessions_evict(struct gs_http_loop *loop);
 
 #endif

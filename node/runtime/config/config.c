@@ -39,6 +39,7 @@ enum setting {
     JWT_AUDIENCE,
     AUTH,
     HTTP_THREADS,
+    HTTP_CONNECTIONS,
     STREAM_CLIENTS,
     RATE_ADDRESS,
     RATE_SUBJECT,
@@ -126,8 +127,11 @@ static const struct {
     [JWT_AUDIENCE] = {"GS_JWT_AUDIENCE", "jwt-audience", NULL, "required `aud` claim"},
     [AUTH] = {"GS_AUTH", "auth", "on", "off disables authentication and allows only loopback addresses"},
     [HTTP_THREADS] = {"GS_HTTP_THREADS", "http-threads", "256",
-                      "maximum number of HTTP keep-alive connections served at the same time", .least = 4,
-                      .most = 16384, .section = "HTTP and load"},
+                      "maximum number of HTTP requests in progress; further requests wait", .least = 4, .most = 16384,
+                      .section = "HTTP and load"},
+    [HTTP_CONNECTIONS] = {"GS_HTTP_CONNECTIONS", "http-connections", "16384",
+                          "maximum number of HTTP connections; at the limit, the longest idle one is closed",
+                          .least = 1, .most = 1000000},
     [STREAM_CLIENTS] = {"GS_STREAM_CLIENTS", "stream-clients", "16384", "maximum number of WebSocket clients",
                         .least = 1, .most = 1000000},
     [RATE_ADDRESS] = {"GS_RATE_ADDRESS", "rate-address", "100000",
@@ -290,6 +294,10 @@ static int read_numbers(const char *values[SETTING_COUNT], struct gs_serve_confi
     uint64_t failures = 0;
     int error = read_number(values, HTTP_THREADS, &threads, problem);
     config->http_threads = (uint32_t)threads;
+    if (error == 0) {
+        error = read_number(values, HTTP_CONNECTIONS, &clients, problem);
+        config->http_connections = (uint32_t)clients;
+    }
     if (error == 0) {
         error = read_number(values, STREAM_CLIENTS, &clients, problem);
         config->stream_clients = (uint32_t)clients;

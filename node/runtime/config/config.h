@@ -43,6 +43,7 @@ struct gs_serve_config {
     const char *jwt_audience;        /* NULL: not checked */
     bool auth_off;
     uint32_t http_threads;
+    uint32_t http_connections;
     uint32_t stream_clients;
     uint32_t rate_address; /* requests a second; 0: no limit */
     uint32_t rate_subject;

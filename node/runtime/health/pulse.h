@@ -1,6 +1,6 @@
 /* The pulse: how long a thread of this process waits for a processor.
  *
- * Request threads are many, one a connection. When more of them are runnable than there are processors, requests wait
+ * When more threads are runnable than there are processors, requests wait
  * before the first line of ours runs, in a queue that nothing here can see. A thread that wants to wake every few
  * milliseconds, as they do when a request comes, and looks at the clock, waits in the same queue: what it is late by is
  * what they wait. */

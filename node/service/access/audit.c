@@ -60,7 +60,7 @@ void gs_request_audit(const struct gs_request *request, int status, const struct
     if (audit == NULL || (route != NULL && route->scopes == 0) || exempt || gs_role_is_rejection(fault)) {
         return; /* Not audited: routes that need no token, and successful volatile writes without a reason. */
     }
-    const char *path = request->head.audit_path != NULL ? request->head.audit_path : request->head.path;
+    const char *path = request->head.path;
     struct gs_buffer action = {.memory = request->memory};
     char address[INET6_ADDRSTRLEN];
     gs_buffer_printf(&action, "%.16s %s", request->head.method, route != NULL ? route->path : "?");

@@ -8,7 +8,7 @@
 struct gs_disk_pool;
 struct gs_priority;
 
-enum { GS_DISK_THREADS_MAX = 8 };
+enum { GS_DISK_THREADS_MAX = 32 };
 
 /* The submitter keeps it in place until `run` is called; the pool does not touch it afterwards. */
 struct gs_disk_job {

@@ -40,7 +40,6 @@ struct gs_request_head {
     const char *query;  /* without "?"; may be NULL */
     const struct gs_header *headers;
     uint32_t header_count;
-    const char *audit_path; /* the path as the audit log shows it; NULL: `path` */
 };
 
 struct gs_request {

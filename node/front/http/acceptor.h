@@ -1,0 +1,34 @@
+/* Accepts connections and distributes them among the event loops. It runs on the first loop.
+ *
+ * At the connection limit, a new connection goes to the loop that has the longest idle connection and replaces it. If
+ * no connection is idle, up to GS_HTTP_SURPLUS_MAX more are accepted, so that health checks get a response. */
+#ifndef GS_NODE_FRONT_HTTP_ACCEPTOR_H
+#define GS_NODE_FRONT_HTTP_ACCEPTOR_H
+
+#include "node/front/listen.h"
+
+#include <uv.h>
+
+struct gs_http_server;
+
+enum { GS_HTTP_SURPLUS_MAX = 64 };
+
+struct gs_http_acceptor {
+    struct gs_http_server *server; /* NULL: it has not been started, or has been stopped */
+    int sockets[2];                /* IPv4 and IPv6; owned */
+    uv_poll_t polls[2];
+    uint32_t count;
+    uv_timer_t pause;
+};
+
+/* Listens on `where`, which was parsed from `text`, and sets server->port. GS_EBUSY or GS_EIO. */
+int gs_http_acceptor_listen(struct gs_http_server *server, struct gs_listen *where, const char *text,
+                            struct gs_problem *problem);
+/* Begins to accept. The first loop's thread must not be running yet. 0 or GS_EIO. */
+int gs_http_acceptor_start(struct gs_http_server *server);
+/* Closes the sockets; may be repeated. On the first loop's thread, if that is running. */
+void gs_http_acceptor_close(struct gs_http_acceptor *acceptor);
+/* The same, but accepts the connections that are waiting first. */
+void gs_http_acceptor_stop(struct gs_http_acceptor *acceptor);
+
+#endif

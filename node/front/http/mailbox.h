@@ -1,0 +1,34 @@
+/* Passes messages from any thread to an event loop, in order. Only a message that finds the mailbox empty costs a
+ * system call, so the completions of one commit wake the loop once. The mailbox allocates nothing.
+ *
+ * It uses an eventfd instead of uv_async_t, which makes the loop spin while the sender is descheduled. */
+#ifndef GS_NODE_FRONT_HTTP_MAILBOX_H
+#define GS_NODE_FRONT_HTTP_MAILBOX_H
+
+#include <pthread.h>
+#include <uv.h>
+
+/* Its owner keeps it in place, and does not post it again, until it has been delivered. */
+struct gs_message {
+    struct gs_mailbox *mailbox;
+    void (*deliver)(void *context); /* runs on the loop's thread */
+    void *context;
+    struct gs_message *next;
+};
+
+struct gs_mailbox {
+    pthread_mutex_t lock;
+    struct gs_message *first, **end;
+    int event;
+    uv_poll_t poll; /* the owner closes it with uv_close */
+};
+
+/* 0 or GS_EIO; after an error, nothing needs to be closed. */
+int gs_mailbox_open(struct gs_mailbox *mailbox, uv_loop_t *loop);
+/* The handle has been closed, and all messages have been delivered. */
+void gs_mailbox_close(struct gs_mailbox *mailbox);
+
+/* `message` is a struct gs_message. Any thread, with any lock held. */
+void gs_message_post(void *message);
+
+#endif

@@ -1,0 +1,64 @@
+/* CivetWeb and its worker threads, which serve the requests that the event loops forward.
+ *
+ * Each worker has one loopback connection to an event loop for its whole life, called a link. CivetWeb parses the
+ * request, and the worker submits it to the service, blocks until it is done, and writes the response. When all links
+ * are connected, CivetWeb's listening socket is closed, so no other program can reach a worker. The client's address is
+ * passed in memory, so no header field can forge it. */
+#ifndef GS_NODE_FRONT_HTTP_WORKERS_H
+#define GS_NODE_FRONT_HTTP_WORKERS_H
+
+#include "node/front/http/response.h"
+#include "node/front/http/ring.h"
+#include "node/service/service.h"
+
+#include <stdatomic.h>
+#include <uv.h>
+
+enum { GS_HTTP_WORKERS_MAX = 32 };
+
+struct gs_http_link {
+    int socket;             /* the loop's end; owned by gs_http_workers */
+    atomic_uint local_port; /* of `socket`, by which a worker identifies the link */
+
+    /* The loop sets `client` and then stores 0 in `response_length`. The worker may change client.closes, and stores
+     * the length before it writes the response. */
+    struct {
+        char peer[INET6_ADDRSTRLEN];
+        uint16_t port;
+        bool closes; /* the client's connection is closed after the response */
+    } client;
+    atomic_size_t response_length;
+
+    /* For the worker. */
+    bool is_confirmed;
+    struct gs_caller caller;
+    struct gs_http_date date;
+
+    /* For the loop (link.h). */
+    struct gs_http_loop *loop; /* NULL: the link is not in use */
+    uv_poll_t poll;
+    int polled_events;
+    struct gs_ring free;
+    struct gs_http_connection *connection; /* whose request the link carries, or NULL */
+    struct gs_buffer request, response;
+    size_t request_sent, response_received;
+};
+
+/* Zero-initialize. */
+struct gs_http_workers {
+    struct gs_service *service;
+    struct mg_context *civetweb;
+    int listener;            /* CivetWeb's socket, which has been shut down; -1: none */
+    int listener_substitute; /* an eventfd that CivetWeb polls instead of its listening socket; -1: none */
+    uint32_t link_count;
+    struct gs_http_link links[GS_HTTP_WORKERS_MAX];
+};
+
+/* Starts `count` workers and connects their links. 0, or GS_EIO with one line in `problem`. */
+int gs_http_workers_start(struct gs_http_workers *workers, struct gs_service *service, uint32_t count,
+                          struct gs_problem *problem);
+/* Closes the links and joins the threads. It must be called after any call of gs_http_workers_start, and does nothing
+ * otherwise. */
+void gs_http_workers_stop(struct gs_http_workers *workers);
+
+#endif
