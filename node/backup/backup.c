@@ -6,7 +6,7 @@
 #include "node/core/closing/confirm.h"
 #include "node/history/verify.h"
 #include "node/store/engine.h"
-#include "node/store/notes.h"
+#include "node/store/shared.h"
 #include "node/store/store.h"
 
 #include <dirent.h>
@@ -54,11 +54,28 @@ static int put_note(void *context, const char *name, struct gs_slice bytes) {
     return of_original ? 0 : gs_notes_put(context, name, bytes);
 }
 
+/* `from` may be NULL or absent. */
 static int copy_notes(const char *from, const char *to, struct gs_problem *problem) {
     if (mkdir(to, 0700) != 0 && errno != EEXIST) {
         return gs_problem_set(problem, GS_EIO, NULL, "%s: %s", to, strerror(errno));
     }
-    return access(from, F_OK) == 0 ? gs_notes_visit(from, put_note, (void *)to, problem) : 0;
+    return from != NULL && access(from, F_OK) == 0 ? gs_notes_visit(from, put_note, (void *)to, problem) : 0;
+}
+
+/* With GS_STANDBY the notes are in the database, and those in the data directory may be outdated. */
+static int copy_current_notes(const char *url, const char *directory, const char *to, struct gs_problem *problem) {
+    struct gs_shared *shared = NULL;
+    struct gs_shared_state state = {0};
+    if (gs_shared_open(url, &shared) != 0) {
+        return gs_problem_set(problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
+    }
+    int error = shared != NULL ? shared->methods->read_state(shared, &state, problem) : 0;
+    error = error != 0 ? error : copy_notes(state.is_complete ? NULL : directory, to, problem);
+    if (error == 0 && state.in_use) {
+        error = shared->methods->visit_notes(shared, put_note, (void *)to, problem);
+    }
+    gs_shared_close(shared);
+    return error;
 }
 
 static void on_progress(void *context, uint64_t done) {
@@ -121,8 +138,8 @@ static int fill(const struct gs_backup_place *from, const char *folder, const st
     (void)clock_gettime(CLOCK_REALTIME, &now);
     gs_hlc_format(gs_hlc_from_ms((uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000), backup->made_at);
     /* First: what is decided while the store is copied must not be in the store alone. */
-    error = error != 0 ? error : copy_notes(notes, to, problem);
-    error = error != 0 ? error : gs_timeline_read(to, backup->timeline, problem);
+    error = error != 0 ? error : copy_current_notes(from->store, notes, to, problem);
+    error = error != 0 ? error : gs_timeline_read(&(struct gs_note_place){.directory = to}, backup->timeline, problem);
     error = error != 0 ? error : copy_store(from, folder, trust, backup, problem);
     return error != 0 ? error : gs_manifest_write(folder, backup, problem);
 }
@@ -221,13 +238,35 @@ static int return_notes(const char *path, const char *notes, const struct gs_bac
     if (error == 0 && !back->has_at) {
         (void)snprintf(back->ret_timeline, sizeof back->ret_timeline, "%s", backup->timeline);
     }
-    return error == 0 && back->ret_timeline[0] != '\0' ? gs_timeline_write(notes, back->ret_timeline, problem) : error;
+    return error == 0 && back->ret_timeline[0] != '\0' ? gs_timeline_write(&(struct gs_note_place){.directory = notes}, back->ret_timeline, problem) : error;
+}
+
+/* The dump of a region with standbys has the original's notes. Any process may start first, so the restored notes
+ * replace them in the database. */
+static int replace_shared_notes(const struct gs_backup_place *to, struct gs_problem *problem) {
+    struct gs_note_place place = {0};
+    struct gs_shared_state state = {0};
+    char notes[PATH_MAX];
+    uint32_t count = 0;
+    if (gs_shared_open(to->store, &place.shared) != 0) {
+        return gs_problem_set(problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
+    }
+    int error = place.shared != NULL ? place.shared->methods->read_state(place.shared, &state, problem) : 0;
+    if (error == 0 && state.in_use) {
+        error = join(to->data_dir, "notes", notes, problem);
+        error = error != 0 ? error : gs_note_place_clear(&place, problem);
+        error = error != 0 ? error : gs_shared_add_notes(place.shared, notes, &count, problem);
+        error = error != 0 ? error : place.shared->methods->begin(place.shared, true, problem);
+    }
+    gs_shared_close(place.shared);
+    return error;
 }
 
 /* The store as it was made from the backup, brought up to date and back to the moment. */
 static int settle(const struct gs_backup_place *to, struct gs_backup_return *back, struct gs_problem *problem) {
     struct gs_store *store = NULL;
     int error = gs_store_open(to->store, &store, problem);
+    error = error != 0 ? error : replace_shared_notes(to, problem);
     if (error == 0 && back->has_at) {
         error = gs_moment_return(store, back->at_ms, &back->ret_dropped, problem);
     }

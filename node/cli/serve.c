@@ -21,6 +21,7 @@
 #include "node/runtime/loop/node.h"
 #include "node/script/script.h"
 #include "node/store/audit/audit.h"
+#include "node/store/engine.h"
 #include "node/store/store.h"
 
 #include <errno.h>
@@ -34,6 +35,8 @@
 #include <unistd.h>
 
 enum { FILES_BESIDE_HTTP = 512 /* gossip, the store, its readers */ };
+
+enum { IDEMPOTENCY_SPARE = 1 << 19 /* keys, about 80 MB, while the database is slow to accept old ones */ };
 
 #define IDEMPOTENCY_MS (UINT64_C(24) * 3600 * 1000)
 
@@ -99,21 +102,17 @@ static bool has_records(const char *url) {
     return read && last > 0;
 }
 
-/* What the data folder remembers counts; a region that begins empty is told. */
-static int read_timeline(struct service *service, struct gs_problem *problem) {
+/* The timeline in the notes counts. GS_TIMELINE sets it for a region that begins empty. */
+static int read_timeline(struct service *service, const struct gs_note_place *notes, struct gs_problem *problem) {
     const char *told = service->config.timeline;
-    int error = gs_timeline_read(service->config.notes_directory, service->timeline, problem);
+    int error = gs_timeline_read(notes, service->timeline, problem);
     if (error != 0 || told[0] == '\0' || strcmp(told, service->timeline) == 0) {
         return error;
-    }
-    if (!gs_timeline_valid(told)) {
-        return gs_problem_set(problem, GS_EINVAL, "GS_TIMELINE", "GS_TIMELINE: \"%s\" is not a valid timeline name",
-                              told);
     }
     if (service->timeline[0] != '\0') {
         return gs_problem_set(problem, GS_EINVAL, "GS_TIMELINE",
                               "GS_TIMELINE is %s, but the data in %s belongs to the timeline %s", told,
-                              service->config.data_dir, service->timeline);
+                              notes->shared != NULL ? "the database" : service->config.data_dir, service->timeline);
     }
     if (has_records(service->config.database_url)) {
         return gs_problem_set(problem, GS_EINVAL, "GS_TIMELINE",
@@ -121,7 +120,31 @@ static int read_timeline(struct service *service, struct gs_problem *problem) {
                               "timeline; use globalstate restore --at");
     }
     snprintf(service->timeline, sizeof service->timeline, "%s", told);
-    return gs_timeline_write(service->config.notes_directory, told, problem);
+    return gs_timeline_write(notes, told, problem);
+}
+
+/* A database server may have the notes, so GS_TIMELINE is compared with them only when the store is open. */
+static int read_local_timeline(struct service *service, struct gs_problem *problem) {
+    const struct gs_note_place notes = {.directory = service->config.notes_directory};
+    const struct gs_store_engine *engine = gs_store_engine_of(service->config.database_url, NULL);
+    const char *told = service->config.timeline;
+    if (told[0] != '\0' && !gs_timeline_valid(told)) {
+        return gs_problem_set(problem, GS_EINVAL, "GS_TIMELINE", "GS_TIMELINE: \"%s\" is not a valid timeline name",
+                              told);
+    }
+    return engine != NULL && engine->open_shared != NULL ? gs_timeline_read(&notes, service->timeline, problem)
+                                                         : read_timeline(service, &notes, problem);
+}
+
+static int name_links(void *context, const struct gs_note_place *notes, gs_cluster *ret_links,
+                      struct gs_problem *problem) {
+    struct service *service = context;
+    const gs_cluster cluster = gs_cluster_from_name(service->config.cluster);
+    int error = read_timeline(service, notes, problem);
+    if (error == 0) {
+        *ret_links = gs_timeline_cluster(&cluster, service->timeline);
+    }
+    return error;
 }
 
 static int read_files(struct service *service, struct gs_problem *problem) {
@@ -134,7 +157,7 @@ static int read_files(struct service *service, struct gs_problem *problem) {
         error = check_identity(service, &service->trust, problem);
     }
     error = error == 0 ? make_data_dir(service->config.data_dir, problem) : error;
-    return error == 0 ? read_timeline(service, problem) : error;
+    return error == 0 ? read_local_timeline(service, problem) : error;
 }
 
 static void on_node_closed(void *context) {
@@ -374,6 +397,8 @@ static int start_node(struct service *service, struct gs_problem *problem) {
                 .idempotency_ms = IDEMPOTENCY_MS,
                 .idempotency_max = (uint32_t)config->requests_in_memory,
                 .idempotency_run = (uint32_t)config->requests_in_memory,
+                .idempotency_spare = config->standby ? IDEMPOTENCY_SPARE : 0,
+                .has_standbys = config->standby,
                 .scripts = &gs_script_calls,
                 .index_bytes = (size_t)config->index_bytes,
                 .version = GS_VERSION,
@@ -385,6 +410,7 @@ static int start_node(struct service *service, struct gs_problem *problem) {
         .lease = service->lease,
         .witness_directory = config->witness_dir,
         .notes_directory = config->notes_directory,
+        .standby = config->standby,
         .gossip_addr = config->gossip_addr,
         .advertise_addr = config->advertise_addr,
         .seeds = config->seeds,
@@ -397,6 +423,7 @@ static int start_node(struct service *service, struct gs_problem *problem) {
         .breaker_threshold = config->breaker_threshold,
         .queue_target_ms = config->queue_target_ms,
         .request_priority = service->request_priority,
+        .name_links = name_links,
         .failed = on_failed,
         .repaired = on_repaired,
         .healed = on_healed,

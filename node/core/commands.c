@@ -33,7 +33,7 @@ static int begin_write(struct gs_core *core, struct gs_command *command, struct 
     if (core->mode.store_away) {
         return gs_away_answer(command, update);
     }
-    if (core->backlog.count >= GS_CORE_COMMANDS_MAX) {
+    if (core->backlog.count >= GS_CORE_COMMANDS_MAX || gs_idempotency_is_full(core, command)) {
         command->error = GS_EOVERLOADED;
         return gs_update_answer(update, command);
     }

@@ -39,6 +39,7 @@
 #include "node/core/snapshot/bootstrap.h"
 #include "node/model/command.h"
 #include "node/model/keep.h"
+#include "node/model/store_witness.h"
 #include "node/model/truncation.h"
 #include "node/model/view.h"
 
@@ -93,6 +94,7 @@ struct gs_core_config {
     uint64_t idempotency_ms;     /* how long keys are remembered; 24 h by default */
     uint32_t idempotency_max;    /* the newest, that are remembered in memory */
     uint32_t idempotency_run;    /* older ones leave it so many at a time (update.requests); 0: they are forgotten */
+    uint32_t idempotency_spare;  /* so many more may wait for the shell; see state/idempotency.h */
     struct gs_keep_policy keep;  /* zeros: the defaults of keep.h */
     const struct gs_retention *retention; /* borrowed; how long events are to be remembered. NULL: for ever */
     uint64_t bootstrap_events; /* lacking so many, an empty node asks for a snapshot; 0: GS_BOOTSTRAP_EVENTS */
@@ -119,6 +121,8 @@ struct gs_core_config {
     /* What an earlier run on this machine has noted; a start that goes on from there needs nobody's answer. */
     bool has_numbered;
     struct gs_numbered numbered;
+    struct gs_store_witness witness; /* the same evidence from the database, for a region with standbys */
+    bool has_standbys;               /* another process may have replaced this one (identity/instances.c) */
     gs_instance machine; /* a name of this machine; zeros: it has none. A disk that was last used on another one does
                             not go on with its life: there may be a copy of it, with what that machine has noted */
     /* The store has lost what it acknowledged: our own events up to `seq` of this origin, if `seq` is not 0. The core

@@ -210,11 +210,20 @@ int gs_core_note_self(struct gs_core *core, struct gs_update *update) {
 static bool may_go_on(const struct gs_core *core) {
     bool moved = is_named(&core->incarnation.noted_machine) && is_named(&core->config.machine) &&
                  !gs_instance_equal(&core->incarnation.noted_machine, &core->config.machine);
-    bool ours = core->start.is_witnessed || (!moved && core->incarnation.has_noted && core->origins.self != NULL &&
-                                             memcmp(&core->incarnation.noted, &core->origins.self->incarnation,
-                                                    sizeof core->incarnation.noted) == 0);
+    bool noted = !moved && core->incarnation.has_noted && core->origins.self != NULL &&
+                 memcmp(&core->incarnation.noted, &core->origins.self->incarnation, sizeof core->incarnation.noted) == 0;
+    /* A note in the database is restored together with the log, so only the witness counts once there is one. */
+    bool ours = core->start.is_witnessed || (noted && core->config.witness.state == GS_STORE_WITNESS_NONE);
     return ours && !core->origins.self->forked && gs_decision_find(core, &core->origins.self->origin) == NULL &&
            !gs_closing_begun(core, &core->origins.self->origin);
+}
+
+static bool is_witnessed(const struct gs_core *core) {
+    const struct gs_store_witness *witness = &core->config.witness;
+    if (witness->state == GS_STORE_WITNESS_VALID) {
+        return core->origins.self != NULL && gs_origin_equal(&core->origins.self->origin, &witness->origin);
+    }
+    return core->config.has_numbered && gs_numbered_vouches(core, &core->config.numbered);
 }
 
 int gs_core_start(struct gs_core *core) {
@@ -240,7 +249,7 @@ int gs_core_start(struct gs_core *core) {
         return error;
     }
     core->origins.self = find_self(core);
-    core->start.is_witnessed = core->config.has_numbered && gs_numbered_vouches(core, &core->config.numbered);
+    core->start.is_witnessed = is_witnessed(core);
     /* An empty disk waits its moment for a first word on any machine: that says which types have homes, too. */
     core->clocks.right_step_ms =
         core->config.has_numbered && core->origins.applied.count > 0 ? core->config.numbered.right_step_ms : 0;

@@ -16,6 +16,7 @@ struct gs_audit_engine;
 struct gs_books;
 struct gs_history_reader;
 struct gs_lease_store;
+struct gs_shared;
 struct gs_store;
 
 /* The URL of the default store is the prefix, the data directory and the file name, concatenated. */
@@ -44,6 +45,8 @@ struct gs_store_engine {
     /* Opens the lease store (lease.h) for the process `id`, without connecting. The URL is copied. GS_ENOMEM. NULL if
      * several processes cannot share the store. */
     int (*open_lease)(const char *url, uint64_t id, uint32_t lease_ms, struct gs_lease_store **ret_store);
+    /* See gs_shared_open. NULL if the processes of a region cannot share a store of this engine. */
+    int (*open_shared)(const char *url, struct gs_shared **ret_shared);
 
     /* Writes a consistent copy of the store to the new file `to`, while a node may be writing to the store. The copy of
      * an embedded database is a database of the same engine. NULL if the engine does not support backups. */

@@ -29,6 +29,7 @@ static const struct gs_store_engine engines[] = {
         .look = gs_postgres_look,
         .open_books = gs_postgres_open_books,
         .open_lease = gs_postgres_open_lease,
+        .open_shared = gs_postgres_open_shared,
         .dump = gs_postgres_dump,
         .dump_file = "store.dump",
         .load = gs_postgres_load,

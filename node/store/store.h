@@ -10,6 +10,7 @@
 #include "gossip/batch.h"
 #include "gossip/vector.h"
 #include "node/model/keep.h"
+#include "node/model/store_witness.h"
 #include "node/model/truncation.h"
 #include "node/store/history.h"
 #include "node/store/index/pieces.h"
@@ -153,6 +154,14 @@ struct gs_store_methods {
     /* NULL: there is nothing to watch. Looks whether what was stored is still where the next start will look for it;
      * called while idle. GS_ESTORE: a commit would fail now. Any other error is final: the next append returns it. */
     int (*watch)(struct gs_store *store);
+
+    /* NULL (both) if the engine has no shared tables (shared.h). `*ret_is_shared` tells whether they are in use;
+     * otherwise there is no witness. GS_ESTORE, GS_EIO, and the final errors of `append`. */
+    int (*read_witness)(struct gs_store *store, bool *ret_is_shared, struct gs_store_witness *ret_witness);
+    /* Makes the store maintain a witness for `origin`, whose log the caller has found complete. The store writes it
+     * before the next append or probe, and again after each reconnection that finds all acknowledged commits. It does
+     * not block, and any thread may call it. */
+    void (*set_witness)(struct gs_store *store, const gs_origin *origin);
 
     void (*close)(struct gs_store *store); /* frees `store` */
 };

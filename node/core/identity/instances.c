@@ -4,7 +4,12 @@
  * nobody: the statement is signed with our own key and names our own run.
  *
  * The clocks of the two may differ: "earlier" is by the clock and then by name, the same for both, so one of them stops
- * and not the other. */
+ * and not the other.
+ *
+ * In a region with standbys, the later process may be the legitimate successor of the earlier one, which was paused or
+ * cut off. A process therefore responds only after the store has accepted a commit that it sealed after the rival's
+ * statement arrived. A successor raises the store's epoch before it creates its statement, so that commit fails if the
+ * rival is a successor. A lease that merely looks valid by the local clock would not be sufficient. */
 #include "node/core/identity/instances.h"
 #include "node/base/rng.h"
 #include "node/core/exchange/update.h"
@@ -94,6 +99,35 @@ static int pass_on(struct gs_core *core, const struct gs_statement *statement, g
     return 0;
 }
 
+static int counter_rival(struct gs_core *core, const gs_instance *rival, struct gs_update *update) {
+    struct gs_statement counter = core->instances.statement;
+    core->instances.counter_mono_ms = core->mono_ms;
+    counter.rival = *rival;
+    gs_statement_sign(&counter, &core->config.cluster, &core->config.keys);
+    return pass_on(core, &counter, 0, update);
+}
+
+/* An idle region makes the commit with an acknowledgment. */
+static void await_commit(struct gs_core *core, const gs_instance *rival) {
+    if (core->instances.rival_commit != 0) {
+        return;
+    }
+    core->instances.rival = *rival;
+    core->instances.rival_commit = core->log.open.number;
+    if (!core->mode.retired) {
+        core->ack.due = true;
+        core->ack.mono_ms = core->mono_ms;
+    }
+}
+
+int gs_instances_stored(struct gs_core *core, struct gs_update *update) {
+    if (core->instances.rival_commit == 0 || core->log.stored_group < core->instances.rival_commit) {
+        return 0;
+    }
+    core->instances.rival_commit = 0;
+    return counter_rival(core, &core->instances.rival, update);
+}
+
 /* A statement with our own key that is not ours: somebody else runs with it, or we did, before. */
 static int meet_rival(struct gs_core *core, const struct gs_statement *statement, struct gs_update *update) {
     const struct gs_statement *ours = &core->instances.statement;
@@ -111,11 +145,11 @@ static int meet_rival(struct gs_core *core, const struct gs_statement *statement
     if (earlier || lately) {
         return 0;
     }
-    core->instances.counter_mono_ms = core->mono_ms;
-    struct gs_statement counter = *ours;
-    counter.rival = statement->instance;
-    gs_statement_sign(&counter, &core->config.cluster, &core->config.keys);
-    return pass_on(core, &counter, 0, update);
+    if (core->config.has_standbys) {
+        await_commit(core, &statement->instance);
+        return 0;
+    }
+    return counter_rival(core, &statement->instance, update);
 }
 
 /* What is known of other runs of a key goes to the run that has just linked. */

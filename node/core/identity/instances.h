@@ -25,6 +25,8 @@ struct gs_instance_seen {
 struct gs_instances {
     struct gs_statement statement; /* of this process */
     uint64_t counter_mono_ms;      /* when this process last responded to a rival */
+    gs_instance rival;             /* the rival that is answered once commit `rival_commit` is stored */
+    uint64_t rival_commit;         /* 0: no response is pending */
     struct gs_instance_seen seen[INSTANCES_MAX];
     uint32_t count;
 };
@@ -34,6 +36,8 @@ void gs_instances_open(struct gs_core *core);
 int gs_instances_tell(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update);
 int gs_instances_statement(struct gs_core *core, struct gs_peer_state *peer, const struct gs_statement *statement,
                            struct gs_update *update);
+/* Sends a pending response to a rival, if the commit that confirms this process as the writer is stored. */
+int gs_instances_stored(struct gs_core *core, struct gs_update *update);
 void gs_instances_link_down(struct gs_core *core, gs_peer link, bool replaced);
 /* True if an instance of `key` other than `asker` seems to be alive. */
 bool gs_instances_rival_alive(const struct gs_core *core, const gs_public_key *key, const gs_instance *asker);

@@ -10,7 +10,7 @@ struct gs_update;
 
 /* The check of a start against the peers. */
 struct gs_start {
-    bool is_witnessed;         /* the log ends at the last seq that this machine has recorded (numbered.h) */
+    bool is_witnessed;         /* the log is complete, by numbered.h or node/model/store_witness.h */
     bool begin_anew;           /* the wait for peers ends with a new incarnation */
     uint64_t deadline_mono_ms; /* when the wait ends at the latest */
 };

@@ -4,6 +4,7 @@
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/forks.h"
+#include "node/core/identity/instances.h"
 #include "node/core/log/group.h"
 #include "node/core/log/keeping.h"
 #include "node/core/peers/credit.h"
@@ -134,6 +135,9 @@ int gs_group_stored(struct gs_core *core, uint64_t commit, int error, struct gs_
         failed = gs_elsewhere_tell(core, update);
     }
     gs_group_close(&group);
+    if (failed == 0) {
+        failed = gs_instances_stored(core, update);
+    }
     if (failed == 0) {
         failed = gs_credit_pay(core, update);
     }

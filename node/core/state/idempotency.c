@@ -95,9 +95,25 @@ static bool gather(struct gs_core *core) {
 }
 
 /* A step may bring a whole batch before the shell is asked for anything. */
-uint64_t gs_idempotency_most(const struct gs_core *core) {
+static uint64_t most_without_spare(const struct gs_core *core) {
     uint64_t run = core->config.idempotency_run;
     return core->config.idempotency_max + (run > 0 ? RUNS_LATE * run + GS_BATCH_EVENTS_MAX : 0);
+}
+
+uint64_t gs_idempotency_most(const struct gs_core *core) {
+    return most_without_spare(core) + core->config.idempotency_spare;
+}
+
+/* Only while a run is under way: its completion ends the condition, whereas new runs are gathered only by writes. */
+bool gs_idempotency_is_full(const struct gs_core *core, const struct gs_command *command) {
+    const struct gs_idempotency_keys *keys = &core->idempotency;
+    uint64_t limit = most_without_spare(core) + core->config.idempotency_spare / 2;
+    bool full = core->config.idempotency_spare > 0 && keys->leaving.under_way && keys->table.count >= limit;
+    bool has_key = false;
+    for (uint32_t i = 0; full && !has_key && i < command->request.write.count; i++) {
+        has_key = command->request.write.writes[i].idempotency.present;
+    }
+    return has_key;
 }
 
 /* There are more than should be here. */
@@ -105,7 +121,8 @@ static void make_room(struct gs_core *core) {
     uint64_t most = gs_idempotency_most(core);
     for (int i = 0; i < ROOM_STEPS && core->idempotency.table.count > core->config.idempotency_max; i++) {
         bool elsewhere = core->idempotency.oldest->number <= core->idempotency.leaving.elsewhere &&
-                         (core->mode.recovering || core->mono_ms >= core->idempotency.leaving.sure_mono_ms);
+                         (core->mode.recovering || core->mono_ms >= core->idempotency.leaving.sure_mono_ms ||
+                          core->idempotency.table.count > most_without_spare(core));
         if (elsewhere || core->idempotency.table.count > most) {
             drop_oldest(core);
         } else if (!gather(core)) {

@@ -3,7 +3,10 @@
  * The newest `idempotency_max` are here. Older ones leave in runs of `idempotency_run`: the shell keeps them
  * (update.requests) and brings with a write what it has of its key (gs_command.recalled). An entry goes out of memory
  * once the shell has it; if the shell is some runs behind, it goes all the same. What the core writes again by itself
- * (node/core/forks/fork_import.c) is known by memory alone. */
+ * (node/core/forks/fork_import.c) is known by memory alone.
+ *
+ * With `idempotency_spare`, that many more entries stay in memory, and so in the checkpoints, until the shell has them.
+ * When half of the spare is used, writes with a key are rejected. The other half is for the keys of other regions. */
 #ifndef GS_NODE_CORE_STATE_IDEMPOTENCY_H
 #define GS_NODE_CORE_STATE_IDEMPOTENCY_H
 
@@ -64,6 +67,8 @@ int gs_idempotency_add(struct gs_core *core, const struct gs_event *event, const
                        const uint64_t *versions);
 /* More than so many are never here. */
 uint64_t gs_idempotency_most(const struct gs_core *core);
+/* True if the WRITE must be rejected because it has a key and the shell is too far behind. */
+bool gs_idempotency_is_full(const struct gs_core *core, const struct gs_command *command);
 int gs_idempotency_tick(struct gs_core *core, struct gs_update *update);
 /* Hands out a run of old entries that is complete, if the last one is kept. 0 or GS_ENOMEM. */
 int gs_idempotency_hand_out(struct gs_core *core, struct gs_update *update);

@@ -10,6 +10,7 @@
 #include <inttypes.h>
 #include <limits.h>
 #include <pthread.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,7 +18,7 @@
 #include <unistd.h>
 
 /* Of a file: CLOCK-NUMBER, hexadecimal; CLOCK: milliseconds of its newest request. */
-enum { NAME_SIZE = 40 };
+enum { NAME_SIZE = GS_OLD_REQUESTS_NAME_SIZE };
 #define NAME_FORMAT "%016" PRIx64 "-%" PRIx64
 
 struct known_run {
@@ -32,7 +33,7 @@ struct gs_old_requests {
     pthread_rwlock_t lock;  /* of what follows; the files themselves never change */
     struct known_run *runs;
     size_t count, capacity;
-    uint64_t number; /* of the next file */
+    uint64_t expired_ms; /* files with older keys only have been removed */
 };
 
 static void make_path(const struct gs_old_requests *requests, uint64_t newest_ms, uint64_t number,
@@ -58,7 +59,6 @@ static bool know(struct gs_old_requests *requests, uint64_t newest_ms, uint64_t 
     bool room = requests->count < requests->capacity;
     if (room) {
         requests->runs[requests->count++] = known;
-        requests->number = number >= requests->number ? number + 1 : requests->number;
     }
     pthread_rwlock_unlock(&requests->lock);
     if (!room) {
@@ -113,13 +113,14 @@ void gs_old_requests_close(struct gs_old_requests *requests) {
     free(requests);
 }
 
-/* What is too old beside a request of that time. */
-static void forget(struct gs_old_requests *requests, uint64_t newest_ms) {
+/* Removes the files whose newest request is older. */
+static void forget(struct gs_old_requests *requests, uint64_t before_ms) {
     pthread_rwlock_wrlock(&requests->lock);
+    requests->expired_ms = before_ms > requests->expired_ms ? before_ms : requests->expired_ms;
     size_t kept = 0;
     for (size_t i = 0; i < requests->count; i++) {
         struct known_run *known = &requests->runs[i];
-        if (known->newest_ms + requests->keep_ms >= newest_ms) {
+        if (known->newest_ms >= before_ms) {
             requests->runs[kept++] = *known;
             continue;
         }
@@ -145,9 +146,13 @@ static int write_all(int file, const void *bytes, size_t length) {
     return 0;
 }
 
+static int write_part(void *file, struct gs_slice bytes) {
+    return write_all(*(const int *)file, bytes.bytes, bytes.length);
+}
+
 /* The file is there as a whole, also after a power cut, or not at all. */
-static int write_file(const struct gs_old_requests *requests, const char *path, struct gs_slice index,
-                      struct gs_slice entries) {
+static int write_file(const struct gs_old_requests *requests, const char *path, gs_old_requests_source source,
+                      void *context) {
     char new_path[PATH_MAX];
     snprintf(new_path, sizeof new_path, "%s/new", requests->path);
     if (mkdir(requests->path, 0700) != 0 && errno != EEXIST) {
@@ -157,13 +162,12 @@ static int write_file(const struct gs_old_requests *requests, const char *path, 
     if (file < 0) {
         return GS_EIO;
     }
-    int error = write_all(file, index.bytes, index.length);
-    error = error != 0 ? error : write_all(file, entries.bytes, entries.length);
+    int error = source(context, strrchr(path, '/') + 1, write_part, &file);
     error = error == 0 && fsync(file) != 0 ? GS_EIO : error;
     close(file);
     if (error != 0 || rename(new_path, path) != 0) {
         (void)unlink(new_path);
-        return GS_EIO;
+        return error != 0 ? error : GS_EIO;
     }
     int folder = open(requests->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     error = folder < 0 || fsync(folder) != 0 ? GS_EIO : 0;
@@ -173,26 +177,97 @@ static int write_file(const struct gs_old_requests *requests, const char *path, 
     return error;
 }
 
+/* `context` points to two slices: the index and the entries. */
+static int write_run(void *context, const char *name, gs_old_requests_sink sink, void *file) {
+    const struct gs_slice *parts = context;
+    (void)name;
+    int error = sink(file, parts[0]);
+    return error != 0 ? error : sink(file, parts[1]);
+}
+
 int gs_old_requests_add(struct gs_old_requests *requests, struct gs_slice entries) {
     struct gs_buffer index = {0};
     uint64_t newest_ms = 0;
+    uint64_t number = 0;
     char path[PATH_MAX];
+    randombytes_buf(&number, sizeof number); /* the processes of a region must never choose the same name */
     pthread_mutex_lock(&requests->adding);
     int error = gs_request_run_index(entries, &index, &newest_ms);
     if (error == 0) {
-        make_path(requests, newest_ms, requests->number, path);
-        error = write_file(requests, path, gs_slice_make(index.bytes, index.length), entries);
+        struct gs_slice parts[] = {gs_slice_make(index.bytes, index.length), entries};
+        make_path(requests, newest_ms, number, path);
+        error = write_file(requests, path, write_run, parts);
     }
     gs_buffer_close(&index);
-    if (error == 0 && !know(requests, newest_ms, requests->number)) {
+    if (error == 0 && !know(requests, newest_ms, number)) {
         (void)unlink(path);
         error = GS_ENOMEM;
     }
-    if (error == 0) {
-        forget(requests, gs_removal_clock_cap(newest_ms));
+    uint64_t now_ms = gs_removal_clock_cap(newest_ms);
+    if (error == 0 && now_ms > requests->keep_ms) {
+        forget(requests, now_ms - requests->keep_ms);
     }
     pthread_mutex_unlock(&requests->adding);
     return error;
+}
+
+bool gs_old_requests_has(struct gs_old_requests *requests, const char *name) {
+    uint64_t newest_ms = 0;
+    uint64_t number = 0;
+    bool found = false;
+    if (!read_name(name, &newest_ms, &number)) {
+        return false;
+    }
+    pthread_rwlock_rdlock(&requests->lock);
+    for (size_t i = 0; i < requests->count && !found; i++) {
+        found = requests->runs[i].newest_ms == newest_ms && requests->runs[i].number == number;
+    }
+    pthread_rwlock_unlock(&requests->lock);
+    return found;
+}
+
+int gs_old_requests_import(struct gs_old_requests *requests, const char *name, gs_old_requests_source source,
+                           void *context) {
+    uint64_t newest_ms = 0;
+    uint64_t number = 0;
+    char path[PATH_MAX];
+    int error = 0;
+    if (!read_name(name, &newest_ms, &number)) {
+        return GS_ECORRUPT;
+    }
+    make_path(requests, newest_ms, number, path);
+    pthread_mutex_lock(&requests->adding);
+    if (!gs_old_requests_has(requests, name)) {
+        error = write_file(requests, path, source, context);
+        if (error == 0 && !know(requests, newest_ms, number)) {
+            (void)unlink(path);
+            error = GS_ECORRUPT;
+        }
+    }
+    pthread_mutex_unlock(&requests->adding);
+    return error;
+}
+
+/* The list changes only under `adding`, so lookups can continue during a slow visit. */
+int gs_old_requests_visit(struct gs_old_requests *requests, gs_old_requests_visitor visit, void *context,
+                          uint64_t *ret_expired_ms) {
+    int error = 0;
+    pthread_mutex_lock(&requests->adding);
+    for (size_t i = 0; error == 0 && i < requests->count; i++) {
+        const struct known_run *known = &requests->runs[i];
+        char name[NAME_SIZE];
+        snprintf(name, sizeof name, NAME_FORMAT, known->newest_ms, known->number);
+        error = visit(context, name, known->newest_ms, gs_slice_make(known->run.bytes, known->run.size));
+    }
+    *ret_expired_ms = requests->expired_ms;
+    pthread_mutex_unlock(&requests->adding);
+    return error;
+}
+
+void gs_old_requests_expire(struct gs_old_requests *requests, uint64_t before_ms) {
+    pthread_mutex_lock(&requests->adding);
+    forget(requests, before_ms);
+    pthread_mutex_unlock(&requests->adding);
 }
 
 static const struct gs_idempotency_entry *find(const struct gs_old_requests *requests, const struct gs_idempotency *key,

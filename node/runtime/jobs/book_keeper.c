@@ -63,7 +63,7 @@ bool gs_book_keeper_note(struct gs_book_keeper *keeper, const char *name, struct
 
 struct move {
     struct gs_book_keeper *keeper;
-    const char *directory;
+    const struct gs_note_place *place;
     gs_notes_fn visit;
     void *context;
     bool remove; /* the jobs' files: they are in the books by now */
@@ -75,7 +75,7 @@ static int visit_file(void *context, const char *name, struct gs_slice bytes) {
         return move->remove ? 0 : move->visit(move->context, name, bytes);
     }
     if (move->remove) {
-        return gs_notes_remove(move->directory, name);
+        return gs_note_place_put(move->place, name, (struct gs_slice){0});
     }
     struct gs_buffer copy = {0};
     gs_buffer_append(&copy, bytes.bytes, bytes.length);
@@ -87,19 +87,19 @@ static int visit_file(void *context, const char *name, struct gs_slice bytes) {
     return error;
 }
 
-int gs_book_keeper_visit(struct gs_book_keeper *keeper, const char *notes_directory, gs_notes_fn visit, void *context,
+int gs_book_keeper_visit(struct gs_book_keeper *keeper, const struct gs_note_place *place, gs_notes_fn visit, void *context,
                          struct gs_problem *problem) {
     if (keeper == NULL) {
-        return gs_notes_visit(notes_directory, visit, context, problem);
+        return gs_note_place_visit(place, visit, context, problem);
     }
-    struct move move = {.keeper = keeper, .directory = notes_directory, .visit = visit, .context = context};
-    int error = gs_notes_visit(notes_directory, visit_file, &move, problem);
+    struct move move = {.keeper = keeper, .place = place, .visit = visit, .context = context};
+    int error = gs_note_place_visit(place, visit_file, &move, problem);
     if (error == 0) {
         error = keeper->books->methods->visit_jobs(keeper->books, visit, context, problem);
     }
     if (error == 0) {
         move.remove = true;
-        error = gs_notes_visit(notes_directory, visit_file, &move, problem);
+        error = gs_note_place_visit(place, visit_file, &move, problem);
     }
     return error;
 }

@@ -1,10 +1,10 @@
 #include "node/runtime/jobs/note_writer.h"
 
-#include "node/store/notes.h"
-
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
+
+enum { RETRY_MS = 500 };
 
 struct job {
     struct job *next;
@@ -14,12 +14,13 @@ struct job {
 
 struct gs_note_writer {
     uv_loop_t *loop;
-    char *directory; /* owned */
+    const struct gs_note_place *place;
     void (*failed)(void *context, const char *name, int error);
     void *context;
     struct job *first, *last;
     uint32_t count;
     uv_work_t work;
+    uv_timer_t retry;
     bool working;
     int error; /* of the job under way; the worker's while it works */
     bool closing;
@@ -27,26 +28,22 @@ struct gs_note_writer {
     void *closed_context;
 };
 
-struct gs_note_writer *gs_note_writer_new(uv_loop_t *loop, const char *directory,
+struct gs_note_writer *gs_note_writer_new(uv_loop_t *loop, const struct gs_note_place *place,
                                           void (*failed)(void *context, const char *name, int error), void *context) {
     struct gs_note_writer *writer = calloc(1, sizeof *writer);
-    char *copy = strdup(directory);
-    if (writer == NULL || copy == NULL) {
-        free(writer);
-        free(copy);
+    if (writer == NULL) {
         return NULL;
     }
-    *writer = (struct gs_note_writer){.loop = loop, .directory = copy, .failed = failed, .context = context};
-    writer->work.data = writer;
+    *writer = (struct gs_note_writer){.loop = loop, .place = place, .failed = failed, .context = context};
+    uv_timer_init(loop, &writer->retry);
+    writer->work.data = writer->retry.data = writer;
     return writer;
 }
 
 static void on_work(uv_work_t *work) {
     struct gs_note_writer *writer = work->data;
     const struct job *job = writer->first;
-    writer->error = job->bytes.length > 0
-                        ? gs_notes_put(writer->directory, job->name, gs_slice_make(job->bytes.bytes, job->bytes.length))
-                        : gs_notes_remove(writer->directory, job->name);
+    writer->error = gs_note_place_put(writer->place, job->name, gs_slice_make(job->bytes.bytes, job->bytes.length));
 }
 
 static void pop(struct gs_note_writer *writer) {
@@ -58,28 +55,39 @@ static void pop(struct gs_note_writer *writer) {
     free(job);
 }
 
-static void finish(struct gs_note_writer *writer) {
+static void finish(uv_handle_t *retry) {
+    struct gs_note_writer *writer = retry->data;
     void (*closed)(void *context) = writer->closed;
     void *context = writer->closed_context;
-    free(writer->directory);
     free(writer);
     closed(context);
 }
 
 static void go_on(struct gs_note_writer *writer);
 
+static void on_retry(uv_timer_t *timer) {
+    go_on(timer->data);
+}
+
 static void on_worked(uv_work_t *work, int status) {
     struct gs_note_writer *writer = work->data;
     int error = status == 0 ? writer->error : GS_EIO;
     writer->working = false;
-    if (error != 0) {
-        writer->failed(writer->context, writer->first->name, error);
+    if (error == GS_ESTORE && !writer->closing) {
+        uv_timer_start(&writer->retry, on_retry, RETRY_MS, 0);
+        return;
     }
-    pop(writer);
+    do { /* a writer that closes does not wait for an unavailable database once for each note */
+        if (error != 0) {
+            writer->failed(writer->context, writer->first->name, error);
+        }
+        pop(writer);
+    } while (error == GS_ESTORE && writer->first != NULL);
     go_on(writer);
 }
 
 static void go_on(struct gs_note_writer *writer) {
+    uv_timer_stop(&writer->retry);
     while (!writer->working && writer->first != NULL) {
         if (uv_queue_work(writer->loop, &writer->work, on_work, on_worked) == 0) {
             writer->working = true;
@@ -89,7 +97,7 @@ static void go_on(struct gs_note_writer *writer) {
         }
     }
     if (!writer->working && writer->closing) {
-        finish(writer);
+        uv_close((uv_handle_t *)&writer->retry, finish);
     }
 }
 

@@ -2,7 +2,7 @@
 #ifndef GS_NODE_SERVE_NOTE_WRITER_H
 #define GS_NODE_SERVE_NOTE_WRITER_H
 
-#include <globalstate/memory.h>
+#include "node/store/shared.h"
 
 #include <uv.h>
 
@@ -10,9 +10,9 @@ struct gs_note_writer;
 
 enum { GS_NOTE_QUEUE_MAX = 4096 };
 
-/* `directory` is copied. `failed` is called on the loop when a note could not be written: it is lost. NULL: out of
- * memory. */
-struct gs_note_writer *gs_note_writer_new(uv_loop_t *loop, const char *directory,
+/* `place` is borrowed until the writer is closed. `failed` is called on the loop when a note could not be written: it
+ * is lost. While the database is unavailable, notes stay queued until the writer is closed. NULL: out of memory. */
+struct gs_note_writer *gs_note_writer_new(uv_loop_t *loop, const struct gs_note_place *place,
                                           void (*failed)(void *context, const char *name, int error), void *context);
 /* Takes the buffer; empty: the note is removed. A note that finds no room in the queue is lost, and reported so. */
 void gs_note_writer_put(struct gs_note_writer *writer, const char *name, struct gs_buffer *bytes);

@@ -3,7 +3,7 @@
 #include "node/base/system/priority.h"
 #include "node/runtime/gateway/gateway_loop.h"
 #include "node/runtime/gateway/view_cache.h"
-#include "node/store/notes.h"
+#include "node/store/shared.h"
 
 #include <globalstate/codec.h>
 
@@ -13,7 +13,7 @@
 
 enum { FIRST_MS = 100, EVERY_MS = 60000 };
 
-static const char note_name[] = "warm";
+static const char note_name[] = GS_NOTE_WARM;
 
 struct gs_warm_list {
     struct gs_gateway *gateway;

@@ -9,7 +9,6 @@
 #include "node/runtime/gateway/renames.h"
 #include "node/runtime/loop/node_impl.h"
 #include "node/store/failpoint.h"
-#include "node/store/notes.h"
 #include "node/store/removal_clock.h"
 
 #include <stdio.h>
@@ -87,7 +86,7 @@ static bool must_be_durable(const char *name) {
 
 /* Without the note there is no cut: the next core decides again. */
 static void put_now(const struct gs_node *node, struct gs_update *update, const struct gs_core_note *note) {
-    if (gs_notes_put(node->config.notes_directory, note->name, gs_slice_make(note->bytes.bytes, note->bytes.length)) !=
+    if (gs_note_place_put(&node->shared.notes, note->name, gs_slice_make(note->bytes.bytes, note->bytes.length)) !=
         0) {
         gs_log(GS_LOG_ERROR, "note_failed", "cannot write the metadata file %s; the log was not truncated", note->name);
         update->has_cut = false;
@@ -110,10 +109,7 @@ static void tell_cache(void *purger, struct gs_slice key) {
 static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct gs_update *update) {
     int error = 0;
     bool stored = event == GS_CORE_STORED || event == GS_CORE_START;
-    struct gs_numbered numbered;
-    if ((stored || update->has_commit) && gs_core_get_numbered(node->core, &numbered)) {
-        gs_last_run_write(node->last_run, &numbered); /* before the store has the next commit, and others this one */
-    }
+    gs_node_record_evidence(node, stored || update->has_commit);
     if (stored) {
         announce(node);
     }

@@ -20,6 +20,7 @@
 
 struct gs_lease;
 struct gs_node;
+struct gs_note_place;
 
 struct gs_node_config {
     uv_loop_t *loop;
@@ -30,6 +31,7 @@ struct gs_node_config {
     struct gs_lease *lease;
     const char *witness_directory; /* on tmpfs; "off": none */
     const char *notes_directory;   /* made if absent; borrowed for the node's life */
+    bool standby;                  /* GS_STANDBY: the notes and the witness are in the database */
     const char *gossip_addr;
     const char *advertise_addr; /* see advertise.h; may be NULL */
     const char *const *seeds;
@@ -42,6 +44,10 @@ struct gs_node_config {
     struct gs_priority request_priority; /* of the threads that call the gateway */
     uint32_t queue_target_ms;            /* admission.h */
     uint32_t breaker_threshold;          /* failures of the store in a row; 0: GS_BREAKER_THRESHOLD */
+    /* Reads the timeline from the notes of a database server, and derives `links` from it. Called on the loop whenever
+     * such a store has been opened. */
+    int (*name_links)(void *context, const struct gs_note_place *notes, gs_cluster *ret_links,
+                      struct gs_problem *problem);
     /* The node can not go on: it stops; `reason` is one line. Called on the loop, once. */
     void (*failed)(void *context, const char *reason);
     /* An aggregate in memory was not what the log makes of it, and was replaced. Called on the loop. */

@@ -44,6 +44,15 @@ struct gs_node {
     struct gs_healer *healer;
     char damage[GS_PROBLEM_DETAIL_MAX]; /* why there is no core: its log must be healed first; empty: that is not so */
     struct gs_stager *stager;
+    struct {
+        struct gs_note_place notes; /* its connection is owned; NULL without GS_STANDBY, as is `files` */
+        struct gs_shared *files;    /* owned; for the files of old idempotency keys */
+        struct gs_store *store;     /* borrowed while there is a core; only for `set_witness` */
+        bool is_witness_set;        /* that store maintains a witness for `witnessed` */
+        gs_origin witnessed;
+        bool has_numbered; /* `numbered` is the evidence for the next core of this process */
+        struct gs_numbered numbered;
+    } shared;
     struct gs_last_run *last_run;                /* owned; NULL: there is none */
     bool witness_sought;                         /* … and was looked for */
     const char *unwitnessed;                     /* why there is none, until that is logged */
@@ -136,6 +145,23 @@ void gs_node_begin(struct gs_node *node);
 /* For gs_recovery_notes. */
 int gs_node_visit_notes(void *context, gs_notes_fn visit, void *visit_context, struct gs_problem *problem);
 int gs_node_remember(void *context, struct gs_slice entries);
+
+/* node_shared.c */
+/* 0 or GS_ENOMEM. Does not connect. */
+int gs_node_open_shared(struct gs_node *node);
+void gs_node_close_shared(struct gs_node *node);
+/* For a store that was just opened: moves the notes and old idempotency keys to where GS_STANDBY requires them, applies
+ * the timeline, and reads the witness. */
+int gs_node_settle_shared(struct gs_node *node, struct gs_store *store, struct gs_store_witness *ret_witness,
+                          struct gs_problem *problem);
+/* Fills in the evidence from which a new core decides whether it continues the incarnation. */
+void gs_node_read_evidence(const struct gs_node *node, const struct gs_store_witness *witness,
+                           struct gs_core_config *config);
+/* Records that evidence after a step, before anything of the step is stored or sent. `commit_boundary`: the step has
+ * started the core, or has begun or completed a commit. */
+void gs_node_record_evidence(struct gs_node *node, bool commit_boundary);
+/* With GS_STANDBY, uploads the idempotency files that the database lacks. Blocks. `problem` may be NULL. */
+int gs_node_push_requests(struct gs_node *node, struct gs_problem *problem);
 
 /* node_snapshot.c */
 /* What an update says of a snapshot: what is to be kept of it, and its installation. */

@@ -48,6 +48,7 @@ void gs_node_part_closed(struct gs_node *node) {
     gs_healer_free(node->healer);
     gs_stager_free(node->stager);
     gs_last_run_free(node->last_run);
+    gs_node_close_shared(node);
     gs_purger_free(node->purger);
     free(node);
     if (closed != NULL) {
@@ -108,7 +109,8 @@ int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node
     gs_gateway_set_target(node->gateway, config->queue_target_ms);
     gs_history_pool_set_breaker(gs_gateway_history(node->gateway), config->breaker_threshold);
     init_handles(node);
-    node->notes = gs_note_writer_new(config->loop, config->notes_directory, on_note_failed, node);
+    bool shared = gs_node_open_shared(node) == 0;
+    node->notes = gs_note_writer_new(config->loop, &node->shared.notes, on_note_failed, node);
     node->disk = gs_disk_room_new(config->loop, config->database_url, config->notes_directory);
     bool books = gs_book_keeper_new(config->database_url, &node->books) == 0;
     char path[4096];
@@ -119,7 +121,7 @@ int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node
     gs_removal_clock_set(0, 0); /* nothing is removed before the core has started */
     struct gs_old_requests *requests = gs_old_requests_open(path, config->core.idempotency_ms);
     gs_gateway_set_old_requests(node->gateway, requests);
-    node->requests = requests != NULL ? gs_request_keeper_new(config->loop, requests, on_remembered, node) : NULL;
+    node->requests = requests != NULL ? gs_request_keeper_new(config->loop, requests, node->shared.files, on_remembered, node) : NULL;
     node->loader = gs_loader_new(config->loop, gs_node_on_loaded, node);
     node->config.core.busy_us = gs_busy_us;
     node->config.core.fetch = gs_loader_fetch;
@@ -133,7 +135,7 @@ int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node
     bool pulse = gs_gateway_start_pulse(node->gateway, &config->request_priority) == 0;
     int error = node->notes != NULL && node->requests != NULL && node->rebuilder != NULL && node->loader != NULL &&
                         node->warm_list != NULL && node->verdicts != NULL && node->healer != NULL &&
-                        node->stager != NULL && node->disk != NULL && books && purger && pulse && insight
+                        node->stager != NULL && node->disk != NULL && books && shared && purger && pulse && insight
                     ? 0
                     : gs_problem_set(problem, GS_ENOMEM, "", "out of memory");
     error = error != 0 ? error : gs_node_open_redis(node, problem);

@@ -5,7 +5,6 @@
 #include "node/runtime/recovery/cut_log.h"
 #include "node/runtime/recovery/recovery.h"
 #include "node/runtime/recovery/store_opener.h"
-#include "node/store/notes.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -18,7 +17,7 @@ enum {
 
 int gs_node_visit_notes(void *context, gs_notes_fn visit, void *visit_context, struct gs_problem *problem) {
     struct gs_node *node = context;
-    return gs_book_keeper_visit(node->books, node->config.notes_directory, visit, visit_context, problem);
+    return gs_book_keeper_visit(node->books, &node->shared.notes, visit, visit_context, problem);
 }
 
 int gs_node_remember(void *context, struct gs_slice entries) {
@@ -29,7 +28,7 @@ int gs_node_remember(void *context, struct gs_slice entries) {
 /* What was decided about a fork takes some of the log: done before anything is made of it. The store is opened anew. */
 static int cut_log(struct gs_node *node, struct gs_store **store, struct gs_problem *problem) {
     struct gs_cut_report report;
-    int error = gs_cut_log(*store, node->config.notes_directory, &node->cut, &node->config.core, &report, problem);
+    int error = gs_cut_log(*store, &node->shared.notes, &node->cut, &node->config.core, &report, problem);
     (*store)->methods->close(*store);
     *store = NULL;
     if (error != 0) {
@@ -48,7 +47,7 @@ static int cut_log(struct gs_node *node, struct gs_store **store, struct gs_prob
 static int set_log_aside(struct gs_node *node, struct gs_store **store, struct gs_problem *problem) {
     char where[GS_STORE_ASIDE_MAX] = "";
     int error = (*store)->methods->set_aside == NULL ? GS_EUNSUPPORTED : 0;
-    error = error != 0 ? error : gs_notes_remove(node->config.notes_directory, "self");
+    error = error != 0 ? error : gs_note_place_put(&node->shared.notes, "self", (struct gs_slice){0});
     error = error != 0 ? error : (*store)->methods->set_aside(*store, gs_wall_ms(), where);
     if (error == 0) {
         gs_log(GS_LOG_WARNING, "left_behind",
@@ -80,7 +79,7 @@ static void open_witness(struct gs_node *node) {
 }
 
 static void tell_unwitnessed(struct gs_node *node) {
-    if (node->unwitnessed != NULL) {
+    if (node->unwitnessed != NULL && !node->config.standby) {
         gs_log(GS_LOG_WARNING, "no_witness",
                "GS_WITNESS_DIR: cannot record the last write in %s, because %s; a restart while another region is "
                "unreachable will begin a new incarnation",
@@ -104,22 +103,30 @@ static int recover(struct gs_node *node, struct gs_store **ret_store, struct gs_
     if (error != 0) {
         return error;
     }
+    struct gs_store_witness witness;
+    error = gs_node_settle_shared(node, store, &witness, problem);
+    if (error != 0) {
+        store->methods->close(store);
+        return error;
+    }
     if (!node->witness_sought) {
         open_witness(node);
     }
     struct gs_core_config config = node->config.core;
     randombytes_buf(config.seed, sizeof config.seed);
     config.now_ms = gs_wall_ms();
-    const struct gs_numbered *numbered = gs_last_run_read(node->last_run);
-    config.has_numbered = numbered != NULL;
-    config.numbered = numbered != NULL ? *numbered : (struct gs_numbered){0};
+    gs_node_read_evidence(node, &witness, &config);
     struct gs_recovery_report report = {0};
     const struct gs_recovery_notes notes = {
         .visit = gs_node_visit_notes, .remember = gs_node_remember, .context = node};
     error = store->damaged ? gs_problem_set(problem, GS_ECORRUPT, NULL, "the newest record of an origin is damaged")
                            : gs_loader_attach(node->loader, store);
     error = error != 0 ? error : gs_recover_core(store, &config, &notes, &core, &report, problem);
+    /* The next checkpoint drops the keys that the recovery has written to files. */
+    error = error != 0 ? error : gs_node_push_requests(node, problem);
     if (error != 0) {
+        gs_core_free(core);
+        core = NULL;
         struct gs_problem cause = *problem;
         char shown[GS_STORE_URL_SHOWN_MAX];
         gs_store_url_shown(node->config.database_url, shown);

@@ -33,6 +33,7 @@ static void make_successor(struct gs_node *node, const struct gs_core_install *i
     gs_core_take_staged(node->core, &staged);
     int error = gs_recover_installed(&config, &notes, install, &staged, &node->successor, &problem);
     gs_staged_close(&staged);
+    (void)gs_node_push_requests(node, NULL); /* after a failure, the next upload includes these files */
     if (error != 0) {
         gs_log(GS_LOG_WARNING, "snapshot_again", "reloading the snapshot from the store: %s", problem.detail);
     }

@@ -1,7 +1,5 @@
 #include "node/runtime/recovery/cut_log.h"
 
-#include "node/store/notes.h"
-
 #include <string.h>
 
 /* Well below GS_NOTES_BYTES_MAX, with the largest record behind it. */
@@ -16,7 +14,7 @@ struct pile {
 
 struct cutting {
     struct gs_cut_walk walk;
-    const char *notes_directory;
+    const struct gs_note_place *notes;
     uint64_t after; /* position of the last record before the first that goes */
     bool reaches;   /* the first that goes follows the point */
     struct gs_buffer kept;
@@ -36,7 +34,7 @@ static int write_note(struct cutting *cutting, bool ours) {
     gs_cut_note_begin(pile->count, &note);
     gs_buffer_append(&note, pile->records.bytes, pile->records.length);
     int error = note.failed != 0 ? note.failed
-                                 : gs_notes_put(cutting->notes_directory, name, gs_slice_make(note.bytes, note.length));
+                                 : gs_note_place_put(cutting->notes, name, gs_slice_make(note.bytes, note.length));
     gs_buffer_close(&note);
     pile->records.length = 0;
     pile->count = 0;
@@ -74,7 +72,7 @@ static int keep_decision(const struct cutting *cutting, struct gs_slice record) 
     bool found = false;
     int error = gs_cut_decision(record, name, &note, &found);
     if (error == 0 && found) {
-        error = gs_notes_put(cutting->notes_directory, name, gs_slice_make(note.bytes, note.length));
+        error = gs_note_place_put(cutting->notes, name, gs_slice_make(note.bytes, note.length));
     }
     gs_buffer_close(&note);
     return error;
@@ -111,19 +109,19 @@ static int carry_out(struct cutting *cutting, struct gs_store *store) {
     }
     error = write_note(cutting, false);
     error = error != 0 ? error : write_note(cutting, true);
-    error = error != 0 ? error : gs_notes_remove(cutting->notes_directory, "self");
+    error = error != 0 ? error : gs_note_place_put(cutting->notes, "self", (struct gs_slice){0});
     return error != 0
                ? error
                : store->methods->cut(store, cutting->after, gs_slice_make(cutting->kept.bytes, cutting->kept.length),
                                      cutting->kept_count);
 }
 
-int gs_cut_log(struct gs_store *store, const char *notes_directory, const struct gs_cut *cut,
+int gs_cut_log(struct gs_store *store, const struct gs_note_place *notes, const struct gs_cut *cut,
                const struct gs_core_config *config, struct gs_cut_report *ret_report, struct gs_problem *problem) {
     const struct gs_trust_entry *self = gs_trust_find_key(config->trust, &config->keys.public_key);
-    struct cutting cutting = {.notes_directory = notes_directory, .report = ret_report};
+    struct cutting cutting = {.notes = notes, .report = ret_report};
     *ret_report = (struct gs_cut_report){0};
-    if (self == NULL || notes_directory == NULL) {
+    if (self == NULL || notes == NULL) {
         return gs_problem_set(problem, GS_EUNTRUSTED, NULL, "%s", gs_error_message(GS_EUNTRUSTED));
     }
     gs_cut_begin(&cutting.walk, cut, &config->keys.public_key, self->region);

@@ -3,6 +3,7 @@
 #define GS_NODE_SERVE_CUT_LOG_H
 
 #include "node/core/core.h"
+#include "node/store/shared.h"
 #include "node/store/store.h"
 
 struct gs_cut_report {
@@ -16,7 +17,7 @@ struct gs_cut_report {
  * anywhere, it can be done again, and a start without it only finds out once more that it is to be done. The records
  * from the first that goes are held in memory. Afterwards the store is closed and opened anew. GS_EUNSUPPORTED (the log
  * does not reach back to the point), else as gs_store_methods.cut and gs_notes_put. */
-int gs_cut_log(struct gs_store *store, const char *notes_directory, const struct gs_cut *cut,
+int gs_cut_log(struct gs_store *store, const struct gs_note_place *notes, const struct gs_cut *cut,
                const struct gs_core_config *config, struct gs_cut_report *ret_report, struct gs_problem *problem);
 
 #endif

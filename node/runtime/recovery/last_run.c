@@ -170,6 +170,12 @@ void gs_last_run_write(struct gs_last_run *last_run, const struct gs_numbered *n
     sum_up(last_run->bytes, at);
     /* One call: of a process that is killed all of it is there, or nothing. */
     if (pwrite(last_run->file, last_run->bytes, sizeof last_run->bytes, 0) != (ssize_t)sizeof last_run->bytes) {
+        gs_last_run_erase(last_run);
+    }
+}
+
+void gs_last_run_erase(struct gs_last_run *last_run) {
+    if (last_run != NULL && last_run->file >= 0) {
         (void)ftruncate(last_run->file, 0);
         (void)close(last_run->file);
         last_run->file = -1;

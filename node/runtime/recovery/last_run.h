@@ -23,6 +23,8 @@ void gs_last_run_name_machine(gs_instance *machine);
 const struct gs_numbered *gs_last_run_read(const struct gs_last_run *last_run);
 /* Notes it, if it is news. What cannot be written ends the file: nothing stale must stay. */
 void gs_last_run_write(struct gs_last_run *last_run, const struct gs_numbered *numbered);
+/* Empties and closes the file. Later calls read and write nothing. NULL is allowed. */
+void gs_last_run_erase(struct gs_last_run *last_run);
 /* The file stays. */
 void gs_last_run_free(struct gs_last_run *last_run);
 

@@ -136,7 +136,8 @@ int gs_postgres_append(struct gs_store *store, struct gs_slice records, uint32_t
         if (error != 0) {
             break;
         }
-        error = gs_pg_insert_links(postgres);
+        error = gs_pg_witness_renew(postgres);
+        error = error != 0 ? error : gs_pg_insert_links(postgres);
         if (error == 0) {
             accept_chain(postgres);
             return 0;

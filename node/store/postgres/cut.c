@@ -6,11 +6,11 @@
 /* In a transaction. What was made of the log goes with its end: versions and vector clocks are counted from its
  * beginning. */
 static int forget_after(struct gs_postgres *postgres, uint64_t after) {
-    char sql[320];
+    char sql[400];
     (void)snprintf(sql, sizeof sql,
                    "DELETE FROM delta_log WHERE position > %" PRIu64 "; TRUNCATE event_store, event_versions, "
                    "aggregates, origins, checkpoints, kept_entries, aggregate_states, state_pieces, state_piece_uses; "
-                   "UPDATE projection SET position = 0",
+                   "UPDATE projection SET position = 0; DELETE FROM notes WHERE name = 'self'; " GS_PG_WITNESS_REVOKE,
                    after);
     return gs_pg_link_command(&postgres->link, sql);
 }

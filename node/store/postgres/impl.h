@@ -26,6 +26,7 @@
 #include "node/store/log/chain.h"
 #include "node/store/log/row.h"
 #include "node/store/postgres/project.h"
+#include "node/store/postgres/witness.h"
 #include "node/store/store.h"
 
 enum {
@@ -46,6 +47,7 @@ struct gs_postgres {
     /* The writer's account of the log: what it acknowledged. */
     struct gs_chain chain;
     uint64_t next_position;
+    struct gs_pg_witness witness;
     struct gs_pg_projector projector; /* of the thread that calls `project` */
     bool failed;                      /* somebody else writes: nothing is written any more */
     bool probe_refused;               /* the probe met a final error, and does not reconnect again */

@@ -63,7 +63,11 @@ static int prepare_writer(struct gs_postgres *postgres, bool *ret_pending) {
     if (error == 0) {
         error = gs_pg_prepare(&postgres->link, GS_PG_WRITER);
     }
-    return error == 0 ? reconcile(postgres, ret_pending) : error;
+    if (error == 0) {
+        error = reconcile(postgres, ret_pending);
+        gs_pg_witness_reconciled(postgres, error);
+    }
+    return error == 0 ? gs_pg_witness_renew(postgres) : error;
 }
 
 int gs_pg_connect(struct gs_postgres *postgres, bool *ret_pending) {
@@ -100,6 +104,7 @@ static void postgres_close(struct gs_store *store) {
     gs_pg_projector_close(&postgres->projector);
     gs_chain_close(&postgres->chain);
     gs_base_close(&store->log_base);
+    pthread_mutex_destroy(&postgres->witness.lock);
     free(postgres->url);
     free(postgres);
 }
@@ -136,6 +141,8 @@ static const struct gs_store_methods postgres_methods = {
     .inspect = gs_postgres_inspect,
     .heal = gs_postgres_heal,
     .watch = gs_postgres_probe,
+    .read_witness = gs_postgres_read_witness,
+    .set_witness = gs_postgres_set_witness,
     .close = postgres_close,
 };
 
@@ -150,6 +157,7 @@ static struct gs_postgres *postgres_new(const char *url) {
     (void)snprintf(postgres->name, sizeof postgres->name, "globalstate %s",
                    sodium_bin2hex(digits, sizeof digits, random, sizeof random));
     postgres->base.methods = &postgres_methods;
+    pthread_mutex_init(&postgres->witness.lock, NULL);
     postgres->url = strdup(url);
     if (postgres->url == NULL) {
         postgres_close(&postgres->base);

@@ -1,4 +1,5 @@
-/* Asks the server of an idle node whether it could commit. The probe writes nothing unless it has to reconnect. */
+/* Asks the server of an idle node whether it could commit. The probe writes nothing unless it has to reconnect or
+ * the witness is due. */
 #include "node/store/postgres/impl.h"
 
 #include <stdio.h>
@@ -28,6 +29,9 @@ static int ask(struct gs_pg_link *link) {
 int gs_postgres_probe(struct gs_store *store) {
     struct gs_postgres *postgres = gs_postgres_of(store);
     int error = postgres->link.conn != NULL ? ask(&postgres->link) : 0;
+    if (error == 0 && postgres->link.conn != NULL) {
+        error = gs_pg_witness_renew(postgres);
+    }
     if (postgres->link.conn != NULL) {
         postgres->probe_refused = false;
     } else if (!postgres->failed && !postgres->probe_refused) {

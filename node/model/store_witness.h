@@ -1,0 +1,35 @@
+/* The witness in the database: evidence that lets a standby continue its predecessor's origin without asking the other
+ * regions. It replaces the record on tmpfs (node/core/identity/numbered.h), which only one machine can read.
+ *
+ * A process may continue an origin only if its log has every batch of that origin that exists anywhere. Otherwise it
+ * would sign a second batch with the same sequence number. A valid witness establishes this as follows:
+ *
+ * 1. A batch leaves a process only after the database has committed it.
+ * 2. A running PostgreSQL server never loses a commit. A log can become shorter only through a restore, a copy, a
+ *    failover or a truncation by this program. The witness names the running server, the database, the log table and
+ *    its own transaction, so the first three make it void. A truncation revokes it in the same transaction.
+ * 3. A process writes the witness only for an origin that it began or was entitled to continue, and only on a
+ *    connection on which it has compared the log with all commits that were acknowledged to it. After a failover of the
+ *    database, the running process therefore renews the witness for the new primary, unless commits are missing there.
+ * 4. A successor reads the witness and the log after it has raised the epoch, so no predecessor can commit later.
+ *
+ * By induction over the active processes, the log under a valid witness is complete. The argument assumes that a server
+ * which the region has left does not confirm commits again without a restart, and that nobody deletes rows of the log
+ * by hand. If either happens, the other regions detect the fork. */
+#ifndef GS_NODE_MODEL_STORE_WITNESS_H
+#define GS_NODE_MODEL_STORE_WITNESS_H
+
+#include "gossip/identity.h"
+
+enum gs_store_witness_state {
+    GS_STORE_WITNESS_NONE,  /* none was ever written, so the rules for a single process apply */
+    GS_STORE_WITNESS_VALID, /* the log has every batch of `origin` */
+    GS_STORE_WITNESS_VOID   /* the log may be incomplete */
+};
+
+struct gs_store_witness {
+    enum gs_store_witness_state state;
+    gs_origin origin;
+};
+
+#endif

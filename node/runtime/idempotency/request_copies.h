@@ -1,0 +1,21 @@
+/* Copies the files of old idempotency keys (old_requests.h) between a folder and the shared tables of the database.
+ *
+ * A file never changes and has a unique name, and the core validates each key that is found in a file against the log.
+ * The union of the files on both sides is therefore correct, whatever the age of the folder.
+ *
+ * The functions block. They return 0, GS_ESTORE, GS_EIO or GS_ENOMEM, and fill in `problem`, which may be NULL. */
+#ifndef GS_NODE_RUNTIME_IDEMPOTENCY_REQUEST_COPIES_H
+#define GS_NODE_RUNTIME_IDEMPOTENCY_REQUEST_COPIES_H
+
+#include "node/runtime/idempotency/old_requests.h"
+#include "node/store/shared.h"
+
+/* Downloads up to `files_max` files that `requests` lacks, and removes the local files that have expired in the
+ * database. `*ret_more` tells whether others are left. */
+int gs_request_copies_fetch(struct gs_old_requests *requests, struct gs_shared *shared, uint32_t files_max,
+                            bool *ret_more, struct gs_problem *problem);
+
+/* Uploads the files that the database lacks, and removes the files that have expired in `requests` from it. */
+int gs_request_copies_push(struct gs_old_requests *requests, struct gs_shared *shared, struct gs_problem *problem);
+
+#endif
