@@ -1,5 +1,6 @@
 #include "tests/simulation/checks.h"
 #include "tests/simulation/items.h"
+#include "tests/simulation/standbys.h"
 
 static void cut_link(struct sim_world *world) {
     uint32_t a = (uint32_t)sim_below(&world->rng, world->plan.nodes);
@@ -256,6 +257,7 @@ void sim_heal(struct sim_world *world) {
     world->healed = true;
     sim_clone_heal(world);
     for (uint32_t a = 0; a < world->plan.nodes; a++) {
+        sim_replaced_exit(world, &world->nodes[a]);
         world->nodes[a].paused_until_ms = 0;
         world->nodes[a].clock_offset_ms = world->plan.wrong_clocks ? 0 : world->nodes[a].clock_offset_ms;
         for (uint32_t b = a + 1; b < world->plan.nodes; b++) {

@@ -1,5 +1,5 @@
 /* usage: simulate [--first SEED] [--seeds N] [--forks | --found | --snapshots | --clocks | --volatile | --homes |
- * --verdicts] [--cold] [--queues] [--no-floors] [--jobs N] [--verbose]
+ * --verdicts] [--cold] [--standbys] [--queues] [--no-floors] [--jobs N] [--verbose]
  *
  * --forks: in every world a member signs two histories (forker.h).
  * --found: in every world disks are lost, and some of them found again.
@@ -10,6 +10,7 @@
  * --verdicts: in every world regions break rules together, and each node runs the judge (verdicts.h).
  * --cold, with any of these: nodes have no memory for all of their state (cold.c).
  * --queues, with any of these: calls wait in a queue at their node, so that one step takes several.
+ * --standbys, with any of these but --forks and --found: standbys take over from most regions' processes (standbys.h).
  * --no-floors: a check that judged too few cases (tally.h) does not fail the run. Mutants are tried with it.
  *
  * Runs N worlds, in as many processes as --jobs says. Every sixteenth is run twice: the same seed must give the same
@@ -45,7 +46,7 @@ struct options {
     uint32_t jobs;
     bool verbose;
     enum sim_kind kind;
-    bool cold;
+    bool cold, standbys;
     bool queues;
     bool no_floors;
     const char *program;
@@ -55,7 +56,7 @@ struct options {
 struct totals {
     uint64_t seed; /* the last one begun, for a process that dies */
     uint64_t steps, removed, cleaned, reseeded, installed, aside, cuts, found, imported, ahead, restarts, volatiles,
-        loads, home_writes, home_moves, home_looks;
+        loads, home_writes, home_moves, home_looks, takeovers;
     uint64_t kills[SIM_KILL_POINTS];
     struct sim_tally tally;
 };
@@ -97,6 +98,7 @@ static void print_plan(const struct sim_plan *plan) {
         {plan->rules, "rules"},
         {plan->wrong_clocks, "wrong-clocks"},
         {plan->cold, "cold"},
+        {plan->standbys, "standbys"},
         {plan->asides, "snapshots"},
         {plan->clones, plan->images ? "image" : "clone"},
     };
@@ -211,9 +213,16 @@ static void add_verdicts(struct sim_plan *plan) {
     plan->chaos_ms += plan->patient ? 0 : 4000;
 }
 
+/* The same world with takeovers, and without a second process that writes to a copy of a region's disk. */
+static void add_standbys(struct sim_plan *plan) {
+    plan->standbys = !plan->clones;
+    plan->found_disks = false;
+    plan->chaos_ms += plan->nodes > 5 ? 0 : 3000;
+}
+
 static void print_again(const struct options *options, uint64_t seed) {
-    printf("again: %s%s%s%s --first %llu --seeds 1\n", options->program, kind_options[options->kind],
-           options->cold ? " --cold" : "", options->queues ? " --queues" : "", (unsigned long long)seed);
+    printf("again: %s%s%s%s%s --first %llu --seeds 1\n", options->program, kind_options[options->kind],
+           options->cold ? " --cold" : "", options->standbys ? " --standbys" : "", options->queues ? " --queues" : "", (unsigned long long)seed);
 }
 
 static bool run_seed(struct sim_world *world, uint64_t seed, const struct options *options, struct totals *totals,
@@ -228,6 +237,9 @@ static bool run_seed(struct sim_world *world, uint64_t seed, const struct option
         [KIND_VERDICTS] = add_verdicts};
     if (kind != KIND_ANY) {
         adds[kind](&plan);
+    }
+    if (options->standbys) {
+        add_standbys(&plan);
     }
     plan.cold = plan.cold || options->cold;
     plan.queues = options->queues;
@@ -256,6 +268,7 @@ static bool run_seed(struct sim_world *world, uint64_t seed, const struct option
     totals->imported += world->imported;
     totals->ahead += world->ahead;
     totals->restarts += world->restarts;
+    totals->takeovers += world->takeovers;
     totals->volatiles += world->volatiles;
     totals->loads += world->loads;
     totals->home_writes += world->home_writes;
@@ -342,6 +355,7 @@ static struct totals add_up(const struct options *options, const struct run *run
         all.imported += one->imported;
         all.ahead += one->ahead;
         all.restarts += one->restarts;
+        all.takeovers += one->takeovers;
         all.volatiles += one->volatiles;
         all.loads += one->loads;
         all.home_writes += one->home_writes;
@@ -352,6 +366,15 @@ static struct totals add_up(const struct options *options, const struct run *run
         }
     }
     return all;
+}
+
+/* Replaced processes survive only where all state is in memory, and use links only where there are no homes. */
+static bool report_takeovers(const struct totals *all, const struct options *options) {
+    const struct sim_counts *checks = all->tally.checks;
+    const uint64_t required = options->cold || options->no_floors ? 0 : sim_tally_required(options->seeds, 40);
+    printf("%llu takeovers\n", (unsigned long long)all->takeovers);
+    return checks[SIM_CHECK_FENCED].covered >= required &&
+           (options->kind == KIND_HOMES || checks[SIM_CHECK_YIELDS].covered >= required);
 }
 
 /* What was met on the way; false: too little of it for the run to prove anything. */
@@ -385,6 +408,9 @@ static bool report(const struct totals *all, const struct options *options) {
                (unsigned long long)all->home_looks);
         enough = seeds < 50 ||
                  (all->home_writes > seeds * 20 && all->home_moves > seeds * 10 && all->home_looks > seeds * 5);
+    }
+    if (options->standbys) {
+        enough = report_takeovers(all, options) && enough;
     }
     if (options->cold) {
         printf("%llu states were loaded again\n", (unsigned long long)all->loads);
@@ -431,6 +457,8 @@ static bool read_options(int argc, char **argv, struct options *options) {
             options->cold = true;
         } else if (strcmp(argv[i], "--queues") == 0) {
             options->queues = true;
+        } else if (strcmp(argv[i], "--standbys") == 0) {
+            options->standbys = true;
         } else if (strcmp(argv[i], "--no-floors") == 0) {
             options->no_floors = true;
         } else if (strcmp(argv[i], "--verbose") == 0) {
@@ -439,7 +467,8 @@ static bool read_options(int argc, char **argv, struct options *options) {
             return false;
         }
     }
-    return options->jobs >= 1 && options->jobs <= JOBS_MAX;
+    bool combines = !options->standbys || (options->kind != KIND_FORKS && options->kind != KIND_FOUND);
+    return combines && options->jobs >= 1 && options->jobs <= JOBS_MAX;
 }
 
 int main(int argc, char **argv) {
@@ -447,7 +476,7 @@ int main(int argc, char **argv) {
     if (!read_options(argc, argv, &options)) {
         fprintf(stderr,
                 "usage: %s [--first SEED] [--seeds N] [--forks | --found | --snapshots | --clocks | --volatile | "
-                "--homes | --verdicts] [--cold] [--queues] [--no-floors] [--jobs 1..%d] "
+                "--homes | --verdicts] [--cold] [--standbys] [--queues] [--no-floors] [--jobs 1..%d] "
                 "[--verbose]\n",
                 argv[0], JOBS_MAX);
         return 2;

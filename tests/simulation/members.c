@@ -43,6 +43,9 @@ static const char *why_unsteady(const struct sim_world *world) {
     if (plan->clones && !world->healed) {
         return "a copy may take a link over";
     }
+    if (plan->standbys && !world->healed) {
+        return "a replaced process may take a link over";
+    }
     if (plan->slow_links) {
         return "slow links";
     }

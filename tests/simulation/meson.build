@@ -3,7 +3,7 @@ tally = files('floors.c', 'tally.c')
 simulation = static_library('simulation', files(
   'apart.c', 'byzantine.c', 'checks.c', 'clients.c', 'clocks.c', 'clones.c', 'closings.c', 'cold.c', 'decisions.c', 'disk.c', 'events.c', 'faults.c', 'forker.c', 'forms.c', 'homes.c', 'homes_model.c', 'keeps.c', 'kill_points.c',
   'items.c', 'losses.c', 'members.c', 'network.c', 'operator.c', 'refusals.c', 'stored_in.c',
-  'nodes.c', 'once.c', 'requests.c', 'rights.c', 'rules.c', 'snapshot.c', 'story.c', 'truncation.c', 'verify.c', 'versions.c', 'volatiles.c', 'witness.c', 'world.c', '../../node/store/log/base.c',
+  'nodes.c', 'once.c', 'requests.c', 'rights.c', 'rules.c', 'snapshot.c', 'standbys.c', 'story.c', 'truncation.c', 'verify.c', 'versions.c', 'volatiles.c', 'witness.c', 'world.c', '../../node/store/log/base.c',
   '../../node/store/log/truncate.c',
   'log_reader.c', 'verdicts.c', 'verdicts_model.c', '../../node/store/index/version_list.c',
   ),
@@ -31,6 +31,8 @@ test('simulation-verdicts', simulate, args: ['--verdicts', '--first', '1', '--se
 test('simulation-cold', simulate, args: ['--cold', '--first', '1', '--seeds', '300'], suite: 'simulation', timeout: 1200)
 test('simulation-cold-snapshots', simulate, args: ['--cold', '--snapshots', '--first', '1', '--seeds', '100'], suite: 'simulation', timeout: 1200)
 test('simulation-queues', simulate, args: ['--queues', '--first', '1', '--seeds', '100'], suite: 'simulation', timeout: 1200)
+test('simulation-standbys', simulate, args: ['--standbys', '--first', '1', '--seeds', '250'], suite: 'simulation', timeout: 1200)
+test('simulation-standbys-homes', simulate, args: ['--standbys', '--homes', '--first', '1', '--seeds', '60'], suite: 'simulation', timeout: 1200)
 test('simulation-forks', simulate, args: ['--forks', '--first', '1', '--seeds', '250'], suite: 'simulation', timeout: 1200)
 
 # A peer applies a verdict of a lost disk from its causal queue, after it has acknowledged the new incarnation.

@@ -1,13 +1,14 @@
 #include "tests/simulation/byzantine.h"
 #include "tests/simulation/checks.h"
+#include "tests/simulation/standbys.h"
 
-static struct sim_link *link_of(struct sim_world *world, uint32_t a, uint32_t b) {
+struct sim_link *sim_link_between(struct sim_world *world, uint32_t a, uint32_t b) {
     return a < b ? &world->links[a][b] : &world->links[b][a];
 }
 
 struct sim_node *sim_link_other(struct sim_world *world, const struct sim_node *node, uint64_t id) {
     for (uint32_t i = 0; i < world->plan.nodes + (sim_has_guest(world) ? 1 : 0); i++) {
-        const struct sim_link *link = link_of(world, node->index, i);
+        const struct sim_link *link = sim_link_between(world, node->index, i);
         if (i != node->index && link->up && link->id == id) {
             return &world->nodes[i];
         }
@@ -29,7 +30,7 @@ void sim_send(struct sim_world *world, struct sim_node *from, const struct gs_co
     if (to == NULL) {
         return;
     }
-    const struct sim_link *link = link_of(world, from->index, to->index);
+    const struct sim_link *link = sim_link_between(world, from->index, to->index);
     bool lost =
         link->cut[from->index > to->index] || (!world->healed && sim_chance(&world->rng, world->plan.loss_percent));
     if (lost) {
@@ -43,7 +44,7 @@ void sim_send(struct sim_world *world, struct sim_node *from, const struct gs_co
 
 void sim_send_now(struct sim_world *world, struct sim_node *from, const struct gs_core_send *send) {
     struct sim_node *to = sim_link_other(world, from, send->peer);
-    bool lost = to == NULL || link_of(world, from->index, to->index)->cut[from->index > to->index] ||
+    bool lost = to == NULL || sim_link_between(world, from->index, to->index)->cut[from->index > to->index] ||
                 to->paused_until_ms > world->now_ms;
     if (!lost) {
         struct sim_event event = {.node = to->index, .number = send->peer};
@@ -62,6 +63,12 @@ void sim_deliver(struct sim_world *world, const struct sim_event *event) {
     if (to->index == world->plan.nodes) {
         return; /* the forker hears nothing */
     }
+    if (sim_replaced_has_link(to, event->number)) {
+        if (sim_link_other(world, to, event->number) != NULL) {
+            sim_replaced_receive(world, to, event->number, &event->bytes);
+        }
+        return;
+    }
     const struct sim_node *from = to->core != NULL ? sim_link_other(world, to, event->number) : NULL;
     if (from == NULL) {
         return;
@@ -75,7 +82,7 @@ void sim_deliver(struct sim_world *world, const struct sim_event *event) {
 
 /* `replaced`: for `a`, by another link to the same key. */
 static void link_down(struct sim_world *world, uint32_t a, uint32_t b, bool replaced) {
-    struct sim_link *link = link_of(world, a, b);
+    struct sim_link *link = sim_link_between(world, a, b);
     if (!link->up) {
         return;
     }
@@ -84,7 +91,9 @@ static void link_down(struct sim_world *world, uint32_t a, uint32_t b, bool repl
     uint32_t ends[2] = {a, b};
     for (int i = 0; i < 2; i++) {
         struct sim_node *node = &world->nodes[ends[i]];
-        if (node->paused_until_ms > world->now_ms) { /* it hears of it when it wakes */
+        if (sim_replaced_has_link(node, link->id)) {
+            sim_replaced_receive(world, node, link->id, NULL);
+        } else if (node->paused_until_ms > world->now_ms) { /* it hears of it when it wakes */
             struct sim_event event = {
                 .type = SIM_PEER_DOWN, .node = node->index, .epoch = node->epoch, .number = link->id};
             sim_schedule(world, 0, event);
@@ -100,6 +109,16 @@ void sim_link_down(struct sim_world *world, uint32_t a, uint32_t b) {
     link_down(world, a, b, false);
 }
 
+void sim_link_displace(struct sim_world *world, uint32_t a, uint32_t b) {
+    link_down(world, a, b, true);
+}
+
+/* True if the link is up, and one of its ends belongs to a process that was replaced. */
+static bool is_outdated(const struct sim_world *world, const struct sim_link *link, uint32_t a, uint32_t b) {
+    return link->up &&
+           (sim_replaced_has_link(&world->nodes[a], link->id) || sim_replaced_has_link(&world->nodes[b], link->id));
+}
+
 /* A node has one link to a key: that to a copy takes the place of that to its original, and the other way round. */
 static void make_room(struct sim_world *world, uint32_t node, uint32_t other) {
     for (uint32_t i = 0; sim_is_cloned(world, other) && i < world->plan.nodes; i++) {
@@ -110,7 +129,7 @@ static void make_room(struct sim_world *world, uint32_t node, uint32_t other) {
 }
 
 static void link_up(struct sim_world *world, uint32_t a, uint32_t b) {
-    struct sim_link *link = link_of(world, a, b);
+    struct sim_link *link = sim_link_between(world, a, b);
     link->up = true;
     sim_tell(world, a, "links to node %u", b);
     link->id = ++world->links_made;
@@ -126,7 +145,7 @@ static void link_up(struct sim_world *world, uint32_t a, uint32_t b) {
 bool sim_all_linked(struct sim_world *world) {
     for (uint32_t a = 0; a < world->plan.nodes; a++) {
         for (uint32_t b = a + 1; b < world->plan.nodes; b++) {
-            if (!link_of(world, a, b)->up) {
+            if (!sim_link_between(world, a, b)->up) {
                 return false;
             }
         }
@@ -137,14 +156,16 @@ bool sim_all_linked(struct sim_world *world) {
 void sim_relink(struct sim_world *world) {
     for (uint32_t a = 0; a < world->plan.nodes; a++) {
         for (uint32_t b = a + 1; b < world->plan.nodes; b++) {
-            const struct sim_link *link = link_of(world, a, b);
+            const struct sim_link *link = sim_link_between(world, a, b);
             bool awake =
                 world->nodes[a].paused_until_ms <= world->now_ms && world->nodes[b].paused_until_ms <= world->now_ms;
             bool known = awake && sim_region_of(world, a) != sim_region_of(world, b) &&
                          (world->nodes[a].knows[b] || world->nodes[b].knows[a]);
             bool possible =
                 known && world->nodes[a].core != NULL && world->nodes[b].core != NULL && !link->cut[0] && !link->cut[1];
-            if (possible && !link->up && sim_chance(&world->rng, 50)) {
+            if (possible && (!link->up || is_outdated(world, link, a, b)) && sim_chance(&world->rng, 50)) {
+                bool a_stays = !sim_replaced_has_link(&world->nodes[a], link->id);
+                sim_link_displace(world, a_stays ? a : b, a_stays ? b : a);
                 make_room(world, a, b);
                 make_room(world, b, a);
                 if (world->nodes[a].core != NULL && world->nodes[b].core != NULL) { /* none has died of that */

@@ -1,5 +1,6 @@
 #include "tests/simulation/checks.h"
 #include "tests/simulation/items.h"
+#include "tests/simulation/standbys.h"
 #include "tests/simulation/verdicts.h"
 
 #include <stdio.h>
@@ -173,6 +174,11 @@ static void count_versions(struct sim_world *world, struct sim_node *node, const
 }
 
 void sim_node_disk_changed(struct sim_node *node) {
+    if (node->witness.state == GS_STORE_WITNESS_VALID) {
+        node->witness.state = GS_STORE_WITNESS_VOID;
+        node->goes_on = false;
+    }
+    node->is_replaced_obsolete = true;
     memset(node->shown, 0, sizeof node->shown);
     memset(node->durable, 0, sizeof node->durable);
     for (uint32_t i = 0; i < node->disk.count; i++) {
@@ -228,7 +234,10 @@ void sim_node_crash(struct sim_world *world, struct sim_node *node) {
     sim_client_crashed(world, node);
     sim_decision_crashed(world, node);
     sim_count_cleaned(world, node);
-    gs_core_free(node->core);
+    const bool survives = sim_replaced_survives(node);
+    if (!survives) {
+        gs_core_free(node->core);
+    }
     sim_verdicts_crashed(world, node);
     node->core = NULL;
     node->epoch++;
@@ -242,7 +251,7 @@ void sim_node_crash(struct sim_world *world, struct sim_node *node) {
     sim_truncate_crash(world, node);
     sim_keep_crash(world, node);
     for (uint32_t i = 0; i < world->plan.nodes + (sim_has_guest(world) ? 1 : 0); i++) {
-        if (i != node->index) {
+        if (i != node->index && !(survives && i < world->plan.nodes)) {
             sim_link_down(world, node->index, i);
         }
     }
@@ -262,6 +271,7 @@ void sim_node_crash(struct sim_world *world, struct sim_node *node) {
 
 void sim_node_close(struct sim_node *node) {
     gs_core_free(node->core);
+    sim_replaced_free(node->replaced_process);
     gs_buffer_close(&node->pending);
     gs_buffer_close(&node->requests);
     gs_keep_free(node->pending_keep);
@@ -415,7 +425,10 @@ uint32_t sim_node_step(struct sim_world *world, struct sim_node *node, struct gs
         sim_fail(world, "node %u: step %d failed: %s", node->index, (int)event->type, gs_error_name(error));
     }
     sim_check_memory(world, node, update.broken);
-    sim_witness_note(node, update.has_commit);
+    sim_witness_note(world, node, update.has_commit);
+    if (update.halt && sim_has_standbys(world, node)) {
+        sim_fail(world, "yields: the active process of node %u is stopped by one that it replaced", node->index);
+    }
     uint64_t next = update.next_mono_ms;
     bool reload =
         update.reload || (update.halt && sim_is_cloned(world, node->index)); /* a service manager starts it again */

@@ -12,18 +12,27 @@
 #include "node/core/peers/peer.h"
 #include "node/core/replica.h"
 #include "tests/simulation/checks.h"
+#include "tests/simulation/standbys.h"
 
 #include <string.h>
 
 void sim_witness_configure(const struct sim_world *world, const struct sim_node *node, struct gs_core_config *config) {
     config->has_numbered = node->has_numbered;
     config->numbered = node->numbered;
+    config->witness = node->witness;
+    config->has_standbys = sim_has_standbys(world, node);
     config->machine.bytes[0] = (uint8_t)(sim_region_of(world, node->index) + 1);
     config->machine.bytes[1] = node->machine;
 }
 
-void sim_witness_note(struct sim_node *node, bool commits) {
+void sim_witness_note(const struct sim_world *world, struct sim_node *node, bool commits) {
     struct gs_numbered numbered;
+    if (sim_has_standbys(world, node)) {
+        if ((commits || world->now_ms >= node->reconnects_ms) && gs_core_get_numbered(node->core, &numbered)) {
+            node->witness = (struct gs_store_witness){GS_STORE_WITNESS_VALID, gs_core_origin(node->core)};
+        }
+        return;
+    }
     /* As in node/runtime: batches that are sealed behind a commit on its way are noted with their own. */
     if ((commits || !node->core->log.in_flight) && gs_core_get_numbered(node->core, &numbered)) {
         node->numbered = numbered;
@@ -55,8 +64,13 @@ static bool is_sound(const struct sim_world *world, const struct gs_core *core) 
 
 void sim_witness_die(struct sim_world *world, struct sim_node *node, bool with_machine) {
     node->has_numbered = node->has_numbered && !with_machine;
-    node->goes_on = node->has_numbered && is_sound(world, node->core);
-    if (node->has_numbered && !node->goes_on) {
+    /* The database of a region with standbys runs on another machine, which is rarely lost at the same time. */
+    if (node->witness.state == GS_STORE_WITNESS_VALID && with_machine && node->epoch % 4 == 0) {
+        node->witness.state = GS_STORE_WITNESS_VOID;
+    }
+    bool has_evidence = node->has_numbered || node->witness.state == GS_STORE_WITNESS_VALID;
+    node->goes_on = has_evidence && is_sound(world, node->core);
+    if (has_evidence && !node->goes_on) {
         (void)sim_judges(world, SIM_CHECK_RESTART, "its life may end for another reason");
     }
     node->life = gs_core_origin(node->core);

@@ -4,6 +4,7 @@
 #include "tests/simulation/byzantine.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/forker.h"
+#include "tests/simulation/standbys.h"
 #include "tests/simulation/verdicts.h"
 
 #include <stdarg.h>
@@ -219,6 +220,12 @@ static void dispatch(struct sim_world *world, struct sim_event *event) {
     case SIM_CLONE:
         sim_clone_act(world);
         break;
+    case SIM_STANDBY:
+        sim_standbys_act(world);
+        break;
+    case SIM_REPLACED:
+        sim_replaced_act(world, node, event);
+        break;
     case SIM_FORKER:
         sim_forker_act(world);
         break;
@@ -263,6 +270,9 @@ static void schedule_beginning(struct sim_world *world) {
     }
     if (plan->verdicts) {
         sim_schedule(world, 10, (struct sim_event){.type = SIM_VERDICTS});
+    }
+    if (plan->standbys) {
+        sim_schedule(world, 200 + sim_below(&world->rng, 1000), (struct sim_event){.type = SIM_STANDBY});
     }
     if (plan->clones) {
         sim_schedule(world, plan->chaos_ms / 4 + sim_below(&world->rng, plan->chaos_ms / 2),

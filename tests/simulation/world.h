@@ -68,6 +68,7 @@ struct sim_plan {
     bool homes;          /* any node writes aggregates that have one home each: homes.c */
     bool verdicts;       /* all nodes write aggregates with tight rules, and run the judge: verdicts.h */
     bool clones, images; /* a copy of a region runs beside it; of its whole machine: clones.c */
+    bool standbys;       /* most regions have standbys that take over: standbys.h */
     bool mixed;          /* some nodes are of an older version at first: forms.c */
     bool stored_in;      /* half of the calls ask for `Stored-In`: stored_in.c */
     bool tells;          /* what happens is printed: story.c */
@@ -96,6 +97,8 @@ struct sim_disk {
     struct gs_core_note notes[SIM_NOTES_MAX]; /* owned; an empty name: free */
 };
 
+struct sim_replaced;
+
 struct sim_node {
     uint32_t index;
     struct gs_key_pair keys;
@@ -123,6 +126,10 @@ struct sim_node {
     struct gs_numbered numbered;
     bool lost_has_numbered; /* … that machine whose disk was lost, … */
     struct gs_numbered lost_numbered;
+    struct gs_store_witness witness;       /* standbys.h: the witness in its database */
+    uint64_t reconnects_ms;                /* the process renews the witness from then on, or with its next commit */
+    struct sim_replaced *replaced_process; /* owned; NULL: none is running */
+    bool is_replaced_obsolete;             /* the disk has been exchanged since that process was replaced */
     uint8_t lost_machine;
     uint8_t machine;                  /* … and which one it runs on */
     bool goes_on;                     /* its process died, and nothing else: it must go on … */
@@ -203,7 +210,9 @@ enum sim_event_type {
     SIM_VOLATILE,
     SIM_HOMES,
     SIM_CLONE,
-    SIM_VERDICTS
+    SIM_VERDICTS,
+    SIM_STANDBY,
+    SIM_REPLACED
 };
 
 struct sim_event {
@@ -294,6 +303,7 @@ struct sim_world {
     bool direct[SIM_NODES_MAX][SIM_NODES_MAX];        /* … and whether on their link */
     uint64_t trace;                                   /* running hash of everything that happened */
     uint64_t steps;
+    uint64_t takeovers;                 /* by standbys */
     uint64_t restarts;                  /* after which a life went on */
     uint64_t ahead;                     /* batches that were signed far ahead of their time, … */
     gs_origin strange[SIM_STRANGE_MAX]; /* … and whose they were, or of whom the clock was wrong then */
@@ -460,7 +470,7 @@ void sim_clock_look(struct sim_world *world);
 /* witness.c */
 void sim_witness_configure(const struct sim_world *world, const struct sim_node *node, struct gs_core_config *config);
 /* The core was stepped: its machine notes what was numbered, before anything is stored or sent. */
-void sim_witness_note(struct sim_node *node, bool commits);
+void sim_witness_note(const struct sim_world *world, struct sim_node *node, bool commits);
 /* The process dies; and its machine, too? */
 void sim_witness_die(struct sim_world *world, struct sim_node *node, bool with_machine);
 /* The node's disk goes on in another machine. */
@@ -498,6 +508,9 @@ void sim_send(struct sim_world *world, struct sim_node *from, const struct gs_co
 void sim_send_now(struct sim_world *world, struct sim_node *from, const struct gs_core_send *send);
 void sim_deliver(struct sim_world *world, const struct sim_event *event);
 void sim_link_down(struct sim_world *world, uint32_t a, uint32_t b);
+/* The same, for a link of `a` whose place another link with the key of `b` takes. */
+void sim_link_displace(struct sim_world *world, uint32_t a, uint32_t b);
+struct sim_link *sim_link_between(struct sim_world *world, uint32_t a, uint32_t b);
 void sim_relink(struct sim_world *world);
 /* The node at the other end of a link, NULL if that link is gone. */
 struct sim_node *sim_link_other(struct sim_world *world, const struct sim_node *node, uint64_t id);
