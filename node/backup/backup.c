@@ -66,7 +66,7 @@ static int copy_notes(const char *from, const char *to, struct gs_problem *probl
 static int copy_current_notes(const char *url, const char *directory, const char *to, struct gs_problem *problem) {
     struct gs_shared *shared = NULL;
     struct gs_shared_state state = {0};
-    if (gs_shared_open(url, &shared) != 0) {
+    if (gs_shared_open(url, GS_SHARED_OBSERVER, &shared) != 0) {
         return gs_problem_set(problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
     }
     int error = shared != NULL ? shared->methods->read_state(shared, &state, problem) : 0;
@@ -248,7 +248,7 @@ static int replace_shared_notes(const struct gs_backup_place *to, struct gs_prob
     struct gs_shared_state state = {0};
     char notes[PATH_MAX];
     uint32_t count = 0;
-    if (gs_shared_open(to->store, &place.shared) != 0) {
+    if (gs_shared_open(to->store, GS_SHARED_WRITER, &place.shared) != 0) {
         return gs_problem_set(problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
     }
     int error = place.shared != NULL ? place.shared->methods->read_state(place.shared, &state, problem) : 0;

@@ -410,7 +410,6 @@ static int start_node(struct service *service, struct gs_problem *problem) {
         .lease = service->lease,
         .witness_directory = config->witness_dir,
         .notes_directory = config->notes_directory,
-        .standby = config->standby,
         .gossip_addr = config->gossip_addr,
         .advertise_addr = config->advertise_addr,
         .seeds = config->seeds,

@@ -22,6 +22,7 @@ runtime_lib = static_library(
     'idempotency/old_requests.c',
     'idempotency/request_copies.c',
     'idempotency/request_keeper.c',
+    'idempotency/request_prefetch.c',
     'idempotency/request_run.c',
     'jobs/book_keeper.c',
     'jobs/insight_keeper.c',

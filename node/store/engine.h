@@ -46,7 +46,7 @@ struct gs_store_engine {
      * several processes cannot share the store. */
     int (*open_lease)(const char *url, uint64_t id, uint32_t lease_ms, struct gs_lease_store **ret_store);
     /* See gs_shared_open. NULL if the processes of a region cannot share a store of this engine. */
-    int (*open_shared)(const char *url, struct gs_shared **ret_shared);
+    int (*open_shared)(const char *url, bool is_writer, struct gs_shared **ret_shared);
 
     /* Writes a consistent copy of the store to the new file `to`, while a node may be writing to the store. The copy of
      * an embedded database is a database of the same engine. NULL if the engine does not support backups. */

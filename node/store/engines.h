@@ -37,6 +37,6 @@ int gs_postgres_load(const char *url, const char *from, struct gs_problem *probl
 
 int gs_postgres_open_books(const char *url, struct gs_books **ret_books);
 int gs_postgres_open_lease(const char *url, uint64_t id, uint32_t lease_ms, struct gs_lease_store **ret_store);
-int gs_postgres_open_shared(const char *url, struct gs_shared **ret_shared);
+int gs_postgres_open_shared(const char *url, bool is_writer, struct gs_shared **ret_shared);
 
 #endif

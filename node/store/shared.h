@@ -61,8 +61,13 @@ struct gs_shared {
     const struct gs_shared_methods *methods;
 };
 
+enum gs_shared_role {
+    GS_SHARED_WRITER,  /* with GS_STANDBY, it can connect only while the process holds the lease */
+    GS_SHARED_OBSERVER /* it needs no lease, and must only read */
+};
+
 /* Sets `*ret_shared` to NULL if the engine of `url` has no shared tables. Does not connect. 0 or GS_ENOMEM. */
-int gs_shared_open(const char *url, struct gs_shared **ret_shared);
+int gs_shared_open(const char *url, enum gs_shared_role role, struct gs_shared **ret_shared);
 /* NULL is allowed. */
 void gs_shared_close(struct gs_shared *shared);
 

@@ -121,6 +121,8 @@ process_tests = [
   ['old_backup', files('test_old_backup.py'), [], 300],
   ['confirm_disk', files('test_confirm_disk.py'), [], 300],
   ['left_behind', files('test_left_behind.py'), [], 300],
+  ['successor_identity', files('test_successor_identity.py'), [], 600],
+  ['successor_state', files('test_successor_state.py'), [], 600],
 ]
 # What sanitizers cannot run: they get on with libfaketime as badly as it with them, and are too slow for thin lines.
 if get_option('b_sanitize') == 'none'

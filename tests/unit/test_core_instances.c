@@ -47,6 +47,33 @@ static void test_a_later_run_is_answered(void **state) {
     assert_true(core_stated(fixture, 0, &counter));
 }
 
+/* The later process may be a successor. Only a commit that began after its statement shows that it is not. */
+static void test_with_standbys_the_answer_waits_for_a_commit(void **state) {
+    struct core_fixture *fixture = *state;
+    struct gs_statement counter;
+    int answered = 0;
+    fixture->config.has_standbys = true;
+    core_restart(fixture);
+    core_link(fixture, 0, NULL, 0);
+    core_settle(fixture);
+    struct gs_command *command = core_write_new(1, &answered);
+    core_write_set(command, 0, "a", "[{'op':'increment','path':'/n','by':4}]");
+    core_ask(fixture, command);
+
+    struct gs_statement rival = state_of(fixture, &fixture->config.keys, 10, NULL);
+    core_state(fixture, 0, &rival);
+    assert_false(core_stated(fixture, 0, &counter));
+    core_store(fixture, 0);
+    assert_int_equal(answered, 1);
+    assert_false(core_stated(fixture, 0, &counter));
+    core_tick(fixture, 1);
+    assert_false(core_stated(fixture, 0, &counter));
+    core_store(fixture, 0); /* an acknowledgment, because no client writes */
+    assert_true(core_stated(fixture, 0, &counter));
+    assert_true(gs_instance_equal(&counter.rival, &rival.instance));
+    gs_command_free(command);
+}
+
 static void test_an_earlier_run_that_names_us_stops_us(void **state) {
     struct core_fixture *fixture = *state;
     struct gs_statement rival = state_of(fixture, &fixture->config.keys, -10, &fixture->instance);
@@ -203,6 +230,7 @@ static void test_an_answer_covers_what_waits(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         RUNNING(test_a_later_run_is_answered),
+        RUNNING(test_with_standbys_the_answer_waits_for_a_commit),
         RUNNING(test_an_earlier_run_that_names_us_stops_us),
         RUNNING(test_an_old_statement_stops_nobody),
         RUNNING(test_a_forged_statement_costs_the_link),

@@ -2,7 +2,7 @@
 #include "node/core/state/idempotency.h"
 #include "tests/unit/core_fixture.h"
 
-enum { IN_MEMORY = 2, AT_ONCE = 3 };
+enum { IN_MEMORY = 2, AT_ONCE = 3, MANY = 200 };
 
 struct test {
     struct core_fixture core;
@@ -127,10 +127,47 @@ static void test_only_what_the_log_has_counts(void **state) {
     gs_arena_close(&arena);
 }
 
+/* Submits writes with the keys 0, 1, 2 … of one request, and returns the command's error. */
+static int ask_many(struct test *test, uint8_t number, bool keyed, bool *ret_replayed) {
+    int answered = 0;
+    struct gs_command *command = core_write_new(MANY, &answered);
+    for (uint32_t i = 0; i < MANY; i++) {
+        struct gs_write *write = core_write_set(command, i, "a", "[{'op':'increment','path':'/n','by':1}]");
+        write->idempotency = key_of(number);
+        write->idempotency.item = i;
+        write->idempotency.present = keyed;
+    }
+    core_ask(&test->core, command);
+    core_settle(&test->core);
+    assert_int_equal(answered, 1);
+    int error = command->error;
+    *ret_replayed = error == 0 && command->result.write.items[0].replayed;
+    gs_command_free(command);
+    return error;
+}
+
+static void test_with_a_spare_no_key_is_lost_while_the_shell_is_late(void **state) {
+    struct test *test = *state;
+    bool replayed = false;
+    uint8_t number = 0;
+    test->core.config.idempotency_spare = 10 * MANY;
+    core_restart(&test->core);
+    while (ask_many(test, number, true, &replayed) == 0) {
+        assert_true(++number < 100);
+    }
+    assert_true(number * MANY > GS_BATCH_EVENTS_MAX + 4 * MANY);
+    assert_int_equal(ask_many(test, number, true, &replayed), GS_EOVERLOADED);
+    assert_int_equal(ask_many(test, number, false, &replayed), 0);
+    answer(test, GS_EIO); /* no run is under way now, so the request gets as far as the lookup */
+    assert_int_equal(ask_many(test, 0, true, &replayed), 0);
+    assert_true(replayed);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_requests_stay_until_they_are_kept, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_only_what_the_log_has_counts, open_fixture, close_fixture),
+        cmocka_unit_test_setup_teardown(test_with_a_spare_no_key_is_lost_while_the_shell_is_late, open_fixture, close_fixture),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -31,7 +31,6 @@ struct gs_node_config {
     struct gs_lease *lease;
     const char *witness_directory; /* on tmpfs; "off": none */
     const char *notes_directory;   /* made if absent; borrowed for the node's life */
-    bool standby;                  /* GS_STANDBY: the notes and the witness are in the database */
     const char *gossip_addr;
     const char *advertise_addr; /* see advertise.h; may be NULL */
     const char *const *seeds;

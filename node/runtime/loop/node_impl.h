@@ -7,6 +7,7 @@
 #include "node/runtime/gateway/gateway_loop.h"
 #include "node/runtime/health/disk_room.h"
 #include "node/runtime/idempotency/request_keeper.h"
+#include "node/runtime/idempotency/request_prefetch.h"
 #include "node/runtime/jobs/book_keeper.h"
 #include "node/runtime/jobs/insight_keeper.h"
 #include "node/runtime/jobs/note_writer.h"
@@ -47,6 +48,7 @@ struct gs_node {
     struct {
         struct gs_note_place notes; /* its connection is owned; NULL without GS_STANDBY, as is `files` */
         struct gs_shared *files;    /* owned; for the files of old idempotency keys */
+        struct gs_request_prefetch *prefetch;
         struct gs_store *store;     /* borrowed while there is a core; only for `set_witness` */
         bool is_witness_set;        /* that store maintains a witness for `witnessed` */
         gs_origin witnessed;
@@ -148,7 +150,7 @@ int gs_node_remember(void *context, struct gs_slice entries);
 
 /* node_shared.c */
 /* 0 or GS_ENOMEM. Does not connect. */
-int gs_node_open_shared(struct gs_node *node);
+int gs_node_open_shared(struct gs_node *node, struct gs_old_requests *requests);
 void gs_node_close_shared(struct gs_node *node);
 /* For a store that was just opened: moves the notes and old idempotency keys to where GS_STANDBY requires them, applies
  * the timeline, and reads the witness. */

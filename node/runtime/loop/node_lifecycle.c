@@ -109,7 +109,6 @@ int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node
     gs_gateway_set_target(node->gateway, config->queue_target_ms);
     gs_history_pool_set_breaker(gs_gateway_history(node->gateway), config->breaker_threshold);
     init_handles(node);
-    bool shared = gs_node_open_shared(node) == 0;
     node->notes = gs_note_writer_new(config->loop, &node->shared.notes, on_note_failed, node);
     node->disk = gs_disk_room_new(config->loop, config->database_url, config->notes_directory);
     bool books = gs_book_keeper_new(config->database_url, &node->books) == 0;
@@ -121,6 +120,7 @@ int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node
     gs_removal_clock_set(0, 0); /* nothing is removed before the core has started */
     struct gs_old_requests *requests = gs_old_requests_open(path, config->core.idempotency_ms);
     gs_gateway_set_old_requests(node->gateway, requests);
+    bool shared = gs_node_open_shared(node, requests) == 0;
     node->requests = requests != NULL ? gs_request_keeper_new(config->loop, requests, node->shared.files, on_remembered, node) : NULL;
     node->loader = gs_loader_new(config->loop, gs_node_on_loaded, node);
     node->config.core.busy_us = gs_busy_us;
@@ -207,6 +207,8 @@ void gs_node_stop(struct gs_node *node, void (*closed)(void *context), void *con
     gs_insight_keeper_close(node->insight, on_part_closed, node);
     node->closing++;
     gs_request_keeper_close(node->requests, on_part_closed, node);
+    node->closing++;
+    gs_request_prefetch_close(node->shared.prefetch, on_part_closed, node);
     node->closing++;
     gs_note_writer_close(node->notes, on_part_closed, node);
     node->closing++;

@@ -79,7 +79,7 @@ static void open_witness(struct gs_node *node) {
 }
 
 static void tell_unwitnessed(struct gs_node *node) {
-    if (node->unwitnessed != NULL && !node->config.standby) {
+    if (node->unwitnessed != NULL && node->config.lease == NULL) {
         gs_log(GS_LOG_WARNING, "no_witness",
                "GS_WITNESS_DIR: cannot record the last write in %s, because %s; a restart while another region is "
                "unreachable will begin a new incarnation",

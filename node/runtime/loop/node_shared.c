@@ -4,14 +4,20 @@
 #include "node/runtime/loop/node_impl.h"
 #include "node/runtime/recovery/shared_files.h"
 
-int gs_node_open_shared(struct gs_node *node) {
+#include <string.h>
+
+int gs_node_open_shared(struct gs_node *node, struct gs_old_requests *requests) {
     node->shared.notes.directory = node->config.notes_directory;
-    if (!node->config.standby) {
+    if (node->config.lease == NULL) {
         return 0;
     }
+    node->shared.prefetch = gs_request_prefetch_new(node->config.loop, requests, node->config.database_url);
+    if (node->shared.prefetch == NULL) {
+        return GS_ENOMEM;
+    }
     /* Two connections, so that a note never waits for the upload of a file. */
-    int error = gs_shared_open(node->config.database_url, &node->shared.notes.shared);
-    return error != 0 ? error : gs_shared_open(node->config.database_url, &node->shared.files);
+    int error = gs_shared_open(node->config.database_url, GS_SHARED_WRITER, &node->shared.notes.shared);
+    return error != 0 ? error : gs_shared_open(node->config.database_url, GS_SHARED_WRITER, &node->shared.files);
 }
 
 void gs_node_close_shared(struct gs_node *node) {
@@ -27,12 +33,30 @@ static int read_witness(struct gs_store *store, bool *ret_is_shared, struct gs_s
 
 static int leave(const struct gs_node *node, struct gs_shared_files *files, const struct gs_store_witness *witness,
                  struct gs_problem *problem) {
-    if (gs_shared_open(node->config.database_url, &files->shared) != 0) {
+    if (gs_shared_open(node->config.database_url, GS_SHARED_WRITER, &files->shared) != 0) {
         return gs_problem_set(problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
     }
     int error = gs_shared_files_leave(files, witness->state != GS_STORE_WITNESS_VOID, problem);
     gs_shared_close(files->shared);
     return error;
+}
+
+static int apply_timeline(struct gs_node *node, struct gs_problem *problem) {
+    gs_cluster links;
+    int error = node->config.name_links(node->config.context, &node->shared.notes, &links, problem);
+    if (error != 0 || memcmp(&links, &node->config.links, sizeof links) == 0) {
+        return error;
+    }
+    const bool is_linked = node->config.lease == NULL || node->standby.is_linked;
+    node->config.links = links;
+    if (is_linked) {
+        gs_transport_pause(node->transport);
+    }
+    gs_transport_set_cluster(node->transport, &links);
+    if (is_linked) {
+        gs_transport_resume(node->transport);
+    }
+    return 0;
 }
 
 int gs_node_settle_shared(struct gs_node *node, struct gs_store *store, struct gs_store_witness *ret_witness,
@@ -45,16 +69,14 @@ int gs_node_settle_shared(struct gs_node *node, struct gs_store *store, struct g
     if (store->methods->read_witness == NULL) {
         return 0;
     }
+    gs_request_prefetch_stop(node->shared.prefetch);
     int error = files.shared != NULL ? gs_shared_files_enter(&files, store->stored == 0, problem) : 0;
     error = error != 0 ? error : read_witness(store, &is_shared, ret_witness, problem);
     if (error == 0 && is_shared && files.shared == NULL) {
         error = leave(node, &files, ret_witness, problem);
     }
-    if (error == 0 && node->config.name_links != NULL) {
-        error = node->config.name_links(node->config.context, &node->shared.notes, &node->config.links, problem);
-    }
+    error = error != 0 ? error : apply_timeline(node, problem);
     if (error == 0) {
-        gs_transport_set_cluster(node->transport, &node->config.links);
         node->shared.store = store;
         node->shared.is_witness_set = false;
     }

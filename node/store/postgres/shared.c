@@ -2,6 +2,7 @@
  * holds no lock that its successor needs. */
 #include "node/store/shared.h"
 
+#include "node/base/assertion.h"
 #include "node/store/engines.h"
 #include "node/store/postgres/impl.h"
 
@@ -17,6 +18,7 @@ enum {
 struct pg_shared {
     struct gs_shared base;
     char *url;            /* owned */
+    bool is_writer;
     pthread_mutex_t lock; /* guards the rest */
     struct gs_pg_link link;
     bool is_durable; /* the session has passed gs_pg_session_check */
@@ -29,11 +31,14 @@ struct statement {
 };
 
 static int attempt(struct pg_shared *shared, const struct statement *statement, PGresult **ret_result) {
+    static const char name[] = "globalstate metadata";
     struct gs_pg_link *link = &shared->link;
     int error = 0;
+    GS_ASSERT(shared->is_writer || !statement->writes);
     if (link->conn == NULL) {
         shared->is_durable = false;
-        error = gs_pg_link_open(link, shared->url, "globalstate metadata");
+        error = shared->is_writer ? gs_pg_link_open(link, shared->url, name)
+ : gs_pg_link_connect(link, shared->url, name, link->address);
         link->wait_ms = ANSWER_MS;
     }
     if (error == 0 && statement->writes && !shared->is_durable) {
@@ -246,7 +251,7 @@ static const struct gs_shared_methods methods = {
     .close = close_shared,
 };
 
-int gs_postgres_open_shared(const char *url, struct gs_shared **ret_shared) {
+int gs_postgres_open_shared(const char *url, bool is_writer, struct gs_shared **ret_shared) {
     struct pg_shared *shared = calloc(1, sizeof *shared);
     char *copy = strdup(url);
     if (shared == NULL || copy == NULL) {
@@ -256,6 +261,7 @@ int gs_postgres_open_shared(const char *url, struct gs_shared **ret_shared) {
     }
     shared->base.methods = &methods;
     shared->url = copy;
+    shared->is_writer = is_writer;
     pthread_mutex_init(&shared->lock, NULL);
     *ret_shared = &shared->base;
     return 0;

@@ -1,0 +1,20 @@
+/* Downloads the files of old idempotency keys while the process is a standby. A takeover must have all of them before
+ * it accepts writes, and then needs only those of the last few seconds. */
+#ifndef GS_NODE_RUNTIME_IDEMPOTENCY_REQUEST_PREFETCH_H
+#define GS_NODE_RUNTIME_IDEMPOTENCY_REQUEST_PREFETCH_H
+
+#include "node/runtime/idempotency/old_requests.h"
+
+#include <uv.h>
+
+struct gs_request_prefetch;
+
+/* Starts polling the database. `requests` is borrowed until the prefetch is closed. NULL when out of memory. */
+struct gs_request_prefetch *gs_request_prefetch_new(uv_loop_t *loop, struct gs_old_requests *requests,
+                                                    const char *database_url);
+/* Ends the polling, and disconnects after the current download. NULL is allowed. */
+void gs_request_prefetch_stop(struct gs_request_prefetch *prefetch);
+/* Waits for the current download, frees, then calls `closed`. NULL is allowed: `closed` is called at once. */
+void gs_request_prefetch_close(struct gs_request_prefetch *prefetch, void (*closed)(void *context), void *context);
+
+#endif
