@@ -238,7 +238,9 @@ static int return_notes(const char *path, const char *notes, const struct gs_bac
     if (error == 0 && !back->has_at) {
         (void)snprintf(back->ret_timeline, sizeof back->ret_timeline, "%s", backup->timeline);
     }
-    return error == 0 && back->ret_timeline[0] != '\0' ? gs_timeline_write(&(struct gs_note_place){.directory = notes}, back->ret_timeline, problem) : error;
+    return error == 0 && back->ret_timeline[0] != '\0'
+               ? gs_timeline_write(&(struct gs_note_place){.directory = notes}, back->ret_timeline, problem)
+               : error;
 }
 
 /* The dump of a region with standbys has the original's notes. Any process may start first, so the restored notes

@@ -34,17 +34,20 @@ static const char *name_place(const struct gs_note_place *notes) {
     return notes->shared != NULL ? "global_state.notes" : notes->directory;
 }
 
-int gs_timeline_read(const struct gs_note_place *notes, char ret_name[GS_TIMELINE_MAX + 1], struct gs_problem *problem) {
+int gs_timeline_read(const struct gs_note_place *notes, char ret_name[GS_TIMELINE_MAX + 1],
+                     struct gs_problem *problem) {
     ret_name[0] = '\0';
     int error = gs_note_place_visit(notes, take, ret_name, problem);
-    return error == GS_EFORMAT ? gs_problem_set(problem, error, NULL,
-                                                "%s/%s.note is damaged: it contains no timeline name", name_place(notes), note)
-                               : error;
+    return error == GS_EFORMAT
+               ? gs_problem_set(problem, error, NULL, "%s/%s.note is damaged: it contains no timeline name",
+                                name_place(notes), note)
+               : error;
 }
 
 int gs_timeline_write(const struct gs_note_place *notes, const char *name, struct gs_problem *problem) {
     int error = gs_note_place_put(notes, note, gs_slice_make(name, strlen(name)));
-    return error == 0 ? 0 : gs_problem_set(problem, error, NULL, "%s/%s.note cannot be written", name_place(notes), note);
+    return error == 0 ? 0
+                      : gs_problem_set(problem, error, NULL, "%s/%s.note cannot be written", name_place(notes), note);
 }
 
 gs_cluster gs_timeline_cluster(const gs_cluster *cluster, const char *name) {

@@ -210,8 +210,9 @@ int gs_core_note_self(struct gs_core *core, struct gs_update *update) {
 static bool may_go_on(const struct gs_core *core) {
     bool moved = is_named(&core->incarnation.noted_machine) && is_named(&core->config.machine) &&
                  !gs_instance_equal(&core->incarnation.noted_machine, &core->config.machine);
-    bool noted = !moved && core->incarnation.has_noted && core->origins.self != NULL &&
-                 memcmp(&core->incarnation.noted, &core->origins.self->incarnation, sizeof core->incarnation.noted) == 0;
+    bool noted =
+        !moved && core->incarnation.has_noted && core->origins.self != NULL &&
+        memcmp(&core->incarnation.noted, &core->origins.self->incarnation, sizeof core->incarnation.noted) == 0;
     /* A note in the database is restored together with the log, so only the witness counts once there is one. */
     bool ours = core->start.is_witnessed || (noted && core->config.witness.state == GS_STORE_WITNESS_NONE);
     return ours && !core->origins.self->forked && gs_decision_find(core, &core->origins.self->origin) == NULL &&

@@ -138,7 +138,8 @@ static void store_all(struct scene *scene, bool keep) {
 
 static int visit_notes(void *context, gs_notes_fn visit, void *visit_context, struct gs_problem *problem) {
     struct scene *scene = context;
-    return gs_book_keeper_visit(scene->books, &(struct gs_note_place){.directory = scene->notes}, visit, visit_context, problem);
+    return gs_book_keeper_visit(scene->books, &(struct gs_note_place){.directory = scene->notes}, visit, visit_context,
+                                problem);
 }
 
 static void ask(struct scene *scene, struct gs_core *core, struct gs_command *command) {

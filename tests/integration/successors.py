@@ -27,6 +27,7 @@ class Successors(unittest.TestCase):
     program = None
 
     def begin(self, standby="on", lease=LONG_LEASE, server=None, url=None, start=True, **settings):
+        self.seen_origins = set()
         self.server = server or self.new_server()
         self.cluster = Cluster(self.program, start=False, GS_ACK_INTERVAL="200", GS_CLOSE_AFTER="1000", **settings)
         self.addCleanup(self.cluster.close)
@@ -90,9 +91,12 @@ class Successors(unittest.TestCase):
         return response
 
     def origins(self):
-        """The number of eu-west's origins, after a write that gives the current one an event."""
+        """The number of eu-west's origins, after a write that gives the current one an event. The vector omits
+        closed origins, so those of earlier calls are counted as well."""
         self.succeeds(lambda: increment(self.eu, "probe/origin", "/n"))
-        return len([name for name in self.eu.status()["vector"] if name.split("~")[0] == EU])
+        status = self.eu.status()
+        self.seen_origins.add(status["origin"])
+        return max(len(self.seen_origins), len([name for name in status["vector"] if name.split("~")[0] == EU]))
 
     def command(self, node, *arguments):
         """Runs a command with the settings of the node."""

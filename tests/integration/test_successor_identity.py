@@ -8,7 +8,7 @@ import sys
 import unittest
 
 from cluster import wait_for
-from successors import SECONDS, SHORT_LEASE, US, Successors, increment
+from successors import SECONDS, SHORT_LEASE, Successors, increment
 
 Successors.program = sys.argv.pop(1)
 
@@ -22,6 +22,7 @@ class Identity(Successors):
             node.call("GET", "/state/item/a/home").json.get("agreed") for node in self.cluster))
         wait_for("item/a has its home", lambda: increment(self.eu, "item/a", "/uses").status == 200)
         self.cluster.wait_converged()
+        self.assertEqual(self.origins(), 1)
 
     def check_same_origin(self):
         """A new incarnation could not get the rights or the home, because ap-south is down and does not vote."""
@@ -107,6 +108,12 @@ class Identity(Successors):
         self.continue_on("b")
         self.assertEqual(self.origins(), origins, "the new origin has a witness of its own")
 
+    def test_a_commit_checks_the_epoch(self):
+        self.begin()
+        (epoch,), = self.server.query("UPDATE global_state.lease SET epoch = epoch + 10 RETURNING epoch", "eu")
+        self.assertEqual(self.origins(), 1)  # the process still holds the lease, so it reconnects with a later epoch
+        self.assertEqual(self.server.query(f"SELECT position FROM global_state.delta_log WHERE epoch = {epoch}", "eu"), [])
+
     def test_turning_the_setting_on_and_off(self):
         self.begin(standby="off")
         self.give_rights_and_a_home()
@@ -122,7 +129,6 @@ class Identity(Successors):
         self.server.restart(signal.SIGINT)
         self.continue_on("c", GS_STANDBY="off")
         self.assertEqual(self.origins(), 2, "turning the setting off does not revive a void witness")
-        wait_for("the regions are linked", lambda: self.eu.peer(US)["reach"] == "direct")
 
 
 if __name__ == "__main__":

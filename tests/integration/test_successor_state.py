@@ -87,11 +87,11 @@ class State(Successors):
         self.begin()
         eu = self.eu
         self.assertEqual(eu.call("PUT", "/schema/item", {"writes": "home"}).status, 200)
-        self.assertEqual(eu.call("POST", "/bans/cheater", {"reason": "aimbot"}).status, 200)
+        self.assertEqual(eu.call("POST", "/subjects/cheater/ban", {"reason": "aimbot"}).status, 200)
         self.assertEqual(eu.call("PUT", "/subscriptions/mail", {"types": ["letter"]}).status, 201)
 
-        def write(name, actor):
-            event = {"aggregateType": "letter", "aggregateId": name, "eventType": actor,
+        def write(name, event_type):
+            event = {"aggregateType": "letter", "aggregateId": name, "eventType": event_type,
                      "ops": [{"op": "increment", "path": "/n", "by": 1}]}
             return self.succeeds(lambda: eu.call("POST", "/events", {"events": [event]}), 201).json["events"][0]
 
@@ -108,7 +108,7 @@ class State(Successors):
         self.assertEqual(eu.call("GET", "/schema/item").json["schema"], schema["schema"])
         self.assertEqual([ban["subject"] for ban in eu.call("GET", "/bans").json["items"]], ["cheater"])
         self.assertEqual([event["eventId"] for event in take()["events"]], [second["eventId"]])
-        found = self.succeeds(lambda: eu.call("GET", "/events?eventType=returned")).json
+        found = self.succeeds(lambda: eu.call("GET", "/history?eventType=returned")).json
         self.assertEqual([event["eventId"] for event in found["events"]], [second["eventId"]], "the search index")
 
     def check_timeline(self):

@@ -222,7 +222,8 @@ static void add_standbys(struct sim_plan *plan) {
 
 static void print_again(const struct options *options, uint64_t seed) {
     printf("again: %s%s%s%s%s --first %llu --seeds 1\n", options->program, kind_options[options->kind],
-           options->cold ? " --cold" : "", options->standbys ? " --standbys" : "", options->queues ? " --queues" : "", (unsigned long long)seed);
+           options->cold ? " --cold" : "", options->standbys ? " --standbys" : "", options->queues ? " --queues" : "",
+           (unsigned long long)seed);
 }
 
 static bool run_seed(struct sim_world *world, uint64_t seed, const struct options *options, struct totals *totals,

@@ -112,7 +112,8 @@ void sim_standbys_act(struct sim_world *world) {
             take_over(world, node);
         }
     }
-    sim_schedule(world, 1 + sim_below(&world->rng, 2 * (uint64_t)FAULT_EVERY_MS), (struct sim_event){.type = SIM_STANDBY});
+    sim_schedule(world, 1 + sim_below(&world->rng, 2 * (uint64_t)FAULT_EVERY_MS),
+                 (struct sim_event){.type = SIM_STANDBY});
 }
 
 bool sim_replaced_survives(const struct sim_node *node) {
@@ -237,7 +238,8 @@ static void dial(struct sim_world *world, struct sim_node *node, uint32_t index)
     link->up = true;
     link->id = node->replaced_process->links[index] = id;
     sim_tell(world, node->index, "has a replaced process that links to node %u", index);
-    step(world, node, (struct gs_core_event){.type = GS_CORE_PEER_UP, .peer = {.peer = id, .key = peer->keys.public_key}});
+    step(world, node,
+         (struct gs_core_event){.type = GS_CORE_PEER_UP, .peer = {.peer = id, .key = peer->keys.public_key}});
     sim_node_step(world, peer,
                   &(struct gs_core_event){.type = GS_CORE_PEER_UP, .peer = {.peer = id, .key = node->keys.public_key}});
 }

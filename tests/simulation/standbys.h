@@ -2,8 +2,8 @@
  *
  * In a takeover, a successor on another machine recovers a new core from that disk. The replaced process is killed,
  * hands over, or survives with its core and its links. A survivor is paused or cut off from the database. It then
- * continues as if its lease were valid, as on a machine whose clock stood still: it takes links back from its successor,
- * accepts writes and meets the successor's statement. Only the database's epoch stops it.
+ * continues as if its lease were valid, as on a machine whose clock stood still: it takes links back from its
+ * successor, accepts writes and meets the successor's statement. Only the database's epoch stops it.
  *
  * The database can also fail over under a running process, which renews the witness a moment later.
  *

@@ -167,7 +167,8 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_requests_stay_until_they_are_kept, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_only_what_the_log_has_counts, open_fixture, close_fixture),
-        cmocka_unit_test_setup_teardown(test_with_a_spare_no_key_is_lost_while_the_shell_is_late, open_fixture, close_fixture),
+        cmocka_unit_test_setup_teardown(test_with_a_spare_no_key_is_lost_while_the_shell_is_late, open_fixture,
+                                        close_fixture),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

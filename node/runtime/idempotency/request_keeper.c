@@ -55,9 +55,10 @@ static void on_worked(uv_work_t *work, int status) {
     int error = status != 0 ? GS_EIO : keeper->error;
     bool answers = !keeper->forgotten || keeper->refused;
     if (error == GS_ESTORE && keeper->closed == NULL) {
-        gs_log(GS_LOG_WARNING, "requests_not_kept",
-               "cannot copy old idempotency keys to the database: %s; they stay in memory, and the copy will be retried",
-               keeper->problem.detail);
+        gs_log(
+            GS_LOG_WARNING, "requests_not_kept",
+            "cannot copy old idempotency keys to the database: %s; they stay in memory, and the copy will be retried",
+            keeper->problem.detail);
         uv_timer_start(&keeper->retry, on_retry, RETRY_MS, 0);
         return;
     }
@@ -75,11 +76,13 @@ static void on_worked(uv_work_t *work, int status) {
     }
 }
 
-struct gs_request_keeper *gs_request_keeper_new(uv_loop_t *loop, struct gs_old_requests *requests, struct gs_shared *shared,
-                                                void (*kept)(void *context, int error), void *context) {
+struct gs_request_keeper *gs_request_keeper_new(uv_loop_t *loop, struct gs_old_requests *requests,
+                                                struct gs_shared *shared, void (*kept)(void *context, int error),
+                                                void *context) {
     struct gs_request_keeper *keeper = calloc(1, sizeof *keeper);
     if (keeper != NULL) {
-        *keeper = (struct gs_request_keeper){.loop = loop, .requests = requests, .shared = shared, .kept = kept, .context = context};
+        *keeper = (struct gs_request_keeper){
+            .loop = loop, .requests = requests, .shared = shared, .kept = kept, .context = context};
         uv_timer_init(loop, &keeper->retry);
         keeper->work.data = keeper->retry.data = keeper;
     }

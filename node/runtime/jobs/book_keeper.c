@@ -87,8 +87,8 @@ static int visit_file(void *context, const char *name, struct gs_slice bytes) {
     return error;
 }
 
-int gs_book_keeper_visit(struct gs_book_keeper *keeper, const struct gs_note_place *place, gs_notes_fn visit, void *context,
-                         struct gs_problem *problem) {
+int gs_book_keeper_visit(struct gs_book_keeper *keeper, const struct gs_note_place *place, gs_notes_fn visit,
+                         void *context, struct gs_problem *problem) {
     if (keeper == NULL) {
         return gs_note_place_visit(place, visit, context, problem);
     }

@@ -21,8 +21,8 @@ void gs_book_keeper_close(struct gs_book_keeper *keeper);
 bool gs_book_keeper_note(struct gs_book_keeper *keeper, const char *name, struct gs_buffer *bytes);
 /* Walks all notes: the files, and the books'. Files of jobs, of a time when the log was elsewhere, move into the books.
  * Errors as gs_notes_visit, and GS_ESTORE. */
-int gs_book_keeper_visit(struct gs_book_keeper *keeper, const struct gs_note_place *place, gs_notes_fn visit, void *context,
-                         struct gs_problem *problem);
+int gs_book_keeper_visit(struct gs_book_keeper *keeper, const struct gs_note_place *place, gs_notes_fn visit,
+                         void *context, struct gs_problem *problem);
 
 /* There is a new core: its ledger is what counts. */
 void gs_book_keeper_begin(struct gs_book_keeper *keeper, const struct gs_core *core);

@@ -86,8 +86,7 @@ static bool must_be_durable(const char *name) {
 
 /* Without the note there is no cut: the next core decides again. */
 static void put_now(const struct gs_node *node, struct gs_update *update, const struct gs_core_note *note) {
-    if (gs_note_place_put(&node->shared.notes, note->name, gs_slice_make(note->bytes.bytes, note->bytes.length)) !=
-        0) {
+    if (gs_note_place_put(&node->shared.notes, note->name, gs_slice_make(note->bytes.bytes, note->bytes.length)) != 0) {
         gs_log(GS_LOG_ERROR, "note_failed", "cannot write the metadata file %s; the log was not truncated", note->name);
         update->has_cut = false;
     }

@@ -49,8 +49,8 @@ struct gs_node {
         struct gs_note_place notes; /* its connection is owned; NULL without GS_STANDBY, as is `files` */
         struct gs_shared *files;    /* owned; for the files of old idempotency keys */
         struct gs_request_prefetch *prefetch;
-        struct gs_store *store;     /* borrowed while there is a core; only for `set_witness` */
-        bool is_witness_set;        /* that store maintains a witness for `witnessed` */
+        struct gs_store *store; /* borrowed while there is a core; only for `set_witness` */
+        bool is_witness_set;    /* that store maintains a witness for `witnessed` */
         gs_origin witnessed;
         bool has_numbered; /* `numbered` is the evidence for the next core of this process */
         struct gs_numbered numbered;

@@ -121,7 +121,9 @@ int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node
     struct gs_old_requests *requests = gs_old_requests_open(path, config->core.idempotency_ms);
     gs_gateway_set_old_requests(node->gateway, requests);
     bool shared = gs_node_open_shared(node, requests) == 0;
-    node->requests = requests != NULL ? gs_request_keeper_new(config->loop, requests, node->shared.files, on_remembered, node) : NULL;
+    node->requests = requests != NULL
+                         ? gs_request_keeper_new(config->loop, requests, node->shared.files, on_remembered, node)
+                         : NULL;
     node->loader = gs_loader_new(config->loop, gs_node_on_loaded, node);
     node->config.core.busy_us = gs_busy_us;
     node->config.core.fetch = gs_loader_fetch;

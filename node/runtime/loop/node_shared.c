@@ -28,7 +28,8 @@ void gs_node_close_shared(struct gs_node *node) {
 static int read_witness(struct gs_store *store, bool *ret_is_shared, struct gs_store_witness *ret_witness,
                         struct gs_problem *problem) {
     int error = store->methods->read_witness(store, ret_is_shared, ret_witness);
-    return error == 0 ? 0 : gs_problem_set(problem, error, "DATABASE_URL", "cannot read the witness: %s", store->trouble);
+    return error == 0 ? 0
+                      : gs_problem_set(problem, error, "DATABASE_URL", "cannot read the witness: %s", store->trouble);
 }
 
 static int leave(const struct gs_node *node, struct gs_shared_files *files, const struct gs_store_witness *witness,

@@ -17,7 +17,7 @@ enum {
 
 struct pg_shared {
     struct gs_shared base;
-    char *url;            /* owned */
+    char *url; /* owned */
     bool is_writer;
     pthread_mutex_t lock; /* guards the rest */
     struct gs_pg_link link;
@@ -38,7 +38,7 @@ static int attempt(struct pg_shared *shared, const struct statement *statement, 
     if (link->conn == NULL) {
         shared->is_durable = false;
         error = shared->is_writer ? gs_pg_link_open(link, shared->url, name)
- : gs_pg_link_connect(link, shared->url, name, link->address);
+                                  : gs_pg_link_connect(link, shared->url, name, link->address);
         link->wait_ms = ANSWER_MS;
     }
     if (error == 0 && statement->writes && !shared->is_durable) {
@@ -65,8 +65,8 @@ static int run(struct gs_shared *base, const struct statement *statement, PGresu
         error = attempt(shared, statement, &result);
     }
     if (error != 0) {
-        error =
-            gs_problem_set(problem, error == GS_ENOMEM ? error : GS_ESTORE, NULL, "PostgreSQL: %s", shared->link.trouble);
+        error = gs_problem_set(problem, error == GS_ENOMEM ? error : GS_ESTORE, NULL, "PostgreSQL: %s",
+                               shared->link.trouble);
     }
     pthread_mutex_unlock(&shared->lock);
     if (error == 0 && ret_result != NULL) {
@@ -83,8 +83,8 @@ static struct gs_slice value_of(const PGresult *result, int row, int column) {
 
 static int read_state(struct gs_shared *shared, struct gs_shared_state *ret_state, struct gs_problem *problem) {
     static const struct statement exists = {.sql = "SELECT WHERE to_regclass('global_state.shared_state') IS NOT NULL"};
-    static const struct statement row = {.sql =
-                                             "SELECT is_complete::int::bigint, expired_ms FROM global_state.shared_state"};
+    static const struct statement row = {
+        .sql = "SELECT is_complete::int::bigint, expired_ms FROM global_state.shared_state"};
     PGresult *result = NULL;
     int error = run(shared, &exists, &result, problem);
     if (error == 0 && PQntuples(result) > 0) {
@@ -184,7 +184,8 @@ static int read_file(struct gs_shared *shared, const char *name, gs_shared_fn vi
     int error = 0;
     for (uint64_t part = 0, parts = 1; error == 0 && part < parts; part++) {
         struct statement statement = {
-            .sql = "SELECT parts, bytes FROM global_state.idempotency_files WHERE name = $1::text AND part = $2::bigint"};
+            .sql =
+                "SELECT parts, bytes FROM global_state.idempotency_files WHERE name = $1::text AND part = $2::bigint"};
         PGresult *result = NULL;
         gs_pg_add_bytes(&statement.parameters, name, strlen(name));
         gs_pg_add_number(&statement.parameters, part);

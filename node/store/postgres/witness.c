@@ -8,14 +8,15 @@
 
 /* A promoted replica and a restored file system have another start time. A database made from a template has another
  * OID, and so has a table that was loaded from a dump. */
-#define SERVER                                                                                                  \
-    "concat_ws(' ', (pg_control_system()).system_identifier, "                                                  \
-    "to_char(pg_postmaster_start_time() AT TIME ZONE 'UTC', 'YYYY-MM-DD\"T\"HH24:MI:SS.US'), "                  \
+#define SERVER                                                                                 \
+    "concat_ws(' ', (pg_control_system()).system_identifier, "                                 \
+    "to_char(pg_postmaster_start_time() AT TIME ZONE 'UTC', 'YYYY-MM-DD\"T\"HH24:MI:SS.US'), " \
     "(SELECT oid FROM pg_database WHERE datname = current_database()), 'global_state.delta_log'::regclass::oid)"
 
 /* A dump of the data alone can be loaded into the same tables. Its row then has another xmin, which has 32 bits. */
-static const char read_sql[] = "SELECT encode(origin, 'hex'), server = " SERVER
-                               " AND written_in = witness.xmin::text::bigint FROM witness RIGHT JOIN (SELECT) AS one ON true";
+static const char read_sql[] =
+    "SELECT encode(origin, 'hex'), server = " SERVER
+    " AND written_in = witness.xmin::text::bigint FROM witness RIGHT JOIN (SELECT) AS one ON true";
 
 static const char write_sql[] =
     "INSERT INTO witness (origin, server, written_in) VALUES (decode('%s', 'hex'), " SERVER
