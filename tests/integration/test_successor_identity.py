@@ -112,7 +112,8 @@ class Identity(Successors):
         self.begin()
         (epoch,), = self.server.query("UPDATE global_state.lease SET epoch = epoch + 10 RETURNING epoch", "eu")
         self.assertEqual(self.origins(), 1)  # the process still holds the lease, so it reconnects with a later epoch
-        self.assertEqual(self.server.query(f"SELECT position FROM global_state.delta_log WHERE epoch = {epoch}", "eu"), [])
+        written = self.server.query(f"SELECT position FROM global_state.delta_log WHERE epoch = {epoch}", "eu")
+        self.assertEqual(written, [])
 
     def test_turning_the_setting_on_and_off(self):
         self.begin(standby="off")

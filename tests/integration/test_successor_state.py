@@ -105,7 +105,7 @@ class State(Successors):
         self.continue_on("b")
         second = write("second", "returned")
         self.continue_on("a")
-        self.assertEqual(eu.call("GET", "/schema/item").json["schema"], schema["schema"])
+        self.assertEqual(eu.call("GET", "/schema/item").json, schema)
         self.assertEqual([ban["subject"] for ban in eu.call("GET", "/bans").json["items"]], ["cheater"])
         self.assertEqual([event["eventId"] for event in take()["events"]], [second["eventId"]])
         found = self.succeeds(lambda: eu.call("GET", "/history?eventType=returned")).json
@@ -197,7 +197,7 @@ class State(Successors):
         shutil.copytree(copy, data)
         branch("kept", ap)
         self.continue_on("a")
-        wait_for("the proof is in the database", lambda: any(name.startswith("fork-") for name in self.notes()), SECONDS)
+        wait_for("the proof is stored", lambda: any(name.startswith("fork-") for name in self.notes()), SECONDS)
         kept = wait_for("the fork is located", lambda: forks(ap)[0]["located"] and [
             side for side in forks(ap)[0]["branches"] if side["here"]], SECONDS)[0]
         self.continue_on("b")
