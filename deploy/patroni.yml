@@ -41,6 +41,8 @@ bootstrap:
     postgresql:
       # A former primary discards the commits that it never confirmed, and rejoins as a standby.
       use_pg_rewind: true
+      # If that fails, the former primary deletes its data and copies the new primary's.
+      remove_data_directory_on_rewind_failure: true
       use_slots: true
       parameters:
         synchronous_commit: "on"

@@ -71,6 +71,7 @@ class Administrator:
         for listener in load.listeners:
             last = self.mark(listener.region).write
             until(f"{listener.name} receives {last}", lambda: last in listener.received)
+            until(f"the worker receives {last}", lambda: last in load.taken[listener.region.name])
         for region in self.cluster.regions:
             until(f"the queue of {region.name} is empty", lambda: self.is_queue_empty(region))
 

@@ -25,6 +25,7 @@ class Player:
         self.region, self.cluster, self.began, self.rate = region, load.cluster, load.began, load.rate
         self.client = Client(name, load.cluster.token, load.history)
         self.random = random.Random(f"{load.seed} {name}")
+        self.taken = load.taken[region.name]
 
     def write(self, operation: str, arguments: Json, changes: List[Json], process: str = "") -> Entry:
         """Some writes are not retried, so that the history contains unknown outcomes."""
@@ -90,6 +91,7 @@ class Player:
         writes = [part["ops"][0]["path"][1:] for event in response.body.get("events", [])
                   for part in event.get("changes", [event]) if part["aggregateType"] == "receipt"]
         self.client.record(self.region, "take", {}, start, response, writes=writes)
+        self.taken.update(writes)
         if not writes or self.random.random() < 0.02:
             return False
         start = now()
@@ -112,6 +114,7 @@ class Load:
         self.writers: List[threading.Thread] = []
         self.successful: Set[str] = set()  # the clients that have completed a step
         self.errors: List[str] = []
+        self.taken: Dict[str, Set[str]] = {region.name: set() for region in cluster.regions}  # by each worker
         self.rushes: Dict[str, List[threading.Event]] = {region.name: [] for region in cluster.regions}
         self.listeners = [Listener(region, cluster.token, history) for region in cluster.regions]
 
