@@ -49,7 +49,7 @@ struct gs_lease_store_methods {
     int (*offer)(struct gs_lease_store *store, uint64_t successor);
     int (*release)(struct gs_lease_store *store);
 
-    /* Any thread: ends the current attempt to connect, and makes later ones fail. An open connection stays usable. */
+    /* Any thread: makes current and later attempts to connect fail, except in `release`. A connection stays usable. */
     void (*interrupt)(struct gs_lease_store *store);
     void (*close)(struct gs_lease_store *store); /* frees `store` */
 };

@@ -153,7 +153,8 @@ def take_over(old: Any, fault: signal.Signals, load: Load, remark: str) -> bool:
     seconds = time.monotonic() - began
     old.send_signal(signal.SIGCONT)
     status = old.wait(60)
-    print(f"{fault.name}{remark}: writes resumed after {seconds:.2f} s, exit status {status}", flush=True)
+    ending = f", exit status {status} after another {time.monotonic() - began - seconds:.2f} s" if status >= 0 else ""
+    print(f"{fault.name}{remark}: writes resumed after {seconds:.2f} s{ending}", flush=True)
     start_standby(old)
     load.wait_steady()
     return seconds <= TAKEOVER_SECONDS

@@ -34,8 +34,8 @@ class Database(unittest.TestCase):
         wait_for("no links", lambda: health(peer)["checks"]["gossip"]["peersAlive"] == 0)
         wait_for("the condition",
                  lambda: [problem["code"] for problem in probe(a, "/health/ready").json["problems"]] == ["store_away"])
-        self.assertEqual((readiness(a)[0], health(a)["role"], health(a)["checks"]["lease"]["status"]),
-                         (503, "active", "down"))
+        wait_for("an expired lease", lambda: health(a)["checks"]["lease"]["status"] == "down")
+        self.assertEqual((readiness(a)[0], health(a)["role"]), (503, "active"))
         self.assertEqual(a.state("a/b"), {"n": 1})
         write(peer, "two")
         gate.hold(None)

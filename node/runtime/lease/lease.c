@@ -93,8 +93,9 @@ static void publish_failure(struct gs_lease *lease, int error) {
     lease->is_failing = true;
     pthread_mutex_lock(&lease->lock);
     lease->status.is_connected = false;
-    lease->status.offer =
-        lease->is_leaving && lease->status.offer == GS_OFFER_PENDING ? GS_OFFER_NO_STANDBY : lease->status.offer;
+    if (lease->is_leaving && lease->status.standbys == 0) {
+        lease->status.offer = GS_OFFER_NO_STANDBY;
+    }
     if (is_fatal) {
         memcpy(lease->status.failure, lease->store->trouble, sizeof lease->status.failure);
     }
@@ -193,8 +194,8 @@ static void *run(void *context) {
         await_exit(lease);
     }
     pthread_mutex_unlock(&lease->lock);
-    /* Also while waiting: the last claim may have succeeded. If the release fails, the lease expires. */
-    if (lease->has_connected) {
+    /* Also while waiting: the last claim may have succeeded. Without a release, the lease expires. */
+    if (lease->has_connected && (!lease->is_failing || gs_lease_is_valid(lease))) {
         (void)lease->store->methods->release(lease->store);
     }
     return NULL;

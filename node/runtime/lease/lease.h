@@ -41,7 +41,8 @@ struct gs_lease_status {
 int gs_lease_new(const char *database_url, uint32_t lease_ms, struct gs_lease **ret_lease, struct gs_problem *problem);
 /* Starts the thread. From then on, the process counts as a standby. GS_ENOMEM. */
 int gs_lease_start(struct gs_lease *lease, struct gs_problem *problem);
-/* Releases the lease if the process holds it and is connected, ends the thread and frees `lease`. NULL is allowed. */
+/* Releases the lease if the process holds it and the database responds, ends the thread and frees `lease`. NULL is
+ * allowed. */
 void gs_lease_close(struct gs_lease *lease);
 
 /* The thread calls `changed`, with a lock held, when the status may have changed. NULL removes the callback. */

@@ -18,6 +18,7 @@ enum { RESPONSE_MS = 3000, SERVER_NAME_MAX = 96 };
 #define SESSION_PREFIX "globalstate lease v"
 #define IN_THIS_DATABASE "datname = current_database()"
 #define FENCED_NAME "'^globalstate .*" GS_PG_FENCE_MARK "[0-9]+$'"
+#define POLLER_NAME "'^" SESSION_PREFIX "([0-9]{1,9})" GS_PG_FENCE_MARK "([0-9]{1,18})$'" /* schema version, id */
 
 struct postgres_lease {
     struct gs_lease_store base;
@@ -27,6 +28,7 @@ struct postgres_lease {
     uint32_t lease_ms;
     char server[SERVER_NAME_MAX]; /* identifies the run of the server that the last connection reached */
     _Atomic uint64_t interrupts;
+    uint64_t ignored_interrupts;
 };
 
 static const char create_table[] =
@@ -43,15 +45,14 @@ static const char create_table[] =
 
 enum { EPOCH, CHANGES, HOLDER, LEASE_MS, HOLDER_NAME, STANDBYS, SUCCESSOR, CANDIDATE, OUTSIDERS, SCHEMA };
 
-/* A standby polls several times a second, so a session that has been silent for three seconds is of a frozen process.
+/* A standby polls several times a second, so a session that has been silent for a lease period is of a frozen process.
  * The newest program is the best candidate. */
 static const char read_lease[] =
     "WITH schema AS (SELECT coalesce(max(version), 0)::bigint AS version FROM schema_migrations), "
     "sessions AS MATERIALIZED (SELECT pid, application_name AS name, state_change FROM pg_stat_activity "
     "WHERE " IN_THIS_DATABASE "), "
-    "pollers AS (SELECT regexp_match(name, '^" SESSION_PREFIX "([0-9]{1,9})" GS_PG_FENCE_MARK
-    "([0-9]{1,18})$') AS part "
-    "FROM sessions WHERE coalesce(state_change > clock_timestamp() - interval '3 s', true)), "
+    "pollers AS (SELECT regexp_match(name, " POLLER_NAME ") AS part FROM sessions, active_lease "
+    "WHERE coalesce(state_change > clock_timestamp() - greatest(lease_ms, 3000) * interval '1 ms', true)), "
     "standbys AS (SELECT DISTINCT part[1]::bigint AS version, part[2]::bigint AS id FROM pollers, schema, active_lease "
     "WHERE part[1]::bigint >= schema.version AND part[2]::bigint <> holder) "
     "SELECT epoch, changes, holder, lease_ms, holder_name, (SELECT count(*) FROM standbys), "
@@ -106,7 +107,7 @@ static int open_session(struct postgres_lease *lease) {
     (void)snprintf(name, sizeof name, SESSION_PREFIX "%zu" GS_PG_FENCE_MARK "%llu", gs_postgresql_migration_count,
                    (unsigned long long)lease->id);
     link->generation = &lease->interrupts;
-    link->opened_generation = 0;
+    link->opened_generation = lease->ignored_interrupts;
     int error = gs_pg_link_connect(link, lease->url, name, gs_pg_fence.address);
     link->generation = NULL;
     error = error != 0 ? error : gs_pg_session_check(link);
@@ -221,8 +222,10 @@ static int offer(struct gs_lease_store *store, uint64_t successor) {
 }
 
 static int release(struct gs_lease_store *store) {
+    struct postgres_lease *lease = lease_of(store);
     close_fence();
-    return change_as_holder(lease_of(store), "release");
+    lease->ignored_interrupts = lease->interrupts;
+    return change_as_holder(lease, "release");
 }
 
 static void interrupt(struct gs_lease_store *store) {
