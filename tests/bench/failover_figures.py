@@ -1,14 +1,15 @@
 #!/usr/bin/env python3
 """What clients behind deploy/haproxy.cfg observe when a region's active process is stopped, killed or frozen.
 
-usage: failover_figures.py GLOBALSTATE [--aggregates N] [--rate N] [--hand-overs N] [--takeovers N]
+usage: failover_figures.py GLOBALSTATE [--aggregates N] [--rate N] [--hand-overs N] [--takeovers N] [--queue-target MS]
 
 One region has two processes on a private PostgreSQL server, with the default GS_LEASE and GS_HANDOVER_GRACE. A second
 region replicates it. Clients increment random aggregates at a fixed rate throughout, and never retry.
   - Hand-overs: SIGTERM. The figures are the failed requests and the longest latency, from the time a request was due.
   - Takeovers: SIGKILL and SIGSTOP in turn; during the second half, the other region is down. The figure is the time
     until a plain write, a write to an aggregate with a home, and a decrement of a bounded counter have all succeeded.
-The exit status is 1 if a request fails during a hand-over, or if a takeover takes more than 10 s.
+The exit status is 1 if a request fails during a hand-over, or if a takeover takes more than 10 s. On a busy
+machine, use --queue-target 0, or the node rejects part of the load as `overloaded` even without a fault.
 """
 import argparse
 import asyncio
@@ -162,7 +163,7 @@ def take_over(old: Any, fault: signal.Signals, load: Load, remark: str) -> bool:
 
 def measure(cluster: Any, url: str, options: argparse.Namespace) -> bool:
     active, peer, port = cluster["eu-west"], cluster["us-east"], free_port()
-    active.extra.update(DATABASE_URL=url, GS_STANDBY="on")
+    active.extra.update(DATABASE_URL=url, GS_STANDBY="on", GS_QUEUE_TARGET=str(options.queue_target))
     standby = add_process(active, "b")
     peer.seeds.append(f"127.0.0.1:{standby.gossip_port}")
     peer.start(wait=False)
@@ -191,7 +192,8 @@ def measure(cluster: Any, url: str, options: argparse.Namespace) -> bool:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("program")
-    for name, default in (("aggregates", 100000), ("rate", 1000), ("hand-overs", 20), ("takeovers", 4)):
+    for name, default in (("aggregates", 100000), ("rate", 1000), ("hand-overs", 20), ("takeovers", 4),
+                          ("queue-target", 10)):
         parser.add_argument("--" + name, type=int, default=default)
     options = parser.parse_args()
     with Postgres() as server, Cluster(options.program, regions=("eu-west", "us-east"), start=False,

@@ -2,7 +2,7 @@
 
 usage: test_standby.py GLOBALSTATE
 """
-import concurrent.futures, contextlib, os, signal, socket, subprocess, sys, unittest
+import concurrent.futures, contextlib, os, signal, socket, subprocess, sys, time, unittest
 
 from cluster import Cluster, token, wait_for
 from postgres import Postgres
@@ -258,6 +258,23 @@ class Standby(unittest.TestCase):
                 changes += [body for kind, body in stream.receive().items() if kind == "change"]
             self.assertEqual(sum(change["merged"] for change in changes), 3)
         self.assertEqual((b.state("a/b"), metric(b, "gs_takeovers_total")), ({"n": 3}, 1))
+
+    def test_the_burst_after_a_hand_over_is_not_rejected(self):
+        a = start_active(self.region(GS_HANDOVER_GRACE="1000"))
+        b = add_process(a, "b", GS_QUEUE_TARGET="1", GS_HTTP_THREADS="128")
+        gate = self.gated(b)
+        start_standby(b)
+        began = time.monotonic()
+        a.send_signal(signal.SIGTERM)
+        wait_active(b)
+        gate.hold(lambda _, data: data.startswith(b"B") and b"\0append\0" in data)
+        with concurrent.futures.ThreadPoolExecutor(100) as pool:
+            writes = [pool.submit(b.call, "POST", "/events", EVENT) for _ in range(100)]
+            wait_for("the queue", lambda: any(one.done() for one in writes) or metric(b, "gs_core_calls_waiting") > 99)
+            gate.hold(None)
+        if time.monotonic() - began > 5:
+            self.skipTest("the machine was so slow that the node may reject requests")
+        self.assertNotIn("overloaded", [one.result().json.get("code") for one in writes])
 
     def test_the_successor_dies_during_a_hand_over(self):
         a = start_active(self.region(GS_HANDOVER_GRACE="30000"))

@@ -174,7 +174,9 @@ bool gs_gateway_is_overloaded(struct gs_gateway *gateway) {
 }
 
 void gs_gateway_set_target(struct gs_gateway *gateway, uint32_t target_ms) {
+    pthread_mutex_lock(&gateway->lock);
     gateway->admission.target_ms = target_ms;
+    pthread_mutex_unlock(&gateway->lock);
 }
 
 void gs_gateway_set_old_requests(struct gs_gateway *gateway, struct gs_old_requests *requests) {

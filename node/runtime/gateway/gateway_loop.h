@@ -13,8 +13,7 @@ struct gs_gateway *gs_gateway_new(size_t cache_bytes_max, const uint8_t secret[1
 /* No thread may be inside a call any more. */
 void gs_gateway_free(struct gs_gateway *gateway);
 
-/* How long the oldest call may have waited, beside what the store needs, before new ones are refused (admission.h);
- * before the first call. */
+/* How long the oldest call may have waited, beside what the store needs, before new ones are refused (admission.h). */
 void gs_gateway_set_target(struct gs_gateway *gateway, uint32_t target_ms);
 
 /* From now on what request threads wait for a processor counts, too (pulse.h); once. `priority`: theirs. GS_ENOMEM. */
