@@ -4,6 +4,7 @@
  * CivetWeb must report the same method, target, header fields and body, and then the marker, so both agree on where the
  * request ends. The same is checked for the form in which the front forwards the request. The front must also reach the
  * same result when the bytes arrive one at a time, and an accepted head must have no ambiguous line. */
+#define _GNU_SOURCE /* strcasestr */
 #include "tests/fuzz/fuzz.h"
 
 #include "node/front/http/body.h"
@@ -14,6 +15,7 @@
 #include <errno.h>
 #include <netinet/tcp.h>
 #include <pthread.h>
+#include <signal.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/socket.h>
@@ -75,7 +77,12 @@ static void start_oracle(void) {
     struct mg_server_port port = {0};
     static struct mg_context *civetweb;
     (void)mg_init_library(0);
+    sigset_t alarm; /* libFuzzer's timer would make CivetWeb close a connection */
+    sigemptyset(&alarm);
+    sigaddset(&alarm, SIGALRM);
+    pthread_sigmask(SIG_BLOCK, &alarm, NULL);
     civetweb = mg_start(&(struct mg_callbacks){.begin_request = on_request}, NULL, options);
+    pthread_sigmask(SIG_UNBLOCK, &alarm, NULL);
     FUZZ_REQUIRE(civetweb != NULL && mg_get_server_ports(civetweb, 1, &port) == 1);
     oracle.address = (struct sockaddr_in){
         .sin_family = AF_INET, .sin_port = htons((uint16_t)port.port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
@@ -156,13 +163,22 @@ static uint32_t count_fields(const struct gs_http_head *head, const char *name) 
     return count;
 }
 
+static bool asks_for_upgrade(const struct gs_http_head *head) {
+    for (uint32_t i = 0; i < head->header_count; i++) {
+        if (strcasecmp(head->headers[i].name, "Connection") == 0 &&
+            strcasestr(head->headers[i].value, "upgrade") != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void compare_with_civetweb(const struct parsed *request, const uint8_t *bytes) {
     /* CivetWeb drops a request whose absolute target names another port. */
     const bool is_absolute = request->head.path[-1] != ' ' && request->head.path[-1] != '\0';
     if (!is_absolute && !request->body.has_trailers) {
         struct gs_buffer description = describe(request, false);
-        require_agreement(gs_slice_make(bytes, request->length), &description,
-                          count_fields(&request->head, "Upgrade") > 0);
+        require_agreement(gs_slice_make(bytes, request->length), &description, asks_for_upgrade(&request->head));
     }
     if (!request->framing.chunked) {
         struct gs_buffer forwarded = {0};

@@ -12,6 +12,7 @@
 #include <netinet/tcp.h>
 #include <poll.h>
 #include <semaphore.h>
+#include <signal.h>
 #include <stdio.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
@@ -150,9 +151,21 @@ static int on_request(struct mg_connection *connection) {
     return HANDLED;
 }
 
+/* CivetWeb closes a connection when a signal handler interrupts its poll. Faults must still reach their handlers. */
+static void block_signals(void) {
+    static const int faults[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT};
+    sigset_t signals;
+    sigfillset(&signals);
+    for (size_t i = 0; i < sizeof faults / sizeof faults[0]; i++) {
+        sigdelset(&signals, faults[i]);
+    }
+    (void)pthread_sigmask(SIG_BLOCK, &signals, NULL);
+}
+
 static void *on_thread(const struct mg_context *civetweb, int type) {
     const struct gs_http_workers *workers = mg_get_user_data(civetweb);
     if (type == CIVETWEB_WORKER) {
+        block_signals();
         gs_service_adopt_thread(workers->service);
     }
     return NULL;
