@@ -22,34 +22,38 @@ enum { WRITES = GS_SCOPE_STATE_WRITE | GS_SCOPE_EVENTS_WRITE };
 
 enum { METHODS_SIZE = 64 };
 
+/* A segment has no NUL, so the end of the path never matches one of its bytes. */
 static bool path_matches(const char *path, const struct gs_target *target) {
-    struct gs_slice first = target->segments[0];
-    if (first.length > 0 && path[1] != '{' && first.bytes[0] != (uint8_t)path[1]) {
-        return false; /* the usual case, decided without splitting the path */
-    }
-    struct gs_slice rest = gs_text_slice(path + 1);
-    struct gs_slice part;
     for (uint32_t i = 0; i < target->segment_count; i++) {
-        if (!gs_slice_next(&rest, '/', &part) ||
-            (!gs_slice_is(part, "{}") && gs_slice_compare(part, target->segments[i]) != 0)) {
+        const struct gs_slice *segment = &target->segments[i];
+        if (*path++ != '/') {
             return false;
         }
+        if (*path == '{') {
+            path += sizeof "{}" - 1;
+            continue;
+        }
+        for (size_t at = 0; at < segment->length; at++, path++) {
+            if ((uint8_t)*path != segment->bytes[at] || *path == '/') {
+                return false;
+            }
+        }
     }
-    return rest.bytes == NULL;
+    return *path == '\0';
 }
 
 /* The route, or NULL; then `ret_allowed` says which methods the path knows: none, and there is no such path. */
 static const struct gs_route *find_route(const struct gs_request *request, uint32_t *ret_allowed) {
-    uint32_t allowed = 0;
-    for (size_t i = 0; i < gs_route_count; i++) {
-        if (path_matches(gs_routes[i].path, &request->target)) {
-            if ((gs_routes[i].methods & request->method) != 0) {
-                return &gs_routes[i];
-            }
-            allowed |= gs_routes[i].methods;
+    const struct gs_route *end = gs_routes + gs_route_count;
+    for (const struct gs_route *route = gs_routes; route < end; route++) {
+        if ((route->methods & request->method) != 0 && path_matches(route->path, &request->target)) {
+            return route;
         }
     }
-    *ret_allowed = allowed;
+    *ret_allowed = 0;
+    for (const struct gs_route *route = gs_routes; route < end; route++) {
+        *ret_allowed |= path_matches(route->path, &request->target) ? route->methods : 0;
+    }
     return NULL;
 }
 

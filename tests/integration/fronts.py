@@ -157,7 +157,14 @@ class WebsocketRequests(Websocket):
         assert self.node.call("PUT", "/subscriptions/" + kind, {"types": [kind]}).status in (200, 201)
         connection.send_requests(("POST", f"/subscriptions/{kind}/take", {"waitMs": 60000}), ("GET", "/state/a/b"))
         assert connection.response()["id"] == 1  # requests start in order, so the first one has been admitted
-        return lambda: self.result(connection.response())
+
+        def end():
+            try:
+                return self.result(connection.response())
+            except Closed as closed:  # a slow request is not awaited forever
+                assert closed.code == 4001, closed
+                return closed.reason
+        return end
 
     def take(self, kind, bearer):
         return self.wait(self.cleanups.enter_context(WebSocket(self.node.stream_port, bearer, timeout=45)), kind)

@@ -9,10 +9,10 @@
 #include <string.h>
 
 enum {
-    PING_MS = 25000,     /* proxies drop connections that are idle for a minute */
-    DRAIN_MS = 3000,     /* for the responses of a connection that closes */
-    CLOSE_TIMEOUT_S = 8, /* for those, and for the closing handshake */
-    CLOSE_TOKEN = 4001,  /* the token is no longer accepted */
+    PING_MS = 25000,      /* proxies drop connections that are idle for a minute */
+    DRAIN_MS = 5000,      /* for the responses of a connection that closes */
+    CLOSE_TIMEOUT_S = 10, /* for those, and for the closing handshake */
+    CLOSE_TOKEN = 4001,   /* the token is no longer accepted */
     CLOSE_REASON_MAX = 123,
     SCRATCH_MAX = 4 * GS_WEBSOCKET_WRITE_BYTES /* a larger buffer is freed after use */
 };

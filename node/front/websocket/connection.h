@@ -30,7 +30,7 @@ void gs_websocket_free(struct gs_websocket *connection);
 /* Once a second: checks the token, and pings an idle client. */
 void gs_websocket_tick(struct gs_websocket *connection);
 /* Begins to close, unless that has begun. Requests in progress get their responses before the close frame, for up to
- * three seconds. `reason` is a static string. */
+ * five seconds. `reason` is a static string. */
 void gs_websocket_end(struct gs_websocket *connection, int code, const char *reason);
 
 /* Takes a part of a message. Non-zero: close the connection. */

@@ -11,12 +11,12 @@
 
 enum {
     TICK_MS = 1000,
-    GOODBYE_MS = 1000,      /* for clients to answer */
-    GOODBYE_BUSY_MS = 5000, /* the same if requests are in progress */
-    CANCELLED_MS = 5,       /* between checks for the end of cancelled requests */
-    DRAINED = 256,          /* clients that are written to before others are listened to */
-    READ_BYTES = 8192,      /* of one read; libwebsockets allocates as much for each connection */
-    SEND_BUFFER = 65536,    /* what the system keeps for a client that does not read */
+    GOODBYE_MS = 1000,   /* for clients to answer */
+    FINISH_MS = 5000,    /* before that, for the requests in progress */
+    POLL_MS = 5,         /* between checks for the end of requests */
+    DRAINED = 256,       /* clients that are written to before others are listened to */
+    READ_BYTES = 8192,   /* of one read; libwebsockets allocates as much for each connection */
+    SEND_BUFFER = 65536, /* what the system keeps for a client that does not read */
     ALIVE_S = 60,
     ALIVE_PROBES = 4,
     ALIVE_PROBE_S = 15 /* of TCP: finds out that a silent client is gone */
@@ -31,6 +31,7 @@ struct gs_stream_server {
     bool has_thread;
     atomic_bool stopping;
     bool saying_goodbye;
+    uint64_t finish_ms; /* monotonic: when a shutdown stops waiting for requests */
     uint16_t port;
     uv_async_t nudge;  /* by other threads */
     uv_prepare_t work; /* runs before each wait for events */
@@ -130,7 +131,7 @@ static void on_end(uv_timer_t *timer) {
     struct gs_stream_server *server = timer->data;
     gs_sessions_visit(server->sessions, cancel);
     if (gs_sessions_busy(server->sessions)) {
-        uv_timer_start(timer, on_end, CANCELLED_MS, 0);
+        uv_timer_start(timer, on_end, POLL_MS, 0);
     } else {
         finish(server);
     }
@@ -140,12 +141,21 @@ static void end_for_shutdown(void *owner) {
     gs_websocket_end(owner, LWS_CLOSE_STATUS_GOINGAWAY, "shutting_down");
 }
 
+static void await_requests(uv_timer_t *timer) {
+    struct gs_stream_server *server = timer->data;
+    if (gs_sessions_busy(server->sessions) && gs_mono_ms() < server->finish_ms) {
+        uv_timer_start(timer, await_requests, POLL_MS, 0);
+    } else {
+        uv_timer_start(timer, on_end, gs_sessions_count(server->sessions) == 0 ? 0 : GOODBYE_MS, 0);
+    }
+}
+
 static void say_goodbye(struct gs_stream_server *server) {
     server->saying_goodbye = true;
     gs_sessions_stop(server->sessions);
     gs_sessions_visit(server->sessions, end_for_shutdown);
-    uint64_t wait_ms = gs_sessions_busy(server->sessions) ? GOODBYE_BUSY_MS : GOODBYE_MS;
-    uv_timer_start(&server->end, on_end, gs_sessions_count(server->sessions) == 0 ? 0 : wait_ms, 0);
+    server->finish_ms = gs_mono_ms() + FINISH_MS;
+    await_requests(&server->end);
 }
 
 static void on_nudge(uv_async_t *nudge) {

@@ -37,10 +37,24 @@ bool gs_client_address_parse(const char *text, size_t length, struct in6_addr *r
     return true;
 }
 
+/* Every audited request needs it, and inet_ntop is slow because it uses sprintf. */
+static void write_ipv4(const uint8_t bytes[4], char *text) {
+    for (int i = 0; i < 4; i++) {
+        if (bytes[i] >= 100) {
+            *text++ = (char)('0' + bytes[i] / 100);
+        }
+        if (bytes[i] >= 10) {
+            *text++ = (char)('0' + bytes[i] / 10 % 10);
+        }
+        *text++ = (char)('0' + bytes[i] % 10);
+        *text++ = i < 3 ? '.' : '\0';
+    }
+}
+
 void gs_client_address_text(const struct in6_addr *client, char ret_text[INET6_ADDRSTRLEN]) {
-    bool ipv4 = IN6_IS_ADDR_V4MAPPED(client) || IN6_IS_ADDR_UNSPECIFIED(client);
-    const void *address = ipv4 ? client->s6_addr + 12 : client->s6_addr;
-    if (inet_ntop(ipv4 ? AF_INET : AF_INET6, address, ret_text, INET6_ADDRSTRLEN) == NULL) {
+    if (IN6_IS_ADDR_V4MAPPED(client) || IN6_IS_ADDR_UNSPECIFIED(client)) {
+        write_ipv4(client->s6_addr + 12, ret_text);
+    } else if (inet_ntop(AF_INET6, client, ret_text, INET6_ADDRSTRLEN) == NULL) {
         ret_text[0] = '\0';
     }
 }

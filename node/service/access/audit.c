@@ -8,7 +8,7 @@
 
 #include <globalstate/json.h>
 
-enum { NAMED_MAX = 4 }; /* rules */
+enum { NAMED_MAX = 4 /* rules */, METHOD_MAX = 16 /* characters */ };
 enum { WRITING = GS_SCOPE_STATE_WRITE | GS_SCOPE_EVENTS_WRITE | GS_SCOPE_SYNC_WRITE };
 
 static enum gs_audit_kind kind_of(const struct gs_route *route, int status) {
@@ -63,7 +63,9 @@ void gs_request_audit(const struct gs_request *request, int status, const struct
     const char *path = request->head.path;
     struct gs_buffer action = {.memory = request->memory};
     char address[INET6_ADDRSTRLEN];
-    gs_buffer_printf(&action, "%.16s %s", request->head.method, route != NULL ? route->path : "?");
+    gs_buffer_append(&action, request->head.method, strnlen(request->head.method, METHOD_MAX));
+    gs_buffer_byte(&action, ' ');
+    gs_buffer_text(&action, route != NULL ? route->path : "?");
     if (fault != NULL && fault->violations.count > 0) {
         name_rules(&fault->violations, &action);
     } else if (status < 400 && request->remark.length > 0) {

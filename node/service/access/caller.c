@@ -88,7 +88,9 @@ static bool is_cached(const struct gs_credentials *credentials, struct gs_keyrin
                       int64_t at_s) {
     return credentials != NULL && credentials->keys_seen == atomic_load(&keyring->generation) &&
            credentials->token_length == token.length &&
-           sodium_memcmp(credentials->token, token.bytes, token.length) == 0 && at_s < credentials->principal.expires_s;
+           (token.bytes == (const uint8_t *)credentials->token ||
+            sodium_memcmp(credentials->token, token.bytes, token.length) == 0) &&
+           at_s < credentials->principal.expires_s;
 }
 
 /* Replaces the caller's credentials if the token is valid. An admitted caller has only one token and keeps its

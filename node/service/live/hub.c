@@ -25,6 +25,8 @@ static const struct gs_slice no_id;
 
 int gs_hub_open(struct gs_hub *hub, struct gs_gateway *gateway, const char *region, void (*wake)(void *owner)) {
     *hub = (struct gs_hub){.tail = {.gateway = gateway, .region = region}, .wake = wake};
+    TAILQ_INIT(&hub->waiters[GS_WAITS_A_MOMENT]);
+    TAILQ_INIT(&hub->waiters[GS_WAITS_FOR_REGIONS]);
     randombytes_buf(hub->recent.secret, sizeof hub->recent.secret);
     memcpy(hub->unlogged.secret, hub->recent.secret, sizeof hub->recent.secret);
     hub->watchers = calloc(WATCHERS, sizeof(struct gs_selector *));
@@ -234,17 +236,20 @@ void gs_hub_wait(struct gs_hub *hub, struct gs_client *client, enum gs_client_wa
     hub->distant -= client->waits == GS_WAITS_FOR_REGIONS ? 1 : 0;
     hub->waiting += waits == GS_WAITS_A_MOMENT ? 1 : 0;
     hub->distant += waits == GS_WAITS_FOR_REGIONS ? 1 : 0;
+    if (client->waits != GS_WAITS_NOT) {
+        TAILQ_REMOVE(&hub->waiters[client->waits], client, of_waiters);
+    }
+    if (waits != GS_WAITS_NOT) {
+        TAILQ_INSERT_TAIL(&hub->waiters[waits], client, of_waiters);
+    }
     client->waits = waits;
 }
 
 static void wake_waiting(struct gs_hub *hub, enum gs_client_wait waits) {
-    uint32_t left = waits == GS_WAITS_A_MOMENT ? hub->waiting : hub->distant;
-    for (struct gs_client *client = hub->clients; client != NULL && left > 0; client = client->next) {
-        if (client->waits == waits) {
-            left--;
-            gs_hub_wait(hub, client, GS_WAITS_NOT);
-            hub->wake(client->owner);
-        }
+    while (!TAILQ_EMPTY(&hub->waiters[waits])) {
+        struct gs_client *client = TAILQ_FIRST(&hub->waiters[waits]);
+        gs_hub_wait(hub, client, GS_WAITS_NOT);
+        hub->wake(client->owner);
     }
 }
 

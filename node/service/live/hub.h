@@ -2,7 +2,7 @@
  *
  *     log ──tail──▶ journal: the changes of each record ──scan──▶ subscriptions that are behind ──▶ messages
  *
- * Nothing is queued for anybody. A change marks the subscriptions that it concerns as behind; a client that can take a
+ * The hub queues no changes. A change marks the subscriptions that it concerns as behind; a client that can take a
  * message is sent the next change in the log after its progress. So a client that does not read costs what one does
  * that reads, however much happens. With a large backlog it is sent each aggregate once, at its first unsent change.
  *
@@ -18,6 +18,8 @@
 
 #include "node/service/live/subscription.h"
 #include "node/service/live/tail.h"
+
+#include <sys/queue.h>
 
 enum {
     GS_SINGLE_CHANGES_MAX = 100,  /* changes of an aggregate that come one by one to who wants its operations */
@@ -38,7 +40,8 @@ struct gs_client {
         GS_WAITS_A_MOMENT, /* there is something, but not yet */
         GS_WAITS_FOR_REGIONS
     } waits;
-    void *owner; /* whoever called gs_hub_join */
+    TAILQ_ENTRY(gs_client) of_waiters; /* unless it is GS_WAITS_NOT */
+    void *owner;                       /* whoever called gs_hub_join */
 };
 
 struct gs_hub {
@@ -56,9 +59,10 @@ struct gs_hub {
     uint32_t client_count;
     struct gs_hub_views *views; /* views.c */
     uint64_t turns;
-    bool idle;                         /* there were no clients: what was written meanwhile need not be read */
-    uint32_t waiting;                  /* clients */
-    uint64_t woken_ms;                 /* when those were woken last */
+    bool idle; /* there were no clients: what was written meanwhile need not be read */
+    TAILQ_HEAD(, gs_client) waiters[GS_WAITS_FOR_REGIONS + 1]; /* by what they wait for; the hub must not be moved */
+    uint32_t waiting;                                          /* clients */
+    uint64_t woken_ms;                                         /* when those were woken last */
     uint32_t distant;                  /* clients that wait for other regions: woken rarely, and only after news */
     uint64_t distant_ms, distant_news; /* when that was, and after how many of them */
     uint64_t hurried_ms;               /* when the index was asked for last */

@@ -39,8 +39,9 @@
 
       Responses arrive in any order. Requests that name the same aggregate, in their path or body, take effect in the
       order sent. The node stops reading while 1,024 requests or 8 MiB, including unsent responses, are in progress. If
-      the node is overloaded, a request waits for up to five seconds before it returns 503. When the connection closes,
-      requests that have not started are discarded; retry all unanswered writes with their idempotency keys.
+      the node is overloaded, requests wait; they return 503 `overloaded` only after five seconds without progress. When
+      the connection closes, requests that have not started are discarded, so retry all unanswered writes with their
+      idempotency keys.
 
       **Token renewal.** `{"token":"JWT"}` replaces the token for all later messages. The subject must be the same. The
       reply is `{"notice":{"code":"token_accepted","at":TIME}}`, where `at` is the new expiry, or an `error` message,

@@ -18,21 +18,21 @@ struct members {
     struct gs_slice name, value;
 };
 
-static bool is_space(uint8_t byte) {
+static inline bool is_space(uint8_t byte) {
     return byte == ' ' || byte == '\t' || byte == '\n' || byte == '\r';
 }
 
-static void advance(struct gs_slice *rest, size_t length) {
+static inline void advance(struct gs_slice *rest, size_t length) {
     *rest = gs_slice_make(rest->bytes + length, rest->length - length);
 }
 
-static void skip_space(struct gs_slice *rest) {
+static inline void skip_space(struct gs_slice *rest) {
     while (rest->length > 0 && is_space(rest->bytes[0])) {
         advance(rest, 1);
     }
 }
 
-static bool take_byte(struct gs_slice *rest, uint8_t byte) {
+static inline bool take_byte(struct gs_slice *rest, uint8_t byte) {
     skip_space(rest);
     bool found = rest->length > 0 && rest->bytes[0] == byte;
     if (found) {
@@ -41,25 +41,42 @@ static bool take_byte(struct gs_slice *rest, uint8_t byte) {
     return found;
 }
 
+/* The closing quote of a string whose content begins at `at`, or NULL. */
+static const uint8_t *string_end(const uint8_t *at, const uint8_t *end) {
+    const uint8_t *quote = NULL;
+    for (; (quote = memchr(at, '"', (size_t)(end - at))) != NULL; at = quote + 1) {
+        const uint8_t *escapes = quote;
+        while (escapes > at && escapes[-1] == '\\') {
+            escapes--;
+        }
+        if ((quote - escapes) % 2 == 0) {
+            break;
+        }
+    }
+    return quote;
+}
+
 /* A value ends at the first separator that is outside all strings and brackets. */
 static bool take_json(struct gs_slice *rest, struct gs_slice *ret_value) {
-    size_t depth = 0;
     skip_space(rest);
-    for (size_t at = 0; at < rest->length; at++) {
-        const uint8_t byte = rest->bytes[at];
+    const uint8_t *end = rest->bytes + rest->length;
+    size_t depth = 0;
+    for (const uint8_t *at = rest->bytes; at < end; at++) {
+        const uint8_t byte = *at;
         const bool closes = byte == '}' || byte == ']';
         if (byte == '"') {
-            for (at++; at < rest->length && rest->bytes[at] != '"'; at++) {
-                at += rest->bytes[at] == '\\' ? 1 : 0;
+            at = string_end(at + 1, end);
+            if (at == NULL) {
+                return false;
             }
         } else if (byte == '{' || byte == '[') {
             depth++;
         } else if (depth > 0) {
             depth -= closes ? 1 : 0;
         } else if (closes || byte == ',' || byte == ':' || is_space(byte)) {
-            *ret_value = gs_slice_make(rest->bytes, at);
-            advance(rest, at);
-            return at > 0;
+            *ret_value = gs_slice_make(rest->bytes, (size_t)(at - rest->bytes));
+            advance(rest, ret_value->length);
+            return ret_value->length > 0;
         }
     }
     return false;
@@ -126,12 +143,33 @@ static struct gs_slice read_text(struct gs_slice value, bool packed, struct gs_b
     return text;
 }
 
+/* The usual JSON string is printable ASCII without escapes, and only needs a terminator. Otherwise NULL. */
+static char *terminate_plain(struct gs_slice value) {
+    uint8_t *bytes = (uint8_t *)value.bytes;
+    size_t at = 1;
+    if (value.length < 2 || bytes[0] != '"') {
+        return NULL;
+    }
+    while (at + 1 < value.length && bytes[at] > '"' && bytes[at] < 0x7f && bytes[at] != '\\') {
+        at++;
+    }
+    if (at + 1 < value.length || bytes[at] != '"') {
+        return NULL;
+    }
+    bytes[at] = '\0';
+    return (char *)bytes + 1;
+}
+
 /* Overwrites a text, whose encoding is longer than its content, with a C string. NULL if the value is not a text or
  * has a control character other than a tab. */
 static char *decode_in_place(struct gs_slice value, bool packed) {
+    char *string = packed ? NULL : terminate_plain(value);
+    if (string != NULL) {
+        return string;
+    }
     struct gs_buffer spare = {0};
     const struct gs_slice text = read_text(value, packed, &spare);
-    char *string = text.bytes != NULL ? (char *)value.bytes : NULL;
+    string = text.bytes != NULL ? (char *)value.bytes : NULL;
     for (size_t i = 0; i < text.length && string != NULL; i++) {
         const uint8_t byte = text.bytes[i];
         string[i] = (char)byte;

@@ -8,7 +8,7 @@
 #include <globalstate/json_document.h>
 
 /* Removes the first line, "Name: value" and CR LF, from `lines`. */
-static bool next_header(struct gs_slice *lines, struct gs_slice *ret_name, struct gs_slice *ret_value) {
+static inline bool next_header(struct gs_slice *lines, struct gs_slice *ret_name, struct gs_slice *ret_value) {
     const uint8_t *end = lines->length > 0 ? memchr(lines->bytes, '\r', lines->length) : NULL;
     const uint8_t *colon = end != NULL ? memchr(lines->bytes, ':', (size_t)(end - lines->bytes)) : NULL;
     if (colon == NULL) {
@@ -20,16 +20,12 @@ static bool next_header(struct gs_slice *lines, struct gs_slice *ret_name, struc
     return true;
 }
 
-static uint8_t *put(uint8_t *at, const void *bytes, size_t length) {
+static inline uint8_t *put(uint8_t *at, const void *bytes, size_t length) {
     memcpy(at, bytes, length);
     return at + length;
 }
 
-/* Quotes and backslashes are the only characters of a header that need an escape; most values have neither. */
-static uint8_t *put_value(uint8_t *at, struct gs_slice value) {
-    if (memchr(value.bytes, '"', value.length) == NULL && memchr(value.bytes, '\\', value.length) == NULL) {
-        return put(at, value.bytes, value.length);
-    }
+static uint8_t *put_escaped(uint8_t *at, struct gs_slice value) {
     for (size_t i = 0; i < value.length; i++) {
         if (value.bytes[i] == '"' || value.bytes[i] == '\\') {
             *at++ = '\\';
@@ -39,20 +35,35 @@ static uint8_t *put_value(uint8_t *at, struct gs_slice value) {
     return at;
 }
 
+/* Quotes and backslashes are the only characters of a header that need an escape. Usually only the ETag has any. */
+static const uint8_t *find_escape(struct gs_slice lines) {
+    const uint8_t *quote = memchr(lines.bytes, '"', lines.length);
+    const uint8_t *end = quote != NULL ? quote : lines.bytes + lines.length;
+    const uint8_t *backslash = memchr(lines.bytes, '\\', (size_t)(end - lines.bytes));
+    return backslash != NULL ? backslash : end;
+}
+
 static void write_json_headers(struct gs_slice lines, struct gs_buffer *out) {
     struct gs_slice name;
     struct gs_slice value;
+    const uint8_t *escape = find_escape(lines);
     uint8_t *begin = gs_buffer_reserve(out, 2 * lines.length); /* every byte escaped, and a line's punctuation */
     uint8_t *at = begin;
     if (begin == NULL) {
         return;
     }
     while (next_header(&lines, &name, &value)) {
-        at = at == begin ? put(at, "\"", 1) : put(at, ",\"", 2);
+        *at++ = '"';
         at = put(put(at, name.bytes, name.length), "\":\"", 3);
-        at = put(put_value(at, value), "\"", 1);
+        if (escape < lines.bytes) {
+            at = put_escaped(at, value);
+            escape = find_escape(lines);
+        } else {
+            at = put(at, value.bytes, value.length);
+        }
+        at = put(at, "\",", 2);
     }
-    out->length = (size_t)(at - out->bytes);
+    out->length = (size_t)(at - out->bytes) - (at > begin ? 1 : 0); /* without the last comma */
 }
 
 static void write_json(struct gs_slice id, int status, struct gs_slice lines, struct gs_slice body,

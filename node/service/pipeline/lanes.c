@@ -29,8 +29,11 @@ static bool is_single_write(const struct gs_lane_member *member) {
 }
 
 static bool may_proceed(const struct gs_lane_member *member) {
-    return member->blocked == 0 || (is_single_write(member) && !member->reads_first && member->returns < RETURNS_MAX &&
-                                    member->places[0].previous->member->submitted);
+    if (!is_single_write(member) || member->reads_first || member->returns >= RETURNS_MAX) {
+        return member->blocked == 0;
+    }
+    const struct gs_lane_place *previous = member->places[0].previous;
+    return previous == NULL || previous->member->submitted;
 }
 
 static void check(struct gs_lanes *lanes, struct gs_lane_member *member) {
@@ -66,7 +69,7 @@ static struct gs_lane_queue *find_lane(struct gs_lanes *lanes, const void *conne
 int gs_lanes_join(struct gs_lanes *lanes, const void *connection, struct gs_lane_member *member,
                   const struct gs_read_key *names, uint32_t count) {
     member->number = ++lanes->joined;
-    member->places = count > 1 ? malloc(count * sizeof *member->places) : &member->only;
+    member->places = count > 1 ? calloc(count, sizeof *member->places) : &member->only;
     for (uint32_t i = 0; i < count; i++) {
         struct gs_lane_queue *lane = member->places != NULL ? find_lane(lanes, connection, &names[i]) : NULL;
         if (lane == NULL) {

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-enum { FIRST_CAPACITY = 1024 /* a typical response needs no reallocation */ };
+enum { FIRST_CAPACITY = 2048 /* a typical response needs no reallocation */ };
 
 size_t gs_outbox_begin(struct gs_outbox *outbox) {
     struct gs_buffer *bytes = &outbox->bytes;

@@ -1,6 +1,7 @@
 #include "node/service/pipeline/pipeline.h"
 
 #include "node/base/clock.h"
+#include "node/base/local_memory.h"
 #include "node/service/context.h"
 #include "node/service/pipeline/envelope.h"
 #include "node/service/pipeline/footprint.h"
@@ -14,6 +15,8 @@
 
 enum {
     NAME_BYTES = 128,    /* charged for the lane of each aggregate that a request names */
+    LOCAL_BYTES = 2048,  /* hold the message and the arena of a typical request */
+    SPARE_MAX = 512,     /* calls that are kept for reuse */
     RETRY_MS = 1,        /* while the gateway rejects commands */
     DEADLINE_STEP_MS = 2 /* the least time between two scans of the deadlines */
 };
@@ -32,12 +35,14 @@ struct call {
     } state;
     bool is_timed;
     atomic_bool client_left;
-    size_t size;         /* charged to the pipeline */
-    uint64_t give_up_ms; /* monotonic: until then a command that the gateway rejects is submitted again */
+    size_t size;      /* charged to the pipeline */
+    uint8_t *message; /* a copy, in `local` */
+    size_t message_length;
     struct gs_caller caller;
     struct gs_request request;
     struct gs_envelope envelope;
-    uint8_t bytes[]; /* of the message */
+    struct gs_local_memory local; /* for the message and the request */
+    alignas(max_align_t) uint8_t block[LOCAL_BYTES];
 };
 
 STAILQ_HEAD(call_queue, call);
@@ -63,7 +68,10 @@ struct gs_pipelines {
     struct call_queue outgoing; /* have a command for the gateway */
     struct call_list timed;     /* suspended with a deadline */
     uint64_t deadline_ms;       /* monotonic: when `timed` is scanned next; 0: never */
-    uint64_t now_ms;            /* monotonic, as of the last gs_pipelines_work or the arrival of a request */
+    uint64_t now_ms;            /* monotonic, during gs_pipelines_work */
+    uint64_t give_up_ms;        /* monotonic: until then rejected commands are retried; 0: the last one was accepted */
+    struct call_list spare;
+    uint32_t spare_count;
     struct gs_buffer scratch;
 
     pthread_mutex_t lock;
@@ -98,7 +106,6 @@ static void on_command(void *context) {
     struct call *call = context;
     struct gs_pipelines *all = call->pipeline->all;
     struct gs_command *command = call->request.steps.command;
-    call->give_up_ms = all->now_ms + GS_PIPELINE_OVERLOAD_MS;
     STAILQ_INSERT_TAIL(&all->outgoing, call, queued);
     if (command->kind == GS_COMMAND_WRITE) {
         command->request.write.order = gs_lanes_submit(&all->lanes, &call->member);
@@ -122,6 +129,10 @@ struct gs_pipelines *gs_pipelines_new(struct gs_service *service, const struct g
 void gs_pipelines_free(struct gs_pipelines *pipelines) {
     if (pipelines != NULL) {
         GS_ASSERT(pipelines->count == 0);
+        for (struct call *call = LIST_FIRST(&pipelines->spare), *next; call != NULL; call = next) {
+            next = LIST_NEXT(call, of_pipeline);
+            free(call);
+        }
         gs_lanes_close(&pipelines->lanes);
         gs_buffer_close(&pipelines->scratch);
         pthread_mutex_destroy(&pipelines->lock);
@@ -135,13 +146,20 @@ bool gs_pipelines_busy(const struct gs_pipelines *pipelines) {
 
 static void free_call(struct call *call) {
     struct gs_pipeline *pipeline = call->pipeline;
-    gs_lanes_leave(&pipeline->all->lanes, &call->member);
+    struct gs_pipelines *all = pipeline->all;
+    gs_lanes_leave(&all->lanes, &call->member);
+    gs_memory_free(&call->local.memory, call->message, call->message_length);
     gs_caller_close(&call->caller);
     LIST_REMOVE(call, of_pipeline);
-    pipeline->all->count--;
+    all->count--;
     pipeline->count--;
     pipeline->size -= call->size;
-    free(call);
+    if (all->spare_count < SPARE_MAX) {
+        all->spare_count++;
+        LIST_INSERT_HEAD(&all->spare, call, of_pipeline);
+    } else {
+        free(call);
+    }
     if (pipeline->closed && pipeline->count == 0) {
         free(pipeline);
     }
@@ -251,11 +269,13 @@ static void submit_commands(struct gs_pipelines *all) {
         struct call *call = STAILQ_FIRST(&all->outgoing);
         struct gs_steps *steps = &call->request.steps;
         STAILQ_REMOVE_HEAD(&all->outgoing, queued); /* first: the completion may come at once, and uses the link */
-        steps->pending.waiting.will_retry = all->now_ms < call->give_up_ms;
+        steps->pending.waiting.will_retry = all->give_up_ms == 0 || all->now_ms < all->give_up_ms;
         if (gs_gateway_submit(all->service->gateway, steps->command, &steps->pending)) {
+            all->give_up_ms = 0;
             continue;
         }
         if (steps->command->error == GS_EOVERLOADED && steps->pending.waiting.will_retry) {
+            all->give_up_ms = all->give_up_ms != 0 ? all->give_up_ms : all->now_ms + GS_PIPELINE_OVERLOAD_MS;
             STAILQ_INSERT_HEAD(&all->outgoing, call, queued);
             return;
         }
@@ -342,12 +362,22 @@ void gs_pipeline_close(struct gs_pipeline *pipeline) {
 
 /* Only the members before `request` are cleared; the rest is large, and is initialized by its readers. */
 static struct call *new_call(struct gs_pipeline *pipeline, const struct gs_caller *caller, struct gs_slice value) {
-    struct call *call = malloc(sizeof *call + value.length);
-    if (call == NULL) {
+    struct call *call = LIST_FIRST(&pipeline->all->spare);
+    if (call != NULL) {
+        pipeline->all->spare_count--;
+        LIST_REMOVE(call, of_pipeline);
+    } else if ((call = malloc(sizeof *call)) == NULL) {
         return NULL;
     }
     memset(call, 0, offsetof(struct call, request));
-    memcpy(call->bytes, value.bytes, value.length);
+    gs_local_memory_init(&call->local, call->block, sizeof call->block);
+    call->message = gs_memory_alloc(&call->local.memory, value.length);
+    call->message_length = value.length;
+    if (call->message == NULL) {
+        free(call);
+        return NULL;
+    }
+    memcpy(call->message, value.bytes, value.length);
     call->pipeline = pipeline;
     call->size = value.length;
     call->caller = *caller;
@@ -382,14 +412,13 @@ int gs_pipeline_receive(struct gs_pipeline *pipeline, const struct gs_caller *ca
     if (call == NULL) {
         return GS_ENOMEM;
     }
-    int error = gs_envelope_read(call->bytes, value.length, pipeline->packed, &call->envelope, &problem);
+    int error = gs_envelope_read(call->message, value.length, pipeline->packed, &call->envelope, &problem);
     if (call->envelope.id.length == 0) {
         gs_pipeline_send_error(pipeline, &problem);
         free_call(call);
         return 0;
     }
-    gs_request_init(&call->request, &call->envelope.head, NULL);
-    pipeline->all->now_ms = call->request.begun_us / 1000;
+    gs_request_init(&call->request, &call->envelope.head, &call->local.memory);
     if (error != 0) {
         call->request.fault.problem = problem;
     }

@@ -15,7 +15,7 @@ struct gs_pipelines;
 enum {
     GS_PIPELINE_REQUESTS_MAX = 1024,         /* in progress */
     GS_PIPELINE_BYTES_MAX = 8 * 1024 * 1024, /* of those requests, and of responses that have not been taken */
-    GS_PIPELINE_OVERLOAD_MS = 5000           /* for which a command waits while the core is overloaded */
+    GS_PIPELINE_OVERLOAD_MS = 5000           /* in which the core accepts no command, after which requests fail */
 };
 
 struct gs_pipelines_config {
