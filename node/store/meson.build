@@ -117,6 +117,7 @@ store_lib = static_library(
     'sqlite/state.c',
     'sqlite/statement.c',
     'sqlite/truncate.c',
+    'sqlite/wal_buffer.c',
   ),
   sqlite_migrations,
   postgresql_migrations,

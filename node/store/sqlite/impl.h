@@ -137,6 +137,9 @@ int gs_sqlite_watch(struct gs_store *store);
  * then. Readers may go on. SQLITE_OK or an SQLite error. */
 int gs_sqlite_rewrite_wal(struct gs_sqlite *sqlite);
 
+/* sqlite/wal_buffer.c: returns the name of the VFS for the writing connection, or NULL for the default one. */
+const char *gs_sqlite_buffering_vfs(void);
+
 /* sqlite/append.c */
 int gs_sqlite_append(struct gs_store *store, struct gs_slice records, uint32_t count);
 /* One row of the log, inside of a transaction. SQLITE_OK or an SQLite error. */

@@ -150,11 +150,12 @@ static int write_state(struct gs_sqlite *sqlite, struct gs_keep_state state, boo
         result = gs_sqlite_write_pieces(sqlite, &state, &list);
         state.state = list;
     }
+    /* The old row is removed first, so that the new one fits into its page without a split. */
+    result = result == SQLITE_OK && !first ? thin_out(sqlite, &state) : result;
     result = result == SQLITE_OK ? insert_state(sqlite, &state) : result;
     if (result == SQLITE_OK && gs_pieces_is_list(slice_of(&state.state))) {
         result = gs_sqlite_hold_pieces(sqlite, &state);
     }
-    result = result == SQLITE_OK && !first ? thin_out(sqlite, &state) : result;
     gs_buffer_close(&list);
     return result;
 }

@@ -179,8 +179,8 @@ static int open_database(struct gs_sqlite *sqlite, const char *path, struct gs_p
     if (error != 0) {
         return error;
     }
-    int result =
-        sqlite3_open_v2(path, &sqlite->db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX, NULL);
+    int result = sqlite3_open_v2(path, &sqlite->db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX,
+                                 gs_sqlite_buffering_vfs());
     if (result == SQLITE_OK) {
         result = configure(sqlite->db);
     }
