@@ -92,7 +92,7 @@ static int decode(const PGresult *rows, int index, struct gs_log_row *ret_row, s
         error = gs_record_parse(ret_row->record, &record);
     }
     if (error == 0) {
-        error = gs_batch_parse_head(record.batch.bytes, record.batch.length, &ret_decoded->head);
+        error = gs_batch_read_head(record.batch.bytes, record.batch.length, &ret_decoded->head);
     }
     if (error == 0) {
         error = gs_batch_decode(&ret_decoded->head, &ret_decoded->arena, &ret_decoded->events);

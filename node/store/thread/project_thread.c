@@ -6,8 +6,11 @@
 #include <uv.h>
 
 enum {
-    GATHER_MS = 50, /* after the log has grown: one large slice costs less than many small ones */
-    RETRY_MS = 1000 /* after a slice that failed */
+    GATHER_MS = 50,       /* after the log has grown: one large slice costs less than many small ones */
+    BUSY_GATHER_MS = 200, /* the same after a slice of BUSY_RECORDS or more */
+    BUSY_RECORDS = 32,
+    BACKLOG_RECORDS = 512, /* with so many records to index, the next slice starts at once */
+    RETRY_MS = 1000        /* after a slice that failed */
 };
 
 struct gs_project_thread {
@@ -30,19 +33,23 @@ static void pause_for(struct gs_project_thread *thread, uint64_t ms) {
 
 static void run(void *argument) {
     struct gs_project_thread *thread = argument;
+    bool busy = false;
     uv_mutex_lock(&thread->mutex);
     while (!thread->stopping) {
         if (!thread->grown && !thread->hurry) {
             uv_cond_wait(&thread->changed, &thread->mutex);
             continue;
         }
-        pause_for(thread, GATHER_MS);
+        pause_for(thread, busy ? BUSY_GATHER_MS : GATHER_MS);
         thread->grown = thread->hurry = false;
         bool more = false;
+        const uint64_t before = thread->store->projected;
         uv_mutex_unlock(&thread->mutex);
         GS_FAILPOINT("project.before");
         int error = thread->store->methods->project(thread->store, UINT32_MAX, &more);
         GS_FAILPOINT("project.after");
+        const uint64_t projected = thread->store->projected;
+        busy = projected >= before + BUSY_RECORDS;
         uv_mutex_lock(&thread->mutex);
         if (error == GS_ECORRUPT) {
             thread->store->met_damage = true;
@@ -51,8 +58,8 @@ static void run(void *argument) {
             thread->hurry = false; /* or whoever waits would keep it busy with failing */
             thread->grown = true;
             pause_for(thread, RETRY_MS);
-        } else if (more) {
-            thread->hurry = true;
+        } else if (more && (!thread->grown || thread->store->stored >= projected + BACKLOG_RECORDS)) {
+            thread->hurry = true; /* otherwise the records that arrived during this slice wait for others */
         }
     }
     uv_mutex_unlock(&thread->mutex);
@@ -90,8 +97,10 @@ int gs_project_thread_start(struct gs_store *store, struct gs_project_thread **r
 
 static void set(struct gs_project_thread *thread, bool *flag) {
     uv_mutex_lock(&thread->mutex);
-    *flag = true;
-    uv_cond_signal(&thread->changed);
+    if (!*flag) {
+        *flag = true;
+        uv_cond_signal(&thread->changed);
+    }
     uv_mutex_unlock(&thread->mutex);
 }
 
