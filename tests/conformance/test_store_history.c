@@ -333,7 +333,7 @@ static bool project_step(struct store_fixture *fixture, uint32_t events) {
     return more;
 }
 
-/* Continues with a copy of the database as it is now, so the pending entries are lost. */
+/* Closes the store and continues with a copy of the database from before that, so the pending entries are lost. */
 static void crash(struct store_fixture *fixture, int number) {
     char sql[160];
     (void)snprintf(sql, sizeof sql, "VACUUM INTO '%s/crash-%d.db'", fixture->directory, number);
@@ -341,7 +341,6 @@ static void crash(struct store_fixture *fixture, int number) {
     store_fixture_close(fixture);
     (void)snprintf(fixture->path, sizeof fixture->path, "%s/crash-%d.db", fixture->directory, number);
     (void)snprintf(fixture->url, sizeof fixture->url, "sqlite:%s", fixture->path);
-    store_fixture_open(fixture);
 }
 
 static void append_records(struct store_fixture *fixture, struct expected *expected, uint32_t count) {
@@ -383,13 +382,15 @@ static void test_crashes_during_a_merge(void **state) {
         project_all(fixture, 100);
         assert_true(project_step(fixture, 1 + 70 * (uint32_t)round));
         crash(fixture, round);
-        assert_true(check_new_reader(fixture, expected, false) < expected->number);
-        assert_true(project_step(fixture, 150));
-        if (round % 2 == 1) { /* this merges a part of what has been restored */
-            store_fixture_close(fixture);
+        if (round % 2 == 1) { /* a damaged record ends the restoration, and closing merges the part before it */
+            run_sql(fixture->path, "UPDATE delta_log SET first_seq = first_seq + 1 WHERE position = 390", NULL);
             store_fixture_open(fixture);
+            assert_true(check_new_reader(fixture, expected, false) < 390);
+            store_fixture_close(fixture);
+            run_sql(fixture->path, "UPDATE delta_log SET first_seq = first_seq - 1 WHERE position = 390", NULL);
         }
-        assert_true(check_new_reader(fixture, expected, false) < expected->number);
+        store_fixture_open(fixture);
+        assert_int_equal(check_new_reader(fixture, expected, false), expected->number);
     }
     append_records(fixture, expected, 20);
     project_all(fixture, 100);

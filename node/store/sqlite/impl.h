@@ -169,6 +169,9 @@ int gs_sqlite_truncate(struct gs_store *store, const struct gs_truncation *trunc
 
 /* sqlite/project.c, sqlite/history.c */
 int gs_sqlite_project(struct gs_store *store, uint32_t events_max, bool *ret_more);
+/* Restores the pending index after a crash, because recovery needs the index to rebuild a damaged checkpoint. It stops
+ * at an error, which the next gs_sqlite_project reports. */
+void gs_sqlite_restore_index(struct gs_sqlite *sqlite);
 int gs_sqlite_open_history(struct gs_store *store, struct gs_history_reader **ret_reader);
 
 /* sqlite/merge.c */

@@ -225,6 +225,7 @@ int gs_sqlite_open(const char *path, struct gs_store **ret_store, struct gs_prob
         sqlite_close(&sqlite->base);
         return error;
     }
+    gs_sqlite_restore_index(sqlite);
     *ret_store = &sqlite->base;
     return 0;
 }

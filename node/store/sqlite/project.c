@@ -4,14 +4,17 @@
  * and adds the entries of their aggregates to the pending index, which merge.c moves into the database. A slice is not
  * synced: it can be rebuilt, and whatever is appended after it is synced with it, as the WAL is one file.
  *
- * After a crash, the first slices restore the pending index from the records that already have version lists. */
+ * After a crash, opening the store restores the pending index from the records that already have version lists. */
 #include "node/store/failpoint.h"
 #include "node/store/index/projection.h"
 #include "node/store/sqlite/impl.h"
 
 #include <string.h>
 
-enum { MERGE_SPEED = 2 }; /* entries merged for each one indexed, so a merge ends before the next generation is full */
+enum {
+    MERGE_SPEED = 2,      /* entries merged for each one indexed, so a merge ends before the next generation is full */
+    RESTORE_EVENTS = 1024 /* in one slice */
+};
 
 /* Steps a statement whose parameters are bound: SQLITE_ROW, SQLITE_DONE or an error. The caller resets. */
 static int bind_names(sqlite3_stmt *statement, struct gs_slice type, struct gs_slice id) {
@@ -299,4 +302,12 @@ int gs_sqlite_project(struct gs_store *store, uint32_t events_max, bool *ret_mor
     error = error == 0 ? gs_sqlite_merge(sqlite, (uint64_t)events * MERGE_SPEED) : error;
     *ret_more = error == 0 && (sqlite->indexed + 1 < sqlite->next_position || gs_sqlite_merge_is_due(sqlite));
     return error;
+}
+
+void gs_sqlite_restore_index(struct gs_sqlite *sqlite) {
+    bool more = false;
+    int error = load_positions(sqlite);
+    while (error == 0 && sqlite->indexed < sqlite->listed && sqlite->indexed + 1 < sqlite->next_position) {
+        error = gs_sqlite_project(&sqlite->base, RESTORE_EVENTS, &more);
+    }
 }
