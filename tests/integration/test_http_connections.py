@@ -156,6 +156,16 @@ class Forwarding(Served):
                          {"n0": "127.0.0.7", "n1": "192.0.2.1", "n2": "127.0.0.8"})
 
 
+class Tokens(Served):
+    def test_the_cached_token_of_a_connection_is_compared_in_full(self):
+        self.serve()
+        connection, good = self.connect(), self.server.token
+        self.assertEqual(self.status("/state/a/b", connection), 404)
+        for at, character in enumerate(good):
+            changed = good[:at] + ("A" if character > "P" else "g") + good[at + 1:]
+            self.assertEqual(self.server.call("GET", "/state/a/b", bearer=changed, connection=connection).status, 401)
+
+
 class Limits(Served):
     def test_the_longest_idle_connection_is_closed(self):
         self.serve("connections=4", "loops=1")

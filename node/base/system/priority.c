@@ -40,6 +40,12 @@ void gs_priority_serve(const struct gs_priority *requests) {
     (void)set_policy(SCHED_BATCH, 0);
 }
 
+void gs_priority_batch(void) {
+    if (sched_getscheduler(0) == SCHED_OTHER) {
+        (void)set_policy(SCHED_BATCH, 0);
+    }
+}
+
 struct gs_priority_before gs_priority_background(void) {
     struct sched_param parameters = {0};
     (void)sched_getparam(0, &parameters);

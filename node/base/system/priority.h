@@ -1,15 +1,11 @@
-/* Who goes first when there are more runnable threads than processors.
+/* Scheduling priorities, for a machine that has more runnable threads than processors.
  *
- * One thread steps the core and one writes to the store, beside hundreds or thousands that each serve a connection. If
- * all had the same claim to a processor, the two that everybody waits for would get a hundredth of it just when most
- * wait for them.
+ * Every request waits for the threads that run the core, the store and the fronts' event loops, so these threads have
+ * the highest priority. Workers and pools that serve single requests come next, and background work comes last.
  *
- * Among those that serve connections Linux shares processors fairly, which is the wrong thing once they are short of
- * one: its fair scheduler (EEVDF) remembers of each thread what it had of late, and lets one that had a few
- * microseconds more wait until thousands of others have had as much. With 10,000 threads that is seconds, while most
- * requests are answered in a millisecond. Real time scheduling in turns (SCHED_RR) serves who came first. A machine
- * that is this program's own should be set to it (GS_SCHEDULING=realtime); it is not the default, because every other
- * program beside it then gets what is left, or the twentieth that Linux keeps back (kernel.sched_rt_runtime_us). */
+ * Real-time scheduling (SCHED_RR, GS_SCHEDULING=realtime) puts the node ahead of all other programs. It suits a
+ * dedicated machine. It is not the default, because other programs then get only the remaining time, or the twentieth
+ * that Linux reserves (kernel.sched_rt_runtime_us). */
 #ifndef GS_NODE_SERVE_PRIORITY_H
 #define GS_NODE_SERVE_PRIORITY_H
 
@@ -34,6 +30,10 @@ int gs_priority_raise(bool realtime, struct gs_priority *ret_requests, struct gs
  * lock that all want, it would be stopped for as long as thousands of others take. What may not be set stays as it is.
  */
 void gs_priority_serve(const struct gs_priority *requests);
+
+/* For an event loop that serves many clients. The thread keeps its priority, but unless that is real time, it does not
+ * preempt the thread that wakes it. That thread can then queue more work before the loop runs. */
+void gs_priority_batch(void);
 
 /* A thread's claim to a processor, as it was. */
 struct gs_priority_before {

@@ -78,12 +78,12 @@ void gs_http_exchange_end(struct gs_http_exchange *exchange) {
 
 static int parse_head(struct gs_http_exchange *exchange, size_t length, struct gs_fault *fault) {
     struct gs_buffer *text = &exchange->text;
-    gs_buffer_append(text, exchange->connection->unread.bytes, length);
-    gs_buffer_byte(text, '\0');
-    gs_http_connection_consume(exchange->connection, length);
-    if (text->failed != 0) {
+    if (gs_buffer_reserve(text, length + 1) == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
+    memcpy(text->bytes, exchange->connection->unread.bytes, length);
+    text->bytes[length] = '\0';
+    gs_http_connection_consume(exchange->connection, length);
     int error = gs_http_head_parse((char *)text->bytes, length, &exchange->head, fault);
     error = error != 0 ? error : gs_http_framing_check(&exchange->head, &exchange->framing, fault);
     if (error == 0 && exchange->framing.length > GS_HTTP_BODY_MAX) {

@@ -3,7 +3,7 @@
 #include "node/service/request/text.h"
 
 static bool is_named(const struct gs_header *header, const char *name) {
-    return (header->name[0] | ' ') == (name[0] | ' ') && strcasecmp(header->name, name) == 0;
+    return gs_text_is_name(header->name, name);
 }
 
 /* The only value of a header; its bytes are NULL if it is absent. */

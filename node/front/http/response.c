@@ -1,6 +1,7 @@
 #include "node/front/http/response.h"
 
 #include "node/base/clock.h"
+#include "node/service/request/text.h"
 
 #include <globalstate/hlc.h>
 
@@ -70,9 +71,9 @@ static void write_date(uint64_t wall_ms, struct gs_buffer *out) {
     char text[25]; /* 1994-11-06T08:49:37.000Z */
     gs_hlc_format(gs_hlc_from_ms(wall_ms), text);
     size_t month = (size_t)((text[5] - '0') * 10 + text[6] - '1');
-    gs_buffer_text(out, "Date: ");
+    gs_text_append(out, "Date: ");
     gs_buffer_append(out, days + wall_ms / 86400000 % 7 * 3, 3);
-    gs_buffer_text(out, ", ");
+    gs_text_append(out, ", ");
     gs_buffer_append(out, text + 8, 2);
     gs_buffer_byte(out, ' ');
     gs_buffer_append(out, months + month * 3, 3);
@@ -80,7 +81,7 @@ static void write_date(uint64_t wall_ms, struct gs_buffer *out) {
     gs_buffer_append(out, text, 4);
     gs_buffer_byte(out, ' ');
     gs_buffer_append(out, text + 11, 8);
-    gs_buffer_text(out, " GMT\r\n");
+    gs_text_append(out, " GMT\r\n");
 }
 
 static void append_date(struct gs_http_date *date, struct gs_buffer *out) {
@@ -105,20 +106,20 @@ static bool has_content(const struct gs_response *response) {
 void gs_http_response_write_head(const struct gs_request *request, bool closes, struct gs_http_date *date,
                                  struct gs_buffer *out) {
     const struct gs_response *response = &request->response;
-    gs_buffer_text(out, "HTTP/1.1 ");
+    gs_text_append(out, "HTTP/1.1 ");
     gs_buffer_number(out, (uint64_t)response->status);
     gs_buffer_byte(out, ' ');
     gs_buffer_text(out, reason(response->status));
-    gs_buffer_text(out, "\r\n");
+    gs_text_append(out, "\r\n");
     append_date(date, out);
     if (has_content(response)) {
-        gs_buffer_text(out, "Content-Type: ");
+        gs_text_append(out, "Content-Type: ");
         gs_buffer_text(out, response->content_type != NULL ? response->content_type : "application/json");
         if (!response->streamed) {
-            gs_buffer_text(out, "\r\nContent-Length: ");
+            gs_text_append(out, "\r\nContent-Length: ");
             gs_buffer_number(out, gs_response_body(response).length);
         }
-        gs_buffer_text(out, "\r\n");
+        gs_text_append(out, "\r\n");
     }
     gs_response_write_headers(request, out);
     gs_buffer_text(out, closes ? "Connection: close\r\n\r\n" : "Connection: keep-alive\r\n\r\n");

@@ -1,6 +1,7 @@
 #define _GNU_SOURCE /* pthread_setname_np */
 #include "node/front/http/server.h"
 
+#include "node/base/system/priority.h"
 #include "node/front/http/loop.h"
 #include "node/service/request/metrics.h"
 
@@ -62,7 +63,7 @@ static void configure(struct gs_http_server *server, const struct gs_http_config
 static void *run_loop(void *context) {
     struct gs_http_loop *loop = context;
     (void)pthread_setname_np(pthread_self(), "http");
-    gs_service_adopt_thread(loop->server->service);
+    gs_priority_batch();
     gs_http_loop_run(loop);
     return NULL;
 }

@@ -84,12 +84,25 @@ int gs_request_bearer(const struct gs_request *request, struct gs_slice *ret_tok
     return error;
 }
 
+/* Takes constant time. sodium_memcmp compares single bytes, and crypto_verify_32 whole blocks. */
+static bool is_same_secret(const uint8_t *known, struct gs_slice token) {
+    if (token.length < crypto_verify_32_BYTES) {
+        return sodium_memcmp(known, token.bytes, token.length) == 0;
+    }
+    const size_t last = token.length - crypto_verify_32_BYTES;
+    int differs = crypto_verify_32(known + last, token.bytes + last);
+    for (size_t at = 0; at < last; at += crypto_verify_32_BYTES) {
+        differs |= crypto_verify_32(known + at, token.bytes + at);
+    }
+    return differs == 0;
+}
+
 static bool is_cached(const struct gs_credentials *credentials, struct gs_keyring *keyring, struct gs_slice token,
                       int64_t at_s) {
     return credentials != NULL && credentials->keys_seen == atomic_load(&keyring->generation) &&
            credentials->token_length == token.length &&
            (token.bytes == (const uint8_t *)credentials->token ||
-            sodium_memcmp(credentials->token, token.bytes, token.length) == 0) &&
+            is_same_secret((const uint8_t *)credentials->token, token)) &&
            at_s < credentials->principal.expires_s;
 }
 

@@ -10,7 +10,6 @@
 #include <globalstate/text.h>
 
 #include <stdio.h>
-#include <strings.h>
 
 static uint32_t parse_method(const char *name) {
     static const struct {
@@ -60,7 +59,7 @@ static void make_id(struct gs_request *request) {
 void gs_request_set_id(struct gs_request *request) {
     for (uint32_t i = 0; i < request->head.header_count; i++) {
         const struct gs_header *header = &request->head.headers[i];
-        if (strcasecmp(header->name, "X-Request-Id") == 0 && id_valid(header->value)) {
+        if (gs_text_is_name(header->name, "X-Request-Id") && id_valid(header->value)) {
             snprintf(request->id, sizeof request->id, "%s", header->value);
             return;
         }
@@ -70,7 +69,7 @@ void gs_request_set_id(struct gs_request *request) {
 
 const char *gs_request_find_header(const struct gs_request *request, const char *name) {
     for (uint32_t i = 0; i < request->head.header_count; i++) {
-        if (strcasecmp(request->head.headers[i].name, name) == 0) {
+        if (gs_text_is_name(request->head.headers[i].name, name)) {
             return request->head.headers[i].value;
         }
     }
@@ -81,7 +80,7 @@ int gs_request_header(const struct gs_request *request, const char *name, struct
                       struct gs_fault *fault) {
     struct gs_slice value = {0};
     for (uint32_t i = 0; i < request->head.header_count; i++) {
-        if (strcasecmp(request->head.headers[i].name, name) != 0) {
+        if (!gs_text_is_name(request->head.headers[i].name, name)) {
             continue;
         }
         if (value.bytes != NULL) {
@@ -97,7 +96,7 @@ bool gs_request_prefers(const struct gs_request *request, const char *preference
     for (uint32_t i = 0; i < request->head.header_count; i++) {
         struct gs_slice rest = gs_text_slice(request->head.headers[i].value);
         struct gs_slice wish;
-        while (strcasecmp(request->head.headers[i].name, "Prefer") == 0 && gs_slice_next(&rest, ',', &wish)) {
+        while (gs_text_is_name(request->head.headers[i].name, "Prefer") && gs_slice_next(&rest, ',', &wish)) {
             if (gs_slice_is_nocase(wish, preference)) {
                 return true;
             }

@@ -1,6 +1,7 @@
 #include "node/service/request/response.h"
 
 #include "node/service/context.h"
+#include "node/service/request/text.h"
 
 void gs_response_close(struct gs_response *response) {
     gs_buffer_close(&response->headers);
@@ -28,13 +29,13 @@ struct gs_slice gs_response_body(const struct gs_response *response) {
 }
 
 static void write_rate(const struct gs_rate_answer *rate, struct gs_buffer *out) {
-    gs_buffer_text(out, "RateLimit-Limit: ");
+    gs_text_append(out, "RateLimit-Limit: ");
     gs_buffer_number(out, rate->limit);
-    gs_buffer_text(out, "\r\nRateLimit-Remaining: ");
+    gs_text_append(out, "\r\nRateLimit-Remaining: ");
     gs_buffer_number(out, rate->remaining);
-    gs_buffer_text(out, "\r\nRateLimit-Reset: ");
+    gs_text_append(out, "\r\nRateLimit-Reset: ");
     gs_buffer_number(out, rate->reset_s);
-    gs_buffer_text(out, "\r\n");
+    gs_text_append(out, "\r\n");
 }
 
 /* RFC 9211. What has gone out of memory comes from Redis or the store. */
@@ -49,19 +50,19 @@ static void write_cache_status(uint8_t level, struct gs_buffer *out) {
 static void write_result_headers(const struct gs_request *request, struct gs_buffer *out) {
     const struct gs_response *response = &request->response;
     if (response->view != NULL) {
-        gs_buffer_text(out, "ETag: ");
+        gs_text_append(out, "ETag: ");
         gs_buffer_append(out, response->view->tag.bytes, response->view->tag.length);
-        gs_buffer_text(out, "\r\n");
+        gs_text_append(out, "\r\n");
     }
     if (request->principal != NULL) { /* now, after all that the answer speaks of */
-        gs_buffer_text(out, "Causal-Token: ");
+        gs_text_append(out, "Causal-Token: ");
         gs_causal_gate_write_token(gs_gateway_causal_gate(request->service->gateway), out);
-        gs_buffer_text(out, "\r\n");
+        gs_text_append(out, "\r\n");
     }
     if (request->homes.length > 0) {
-        gs_buffer_text(out, "Home: ");
+        gs_text_append(out, "Home: ");
         gs_buffer_append(out, request->homes.bytes, request->homes.length);
-        gs_buffer_text(out, "\r\n");
+        gs_text_append(out, "\r\n");
     }
     write_cache_status(response->cache_level, out);
     gs_buffer_append(out, response->headers.bytes, response->headers.length);
@@ -77,14 +78,14 @@ void gs_response_write_headers(const struct gs_request *request, struct gs_buffe
     }
     if (response->shared == NULL) {
         gs_cors_write(request, out);
-        gs_buffer_text(out, "X-Request-Id: ");
+        gs_text_append(out, "X-Request-Id: ");
         gs_buffer_text(out, request->id);
-        gs_buffer_text(out, "\r\n");
+        gs_text_append(out, "\r\n");
     }
-    gs_buffer_text(out, "Cache-Control: ");
+    gs_text_append(out, "Cache-Control: ");
     gs_buffer_text(out, response->shared != NULL ? response->shared : "no-store");
-    gs_buffer_text(out,
+    gs_text_append(out,
                    "\r\nX-Content-Type-Options: nosniff\r\nReferrer-Policy: no-referrer\r\nContent-Security-Policy: ");
     gs_buffer_text(out, response->policy != NULL ? response->policy : GS_RESPONSE_POLICY);
-    gs_buffer_text(out, "\r\n");
+    gs_text_append(out, "\r\n");
 }

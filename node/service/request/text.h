@@ -12,6 +12,22 @@ static inline struct gs_slice gs_text_slice(const char *text) {
     return gs_slice_make(text, strlen(text));
 }
 
+/* gs_buffer_text for a string literal. It is inlined, so that the length and the copy are compiled as constants. */
+static inline __attribute__((always_inline)) void gs_text_append(struct gs_buffer *out, const char *literal) {
+    const size_t length = strlen(literal);
+    if (out->failed == 0 && length < out->capacity - out->length) {
+        memcpy(out->bytes + out->length, literal, length);
+        out->length += length;
+    } else {
+        gs_buffer_append(out, literal, length);
+    }
+}
+
+/* Compares two header names. Most names differ in their first letter, which is cheaper to compare than the rest. */
+static inline bool gs_text_is_name(const char *name, const char *wanted) {
+    return (name[0] | ' ') == (wanted[0] | ' ') && strcasecmp(name, wanted) == 0;
+}
+
 /* gs_slice_is but for ASCII case. `text` must not be empty. */
 static inline bool gs_slice_is_nocase(struct gs_slice slice, const char *text) {
     return slice.length == strlen(text) && strncasecmp((const char *)slice.bytes, text, slice.length) == 0;
