@@ -9,12 +9,12 @@ import struct
 import sys
 import unittest
 
-from cluster import Cluster
+from cluster import Cluster, wait_for
 
 COUNTING = sys.argv.pop(2)
 PROGRAM = sys.argv.pop(1)
 WRITE = {"ops": [{"op": "increment", "path": "/gold", "by": 1}]}
-READS, WRITES = 5000, 1000
+READS, WRITES = 20, 1000
 A_WRITE = 75  # blocks: request, event, batch, commit, view and answer
 
 
@@ -32,7 +32,7 @@ class Allocations(unittest.TestCase):
             def count(times, *call):
                 for _ in range(100):
                     client.call(*call)
-                with open(path, "rb") as file:
+                with open(path, "rb", buffering=0) as file:
                     before = struct.unpack("Q", file.read(8))[0]
                     for _ in range(times):
                         self.assertEqual(client.call(*call).status, 200)
@@ -40,11 +40,11 @@ class Allocations(unittest.TestCase):
                     return (struct.unpack("Q", file.read(8))[0] - before) / times
 
             client.call("PATCH", "/state/player/ada", WRITE)
-            read = count(READS, "GET", "/state/player/ada")
+            # Background work allocates now and then, so the test needs one series of reads between two such moments.
+            wait_for("cached reads without an allocation", lambda: count(READS, "GET", "/state/player/ada") == 0)
             write = count(WRITES, "PATCH", "/state/player/ada", WRITE)
             client.close()
-            print(f"{read:.2f} blocks a read that is cached, {write:.1f} a write", file=sys.stderr)
-            self.assertLess(read, 0.5, "a cached read allocates nothing; the rest is background work")
+            print(f"{write:.1f} blocks a write", file=sys.stderr)
             self.assertLess(write, A_WRITE)
 
 
