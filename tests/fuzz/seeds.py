@@ -193,7 +193,7 @@ def sheets(_):
 
 
 def message_packs(_):
-    yield from (b"\x01" + text.encode() for text in JSON)
+    yield from (b"\x01" + text.encode() for text in (*JSON, "0." + "15" * 511))
     for body in ("c0", "82a162dc0002c3d1ff00d9016180", "93ca3fc00000cb4000000000000000cf7fffffffffffffff", "91c40100",
                  "81a161d6ff00000000", "df00000001da000161db0000000162"):
         yield b"\x00" + bytes.fromhex(body)

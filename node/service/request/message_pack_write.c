@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { NUMBER_MAX = 64 /* characters */ };
+enum { NUMBER_MAX = 1024 /* characters, as in gs_json_parse */ };
 
 static int append(void *out, const char *bytes, size_t length) {
     gs_buffer_append(out, bytes, length);
