@@ -92,7 +92,8 @@ class Load(threading.Thread):
     def wait_steady(self) -> None:
         """Waits until the backlog is gone and half a second of writes has succeeded."""
         goal = len(self.results) + self.rate // 2
-        wait_for("a steady load", lambda: len(self.results) >= goal and not self.backlog
+        wait_for(lambda: f"a steady load; {self.backlog} writes are overdue, so the machine may be too busy for --rate",
+                 lambda: len(self.results) >= goal and self.backlog <= self.rate // 20
                  and None not in self.results[-self.rate // 2:], 60)
 
 

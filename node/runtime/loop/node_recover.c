@@ -221,6 +221,7 @@ static void on_opened(void *context, struct gs_store *store, int error, const st
         }
         return;
     }
+    bool is_takeover = node->config.lease != NULL && node->standby.opened_ms == 0;
     node->opened = store;
     error = error != 0 ? error : gs_node_recover_with_lease(node, &problem);
     if (error != 0 && gs_node_gives_up_takeover(node, error, &problem)) {
@@ -234,7 +235,9 @@ static void on_opened(void *context, struct gs_store *store, int error, const st
     if (node->core == NULL) {
         return; /* its log is healed first */
     }
-    gs_log(GS_LOG_INFO, "store_back", "the store is available again; recovery is complete");
+    if (!is_takeover) {
+        gs_log(GS_LOG_INFO, "store_back", "the store is available again; recovery is complete");
+    }
     gs_node_begin(node);
 }
 
