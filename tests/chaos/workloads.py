@@ -145,7 +145,8 @@ class Load:
             while is_worker or not self.stopping.is_set():
                 if step(player):
                     self.successful.add(name)
-                time.sleep(player.random.uniform(0, 2 / rate))
+                self.stopping.wait(player.random.uniform(0, 2 / rate))
+                time.sleep(0.02)  # the only pause of a worker that drains its queue
         thread = self.spawn(name, loop)
         if not is_worker:
             self.writers.append(thread)
