@@ -136,15 +136,18 @@ class Departures(unittest.TestCase):
             self.assertEqual((answer.status, answer.json["events"]), (200, []))
 
     def test_a_running_request_gets_its_response_when_the_node_stops(self):
-        """The body arrives only after the stop has begun, which the end of a waiting request shows."""
+        """The body arrives only after the stop has begun, which the end of an idle connection shows."""
         body = json.dumps({"ops": [{"op": "increment", "path": "/gold", "by": 1}]})
         waiting, writer = self.poll(), self.enterContext(self.node.client(timeout=30).open())
         writer.send(f"PATCH /state/late/ada HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer {token()}\r\n"
                     f"Content-Length: {len(body)}\r\n\r\n".encode())
         self.wait_in_progress(2)
+        idle = self.send("GET /health/live")
+        self.assertEqual(idle.read().status, 200)
         self.node.send_signal(signal.SIGTERM)
         try:
             self.assertEqual(waiting.read().status, 200)
+            self.assertTrue(idle.closed())
             writer.send(body.encode())
             self.assertEqual(writer.read().json["code"], "shutting_down")
         finally:

@@ -212,7 +212,8 @@ class Limits(Served):
                 clients[-1].send(b"GET /health/live HTTP/1.1\r\nHost: x\r\n\r\n")
                 self.assertEqual(clients[-1].read().status, 200)
             self.assertEqual(node.call("PUT", "/state/a/b", {}).status, 201)
-            self.assertGreaterEqual(metric(node, "gs_http_idle_ended_total"), 400)
+            self.assertTrue(clients[0].closed())
+            wait_for("at most 350 connections", lambda: metric(node, "gs_http_connections") <= 350)
 
 
 if __name__ == "__main__":
