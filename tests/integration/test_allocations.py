@@ -14,8 +14,10 @@ from cluster import Cluster, wait_for
 COUNTING = sys.argv.pop(2)
 PROGRAM = sys.argv.pop(1)
 WRITE = {"ops": [{"op": "increment", "path": "/gold", "by": 1}]}
-READS, WRITES = 20, 1000
-A_WRITE = 75  # blocks: request, event, batch, commit, view and answer
+EVENT = {"aggregateType": "player", "aggregateId": "ada", "eventType": "player.paid", **WRITE}
+READS, WRITES, BATCHES, EVENTS, ROUNDS = 20, 200, 10, 100, 5
+A_WRITE = 30  # with a commit of its own, which takes most of these; concurrent writes share a commit
+AN_EVENT = 2  # of a batch, whose events share one commit
 
 
 class Allocations(unittest.TestCase):
@@ -30,22 +32,22 @@ class Allocations(unittest.TestCase):
             client = node.client()
 
             def count(times, *call):
-                for _ in range(100):
-                    client.call(*call)
                 with open(path, "rb", buffering=0) as file:
                     before = struct.unpack("Q", file.read(8))[0]
                     for _ in range(times):
-                        self.assertEqual(client.call(*call).status, 200)
+                        self.assertIn(client.call(*call).status, (200, 201))
                     file.seek(0)
                     return (struct.unpack("Q", file.read(8))[0] - before) / times
 
             client.call("PATCH", "/state/player/ada", WRITE)
             # Background work allocates now and then, so the test needs one series of reads between two such moments.
             wait_for("cached reads without an allocation", lambda: count(READS, "GET", "/state/player/ada") == 0)
-            write = count(WRITES, "PATCH", "/state/player/ada", WRITE)
+            write = min(count(WRITES, "PATCH", "/state/player/ada", WRITE) for _ in range(ROUNDS))
+            batch = min(count(BATCHES, "POST", "/events", {"events": [EVENT] * EVENTS}) for _ in range(ROUNDS))
             client.close()
-            print(f"{write:.1f} blocks a write", file=sys.stderr)
+            print(f"{write:.1f} blocks a write, {batch / EVENTS:.1f} an event of a batch", file=sys.stderr)
             self.assertLess(write, A_WRITE)
+            self.assertLess(batch / EVENTS, AN_EVENT)
 
 
 if __name__ == "__main__":

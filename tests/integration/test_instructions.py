@@ -4,7 +4,7 @@ usage: test_instructions.py GLOBALSTATE
 
 One client sends each request after the previous response, so every write has its own commit. A count covers the calls
 of the listed functions, and not the threads' periodic work. It is the least of several rounds, because a timer can
-expire within a call. The budgets are for GCC 12 at -O2, and leave about a quarter of headroom.
+expire within a call. The budgets are for GCC 12 at -O2, and leave about 30% of headroom.
 """
 import collections
 import os
@@ -29,8 +29,8 @@ PARTS = {
     "signature": {"gs_sign"},
     "store": {"gs_sqlite_append"},
 }
-READ_BUDGET = {"front": 1}
-WRITE_BUDGET = {"front": 1, "loop": 1, "signature": 1, "store": 1}
+READ_BUDGET = {"front": 22_500}
+WRITE_BUDGET = {"front": 44_000, "loop": 70_000, "signature": 300_000, "store": 42_000}
 
 
 def read_calls(path):
