@@ -369,7 +369,7 @@ static struct totals add_up(const struct options *options, const struct run *run
     return all;
 }
 
-/* Replaced processes survive only where all state is in memory, and use links only where there are no homes. */
+/* Replaced processes survive only where all state is in memory, and receive messages only where there are no homes. */
 static bool report_takeovers(const struct totals *all, const struct options *options) {
     const struct sim_counts *checks = all->tally.checks;
     const uint64_t required = options->cold || options->no_floors ? 0 : sim_tally_required(options->seeds, 40);

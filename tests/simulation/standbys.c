@@ -49,10 +49,12 @@ static void abandon_commands(struct gs_core *core) {
 static void replace(struct sim_world *world, struct sim_node *node) {
     struct sim_replaced *process = calloc(1, sizeof *process);
     const uint32_t records = node->disk.count;
+    /* As for other pauses: time in a socket's buffer extends the life of a volatile aggregate. */
+    const bool pauses = !world->plan.volatiles && sim_chance(&world->rng, 70);
     *process = (struct sim_replaced){
         .core = node->core,
         .number = world->takeovers,
-        .wake_ms = world->now_ms + (sim_chance(&world->rng, 70) ? sim_below(&world->rng, PAUSE_MS_MAX) : 0),
+        .wake_ms = world->now_ms + (pauses ? sim_below(&world->rng, PAUSE_MS_MAX) : 0),
         .clock_ms = (int64_t)(sim_node_wall_ms(world, node) - world->now_ms),
         .epoch = node->epoch,
         .commit = node->core->log.in_flight ? node->core->log.flight.number : 0,
@@ -244,8 +246,8 @@ static void dial(struct sim_world *world, struct sim_node *node, uint32_t index)
                   &(struct gs_core_event){.type = GS_CORE_PEER_UP, .peer = {.peer = id, .key = node->keys.public_key}});
 }
 
-/* A read of an aggregate with a home is linearizable only if the replaced process observes its lease, so it uses no
- * links in those worlds. */
+/* A read of an aggregate with a home is linearizable only if the replaced process observes its lease, so it neither
+ * dials nor processes messages in those worlds. */
 static void tick(struct sim_world *world, struct sim_node *node) {
     struct sim_replaced *process = node->replaced_process;
     uint64_t action = sim_below(&world->rng, 8);

@@ -100,6 +100,10 @@ int gs_pg_connect(struct gs_postgres *postgres, bool *ret_pending) {
 
 static void postgres_close(struct gs_store *store) {
     struct gs_postgres *postgres = gs_postgres_of(store);
+    if (postgres->link.conn != NULL && !postgres->failed) { /* an idle node may stop before its first probe */
+        postgres->link.wait_ms = GS_PG_CONNECT_MS;
+        (void)gs_pg_witness_renew(postgres);
+    }
     gs_pg_link_close(&postgres->link);
     gs_pg_projector_close(&postgres->projector);
     gs_chain_close(&postgres->chain);
