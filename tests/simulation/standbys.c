@@ -169,7 +169,7 @@ static bool accepts_commit(const struct sim_node *node, const struct sim_replace
 
 static void check_answer(struct sim_world *world, const struct sim_node *node, const struct gs_command *command) {
     struct sim_replaced *process = node->replaced_process;
-    if (command != process->command) {
+    if (process->command == NULL || command != process->command) {
         return;
     }
     if (command->error == 0 && command->result.write.items[0].error == 0) {
