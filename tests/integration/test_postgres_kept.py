@@ -194,6 +194,9 @@ class Acknowledged(unittest.TestCase):
             self.write(node)
             self.assertEqual(node.state("a/b"), {"n": 7})
             # The month is there again, with what came since; the whole log is there all the while.
+            wait_for("the index has caught up", lambda: server.query(
+                "SELECT position >= (SELECT max(position) FROM global_state.delta_log) FROM global_state.projection",
+                REGION) == [["t"]])
             node.stop()
             done = self.verify(cluster, server)
             self.assertEqual(done.returncode, 0, done)
