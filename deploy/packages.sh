@@ -53,6 +53,7 @@ packages_install() {
         for package in prometheus redis-server patroni etcd-server; do
             if [[ " ${missing[*]} " == *" $package "* ]]; then
                 "$@" systemctl disable --now "${package/etcd-server/etcd}" >/dev/null 2>&1 || true
+                "$@" invoke-rc.d "${package/etcd-server/etcd}" stop >/dev/null 2>&1 || true # without systemd
             fi
         done
         return 0

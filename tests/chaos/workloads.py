@@ -13,9 +13,9 @@ from patience import until
 from topology import PROCESSES, Cluster, Region
 
 RETRY_FOR_SECONDS = 45
-SHOP_SECONDS, ITEM_SECONDS = 15, 4  # after this time all regions move on to a new shop, and to a new item
+SHOP_SECONDS, ITEM_SECONDS = 25, 6  # after this time all regions move on to a new shop, and to a new item
 CELLS = 2
-RUSH_SECONDS = 0.15
+RUSH_SECONDS = 0.1
 
 
 class Player:
@@ -63,7 +63,7 @@ class Player:
     def use_cell(self, process: str = "") -> bool:
         """Reads or writes a register that only this region writes."""
         cell = f"{self.region.name}-{self.random.randrange(CELLS)}"
-        if self.random.random() < 0.6:
+        if self.random.random() < 0.65:
             return self.client.read(self.region, "read-cell", {"cell": cell}, f"/state/cell/{cell}",
                                     lambda state: state["value"], process=process).outcome == OK
         value = f"{self.client.name}-{self.client.writes + 1}"
@@ -101,9 +101,9 @@ class Player:
 
 # The name of each client in a region, its step, and its steps per second.
 WORKLOADS: List[Tuple[str, Callable[[Player], bool], float]] = [
-    ("trader", Player.trade, 0.6), ("auditor", Player.audit, 0.6), ("spender", Player.spend, 0.4),
-    ("buyer", Player.buy, 0.3), ("first", Player.use_cell, 1.5), ("second", Player.use_cell, 1.5),
-    ("direct", Player.bypass_proxy, 2.0), ("traveler", Player.travel, 0.5), ("worker", Player.work, 0.4),
+    ("trader", Player.trade, 0.25), ("auditor", Player.audit, 0.5), ("spender", Player.spend, 0.2),
+    ("buyer", Player.buy, 0.2), ("first", Player.use_cell, 1.0), ("second", Player.use_cell, 1.0),
+    ("direct", Player.bypass_proxy, 1.5), ("traveler", Player.travel, 0.3), ("worker", Player.work, 0.2),
 ]
 
 
@@ -145,7 +145,7 @@ class Load:
             while is_worker or not self.stopping.is_set():
                 if step(player):
                     self.successful.add(name)
-                self.stopping.wait(player.random.uniform(0, 2 / rate))
+                self.stopping.wait(player.random.uniform(0.5, 1.5) / rate)
                 time.sleep(0.02)  # the only pause of a worker that drains its queue
         thread = self.spawn(name, loop)
         if not is_worker:
