@@ -97,13 +97,18 @@ class Threads(Served):
         self.serve()
         requests = [self.request("PUT", f"/state/player/p{i}", b"{}" + b" " * 40000) for i in range(5)]
         writers = [self.connect(request[:-1]) for request in requests]
-        self.wait_metric("gs_http_requests_queued", 1)
-        readers = [self.connect(self.request("GET", path)) for path in ("/state/a/b", "/peers")]
-        self.wait_metric("gs_http_requests_queued", 3)
+        readers = []
+
+        def readers_wait():  # a reader that comes before the large bodies is served
+            readers.extend(self.connect(self.request("GET", path)) for path in ("/state/a/b", "/peers"))
+            return metric(self.server, "gs_http_requests_queued") >= 7
+
+        wait_for("all slots are taken", readers_wait)
         self.assertEqual(self.status("/health/live"), 200)
         for writer in writers:
             writer.send(b" ")
-        self.assertEqual([client.read().status for client in writers + readers], [201] * 5 + [404, 200])
+        self.assertEqual([client.read().status for client in writers + readers],
+                         [201] * 5 + [404, 200] * (len(readers) // 2))
 
 
 class Forwarding(Served):
@@ -128,6 +133,19 @@ class Forwarding(Served):
             for i, (method, _, _, status) in enumerate(expected[number]):
                 response = client.read(method)
                 self.assertEqual((response.headers["x-request-id"], response.status), (f"c{number}-{i}", status))
+
+    def test_a_request_that_arrives_while_the_previous_one_has_a_worker(self):
+        """Each loop has one worker, so requests wait for it, and their bodies are consumed later."""
+        self.serve("threads=8", "loops=8")
+        clients = [self.connect() for _ in range(32)]
+        for turn in range(10):
+            for number, client in enumerate(clients):
+                client.send(self.request("GET", "/openapi.json", b"{}", X_Request_Id=f"first-{turn}-{number}"))
+            for number, client in enumerate(clients):
+                client.send(self.request("GET", "/health/live", X_Request_Id=f"second-{turn}-{number}"))
+            for number, client in enumerate(clients):
+                self.assertEqual([client.read().headers["x-request-id"] for _ in range(2)],
+                                 [f"first-{turn}-{number}", f"second-{turn}-{number}"])
 
     def test_civetweb_serves_the_sync_status(self):
         self.serve()

@@ -134,6 +134,7 @@ unit_tests = [
   ['kept_marks', files('test_kept_marks.c'), [store]],
   ['causal_gate', files('test_causal_gate.c'), [runtime]],
   ['cursor', files('test_cursor.c'), [runtime]],
+  ['http_connection', files('test_http_connection.c'), [http, fake_gateway]],
   ['recent', files('test_recent.c'), [service]],
   ['subscription_work', files('test_subscription_work.c'), [subscriptions]],
   ['judge', files('test_judge.c'), [runtime]],

@@ -80,6 +80,7 @@ void gs_http_connection_receive(struct gs_http_connection *connection) {
     }
     const ssize_t length = recv(connection->socket, bytes, space, 0);
     if (length > 0 && connection->unread.length == 0) {
+        drop_input(connection); /* keep_input copies the bytes only for a connection that has no buffer */
         connection->unread = gs_slice_make(bytes, (size_t)length);
     } else if (length > 0) {
         extend_input(connection, gs_slice_make(bytes, (size_t)length));

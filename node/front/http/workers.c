@@ -70,6 +70,13 @@ static void read_body(struct call *call) {
     }
 }
 
+/* The loop reuses a link as soon as it has the response, so the whole request must have been read before that. */
+static void skip_body(struct mg_connection *connection) {
+    char bytes[4096];
+    while (mg_get_request_info(connection)->content_length > 0 && mg_read(connection, bytes, sizeof bytes) > 0) {
+    }
+}
+
 /* No request that can stream is forwarded (lane.h), so a stream is canceled. */
 static void run(struct call *call, struct gs_service *service, struct gs_caller *caller) {
     struct gs_request *request = &call->request;
@@ -124,6 +131,7 @@ static void serve(struct gs_http_workers *workers, struct gs_http_link *link, st
     link->caller.may_block = true;
     gs_request_init(&call.request, &head, NULL);
     run(&call, workers->service, &link->caller);
+    skip_body(connection);
     respond(&call, link);
 }
 
