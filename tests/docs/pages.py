@@ -28,6 +28,7 @@ from answers import fits_json, fits_text  # noqa: E402
 from cluster import Cluster, Node  # noqa: E402
 from http_client import token  # noqa: E402
 from postgres import Postgres  # noqa: E402
+from waits import WaitExpired  # noqa: E402
 
 PORTS = {"local": 8087, "eu-west": 8087, "us-east": 8097, "ap-south": 8107}
 ANSWER_SECONDS = 60
@@ -112,7 +113,7 @@ class Shell:
                 return said[:found.start()].decode("utf-8", "replace"), int(found[1])
             left = end - time.monotonic()
             if left <= 0 or not self.selector.select(left):
-                raise AssertionError(f"no end within {ANSWER_SECONDS} s:\n{text}\n{said.decode('utf-8', 'replace')}")
+                raise WaitExpired(f"no end within {ANSWER_SECONDS} s:\n{text}\n{said.decode('utf-8', 'replace')}")
             more = os.read(self.process.stdout.fileno(), 65536)
             if not more:
                 raise AssertionError(f"the shell has ended:\n{text}\n{said.decode('utf-8', 'replace')}")
@@ -170,6 +171,9 @@ def play_page(program, page, show):
         found = list(steps(text))
         assert found, f"{page} has no commands"
         for line, language, commands, promised in found:
+            if against[1] == "three regions":  # a reader takes longer than replication does
+                cluster.wait_linked()
+                cluster.wait_converged()
             play(runs[language], f"{page}:{line}", commands, promised, show)
     print(f"{page}: {len(found)} steps, all as shown")
 

@@ -23,6 +23,7 @@ EVENTS = 30  # a request: so that states are kept for looking back, too
 REQUESTS = 40  # a life, at most
 LIFE_SECONDS = 60  # which no life takes, even on a machine that is busy otherwise
 CUT_SECONDS = 4  # for something to become old enough to go
+EXTRA_ROUNDS = 5  # for a point that the node has not reached, because background work depends on timing
 KINDS = ("ledger", "passing")  # aggregate types, in turn; events of the second go
 RETENTION = "passing=1s"
 COMMON = ["append.before", "append.after", "commit.before", "commit.after", "apply.before", "apply.after", "ack.before",
@@ -125,8 +126,8 @@ class Run:
             self.write(client)
             self.call(client, "GET", "/events/ledger/ours?limit=1&order=desc")  # wants the index to catch up
 
-    def round(self, point):
-        once = point.startswith("settle")  # at a start
+    def round(self, point, once=False):
+        once = once or point.startswith("settle")  # at a start
         count = 1 if once else self.random.choice((1, 1, 1, 2, 3, 5))
         self.node.extra["TEST_FAILPOINT"] = f"{point}:{count}"
         self.node.start(wait=False)
@@ -209,6 +210,9 @@ def rounds(options, store):
             if number % len(points) == 0:
                 run.random.shuffle(points)
             run.round(points[number % len(points)])
+        for point in points * EXTRA_ROUNDS:
+            if run.deaths[point] == 0:
+                run.round(point, once=True)
         run.check_all(whole=True)
     except BaseException:
         run.cluster.print_logs()

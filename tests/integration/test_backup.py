@@ -46,8 +46,10 @@ class Backup(unittest.TestCase):
         cluster.wait_linked()
         with Writers(cluster) as writers:
             time.sleep(1)
+            writers.wait_progress()
             path = self.backup(cluster[EU], "backup")
-            time.sleep(0.5)
+            writers.wait_progress()
+        cluster.wait_converged()
         writers.check(self)
         self.check_damage(cluster[EU], path)
         cluster[EU].kill()

@@ -9,6 +9,7 @@ from urllib.parse import quote
 from cluster import REGIONS, Cluster, wait_for
 from forwarder import Network
 from http_client import Connection, token
+from waits import within
 
 PROGRAM = sys.argv.pop(1)
 EU, US, AP = REGIONS
@@ -96,14 +97,16 @@ class Bans(Regions):
                          ("tester", "POST /subjects/{}/ban", "/subjects/rogue/ban", 200))
 
     def test_over_by_its_time(self):
-        until = soon(3)
-        self.ban(self.eu, "hasty", until=until)
-        self.wait_everywhere("hasty", 403)
-        answer = self.us.call("GET", "/bans", bearer=token("hasty"))
-        self.assertEqual(answer.json["detail"], f"the subject is banned until {until[:23]}Z")
+        with within(2.99):
+            until = soon(3)
+            self.ban(self.eu, "hasty", until=until)
+            self.wait_everywhere("hasty", 403)
+            answer = self.us.call("GET", "/bans", bearer=token("hasty"))
+            self.assertEqual(answer.json["detail"], f"the subject is banned until {until[:23]}Z")
         self.ap.kill()
         self.ap.start()
-        self.assertEqual(self.status(self.ap, "hasty"), 403 if soon(0) < until else 200)
+        asked, status, answered = soon(0), self.status(self.ap, "hasty"), soon(0)
+        self.assertIn(status, {403 if moment < until else 200 for moment in (asked, answered)})
         wait_for("it is over", lambda: soon(0) > until, 10)
         for node in self.cluster:
             self.assertEqual(self.status(node, "hasty"), 200)

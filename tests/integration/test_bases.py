@@ -62,7 +62,7 @@ class Bases(Together):
         self.patch(US, increment("/gold", 10), assign("/title", "queen"))
         document = {"name": "Ada L.", "gold": 8}
         self.assertEqual(read.json["state"], {"name": "Ada", "gold": 6, "old": 1})
-        answer = self.call(US, "PUT", document, Base_Version=read.headers["etag"])
+        answer = self.call(US, "PUT", document, Base_Version=read.headers["etag"], Causal_Wait="10000")
         self.assertEqual((answer.status, answer.json["state"]), (200, {"name": "Ada L.", "gold": 18, "title": "queen"}))
         self.everywhere({"name": "Ada L.", "gold": 18, "title": "queen"})
         again = self.call(AP, "PUT", {"name": "Ada", "gold": 6, "old": 1}, Base_Version=read.headers["etag"])

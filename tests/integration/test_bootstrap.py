@@ -155,15 +155,16 @@ class Bootstrap(unittest.TestCase):
         self.ap.start(wait=False)
         job = self.finished(1)
         self.assertEqual((job["status"], job["converged"]), ("completed", True), job)
-        second = self.chunks()
         self.check(self.eu, self.us)
+        second = self.chunks()
         # All of it, for comparison: an empty region once more.
         self.ap.kill()
         for name in os.listdir(os.path.join(self.ap.directory, "data")):
             self.cluster_remove(os.path.join(self.ap.directory, "data", name))
         self.ap.start(wait=False)
         self.finished(1)
-        self.assertLess(second, 0.75 * self.chunks())
+        wait_for(lambda: f"the metric, which is published periodically, far above {second}: {self.chunks()}",
+                 lambda: second < 0.75 * self.chunks())
 
     def cluster_remove(self, path):
         if os.path.isdir(path):

@@ -379,10 +379,13 @@ class Levels(unittest.TestCase):
             return (cache["status"], cache["redis"]["breaker"]) == (status, breaker)
         wait_for(lambda: f"{status}, {breaker}: {self.cache(node)}", is_so)
 
-    def test_without_redis(self):
-        node = self.start()
+    def wait_evicted(self, node):
         wait_for("what a state needs beside itself counts, too", lambda: metric(node, "gs_aggregate_bytes") + 150 * (
             PLAYERS - metric(node, "gs_cold_aggregates")) <= int(LEAST))
+
+    def test_without_redis(self):
+        node = self.start()
+        self.wait_evicted(node)
         before = {level: metric(node, f'gs_cache_hits_total{{level="{level}"}}') for level in ("l1", "l3")}
         levels = self.play()
         self.assertGreater(levels["l3"], 50)
@@ -483,7 +486,9 @@ class Levels(unittest.TestCase):
     def with_redis(self, **settings):
         redis = Redis(**settings)
         self.addCleanup(redis.__exit__)
-        return redis, self.start(REDIS_URL=redis.url, GS_REDIS_TIMEOUT=str(TIMEOUT_MS))
+        node = self.start(REDIS_URL=redis.url, GS_REDIS_TIMEOUT=str(TIMEOUT_MS))
+        self.wait_evicted(node)
+        return redis, node
 
     def test_redis_goes_and_comes(self):
         redis, node = self.with_redis()
@@ -502,7 +507,7 @@ class Levels(unittest.TestCase):
         self.assertGreater(self.play()["l2"], 20)
         redis.kill()
         self.assertEqual(self.play()["l2"], 0)
-        self.assertEqual(self.cache(node)["status"], "degraded")
+        wait_for("the health check is published", lambda: self.cache(node)["status"] == "degraded")
         redis.start()  # empty
         self.wait_cache(node, "ok", "closed")
         wait_for("it is filled, and used", lambda: self.play()["l2"] > 0)
@@ -516,6 +521,7 @@ class Levels(unittest.TestCase):
         """Older states, those of others, and nonsense: none of it is ever shown."""
         redis, node = self.with_redis()
         self.play()
+        wait_for("Redis has the evicted states", lambda: int(redis.run("DBSIZE")) > 1000)
         forge = """local keys = redis.call('KEYS', 'gs/*')
             local last = redis.call('GET', keys[#keys])
             for i, key in ipairs(keys) do

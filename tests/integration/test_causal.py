@@ -41,7 +41,8 @@ class Causal(unittest.TestCase):
             token, total = None, 0
             for turn in range(ROUNDS):
                 writer, reader = clients[REGIONS[turn % 3]], clients[REGIONS[(turn + 1) % 3]]
-                wrote = writer.call("PATCH", "/state/counter/relay", increment(), token and {"Causal-Token": token})
+                wrote = writer.call("PATCH", "/state/counter/relay", increment(),
+                                    token and {"Causal-Token": token, "Causal-Wait": "9000"})
                 total += 1
                 self.assertEqual((wrote.status, wrote.json["state"]["n"]), (200, total), wrote)
                 headers = {"Causal-Token": wrote.headers["causal-token"], "Causal-Wait": "9000"}

@@ -4,7 +4,7 @@ What goes wrong is said in one clear line, on standard error, with a status othe
 """
 import base64, json, os, re, signal, socket, stat, subprocess, sys, threading, time, unittest
 
-from cluster import SECRET, Cluster, wait_for
+from cluster import SECRET, Cluster, free_port, wait_for
 from waits import in_time
 from http_client import token
 
@@ -398,6 +398,7 @@ class Life(Cli):
         for thread in threads:
             thread.start()
         time.sleep(1)
+        wait_for(lambda: f"some writes: {acked}", lambda: sum(map(abs, acked)) > 10)
         begun = time.monotonic()
         self.assertEqual(self.node.stop(), 0)
         in_time(time.monotonic() - begun, 8)
@@ -468,11 +469,12 @@ class Life(Cli):
 
     def test_nobody_listens_where_seeds_point(self):
         """A node alone serves; its health says so, and that its Redis is away."""
-        self.node.extra["REDIS_URL"] = "redis://127.0.0.1:1"
+        self.node.extra["REDIS_URL"] = f"redis://127.0.0.1:{free_port()}"
         self.node.start()
+        wait_for("the failed connection is published",
+                 lambda: self.node.call("GET", "/health").json["checks"]["cache"]["status"] == "degraded")
         health = self.node.call("GET", "/health", bearer="").json
         self.assertEqual((health["status"], health["checks"]["gossip"]["status"]), ("degraded", "degraded"))
-        self.assertEqual(health["checks"]["cache"]["status"], "degraded")
         self.assertEqual(self.node.call("PATCH", "/state/t/x", WRITE).status, 200)
         self.assertEqual(self.node.call("GET", "/state/t/x", bearer=token()).json["state"], {"n": 1})
 

@@ -87,8 +87,10 @@ class Clocks(unittest.TestCase):
                 if seconds > 0:
                     held = wait_for("it is a problem", lambda: self.held(self.eu))
                     self.assertIn(f"correct the clock of {AP};", held["remedy"])
+                wait_for("both others outvote its clock", lambda: self.ap.clock()["status"] == "wrong")
                 self.assertEqual(self.ap.add(player).status, 503)
                 self.ap.set_clock(0)
+                self.ap.wait_ready()
                 self.wait_count(player, 4, *self.cluster)
                 for count, node in enumerate(self.cluster, 5):
                     self.assertEqual(node.add(player).status, 200)

@@ -124,11 +124,11 @@ class Closing(unittest.TestCase):
         self.assertEqual(self.cluster[US].call("POST", path, {}, bearer=reader).status, 403)
         answer = self.cluster[US].call("POST", path, {"rightsTo": EU, "reason": "closed down"})
         self.assertEqual((answer.status, answer.json), (200, {"region": AP, "state": "left", "rightsTo": EU}))
-        refused = wait_for("the retired region notices",
-                           lambda: (lambda a: a if a.status == 409 else None)(self.sell(AP, 1)))
-        self.assertEqual(refused.json["code"], "region_retired")
+        wait_for("the retirement is replicated",
+                 lambda: self.cluster[AP].status()["retired"] and self.cluster[EU].peer(AP)["retired"])
+        refused = self.sell(AP, 1)
+        self.assertEqual((refused.status, refused.json["code"]), (409, "region_retired"))
         self.assertEqual(self.cluster[AP].state("shop/bow")["stock"], self.stock(US))  # reads go on
-        self.assertTrue(self.cluster[AP].status()["retired"])
         for region in (EU, US):
             peer = {p["region"]: p for p in self.cluster[region].call("GET", "/peers").json["peers"]}[AP]
             self.assertEqual((peer["state"], peer["retired"]), ("left", True))

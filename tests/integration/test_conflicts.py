@@ -2,7 +2,7 @@
 saw them meet, and again after a restart.  usage: test_conflicts.py GLOBALSTATE
 
 One region keeps its log in PostgreSQL, the others in SQLite."""
-import contextlib, os, sqlite3, sys, unittest
+import contextlib, os, sqlite3, sys, time, unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
 
@@ -231,8 +231,11 @@ class Conflicts(unittest.TestCase):
              "ops": [{"op": "increment", "path": "/gold", "by": 5}]} for i in range(2)]}
         self.network.cut_all()
         try:
-            ids = [self.cluster[region].call("POST", "/events", body, headers={"Idempotency-Key": "crossed"})
-                   .json["eventId"] for region in (EU, US)]
+            ids = []
+            for region in (EU, US):
+                answer = self.cluster[region].call("POST", "/events", body, headers={"Idempotency-Key": "crossed"})
+                ids.append(answer.json["eventId"])
+                time.sleep(0.002)  # the next event gets a later timestamp
         finally:
             self.network.heal()
         self.cluster.wait_converged()

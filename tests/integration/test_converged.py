@@ -72,6 +72,7 @@ class Converged(unittest.TestCase):
             for _ in range(20):
                 self.assertIn(cluster[EU].call("PATCH", "/state/a/b", WRITE).status, (200, 201))
             wait_for("the other one has them", lambda: cluster[US].status()["vector"].get(EU, 0) >= 20)
+            wait_for("the link that the sync uses", lambda: cluster[US].peer(AP)["reach"] == "direct")
             done = self.ask(cluster, "status", "--wait", "1")
             self.assertEqual(done.returncode, 1, done)
             self.assertRegex(done.stdout,

@@ -73,7 +73,8 @@ class Disk(unittest.TestCase):
             self.assertEqual(answer.headers["retry-after"], "1")
             self.assertIn("full", node.log())
             self.assertEqual(node.call("GET", "/state/a/b").status, 200)
-            self.assertEqual(node.call("GET", "/health").json["checks"]["store"]["status"], "down")
+            wait_for("the health check is published",
+                     lambda: node.call("GET", "/health").json["checks"]["store"]["status"] == "down")
             refused = node.call("POST", "/events", event(), {"Idempotency-Key": "other"})
             self.assertEqual((refused.status, refused.json["code"]), (503, "store_unavailable"), refused)
             os.unlink(disk.path("ballast"))

@@ -18,7 +18,7 @@ import unittest
 
 from cluster import REGIONS, Client, Cluster, wait_for
 from ports import free_port
-from waits import in_time
+from waits import in_time, within
 
 PROGRAM = sys.argv.pop(1)
 VCL = pathlib.Path(__file__).parents[2] / "deploy" / "varnish.vcl"
@@ -301,11 +301,12 @@ class Edge(unittest.TestCase):
             return call(varnish.port, "GET", "/public/news/rare").json["state"]["number"]
 
         self.assertEqual(node.call("PUT", "/state/news/rare", {"number": 1}).status, 201)
-        self.assertEqual(number(), 1)
-        fetched = time.monotonic()
-        self.assertEqual(node.call("PUT", "/state/news/rare", {"number": 2}).status, 200)
-        time.sleep(0.1)
-        self.assertEqual(number(), 1)
+        with within(AGE - 1):  # the part of the age for which the cache does not revalidate
+            self.assertEqual(number(), 1)
+            fetched = time.monotonic()
+            self.assertEqual(node.call("PUT", "/state/news/rare", {"number": 2}).status, 200)
+            time.sleep(0.1)
+            self.assertEqual(number(), 1)
         time.sleep(fetched + AGE + 0.1 - time.monotonic())
         self.assertEqual(number(), 2)
 

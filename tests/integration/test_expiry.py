@@ -5,6 +5,7 @@ import datetime, sys, time, unittest
 
 from cluster import REGIONS, Cluster, wait_for
 from forwarder import Network
+from waits import in_time, within
 
 PROGRAM = sys.argv.pop(1)
 EU, US, AP = REGIONS
@@ -50,10 +51,12 @@ class Expiry(unittest.TestCase):
         return [event["region"] for event in events if event["eventType"] == "gs.expired"]
 
     def test_it_ends_everywhere(self):
-        at = self.make("session/a", inSeconds=3)
-        for region in REGIONS:
-            shown = self.cluster[region].call("GET", "/state/session/a").json
-            self.assertEqual((shown["state"], shown["expiresAt"]), ({"name": "Ada"}, at))
+        self.cluster.wait_linked()
+        with within(3):
+            at = self.make("session/a", inSeconds=3)
+            for region in REGIONS:
+                shown = self.cluster[region].call("GET", "/state/session/a").json
+                self.assertEqual((shown["state"], shown["expiresAt"]), ({"name": "Ada"}, at))
         self.wait_gone("session/a", 5)
         self.assertGreaterEqual(datetime.datetime.now(datetime.timezone.utc).isoformat()[:23], at[:23])
         wait_for("the deletion", lambda: self.expired("session/a"), LATE)
@@ -63,7 +66,8 @@ class Expiry(unittest.TestCase):
         self.assertNotIn("expiresAt", again)
 
     def test_brought_back_it_stays(self):
-        self.make("session/back", inSeconds=1)
+        with within(1):
+            self.make("session/back", inSeconds=1)
         self.wait_gone("session/back", 10)
         answer = self.cluster[US].call("POST", "/state/session/back/rollback", {"toVersion": 1})
         self.assertEqual(answer.status, 201, answer)
@@ -72,10 +76,15 @@ class Expiry(unittest.TestCase):
         self.assertEqual((shown["state"], shown.get("expiresAt")), ({"name": "Ada"}, None))
 
     def test_moved_and_taken_away(self):
-        for name in ("moved", "kept", "soon"):
-            self.make("session/" + name, inSeconds=4 if name != "soon" else 3600)
-        self.patch(US, "session/moved", expire(inSeconds=3600))
-        self.assertNotIn("expiresAt", self.patch(AP, "session/kept", expire(at=None)))
+        self.cluster.wait_linked()
+        self.make("session/soon", inSeconds=3600)
+        for name, region, when in (("moved", US, {"inSeconds": 3600}), ("kept", AP, {"at": None})):
+            begun = time.monotonic()
+            with within(4):
+                self.make("session/" + name, inSeconds=4)
+                self.assertEqual("expiresAt" in self.patch(region, "session/" + name, expire(**when)), name == "moved")
+                self.cluster.wait_converged()
+            in_time(time.monotonic() - begun, 4, "replicating the change before the expiry")
         self.patch(AP, "session/soon", expire(at="2026-01-01T00:00:00Z"))
         self.cluster.wait_converged()
         time.sleep(5)
@@ -86,11 +95,12 @@ class Expiry(unittest.TestCase):
         self.assertIn("expiresAt", answer.json)
 
     def test_others_do_it_when_who_set_it_has_died(self):
-        self.make("session/orphan", AP, inSeconds=3)
-        self.make("session/later", AP, inSeconds=8)
-        self.cluster[AP].kill()
-        self.wait_gone("session/orphan", 3 + LATE, (EU, US))
-        self.patch(EU, "session/later", expire(inSeconds=3600))
+        with within(8):
+            self.make("session/orphan", AP, inSeconds=3)
+            self.make("session/later", AP, inSeconds=8)
+            self.cluster[AP].kill()
+            self.wait_gone("session/orphan", 3 + LATE, (EU, US))
+            self.patch(EU, "session/later", expire(inSeconds=3600))
         time.sleep(5)
         self.cluster[AP].start()  # it hears of that before it deletes anything
         self.wait_gone("session/orphan", LATE, (AP,))

@@ -193,7 +193,7 @@ class History(unittest.TestCase):
         self.gold(self.us, 1, by=10)  # names what us-east had applied: both of eu-west's
         self.cluster.wait_converged()
         cut = self.eu.call("GET", self.path).json
-        self.gold(self.eu, 3)
+        self.gold(self.eu, 1, by=3)  # one event, because an acknowledgement could name a part of several
         self.cluster.wait_converged()
         for node in (self.eu, self.us):
             seen = node.call("GET", f"{self.path}?at={now_text()}&as=us-east").json

@@ -152,7 +152,7 @@ class Together(Homes):
         def buy(region):
             client = self.cluster[region].client(timeout=30)
             for number in range(20):
-                answer = client.call("PATCH", f"/state/sword/{number}", take(region))
+                answer = client.call("PATCH", f"/state/sword/{number}", take(region), {"Wait": "10000"})
                 {200: sold, 201: sold, 422: refused}[answer.status].append(number)
             client.close()
 
@@ -180,6 +180,7 @@ class Together(Homes):
             self.assertIn(self.cluster[region].call("PATCH", shield, take("x") if region == EU else {"ops": []}).status,
                           (200, 201))
         self.cluster[AP].start()
+        self.cluster.wait_linked()
         wait_for("all have agreed", lambda: self.cluster[AP].call("GET", shield + "/home").json.get("agreed"))
         self.assertEqual(self.cluster[AP].call("PATCH", shield, take("y")).status, 422)
         wait_for("its home is shown", lambda: "home" in self.cluster[AP].call("GET", shield).json)
@@ -202,6 +203,7 @@ class Together(Homes):
         self.cluster[AP].start()
         wait_for("it is home again",
                  lambda: self.cluster[AP].call("PATCH", "/state/sword/a", {"ops": []}).status == 200)
+        self.cluster.wait_linked()
         self.write(EU, "a")
         self.cluster[AP].kill()
         wait_for("it is missed", lambda: self.cluster[EU].peer(AP)["reach"] != "direct")
@@ -233,6 +235,7 @@ class Apart(Homes):
         self.check_refused(EU, "b", US)
         for link in links:
             link.heal()
+        self.cluster.wait_linked()
         self.cluster.wait_converged()
         for region, name in ((US, "a"), (EU, "b")):
             self.assertEqual(self.cluster[region].state("sword/" + name), {"uses": 2})

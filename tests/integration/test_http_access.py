@@ -1,8 +1,11 @@
 """Who may do what over HTTP, routes, methods, and a node that cannot.  usage: test_http_access.py SERVER"""
-import time, unittest
+import os, sys, time, unittest
 
 from http_api import Api, event
 from http_client import token
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
+from waits import within
 
 
 class Access(Api):
@@ -41,8 +44,10 @@ class Access(Api):
                                    (token(), 404)):
                 self.assertEqual(self.call("GET", "/state/player/none", bearer=bearer, connection=connection).status,
                                  status)
-            short = token(exp=int(time.time()) - 58)
-            self.assertEqual(self.call("GET", "/state/player/none", bearer=short, connection=connection).status, 404)
+            with within(1):
+                short = token(exp=int(time.time()) - 58)
+                answer = self.call("GET", "/state/player/none", bearer=short, connection=connection)
+                self.assertEqual(answer.status, 404)
             time.sleep(2.1)
             self.assertEqual(self.call("GET", "/state/player/none", bearer=short, connection=connection).status, 401)
 

@@ -73,10 +73,11 @@ BAD_FIRST_LINES = [
 
 
 class Raw(unittest.TestCase):
+    timeouts = ("request-timeout=600000", "idle-timeout=600000")  # neither passes during a test
+
     @classmethod
     def setUpClass(cls):
-        cls.server = Server(PROGRAM, "secret=" + SECRET, f"request-timeout={TIMEOUT_MS}", f"idle-timeout={IDLE_MS}",
-                            "threads=16")
+        cls.server = Server(PROGRAM, "secret=" + SECRET, *cls.timeouts, "threads=16")
         cls.good = (f"GET /health HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer {cls.server.token}\r\n").encode()
         cls.post = (f"POST /events HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer {cls.server.token}\r\n").encode()
 
@@ -89,7 +90,7 @@ class Raw(unittest.TestCase):
         with self.server.connect() as connection:
             connection.send(data)
             answer = connection.read()
-            return answer, connection.closed()
+            return answer, answer.headers["connection"] == "close" and connection.closed()
 
     def refused(self, data, status, code):
         """One problem document, then the end, whatever else was sent behind."""
@@ -137,9 +138,6 @@ class Framing(Raw):
         self.refused(old + b"Transfer-Encoding: chunked\r\n\r\n0\r\n\r\n", 400, "bad_request")
         large = b"100001\r\n" + b" " * 0x100001 + b"\r\n0\r\n\r\n"
         self.refused(self.post + b"Transfer-Encoding: chunked\r\n\r\n" + large, 413, "too_large")
-        for part in (b"5\r\n{}", b"2\r\n{}\r\n"):  # the rest does not come
-            answer, closed = self.ask(self.post + b"Transfer-Encoding: chunked\r\n\r\n" + part)
-            self.assertEqual((answer.status, closed), (408, True))
 
     def test_encoded_bodies(self):
         answer, _ = self.ask(self.post + b"Content-Encoding: gzip\r\nContent-Length: 2\r\n\r\n{}")
@@ -304,6 +302,13 @@ class Kept(Raw):
 
 
 class Slow(Raw):
+    timeouts = (f"request-timeout={TIMEOUT_MS}", f"idle-timeout={IDLE_MS}")
+
+    def test_incomplete_chunks(self):
+        for part in (b"5\r\n{}", b"2\r\n{}\r\n"):  # the rest does not come
+            answer, closed = self.ask(self.post + b"Transfer-Encoding: chunked\r\n\r\n" + part)
+            self.assertEqual((answer.status, closed), (408, True))
+
     def test_short_bodies_change_nothing(self):
         body = json.dumps({"n": 1}).encode()
         head = self.server.head("PUT", "/state/player/short", body=body + b" ")
@@ -318,7 +323,7 @@ class Slow(Raw):
             answer = connection.read()
             self.assertEqual((answer.status, answer.json["code"]), (408, "request_timeout"))
             self.assertTrue(connection.closed())
-            self.assertLess(time.time() - start, 4 * TIMEOUT_MS / 1000)
+            in_time(time.time() - start, 4 * TIMEOUT_MS / 1000)
         with self.server.connect() as connection:
             connection.send(head + body[:3])
             connection.close()
@@ -359,7 +364,7 @@ class Slow(Raw):
         for _ in range(20):
             start = time.time()
             self.assertEqual(self.server.call("GET", "/health").status, 200)
-            self.assertLess(time.time() - start, 2)
+            in_time(time.time() - start, 2)
             time.sleep(0.05)
         for thread in threads: thread.join()
         in_time(max(ended), 4 * TIMEOUT_MS / 1000)
@@ -377,14 +382,14 @@ class Slow(Raw):
                 except TimeoutError:
                     pass
             self.assertEqual((answer.status, answer.json["code"]), (408, "request_timeout"))
-            self.assertLess(time.time() - start, 3 * TIMEOUT_MS / 1000)
+            in_time(time.time() - start, 3 * TIMEOUT_MS / 1000)
 
     def test_a_refusal_does_not_wait_for_the_body(self):
         with self.server.connect() as connection:
             start = time.time()
             connection.send(b"POST /events HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\n")
             self.assertEqual(connection.read().status, 401)
-            self.assertLess(time.time() - start, TIMEOUT_MS / 1000)
+            in_time(time.time() - start, TIMEOUT_MS / 1000)
             self.assertTrue(connection.closed())
 
     def test_slow_unwanted_body_is_cut(self):
@@ -399,7 +404,7 @@ class Slow(Raw):
                     except OSError:
                         cut = True
                 self.assertTrue(cut)
-                self.assertLess(time.time() - start, 5 * TIMEOUT_MS / 1000)
+                in_time(time.time() - start, 5 * TIMEOUT_MS / 1000)
 
     def test_a_client_that_takes_its_answer_slowly_is_cut(self):
         self.server.call("PUT", "/state/player/large", {"a": "x" * 1000000})
@@ -418,17 +423,17 @@ class Slow(Raw):
             time.sleep(0.2)
         start = time.time()
         self.assertEqual(self.server.call("GET", "/health").status, 200)
-        self.assertLess(time.time() - start, 4 * TIMEOUT_MS / 1000)
+        in_time(time.time() - start, 4 * TIMEOUT_MS / 1000)
         for connection in held:
             connection.close()
 
     def test_idle_connections_end(self):
         with self.server.connect() as connection:
-            self.assertEqual(self.server.call("GET", "/health", connection=connection).status, 200)
             start = time.time()
+            self.assertEqual(self.server.call("GET", "/health", connection=connection).status, 200)
             self.assertTrue(connection.closed())
             self.assertLess(IDLE_MS / 2000, time.time() - start)
-            self.assertLess(time.time() - start, 3 * IDLE_MS / 1000)
+            in_time(time.time() - start, 3 * IDLE_MS / 1000)
 
     def test_garbage(self):
         for size in (1, 3, 100, 20000):

@@ -4,7 +4,7 @@ import concurrent.futures, json, os, re, subprocess, sys, threading, time, unitt
 
 from http_client import SECRET, Server, token
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
-from waits import in_time
+from waits import in_time, wait_for, within
 
 PROGRAM = sys.argv.pop(1)
 CONNECTIONS = 32
@@ -17,9 +17,11 @@ class Rates(unittest.TestCase):
 
     def test_subject(self):
         with Server(PROGRAM, SECRET_OPTION, "rate-subject=5") as server:
-            answers = [server.call("GET", "/state/a/b", bearer=token("greedy")) for _ in range(8)]
-            self.assertEqual([a.status for a in answers], [404] * 5 + [429] * 3)
-            self.assertEqual([self.rates(a)[:2] for a in answers], [[5, left] for left in (4, 3, 2, 1, 0, 0, 0, 0)])
+            with within(0.19):  # a fifth of a second adds a request to the bucket
+                answers = [server.call("GET", "/state/a/b", bearer=token("greedy")) for _ in range(8)]
+                self.assertEqual([a.status for a in answers], [404] * 5 + [429] * 3)
+                self.assertEqual([self.rates(a)[:2] for a in answers],
+                                 [[5, left] for left in (4, 3, 2, 1, 0, 0, 0, 0)])
             refused = answers[-1]
             self.assertEqual((refused.json["code"], refused.headers["retry-after"]), ("rate_limited", "1"))
             self.assertEqual(server.call("GET", "/state/a/b", bearer=token("modest")).status, 404)
@@ -32,8 +34,9 @@ class Rates(unittest.TestCase):
         """Bad tokens and unknown routes count, too; health and metrics never do."""
         with Server(PROGRAM, SECRET_OPTION, "rate-address=4") as server:
             paths = ("/state/a/b", "/nothing", "/nothing", "/peers", "/peers", "/nothing")
-            answers = [server.call("GET", path, bearer="junk") for path in paths]
-            self.assertEqual([a.status for a in answers], [401, 404, 404, 401, 429, 429])
+            with within(0.24):
+                answers = [server.call("GET", path, bearer="junk") for path in paths]
+                self.assertEqual([a.status for a in answers], [401, 404, 404, 401, 429, 429])
             for path in ("/health", "/metrics"):
                 self.assertEqual([server.call("GET", path).status for _ in range(10)], [200] * 10)
 
@@ -41,7 +44,7 @@ class Rates(unittest.TestCase):
         """X-Forwarded-For counts when a trusted proxy sends it, and the last entry of it only."""
         def statuses(server, names):
             return [server.call("GET", "/state/a/b", headers={"X-Forwarded-For": name}).status for name in names]
-        with Server(PROGRAM, SECRET_OPTION, "rate-address=2", "trusted-proxies=127.0.0.1") as server:
+        with Server(PROGRAM, SECRET_OPTION, "rate-address=2", "trusted-proxies=127.0.0.1") as server, within(0.49):
             self.assertEqual(statuses(server, ["10.0.0.1", "10.0.0.1", "10.0.0.1", "10.0.0.2", "9.9.9.9, 10.0.0.1"]),
                              [404, 404, 429, 404, 429])
             self.assertEqual(statuses(server, ["nonsense"] * 3), [404, 404, 429])
@@ -49,7 +52,7 @@ class Rates(unittest.TestCase):
             self.assertEqual(statuses(server, ["10.0.0.3:4711", "10.0.0.3", "10.0.0.3:1"]), [404, 404, 429])
             names = ["2001:db8::1", "[2001:db8::2]:443", "2001:db8::ffff", "2001:db8:0:1::1"]
             self.assertEqual(statuses(server, names), [404, 404, 429, 404])
-        with Server(PROGRAM, SECRET_OPTION, "rate-address=2", "trusted-proxies=192.0.2.1") as server:
+        with Server(PROGRAM, SECRET_OPTION, "rate-address=2", "trusted-proxies=192.0.2.1") as server, within(0.49):
             self.assertEqual(statuses(server, [f"10.0.0.{i}" for i in range(3)]), [404, 404, 429])
 
     def test_exact_under_load(self):
@@ -171,7 +174,8 @@ class Figures(unittest.TestCase):
             for _ in range(3):
                 server.call("GET", "/state/a/none")
             server.call("GET", "/nothing")
-            time.sleep(0.5)  # an answer is counted after it is sent
+            wait_for("the requests are counted, which happens after their responses are sent",
+                     lambda: b"\ngs_http_requests_under_way 1\n" in server.call("GET", "/metrics").body)
             answer = server.call("GET", "/metrics", bearer="")
             self.assertEqual(answer.status, 200)
             self.assertTrue(answer.headers["content-type"].startswith("text/plain; version=0.0.4"))

@@ -87,6 +87,7 @@ class Identity(unittest.TestCase):
         self.forget()
         self.cluster[EU].start()
         self.write(EU)
+        self.cluster.wait_converged()
         self.assertEqual(len(self.lives(EU)), 2)
         self.cluster[AP].start()
         self.check_equal_and_exact()

@@ -76,7 +76,14 @@ class Index(unittest.TestCase):
         self.addCleanup(cluster.close)
         if schema:
             self.schema(cluster[regions[0]], schema)
+            cluster.wait_linked()
+            cluster.wait_converged()
+            self.wait_indexed(cluster)
         return cluster
+
+    def wait_indexed(self, cluster):
+        wait_for("the indexes are built", lambda: all(
+            index["ready"] for node in cluster for index in node.call("GET", "/schema/offer").json["indexes"].values()))
 
     def schema(self, node, schema):
         answer = node.call("PUT", "/schema/offer", schema)
@@ -168,6 +175,7 @@ class Index(unittest.TestCase):
         for round in range(3):
             self.write_everywhere(cluster, rng, 400)
             self.settle(cluster)
+            self.wait_indexed(cluster)
             states = [self.check(node, rng, 60) for node in cluster]
             self.assertTrue(states[0] == states[1] == states[2] and len(states[0]) > 20)
             if round == 1:

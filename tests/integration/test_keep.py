@@ -32,10 +32,10 @@ class Keep(unittest.TestCase):
     def database(self):
         return sqlite3.connect(self.path)
 
-    def kept(self):
+    def kept(self, id="hot"):
         database = self.database()
         try:
-            return database.execute("SELECT count(*) FROM aggregate_states").fetchone()[0]
+            return database.execute("SELECT count(*) FROM aggregate_states WHERE id = ?", (id,)).fetchone()[0]
         finally:
             database.close()
 
@@ -45,9 +45,9 @@ class Keep(unittest.TestCase):
         past = [self.node.call("GET", f"/state/player/hot?atVersion={v}").json["state"] for v in versions]
         return self.node.states("player"), self.node.status()["vector"], past
 
-    def filled(self):
+    def filled(self, states=1):
         self.write()
-        wait_for("states are kept", lambda: self.kept() > 0)
+        wait_for("states are kept", lambda: self.kept() >= states)
         before = self.picture()
         self.node.kill()
         return before
@@ -95,13 +95,16 @@ class Keep(unittest.TestCase):
                 self.node.start()
                 self.assertEqual(self.picture(), before)  # a state is looked at when somebody asks for it
                 self.assertIn(named, self.node.log())
-                self.write(count=600, hot="again" + table.replace("_", ""), seed=3 + len(table))
-                wait_for("states are kept again", lambda: self.kept() > 0)
+                again = "again" + table.replace("_", "")
+                self.write(count=600, hot=again, seed=3 + len(table))
+                wait_for("states are kept again", lambda: self.kept(again) > 0)
                 before = self.picture()
                 self.node.kill()
 
     def test_an_older_damaged_state_is_passed_over(self):
-        before = self.filled()
+        self.write(seed=2)
+        wait_for("the older state is kept", self.kept)
+        before = self.filled(states=2)
         with self.database() as database:
             versions = [v for (v,) in database.execute("SELECT version FROM aggregate_states WHERE id = 'hot'")]
         database.close()

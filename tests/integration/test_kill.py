@@ -51,17 +51,16 @@ class Killed(unittest.TestCase):
         chance = random.Random(2)
         with Cluster(PROGRAM) as cluster:
             with Writers(cluster) as writers:
+                writers.wait_progress()
                 for turn in range(9):
                     node = list(cluster)[turn % 3]
                     time.sleep(0.3 + chance.random())
                     node.kill()
                     time.sleep(chance.random() * 0.5)
-                    before = writers.counts()
+                    others = [other.region for other in cluster if other is not node]
+                    writers.wait_progress(*others)
                     node.start()
-                    time.sleep(0.2)
-                    for region, count in writers.counts().items():
-                        if region != node.region:
-                            self.assertGreater(count, before[region], f"{region} stood still")
+                    writers.wait_progress(*others)
             self.check(cluster, writers)
             retried = sum(writer.retried for writer in writers.writers.values())
             self.assertGreater(retried, 0, "no request met a dead node: the test proves nothing")

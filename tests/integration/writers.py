@@ -8,6 +8,8 @@ So afterwards, in every region: each number once, each counter as large as the n
 """
 import collections, random, threading, time, uuid
 
+from cluster import wait_for
+
 LEDGERS = 8  # a region; keeps the sets short
 
 
@@ -94,6 +96,13 @@ class Writers:
 
     def counts(self):
         return {region: len(writer.acked) for region, writer in self.writers.items()}
+
+    def wait_progress(self, *regions):
+        """Until each of these regions (default: all) has acknowledged a write that began after this call."""
+        writers = [self.writers[region] for region in regions or self.writers]
+        begun = [writer.next for writer in writers]
+        wait_for(lambda: f"new writes in {regions or 'all regions'}: {self.counts()}",
+                 lambda: all(len(writer.acked) > count or writer.problems for writer, count in zip(writers, begun)))
 
     def slowest(self):
         """The longest that an answered request took since the last call, in seconds."""

@@ -3,7 +3,9 @@ usage: test_contract.py SERVER"""
 import gzip, os, re, sys, unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
 from http_client import SECRET, Server, token
+from waits import within
 from contract import Contract
 
 PROGRAM = sys.argv.pop(1)
@@ -111,10 +113,11 @@ class Everything(unittest.TestCase):
                 if operation.scope:
                     method, path = operation.method.upper(), self.path(operation)
                     bearer = token(operation.id)
-                    answers = [server.call(method, path, operation.examples()[0], bearer=bearer) for _ in range(2)]
+                    with within(0.99):
+                        answers = [server.call(method, path, operation.examples()[0], bearer=bearer) for _ in range(2)]
+                        self.assertEqual(answers[1].status, 429, answers[1])
                     for answer in answers:
                         self.contract.check(method, path, answer)
-                    self.assertEqual(answers[1].status, 429, answers[1])
 
     def test_2_refusals_that_all_have(self):
         self.call("POST", "/subjects/rogue/ban", {"reason": "bot"})

@@ -38,8 +38,8 @@ class Story(unittest.TestCase):
         # She trades with Bob in the other region, which waits until it has what this one has said.
         trade = us.postEvents({"eventType": "trade", "changes": [
             {"aggregateType": "player", "aggregateId": id, "ops": [{"op": "increment", "path": "/gold", "by": by}]}
-            for id, by in (("ada", -30), ("bob", 30))]}, causal_token=eu.headers["causal-token"])
-        seen = eu.getState(**ADA, causal_token=us.headers["causal-token"])
+            for id, by in (("ada", -30), ("bob", 30))]}, causal_token=eu.headers["causal-token"], causal_wait=10000)
+        seen = eu.getState(**ADA, causal_token=us.headers["causal-token"], causal_wait=10000)
         self.assertEqual(seen["state"], {"name": "Ada", "gold": 70, "bag": ["rope"]})
         self.assertEqual([player["aggregateId"] for player in eu.listStates(type="player", limit=10)["items"]],
                          ["ada", "bob"])
