@@ -1,9 +1,9 @@
 """Large requests: others are served meanwhile, memory is bounded, and limits are named.
 
 usage: test_large_requests.py GLOBALSTATE"""
-import concurrent.futures, pathlib, sys, unittest
+import concurrent.futures, itertools, pathlib, sys, unittest
 
-from cluster import Cluster
+from cluster import Cluster, wait_for
 
 PROGRAM = sys.argv.pop(1)
 SANITIZED = any(name in pathlib.Path(PROGRAM).read_bytes() for name in (b"libasan", b"libtsan"))
@@ -25,22 +25,27 @@ class LargeRequests(unittest.TestCase):
         self.cluster = self.enterContext(Cluster(PROGRAM, regions=regions or ["eu-west"]))
         self.node = self.cluster["eu-west"]
 
+    def lets_others_in(self, type, atomic):
+        """Whether another write of the aggregate came between two events of a batch."""
+        key, others = {"Idempotency-Key": type}, 0
+        self.assertEqual(self.node.call("PUT", "/schema/" + type, COSTLY).status, 200)
+        body = {"events": events(1000, type), "atomic": atomic}
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            batch = pool.submit(self.node.client(timeout=120).call, "POST", "/events", body, key)
+            while not batch.done():
+                others += self.node.call("PATCH", f"/state/{type}/a", {"ops": [ONE]}).status == 200
+        versions = [event["version"] for event in batch.result().json["events"]]
+        self.assertEqual(versions, sorted(set(versions)))
+        self.assertEqual(self.node.call("POST", "/events", body, key).status, 200)
+        self.cluster.wait_converged()
+        self.assertEqual([node.state(type + "/a") for node in self.cluster], [{"n": 1000 + others}] * 3)
+        return versions[-1] - versions[0] != 999
+
     def test_only_an_atomic_batch_keeps_others_out(self):
         self.start("eu-west", "us-east", "ap-south")
-        for atomic in (False, True):
-            type, key, others = f"costly-{atomic}", {"Idempotency-Key": f"batch-{atomic}"}, 0
-            self.assertEqual(self.node.call("PUT", "/schema/" + type, COSTLY).status, 200)
-            body = {"events": events(1000, type), "atomic": atomic}
-            with concurrent.futures.ThreadPoolExecutor() as pool:
-                batch = pool.submit(self.node.client(timeout=120).call, "POST", "/events", body, key)
-                while not batch.done():
-                    others += self.node.call("PATCH", f"/state/{type}/a", {"ops": [ONE]}).status == 200
-            versions = [event["version"] for event in batch.result().json["events"]]
-            self.assertEqual(versions, sorted(set(versions)))
-            self.assertEqual(versions[-1] - versions[0] == 999, atomic)
-            self.assertEqual(self.node.call("POST", "/events", body, key).status, 200)
-            self.cluster.wait_converged()
-            self.assertEqual([node.state(type + "/a") for node in self.cluster], [{"n": 1000 + others}] * 3)
+        attempts = itertools.count()  # a client that is delayed sends no write while the batch runs
+        wait_for("a write within a batch", lambda: self.lets_others_in(f"costly-{next(attempts)}", atomic=False))
+        self.assertFalse(self.lets_others_in("costly-atomic", atomic=True))
 
     @unittest.skipIf(SANITIZED, "a sanitizer has memory of its own")
     def test_subscriptions_share_one_cache(self):

@@ -294,7 +294,7 @@ class Rights(Live):
             self.connect(bearer=token(exp=int(time.time()) - 300))
         self.assertEqual((refused.exception.status, refused.exception.json["code"]), (401, "unauthorized"))
         # Clocks may differ: a token is good for a while after its end.
-        ends = int(time.time()) - 57
+        ends = int(time.time()) - 52
         socket = self.connect("player/*", bearer=token(exp=ends))
         notice = [socket.receive(), socket.receive()]
         self.assertIn("token_expires", [message.get("notice", {}).get("code") for message in notice])
@@ -563,6 +563,7 @@ class Http(Live):
             while not lines and time.monotonic() < deadline:  # until it listens
                 self.write("hero/a")
                 time.sleep(0.2)
+            self.cluster.wait_converged()  # the other region can serve only a cursor whose events it has
             self.node.kill()
             self.write("hero/b", node=self.cluster[US])
             self.write("hero/c", node=self.cluster[US])

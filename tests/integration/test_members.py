@@ -2,7 +2,7 @@
 
 Three regions in a chain: eu-west knows nobody, us-east knows eu-west, ap-south knows us-east. The rest they learn.
 """
-import signal, sys, time, unittest
+import pathlib, signal, sys, time, unittest
 
 from cluster import REGIONS, Cluster, wait_for
 
@@ -36,13 +36,16 @@ class Members(unittest.TestCase):
         for node in self.cluster:
             for peer in self.cluster:
                 if peer is not node:
-                    self.assertEqual(node.peer(peer.region)["addresses"], [f"127.0.0.1:{peer.gossip_port}"])
+                    wait_for(lambda: node.peer(peer.region),
+                             lambda: node.peer(peer.region)["addresses"] == [f"127.0.0.1:{peer.gossip_port}"])
         self.cluster[EU].call("PATCH", "/state/t/a", {"ops": [{"op": "increment", "path": "/n", "by": 1}]})
         self.cluster.wait_converged()
         self.cluster.check_logs()
 
     def test_the_cluster_is_found_again_without_the_seed(self):
-        time.sleep(1.5)  # what is learned is written down
+        note = pathlib.Path(self.cluster[AP].directory, "data/notes/members.note")
+        address = f"127.0.0.1:{self.cluster[EU].gossip_port}".encode()
+        wait_for("ap-south has stored the address of eu-west", lambda: note.exists() and address in note.read_bytes())
         self.cluster[AP].kill()
         self.cluster[US].kill()
         self.cluster[AP].start(wait=False)

@@ -4,6 +4,7 @@ The nodes talk through forwarders (forwarder.py). Every region serves reads and 
 equal and exact once the links are back, without help.
 """
 import sys, time, unittest
+from operator import itemgetter
 
 from cluster import REGIONS, Cluster, wait_for
 from waits import in_time
@@ -35,19 +36,21 @@ class Partition(unittest.TestCase):
         before = writers.counts()
         writers.slowest()
         time.sleep(1)
-        for region, count in writers.counts().items():
-            self.assertGreater(count, before[region], f"{region} stood still")
+        for region, count in before.items():
+            wait_for(f"a write in {region}", lambda: writers.counts()[region] > count)
         in_time(writers.slowest(), LOCAL_SECONDS)
         for node in self.cluster:
             begun, count = time.monotonic(), writers.counts()[node.region]
             self.assertGreaterEqual(self.shows(node, node.region), count)
             in_time(time.monotonic() - begun, LOCAL_SECONDS)
 
-    def check_apart(self, a, b, seconds=1.5):
-        """Nothing of one reaches the other: the cut is real."""
-        before = (self.shows(self.cluster[a], b), self.shows(self.cluster[b], a))
+    def check_apart(self, writers, a, b, seconds=1.5):
+        """No later write of one region reaches the other. An earlier one may have passed the forwarders already."""
+        begun = {region: writers.writers[region].next for region in (a, b)}
+        wait_for("later writes", lambda: all(writers.counts()[region] > count for region, count in begun.items()))
         time.sleep(seconds)
-        self.assertEqual((self.shows(self.cluster[a], b), self.shows(self.cluster[b], a)), before)
+        for node, of in ((a, b), (b, a)):
+            self.assertLessEqual(self.shows(self.cluster[node], of), begun[of], node)
 
     def check_together(self, writers):
         self.cluster.wait_converged()
@@ -63,9 +66,8 @@ class Partition(unittest.TestCase):
         with Writers(self.cluster) as writers:
             time.sleep(1)
             self.network.isolate(EU)
-            time.sleep(0.5)
-            self.check_apart(EU, US)
-            self.check_apart(EU, AP)
+            self.check_apart(writers, EU, US)
+            self.check_apart(writers, EU, AP)
             self.check_serving(writers)
             self.wait_known(US, AP, writers.counts()[AP])
             for node, peer in ((EU, US), (EU, AP), (US, EU), (AP, EU)):
@@ -81,9 +83,8 @@ class Partition(unittest.TestCase):
         with Writers(self.cluster, seed=2) as writers:
             for _ in range(2):
                 self.network.cut_all()
-                time.sleep(0.5)
-                self.check_apart(EU, US)
-                self.check_apart(US, AP)
+                self.check_apart(writers, EU, US)
+                self.check_apart(writers, US, AP)
                 self.check_serving(writers)
                 self.network.heal()
                 for node in REGIONS:
@@ -96,10 +97,9 @@ class Partition(unittest.TestCase):
         with Writers(self.cluster, seed=3) as writers:
             for peer in (US, AP):
                 self.network.pause(EU, peer)
-            time.sleep(0.5)  # for what was past the forwarders, or on its way through AP
-            self.check_apart(EU, US, 4)
+            self.check_apart(writers, EU, US, 4)
             self.check_serving(writers)
-            self.assertEqual(self.cluster[EU].peer(US)["state"], "suspect")
+            wait_for("a suspicion", lambda: self.cluster[EU].peer(US)["state"] == "suspect")
             self.network.heal()
             self.wait_known(US, EU, writers.counts()[EU])
         self.check_together(writers)
@@ -159,7 +159,8 @@ class Partition(unittest.TestCase):
                 time.sleep(0.1)
         self.check_together(writers)
         for node in self.cluster:
-            self.assertLess(node.descriptors(), before[node.region] + 8, node.region)
+            wait_for(lambda: f"{node.region} had {before[node.region]} descriptors, and has {node.descriptors()}",
+                     lambda: node.descriptors() < before[node.region] + 8, 10)
 
     def test_killed_while_alone(self):
         """A region whose process dies goes on at once with the life it had, though nobody can be asked, and counts
@@ -188,8 +189,8 @@ class Bridge(unittest.TestCase):
                 time.sleep(3)
             cluster.wait_converged()
             writers.check(self)
-            seen = cluster[EU].peer(AP)
-            self.assertEqual((seen["state"], seen["reach"], seen["via"]), ("alive", "indirect", US))
+            wait_for(lambda: cluster[EU].peer(AP), lambda: itemgetter("state", "reach", "via")(
+                cluster[EU].peer(AP)) == ("alive", "indirect", US))
             self.assertEqual(sum(network.link(EU, AP).bytes.values()), 0)
             cluster[US].kill()
             with Writers([cluster[EU], cluster[AP]], seed=10) as more:

@@ -133,7 +133,7 @@ class OnPostgres(unittest.TestCase):
                 shown = node.call("GET", "/state/a/" + aggregate)
                 self.assertEqual((shown.status, shown.json.get("version")), (200, 1), shown)
             in_time(time.monotonic() - began, 2)
-            self.assertEqual(node.call("GET", "/health").json["checks"]["store"]["status"], "down")
+            wait_for("health shows it", lambda: node.call("GET", "/health").json["checks"]["store"]["status"] == "down")
             self.assertEqual(node.call("GET", "/health/live").status, 200)
             server.start()
             wait_for("the store is back", lambda: node.ready())
@@ -173,10 +173,9 @@ class OnPostgres(unittest.TestCase):
                 with Writers(cluster, seed=6) as writers:
                     time.sleep(0.5)
                     proxy.freeze(True)
-                    time.sleep(0.3)
-                    before = writers.counts()["eu-west"]
-                    time.sleep(3)
-                    self.assertEqual(writers.counts()["eu-west"], before)
+                    before = writers.writers["eu-west"].next  # the last of these may have passed the proxy
+                    time.sleep(3.3)
+                    self.assertLessEqual(writers.counts()["eu-west"], before)
                     self.assertEqual(node.call("GET", "/health/live").status, 200)
                     proxy.freeze(False)
                     wait_for("it goes on", lambda: writers.counts()["eu-west"] > before)

@@ -134,7 +134,7 @@ class Acknowledged(unittest.TestCase):
                 node = cluster[REGION]
                 node.start(wait=False)
                 wait_for("it serves", lambda: self.answers(node))
-                self.assertIn("store_away", node.log())
+                wait_for("the log names the cause", lambda: "store_away" in node.log())
                 slowest = 0
                 for _ in range(60):
                     began = time.monotonic()

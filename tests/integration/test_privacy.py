@@ -102,10 +102,13 @@ class Privacy(unittest.TestCase):
                                      f"event_store WHERE data::text LIKE '%{SECRET}%')", US)
             return rows != [["0", "0"]]
         found = False
-        for folder, _, names in os.walk(os.path.join(self.cluster[EU].directory, "data")):
-            for name in names:
-                with open(os.path.join(folder, name), "rb") as file:
-                    found = found or SECRET.encode() in file.read()
+        try:
+            for folder, _, names in os.walk(os.path.join(self.cluster[EU].directory, "data")):
+                for name in names:
+                    with open(os.path.join(folder, name), "rb") as file:
+                        found = found or SECRET.encode() in file.read()
+        except FileNotFoundError:  # the running node has renamed a file
+            return self.has_secret(region)
         return found
 
     def test_erase_while_it_runs(self):
@@ -126,6 +129,7 @@ class Privacy(unittest.TestCase):
             self.assertTrue(self.has_secret(EU) and self.has_secret(US))
             first = self.erase(EU, US)
             again = self.erase(EU, US)
+            wait_for("both regions take other writes", lambda: min(numbers.values()) > 5)
         finally:
             ended.set()
             for writer in writers:
@@ -133,7 +137,6 @@ class Privacy(unittest.TestCase):
         self.assertEqual([(r["events"], r["erased"]) for r in first], [(100, 100), (100, 100)])
         self.assertEqual([(r["events"], r["erased"], r["records"]) for r in again], [(100, 0, 0)] * 2)
         self.assertFalse(self.has_secret(EU) or self.has_secret(US))
-        self.assertGreater(min(numbers.values()), 5)
         self.cluster.wait_converged()
         for node in self.cluster:
             events = self.pages(node.region, PATH, 500)[1]

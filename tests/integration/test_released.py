@@ -46,10 +46,15 @@ class ReleasedData(unittest.TestCase):
 
     def check_feed(self, node, wanted):
         """It goes on: what a newer version writes of itself comes behind what was there, and after a kept cursor."""
-        now = ask(node, FEED)["body"]["events"]
+        def read():
+            """Both pages of one log: after an upgrade, the regions' declarations may arrive between two requests."""
+            pages = [ask(node, path)["body"]["events"] for path in (FEED, f"{FEED}&since={wanted['next']}", FEED)]
+            return len(pages[0]) == len(pages[2]) and pages[:2]
+
+        now, later = wait_for("the feed stands still", read)
         count = len(wanted["events"])
         self.assertEqual(list(differences(wanted["events"], now[:count])), [])
-        self.assertEqual(ask(node, f"{FEED}&since={wanted['next']}")["body"]["events"], now[count:])
+        self.assertEqual(later, now[count:])
 
     def check_writes(self, cluster):
         """A request that was carried out then counts once; new writes of both arrive in both."""
@@ -63,7 +68,7 @@ class ReleasedData(unittest.TestCase):
         for node in cluster:
             self.assertEqual(node.state("player/ada")["gifts"], gifts + 20)
             self.assertEqual(node.state("guild/red")["stock"], 6)
-        self.assertEqual(len({node.call("GET", "/cluster/digest").json["root"] for node in cluster}), 1)
+        wait_for("one root", lambda: len({node.call("GET", "/cluster/digest").json["root"] for node in cluster}) == 1)
 
     def check_store(self, cluster, node, url):
         done = cluster.run("verify", "--store", url, "--trust", cluster.trust_file)

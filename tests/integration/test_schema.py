@@ -18,6 +18,7 @@ class Schemas(unittest.TestCase):
     def wait_schema(self, cluster, schema, kind="hero"):
         for node in cluster:
             wait_for(f"{node.region} has it", lambda node=node: node.call("GET", "/schema/" + kind).json == schema)
+        cluster.wait_converged()  # also the feature levels, and a schema that has lost against this one
 
     def refused(self, node, path, *ops):
         answer = node.call("PATCH", path, {"ops": list(ops)})

@@ -109,9 +109,10 @@ class Subscriptions(Case):
         taken, lease = self.take(name, limit=2)
         self.assertEqual(taken, [bad, good])
         self.done(name, lease, later, status=400)
+        failed_at = time.monotonic()
         self.done(name, lease, bad)
-        self.assertEqual(self.take(name), ([], None), "there is a pause")
         taken, lease = self.take(name, waitMs=5000)
+        self.assertGreaterEqual(time.monotonic() - failed_at, 0.99, "there is a pause")
         self.assertEqual(taken, [bad], "alone, or the next one would overtake it")
         self.done(name, lease, bad)
         parked = self.call("GET", f"/{name}/parked")
@@ -130,6 +131,7 @@ class Subscriptions(Case):
         events = self.write(name, "a", "b")
         taken, lost = self.take(name)
         self.assertEqual(taken, events)
+        self.call("PUT", "/" + name, {"types": [name], "ackSeconds": 300})  # the next lease must not expire
         taken, lease = self.take(name, waitMs=5000)
         self.assertEqual(taken, events)
         self.done(name, lost, status=410)
@@ -214,12 +216,13 @@ class Regions(Case):
     def test_change(self):
         """Another region goes on where the lost one stood; and back again."""
         there = self.cluster[US]
-        name = self.make(retries=0, ackSeconds=2)
+        name = self.make(retries=0, ackSeconds=300)
         events = self.write(name, "a", "b", "c", "d")
         bad, lease = self.take(name, limit=1)
         self.done(name, lease, *bad)
         _, lease = self.take(name, limit=1)
         self.done(name, lease)
+        self.call("PUT", "/" + name, {"types": [name], "retries": 0, "ackSeconds": 2})  # the next lease is to expire
         self.cluster.wait_converged()
         self.node.kill()
         self.assertEqual(self.take(name, there)[0], events[2:])

@@ -140,7 +140,9 @@ class Sync(unittest.TestCase):
             node.send_signal(signal.SIGHUP)
 
         self.assertEqual(self.follow(node, sync, token(jti="stolen"), revoke)[-1], "end")
-        self.assertEqual(self.follow(node, sync, token(exp=int(time.time()) - 58))[-1], "end")  # two seconds are left
+        self.assertEqual(node.call("DELETE", "/sync/" + sync).json["status"], "cancelled")
+        sync = self.start(node, mode="verify", regions=[AP])  # another ten seconds
+        self.assertEqual(self.follow(node, sync, token(exp=int(time.time()) - 55))[-1], "end")  # five seconds are left
 
     def cli(self, node, *arguments, status=0):
         """`globalstate sync` at a node: what it printed."""

@@ -32,9 +32,11 @@ class Keys(unittest.TestCase):
         return path
 
     def reload(self, says):
+        """Returns the line of the log that reports it. An earlier request may be logged after that line."""
         before = self.node.log().count(says)
         self.node.send_signal(signal.SIGHUP)
         wait_for("the keys read again", lambda: self.node.log().count(says) > before)
+        return [line for line in self.node.log().splitlines() if says in line][-1]
 
     def mint(self, *args, env=None, status=0):
         done = subprocess.run([PROGRAM, "token", "--subject", "s", "--scopes", "state:read", *args], text=True,
@@ -79,8 +81,7 @@ class Keys(unittest.TestCase):
         old = self.mint("--kid", "2026-01", env={"JWT_SECRET": OLD})
         for text, says in (("nonsense\n", "line 1: expected KID"), ("", "no key"), ("a HS256 AA==\n", "line 1")):
             self.file("keys", text)
-            self.reload("the token keys were not reloaded")
-            self.assertIn(says, self.node.log().splitlines()[-1])
+            self.assertIn(says, self.reload("the token keys were not reloaded"))
             self.assertEqual(self.status(old), 404)
         os.unlink(self.keys)
         self.reload("the token keys were not reloaded")
@@ -155,8 +156,7 @@ class Keys(unittest.TestCase):
         for text, says in (("a b c\n", "line 1: expected JTI [EXPIRES]"), ("y\na soon\n", "line 2: the expiry time"),
                            ("x" * 129, "line 1: the token id"), ("a 9999999999999\n", "line 1: the expiry time")):
             self.file("denied", text)
-            self.reload("the token keys were not reloaded")
-            self.assertIn(says, self.node.log().splitlines()[-1])
+            self.assertIn(says, self.reload("the token keys were not reloaded"))
             self.assertIn("line", self.revoke("--deny-file", deny, "--jti", "z", status=1))
         self.assertEqual(self.status(bad), 401)
         self.assertEqual(self.status(token(jti=5)), 401)  # not a string

@@ -50,13 +50,16 @@ class Volatile(unittest.TestCase):
                      lambda: self.cluster[region].state(aggregate) == state, seconds, every=0.01)
 
     def test_it_ends_everywhere_when_its_writer_has_died(self):
+        begun = time.monotonic()
         self.put(AP, "spot/ada", {"x": 1, "y": 2}, 201)
         written = time.monotonic()
         self.wait_everywhere("spot/ada", {"x": 1, "y": 2}, 1)
         self.cluster[AP].kill()
         living = (EU, US)
         while time.monotonic() < written + TTL - 0.5:
-            self.assertEqual([self.cluster[region].state("spot/ada") for region in living], [{"x": 1, "y": 2}] * 2)
+            states = [self.cluster[region].state("spot/ada") for region in living]
+            if time.monotonic() < begun + TTL - 0.5:  # a slow read may end after the lifetime
+                self.assertEqual(states, [{"x": 1, "y": 2}] * 2)
             time.sleep(0.1)
         self.wait_everywhere("spot/ada", {}, 1, living)
         in_time(time.monotonic() - written, TTL + 0.5)

@@ -33,7 +33,7 @@ class Waits(unittest.TestCase):
         self.make("shop/bow", 3)
         us = self.cluster[US]
         read = us.call("GET", "/state/shop/sword")
-        answer = us.call("PATCH", "/state/shop/sword", take(100), {"If-Match": read.headers["etag"]})
+        answer = us.call("PATCH", "/state/shop/sword", take(100), {"If-Match": read.headers["etag"], "Wait": "9000"})
         self.assertEqual((answer.status, answer.json["state"]), (200, {"stock": 0}), answer)
         statuses = []
 
@@ -54,7 +54,7 @@ class Waits(unittest.TestCase):
         self.assertEqual((answer.status, answer.json["code"], answer.json["rights"]),
                          (409, "insufficient_rights", {EU: 3}), answer)
         in_time(time.monotonic() - began, 8)
-        self.assertEqual(us.call("DELETE", "/state/shop/bow").status, 204)
+        self.assertEqual(us.call("DELETE", "/state/shop/bow", None, {"Wait": "9000"}).status, 204)
         self.cluster.wait_converged()
         for region in REGIONS:
             self.assertEqual(self.cluster[region].state("shop/axe"), {"stock": 0})
@@ -62,7 +62,7 @@ class Waits(unittest.TestCase):
                      lambda: self.cluster[region].call("GET", "/state/shop/bow").status == 404)
 
     def test_stored_in_other_regions(self):
-        def buy(stored_in, key=None, wait=None):
+        def buy(stored_in, key=None, wait="10000"):
             return self.cluster[EU].call("PATCH", "/state/player/ada", {"ops": [
                 {"op": "increment", "path": "/gold", "by": 5}]},
                 {"Stored-In": stored_in, "Wait": wait, "Idempotency-Key": key})
@@ -76,7 +76,11 @@ class Waits(unittest.TestCase):
         self.cluster[AP].kill()
         self.assertEqual(buy("2").status, 200)
         self.assertEqual(self.cluster[US].state("player/ada"), {"gold": 10})
-        answer = buy("3", "sale-1", "300")
+        self.assertEqual(buy("3", "sale-1", "300").status, 504)
+        self.assertEqual(buy("2", "sale-1").status, 200)  # us-east may need more than 300 ms
+        began = time.monotonic()
+        answer = buy("3", "sale-1", None)
+        self.assertGreaterEqual(time.monotonic() - began, 0.99, "the default wait")
         self.assertEqual((answer.status, answer.json["code"], answer.json["storedIn"]), (504, "not_yet_stored", 2),
                          answer)
         self.assertEqual(self.cluster[EU].state("player/ada"), {"gold": 15})

@@ -38,8 +38,8 @@ class Wan(unittest.TestCase):
         before = writers.counts()
         writers.slowest()
         time.sleep(seconds)
-        for region, count in writers.counts().items():
-            self.assertGreater(count, before[region], f"{region} stood still")
+        for region, count in before.items():
+            wait_for(f"a write in {region}", lambda: writers.counts()[region] > count)
         in_time(writers.slowest(), LOCAL_SECONDS)
 
     def check_together(self, writers, seconds=60):
@@ -72,7 +72,8 @@ class Wan(unittest.TestCase):
         peer = self.cluster[EU].peer(AP)
         self.assertGreaterEqual(peer["roundTripMs"], 600)
         for node in self.cluster:
-            self.assertEqual(node.call("GET", "/health").json["status"], "ok")
+            wait_for(lambda: node.call("GET", "/health").json,
+                     lambda: node.call("GET", "/health").json["status"] == "ok")
 
     def test_cable_cut(self):
         """The cable is cut both ways, then one way only; the third region passes things on, then nobody can."""

@@ -75,7 +75,7 @@ class Watching(unittest.TestCase):
         for series in asked:
             if not series.startswith("gs_problem") and "redis" not in series:
                 with self.subTest(series):
-                    self.assertTrue(prometheus.query(series))
+                    wait_for(series, lambda: prometheus.query(series), 15)  # a scrape that times out hides it
 
 
 if __name__ == "__main__":

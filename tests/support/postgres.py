@@ -13,6 +13,7 @@ its process id, and ended by the kernel when this process dies.
 import atexit, glob, os, pwd, shutil, signal, subprocess, sys, tempfile, time
 
 from ports import free_port
+from waits import wait_for
 
 START_SECONDS = 60
 _running = []
@@ -48,6 +49,20 @@ def is_open(folder):
             return False
         folder = os.path.dirname(folder)
     return True
+
+
+def running_processes():
+    """{process id: its parent's id}, without processes that have ended and only wait to be reaped."""
+    found = {}
+    for name in filter(str.isdigit, os.listdir("/proc")):
+        try:
+            with open(f"/proc/{name}/stat", "rb") as file:
+                state, parent = file.read().rpartition(b")")[2].split()[:2]
+        except (OSError, ValueError):
+            continue
+        if state != b"Z":
+            found[int(name)] = int(parent)
+    return found
 
 
 class Postgres:
@@ -132,12 +147,13 @@ class Postgres:
     def stop(self, number=signal.SIGQUIT):
         """SIGQUIT: at once, as in a crash; SIGINT: ends sessions and writes everything; SIGKILL: kill -9."""
         if self.process is not None:
+            children = {child for child, parent in running_processes().items() if parent == self.process.pid}
             self.process.send_signal(number)
             self.process.wait(60)
             self.process = None
-            # After kill -9 its children notice by themselves, and the lock file stays until they have.
+            # After kill -9 its children end by themselves, and a new server does not start until they have.
             if number == signal.SIGKILL:
-                time.sleep(0.5)
+                wait_for("the server's children end", lambda: children.isdisjoint(running_processes()), 60)
 
     def restart(self, number=signal.SIGQUIT):
         self.stop(number)
