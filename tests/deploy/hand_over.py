@@ -8,7 +8,7 @@ sys.path.insert(0, str(ROOT / "tests/integration"))
 from cluster import Client, Cluster, wait_for
 from ports import free_port
 from postgres import Postgres
-from standbys import LONG_LEASE, add_process, start_standby
+from standbys import LONG_LEASE, Gate, add_process, start_standby
 from websocket import Closed, Refused, WebSocket
 
 PROGRAM = sys.argv.pop(1)
@@ -20,9 +20,11 @@ PATIENCE = 120
 class BehindTheProxy(unittest.TestCase):
     hand_overs, clients, pause_seconds, grace = 2, 4, 0.04, "4000"
 
-    def start(self, **settings):
+    def start(self, is_gated=False, **settings):
         self.database = self.enterContext(Postgres())
-        cluster = self.enterContext(Cluster(PROGRAM, regions=[EU], DATABASE_URL=self.database.url(), GS_STANDBY="on",
+        self.gate = self.enterContext(Gate(self.database.port)) if is_gated else None
+        url = self.database.url(port=(self.gate or self.database).port)
+        cluster = self.enterContext(Cluster(PROGRAM, regions=[EU], DATABASE_URL=url, GS_STANDBY="on",
                                             GS_HTTP_THREADS=None, **settings))
         a, b = cluster[EU], start_standby(add_process(cluster[EU], "b"))
         self.nodes, self.port, self.log = {"a": a, "b": b}, free_port(), pathlib.Path(cluster.directory, "proxy.log")
@@ -125,6 +127,19 @@ class BehindTheProxy(unittest.TestCase):
             listener.receive()
         response = self.succeed("PATCH", "/state/player/ada", ONE, **{"Idempotency-Key": "2"})
         self.assertEqual(response.json["state"], {"gold": 2})
+
+    def test_the_listeners_of_a_replaced_process_are_disconnected(self):
+        self.start(is_gated=True, GS_LEASE="10000")
+        self.succeed("PUT", "/state/player/ada", {"gold": 1})
+        listener = self.listen("now")
+        cursor = listener.receive()["snapshot"]["cursor"]
+        holder = self.database.query("SELECT holder FROM global_state.active_lease")[0][0]
+        self.gate.hold(lambda opening, _: f" #{holder}".encode() in opening)  # the names of its sessions end so
+        with self.assertRaises((EOFError, ConnectionError, Closed)):
+            listener.receive()
+        self.assertTrue(all(node.alive() for node in self.nodes.values()))
+        self.succeed("PUT", "/state/news/one", {"read": False})
+        self.assertEqual(self.listen(cursor).receive()["change"]["aggregateId"], "one")
 
     def test_reads_continue_without_the_database(self):
         self.start(GS_LEASE=LONG_LEASE)
