@@ -8,6 +8,13 @@ enum {
     DRAIN_MS = 1000   /* after the grace period, for requests that are in progress */
 };
 
+/* True if no request is in progress. A request that waits for another region must not delay the successor. */
+static bool drain(struct gs_hand_over *hand_over) {
+    bool is_idle = gs_service_drain(hand_over->service);
+    gs_node_end_waits(hand_over->node); /* last, because a step that fails begins the shutdown of the service */
+    return is_idle;
+}
+
 static void on_check(uv_timer_t *timer) {
     struct gs_hand_over *hand_over = timer->data;
     struct gs_lease_status lease;
@@ -17,7 +24,7 @@ static void on_check(uv_timer_t *timer) {
         gs_lease_drain(hand_over->lease);
     }
     bool is_over = elapsed_ms >= hand_over->grace_ms && lease.offer == GS_OFFER_MADE;
-    if (lease.offer == GS_OFFER_NO_STANDBY || (is_over && gs_service_drain(hand_over->service)) ||
+    if (lease.offer == GS_OFFER_NO_STANDBY || (is_over && drain(hand_over)) ||
         elapsed_ms >= hand_over->grace_ms + DRAIN_MS) {
         hand_over->finished(hand_over->context);
     }

@@ -4,13 +4,15 @@
 #define GS_NODE_CLI_HAND_OVER_H
 
 #include "node/runtime/lease/lease.h"
+#include "node/runtime/loop/node.h"
 #include "node/service/service.h"
 
 #include <uv.h>
 
-/* The caller sets the first five members, and zeroes the rest. Pointers are borrowed. */
+/* The caller sets the first six members, and zeroes the rest. Pointers are borrowed. */
 struct gs_hand_over {
     struct gs_lease *lease;
+    struct gs_node *node;
     struct gs_service *service;
     uint64_t grace_ms;
     void (*finished)(void *context); /* on the loop; it must call gs_hand_over_close */

@@ -160,6 +160,15 @@ static int read_files(struct service *service, struct gs_problem *problem) {
     return error == 0 ? read_local_timeline(service, problem) : error;
 }
 
+/* The audit log is the last writer to the database. Closing the lease lets a successor begin. */
+static void leave_database(void *context) {
+    struct service *service = context;
+    gs_audit_close(service->audit);
+    gs_lease_close(service->lease);
+    service->audit = NULL;
+    service->lease = NULL;
+}
+
 static void on_node_closed(void *context) {
     struct service *service = context;
     service->node = NULL;
@@ -208,6 +217,7 @@ static void on_handed_over(void *context) {
 
 static void begin_hand_over(struct service *service) {
     service->hand_over = (struct gs_hand_over){.lease = service->lease,
+                                               .node = service->node,
                                                .service = service->api,
                                                .grace_ms = service->config.handover_grace_ms,
                                                .finished = on_handed_over,
@@ -424,6 +434,7 @@ static int start_node(struct service *service, struct gs_problem *problem) {
         .request_priority = service->request_priority,
         .name_links = name_links,
         .failed = on_failed,
+        .store_closed = leave_database,
         .repaired = on_repaired,
         .healed = on_healed,
         .context = service,
@@ -605,8 +616,7 @@ int gs_cli_serve(int argc, char **argv) {
     }
     int refused = error;
     sodium_memzero(&service.keys, sizeof service.keys);
-    gs_audit_close(service.audit);
-    gs_lease_close(service.lease); /* after the last write to the database */
+    leave_database(&service); /* unless the node has done so */
     if (refused != 0) {
         gs_leftovers_remove(&service.leftovers);
     }

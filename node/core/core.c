@@ -150,6 +150,9 @@ static int dispatch(struct gs_core *core, const struct gs_core_event *event, str
         return gs_compares_rebuilt(core, event, update);
     case GS_CORE_SHUT:
         core->waits.shut = core->waits.news = true;
+        if (core->config.has_standbys) { /* a successor can continue the wait, so no final rejection is appropriate */
+            gs_waits_fail(core, GS_ESHUTDOWN, false, update);
+        }
         return 0;
     case GS_CORE_LEAVE:
         gs_indexes_fail_all(core, GS_ESHUTDOWN, update);

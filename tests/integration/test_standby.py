@@ -151,6 +151,7 @@ class Standby(unittest.TestCase):
         gate.hold(lambda opening, _: b"globalstate lease" in opening)
         start_active(b).kill()  # now no session has the advisory lock
         writer = self.value("SELECT holder FROM global_state.lease")
+        self.assertEqual(a.call("PUT", "/state/a/b", {"n": 1}).status, 503, "a write that changes nothing there")
         self.assertEqual(a.call("POST", "/events", EVENT).status, 503)
         self.assertEqual(readiness(a)[0], 503)
         gate.hold(None)
@@ -258,6 +259,20 @@ class Standby(unittest.TestCase):
                 changes += [body for kind, body in stream.receive().items() if kind == "change"]
             self.assertEqual(sum(change["merged"] for change in changes), 3)
         self.assertEqual((b.state("a/b"), metric(b, "gs_takeovers_total")), ({"n": 3}, 1))
+
+    def test_hand_over_while_a_peer_is_frozen(self):
+        a = self.region(regions=("eu-west", "us-east"), GS_HANDOVER_GRACE="0")
+        peer = self.cluster["us-east"]
+        peer.start(wait=False)
+        b = start_standby(add_process(start_active(a), "b"))
+        write(a, "one")
+        wait_for("replication", lambda: peer.ready() and peer.state("a/b") == {"n": 1}, 60)
+        peer.send_signal(signal.SIGSTOP)
+        a.send_signal(signal.SIGTERM)
+        write(wait_active(b), "two")
+        self.assertEqual(a.wait(60), 0)
+        peer.send_signal(signal.SIGCONT)
+        wait_for("replication", lambda: peer.state("a/b") == {"n": 2}, 60)
 
     def test_the_burst_after_a_hand_over_is_not_rejected(self):
         a = start_active(self.region(GS_HANDOVER_GRACE="1000"))

@@ -9,12 +9,13 @@
 #define CREATE(initial) "[{'op':'create','path':'/n','type':'bounded_counter','initial':" #initial "}]"
 #define TAKE(by) "[{'op':'increment','path':'/n','by':-" #by "}]"
 
-static int open_fixture(void **state) {
+static int open_region(void **state, bool has_standbys) {
     struct core_fixture *fixture = calloc(1, sizeof *fixture);
     assert_non_null(fixture);
     core_open(fixture, 0);
     gs_core_free(fixture->core);
     fixture->config.version = "9.1";
+    fixture->config.has_standbys = has_standbys;
     fixture->config.reads = GS_FORM_ASKS;
     assert_int_equal(gs_core_new(&fixture->config, &fixture->core), 0);
     assert_int_equal(core_start(fixture), 0);
@@ -26,6 +27,14 @@ static int open_fixture(void **state) {
     core_write(fixture, "hello", "[{'op':'set','path':'/x','value':1}]");
     *state = fixture;
     return 0;
+}
+
+static int open_fixture(void **state) {
+    return open_region(state, false);
+}
+
+static int open_with_standbys(void **state) {
+    return open_region(state, true);
 }
 
 static int close_fixture(void **state) {
@@ -490,6 +499,25 @@ static void test_if_match_passes_over_nothing_else(void **state) {
     check_if_match(*state, "[{'op':'set','path':'/owner','value':1}]", GS_EPRECONDITION);
 }
 
+/* The rights exist, so GS_EBOUND would make the client give up a purchase that the successor can complete. */
+static void test_a_hand_over_asks_for_a_retry(void **state) {
+    struct core_fixture *fixture = *state;
+    int answered = 0;
+    push(fixture, 0, CREATE(10));
+    core_settle(fixture);
+    struct gs_command *waiting = ask_for(TAKE(3), &answered);
+    struct gs_command *late = ask_for(TAKE(3), &answered);
+    core_ask(fixture, waiting);
+    assert_int_equal(answered, 0);
+    core_step(fixture, (struct gs_core_event){.type = GS_CORE_SHUT});
+    core_ask(fixture, late);
+    assert_int_equal(answered, 2);
+    assert_int_equal(waiting->error, GS_ESHUTDOWN);
+    assert_int_equal(late->error, GS_ESHUTDOWN);
+    gs_command_free(waiting);
+    gs_command_free(late);
+}
+
 #define WAITING(name) cmocka_unit_test_setup_teardown(name, open_fixture, close_fixture)
 
 int main(void) {
@@ -510,6 +538,7 @@ int main(void) {
         WAITING(test_we_say_what_we_have_stored),
         WAITING(test_if_match_passes_over_rights),
         WAITING(test_if_match_passes_over_nothing_else),
+        cmocka_unit_test_setup_teardown(test_a_hand_over_asks_for_a_retry, open_with_standbys, close_fixture),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

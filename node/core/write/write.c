@@ -451,9 +451,20 @@ static void pass_over_moves(const struct gs_core *core, struct gs_command *comma
     note_before(core, command);
 }
 
+/* The command as a whole; what of it is carried out already may be stored. */
+static int refuse(struct gs_command *command, int error, struct gs_update *update) {
+    command->error = command->progress.write.next > 0 ? GS_EUNCERTAIN : error;
+    return gs_update_answer(update, command);
+}
+
 /* The writes from `first` to `end` lack rights: others may have them. */
 static int await_rights(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end, bool *ret_waits,
                         struct gs_update *update) {
+    if (core->waits.shut && core->config.has_standbys && core->mono_ms < command->progress.write.until_mono_ms) {
+        command->progress.write.next = first;
+        *ret_waits = true;
+        return refuse(command, GS_ESHUTDOWN, update); /* the successor can obtain the rights */
+    }
     size_t changes = 0;
     for (uint32_t i = 0; command->progress.write.before == NULL && i < command->request.write.count; i++) {
         changes += command->request.write.writes[i].change_count;
@@ -484,12 +495,6 @@ static int open_results(const struct gs_core *core, struct gs_command *command) 
         pass_over_moves(core, command);
     }
     return 0;
-}
-
-/* The command as a whole; what of it is carried out already may be stored. */
-static int refuse(struct gs_command *command, int error, struct gs_update *update) {
-    command->error = command->progress.write.next > 0 ? GS_EUNCERTAIN : error;
-    return gs_update_answer(update, command);
 }
 
 /* A DELETE asks for what nobody has drawn yet, so that nothing is left to be seen; where that does not come, the region

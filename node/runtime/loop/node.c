@@ -154,6 +154,7 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
     }
     pass(event == GS_CORE_STORED && update->answer_count > 0, "ack.before");
     for (uint32_t i = 0; i < update->answer_count; i++) {
+        gs_node_fence_answer(node, update->answers[i]);
         gs_gateway_answer(node->gateway, update->answers[i]);
     }
     pass(event == GS_CORE_STORED && update->answer_count > 0, "ack.after");

@@ -49,6 +49,9 @@ struct gs_node_config {
                       struct gs_problem *problem);
     /* The node can not go on: it stops; `reason` is one line. Called on the loop, once. */
     void (*failed)(void *context, const char *reason);
+    /* A node that stops has closed the store, and uses `lease` no more. Its links may take another second to close.
+     * Called on the loop, once. */
+    void (*store_closed)(void *context);
     /* An aggregate in memory was not what the log makes of it, and was replaced. Called on the loop. */
     void (*repaired)(void *context, const char *name);
     /* A record of the log (`text` says which) was damaged, and was fetched again. Called on the loop. */
@@ -62,6 +65,8 @@ int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node
 
 struct gs_gateway *gs_node_gateway(struct gs_node *node);
 
+/* Ends the waits of commands for other regions, and lets no command begin one. May be repeated. */
+void gs_node_end_waits(struct gs_node *node);
 /* Refuses new commands from now on; what is under way is finished. */
 void gs_node_shut(struct gs_node *node);
 /* Tells peers that the region leaves, unless it has failed, and says goodbye, finishes and closes the store; then

@@ -106,7 +106,7 @@ struct gs_node {
     } standby;
     uint64_t links[GS_CORE_PEERS_MAX]; /* that are up */
     uint32_t link_count;
-    uint32_t closing; /* handles, transport and store that are not closed yet */
+    uint32_t closing; /* parts other than the transport that are not closed yet */
     void (*closed)(void *context);
     void *closed_context;
 };
@@ -124,7 +124,7 @@ void gs_node_on_wake(uv_poll_t *poll, int status, int events);
 void gs_node_gather_writes(struct gs_node *node);
 
 /* node_lifecycle.c */
-/* Reports that one of the parts counted in `closing` has closed. The last report frees the node. */
+/* Reports that one of the parts counted in `closing` has closed. The last report may free the node. */
 void gs_node_part_closed(struct gs_node *node);
 
 /* node_links.c */
@@ -206,6 +206,8 @@ int gs_node_recover_with_lease(struct gs_node *node, struct gs_problem *problem)
 bool gs_node_gives_up_takeover(struct gs_node *node, int error, const struct gs_problem *problem);
 /* Whether the node may exchange messages with peers now. Pauses or resumes the transport accordingly. */
 bool gs_node_may_link(struct gs_node *node);
+/* Before a command is answered: fails a durable write that needed no commit, unless the lease is valid. */
+void gs_node_fence_answer(const struct gs_node *node, struct gs_command *command);
 /* Adjusts a status before it is published. False for a standby, which has no health conditions. */
 bool gs_node_add_lease_status(struct gs_node *node, struct gs_node_status *status);
 /* After a status was published: reports that the loop is running, and completes a takeover. */

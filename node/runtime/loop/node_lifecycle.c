@@ -36,23 +36,39 @@ static void on_note_failed(void *context, const char *name, int error) {
     gs_log(GS_LOG_ERROR, "note_failed", "cannot write the metadata file %s: %s", name, gs_error_message(error));
 }
 
-void gs_node_part_closed(struct gs_node *node) {
-    if (--node->closing > 0) {
-        return;
-    }
+static void finish(struct gs_node *node) {
     void (*closed)(void *) = node->closed;
     void *context = node->closed_context;
-    gs_book_keeper_close(node->books);
     gs_gateway_free(node->gateway);
     gs_wake_end(&node->wake);
     gs_healer_free(node->healer);
     gs_stager_free(node->stager);
     gs_last_run_free(node->last_run);
-    gs_node_close_shared(node);
     gs_purger_free(node->purger);
     free(node);
     if (closed != NULL) {
         closed(context);
+    }
+}
+
+void gs_node_part_closed(struct gs_node *node) {
+    if (--node->closing > 0) {
+        return;
+    }
+    gs_book_keeper_close(node->books);
+    gs_node_close_shared(node);
+    node->config.store_closed(node->config.context);
+    if (node->transport == NULL) {
+        finish(node);
+    }
+}
+
+/* The transport is not counted in `closing`, so that a successor does not wait for the link to an unreachable peer. */
+static void on_transport_closed(void *context) {
+    struct gs_node *node = context;
+    node->transport = NULL;
+    if (node->closing == 0) {
+        finish(node);
     }
 }
 
@@ -165,9 +181,13 @@ struct gs_gateway *gs_node_gateway(struct gs_node *node) {
     return node->gateway;
 }
 
+void gs_node_end_waits(struct gs_node *node) {
+    gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_SHUT});
+}
+
 void gs_node_shut(struct gs_node *node) {
     gs_gateway_shut(node->gateway);
-    gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_SHUT});
+    gs_node_end_waits(node);
 }
 
 void gs_node_stop(struct gs_node *node, void (*closed)(void *context), void *context) {
@@ -185,10 +205,7 @@ void gs_node_stop(struct gs_node *node, void (*closed)(void *context), void *con
     gs_troubles_close(&node->troubles);
     close_handles(node);
     gs_node_leave_lease(node, on_handle_closed);
-    if (node->transport != NULL) {
-        node->closing++;
-        gs_transport_close(node->transport, on_part_closed, node);
-    }
+    gs_transport_close(node->transport, on_transport_closed, node);
     gs_history_pool_detach(gs_gateway_history(node->gateway));
     if (node->loader != NULL) {
         gs_loader_detach(node->loader);

@@ -29,6 +29,23 @@ bool gs_node_may_link(struct gs_node *node) {
     return may;
 }
 
+/* The state that made the write unnecessary may be outdated: a successor may have changed the aggregate since. */
+void gs_node_fence_answer(const struct gs_node *node, struct gs_command *command) {
+    if (node->config.lease == NULL || command->kind != GS_COMMAND_WRITE || command->error != 0) {
+        return;
+    }
+    bool is_unchanged = false;
+    bool has_event = false;
+    for (uint32_t i = 0; i < command->request.write.count; i++) {
+        const struct gs_write_result *result = &command->result.write.items[i];
+        is_unchanged = is_unchanged || (result->error == 0 && result->unchanged && !result->is_volatile);
+        has_event = has_event || (result->error == 0 && !result->unchanged);
+    }
+    if (is_unchanged && !gs_lease_is_valid(node->config.lease)) {
+        command->error = has_event ? GS_EUNCERTAIN : GS_ESTORE;
+    }
+}
+
 static void on_lease_changed(uv_async_t *async) {
     struct gs_node *node = async->data;
     struct gs_lease_status lease;
