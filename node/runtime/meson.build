@@ -12,6 +12,7 @@ runtime_lib = static_library(
     'gateway/gateway.c',
     'gateway/gather.c',
     'gateway/news.c',
+    'gateway/overload.c',
     'gateway/public_types.c',
     'gateway/renames.c',
     'gateway/signal.c',

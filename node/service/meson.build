@@ -150,6 +150,7 @@ service_lib = static_library(
     'request/steps.c',
     'request/target.c',
     'request/view.c',
+    'load.c',
     'router.c',
     'service.c',
     'state/entries.c',

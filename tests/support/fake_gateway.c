@@ -5,6 +5,7 @@
 #include "node/core/home/home.h"
 #include "node/insight/feed.h"
 #include "node/runtime/gateway/bans.h"
+#include "node/runtime/gateway/gateway_load.h"
 #include "node/runtime/gateway/news.h"
 #include "node/runtime/gateway/public_types.h"
 #include "node/runtime/gateway/renames.h"
@@ -356,6 +357,11 @@ struct gs_insight_feed *gs_gateway_insight(struct gs_gateway *gateway) {
 bool gs_gateway_is_overloaded(struct gs_gateway *gateway) {
     (void)gateway;
     return false;
+}
+
+void gs_gateway_set_front_queue(struct gs_gateway *gateway, uint64_t since_ms) {
+    (void)gateway;
+    (void)since_ms;
 }
 
 void gs_gateway_status(struct gs_gateway *gateway, struct gs_node_status *ret_status) {

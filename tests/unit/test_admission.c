@@ -1,5 +1,5 @@
 /* Admission by queue time. */
-#include "node/runtime/gateway/admission.h"
+#include "node/runtime/gateway/overload.h"
 #include "node/runtime/health/pulse.h"
 
 #include <setjmp.h>
@@ -9,43 +9,96 @@
 
 #include <cmocka.h>
 
-static void test_who_waits_long_keeps_others_out(void **state) {
-    (void)state;
-    struct gs_admission admission = {0};
-    struct gs_admission_call calls[GS_ADMISSION_ALWAYS + 3] = {0};
-    gs_admission_init(&admission);
-    for (int i = 0; i < GS_ADMISSION_ALWAYS; i++) { /* few: however long they wait */
-        assert_true(gs_admission_enter(&admission, &calls[i], false, 0, 1000 + (i > 0 ? 5000 : 0)));
+enum { LATE_MS = GS_ADMISSION_TARGET_MS + 1, STEP_MS = 100 };
+
+struct queue {
+    struct gs_admission admission;
+    struct gs_overload overload;
+    struct gs_admission_call calls[GS_OVERLOAD_CALLS_MIN];
+    uint64_t processor_ms, front_ms;
+};
+
+/* Replaces the waiting calls with `count` calls that arrived at `since_ms`. */
+static void fill(struct queue *queue, uint32_t count, int64_t since_ms) {
+    while (queue->admission.waiting > 0) {
+        gs_admission_leave(&queue->admission, queue->admission.list.next);
     }
-    assert_false(gs_admission_enter(&admission, &calls[GS_ADMISSION_ALWAYS], false, 0, 6000));
-    assert_int_equal(admission.refused, 1);
-    assert_int_equal(gs_admission_oldest_ms(&admission, 6000), 5000);
-    assert_true(gs_admission_enter(&admission, &calls[GS_ADMISSION_ALWAYS], true, 0, 6000)); /* an operator */
-    gs_admission_leave(&admission, &calls[0]);
-    int64_t now_ms = 6000 + GS_ADMISSION_TARGET_MS; /* the others came at 6000 */
-    assert_true(gs_admission_enter(&admission, &calls[GS_ADMISSION_ALWAYS + 1], false, 0, now_ms));
-    assert_false(gs_admission_enter(&admission, &calls[GS_ADMISSION_ALWAYS + 2], false, 0, now_ms + 1));
-    for (int i = 1; i <= GS_ADMISSION_ALWAYS + 1; i++) {
-        gs_admission_leave(&admission, &calls[i]);
+    for (uint32_t i = 0; i < count; i++) {
+        gs_admission_enter(&queue->admission, &queue->calls[i], since_ms);
     }
-    assert_int_equal(admission.waiting, 0);
-    assert_int_equal(gs_admission_oldest_ms(&admission, 99999), 0);
-    assert_true(gs_admission_enter(&admission, &calls[0], false, 0, 99999));
 }
 
-/* What is not in our queue yet waits for a processor: it counts like what is. */
-static void test_a_wait_for_a_processor_counts(void **state) {
-    (void)state;
-    struct gs_admission admission = {0};
-    struct gs_admission_call calls[GS_ADMISSION_ALWAYS + 1] = {0};
-    gs_admission_init(&admission);
-    for (int i = 0; i < GS_ADMISSION_ALWAYS; i++) {
-        assert_true(gs_admission_enter(&admission, &calls[i], false, 10 * GS_ADMISSION_TARGET_MS, 1000));
+/* Is a call rejected at `now_ms`, if `count` calls have waited for `waited_ms`? */
+static bool rejects(struct queue *queue, uint32_t count, int64_t waited_ms, int64_t now_ms) {
+    fill(queue, count, now_ms - waited_ms);
+    return gs_overload_sample(&queue->overload, &queue->admission, queue->processor_ms, queue->front_ms, now_ms);
+}
+
+/* Nothing is rejected during one interval from `from_ms` on. Returns the result at the end of the interval. */
+static bool rejects_after_an_interval(struct queue *queue, uint32_t count, int64_t waited_ms, int64_t from_ms) {
+    for (int64_t passed_ms = 0; passed_ms < GS_OVERLOAD_INTERVAL_MS; passed_ms += STEP_MS) {
+        assert_false(rejects(queue, count, waited_ms, from_ms + passed_ms));
     }
-    assert_false(gs_admission_is_full(&admission, GS_ADMISSION_TARGET_MS, 1000));
-    assert_true(gs_admission_is_full(&admission, GS_ADMISSION_TARGET_MS + 1, 1000));
-    assert_false(gs_admission_enter(&admission, &calls[GS_ADMISSION_ALWAYS], false, GS_ADMISSION_TARGET_MS + 1, 1000));
-    assert_int_equal(admission.refused, 1);
+    return rejects(queue, count, waited_ms, from_ms + GS_OVERLOAD_INTERVAL_MS);
+}
+
+static void test_a_standing_queue_is_rejected(void **state) {
+    (void)state;
+    struct queue queue = {0};
+    gs_admission_init(&queue.admission);
+    assert_int_equal(gs_admission_oldest_ms(&queue.admission, 1000), 0);
+    assert_false(rejects_after_an_interval(&queue, GS_OVERLOAD_CALLS_MIN, LATE_MS - 1, 1000));
+    assert_true(rejects_after_an_interval(&queue, GS_OVERLOAD_CALLS_MIN, LATE_MS, 3000));
+    assert_int_equal(gs_admission_oldest_ms(&queue.admission, 4000), LATE_MS);
+
+    /* During the overload, every delay above the limit causes rejections, unless few calls wait. */
+    assert_false(rejects(&queue, GS_ADMISSION_ALWAYS, LATE_MS - 1, 4001));
+    assert_false(rejects(&queue, GS_ADMISSION_ALWAYS - 1, 5000, 4002));
+    int64_t now_ms = 4000;
+    for (int i = 0; i < 5; i++) {
+        now_ms += GS_OVERLOAD_HOLD_MS - 1;
+        assert_true(rejects(&queue, GS_ADMISSION_ALWAYS, LATE_MS, now_ms));
+    }
+    assert_false(rejects(&queue, 0, 0, now_ms + 1));
+    assert_false(rejects(&queue, GS_OVERLOAD_CALLS_MIN, LATE_MS, now_ms + GS_OVERLOAD_HOLD_MS));
+}
+
+static void test_stalls_are_not_rejected(void **state) {
+    (void)state;
+    struct queue queue = {0};
+    gs_admission_init(&queue.admission);
+    for (int64_t now_ms = 1000; now_ms < 9000; now_ms += STEP_MS) { /* the queue drains once per second */
+        assert_false(rejects(&queue, GS_OVERLOAD_CALLS_MIN, now_ms % GS_OVERLOAD_INTERVAL_MS, now_ms));
+    }
+    assert_false(rejects(&queue, GS_OVERLOAD_CALLS_MIN, 500, 20000)); /* the first sample after a pause */
+}
+
+static void test_some_delays_are_always_accepted(void **state) {
+    (void)state;
+    struct queue queue = {0};
+    gs_admission_init(&queue.admission);
+    assert_false(rejects_after_an_interval(&queue, GS_OVERLOAD_CALLS_MIN - 1, 5000, 10000));
+    queue.overload.excused_until_ms = 22000;
+    assert_false(rejects_after_an_interval(&queue, GS_OVERLOAD_CALLS_MIN, 5000, 20900));
+    assert_true(rejects_after_an_interval(&queue, GS_OVERLOAD_CALLS_MIN, 5000, 22000));
+    queue.admission.target_ms = 0;
+    assert_false(rejects_after_an_interval(&queue, GS_OVERLOAD_CALLS_MIN, 5000, 23000));
+}
+
+/* Requests also wait before they reach the gateway. A slow store excuses only the wait in a front. */
+static void test_waits_for_a_processor_and_in_a_front_count(void **state) {
+    (void)state;
+    struct queue queue = {0};
+    gs_admission_init(&queue.admission);
+    gs_admission_committed(&queue.admission, 100, 40, 1000);
+    queue.processor_ms = GS_ADMISSION_TARGET_MS;
+    queue.front_ms = gs_admission_limit_ms(&queue.admission);
+    assert_false(rejects_after_an_interval(&queue, GS_OVERLOAD_CALLS_MIN, (int64_t)queue.front_ms, 1000));
+    queue.processor_ms++;
+    assert_true(rejects_after_an_interval(&queue, GS_OVERLOAD_CALLS_MIN, 0, 3000));
+    queue.processor_ms--;
+    queue.front_ms++;
+    assert_true(rejects_after_an_interval(&queue, GS_OVERLOAD_CALLS_MIN, 0, 6000));
 }
 
 /* A store may be slow; that it is asked for much does not make it slower in our eyes. */
@@ -62,16 +115,6 @@ static void test_what_the_store_needs_is_granted(void **state) {
     assert_int_equal(gs_admission_limit_ms(&admission), GS_ADMISSION_TARGET_MS + 40 * GS_ADMISSION_COMMITS);
     gs_admission_committed(&admission, 100, 70, 1000 + 3 * GS_ADMISSION_WINDOW_MS); /* … but in the end */
     assert_int_equal(gs_admission_limit_ms(&admission), GS_ADMISSION_TARGET_MS + 60 * GS_ADMISSION_COMMITS);
-    struct gs_admission_call calls[GS_ADMISSION_ALWAYS] = {0};
-    for (int i = 0; i < GS_ADMISSION_ALWAYS; i++) {
-        assert_true(gs_admission_enter(&admission, &calls[i], false, 0, 1000));
-    }
-    uint64_t limit_ms = gs_admission_limit_ms(&admission);
-    assert_false(gs_admission_is_full(&admission, 0, 1000 + (int64_t)limit_ms));
-    assert_true(gs_admission_is_full(&admission, 0, 1001 + (int64_t)limit_ms));
-    assert_true(gs_admission_is_full(&admission, GS_ADMISSION_TARGET_MS + 1, 1000)); /* a processor is not the store */
-    admission.target_ms = 0;
-    assert_false(gs_admission_is_full(&admission, 0, 99999));
 }
 
 static void test_the_pulse_says_how_late_it_is(void **state) {
@@ -91,8 +134,10 @@ static void test_the_pulse_says_how_late_it_is(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_who_waits_long_keeps_others_out),
-        cmocka_unit_test(test_a_wait_for_a_processor_counts),
+        cmocka_unit_test(test_a_standing_queue_is_rejected),
+        cmocka_unit_test(test_stalls_are_not_rejected),
+        cmocka_unit_test(test_some_delays_are_always_accepted),
+        cmocka_unit_test(test_waits_for_a_processor_and_in_a_front_count),
         cmocka_unit_test(test_what_the_store_needs_is_granted),
         cmocka_unit_test(test_the_pulse_says_how_late_it_is),
     };

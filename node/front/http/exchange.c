@@ -48,7 +48,8 @@ static bool acquire_slot(struct gs_http_exchange *exchange) {
     struct gs_http_connection *connection = exchange->connection;
     if (!exchange->has_slot && exchange->lane != GS_HTTP_LANE_MONITORING) {
         exchange->has_slot = true;
-        connection->suspended = !gs_slots_acquire(&connection->loop->server->slots, &connection->wake_up);
+        connection->suspended =
+            !gs_slots_acquire(&connection->loop->server->slots, &exchange->slot_wait, &connection->wake_up);
     }
     return !connection->suspended;
 }

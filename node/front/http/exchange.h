@@ -27,6 +27,7 @@ struct gs_http_exchange {
     struct gs_http_framing framing;
     struct gs_http_body body;
     enum gs_http_lane lane;
+    struct gs_slot_wait slot_wait;
     bool has_slot; /* also while the connection is suspended until the slot is granted */
     bool is_submitted;
     struct gs_request request;

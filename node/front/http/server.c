@@ -98,7 +98,7 @@ static int open_server(struct gs_http_server *server, const struct gs_http_confi
     const uint32_t loop_count =
         at_most(or_default(config->loops, or_default(uv_available_parallelism() / 2, 1)), GS_HTTP_LOOPS_MAX);
     configure(server, config, loop_count);
-    gs_slots_open(&server->slots, threads);
+    gs_slots_open(&server->slots, threads, server->service);
     gs_service_set_front_metrics(server->service, write_metrics, server);
     server->loops = calloc(loop_count, sizeof *server->loops);
     if (server->loops == NULL) {

@@ -1,7 +1,10 @@
 #include "node/front/http/slots.h"
 
-void gs_slots_open(struct gs_slots *slots, uint32_t count) {
-    *slots = (struct gs_slots){.free = count, .end = &slots->first};
+#include "node/base/clock.h"
+#include "node/service/load.h"
+
+void gs_slots_open(struct gs_slots *slots, uint32_t count, struct gs_service *service) {
+    *slots = (struct gs_slots){.service = service, .free = count, .end = &slots->first};
     pthread_mutex_init(&slots->lock, NULL);
 }
 
@@ -9,16 +12,21 @@ void gs_slots_close(struct gs_slots *slots) {
     pthread_mutex_destroy(&slots->lock);
 }
 
-bool gs_slots_acquire(struct gs_slots *slots, struct gs_message *granted) {
+static void report_queue(const struct gs_slots *slots) {
+    gs_service_set_front_queue(slots->service, slots->first != NULL ? slots->first->since_ms : 0);
+}
+
+bool gs_slots_acquire(struct gs_slots *slots, struct gs_slot_wait *wait, struct gs_message *granted) {
     pthread_mutex_lock(&slots->lock);
     const bool acquired = slots->free > 0;
     if (acquired) {
         slots->free--;
     } else {
-        granted->next = NULL;
-        *slots->end = granted;
-        slots->end = &granted->next;
+        *wait = (struct gs_slot_wait){.granted = granted, .since_ms = gs_mono_ms()};
+        *slots->end = wait;
+        slots->end = &wait->next;
         slots->queued++;
+        report_queue(slots);
     }
     pthread_mutex_unlock(&slots->lock);
     return acquired;
@@ -26,17 +34,18 @@ bool gs_slots_acquire(struct gs_slots *slots, struct gs_message *granted) {
 
 void gs_slots_release(struct gs_slots *slots) {
     pthread_mutex_lock(&slots->lock);
-    struct gs_message *granted = slots->first;
-    if (granted == NULL) {
+    const struct gs_slot_wait *wait = slots->first;
+    if (wait == NULL) {
         slots->free++;
     } else {
-        slots->first = granted->next;
-        slots->end = granted->next != NULL ? slots->end : &slots->first;
+        slots->first = wait->next;
+        slots->end = wait->next != NULL ? slots->end : &slots->first;
         slots->queued--;
+        report_queue(slots);
     }
     pthread_mutex_unlock(&slots->lock);
-    if (granted != NULL) {
-        gs_message_post(granted);
+    if (wait != NULL) {
+        gs_message_post(wait->granted);
     }
 }
 

@@ -1,5 +1,6 @@
 /* Limits the number of requests in progress. Requests that find no free slot get one in the order of their arrival.
- * The queue allocates nothing and has at most one entry for each connection. Any thread may call these functions. */
+ * The queue allocates nothing and has at most one entry for each connection. Its delay is reported to the service,
+ * where it counts toward overload. Any thread may call these functions. */
 #ifndef GS_NODE_FRONT_HTTP_SLOTS_H
 #define GS_NODE_FRONT_HTTP_SLOTS_H
 
@@ -7,18 +8,26 @@
 
 #include <stdbool.h>
 
-struct gs_slots {
-    pthread_mutex_t lock;
-    uint32_t free;
-    uint32_t queued;
-    struct gs_message *first, **end;
+/* An entry of the queue. Its owner keeps it in place until `granted` has been delivered. */
+struct gs_slot_wait {
+    struct gs_slot_wait *next;
+    struct gs_message *granted;
+    uint64_t since_ms;
 };
 
-void gs_slots_open(struct gs_slots *slots, uint32_t count);
+struct gs_slots {
+    pthread_mutex_t lock;
+    struct gs_service *service;
+    uint32_t free;
+    uint32_t queued;
+    struct gs_slot_wait *first, **end;
+};
+
+void gs_slots_open(struct gs_slots *slots, uint32_t count, struct gs_service *service);
 void gs_slots_close(struct gs_slots *slots);
 
-/* True if the caller has a slot now. Otherwise `granted` is posted as soon as it has one. */
-bool gs_slots_acquire(struct gs_slots *slots, struct gs_message *granted);
+/* True if the caller has a slot now. Otherwise `wait` is queued, and `granted` is posted as soon as it has one. */
+bool gs_slots_acquire(struct gs_slots *slots, struct gs_slot_wait *wait, struct gs_message *granted);
 void gs_slots_release(struct gs_slots *slots);
 uint32_t gs_slots_queued(struct gs_slots *slots);
 

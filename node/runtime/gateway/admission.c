@@ -30,25 +30,13 @@ uint64_t gs_admission_oldest_ms(const struct gs_admission *admission, int64_t no
     return oldest != &admission->list && now_ms > oldest->since_ms ? (uint64_t)(now_ms - oldest->since_ms) : 0;
 }
 
-bool gs_admission_is_full(const struct gs_admission *admission, uint64_t delay_ms, int64_t now_ms) {
-    uint64_t oldest_ms = gs_admission_oldest_ms(admission, now_ms);
-    return admission->target_ms > 0 && admission->waiting >= GS_ADMISSION_ALWAYS &&
-           (delay_ms > admission->target_ms || oldest_ms > gs_admission_limit_ms(admission));
-}
-
-bool gs_admission_enter(struct gs_admission *admission, struct gs_admission_call *call, bool must, uint64_t delay_ms,
-                        int64_t now_ms) {
-    if (!must && gs_admission_is_full(admission, delay_ms, now_ms)) {
-        admission->refused += call->will_retry ? 0 : 1;
-        return false;
-    }
+void gs_admission_enter(struct gs_admission *admission, struct gs_admission_call *call, int64_t now_ms) {
     call->since_ms = now_ms;
     call->next = &admission->list;
     call->previous = admission->list.previous;
     call->previous->next = call;
     admission->list.previous = call;
     admission->waiting++;
-    return true;
 }
 
 void gs_admission_leave(struct gs_admission *admission, struct gs_admission_call *call) {

@@ -1,9 +1,7 @@
-/* Admission by queue time: refuse early what would only wait.
+/* The calls that wait for the core, and the limit on their waiting time.
  *
- * When threads wait longer than the target for a processor (pulse.h), or the oldest call has waited for the core longer
- * than the target and what the store needs, new calls are refused at once, and those that were let in keep their
- * latency, however many more come (the idea of CoDel, Nichols & Jacobson, "Controlling Queue Delay", 2012: what counts
- * is how long, not how many). A few calls are always let in: one slow disk write is no overload.
+ * During an overload (overload.h), new calls are rejected at once while the oldest call has waited longer than the
+ * target plus the time that the store needs. So accepted calls keep their latency, however many more arrive.
  *
  * What the store needs is measured: a call waits for the commit that is under way, then for its own. Only small commits
  * count, and the fastest of the last seconds: in an overload commits grow with the queue, and a limit that grew with
@@ -41,13 +39,8 @@ struct gs_admission {
 
 void gs_admission_init(struct gs_admission *admission);
 
-/* Would one more call be refused now? `delay_ms`: what threads wait for a processor. */
-bool gs_admission_is_full(const struct gs_admission *admission, uint64_t delay_ms, int64_t now_ms);
-
-/* May one more call wait? `must`: it has to be let in (what operators ask). If so, it is in the list until
- * gs_admission_leave. */
-bool gs_admission_enter(struct gs_admission *admission, struct gs_admission_call *call, bool must, uint64_t delay_ms,
-                        int64_t now_ms);
+/* The call is in the list until gs_admission_leave. */
+void gs_admission_enter(struct gs_admission *admission, struct gs_admission_call *call, int64_t now_ms);
 void gs_admission_leave(struct gs_admission *admission, struct gs_admission_call *call);
 
 /* A commit of `bytes` took the store `took_ms`. */

@@ -5,9 +5,11 @@
 #include "node/insight/feed.h"
 #include "node/runtime/gateway/admission.h"
 #include "node/runtime/gateway/bans.h"
+#include "node/runtime/gateway/gateway_load.h"
 #include "node/runtime/gateway/gateway_loop.h"
 #include "node/runtime/gateway/gather.h"
 #include "node/runtime/gateway/news.h"
+#include "node/runtime/gateway/overload.h"
 #include "node/runtime/gateway/public_types.h"
 #include "node/runtime/gateway/renames.h"
 #include "node/runtime/health/pulse.h"
@@ -23,6 +25,8 @@ struct gs_gateway {
     uint32_t head, count;
     bool shut;
     struct gs_admission admission;
+    struct gs_overload overload;
+    int64_t front_since_ms; /* gs_gateway_set_front_queue */
     struct gs_gather gather;
     struct gs_pulse pulse;
     struct gs_node_status status;
@@ -94,6 +98,14 @@ void gs_gateway_free(struct gs_gateway *gateway) {
     free(gateway);
 }
 
+/* The caller holds the lock. */
+static bool must_reject(struct gs_gateway *gateway, int64_t now_ms) {
+    const int64_t since_ms = gateway->front_since_ms;
+    const uint64_t front_ms = since_ms != 0 && now_ms > since_ms ? (uint64_t)(now_ms - since_ms) : 0;
+    return gs_overload_sample(&gateway->overload, &gateway->admission, gs_pulse_delay_ms(&gateway->pulse, now_ms),
+                              front_ms, now_ms);
+}
+
 /* 0, or why the command is not taken. */
 static int enqueue(struct gs_gateway *gateway, struct gs_command *command, bool *ret_wakes) {
     struct gs_pending_command *call = command->owner;
@@ -102,11 +114,13 @@ static int enqueue(struct gs_gateway *gateway, struct gs_command *command, bool 
     pthread_mutex_lock(&gateway->lock);
     if (gateway->shut) {
         error = GS_ESHUTDOWN;
-    } else if (gateway->count == GS_CORE_COMMANDS_MAX ||
-               !gs_admission_enter(&gateway->admission, &call->waiting, command->kind == GS_COMMAND_STATUS,
-                                   gs_pulse_delay_ms(&gateway->pulse, now_ms), now_ms)) {
+    } else if (gateway->count == GS_CORE_COMMANDS_MAX) {
+        error = GS_EOVERLOADED;
+    } else if (command->kind != GS_COMMAND_STATUS && must_reject(gateway, now_ms)) {
+        gateway->admission.refused += call->waiting.will_retry ? 0 : 1;
         error = GS_EOVERLOADED;
     } else {
+        gs_admission_enter(&gateway->admission, &call->waiting, now_ms);
         gateway->queue[(gateway->head + gateway->count) % GS_CORE_COMMANDS_MAX] = command;
         gateway->count++;
         *ret_wakes = gs_gather_add(&gateway->gather, command);
@@ -167,10 +181,24 @@ int gs_gateway_start_pulse(struct gs_gateway *gateway, const struct gs_priority 
 bool gs_gateway_is_overloaded(struct gs_gateway *gateway) {
     int64_t now_ms = (int64_t)gs_mono_ms();
     pthread_mutex_lock(&gateway->lock);
-    bool full = gs_admission_is_full(&gateway->admission, gs_pulse_delay_ms(&gateway->pulse, now_ms), now_ms);
+    bool full = must_reject(gateway, now_ms);
     gateway->admission.refused += full ? 1 : 0;
     pthread_mutex_unlock(&gateway->lock);
     return full;
+}
+
+void gs_gateway_set_front_queue(struct gs_gateway *gateway, uint64_t since_ms) {
+    int64_t now_ms = (int64_t)gs_mono_ms();
+    pthread_mutex_lock(&gateway->lock);
+    gateway->front_since_ms = (int64_t)since_ms;
+    (void)must_reject(gateway, now_ms); /* a sample, because no command arrives while all requests wait in the front */
+    pthread_mutex_unlock(&gateway->lock);
+}
+
+void gs_gateway_excuse_delays(struct gs_gateway *gateway, uint32_t duration_ms) {
+    pthread_mutex_lock(&gateway->lock);
+    gateway->overload.excused_until_ms = (int64_t)(gs_mono_ms() + duration_ms);
+    pthread_mutex_unlock(&gateway->lock);
 }
 
 void gs_gateway_set_target(struct gs_gateway *gateway, uint32_t target_ms) {

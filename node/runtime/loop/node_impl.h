@@ -98,11 +98,10 @@ struct gs_node {
     struct gs_store *opened; /* … and has: it is recovered from next */
     bool stopping;
     struct {
-        uv_async_t changed;        /* by the thread of the lease; `data` is NULL without GS_STANDBY */
-        bool is_taking_over;       /* the process has obtained the lease */
-        uint64_t opened_ms;        /* when it first recovered from the store; 0: not yet */
-        uint64_t lenient_until_ms; /* the end of a hand-over's higher queue target */
-        bool is_linked;            /* the transport is not paused */
+        uv_async_t changed;  /* by the thread of the lease; `data` is NULL without GS_STANDBY */
+        bool is_taking_over; /* the process has obtained the lease */
+        uint64_t opened_ms;  /* when it first recovered from the store; 0: not yet */
+        bool is_linked;      /* the transport is not paused */
     } standby;
     uint64_t links[GS_CORE_PEERS_MAX]; /* that are up */
     uint32_t link_count;

@@ -2,15 +2,15 @@
  * has links only while its lease is valid. Without GS_STANDBY, the functions here do nothing. */
 #include "node/base/clock.h"
 #include "node/base/system/log.h"
+#include "node/runtime/gateway/gateway_load.h"
 #include "node/runtime/health/notify.h"
 #include "node/runtime/lease/lease.h"
 #include "node/runtime/loop/node_impl.h"
 
 enum {
-    START_WAIT_MS = 5000,     /* a successor holds requests for this long while its core waits for other regions */
-    STOP_EXEMPT_MS = 10000,   /* a node that stops renews its lease for this long without beats */
-    LENIENT_TARGET_MS = 5000, /* replaces a lower GS_QUEUE_TARGET during a hand-over … */
-    LENIENT_MS = 10000,       /* … and for this long afterward */
+    START_WAIT_MS = 5000,   /* a successor holds requests for this long while its core waits for other regions */
+    STOP_EXEMPT_MS = 10000, /* a node that stops renews its lease for this long without beats */
+    EXCUSED_MS = 10000,     /* after a hand-over, in which no delay counts as overload */
 };
 
 bool gs_node_may_link(struct gs_node *node) {
@@ -127,17 +127,6 @@ bool gs_node_add_lease_status(struct gs_node *node, struct gs_node_status *statu
     return false;
 }
 
-/* The requests that a successor has held, and those that queued behind them, arrive at once. That is no overload. */
-static void set_queue_target(struct gs_node *node, const struct gs_lease_status *lease) {
-    uint64_t now_ms = gs_mono_ms();
-    uint32_t target_ms = node->config.queue_target_ms;
-    if (lease->role == GS_ROLE_SUCCESSOR || lease->offer == GS_OFFER_MADE) {
-        node->standby.lenient_until_ms = now_ms + LENIENT_MS;
-    }
-    bool is_lenient = now_ms < node->standby.lenient_until_ms && target_ms != 0 && target_ms < LENIENT_TARGET_MS;
-    gs_gateway_set_target(node->gateway, is_lenient ? LENIENT_TARGET_MS : target_ms);
-}
-
 void gs_node_follow_status(struct gs_node *node, const struct gs_node_status *status) {
     struct gs_lease *lease = node->config.lease;
     if (lease == NULL) {
@@ -146,7 +135,10 @@ void gs_node_follow_status(struct gs_node *node, const struct gs_node_status *st
     gs_lease_beat(lease);
     struct gs_lease_status now;
     gs_lease_get_status(lease, &now);
-    set_queue_target(node, &now);
+    /* The requests that a successor has held, and those that queued behind them, arrive at once. */
+    if (now.role == GS_ROLE_SUCCESSOR || now.offer == GS_OFFER_MADE) {
+        gs_gateway_excuse_delays(node->gateway, EXCUSED_MS);
+    }
     enum gs_role role = now.role;
     if (role == GS_ROLE_ACTIVE || node->standby.opened_ms == 0 || node->stopping) {
         return;

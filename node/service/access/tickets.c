@@ -19,6 +19,7 @@ struct ticket {
 
 struct gs_tickets {
     pthread_mutex_t lock;
+    int used; /* the items from this index on are free */
     struct ticket items[GS_TICKETS_MAX];
 };
 
@@ -42,7 +43,7 @@ static bool is_of(const struct ticket *ticket, struct gs_slice token) {
 
 void gs_tickets_free(struct gs_tickets *tickets) {
     if (tickets != NULL) {
-        for (int i = 0; i < GS_TICKETS_MAX; i++) {
+        for (int i = 0; i < tickets->used; i++) {
             forget(&tickets->items[i]);
         }
         pthread_mutex_destroy(&tickets->lock);
@@ -59,7 +60,10 @@ int gs_tickets_write(struct gs_tickets *tickets, struct gs_slice token, char ret
     randombytes_buf(bytes, sizeof bytes);
     sodium_bin2base64(ret_ticket, GS_TICKET_SIZE, bytes, sizeof bytes, sodium_base64_VARIANT_URLSAFE_NO_PADDING);
     pthread_mutex_lock(&tickets->lock);
-    for (int i = 0; i < GS_TICKETS_MAX; i++) {
+    while (tickets->used > 0 && tickets->items[tickets->used - 1].until_ms == 0) {
+        tickets->used--;
+    }
+    for (int i = 0; i < tickets->used; i++) {
         struct ticket *ticket = &tickets->items[i];
         if (ticket->until_ms != 0 && ticket->until_ms <= now_ms) {
             forget(ticket);
@@ -73,6 +77,9 @@ int gs_tickets_write(struct gs_tickets *tickets, struct gs_slice token, char ret
     if (count >= OF_ONE_TOKEN) {
         forget(oldest);
         free_one = oldest;
+    }
+    if (free_one == NULL && tickets->used < GS_TICKETS_MAX) {
+        free_one = &tickets->items[tickets->used++];
     }
     int error = free_one == NULL ? GS_EOVERLOADED : 0;
     if (error == 0) {
@@ -91,7 +98,7 @@ bool gs_tickets_take(struct gs_tickets *tickets, struct gs_slice name, struct gs
     uint64_t now_ms = gs_mono_ms();
     bool found = false;
     pthread_mutex_lock(&tickets->lock);
-    for (int i = 0; i < GS_TICKETS_MAX && name.length == GS_TICKET_SIZE - 1 && !found; i++) {
+    for (int i = 0; i < tickets->used && name.length == GS_TICKET_SIZE - 1 && !found; i++) {
         struct ticket *ticket = &tickets->items[i];
         if (ticket->until_ms > now_ms && sodium_memcmp(ticket->name, name.bytes, name.length) == 0) {
             gs_buffer_append(ret_token, ticket->token.bytes, ticket->token.length);

@@ -8,7 +8,7 @@
 
 struct gs_tickets;
 
-enum { GS_TICKET_MS = 30000, GS_TICKET_SIZE = 33, GS_TICKETS_MAX = 4096 };
+enum { GS_TICKET_MS = 30000, GS_TICKET_SIZE = 33, GS_TICKETS_MAX = 16384 };
 
 /* NULL when out of memory; NULL may be freed. */
 struct gs_tickets *gs_tickets_new(void);

@@ -1,0 +1,16 @@
+/* The gateway's functions that control the detection of overload (overload.h). Any thread may call them. */
+#ifndef GS_NODE_RUNTIME_GATEWAY_GATEWAY_LOAD_H
+#define GS_NODE_RUNTIME_GATEWAY_GATEWAY_LOAD_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct gs_gateway;
+
+/* The oldest request in the HTTP front's queue arrived at `since_ms` (CLOCK_MONOTONIC); 0: the queue is empty. */
+void gs_gateway_set_front_queue(struct gs_gateway *gateway, uint64_t since_ms);
+
+/* No delay counts as overload during the next `duration_ms`. */
+void gs_gateway_excuse_delays(struct gs_gateway *gateway, uint32_t duration_ms);
+
+#endif
