@@ -55,6 +55,14 @@ class Benchmark:
             raise RuntimeError(f"{server}: the players could not be created: {done.stdout}")
         return side
 
+    def warm_up(self, case: Case, side: Side) -> None:
+        done = subprocess.run([self.options.load, *side.target(case.websocket), "--tokens", self.tokens, "--players",
+                               str(case.players), "--requests", str(case.warm_up * case.players), "--patience", "60",
+                               *case.options.split()], stdout=subprocess.PIPE, text=True)
+        print(f"{case.server}, warm-up: {done.stdout}", end="", file=sys.stderr)
+        if done.returncode != 0:
+            raise RuntimeError(f"{case.server}: the warm-up failed: {done.stdout}")
+
     def turn(self, case: Case, side: Side, others: list[Side]) -> Turn:
         """Runs the load and waits for its background work. The caller completes the turn with `charge`."""
         command = [self.options.load, *side.target(case.websocket), "--tokens", self.tokens, "--wait", "--pid",
@@ -88,6 +96,9 @@ class Benchmark:
         with contextlib.ExitStack() as stack:
             sides = {server: self.start(stack, server, max(case.players for case in cases if case.server == server))
                      for server in dict.fromkeys(case.server for case in cases)}
+            for case in cases:
+                if case.warm_up > 0:
+                    self.warm_up(case, sides[case.server])
             wait_quiet(list(sides.values()), SETTLE_AFTER_FILL_SECONDS, DEFERRED_INTERVALS)
             latest: dict[Side, Turn] = {}
             for case in cases * self.options.rounds:

@@ -15,6 +15,7 @@ class Case:
     websocket: bool = False
     duration: float = 1  # as a multiple of --seconds
     events: int = 1  # per write request
+    warm_up: int = 0  # unmeasured requests per player before the first turn on a shared server
 
 
 @dataclass(frozen=True)
@@ -51,8 +52,8 @@ ROWS = {
     "http-clients": Row("10,000 HTTP clients", "clients", many_clients("sqlite"), many_clients("redis"), 25, 8000),
     "websocket-clients": Row("10,000 WebSocket clients", "clients", many_clients("sqlite", "--listen", True), None, 25,
                              20000),
-    "reads": Row("reads, 100,000 players", "rate", Case("reads", "sqlite", 100000, "--writes 0"),
-                 Case("reads", "redis", 100000, "--writes 0"), 0.8),
+    "reads": Row("reads, 100,000 players", "rate", Case("reads", "sqlite", 100000, "--writes 0", warm_up=5),
+                 Case("reads", "redis", 100000, "--writes 0", warm_up=5), 0.8),
     "writes": Row("writes", "rate", WRITES, REDIS_WRITES, 0.5),
     "writes-100k": Row("writes, 100,000 players", "rate", Case("writes", "sqlite/large", 100000),
                        Case("writes", "redis/large", 100000), 0.4),
