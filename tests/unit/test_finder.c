@@ -322,6 +322,47 @@ static void test_index_of_release_0_2(void **state) {
     TEST_REQUIRE(unlink(path) == 0 && rmdir(directory) == 0);
 }
 
+/* Every event has its own actor, so the finder's cache of names overflows in the middle of a record. The event types of
+ * a record alternate between its own, which is new, and that of the record before it. */
+static void test_more_names_than_the_cache_holds(void **state) {
+    enum { COUNT = 20, WIDE = 4000 };
+    static struct gs_event events[WIDE];
+    static struct gs_event_change changes[WIDE];
+    static char names[WIDE][2][16];
+    struct log *log = log_new(11, 0);
+    struct test_author *author = &log->authors[0];
+    (void)state;
+    for (uint32_t position = 1; position <= COUNT; position++) {
+        for (uint32_t i = 0; i < WIDE; i++) {
+            const uint64_t seq = author->next_seq + i;
+            const gs_hlc clock = gs_hlc_from_ms(START_MS + seq);
+            changes[i] = (struct gs_event_change){
+                .aggregate_type = gs_slice_make("t", 1),
+                .aggregate_id = gs_slice_make("a", 1),
+                .delta = {.origin = author->origin, .seq = seq, .previous = seq - 1, .clock = clock}};
+            events[i] = (struct gs_event){.seq = seq,
+                                          .clock = clock,
+                                          .event_type = name("e", position - i % 2, names[i][0]),
+                                          .actor = name("who", position * WIDE + i, names[i][1]),
+                                          .change_count = 1,
+                                          .changes = &changes[i]};
+        }
+        test_author_seal(author, events, WIDE, NULL, 0, &log->records[position]);
+    }
+    log->indexed = log->last = COUNT;
+    struct gs_finder *finder = open_finder(NULL);
+    follow(finder, log);
+    for (uint32_t position = 2; position <= COUNT; position++) {
+        const struct gs_finder_question question = {.event_type = name("e", position - 1, names[0][0]),
+                                                    .to_ms = UINT64_MAX};
+        uint64_t found = 0;
+        assert_int_equal(gs_finder_next(finder, &question, position, false, &found), 0);
+        assert_int_equal(found, position);
+    }
+    gs_finder_close(finder);
+    log_free(log);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_questions),
@@ -329,6 +370,7 @@ int main(void) {
         cmocka_unit_test(test_log_loses_its_beginning),
         cmocka_unit_test(test_another_log),
         cmocka_unit_test(test_index_of_release_0_2),
+        cmocka_unit_test(test_more_names_than_the_cache_holds),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -24,7 +24,8 @@ enum {
 
 static const char *const schema =
     "CREATE TABLE IF NOT EXISTS names (number INTEGER PRIMARY KEY, name BLOB NOT NULL UNIQUE) STRICT;"
-    /* The name occurs at `position`, and at position + 1 + i for each bit i of `following`. Rows do not overlap. */
+    /* The name occurs at `position`, and at position + 1 + i for each bit i of `following`. A name's row ends
+     * at or before the position of its next row. */
     "CREATE TABLE IF NOT EXISTS sightings (name INTEGER NOT NULL, position INTEGER NOT NULL, following INTEGER NOT "
     "NULL DEFAULT 0, PRIMARY KEY (name, "
     "position)) STRICT, WITHOUT ROWID;"
@@ -65,7 +66,8 @@ static const char *const texts[STATEMENT_COUNT] = {
     [ROLLBACK] = "ROLLBACK",
     [NAME_FIND] = "SELECT number FROM names WHERE name = ?1",
     [NAME_ADD] = "INSERT INTO names (name) VALUES (?1)",
-    [SIGHT] = "INSERT OR IGNORE INTO sightings VALUES (?1, ?2, ?3)",
+    /* The row exists already if the cache of names was emptied in the middle of that record. */
+    [SIGHT] = "INSERT INTO sightings VALUES (?1, ?2, ?3) ON CONFLICT DO UPDATE SET following = following | ?3",
     [WIDEN] = "INSERT INTO blocks VALUES (?1, ?2, ?3) ON CONFLICT DO UPDATE SET least = min(least, excluded.least), "
               "greatest = max(greatest, excluded.greatest)",
     [NOTED] = "SELECT position, hash, gone FROM noted",
