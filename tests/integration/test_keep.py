@@ -2,7 +2,7 @@
 
 usage: test_keep.py GLOBALSTATE
 """
-import os, random, sqlite3, sys, unittest
+import contextlib, os, random, sqlite3, sys, unittest
 
 from cluster import Cluster, wait_for
 
@@ -100,6 +100,38 @@ class Keep(unittest.TestCase):
                 wait_for("states are kept again", lambda: self.kept(again) > 0)
                 before = self.picture()
                 self.node.kill()
+
+    def crash_with_a_lagging_index(self):
+        """Leaves an empty index, and a damaged checkpoint that the start needs for the events after it."""
+        self.write()
+        wait_for("states are kept", lambda: self.kept() > 0)
+        newest = "(SELECT max(version) FROM aggregate_states WHERE id = 'hot')"
+        for seed in range(2, 20):
+            self.write(count=10, seed=seed)
+            before = self.picture()
+            self.node.kill()
+            with contextlib.closing(self.database()) as database:
+                if database.execute(f"SELECT {newest}").fetchone()[0] < before[0]["player/hot"][0]:
+                    break
+            self.node.start()
+        self.flip("aggregate_states", "state", f"id = 'hot' AND version = {newest}")
+        with contextlib.closing(self.database()) as database:
+            database.executescript("DELETE FROM aggregate_events; DELETE FROM aggregates; DELETE FROM event_versions;"
+                                   "DELETE FROM index_merged")
+        return before
+
+    def test_a_damaged_state_is_rebuilt_although_the_index_lags(self):
+        before = self.crash_with_a_lagging_index()
+        self.node.start()
+        self.assertEqual(self.picture(), before)
+        self.assertIn("the checkpointed state of player/hot was damaged", self.node.log())
+
+    def test_a_start_fails_if_the_index_cannot_catch_up(self):
+        self.crash_with_a_lagging_index()
+        self.flip("delta_log", "record", "position = 3")
+        self.node.start(wait=False)
+        self.assertEqual(self.node.wait(), 1)
+        self.assertIn("the log is damaged", self.node.log())
 
     def test_an_older_damaged_state_is_passed_over(self):
         self.write(seed=2)

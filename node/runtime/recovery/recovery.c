@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { BEAT_STEPS = 8, BEAT_MS = 1000 };
+enum { BEAT_STEPS = 8, BEAT_MS = 1000, INDEX_SLICE_EVENTS = 4096 };
 
 struct recovery {
     const struct gs_core_config *config;
@@ -147,8 +147,9 @@ static bool is_damage(int error) {
     return error == GS_ECORRUPT || error == GS_EVERSION || error == GS_EFORMAT || error == GS_ETOOBIG;
 }
 
-int gs_recover_core(struct gs_store *store, const struct gs_core_config *config, const struct gs_recovery_notes *notes,
-                    struct gs_core **ret_core, struct gs_recovery_report *ret_report, struct gs_problem *problem) {
+static int recover_once(struct gs_store *store, const struct gs_core_config *config,
+                        const struct gs_recovery_notes *notes, struct gs_core **ret_core,
+                        struct gs_recovery_report *ret_report, struct gs_problem *problem) {
     struct recovery recovery = {.config = config, .report = ret_report};
     struct gs_problem damage = {0};
     *ret_report = (struct gs_recovery_report){0};
@@ -179,6 +180,40 @@ int gs_recover_core(struct gs_store *store, const struct gs_core_config *config,
     ret_report->last_position = recovery.at > recovery.low ? recovery.at : recovery.low;
     *ret_core = recovery.core;
     return 0;
+}
+
+static int index_whole_log(struct gs_store *store) {
+    struct recovery recovery = {0};
+    bool more = true;
+    int error = 0;
+    while (error == 0 && more) {
+        error = store->methods->project(store, INDEX_SLICE_EVENTS, &more);
+        beat(&recovery);
+    }
+    return error;
+}
+
+/* A damaged checkpointed state is rebuilt through the history index. That fails with GS_ESTORE while the index is
+ * behind, and no other thread updates the index until the recovery has succeeded. */
+int gs_recover_core(struct gs_store *store, const struct gs_core_config *config, const struct gs_recovery_notes *notes,
+                    struct gs_core **ret_core, struct gs_recovery_report *ret_report, struct gs_problem *problem) {
+    int error = recover_once(store, config, notes, ret_core, ret_report, problem);
+    if (error != GS_ESTORE) {
+        return error;
+    }
+    const int index_error = index_whole_log(store);
+    if (index_error != 0 && index_error != GS_ECORRUPT) {
+        return error;
+    }
+    *problem = (struct gs_problem){0};
+    error = recover_once(store, config, notes, ret_core, ret_report, problem);
+    if (error == GS_ESTORE && index_error == GS_ECORRUPT) {
+        *problem = (struct gs_problem){0};
+        return gs_problem_set(problem, GS_ECORRUPT, NULL,
+                              "the log is damaged after record %llu, so a damaged checkpoint cannot be rebuilt from it",
+                              (unsigned long long)store->projected);
+    }
+    return error;
 }
 
 int gs_recover_installed(const struct gs_core_config *config, const struct gs_recovery_notes *notes,
