@@ -23,6 +23,7 @@ struct aggregate {
     uint64_t version;
     uint64_t first; /* that is not gone */
     uint64_t begin; /* the version of the kept state with which it begins: what comes before is counted only */
+    uint64_t later; /* how many of its versions come after the end of the index */
     uint64_t *kept; /* versions of which a state is kept, falling; owned */
     uint32_t kept_count, kept_capacity;
     struct gap *gaps; /* versions that were dropped from the index, rising; owned */
@@ -37,6 +38,8 @@ struct run {
     struct gs_vector
         unproved; /* of each origin the position (as seq) of a bad signature that none has made up for yet */
     struct gs_table aggregates;
+    uint64_t position;     /* of the record that is being checked */
+    bool has_versions;     /* that record has a version list, or must have one */
     struct gs_arena arena; /* of the record that is looked at */
     struct gs_buffer record;
     struct gs_buffer versions;
@@ -116,6 +119,11 @@ static int find_first(struct run *run, const struct gs_event_change *change, boo
     *ret_version = 0;
     if (dropped) {
         return gs_version_number_read(&list, ret_version) == GS_ENOMEM ? GS_ENOMEM : 0;
+    }
+    if (run->position > run->report->indexed) { /* the index ends before all of the aggregate's retained events */
+        int error = reader->methods->version(reader, change->aggregate_type, change->aggregate_id, ret_version);
+        ++*ret_version;
+        return error;
     }
     int error = reader->methods->entries(reader, change->aggregate_type, change->aggregate_id, &all, &first, 1, &count);
     *ret_version = error == 0 && count > 0 ? first.version : 0;
@@ -291,7 +299,8 @@ static int add_gap(struct aggregate *aggregate) {
 }
 
 static int apply_events(struct run *run, uint64_t position, const struct gs_batch_head *head,
-                        const struct gs_event *events, bool is_indexed) {
+                        const struct gs_event *events) {
+    const bool has_versions = run->has_versions;
     struct gs_slice list = gs_slice_make(run->versions.bytes, run->versions.length);
     bool agrees = true;
     int error = 0;
@@ -302,7 +311,7 @@ static int apply_events(struct run *run, uint64_t position, const struct gs_batc
         for (uint32_t j = 0; error == 0 && j < events[i].change_count; j++) {
             struct aggregate *aggregate = NULL;
             if (position <= gs_base_floor(&run->base, events[i].changes[j].aggregate_type)) {
-                agrees = agrees && (!is_indexed || skip_version(&list));
+                agrees = agrees && (!has_versions || skip_version(&list));
                 continue; /* the record is there for another aggregate's sake */
             }
             error = dropped && !counted ? count_dropped(run->report, events[i].clock) : 0;
@@ -312,14 +321,15 @@ static int apply_events(struct run *run, uint64_t position, const struct gs_batc
                 error = gs_aggregate_apply(aggregate->state, &events[i].changes[j].delta);
             }
             error = error == 0 && dropped ? add_gap(aggregate) : error;
-            agrees = agrees && error == 0 && (!is_indexed || index_agrees(&list, aggregate->version));
+            agrees = agrees && error == 0 && (!has_versions || index_agrees(&list, aggregate->version));
             if (error == 0) {
+                aggregate->later += position > run->report->indexed ? 1 : 0;
                 error = compare_kept(run, aggregate, &events[i].changes[j]);
             }
         }
         run->report->events++;
     }
-    if (error == 0 && (!agrees || (is_indexed && list.length > 0))) {
+    if (error == 0 && (!agrees || (has_versions && list.length > 0))) {
         find(run, "record %" PRIu64 ": the index does not match it", position);
     }
     return error;
@@ -401,12 +411,12 @@ static int check_record(struct run *run, uint64_t position) {
     }
     struct gs_head now = {.origin = head.origin, .seq = gs_batch_last_seq(&head), .hash = head.hash};
     error = error != 0 ? error : gs_vector_set(&run->heads, &now);
-    bool is_indexed = position <= run->report->indexed;
-    return error != 0 ? error : apply_events(run, position, &head, events, is_indexed);
+    return error != 0 ? error : apply_events(run, position, &head, events);
 }
 
 static int look_at(struct run *run, uint64_t position) {
     struct gs_history_reader *reader = run->verify->reader;
+    run->position = position;
     run->record.length = 0;
     run->versions.length = 0;
     int error = reader->methods->record(reader, position, &run->record);
@@ -419,12 +429,13 @@ static int look_at(struct run *run, uint64_t position) {
              error == GS_ENOTFOUND ? "it is missing" : "its checksum does not match");
         return 0;
     }
-    if (error == 0 && position <= run->report->indexed) {
+    if (error == 0) { /* SQLite stores version lists ahead of the rest of the index */
         error = reader->methods->versions(reader, position, &run->versions);
-        if (error == GS_ENOTFOUND) {
+        run->has_versions = error == 0 || position <= run->report->indexed;
+        if (error == GS_ENOTFOUND && run->has_versions) {
             find(run, "record %" PRIu64 ": the index does not contain it", position);
-            error = 0;
         }
+        error = error == GS_ENOTFOUND ? 0 : error;
     }
     if (error == 0) {
         error = check_record(run, position);
@@ -460,7 +471,7 @@ static uint64_t pass_gaps(const struct aggregate *aggregate, uint32_t *gap, uint
     return next;
 }
 
-/* Every version of an aggregate is in the index, once, but for those that were dropped. */
+/* The index has each version of an aggregate up to its end exactly once, except for those that were dropped. */
 static int check_entries(struct run *run, const struct aggregate *aggregate) {
     struct gs_history_reader *reader = run->verify->reader;
     const uint8_t *slash = memchr(aggregate->key, '/', aggregate->entry.key.length);
@@ -483,20 +494,20 @@ static int check_entries(struct run *run, const struct aggregate *aggregate) {
     }
     next = agrees ? pass_gaps(aggregate, &gap, next) : next;
     free(entries);
-    if (error == 0 && (!agrees || next != aggregate->version + 1)) {
+    if (error == 0 && (!agrees || next != aggregate->version - aggregate->later + 1)) {
         find(run, "the index of %.*s: version %" PRIu64 " is missing, or the index has more versions than the log",
              (int)aggregate->entry.key.length, (const char *)aggregate->entry.key.bytes, agrees ? next : next - 1);
     }
     return error;
 }
 
-/* Kept states that no version of the log came to, and versions that the index lacks, if it covers the whole log. */
-static int check_aggregates(struct run *run, bool is_indexed) {
+/* Kept states that no version of the log came to, and versions that are missing from the index. */
+static int check_aggregates(struct run *run) {
     int error = 0;
     for (struct gs_table_entry *entry = gs_table_next(&run->aggregates, NULL); error == 0 && entry != NULL;
          entry = gs_table_next(&run->aggregates, entry)) {
         const struct aggregate *aggregate = (const struct aggregate *)entry;
-        error = is_indexed ? check_entries(run, aggregate) : 0;
+        error = check_entries(run, aggregate);
         if (aggregate->kept_count > 0) {
             find(run, "the checkpoint of %.*s at version %" PRIu64 ": the log has no such version",
                  (int)entry->key.length, (const char *)entry->key.bytes, aggregate->kept[aggregate->kept_count - 1]);
@@ -529,7 +540,7 @@ int gs_verify_run(const struct gs_verify *verify, struct gs_verify_report *ret_r
     }
     name_unproved(&run);
     if (error == 0) {
-        error = check_aggregates(&run, ret_report->indexed == last);
+        error = check_aggregates(&run);
     }
     ret_report->origins = run.heads.count;
     close_run(&run);

@@ -77,6 +77,25 @@ class StoreCommands(unittest.TestCase):
                      f"the checkpoint of player/hot at version {last}"):
             self.assertIn(text, named)
 
+    def test_a_backup_verifies_an_index_that_is_not_fully_merged(self):
+        wait_for("the index", lambda: self.node.call("GET", "/events/player/hot?limit=1").status == 200)
+        self.assertEqual(self.node.stop(), 0)
+        merged = self.ask("SELECT position FROM aggregate_events WHERE version = 100")
+        listed = self.ask("SELECT position FROM aggregate_events WHERE version = 200")
+        self.change("UPDATE index_merged SET position = ?", merged)
+
+        def backup(name):
+            return self.cluster.run("backup", os.path.join(self.cluster.directory, name), **self.node.environment())
+
+        done = backup("sound")
+        self.assertEqual(done.returncode, 0, done)
+        self.change("DELETE FROM aggregate_events WHERE version = 7")
+        self.change("UPDATE event_versions SET list = x'' WHERE position = ?", listed)
+        done = backup("damaged")
+        self.assertEqual(done.returncode, 1, done)
+        for text in ("version 7 is missing", f"record {listed}: the index"):
+            self.assertIn(text, done.stdout + done.stderr)
+
     def acknowledgements(self):
         """Events without changes: what was received is acknowledged by them."""
         lists = self.ask("SELECT count(*) FROM event_versions WHERE length(list) = 0")

@@ -3,7 +3,7 @@ document allows.
 
 usage: test_truncation.py GLOBALSTATE
 """
-import os, sqlite3, sys, time, unittest
+import contextlib, os, sqlite3, sys, time, unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "openapi"))
 from cluster import Cluster, wait_for
@@ -131,6 +131,8 @@ class Truncation(unittest.TestCase):
             self.node.start()
             self.assertEqual(self.node.states("combat", "player"), states)
             self.gone("GET", "/state/combat/a?atVersion=1")
+        with contextlib.closing(sqlite3.connect(f"file:{self.path()}?mode=ro", uri=True)) as database:
+            before_writes = database.execute("SELECT max(position) FROM delta_log").fetchone()
         self.write(20)
         self.assertEqual(self.call("GET", "/state/combat/a").json["state"], {"n": self.total})
         self.node.stop()
@@ -139,7 +141,12 @@ class Truncation(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         self.assertIn("the log is complete after record", done.stdout)
         self.assertIn("all is well", done.stdout)
+        # In the backup of a busy region, the index can end before all retained events of an aggregate.
+        with contextlib.closing(sqlite3.connect(self.path())) as database, database:
+            database.execute("UPDATE index_merged SET position = ?", before_writes)
+        done = self.cluster.run("backup", os.path.join(self.cluster.directory, "backup"), **self.node.environment())
         self.node.start()
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
 
 if __name__ == "__main__":
