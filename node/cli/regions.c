@@ -18,13 +18,28 @@ void gs_region_close(struct gs_region_view *region) {
     gs_buffer_close(&region->health);
 }
 
+static bool is_from_standby(const struct gs_http_answer *answer) {
+    struct gs_buffer problem = {0};
+    bool is_standby =
+        answer->status == 503 &&
+        gs_json_parse((const char *)answer->body.bytes, answer->body.length, GS_VALUE_DEPTH_MAX, &problem, NULL) == 0 &&
+        gs_slice_is(gs_map_text(gs_slice_make(problem.bytes, problem.length), "code"), "standby");
+    gs_buffer_close(&problem);
+    return is_standby;
+}
+
 static int ask(struct gs_region_view *region, const char *path, struct gs_buffer *ret_value) {
     struct gs_http_answer answer = {0};
     ret_value->length = 0;
     region->problem = (struct gs_problem){0};
     region->error =
         gs_http_client_call(region->client, "GET", path, (struct gs_slice){0}, NULL, &answer, &region->problem);
-    if (region->error == 0 && answer.status != 200) {
+    region->is_standby = region->error == 0 && is_from_standby(&answer);
+    if (region->is_standby) {
+        region->error =
+            gs_problem_set(&region->problem, GS_EIO, "",
+                           "%s is a standby; use the URL of the region's proxy or active process", region->url);
+    } else if (region->error == 0 && answer.status != 200) {
         region->error = gs_problem_set(&region->problem, GS_EIO, "", "%s%s returned %ld%s", region->url, path,
                                        answer.status, answer.status == 401 ? ": a valid token is required" : "");
     }

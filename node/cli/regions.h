@@ -11,7 +11,8 @@ enum { GS_REGIONS_MAX = 64 };
 struct gs_region_view {
     const char *url; /* borrowed */
     struct gs_http_client *client;
-    int error; /* 0 if `cluster` is fresh */
+    int error;       /* 0 if `cluster` is fresh */
+    bool is_standby; /* the error is that the process is a standby */
     struct gs_problem problem;
     struct gs_buffer cluster; /* the answer of GET /cluster, a canonical map */
     struct gs_buffer digest;  /* that of GET /cluster/digest, if it was asked for */

@@ -66,9 +66,52 @@ static struct gs_slice root_of(const struct gs_region_view *region) {
     return gs_map_get(gs_slice_make(region->digest.bytes, region->digest.length), "root");
 }
 
-static struct gs_slice problems_of(const struct gs_region_view *region) {
+static struct gs_slice health_member(const struct gs_region_view *region, const char *name) {
     struct gs_slice health = gs_slice_make(region->health.bytes, region->health.length);
-    struct gs_slice problems = health.length > 0 ? gs_map_get(health, "problems") : health;
+    return health.length > 0 ? gs_map_get(health, name) : health;
+}
+
+/* Empty unless the process runs with GS_STANDBY. */
+static struct gs_slice lease_of(const struct gs_region_view *region) {
+    return gs_map_get(health_member(region, "checks"), "lease");
+}
+
+static void print_lease(const struct gs_region_view *region) {
+    struct gs_slice lease = lease_of(region);
+    struct gs_slice holder = gs_map_get(lease, "holder");
+    struct gs_slice count = gs_map_get(lease, "standbys");
+    if (gs_value_kind(count) != GS_KIND_INT) {
+        return;
+    }
+    /* A standby that cannot read the lease has outdated values for the other members. */
+    if (region->is_standby && !gs_slice_is(gs_map_text(lease, "status"), "ok")) {
+        gs_print("    WARNING: this standby cannot take over; its log gives the reason\n");
+        return;
+    }
+    struct gs_reader reader;
+    gs_reader_init(&reader, count.bytes, count.length);
+    unsigned long long standbys = gs_read_uint(&reader);
+    if (gs_value_kind(holder) == GS_KIND_STR) {
+        gs_print("    active: ");
+        print_text(holder);
+        gs_print("  standbys %llu\n", standbys);
+    } else {
+        gs_print("    WARNING: the region has no active process\n");
+    }
+    if (standbys == 0) {
+        gs_print("    WARNING: the region has no standby; start another process with GS_STANDBY=on\n");
+    }
+}
+
+static void write_lease(const struct gs_region_view *region, struct gs_buffer *out) {
+    if (lease_of(region).length > 0) {
+        gs_json_text(out, "role", region->is_standby ? "standby" : "active");
+        gs_json_value(out, "lease", lease_of(region));
+    }
+}
+
+static struct gs_slice problems_of(const struct gs_region_view *region) {
+    struct gs_slice problems = health_member(region, "problems");
     return gs_value_kind(problems) == GS_KIND_ARRAY ? problems : (struct gs_slice){0};
 }
 
@@ -91,6 +134,12 @@ static void print_problems(const struct gs_region_view *region) {
 }
 
 static void print_region(const struct gs_region_view *region) {
+    if (region->is_standby) {
+        print_text(health_member(region, "region"));
+        gs_print("  %s  standby\n", region->url);
+        print_lease(region);
+        return;
+    }
     if (region->error != 0) {
         gs_print("%s  unreachable: %s\n", region->url, region->problem.detail);
         return;
@@ -109,6 +158,7 @@ static void print_region(const struct gs_region_view *region) {
     gs_print("  digest ");
     print_text(root_of(region));
     gs_print("\n");
+    print_lease(region);
     print_problems(region);
     struct gs_slice peers = gs_region_member(region, "peers");
     struct gs_reader reader;
@@ -122,6 +172,7 @@ static void print_region(const struct gs_region_view *region) {
 static void write_region(const struct gs_region_view *region, struct gs_buffer *out) {
     gs_json_object(out, NULL);
     gs_json_text(out, "url", region->url);
+    write_lease(region, out);
     if (region->error != 0) {
         gs_json_text(out, "error", region->problem.detail);
         gs_json_end_object(out);
@@ -148,17 +199,61 @@ static void print_all_json(const struct gs_region_view *regions, uint32_t count,
     gs_json_object(&out, NULL);
     gs_convergence_write(convergence, &out);
     gs_json_array(&out, "regions");
-    for (uint32_t i = 0; i < count; i++) {
+    for (uint32_t i = 0; i < convergence->count; i++) {
         write_region(&regions[i], &out);
     }
     gs_json_end_array(&out);
+    if (count > convergence->count) {
+        gs_json_array(&out, "standbys");
+        for (uint32_t i = convergence->count; i < count; i++) {
+            gs_json_object(&out, NULL);
+            gs_json_text(&out, "url", regions[i].url);
+            gs_json_value(&out, "region", health_member(&regions[i], "region"));
+            write_lease(&regions[i], &out);
+            gs_json_end_object(&out);
+        }
+        gs_json_end_array(&out);
+    }
     gs_json_end_object(&out);
     gs_cli_print_line(stdout, &out);
+}
+
+static bool has_active(const struct gs_region_view *regions, uint32_t count, const struct gs_region_view *standby) {
+    for (uint32_t i = 0; i < count; i++) {
+        if (regions[i].error == 0 &&
+            gs_slice_compare(gs_region_member(&regions[i], "region"), health_member(standby, "region")) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A standby has no events, so it does not count for convergence if its region's active process responds. Moves such
+ * standbys to the end, and returns the number of other processes. */
+static uint32_t set_standbys_aside(struct gs_region_view *regions, uint32_t count) {
+    uint32_t others = count;
+    for (uint32_t i = count; i-- > 0;) {
+        if (regions[i].is_standby) {
+            gs_region_health(&regions[i]);
+        }
+        if (regions[i].is_standby && has_active(regions, others, &regions[i])) {
+            const struct gs_region_view standby = regions[i];
+            others--;
+            memmove(&regions[i], &regions[i + 1], (others - i) * sizeof *regions);
+            regions[others] = standby;
+        }
+    }
+    return others;
 }
 
 static int show(struct gs_region_view *regions, uint32_t count, uint64_t wait_ms, bool json) {
     struct gs_convergence convergence;
     int error = gs_convergence_begin(&convergence, regions, count, count == 1);
+    uint32_t others = set_standbys_aside(regions, count);
+    if (error == 0 && others < count) {
+        gs_convergence_close(&convergence);
+        error = gs_convergence_begin(&convergence, regions, others, others == 1);
+    }
     error = error != 0 ? error : gs_convergence_wait(&convergence, wait_ms);
     for (uint32_t i = 0; error == 0 && i < count; i++) {
         if (regions[i].error == 0) {

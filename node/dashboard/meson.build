@@ -33,6 +33,7 @@ dashboard_page = files(
   'page/regions.js',
   'page/rights.js',
   'page/rules.js',
+  'page/standby.js',
   'page/style.css',
   'page/subscriptions.js',
   'page/support.js',

@@ -145,6 +145,24 @@ async function inTrouble() {
   }
 }
 
+/** A standby names the active process, and its page continues after a hand-over, which leaves no standby. */
+async function standby() {
+  const [active, waiting] = (await tell("standby")).split(" ");
+  const first = await visit(`${active}/#token=${token}`), page = await visit(`${waiting}/#token=${token}`);
+  const healthy = /^The active process of eu-west is process \d+ on host .* Standbys: 1\.$/;
+  await see(first, healthy);
+  await leave(first);
+  await heading(page, "This process is a standby");
+  await see(page, healthy);
+  await look(page, "standby");
+  await tell("hand over");
+  await heading(page, "One region");
+  await see(page, "eu-west has no standby");
+  await look(page, "no-standby");
+  await leave(page);
+  await tell("no standby");
+}
+
 /** A board of 50,000 is 2 MB. It is turned page by page and followed, and no answer is large. */
 async function large() {
   const page = await visit(`${open}/#/state/season`), entries = page.getByRole("region", { name: "Entries" });
@@ -330,7 +348,7 @@ async function operator() {
   await fewerRights();
 }
 
-for (const group of [support, presentation, operator, large, longList, byTheStream, inTrouble]) {
+for (const group of [support, presentation, operator, large, longList, byTheStream, inTrouble, standby]) {
   if (only.length === 0 || only.includes(group.name)) await group();
 }
 await browser.close();

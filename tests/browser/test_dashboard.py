@@ -10,7 +10,8 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.join(HERE, "..", "integration"), os.path.join(HERE, "..", "support")]
 from cluster import Cluster, token, wait_for  # noqa: E402
 from forwarder import Network  # noqa: E402
-import npm, scenes  # noqa: E402
+from postgres import Postgres  # noqa: E402
+import npm, scenes, standbys  # noqa: E402
 
 PROGRAM, PAGE, FOLDER = map(os.path.abspath, sys.argv[1:4])
 SCRIPTS = ("dashboard.mjs", "harness.mjs", "presentation.mjs", "support.mjs")
@@ -41,6 +42,22 @@ def play(cluster, over):
                   {"op": "add", "path": "/items", "value": ("sword", "crown", "potion")[number % 3]})
 
 
+def with_standby(browser):
+    """Runs a region with a standby until the browser's scenario for it has ended."""
+    def reply(text):
+        browser.stdin.write(text + "\n")
+        browser.stdin.flush()
+        return browser.stdout.readline()
+
+    with Postgres() as server, Cluster(PROGRAM, regions=["eu-west"], start=False, DATABASE_URL=server.create("eu"),
+                                       GS_STANDBY="on", GS_LEASE=standbys.LONG_LEASE) as region:
+        first = standbys.start_active(region["eu-west"])
+        second = standbys.start_standby(standbys.add_process(first, "b"))
+        if reply(f"http://127.0.0.1:{first.http_port} http://127.0.0.1:{second.http_port}") == "hand over\n":
+            first.stop()
+            reply("done")
+
+
 def answer(cluster, network, browser):
     """Does what the browser's script asks for, until it ends."""
     troubled = None
@@ -54,6 +71,8 @@ def answer(cluster, network, browser):
             network.heal()
         elif line in ("forked\n", "ahead\n"):
             troubled = getattr(scenes, line.strip())(PROGRAM)
+        elif line == "standby\n":
+            with_standby(browser)
         elif line == "over\n":
             troubled.close()
         browser.stdin.write(f"http://127.0.0.1:{troubled['us-east'].http_port}\n" if troubled else "done\n")

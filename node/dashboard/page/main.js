@@ -12,6 +12,7 @@ import { sync } from "./sync.js";
 import { analytics } from "./analytics.js";
 import { audit } from "./audit.js";
 import { events } from "./events.js";
+import { standBy } from "./standby.js";
 import { subscriptions } from "./subscriptions.js";
 
 /** @typedef {(root: HTMLElement, signal: AbortSignal, parts: string[]) => Promise<void>} View */
@@ -92,6 +93,7 @@ function failed(error, of) {
     signIn(`The node rejected this token. ${error.message}`);
     return;
   }
+  if (error instanceof Refused && error.code === "standby") started = false;
   const lacks = error instanceof Refused && error.status === 403;
   const away = error instanceof Refused && [0, 429, 502, 503, 504].includes(error.status);
   show(root, h("section", { class: "failed", role: "alert" }, h("h1", null, lacks ? "Access denied" : away ? "The node is unavailable" : "The request failed"),
@@ -127,6 +129,11 @@ async function start() {
   started = false;
   try {
     health = await get("/health");
+    if (health.role === "standby") {
+      frame(undefined);
+      await standBy(root, health, signal);
+      if (signal.aborted) return;
+    }
     if (!token()) open.value = await get("/cluster").then(() => true, () => false);
     if (!token() && !open.value) {
       frame(undefined);

@@ -6,6 +6,7 @@ import { h, show } from "./dom.js";
 import { bytes, duration, number, short } from "./format.js";
 import { parse, quantiles, rate, total } from "./metrics.js";
 import { problems } from "./problems.js";
+import { processes } from "./standby.js";
 
 /** @typedef {import("./metrics.js").Sample} Sample */
 /** @typedef {[number, number]} Point */
@@ -103,6 +104,7 @@ function draw(health, sample) {
   return [
     h("header", { class: "top" }, h("h1", null, "Node"), h("p", { class: "quiet" }, `${health.region}, refreshed every 2 seconds`)),
     problems(health),
+    processes(health),
     h("dl", { class: "facts" }, facts.map(([id, name, unit]) => {
       const value = last(id);
       return fact(name, value === undefined ? "–" : unit ? number(value >= 100 ? Math.round(value) : Number(value.toFixed(1))) : duration(value), unit && value !== undefined && " per second");

@@ -6,6 +6,7 @@ import { h, show } from "./dom.js";
 import { bytes, duration, number } from "./format.js";
 import { map } from "./map.js";
 import { problems } from "./problems.js";
+import { processes } from "./standby.js";
 import { proof, startProof } from "./proof.js";
 import { describe, hue, level, missing, readCluster, remember, verdict } from "./regions.js";
 
@@ -77,6 +78,7 @@ export async function world(root, signal) {
       // An old proof says nothing of a region that is out of reach now.
       (word.level === "ok" || check.sync?.status === "running") && proof(check, cluster.region),
       health && problems(health),
+      health && processes(health),
       map(cluster, rates()),
       cluster.peers.length > 0 && h("div", { class: "two" }, lagChart(), table(cluster)));
   }
