@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # usage: deploy/package.sh [--binary FILE] [--version VERSION] [FOLDER]
 # Builds a Debian package in FOLDER (default: var/package) and prints its path. The package contains the program, a
-# systemd unit, a settings file in /etc/globalstate, a man page and bash completion.
+# systemd unit, a backup timer, a settings file in /etc/globalstate, a man page and bash completion.
 #   --binary FILE       Package this executable instead of building one.
 #   --version VERSION   Set the package version (default: the program's version).
 set -euo pipefail
@@ -68,13 +68,14 @@ fill() { # TREE
     local tree=$1 data="$root/deploy/package"
     install -D -m 755 "$binary" "$tree/usr/bin/globalstate"
     strip --strip-unneeded "$tree/usr/bin/globalstate"
-    install -D -m 644 "$data/globalstate.service" "$tree/lib/systemd/system/globalstate.service"
+    install -D -m 644 -t "$tree/lib/systemd/system" "$data"/globalstate{.service,-backup.service,-backup.timer}
+    install -D -m 755 "$data/backup.sh" "$tree/usr/lib/globalstate/backup.sh"
     install -D -m 644 "$data/globalstate.bash-completion" "$tree/usr/share/bash-completion/completions/globalstate"
     install -D -m 640 "$data/globalstate.env" "$tree/etc/globalstate/globalstate.env"
     install -d "$tree/usr/share/man/man1" "$tree/usr/share/doc/globalstate"
     "$root/deploy/package/man.sh" "$binary" "$version" | gzip -9n >"$tree/usr/share/man/man1/globalstate.1.gz"
-    cp "$root"/docs/{operations,runbook,alerts,configuration,upgrading}.md "$root"/deploy/prometheus/*.yml \
-        "$root/deploy/grafana/globalstate.json" "$tree/usr/share/doc/globalstate/"
+    cp "$root"/docs/{operations,runbook,alerts,configuration,upgrading,high-availability,postgresql}.md \
+        "$root"/deploy/{prometheus/*.yml,grafana/globalstate.json,haproxy.cfg,patroni.yml} "$tree/usr/share/doc/globalstate/"
     printf 'globalstate (%s) stable; urgency=medium\n\n  * %s\n\n -- %s  %s\n' "$version" \
         "upgrading.md in this directory describes how to upgrade to this version." \
         "$maintainer" "$(date -R -r "$binary")" | gzip -9n >"$tree/usr/share/doc/globalstate/changelog.gz"

@@ -54,6 +54,9 @@ The node's settings.
 .I /var/lib/globalstate
 The data directory. It contains the event log unless the node uses PostgreSQL.
 .TP
+.I /var/backups/globalstate
+The daily backups, after \fBsystemctl enable \-\-now globalstate\-backup.timer\fR.
+.TP
 .I /usr/share/doc/globalstate/operations.md
 Monitoring, backups and other routine tasks.
 .TP

@@ -1,20 +1,23 @@
 # Prometheus alert rules. They expect every node to be scraped as the job `globalstate`, as in prometheus.yml.
 # alerts.md explains each alert. The `runbook` annotation links to the procedure, or to alerts.md if there is none.
 #
+# With GS_STANDBY, scrape each process directly. Give all processes of a region the same `instance` label, and different
+# `process` labels. A standby reports gs_active 0, and a process without GS_STANDBY has no such metric.
+#
 # A `critical` alert means that players are affected or data is at risk. A `warning` needs attention soon.
 groups:
   - name: globalstate
     rules:
       # Node health.
       - alert: GlobalStateDown
-        expr: up{job="globalstate"} == 0
+        expr: up{job="globalstate"} == 0 unless on (job, instance) gs_active == 1
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "Prometheus cannot scrape the node of {{ $labels.instance }}"
           runbook: "runbook.md#a-node-is-down"
       - alert: GlobalStateNotReady
-        expr: gs_ready == 0
+        expr: gs_ready == 0 unless gs_active == 0
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -40,9 +43,11 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is overloaded and rejects requests"
           runbook: "runbook.md#requests-are-slow-or-fail"
+      # A standby rejects all requests, so a process counts only if it has been active for the whole window.
       - alert: GlobalStateErrors
         expr: >-
-          sum by (job, instance) (rate(gs_http_requests_total{status="5xx",route!~"/health.*"}[5m]))
+          sum by (job, instance) (rate(gs_http_requests_total{status="5xx",route!~"/health.*"}[5m])
+          unless on (job, instance, process) min_over_time(gs_active[5m]) == 0)
           / sum by (job, instance) (rate(gs_http_requests_total{route!~"/health.*"}[5m])) > 0.01
         for: 5m
         labels: {severity: critical}
@@ -58,6 +63,29 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reports a health condition: {{ $labels.code }} {{ $labels.peer }}"
           runbook: "alerts.md#alerts"
+
+      # Standbys. gs_info supplies the region's name, so the first rule works with any `instance` labels.
+      - alert: GlobalStateNoActive
+        expr: sum by (job, region) (gs_active * on (job, instance, process) group_left (region) gs_info) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.region }} has standbys but no active process"
+          runbook: "runbook.md#a-region-has-no-active-process"
+      - alert: GlobalStateNoStandby
+        expr: gs_standbys == 0 and gs_active == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has no standby that could take over"
+          runbook: "runbook.md#a-region-has-no-standby"
+      - alert: GlobalStateStandbyDown
+        expr: up{job="globalstate"} == 0 and on (job, instance) gs_active == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Prometheus cannot scrape process {{ $labels.process }} of {{ $labels.instance }}"
+          runbook: "runbook.md#a-region-has-no-standby"
 
       # Player behavior.
       - alert: GlobalStateAnomaly
@@ -142,7 +170,9 @@ groups:
 
       # Storage.
       - alert: GlobalStateStoreAway
-        expr: gs_store_up == 0 or on (job, instance) gs_breaker_state{path=~"history|load"} > 0
+        expr: >-
+          (gs_store_up == 0 or on (job, instance, process) gs_breaker_state{path=~"history|load"} > 0)
+          unless on (job, instance, process) gs_active == 0
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -185,6 +215,16 @@ groups:
         annotations:
           summary: "At the current rate, the disk of {{ $labels.instance }} will be full within two days"
           runbook: "runbook.md#the-disk-is-filling-up"
+      # 93,600 s are 26 hours. If there has been no backup, the age of the process counts.
+      - alert: GlobalStateBackupOld
+        expr: >-
+          (gs_backup_age_seconds or time() - process_start_time_seconds{job="globalstate"}) > 93600
+          unless gs_active == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has had no successful backup for more than 26 hours"
+          runbook: "runbook.md#the-last-backup-is-too-old"
       - alert: GlobalStateDamaged
         expr: gs_problem{code="damaged"} == 1
         for: 1m

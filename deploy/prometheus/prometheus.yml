@@ -17,3 +17,8 @@ scrape_configs:
         labels: {instance: us-east}
       - targets: ["127.0.0.1:8107"]
         labels: {instance: ap-south}
+      # With GS_STANDBY (deploy/up.sh --standby), list each process of a region instead of the region's proxy:
+      # - targets: ["127.0.0.1:8091"]
+      #   labels: {instance: eu-west, process: a}
+      # - targets: ["127.0.0.1:8094"]
+      #   labels: {instance: eu-west, process: b}

@@ -3,12 +3,14 @@
 #include "node/backup/backup.h"
 
 #include "node/backup/timeline.h"
+#include "node/base/clock.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/files.h"
 #include "node/cli/options.h"
 #include "node/history/past.h"
 #include "node/store/engine.h"
+#include "node/store/last_backup.h"
 
 #include <globalstate/json_document.h>
 
@@ -83,6 +85,15 @@ static int check(const char *path, bool json) {
     return status;
 }
 
+/* The backup is usable without the record, so a failure is only a warning. */
+static void record(const struct gs_backup_place *from, uint64_t made_ms) {
+    struct gs_problem problem = {0};
+    if (gs_last_backup_write(from->store, from->data_dir, made_ms, &problem) != 0) {
+        (void)gs_cli_fail("backup", "warning: the metric gs_backup_age_seconds will miss this backup: %s",
+                          problem.detail);
+    }
+}
+
 int gs_cli_backup(int argc, char **argv) {
     const char *store = NULL, *data_dir = NULL, *trust_file = NULL, *checked = NULL, *path = NULL;
     char buffer[PATH_MAX];
@@ -118,10 +129,13 @@ int gs_cli_backup(int argc, char **argv) {
     if (trust_file != NULL && gs_trust_file_read(trust_file, &trust, &problem) != 0) {
         return gs_cli_fail("backup", "%s", problem.detail);
     }
+    const uint64_t made_ms = gs_wall_ms();
     int error = gs_backup_make(&from, path, setting(NULL, "GS_REGION", ""), trust_file != NULL ? &trust : NULL, &backup,
                                &problem);
     if (error != 0) {
         gs_print_lines(stderr, gs_slice_make(backup.named.bytes, backup.named.length));
+    } else {
+        record(&from, made_ms);
     }
     int status =
         error != 0 ? gs_cli_fail("backup", "%s", problem.detail) : show(path, &backup, options[JSON].count > 0, true);

@@ -419,6 +419,7 @@ static int start_node(struct service *service, struct gs_problem *problem) {
         .database_url = config->database_url,
         .lease = service->lease,
         .witness_directory = config->witness_dir,
+        .data_directory = config->data_dir,
         .notes_directory = config->notes_directory,
         .gossip_addr = config->gossip_addr,
         .advertise_addr = config->advertise_addr,

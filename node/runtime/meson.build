@@ -17,6 +17,7 @@ runtime_lib = static_library(
     'gateway/renames.c',
     'gateway/signal.c',
     'gateway/view_cache.c',
+    'health/backup_watch.c',
     'health/disk_room.c',
     'health/notify.c',
     'health/pulse.c',

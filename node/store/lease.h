@@ -29,6 +29,7 @@ struct gs_lease_row {
     uint32_t standbys;  /* other processes that poll the lease and support the schema */
     uint64_t successor; /* the standby that the holder has chosen for a hand-over; 0 if it is no longer a standby */
     uint64_t candidate; /* the standby that is best suited as the successor */
+    uint64_t backup_ms; /* the time of the region's last backup (last_backup.h); 0: none */
     bool has_outsider;  /* a command, or a process without GS_STANDBY, has the store open */
     bool is_too_new;    /* this program does not support the schema */
 };

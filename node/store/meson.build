@@ -41,6 +41,7 @@ store_lib = static_library(
     'breaker.c',
     'removal_clock.c',
     'lock_file.c',
+    'last_backup.c',
     'notes.c',
     'open.c',
     'shared.c',

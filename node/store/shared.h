@@ -53,6 +53,9 @@ struct gs_shared_methods {
     /* Removes the files whose newest key is older than `before_ms`. */
     int (*expire_files)(struct gs_shared *shared, uint64_t before_ms, struct gs_problem *problem);
 
+    /* Stores the time of a backup in the row of the lease (last_backup.h). The tables must be in use. */
+    int (*record_backup)(struct gs_shared *shared, uint64_t made_ms, struct gs_problem *problem);
+
     void (*close)(struct gs_shared *shared); /* frees `shared` */
 };
 

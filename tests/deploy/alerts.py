@@ -15,6 +15,7 @@ import tempfile
 import yaml
 
 NODE = 'job="globalstate",instance="eu"'
+A, B = ',process="a"', ',process="b"'
 PHASE = 20  # minutes: all is well, the trouble, all is well
 
 
@@ -48,6 +49,15 @@ CASES = {
                            (f'gs_http_requests_total{{{NODE},status="2xx"}}', "0+540x59")],
                           "10% of the requests to eu fail with a 5xx status"),
     "GlobalStateProblem": ([problem("versions", "us")], "eu reports a health condition: versions us"),
+    "GlobalStateNoActive": ([gauge("gs_active", 1, 0, A), gauge("gs_active", 0, 0, B),
+                             *(gauge("gs_info", 1, 1, process + ',region="eu"') for process in (A, B))],
+                            "eu has standbys but no active process"),
+    "GlobalStateNoStandby": ([gauge("gs_active", 1, 1), gauge("gs_standbys", 1, 0)],
+                             "eu has no standby that could take over"),
+    "GlobalStateStandbyDown": ([gauge("gs_active", 1, 1, A), gauge("up", 1, 0, B)],
+                               "Prometheus cannot scrape process b of eu"),
+    "GlobalStateBackupOld": ([gauge("gs_backup_age_seconds", 90000, 94000)],
+                             "eu has had no successful backup for more than 26 hours"),
     "GlobalStateAnomaly": ([counter("gs_anomalies_total", 1)],
                            "eu detected unusually large gains or frequent changes"),
     "GlobalStateUnreachable": ([problem("peer_lost", "us")], "eu cannot reach us"),
@@ -92,6 +102,26 @@ CASES = {
                               "eu has not compared its state with any peer for an hour"),
 }
 
+# Series that describe a standby, or a region without any backup: (alert, series, whether it fires in the second phase).
+STANDBY = gauge("gs_active", 0, 0, B)
+LONG_RUNNING = gauge("process_start_time_seconds", -100000, -100000, B)
+FURTHER_CASES = [
+    ("GlobalStateDown", [gauge("gs_active", 1, 1, A), gauge("up", 0, 0, B)], False),
+    ("GlobalStateDown", [gauge("gs_active", 0, 0, A), gauge("up", 0, 0, B)], True),
+    ("GlobalStateNotReady", [STANDBY, gauge("gs_ready", 0, 0, B)], False),
+    ("GlobalStateNotReady", [STANDBY, gauge("gs_active", 1, 1, A), gauge("gs_ready", 0, 0, A)], True),
+    ("GlobalStateErrors", [STANDBY, counter("gs_http_requests_total", 60, B + ',status="5xx"')], False),
+    ("GlobalStateErrors", [STANDBY, counter("gs_http_requests_total", 60, A + ',status="5xx"')], True),
+    ("GlobalStateStoreAway", [STANDBY, gauge("gs_store_up", 0, 0, B)], False),
+    ("GlobalStateStoreAway", [STANDBY, gauge("gs_store_up", 0, 0, B), gauge("gs_store_up", 1, 1, A),
+                              gauge("gs_breaker_state", 2, 2, A + ',path="load"')], True),
+    ("GlobalStateNoStandby", [STANDBY, gauge("gs_standbys", 0, 0, B)], False),
+    ("GlobalStateBackupOld", [LONG_RUNNING], True),
+    ("GlobalStateBackupOld", [gauge("process_start_time_seconds", 0, 0)], False),
+    ("GlobalStateBackupOld", [LONG_RUNNING, gauge("gs_backup_age_seconds", 60, 60, B)], False),
+    ("GlobalStateBackupOld", [LONG_RUNNING, STANDBY], False),
+]
+
 
 def labels_of(series):
     return {name: value for name, value in re.findall(r'(\w+)="([^"]*)"', series) if value and name != "le"}
@@ -108,6 +138,13 @@ def group(rule, series, summary, phase=PHASE):
     return {"interval": "1m", "input_series": [{"series": name, "values": values} for name, values in series],
             "alert_rule_test": [{"alertname": rule["alert"], "eval_time": f"{number * phase - 1}m",
                                  "exp_alerts": [alert] if number == 2 else []} for number in (1, 2, 3)]}
+
+
+def further_group(name, series, fires):
+    return {"interval": "1m", "input_series": [{"series": one, "values": values} for one, values in series],
+            "promql_expr_test": [{"expr": f'count(ALERTS{{alertname="{name}",alertstate="firing"}})',
+                                  "eval_time": f"{2 * PHASE - 1}m",
+                                  "exp_samples": [{"labels": "{}", "value": 1}] if fires else []}]}
 
 
 def run(*arguments):
@@ -130,7 +167,8 @@ def main():
     with tempfile.TemporaryDirectory() as place:
         tests = pathlib.Path(place, "tests.yml")
         tests.write_text(yaml.safe_dump({"rule_files": [str(folder / "alerts.yml")], "evaluation_interval": "1m",
-                                         "tests": [group(rule, *CASES[rule["alert"]]) for rule in rules]}),
+                                         "tests": [group(rule, *CASES[rule["alert"]]) for rule in rules] +
+                                                  [further_group(*case) for case in FURTHER_CASES]}),
                          encoding="utf-8")
         run("test", "rules", tests)
 

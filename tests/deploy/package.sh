@@ -29,10 +29,13 @@ enabled=/etc/systemd/system/multi-user.target.wants/globalstate.service
 [[ -L $enabled ]] || fail "the installation did not enable the unit"
 rights=$(stat -c '%U:%G %a' /etc/globalstate)
 [[ $rights == 'root:globalstate 750' ]] || fail "/etc/globalstate: $rights"
-systemd-analyze verify --man=no globalstate.service >/package/log 2>&1 || fail "the unit: $(cat /package/log)"
+systemd-analyze verify --man=no globalstate.service globalstate-backup.{service,timer} >/package/log 2>&1 ||
+    fail "the unit: $(cat /package/log)"
 [[ ! -s /package/log ]] || fail "the unit: $(cat /package/log)"
-systemd-analyze security --offline=yes --threshold=30 globalstate.service >/package/log 2>&1 ||
-    fail "the unit is not hardened: $(tail -n 2 /package/log)"
+for unit in globalstate globalstate-backup; do
+    systemd-analyze security --offline=yes --threshold=30 "$unit.service" >/package/log 2>&1 ||
+        fail "$unit is not hardened: $(tail -n 2 /package/log)"
+done
 zcat /usr/share/man/man1/globalstate.1.gz | grep -q 'GS_SEEDS' || fail "the man page lacks the settings"
 if command -v man >/dev/null; then
     man --warnings -l /usr/share/man/man1/globalstate.1.gz 2>&1 >/dev/null | head -n 3 >/package/log
@@ -93,12 +96,14 @@ ask /state/player/ada -X PUT -H 'Content-Type: application/json' -d '{"name":"Ad
 eval "$(grep '^as_node()' /usr/share/doc/globalstate/operations.md)"
 globalstate token --secret-file /etc/globalstate/jwt-secret --subject operator --scopes admin >token
 globalstate status --token-file token >/package/log || fail "status: $(</package/log)"
-install -d -o globalstate -m 700 /backups
-as_node globalstate backup /backups/one >/package/log 2>&1 || fail "backup: $(</package/log)"
+# What the timer runs, with the unit's user and settings.
+unit=/lib/systemd/system/globalstate-backup.service
+as_node env $(sed -n 's/^Environment=//p; s/^ExecStart=//p' $unit) >/package/log 2>&1 || fail "backup: $(</package/log)"
+until [[ $(ask /metrics) == *$'\ngs_backup_age_seconds '* ]]; do sleep 0.2; done
 stop
 mv /var/lib/globalstate /var/lib/lost
 install -d -o globalstate -g globalstate -m 700 /var/lib/globalstate
-as_node globalstate restore /backups/one >/package/log 2>&1 || fail "restore: $(</package/log)"
+as_node globalstate restore /var/backups/globalstate/* >/package/log 2>&1 || fail "restore: $(</package/log)"
 start
 [[ $(ask /state/player/ada) == *'"name":"Ada"'* ]] || fail "the backup lacks data"
 stop
@@ -136,6 +141,7 @@ quick_dpkg --remove globalstate || fail "the removal: $(tail -n 5 /package/log)"
 [[ -s /var/lib/globalstate/globalstate.db && -s /etc/globalstate/key ]] || fail "the removal took data or keys"
 quick_dpkg --purge globalstate || fail "the purge: $(tail -n 5 /package/log)"
 [[ ! -e /etc/globalstate/globalstate.env && -s /etc/globalstate/key ]] || fail "the purge"
+[[ -n $(ls /var/backups/globalstate) ]] || fail "the purge deleted the backups"
 echo "package: installed, started, upgraded, removed"
 INSIDE
 }
@@ -165,11 +171,12 @@ for version in 0.0.1 0.0.2; do
     made=$("$source/deploy/package.sh" --binary "$program" --version "$version" "$packages")
     [[ -s $made ]] || fail "package.sh made nothing: $made"
 done
+[[ $(dpkg-deb -f "$made" Depends) == *libmsgpack* ]] || fail "the package does not depend on msgpack-c"
 dpkg-deb -x "$made" "$home/files"
 "$home/files/usr/bin/globalstate" --version >/dev/null || fail "the packaged program does not start"
 for file in lib/systemd/system/globalstate.service etc/globalstate/globalstate.env usr/share/man/man1/globalstate.1.gz \
     usr/share/bash-completion/completions/globalstate \
-    usr/share/doc/globalstate/{operations,runbook,alerts}.md \
+    usr/share/doc/globalstate/{operations,runbook,alerts,high-availability}.md \
     usr/share/doc/globalstate/{changelog.gz,alerts.yml,prometheus.yml,globalstate.json}; do
     [[ -s $home/files/$file ]] || fail "the package lacks $file"
 done

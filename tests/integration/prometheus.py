@@ -13,19 +13,27 @@ import yaml
 from cluster import free_port, wait_for
 
 DEPLOY = pathlib.Path(__file__).resolve().parents[2] / "deploy"
+# These alerts depend on the machine that runs the test.
+MACHINE = {"GlobalStateStoreSlow", "GlobalStateDiskFull", "GlobalStateDiskFills", "GlobalStateOverload"}
 
 
 class Prometheus:
     """With the example of a configuration, and rules that wait for nothing."""
 
-    def __init__(self, cluster, scrape="1s"):
+    def __init__(self, cluster, scrape="1s", processes=None):
+        """`processes` maps names to the processes of one region with standbys, which replace the cluster's nodes."""
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="gs-prometheus-"))
         self.port, self.process = free_port(), None
         config = yaml.safe_load((DEPLOY / "prometheus/prometheus.yml").read_text(encoding="utf-8"))
         rules = yaml.safe_load((DEPLOY / "prometheus/alerts.yml").read_text(encoding="utf-8"))
         config["global"] = {"scrape_interval": scrape, "scrape_timeout": scrape, "evaluation_interval": scrape}
-        for target in config["scrape_configs"][0]["static_configs"]:
-            target["targets"] = [f"127.0.0.1:{cluster[target['labels']['instance']].http_port}"]
+        job = config["scrape_configs"][0]
+        if processes:
+            job["static_configs"] = [{"labels": {"instance": node.region, "process": name}}
+                                     for name, node in processes.items()]
+        for target in job["static_configs"]:
+            node = processes[target["labels"]["process"]] if processes else cluster[target["labels"]["instance"]]
+            target["targets"] = [f"127.0.0.1:{node.http_port}"]
         for group in rules["groups"]:
             for rule in group["rules"]:
                 rule["for"] = "1s"

@@ -9,13 +9,13 @@ import sys
 import unittest
 
 from cluster import REGIONS, Cluster, wait_for
-from prometheus import DEPLOY, Prometheus
+from prometheus import DEPLOY, MACHINE, Prometheus
 
 PROGRAM = sys.argv.pop(1)
 EU, US, AP = REGIONS
 WRITE = {"ops": [{"op": "increment", "path": "/n", "by": 1}]}
-# These tell of the machine that the test runs on.
-MACHINE = {"GlobalStateStoreSlow", "GlobalStateDiskFull", "GlobalStateDiskFills", "GlobalStateOverload"}
+# Only processes with GS_STANDBY have these metrics; test_standby_watching.py covers their panels and alerts.
+OF_STANDBYS = ("gs_active", "gs_standbys")
 
 
 class Watching(unittest.TestCase):
@@ -28,6 +28,8 @@ class Watching(unittest.TestCase):
             cluster.wait_linked()
             self.assertEqual(cluster[EU].call("PUT", "/subscriptions/mail", {"eventTypes": ["battle.won"]}).status, 201)
             self.write(cluster)
+            backup = cluster.run("backup", cluster.directory + "/backup", **cluster[EU].environment())
+            self.assertEqual(backup.returncode, 0, backup)
             wait_for("all are watched", lambda: prometheus.query("sum(gs_ready)") == [({}, 3)])
             wait_for(lambda: f"no alerts: {alerts()}", lambda: not alerts())
             for node in cluster:
@@ -59,7 +61,8 @@ class Watching(unittest.TestCase):
 
     def check_dashboard(self, prometheus):
         panels = json.loads((DEPLOY / "grafana/globalstate.json").read_text(encoding="utf-8"))["panels"]
-        queries = [(panel["title"], target["expr"]) for panel in panels for target in panel.get("targets", [])]
+        queries = [(panel["title"], target["expr"]) for panel in panels for target in panel.get("targets", [])
+                   if not target["expr"].startswith(OF_STANDBYS)]
         self.assertGreater(len(queries), 20)
         for title, expression in queries:
             with self.subTest(title):
@@ -73,7 +76,7 @@ class Watching(unittest.TestCase):
         asked = set(re.findall(r'\b(?:gs|process)_\w+(?:{[^}]*})?(?=[ )[]|$)', text, re.MULTILINE))
         self.assertGreater(len(asked), 15)
         for series in asked:
-            if not series.startswith("gs_problem") and "redis" not in series:
+            if not series.startswith(("gs_problem", *OF_STANDBYS)) and "redis" not in series:
                 with self.subTest(series):
                     wait_for(series, lambda: prometheus.query(series), 15)  # a scrape that times out hides it
 

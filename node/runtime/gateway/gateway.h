@@ -82,6 +82,7 @@ struct gs_node_status {
     struct gs_duration_counts commits;                /* what the store took for each */
     char store_name[16];
     uint64_t store_behind;                       /* records stored that history and SQL do not show yet */
+    uint64_t backup_ms;                          /* the data directory's record (last_backup.h); 0: none */
     uint64_t disk_free, disk_size;               /* bytes (disk_room.h); 0 and 0: not known */
     struct gs_trouble troubles[GS_TROUBLES_MAX]; /* that last, and count: degraded, or not ready */
     uint32_t trouble_count;

@@ -66,6 +66,7 @@ static void publish_row(struct gs_lease *lease, const struct gs_lease_row *row, 
     status->is_connected = true;
     status->is_eligible = !row->is_too_new && lease->policy.phase != GS_LEASE_REPLACED;
     status->epoch = row->epoch;
+    status->backup_ms = row->backup_ms;
     status->standbys = row->standbys;
     status->takeovers = lease->policy.phase != GS_LEASE_WAITING && lease->policy.has_predecessor ? 1 : 0;
     memcpy(status->holder, row->holder_name, sizeof status->holder);

@@ -31,6 +31,7 @@ struct gs_lease_status {
     enum gs_lease_offer offer;
     uint64_t epoch;
     uint64_t takeovers; /* by this process: 0 or 1 */
+    uint64_t backup_ms; /* as in gs_lease_row */
     uint32_t standbys;
     char holder[GS_LEASE_HOLDER_MAX];    /* empty: the lease is vacant or was never read */
     char failure[GS_PROBLEM_DETAIL_MAX]; /* why the process must exit; empty: it need not */

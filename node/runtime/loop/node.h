@@ -30,6 +30,7 @@ struct gs_node_config {
     /* With GS_STANDBY, else NULL. The node opens the store when the process holds this lease. Borrowed. */
     struct gs_lease *lease;
     const char *witness_directory; /* on tmpfs; "off": none */
+    const char *data_directory;    /* borrowed, like notes_directory */
     const char *notes_directory;   /* made if absent; borrowed for the node's life */
     const char *gossip_addr;
     const char *advertise_addr; /* see advertise.h; may be NULL */

@@ -5,6 +5,7 @@
 #include "gossip/transport_uv.h"
 #include "node/base/system/wake.h"
 #include "node/runtime/gateway/gateway_loop.h"
+#include "node/runtime/health/backup_watch.h"
 #include "node/runtime/health/disk_room.h"
 #include "node/runtime/idempotency/request_keeper.h"
 #include "node/runtime/idempotency/request_prefetch.h"
@@ -32,6 +33,7 @@ struct gs_node {
     struct gs_store_thread *store;
     struct gs_note_writer *notes;
     struct gs_disk_room *disk;
+    struct gs_backup_watch *backups;
     struct gs_book_keeper *books; /* NULL: the engine has no reporting tables */
     struct gs_request_keeper *requests;
     struct gs_rebuilder *rebuilder;

@@ -127,6 +127,7 @@ int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node
     init_handles(node);
     node->notes = gs_note_writer_new(config->loop, &node->shared.notes, on_note_failed, node);
     node->disk = gs_disk_room_new(config->loop, config->database_url, config->notes_directory);
+    node->backups = gs_backup_watch_new(config->loop, config->data_directory);
     bool books = gs_book_keeper_new(config->database_url, &node->books) == 0;
     char path[4096];
     snprintf(path, sizeof path, "%s.stage", config->notes_directory);
@@ -153,7 +154,8 @@ int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node
     bool pulse = gs_gateway_start_pulse(node->gateway, &config->request_priority) == 0;
     int error = node->notes != NULL && node->requests != NULL && node->rebuilder != NULL && node->loader != NULL &&
                         node->warm_list != NULL && node->verdicts != NULL && node->healer != NULL &&
-                        node->stager != NULL && node->disk != NULL && books && shared && purger && pulse && insight
+                        node->stager != NULL && node->disk != NULL && node->backups != NULL && books && shared &&
+                        purger && pulse && insight
                     ? 0
                     : gs_problem_set(problem, GS_ENOMEM, "", "out of memory");
     error = error != 0 ? error : gs_node_open_redis(node, problem);
@@ -232,6 +234,8 @@ void gs_node_stop(struct gs_node *node, void (*closed)(void *context), void *con
     gs_note_writer_close(node->notes, on_part_closed, node);
     node->closing++;
     gs_disk_room_close(node->disk, on_part_closed, node);
+    node->closing++;
+    gs_backup_watch_close(node->backups, on_part_closed, node);
     node->closing += node->store_closing ? 1 : 0;
     node->closing += node->store_opening ? 1 : 0;
     gs_node_part_closed(node);

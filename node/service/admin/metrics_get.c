@@ -1,6 +1,7 @@
 /* GET /metrics: the node in the text format of Prometheus. Never waits for the core; needs no token.
  *
  * A function a subject. Names, types and labels stay as they are once published: rules and dashboards ask for them. */
+#include "node/base/clock.h"
 #include "node/core/cold/cold.h"
 #include "node/insight/feed.h"
 #include "node/service/admin/health.h"
@@ -258,7 +259,6 @@ static void write_seconds(const char *name, const char *help, double ms, struct 
     gs_buffer_printf(out, "%s %.3f\n", name, ms / 1e3);
 }
 
-/* As /health/ready says it, and what it looks at. */
 static void write_lease(const struct gs_lease_status *lease, struct gs_buffer *out) {
     const struct number numbers[] = {
         {"gs_active", "gauge", "1 in the active process of a region with GS_STANDBY, and 0 in a standby.",
@@ -269,6 +269,7 @@ static void write_lease(const struct gs_lease_status *lease, struct gs_buffer *o
     write_numbers(numbers, sizeof numbers / sizeof numbers[0], out);
 }
 
+/* As /health/ready says it, and what it looks at. */
 static void write_readiness(const struct gs_health *health, struct gs_buffer *out) {
     const struct gs_node_status *node = &health->node;
     if (health->has_lease) {
@@ -343,6 +344,17 @@ static void write_disk(const struct gs_node_status *node, struct gs_buffer *out)
     }
 }
 
+static void write_backup(const struct gs_health *health, struct gs_buffer *out) {
+    const uint64_t local_ms = health->node.backup_ms;
+    const uint64_t made_ms = health->lease.backup_ms > local_ms ? health->lease.backup_ms : local_ms;
+    const uint64_t now_ms = gs_wall_ms();
+    if (made_ms != 0) {
+        write_seconds("gs_backup_age_seconds",
+                      "Time since the start of the region's last verified backup; absent before the first.",
+                      now_ms > made_ms ? (double)(now_ms - made_ms) : 0, out);
+    }
+}
+
 static void write_process(const struct gs_service *service, struct gs_buffer *out) {
     struct rusage usage = {0};
     getrusage(RUSAGE_SELF, &usage);
@@ -388,6 +400,7 @@ int gs_handle_get_metrics(struct gs_request *request, struct gs_response *respon
     write_waits(node, out);
     write_breakers(node, out);
     write_disk(node, out);
+    write_backup(&health, out);
     gs_queues_write_metrics(request->service->queues, out);
     write_process(request->service, out);
     gs_metrics_write(&request->service->metrics, out);

@@ -38,12 +38,12 @@ static const char create_table[] =
     "IF; " GS_PG_CREATE_MIGRATIONS "; "
     "CREATE TABLE IF NOT EXISTS global_state.active_lease (only_row boolean PRIMARY KEY DEFAULT true CHECK (only_row), "
     "epoch bigint NOT NULL DEFAULT 0, changes bigint NOT NULL DEFAULT 0, holder bigint NOT NULL DEFAULT 0, "
-    "holder_name text NOT NULL DEFAULT '', lease_ms bigint NOT NULL DEFAULT 0, successor bigint NOT NULL DEFAULT 0); "
-    "END IF; "
+    "holder_name text NOT NULL DEFAULT '', lease_ms bigint NOT NULL DEFAULT 0, successor bigint NOT NULL DEFAULT 0, "
+    "backup_ms bigint NOT NULL DEFAULT 0); END IF; "
     "IF NOT EXISTS (SELECT FROM global_state.active_lease) THEN "
     "INSERT INTO global_state.active_lease DEFAULT VALUES ON CONFLICT DO NOTHING; END IF; END $$";
 
-enum { EPOCH, CHANGES, HOLDER, LEASE_MS, HOLDER_NAME, STANDBYS, SUCCESSOR, CANDIDATE, OUTSIDERS, SCHEMA };
+enum { EPOCH, CHANGES, HOLDER, LEASE_MS, HOLDER_NAME, STANDBYS, SUCCESSOR, CANDIDATE, OUTSIDERS, SCHEMA, BACKUP_MS };
 
 /* A standby polls several times a second, so a session that has been silent for a lease period is of a frozen process.
  * The newest program is the best candidate. */
@@ -59,7 +59,7 @@ static const char read_lease[] =
     "coalesce((SELECT id FROM standbys WHERE id = successor LIMIT 1), 0), "
     "coalesce((SELECT id FROM standbys ORDER BY version DESC, id LIMIT 1), 0), "
     "(SELECT count(*) FROM pg_locks JOIN sessions USING (pid) WHERE " GS_PG_IS_WRITER_LOCK " AND name !~ " FENCED_NAME
-    "), (SELECT version FROM schema) FROM active_lease";
+    "), (SELECT version FROM schema), backup_ms FROM active_lease";
 
 /* $1 is the id of this process. Each statement returns one row if it has taken effect. */
 static const struct {
@@ -178,6 +178,7 @@ static int read_row(struct gs_lease_store *store, struct gs_lease_row *ret_row) 
         .standbys = (uint32_t)gs_pg_number(result, 0, STANDBYS),
         .successor = gs_pg_number(result, 0, SUCCESSOR),
         .candidate = gs_pg_number(result, 0, CANDIDATE),
+        .backup_ms = gs_pg_number(result, 0, BACKUP_MS),
         .has_outsider = gs_pg_number(result, 0, OUTSIDERS) > 0,
         .is_too_new = gs_pg_number(result, 0, SCHEMA) > gs_postgresql_migration_count,
     };

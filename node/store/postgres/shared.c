@@ -231,6 +231,12 @@ static int expire_files(struct gs_shared *shared, uint64_t before_ms, struct gs_
     return run(shared, &statement, NULL, problem);
 }
 
+static int record_backup(struct gs_shared *shared, uint64_t made_ms, struct gs_problem *problem) {
+    struct statement statement = {.sql = "UPDATE active_lease SET backup_ms = $1::bigint", .writes = true};
+    gs_pg_add_number(&statement.parameters, made_ms);
+    return run(shared, &statement, NULL, problem);
+}
+
 static void close_shared(struct gs_shared *base) {
     struct pg_shared *shared = (struct pg_shared *)base;
     gs_pg_link_close(&shared->link);
@@ -249,6 +255,7 @@ static const struct gs_shared_methods methods = {
     .read_file = read_file,
     .put_file = put_file,
     .expire_files = expire_files,
+    .record_backup = record_backup,
     .close = close_shared,
 };
 
