@@ -74,7 +74,7 @@ def resident_bytes(node):
 def measure_connections(program, count):
     sizes = []
     for connections in (1, count + 1):
-        with Cluster(program, regions=REGIONS[:1], GS_HTTP_THREADS=str(connections + 100)) as cluster:
+        with Cluster(program, regions=REGIONS[:1]) as cluster:
             node = cluster[REGIONS[0]]
             clients = [node.client() for _ in range(connections)]
             for client in clients:
@@ -82,7 +82,7 @@ def measure_connections(program, count):
             sizes.append(resident_bytes(node))
             for client in clients:
                 client.close()
-    print(f"an idle HTTP connection with its thread: {(sizes[1] - sizes[0]) / count / 1024:.0f} KiB")
+    print(f"an idle HTTP connection: {(sizes[1] - sizes[0]) / count / 1024:.1f} KiB")
 
 
 def main():

@@ -100,6 +100,8 @@ process_tests = [
   ['ipv6', files('test_ipv6.py'), [http_test_server], 240],
   ['converged', files('test_converged.py'), [], 120],
   ['health', files('test_health.py'), [], 180],
+  ['standby_watching', files('test_standby_watching.py'), [], 400],
+  ['postgres_recipes', files('test_postgres_recipes.py'), [], 400],
   ['watching', files('test_watching.py'), [], 180],
   ['analytics', files('test_analytics.py'), [], 180],
   ['cache', files('test_cache.py'), [], 300],
