@@ -1,8 +1,8 @@
-#!/bin/sh
+#!/bin/bash
 # usage: backup.sh
 # Creates a verified backup in BACKUP_DIR, named after the current time, and retains the newest BACKUP_KEEP backups.
 # Old backups are removed only after a success. The node's settings must be in the environment.
-set -eu
+set -euo pipefail
 : "${BACKUP_DIR:=/var/backups/globalstate}" "${BACKUP_KEEP:=7}"
 name='[0-9]{8}T[0-9]{6}Z'
 
@@ -26,6 +26,6 @@ flock --nonblock 9 || die "another backup into $BACKUP_DIR is running" 1
 (cd "$BACKUP_DIR" && list "$name\.part" | xargs -r rm -r --) # left by interrupted runs
 new=$(date -u +%Y%m%dT%H%M%SZ)
 globalstate backup "$BACKUP_DIR/$new"
-# The new backup is exempt, because older ones sort before it after the clock was set back.
+# The new backup is exempt, because its name is not the latest if the clock was set back.
 cd "$BACKUP_DIR"
-list "$name" | grep -Fvx "./$new" | tail -n "+$BACKUP_KEEP" | xargs -r rm -r --
+list "$name" | sed "/$new/d" | tail -n "+$BACKUP_KEEP" | xargs -r rm -r --
