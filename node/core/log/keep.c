@@ -37,13 +37,6 @@ static void measure_rate(struct gs_core *core) {
     }
 }
 
-uint64_t gs_keep_slack(const struct gs_core *core) {
-    const struct gs_keep_policy *policy = &core->config.keep;
-    uint64_t slack = core->keep.rate * GS_KEEP_BUSY_SECONDS;
-    slack = slack < policy->busy_events ? slack : policy->busy_events;
-    return slack > policy->behind_events ? slack : 0;
-}
-
 /* How many changes a start may have to replay. */
 static uint64_t behind_max(const struct gs_core *core) {
     uint64_t slack = gs_keep_slack(core);

@@ -19,3 +19,10 @@ void gs_keep_touch(struct gs_core *core, struct gs_cell *cell) {
         cell;
     core->keep.behind_newest = cell;
 }
+
+uint64_t gs_keep_slack(const struct gs_core *core) {
+    const struct gs_keep_policy *policy = &core->config.keep;
+    uint64_t slack = core->keep.rate * GS_KEEP_BUSY_SECONDS;
+    slack = slack < policy->busy_events ? slack : policy->busy_events;
+    return slack > policy->behind_events ? slack : 0;
+}
