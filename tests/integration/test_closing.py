@@ -87,6 +87,7 @@ class Closing(unittest.TestCase):
                                 {"op": "add", "path": "/to", "value": "ada"}]}
         self.make_stock(EU, 10)
         ended = eu.status()["origin"]
+        replicated = self.cluster[US].status()["vector"][EU]  # events of the node's own may follow before the write
         for region in (US, AP):
             self.cluster[region].stop()
         answer = eu.call("POST", "/events", alone, headers=key)
@@ -98,7 +99,7 @@ class Closing(unittest.TestCase):
             self.cluster[region].start(wait=False)
         for region in REGIONS:
             self.cluster[region].wait_ready()
-        self.assertEqual(self.wait_closed(ended, *REGIONS), answer.json["seq"] - 1)
+        self.assertIn(self.wait_closed(ended, *REGIONS), range(replicated, answer.json["seq"]))
         wait_for("its rights pass on", lambda: self.sell(EU, 1).status == 200)
         self.cluster.wait_converged()
         eu.kill()
