@@ -4,8 +4,10 @@
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include <cmocka.h>
 
@@ -250,6 +252,23 @@ static void test_replay_after(void **state) {
     }
 }
 
+/* Checkpoints go on after the last append. They write 30 MB here, and the WAL is emptied at 8 MB. */
+static void test_wal_stays_short_without_appends(void **state) {
+    enum { STATE_BYTES = 100000, KEEPS = 100 };
+    struct store_fixture *fixture = *state;
+    static char bytes[STATE_BYTES + 1];
+    char name[sizeof fixture->path + 8];
+    struct stat wal;
+    memset(bytes, 'x', STATE_BYTES);
+    for (int i = 0; i < KEEPS; i++) { /* each has the bytes three times: as state, and in both journals */
+        (void)snprintf(name, sizeof name, "p%d", i);
+        assert_int_equal(keep_one(fixture, RECORDS, name, 1, bytes, (uint64_t)i + 1, 1), 0);
+    }
+    (void)snprintf(name, sizeof name, "%s-wal", fixture->path);
+    assert_int_equal(stat(name, &wal), 0);
+    assert_in_range(wal.st_size, STATE_BYTES, KEEPS * STATE_BYTES);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         ON_ALL(test_newest_of_each),
@@ -257,6 +276,7 @@ int main(void) {
         ON_ALL(test_states_for_looking_back),
         ON_ALL(test_replay_after),
         ON_ALL(test_marks),
+        ON_ENGINE("sqlite", test_wal_stays_short_without_appends, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

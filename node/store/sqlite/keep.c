@@ -194,7 +194,9 @@ int gs_sqlite_keep(struct gs_store *store, const struct gs_keep *keep) {
     if (!sqlite->failed && keep->position >= sqlite->next_position) {
         return GS_ESTORE; /* the commit that it goes with has failed */
     }
-    return gs_sqlite_write_behind(sqlite, write_all, keep);
+    /* Without this, the WAL would grow while no appends arrive, and the next append would wait for all of it. */
+    int error = sqlite->failed ? GS_EIO : gs_sqlite_checkpoint_if_due(sqlite);
+    return error != 0 ? error : gs_sqlite_write_behind(sqlite, write_all, keep);
 }
 
 static bool hash_matches(sqlite3_stmt *statement, int column, const uint8_t hash[GS_LOG_CHECKSUM_SIZE]) {
