@@ -79,6 +79,28 @@ static void test_heavy_traffic_defers_checkpoints_until_it_ends(void **state) {
     assert_non_null(fixture->update.keep);
 }
 
+/* The changes are in the order a0, a1, a2, and the names in the order a0, a1, a10, a100. */
+static void test_states_with_neighboring_names_share_a_checkpoint(void **state) {
+    struct core_fixture *fixture = *state;
+    fixture->core->config.keep.behind_ms = 1;
+    core_tick(fixture, GS_KEEP_INTERVAL_MS);
+    const struct gs_keep *keep = fixture->update.keep;
+    assert_non_null(keep);
+    assert_true(gs_slice_is(keep->states[0].id, "a0"));
+    assert_true(gs_slice_is(keep->states[2].id, "a10"));
+    for (uint32_t i = 1; i < GS_ORDER_BLOCK / 4; i++) {
+        assert_true(gs_slice_compare(keep->states[i - 1].id, keep->states[i].id) < 0);
+    }
+    assert_true(keep->low < keep->position); /* older changes of other aggregates remain */
+    uint32_t total = keep->count;
+    core_keep(fixture);
+    for (uint32_t count = kept(fixture); count > 0; count = kept(fixture)) {
+        total += count;
+    }
+    assert_in_range(total, AGGREGATES, AGGREGATES + 1); /* each once, and the region's own record */
+    assert_null(fixture->core->keep.behind_oldest);
+}
+
 static void test_replayed_leaves_follow_a_start(void **state) {
     struct core_fixture *fixture = *state;
     core_restart(fixture);
@@ -100,6 +122,8 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_a_long_replay_is_shortened, open_with_many, close_fixture),
         cmocka_unit_test_setup_teardown(test_a_keep_is_bounded, open_with_many, close_fixture),
         cmocka_unit_test_setup_teardown(test_heavy_traffic_defers_checkpoints_until_it_ends, open_with_many,
+                                        close_fixture),
+        cmocka_unit_test_setup_teardown(test_states_with_neighboring_names_share_a_checkpoint, open_with_many,
                                         close_fixture),
         cmocka_unit_test_setup_teardown(test_replayed_leaves_follow_a_start, open_with_many, close_fixture),
     };

@@ -13,8 +13,12 @@
 #include <string.h>
 
 enum {
-    RETRY_MS = 1000, /* after a keep that failed */
-    PRESSED = 5      /* so many times as often where there is no room in memory */
+    RETRY_MS = 1000,       /* after a keep that failed */
+    PRESSED = 5,           /* so many times as often where there is no room in memory */
+    NEIGHBOR_BYTES = 8192, /* the state of an aggregate that takes more memory shares no database page with others */
+    NEIGHBOR_DENSITY = 64, /* with more aggregates than this for each pending change, few pages are shared */
+    NEIGHBOR_AGE = 16,     /* a neighbor's first pending change is at least this fraction as old as the due cell's */
+    NEIGHBOR_SPEED = 2     /* checkpoints that consist mostly of neighbors are so many times as frequent */
 };
 
 void gs_keep_policy_fill(struct gs_keep_policy *policy) {
@@ -140,7 +144,41 @@ static int add_state(struct gs_core *core, struct gs_keep *keep, struct gs_cell 
     return gs_cold_mark(core, cell, &state->marks);
 }
 
-static int add_states(struct gs_core *core, struct gs_keep *keep, uint32_t most) {
+/* How many changes the core has applied since the cell's first change that is in no checkpoint. */
+static uint64_t age_of(const struct gs_core *core, const struct gs_cell *cell) {
+    return core->keep.changes - cell->warm->behind_changes;
+}
+
+/* Adds the changed aggregates whose names are in the same block of the order as the cell's, even if they are not due.
+ * The store sorts states by name, so they share pages, and writing a page costs more than writing a state. Young
+ * neighbors are skipped, so that a block that does not fit into one checkpoint is continued instead of repeated. */
+static int add_neighbors(struct gs_core *core, struct gs_keep *keep, const struct gs_cell *cell, uint32_t most,
+                         size_t *bytes) {
+    const struct gs_order *order = &core->cells.listed;
+    const uint64_t age = age_of(core, cell);
+    /* Under memory pressure, the oldest changes come first, because their states are the next to be evicted. */
+    if (!cell->listed || core->cold.is_pressed || age < order->count / NEIGHBOR_DENSITY) {
+        return 0;
+    }
+    struct gs_order_place place;
+    struct gs_table_entry *entry = gs_order_from(order, cell->entry.key, &place);
+    while (entry != NULL && place.index > 0) {
+        entry = gs_order_previous(order, &place);
+    }
+    int error = 0;
+    for (const uint32_t block = place.block;
+         error == 0 && entry != NULL && place.block == block && keep->count < most && *bytes < GS_KEEP_BYTES_MAX;
+         entry = gs_order_next(order, &place)) {
+        struct gs_cell *neighbor = (struct gs_cell *)entry;
+        if (neighbor->behind && age_of(core, neighbor) >= age / NEIGHBOR_AGE &&
+            gs_aggregate_bytes(neighbor->aggregate) < NEIGHBOR_BYTES) {
+            error = add_state(core, keep, neighbor, bytes);
+        }
+    }
+    return error;
+}
+
+static int add_states(struct gs_core *core, struct gs_keep *keep, uint32_t most, uint32_t *ret_neighbors) {
     size_t bytes = 0;
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < core->keep.far_count && keep->count < most; i++) {
@@ -150,7 +188,11 @@ static int add_states(struct gs_core *core, struct gs_keep *keep, uint32_t most)
     }
     core->keep.far_count = 0;
     while (error == 0 && is_late(core) && keep->count < most && bytes < GS_KEEP_BYTES_MAX) {
-        error = add_state(core, keep, first_behind(core), &bytes);
+        struct gs_cell *cell = first_behind(core);
+        error = add_state(core, keep, cell, &bytes);
+        const uint32_t count = keep->count;
+        error = error == 0 ? add_neighbors(core, keep, cell, most, &bytes) : error;
+        *ret_neighbors += keep->count - count;
     }
     return error;
 }
@@ -195,8 +237,9 @@ int gs_keep_consider(struct gs_core *core, struct gs_update *update) {
     }
     core->keep.undo = (struct gs_keep_undo){.idempotency = core->keep.idempotency, .ledger = core->keep.ledger};
     uint32_t most = states_at_once(core);
+    uint32_t neighbors = 0;
     keep->states = gs_arena_alloc(&keep->arena, most * sizeof *keep->states);
-    int error = keep->states == NULL ? GS_ENOMEM : add_states(core, keep, most);
+    int error = keep->states == NULL ? GS_ENOMEM : add_states(core, keep, most, &neighbors);
     keep->position = core->log.position;
     keep->low = core->keep.behind_oldest != NULL ? core->keep.behind_oldest->warm->behind_position : core->log.position;
     const struct gs_digest_tree *attested = gs_base_matters(core) ? &core->digest.tree : NULL;
@@ -211,8 +254,10 @@ int gs_keep_consider(struct gs_core *core, struct gs_update *update) {
     core->keep.under_way = true;
     core->cold.keeps++;
     core->keep.low = gs_base_matters(core) ? keep->low : 0;
-    /* Nothing leaves memory before it is kept: that is worth more of the store's time. */
-    core->keep.next_mono_ms = core->mono_ms + core->config.keep.interval_ms / (core->cold.is_pressed ? PRESSED : 1);
+    /* Nothing leaves memory before it is kept: that is worth more of the store's time. Neighbors are cheap to write,
+     * but they take the place of the states that move `low` forward. */
+    const uint64_t speed = core->cold.is_pressed ? PRESSED : neighbors > most / 2 ? NEIGHBOR_SPEED : 1;
+    core->keep.next_mono_ms = core->mono_ms + core->config.keep.interval_ms / speed;
     update->keep = keep;
     return 0;
 }
