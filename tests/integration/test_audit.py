@@ -25,15 +25,6 @@ class Audit(unittest.TestCase):
         body = {"ops": list(ops) or [{"op": "increment", "path": "/gold", "by": 1}]}
         return self.node.call("PATCH", "/state/player/" + id, body, bearer=token(subject), headers={"X-Request-Id": id})
 
-    def test_targets_are_normalized(self):
-        for number, (path, target) in enumerate((
-                ("/state/player/a.b", "/state/player/a.b"), ("/state/player/%61", "/state/player/%61"),
-                ("/state/player./.ada..", "/state/player/.ada"), ("/state/player/...", "/state/player/"),
-                ("/state//ada", "/state/ada"), ("/state/a\\.\\b\\..\\c/d", "/state/a/c/d"),
-                ("/state/a\\..\\..\\../b", "/b"))):
-            self.node.call("PUT", path, {}, {"Audit-Reason": "test"}, token(f"s{number}"))
-            self.assertEqual([entry["target"] for entry in self.audit(f"?subject=s{number}")["entries"]], [target])
-
     def test_writes_are_entries(self):
         for i in range(5):
             self.assertEqual(self.write("ada" if i % 2 else "bob", f"p{i}").status, 200)

@@ -53,36 +53,6 @@ int gs_request_read_reason(struct gs_request *request, struct gs_fault *fault) {
                                                &request->reason, fault);
 }
 
-/* Backslashes count as slashes. Dot segments are resolved, and empty segments and trailing dots are removed. */
-static void normalize_path(const char *path, struct gs_buffer *out) {
-    gs_buffer_byte(out, '/');
-    for (const char *at = path; *at != '\0' && out->failed == 0;) {
-        const struct gs_slice segment = gs_slice_make(at + 1, strcspn(at + 1, "/\\"));
-        size_t length = segment.length;
-        at += 1 + length;
-        while (length > 0 && segment.bytes[length - 1] == '.') {
-            length--;
-        }
-        if (length > 0) {
-            gs_buffer_append(out, segment.bytes, length);
-            gs_buffer_text(out, *at != '\0' ? "/" : "");
-        } else if (gs_slice_is(segment, "..") && out->length > 1) {
-            do {
-                out->length--;
-            } while (out->bytes[out->length - 1] != '/');
-        }
-    }
-}
-
-/* The normalized path, which may be in `spare`. */
-static struct gs_slice target_of(const char *path, struct gs_buffer *spare) {
-    if (strpbrk(path, ".\\") == NULL && strstr(path, "//") == NULL) {
-        return gs_text_slice(path);
-    }
-    normalize_path(path, spare);
-    return spare->failed == 0 ? gs_slice_make(spare->bytes, spare->length) : gs_text_slice(path);
-}
-
 void gs_request_audit(const struct gs_request *request, int status, const struct gs_fault *fault) {
     const struct gs_route *route = request->route;
     struct gs_audit *audit = request->service->audit;
@@ -92,7 +62,6 @@ void gs_request_audit(const struct gs_request *request, int status, const struct
     }
     const char *path = request->head.path;
     struct gs_buffer action = {.memory = request->memory};
-    struct gs_buffer target = {.memory = request->memory};
     char address[INET6_ADDRSTRLEN];
     gs_buffer_append(&action, request->head.method, strnlen(request->head.method, METHOD_MAX));
     gs_buffer_byte(&action, ' ');
@@ -116,12 +85,11 @@ void gs_request_audit(const struct gs_request *request, int status, const struct
         entry.subject = request->principal->subject;
     }
     if (path != NULL) {
-        entry.target = target_of(path, &target);
+        entry.target = gs_text_slice(path);
     }
     if (fault != NULL) {
         entry.code = gs_text_slice(gs_fault_info(fault->problem.code).name);
     }
     gs_audit_add(audit, &entry);
-    gs_buffer_close(&target);
     gs_buffer_close(&action);
 }

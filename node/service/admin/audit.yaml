@@ -69,7 +69,7 @@ AuditEntry:
         The HTTP method and route. The text also includes the violated rules for `rule_violated`, the new region for an
         ownership transfer, and the reason for a retirement.
       example: "PUT /state/{}/{}"
-    target: {type: string, description: "The request path, without repeated slashes and without dots at the end of a segment."}
+    target: {type: string, description: "The request path."}
     status: {type: integer}
     code: {type: string, description: "The problem code, if the request was rejected."}
     requestId: {type: string}
