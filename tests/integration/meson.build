@@ -43,7 +43,7 @@ process_tests = [
   ['replay', files('test_replay.py'), [meson.project_source_root() / 'tests' / 'data'], 240],
   ['kill', files('test_kill.py'), [], 180],
   ['postgres', files('test_postgres.py'), [], 240],
-  ['postgres_kept', files('test_postgres_kept.py'), [], 300],
+  ['postgres_kept', files('test_postgres_kept.py'), [], 600],
   ['standby', files('test_standby.py'), [], 300],
   ['standby_database', files('test_standby_database.py'), [], 240],
   ['privacy', files('test_privacy.py'), [], 120],

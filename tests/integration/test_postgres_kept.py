@@ -14,7 +14,7 @@ import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
 
-from cluster import Cluster, wait_for  # noqa: E402
+from cluster import SANITIZER_MARKS, Cluster, wait_for  # noqa: E402
 from waits import in_time
 from pgbouncer import PgBouncer  # noqa: E402
 from postgres import Postgres  # noqa: E402
@@ -22,6 +22,7 @@ from postgres_proxy import Proxy  # noqa: E402
 
 PROGRAM = sys.argv.pop(1)
 REGION = "eu-west"
+SPACING = 256  # GS_KEEP_SPACING
 
 
 def event(by=1, aggregate="b"):
@@ -117,6 +118,47 @@ class Acknowledged(unittest.TestCase):
         finally:
             primary.close()
             standby.close()
+
+    def checkpoint(self, server, node, aggregate):
+        """Writes as many events as make a checkpoint of the aggregate due, and waits for that checkpoint."""
+        for number in range(SPACING):
+            key = {"Idempotency-Key": f"{aggregate}-{number}"}
+            wait_for("a write", lambda: node.call("POST", "/events", event(1, aggregate), key).status in (200, 201), 60)
+        stored = f"SELECT max(version) FROM global_state.aggregate_states WHERE type = 'a' AND id = '{aggregate}'"
+        # On a slow machine, an earlier checkpoint makes this one due only after 30 s.
+        wait_for("the checkpoint", lambda: server.query(stored, REGION) == [[str(SPACING)]], 90)
+
+    def test_a_checkpoint_commits_as_durably_as_a_write(self):
+        with Postgres() as server, one_region(server.create(REGION)) as cluster:
+            cluster.start()
+            server.query("ALTER TABLE global_state.aggregate_states "
+                         "ADD durability text DEFAULT current_setting('synchronous_commit')", REGION)
+            self.checkpoint(server, cluster[REGION], "b")
+            self.assertEqual(server.query("SELECT DISTINCT durability FROM global_state.aggregate_states", REGION),
+                             [["on"]])
+
+    def test_no_checkpoint_builds_on_a_lost_one(self):
+        """An asynchronous standby can have the whole log, but not the checkpoint that follows it."""
+        with Postgres() as server, one_region(server.create(REGION)) as cluster:
+            node = cluster[REGION]
+            cluster.start()
+            self.checkpoint(server, node, "before")
+            self.write(node)  # the node has then received the acknowledgment of the checkpoint, too
+            server.query("SET search_path = global_state; TRUNCATE aggregate_states, kept_entries, checkpoints; "
+                         "SELECT pg_terminate_backend(pid) FROM pg_stat_activity "
+                         "WHERE application_name LIKE 'globalstate%'", REGION)
+            self.checkpoint(server, node, "after")
+            is_skipped = ("SELECT EXISTS (SELECT FROM global_state.checkpoints, global_state.aggregate_states s "
+                          "WHERE s.id = 'after' AND low >= s.position)")
+            wait_for("a start would replay none of these events",
+                     lambda: server.query(is_skipped, REGION) == [["t"]], 90)
+            log = node.log()
+            self.assertEqual(node.stop(), 0)
+            node.start()
+            self.assertEqual([node.state("a/before"), node.state("a/after")], [{"n": SPACING}] * 2)
+            self.assertIn("WENT BACK", log)
+            self.assertEqual([mark for mark in SANITIZER_MARKS if mark in node.log()], [])
+            cluster.check_logs = lambda: None  # the failed commit is expected
 
     def test_silent_first_server(self):
         """A server that takes connections and says nothing costs its own time, not that of the next one."""

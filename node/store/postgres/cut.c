@@ -12,6 +12,7 @@ static int forget_after(struct gs_postgres *postgres, uint64_t after) {
                    "aggregates, origins, checkpoints, kept_entries, aggregate_states, state_pieces, state_piece_uses; "
                    "UPDATE projection SET position = 0; DELETE FROM notes WHERE name = 'self'; " GS_PG_WITNESS_REVOKE,
                    after);
+    postgres->checkpoint = (struct gs_pg_checkpoint){0};
     return gs_pg_link_command(&postgres->link, sql);
 }
 

@@ -37,6 +37,10 @@ enum {
     GS_PG_READ_ROWS = 4096 /* of read_lacking, at most */
 };
 
+struct gs_pg_checkpoint {
+    uint64_t low, position; /* as in gs_keep */
+};
+
 struct gs_postgres {
     struct gs_store base;
     struct gs_pg_link link;
@@ -47,6 +51,7 @@ struct gs_postgres {
     /* The writer's account of the log: what it acknowledged. */
     struct gs_chain chain;
     uint64_t next_position;
+    struct gs_pg_checkpoint checkpoint; /* the last that this store wrote; zero if none, or if it was deleted */
     struct gs_pg_witness witness;
     struct gs_pg_projector projector; /* of the thread that calls `project` */
     bool failed;                      /* somebody else writes: nothing is written any more */
@@ -141,6 +146,9 @@ int gs_postgres_replay_after(struct gs_store *store, uint64_t after, gs_store_re
 /* Sends all of a keep in pipeline mode; the caller ends it with gs_pg_link_sync. 0 or GS_ESTORE. */
 int gs_pg_send_keep(struct gs_pg_link *link, const struct gs_base *base, const struct gs_keep *keep);
 int gs_postgres_keep(struct gs_store *store, const struct gs_keep *keep);
+/* On a new connection: GS_EWENTBACK if the stored checkpoint is older than the last acknowledged one, as after a
+ * failover to an asynchronous standby. Otherwise 0 or the link's error. */
+int gs_pg_check_checkpoint(struct gs_postgres *postgres);
 int gs_postgres_add_pieces(struct gs_store *store, const struct gs_keep_state *state, const struct gs_pieces *pieces);
 int gs_postgres_sweep_pieces(struct gs_store *store, bool *ret_more);
 int gs_postgres_visit_kept(struct gs_store *store, const struct gs_kept_visitor *visitor, struct gs_problem *problem);

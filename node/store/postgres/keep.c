@@ -1,12 +1,15 @@
-/* Keeping states beside the log (node/model/keep.h): one transaction a keep, sent in one go, not synced, as
- * nothing in it is the only copy of anything. Every row has a hash over all of it; what does not match is named, and is
- * not used.
+/* Keeping states beside the log (node/model/keep.h): one transaction a keep, sent in one go. Every row has a hash over
+ * all of it; what does not match is named, and is not used.
+ *
+ * A keep commits as durably as an append. The node outlives a crash or failover of the server, and its next keep builds
+ * on this one: if this one were lost, the next start would skip the events of its states.
  */
 #include "node/store/failpoint.h"
 #include "node/store/index/kept_hash.h"
 #include "node/store/postgres/copy.h"
 #include "node/store/postgres/impl.h"
 
+#include <stdio.h>
 #include <string.h>
 
 static struct gs_slice slice_of(const struct gs_buffer *buffer) {
@@ -91,14 +94,13 @@ int gs_pg_send_keep(struct gs_pg_link *link, const struct gs_base *base, const s
     return error == 0 && keep->core.length > 0 ? send_checkpoint(link, keep) : error;
 }
 
-static int begin_unsynced(struct gs_postgres *postgres) {
+static int begin_pipeline(struct gs_postgres *postgres) {
     struct gs_pg_link *link = &postgres->link;
     int error = gs_pg_connect(postgres, NULL);
     if (error == 0 && PQenterPipelineMode(link->conn) == 0) {
         error = gs_pg_link_lose(link, "the connection was lost");
     }
-    const struct gs_pg_parameters none = {.count = 0};
-    return error == 0 ? gs_pg_link_send(link, "unsynced", &none) : error;
+    return error;
 }
 
 int gs_postgres_add_pieces(struct gs_store *store, const struct gs_keep_state *state, const struct gs_pieces *pieces) {
@@ -106,7 +108,7 @@ int gs_postgres_add_pieces(struct gs_store *store, const struct gs_keep_state *s
     if (postgres->failed) {
         return GS_EIO;
     }
-    int error = begin_unsynced(postgres);
+    int error = begin_pipeline(postgres);
     for (uint32_t i = 0; error == 0 && i < pieces->count; i++) {
         struct gs_pg_parameters add = {.count = 0};
         add_slice(&add, state->type);
@@ -145,7 +147,7 @@ int gs_postgres_keep(struct gs_store *store, const struct gs_keep *keep) {
     if (keep->position >= postgres->next_position) {
         return GS_ESTORE; /* the commit that it goes with has failed */
     }
-    int error = begin_unsynced(postgres);
+    int error = begin_pipeline(postgres);
     if (error == 0) {
         error = gs_pg_send_keep(link, &store->log_base, keep);
         GS_FAILPOINT("keep.commit");
@@ -153,7 +155,34 @@ int gs_postgres_keep(struct gs_store *store, const struct gs_keep *keep) {
     if (error == 0) {
         error = gs_pg_link_sync(link);
     }
+    if (error == 0 && keep->core.length > 0) {
+        postgres->checkpoint = (struct gs_pg_checkpoint){.low = keep->low, .position = keep->position};
+    }
     return error != 0 ? gs_pg_trouble(postgres, GS_ESTORE) : 0;
+}
+
+static int read_checkpoint(void *context, const PGresult *row) {
+    *(struct gs_pg_checkpoint *)context =
+        (struct gs_pg_checkpoint){.low = gs_pg_number(row, 0, 0), .position = gs_pg_number(row, 0, 1)};
+    return 0;
+}
+
+int gs_pg_check_checkpoint(struct gs_postgres *postgres) {
+    const struct gs_pg_checkpoint *acknowledged = &postgres->checkpoint;
+    struct gs_pg_checkpoint found = {0};
+    uint64_t count = 0;
+    if (acknowledged->position == 0) {
+        return 0;
+    }
+    int error = gs_pg_each_row(&postgres->link, "kept_checkpoint", read_checkpoint, &found, &count);
+    if (error == 0 && (found.position < acknowledged->position ||
+                       (found.position == acknowledged->position && found.low < acknowledged->low))) {
+        (void)snprintf(postgres->link.trouble, sizeof postgres->link.trouble,
+                       "the store went back: it has lost the checkpoint that it acknowledged at record %llu",
+                       (unsigned long long)acknowledged->position);
+        return GS_EWENTBACK;
+    }
+    return error;
 }
 
 struct visit {
@@ -299,6 +328,7 @@ int gs_postgres_forget_kept(struct gs_store *store) {
     struct gs_postgres *postgres = gs_postgres_of(store);
     int error = gs_pg_connect(postgres, NULL);
     if (error == 0) {
+        postgres->checkpoint = (struct gs_pg_checkpoint){0};
         error = gs_pg_link_command(
             &postgres->link, "TRUNCATE checkpoints, kept_entries, aggregate_states, state_pieces, state_piece_uses");
     }

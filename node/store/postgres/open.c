@@ -65,6 +65,7 @@ static int prepare_writer(struct gs_postgres *postgres, bool *ret_pending) {
     }
     if (error == 0) {
         error = reconcile(postgres, ret_pending);
+        error = error != 0 ? error : gs_pg_check_checkpoint(postgres);
         gs_pg_witness_reconciled(postgres, error);
     }
     return error == 0 ? gs_pg_witness_renew(postgres) : error;

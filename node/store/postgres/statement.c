@@ -53,7 +53,6 @@ static const struct {
      "position = $1::bigint AND NOT event = ANY ($4::bigint[]) AND (data IS NOT NULL OR metadata IS NOT NULL)",
      GS_PG_WRITER},
 
-    {"unsynced", "SELECT set_config('synchronous_commit', 'off', true)", GS_PG_WRITER},
     {"keep_state",
      "INSERT INTO aggregate_states (type, id, version, position, updated, hash, state, marks) VALUES ($1::text, "
      "$2::text, $3::bigint, $4::bigint, $5::bigint, $6::bytea, $7::bytea, $8::bytea) ON CONFLICT (type, id, version) "
