@@ -24,6 +24,10 @@ from workloads import RUSH_SECONDS, Load
 FAILOVER_SECONDS = 90  # the longest time that a failed primary stays down if Patroni promotes no standby
 
 
+class StoreDamaged(Exception):
+    """A backup has found damage. Unlike ToolFailed, this error is not retried."""
+
+
 class Injected(NamedTuple):
     kind: str
     region: str
@@ -154,6 +158,8 @@ class Strike:
             step(is_dump)
         except ToolFailed as error:
             self.log(str(error))
+            if "the store is damaged" in str(error):
+                raise StoreDamaged(str(error)) from None
             raise
         return True
 

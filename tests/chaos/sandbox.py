@@ -77,5 +77,5 @@ def tool(*command: str, text: str = "", **environment: str) -> str:
     """Runs a command to its end with `text` as its input, and returns its output."""
     done = subprocess.run(command, input=text, env={"PATH": PATH, **environment}, capture_output=True, text=True)
     if done.returncode != 0:
-        raise ToolFailed(f"{' '.join(command)}: status {done.returncode}: {done.stdout[-500:]}{done.stderr[-1000:]}")
+        raise ToolFailed(f"{' '.join(command)}: status {done.returncode}: {done.stdout}{done.stderr}")
     return done.stdout

@@ -22,6 +22,8 @@ class Service:
         self.process: Optional[subprocess.Popen[bytes]] = None
         self.is_wanted = False
         self.crashes: List[str] = []
+        self.expected_failure: Optional[bytes] = None  # if set, an exit with an error requires this text in the log
+        self.log_start = 0  # the offset at which the output of the current process begins
 
     def start(self) -> None:
         """Starts the process unless it is running, and enables restarts."""
@@ -30,6 +32,7 @@ class Service:
             if self.is_running():
                 return
             with open(LOGS / f"{self.name}.log", "ab") as log:
+                self.log_start = log.tell()
                 self.process = subprocess.Popen([*self.machine.enter, *self.command], stdout=log, stderr=log,
                                                 env={"PATH": PATH, **self.environment})
 
@@ -41,7 +44,13 @@ class Service:
                     print(f"chaos: {time.strftime('%T', time.gmtime())} the process exited with {status}", file=log)
                 if -status in CRASHES:
                     self.crashes.append(f"{self.name} crashed with {signal.Signals(-status).name}")
+                elif status > 0 and not self.may_fail():
+                    self.crashes.append(f"{self.name} exited with status {status} for an unexpected reason")
             return self.process is not None
+
+    def may_fail(self) -> bool:
+        return (self.expected_failure is None
+                or self.expected_failure in (LOGS / f"{self.name}.log").read_bytes()[self.log_start:])
 
     def signal(self, number: int) -> None:
         with self.lock:

@@ -18,6 +18,7 @@ UNDER_PATRONI = "eu-west"
 PROCESSES = ("a", "b")
 HTTP_PORT, STREAM_PORT, GOSSIP_PORT = 8087, 8088, 8089
 PROGRAM = str(HOME / "globalstate")
+REPLACED = b"has taken over this"  # "region" or "node's store" follows
 SETTINGS = {
     "GS_STANDBY": "on",
     "GS_L1_BYTES": str(1 << 20),  # so small that states are evicted, and loaded from Redis and PostgreSQL
@@ -79,6 +80,7 @@ class Region:
                 REDIS_URL=f"redis://{edge.address}", SERVER_ADDR=f"{machine.address}:{HTTP_PORT}",
                 STREAM_ADDR=f"{machine.address}:{STREAM_PORT}", GOSSIP_ADDR=f"{machine.address}:{GOSSIP_PORT}",
                 FAKETIME_TIMESTAMP_FILE=str(HOME / f"{machine.name}.clock"))
+            self.nodes[process].expected_failure = REPLACED
             set_clock(self.nodes[process], 0)
         self.machines = [node.machine for node in self.nodes.values()]
         a, b = self.machines[0].address, self.machines[-1].address
