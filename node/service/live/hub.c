@@ -332,7 +332,7 @@ uint32_t gs_hub_turn(struct gs_hub *hub) {
     if (error != 0) {
         return AWAY_MS;
     }
-    if (more && hub->tail.position >= hub->tail.indexed) {
+    if ((more && hub->tail.position >= hub->tail.indexed) || (waiting && gs_tail_is_ahead_of_index(&hub->tail))) {
         return hurry(hub, now_ms);
     }
     return more ? SOON_MS : waiting ? WAITING_MS : distant ? DISTANT_MS : 0;

@@ -268,7 +268,7 @@ int gs_scan_next(struct gs_scan *scan) {
     }
     int result = 0;
     while (result == 0 && progress->position <= tail->position) {
-        if (scan->work >= WORK_MAX) {
+        if (scan->work >= WORK_MAX || gs_tail_is_ahead_of_index(tail)) {
             return GS_EBUSY;
         }
         bool may_skip = progress->position >= progress->skip_at && progress->index == 0 && progress->event == 0;

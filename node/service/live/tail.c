@@ -86,17 +86,21 @@ static int begin(struct gs_tail *tail, const struct gs_causal_token *stored) {
 }
 
 /* Can reading go on? Not if records are gone before they were read. And a store that was opened again may hold another
- * log: then the last record that was read is not there. */
-static bool is_same_log(struct gs_tail *tail, uint64_t generation) {
+ * log: then the last record that was read is not there. Returns 0, GS_EWENTBACK, or the error of a failed read. */
+static int check_log(struct gs_tail *tail, uint64_t generation) {
     gs_hash hash = {0};
     if (!tail->begun || tail->last < tail->position || tail->position < tail->base.position) {
-        return false;
+        return GS_EWENTBACK;
     }
     if (tail->generation == generation || tail->position == 0) {
-        return true;
+        return 0;
     }
     gs_past_records_close(&tail->records);
-    return read_hash(tail, tail->position, &hash) == 0 && memcmp(&hash, &tail->hash, sizeof hash) == 0;
+    int error = read_hash(tail, tail->position, &hash);
+    if (error == GS_EIO || error == GS_ENOMEM) {
+        return error;
+    }
+    return error == 0 && memcmp(&hash, &tail->hash, sizeof hash) == 0 ? 0 : GS_EWENTBACK;
 }
 
 static int look(struct gs_tail *tail, const struct gs_causal_token *stored) {
@@ -110,8 +114,9 @@ static int look(struct gs_tail *tail, const struct gs_causal_token *stored) {
     struct gs_history_reader *reader = tail->past.reader;
     error = reader->methods->extent(reader, &tail->last, &tail->indexed);
     error = error == 0 ? reader->methods->base(reader, &tail->base) : error;
-    if (error == 0 && !is_same_log(tail, generation)) {
-        bool was_another = tail->begun;
+    error = error == 0 ? check_log(tail, generation) : error;
+    if (error == GS_EWENTBACK) {
+        bool was_another = tail->names != NULL; /* unlike `begun`, this survives a failed attempt to begin */
         error = begin(tail, stored);
         error = error == 0 && was_another ? GS_EWENTBACK : error;
     }

@@ -34,6 +34,13 @@ int gs_tail_look(struct gs_tail *tail);
 void gs_tail_rest(struct gs_tail *tail);
 void gs_tail_close(struct gs_tail *tail);
 
+/* True if the index does not cover `position`: PostgreSQL can lose the newest index rows in a crash or failover, and a
+ * tail begins at the end of the log. Until the index has caught up, a missing row does not mean that retention has
+ * removed the event. */
+static inline bool gs_tail_is_ahead_of_index(const struct gs_tail *tail) {
+    return tail->position > tail->indexed;
+}
+
 /* Reads on, as far as one step goes, and calls `read` with each record, which is borrowed. 0, and whether there is more
  * to read now; or an error, also of `read`, after which the same record is read again. */
 int gs_tail_read(struct gs_tail *tail, int (*read)(void *context, const struct gs_past_record *record), void *context,
