@@ -44,6 +44,7 @@ process_tests = [
   ['kill', files('test_kill.py'), [], 180],
   ['postgres', files('test_postgres.py'), [], 240],
   ['postgres_kept', files('test_postgres_kept.py'), [], 600],
+  ['delivery_recovery', files('test_delivery_recovery.py'), [], 400],
   ['standby', files('test_standby.py'), [], 300],
   ['standby_database', files('test_standby_database.py'), [], 240],
   ['privacy', files('test_privacy.py'), [], 120],

@@ -6,6 +6,7 @@
 
 #include <globalstate/json.h>
 
+#include <sodium.h>
 #include <string.h>
 
 enum { DEPTH_MAX = GS_VALUE_DEPTH_MAX + 8, WRITE_OPS = 3 };
@@ -96,31 +97,55 @@ static int take_over(struct gs_queue *queue, const struct kept *kept) {
     return error;
 }
 
-int gs_queue_load(struct gs_queue *queue) {
-    struct gs_history_pool *pool = gs_gateway_history(queue->gateway);
-    uint64_t generation = pool == NULL ? 0 : gs_history_generation(pool);
+/* Appends the subscription's aggregate, parsed. GS_ENOTFOUND if it does not exist. */
+static int read_document(const struct gs_queue *queue, struct gs_buffer *document) {
+    struct gs_problem problem;
     int error = 0;
-    if (queue->loaded && queue->ours && queue->generation == generation) {
-        return 0;
-    }
-    gs_queue_forget(queue);
     struct gs_view *view =
         gs_gateway_view(queue->gateway, slice_of(GS_SUBSCRIPTION_TYPE), slice_of(queue->name), &error);
-    struct gs_buffer document = {0};
-    struct gs_problem problem;
-    struct kept kept;
     if (view == NULL) {
         return error;
     }
     error = view->exists
-                ? gs_json_parse((const char *)view->json.bytes, view->json.length, DEPTH_MAX, &document, &problem)
+                ? gs_json_parse((const char *)view->json.bytes, view->json.length, DEPTH_MAX, document, &problem)
                 : GS_ENOTFOUND;
     gs_view_release(view);
+    return error;
+}
+
+static uint64_t hash_own_member(const struct gs_queue *queue, struct gs_slice state) {
+    struct gs_slice member = gs_map_get(state, queue->region);
+    uint64_t hash = 0;
+    if (member.length > 0) {
+        crypto_shorthash((uint8_t *)&hash, member.bytes, member.length, queue->secret);
+    }
+    return hash;
+}
+
+/* After a restore, the region's own later writes arrive from its peers and change its member. The member is therefore
+ * compared with the loaded one until this process has written it. */
+int gs_queue_load(struct gs_queue *queue) {
+    struct gs_history_pool *pool = gs_gateway_history(queue->gateway);
+    uint64_t generation = pool == NULL ? 0 : gs_history_generation(pool);
+    bool is_cached = queue->loaded && queue->ours && queue->generation == generation;
+    if (is_cached && queue->written) {
+        return 0;
+    }
+    struct gs_buffer document = {0};
+    struct kept kept;
+    int error = read_document(queue, &document);
+    struct gs_slice state = gs_map_get(gs_slice_make(document.bytes, error == 0 ? document.length : 0), "state");
+    uint64_t hash = hash_own_member(queue, state);
+    if (is_cached && (error == 0 ? hash == queue->loaded_hash : error != GS_ENOTFOUND)) {
+        gs_buffer_close(&document);
+        return error;
+    }
+    gs_queue_forget(queue);
     error = error == 0 ? gs_queue_look(queue) : error; /* after it: whatever the view speaks of is in the log */
-    struct gs_slice state = gs_map_get(gs_slice_make(document.bytes, document.length), "state");
     error = error != 0 ? error : find_kept(queue, state, &kept) ? take_over(queue, &kept) : GS_ENOTFOUND;
     gs_buffer_close(&document);
     queue->loaded = error == 0;
+    queue->loaded_hash = hash;
     queue->generation = generation;
     queue->stored_position = queue->reach.position;
     if (error != 0) {
@@ -130,7 +155,7 @@ int gs_queue_load(struct gs_queue *queue) {
 }
 
 void gs_queue_forget(struct gs_queue *queue) {
-    queue->loaded = queue->ours = false;
+    queue->loaded = queue->ours = queue->written = false;
     gs_arena_close(&queue->arena);
     queue->settings = (struct gs_queue_settings){0};
     gs_reach_close(&queue->reach);
@@ -230,7 +255,7 @@ int gs_queue_store(struct gs_queue *queue, enum gs_queue_part part, struct gs_sl
         gs_queue_forget(queue);
         return error;
     }
-    queue->ours = true;
+    queue->ours = queue->written = true;
     queue->work.parked_changed = false;
     queue->stored_position = queue->reach.position;
     return 0;

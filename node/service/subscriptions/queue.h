@@ -44,8 +44,10 @@ struct gs_queue {
     struct gs_shelf *shelf;               /* borrowed */
     uint8_t secret[GS_QUEUE_SECRET_SIZE]; /* nobody can choose aggregates that hold each other up */
     bool loaded;
-    uint64_t generation; /* of the store that positions are of */
-    bool ours;           /* else it is another region's, and becomes ours with the first thing that is stored */
+    uint64_t generation;  /* of the store that positions are of */
+    bool ours;            /* else it is another region's, and becomes ours with the first thing that is stored */
+    bool written;         /* this process has stored the region's member since it was loaded */
+    uint64_t loaded_hash; /* of that member, when it was loaded */
     struct gs_arena arena;
     struct gs_queue_settings settings; /* in the arena */
     struct gs_reach reach;
