@@ -222,6 +222,16 @@ int gs_preparing_set(struct gs_preparing *preparing, const struct gs_path *path,
         return gs_preparing_fail(preparing, GS_EDEPTH, "/value", path,
                                  "is set to a value nested deeper than 16 levels");
     }
+    const struct gs_schema_field *declared =
+        place.shown && place.shown->type == GS_TYPE_MAP ? gs_schema_find(preparing->stamp->schema, path) : NULL;
+    if (declared && declared->type != GS_TYPE_MAP && declared->type != GS_TYPE_REGISTER) {
+        /* The value replaces the map, so it makes a new field, which gets the declared type. */
+        error = unset(preparing, path);
+        error = error != 0 ? error : gs_preparing_find(preparing, path, &place);
+        if (error != 0) {
+            return error;
+        }
+    }
     struct gs_op op = {.kind = GS_OP_SET, .path = *path, .value = value};
     const struct gs_schema_field *wanted = place.shown ? NULL : gs_schema_find(preparing->stamp->schema, path);
     int type = place.shown ? place.shown->type : wanted ? (int)wanted->type : GS_TYPE_REGISTER;
