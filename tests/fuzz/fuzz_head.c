@@ -236,8 +236,10 @@ static bool parse(struct gs_slice input, size_t step, struct parsed *request) {
     if (scan != GS_HTTP_SCAN_COMPLETE) {
         return false;
     }
-    request->text = strndup((const char *)input.bytes, request->head_length);
-    FUZZ_REQUIRE(request->text != NULL && strlen(request->text) == request->head_length);
+    request->text = calloc(request->head_length + 1, 1);
+    FUZZ_REQUIRE(request->text != NULL);
+    memcpy(request->text, input.bytes, request->head_length);
+    FUZZ_REQUIRE(strlen(request->text) == request->head_length);
     int error = gs_http_head_parse(request->text, request->head_length, &request->head, &fault);
     error = error != 0 ? error : gs_http_framing_check(&request->head, &request->framing, &fault);
     gs_http_body_init(&request->body, &request->framing, NULL);
