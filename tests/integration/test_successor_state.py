@@ -2,6 +2,7 @@
 
 usage: test_successor_state.py GLOBALSTATE
 """
+import itertools
 import json
 import os
 import shutil
@@ -38,13 +39,23 @@ class State(Successors):
         self.reward(key)
         events = [{"aggregateType": "player", "aggregateId": "bob", "eventType": "won",
                    "ops": [{"op": "increment", "path": "/wins", "by": 1}]}] * BATCH
+        extra = itertools.count()
+
+        def has_another_file(files):
+            """Only keyed writes complete a file that was delayed by its predecessor."""
+            if self.files(machine, "notes.requests") != files:
+                return True
+            headers = {"Idempotency-Key": f"{key}-extra-{next(extra)}"}
+            self.succeeds(lambda: self.eu.call("POST", "/events", {"events": events[:50]}, headers), 201)
+            return False
+
         for run in range(12):
             files = self.files(machine, "notes.requests")
             for batch in range(IN_MEMORY // BATCH):
                 self.succeeds(lambda: self.eu.call("POST", "/events", {"events": events},
                                                    {"Idempotency-Key": f"{key}-{run}-{batch}"}), 201)
             if run >= 2 and self.eu.extra["GS_STANDBY"] == "off":  # only then can a slow disk cost keys
-                wait_for("another file", lambda: self.files(machine, "notes.requests") != files)
+                wait_for("another file", lambda: has_another_file(files), SECONDS)
         position = int(self.rows("SELECT max(position) FROM global_state.delta_log")[0])
 
         def checkpointed():
