@@ -152,6 +152,24 @@ static int64_t read_expiry(struct gs_slice value) {
     return expires_s > INT64_MAX - GS_JWT_LEEWAY_S ? INT64_MAX : expires_s + GS_JWT_LEEWAY_S;
 }
 
+static int make_player(struct gs_principal *principal) {
+    const size_t prefix = sizeof GS_PLAYER_PREFIX - 1;
+    const struct gs_slice sub = principal->subject;
+    if (prefix + sub.length > GS_SUBJECT_MAX) {
+        return GS_ESIGNATURE;
+    }
+    uint8_t *subject = gs_arena_alloc(&principal->arena, prefix + sub.length);
+    if (subject == NULL) {
+        return GS_ENOMEM;
+    }
+    memcpy(subject, GS_PLAYER_PREFIX, prefix);
+    memcpy(subject + prefix, sub.bytes, sub.length);
+    principal->subject = gs_slice_make(subject, prefix + sub.length);
+    principal->player_sub = sub;
+    principal->player = true;
+    return 0;
+}
+
 static int read_principal(struct gs_slice claims, struct gs_principal *principal) {
     int error = read_text(principal, gs_map_get(claims, "sub"), GS_SUBJECT_MAX, &principal->subject);
     if (error == 0 && principal->subject.length == 0) {
@@ -161,7 +179,9 @@ static int read_principal(struct gs_slice claims, struct gs_principal *principal
     if (error == 0 && scope.bytes != NULL) {
         struct gs_slice list = {0};
         error = read_text(principal, scope, GS_JWT_TOKEN_MAX, &list);
-        principal->scopes = gs_scopes_parse(list, NULL);
+        uint32_t scopes = gs_scopes_parse(list, NULL);
+        principal->scopes = scopes & GS_SCOPE_ALL;
+        error = error == 0 && scopes == GS_SCOPE_PLAYER ? make_player(principal) : error;
     }
     if (error == 0) {
         error = read_patterns(principal, gs_map_get(claims, "aggregates"));

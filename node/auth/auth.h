@@ -17,8 +17,12 @@ enum gs_scope {
     GS_SCOPE_SYNC_WRITE = 1 << 5,
     GS_SCOPE_AUDIT_READ = 1 << 6,
     GS_SCOPE_ADMIN = 1 << 7, /* implies all others */
-    GS_SCOPE_ALL = (1 << 8) - 1
+    GS_SCOPE_ALL = (1 << 8) - 1,
+    GS_SCOPE_PLAYER = 1 << 8 /* only a result of parsing: a principal has `player` instead */
 };
+
+/* The subject of a player is this prefix and the token's `sub`. */
+#define GS_PLAYER_PREFIX "player:"
 
 enum {
     GS_SUBJECT_MAX = 256,            /* bytes of a subject: what an event's actor holds */
@@ -36,11 +40,13 @@ const char *gs_scope_name(uint32_t scope);
 
 /* Zero-initialise; gs_principal_close frees. */
 struct gs_principal {
-    struct gs_arena arena; /* holds what follows */
-    struct gs_slice subject;
-    uint32_t scopes;
-    int64_t expires_s; /* with leeway: at this second it is no longer good */
-    bool limited;      /* only aggregates that match a pattern; false if one of them matches everything */
+    struct gs_arena arena;      /* holds what follows */
+    struct gs_slice subject;    /* for events, audit, bans, rate limits and idempotency keys */
+    uint32_t scopes;            /* 0 for a player */
+    bool player;                /* only the access rules of schemas give this token any permission */
+    struct gs_slice player_sub; /* of a player: the token's `sub`, any UTF-8 text, which access rules compare */
+    int64_t expires_s;          /* with leeway: at this second it is no longer good */
+    bool limited;               /* only aggregates that match a pattern; false if one of them matches everything */
     uint32_t pattern_count;
     struct gs_slice *patterns;
 };
