@@ -251,6 +251,121 @@ class Regions(Case):
             self.done(name, lease, node=node)
 
 
+class WritingRegions(Case):
+    regions = REGIONS
+
+    def put(self, name, region, status, **settings):
+        return self.call("PUT", "/" + name, {"types": [name], **settings}, status, self.cluster[region])
+
+    def everywhere(self, regions=REGIONS, **settings):
+        name = next(self.names)
+        for region in regions:
+            self.assertEqual(self.put(name, region, 201, regions="own", **settings)["regions"], "own")
+            self.cluster.wait_converged()
+        return name
+
+    def written(self, name, region, *ids):
+        events = self.write(name, *ids, node=self.cluster[region])
+        self.cluster.wait_converged()
+        return events
+
+    def work(self, name, region):
+        events, lease = self.take(name, self.cluster[region])
+        if lease:
+            self.done(name, lease, node=self.cluster[region])
+        return events
+
+    def test_each_event_in_one_region(self):
+        name = self.everywhere()
+        events = {region: self.written(name, region, "a", region) for region in REGIONS}
+        for region in REGIONS:
+            self.assertEqual(self.call("GET", "/" + name, node=self.cluster[region])["lag"]["events"], 2)
+            self.assertEqual(self.work(name, region), events[region])
+            self.assertEqual(self.work(name, region), [])
+
+    def test_takeover_and_return(self):
+        name = self.everywhere(retries=0, ackSeconds=300)
+        parked, done, waiting = self.written(name, EU, "a", "b", "c")
+        self.done(name, self.take(name, limit=1)[1], parked)
+        self.done(name, self.take(name, limit=1)[1])
+        own = self.written(name, US, "d")
+        self.written(name, AP, "e")
+        self.assertEqual(self.work(name, US), own)
+        self.cluster.wait_converged()
+        self.node.kill()
+        there = self.cluster[US]
+        self.assertEqual(self.put(name, US, 200, regions=[US, EU])["lag"]["events"], 1)
+        self.assertEqual([event["eventId"] for event in self.call("GET", f"/{name}/parked", node=there)["parked"]],
+                         [parked])
+        there.kill()
+        there.start()
+        self.assertEqual(self.work(name, US), [waiting])
+        self.node.start()
+        during = self.written(name, EU, "f")
+        self.assertEqual(self.work(name, US), during)
+        self.put(name, US, 200, regions="own")
+        between = self.written(name, EU, "g")
+        self.assertEqual(self.work(name, US), [])
+        self.call("DELETE", "/" + name, status=204)
+        self.put(name, EU, 201, regions="own")
+        self.assertEqual(self.work(name, EU), between)
+
+    def test_unfinished_events_move(self):
+        name = self.everywhere(ackSeconds=1)
+        events = self.written(name, EU, "a", "b", "a")
+        self.assertEqual(self.take(name, limit=2)[0], events[:2])
+        self.cluster.wait_converged()
+        self.put(name, AP, 200, regions=[AP, EU], ackSeconds=300)
+        received = []
+        wait_for("the events", lambda: received.extend(self.work(name, AP)) or len(received) >= 3)
+        self.assertEqual(received, events)
+
+    def test_region_without_workers(self):
+        name = next(self.names)
+        self.written(name, AP, "before")
+        self.put(name, EU, 201, regions="own")
+        missed = self.written(name, AP, "a", "b")
+        own = self.written(name, EU, "c")
+        self.assertEqual(self.work(name, EU), own)
+        self.cluster.wait_converged()
+        self.assertEqual(self.call("GET", "/" + name, node=self.cluster[AP])["lag"]["events"], 2)
+        self.put(name, EU, 200)
+        self.assertEqual(self.work(name, EU), missed)
+
+    def test_split_of_an_existing_subscription(self):
+        name = self.make()
+        done = self.written(name, US, "a")
+        self.assertEqual(self.work(name, EU), done)
+        waiting = self.written(name, US, "b")
+        self.put(name, EU, 200, regions="own")
+        self.assertEqual(self.work(name, EU), [])
+        self.cluster.wait_converged()
+        self.put(name, US, 201, regions="own")
+        self.assertEqual(self.work(name, US), waiting)
+
+    def test_forget(self):
+        for settings in ({}, {"regions": [EU]}):
+            name = self.make(**settings, **{"from": "start"})
+            events = self.written(name, EU, "a", "b")
+            self.assertEqual(self.work(name, EU), events)
+            self.cluster.wait_converged()
+            self.put(name, US, 201, **settings)
+            self.cluster.wait_converged()
+            self.call("DELETE", f"/{name}?forget=true", status=204)
+            self.call("GET", "/" + name, status=404)
+            self.assertNotIn(name, [item["name"] for item in self.call("GET", "")["items"]])
+            self.put(name, EU, 201, **settings, **{"from": "start"})
+            self.assertEqual(self.work(name, EU), events)
+            self.cluster.wait_converged()
+            self.assertEqual(self.work(name, US), [])
+
+    def test_invalid_regions(self):
+        for regions in ("all", [], [7], ["EU West"], True):
+            problem = self.put("invalid", EU, 400, regions=regions)
+            self.assertEqual(problem["field"], "/regions")
+            self.assertIn('["eu-west"]', problem["detail"])
+
+
 class Crossed(Case):
     regions, network = (EU, US), Network
 

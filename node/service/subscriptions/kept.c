@@ -3,53 +3,32 @@
 #include "node/service/subscriptions/queue.h"
 
 #include "node/base/clock.h"
+#include "node/service/subscriptions/member.h"
+#include "node/service/subscriptions/regions.h"
 
 #include <globalstate/json.h>
 
 #include <sodium.h>
 #include <string.h>
 
-enum { DEPTH_MAX = GS_VALUE_DEPTH_MAX + 8, WRITE_OPS = 3 };
+enum { DEPTH_MAX = GS_VALUE_DEPTH_MAX + 8, WRITE_OPS = 4 };
 
 static struct gs_slice slice_of(const char *text) {
     return gs_slice_make(text, strlen(text));
 }
 
-/* What a region has written: {"settings":[{…}],"place":[…],"parked":[…]}. */
-struct kept {
-    struct gs_slice settings, place, parked;
-    uint64_t written_ms;
-};
-
-static bool read_kept(struct gs_slice member, struct kept *ret_kept) {
-    struct kept kept = {.place = gs_map_get(member, "place"), .parked = gs_map_get(member, "parked")};
-    struct gs_slice list = gs_map_get(member, "settings");
-    struct gs_work none = {0};
-    struct gs_place_statement statement;
-    struct gs_reader reader;
-    gs_reader_init(&reader, list.bytes, list.length);
-    kept.settings = list.length > 0 && gs_read_array(&reader, 1) == 1 ? gs_read_value(&reader) : (struct gs_slice){0};
-    bool is = kept.settings.length > 0 && gs_statement_read_place(kept.place, &statement, &none) == 0;
-    gs_work_close(&none);
-    if (is) {
-        kept.written_ms = statement.written_ms;
-        *ret_kept = kept;
-    }
-    return is;
-}
-
 /* Ours, or else what was written last. */
-static bool find_kept(struct gs_queue *queue, struct gs_slice state, struct kept *ret_kept) {
-    struct gs_reader reader;
-    struct kept kept;
-    queue->ours = read_kept(gs_map_get(state, queue->region), ret_kept);
-    bool found = queue->ours;
-    gs_reader_init(&reader, state.bytes, state.length);
-    reader.nodes_left = UINT32_MAX;
-    for (uint32_t left = gs_read_map(&reader, UINT32_MAX); left > 0 && !queue->ours && reader.error == 0; left--) {
-        (void)gs_read_str(&reader, SIZE_MAX);
-        if (read_kept(gs_skip_value(&reader), &kept) && (!found || kept.written_ms > ret_kept->written_ms)) {
-            *ret_kept = kept;
+static bool find_kept(struct gs_queue *queue, struct gs_slice state, struct gs_queue_member *ret_kept) {
+    queue->ours = gs_queue_member_find(state, slice_of(queue->region), ret_kept);
+    if (queue->ours || gs_map_get(gs_map_get(state, queue->region), GS_QUEUE_MEMBER_FORGET).length > 0) {
+        return queue->ours;
+    }
+    struct gs_queue_members members = gs_queue_members_of(state);
+    struct gs_queue_member member;
+    bool found = false;
+    while (gs_queue_members_next(&members, &member)) {
+        if (!found || member.written_ms > ret_kept->written_ms) {
+            *ret_kept = member;
             found = true;
         }
     }
@@ -72,14 +51,32 @@ static int place_items(struct gs_queue *queue, struct gs_work *read) {
     return error;
 }
 
-static int take_over(struct gs_queue *queue, const struct kept *kept) {
-    struct gs_work read = {0};
-    struct gs_place_statement statement = {0};
+static int read_settings(struct gs_queue *queue, const struct gs_queue_member *kept) {
     struct gs_problem problem = {0};
     const void *copy = gs_arena_copy(&queue->arena, kept->settings.bytes, kept->settings.length);
     int error = copy == NULL ? GS_ENOMEM
                              : gs_queue_settings_read(gs_slice_make(copy, kept->settings.length), true, &queue->arena,
                                                       &queue->settings, &problem);
+    return error != 0 ? error : gs_paused_read(kept->paused, &queue->paused);
+}
+
+/* Another region's subscription with `regions` may have delivered other writing regions than it does here. Each origin
+ * therefore continues from its own source. */
+static int take_over_regions(struct gs_queue *queue, struct gs_slice state) {
+    int error = gs_reach_move(&queue->reach, slice_of("now"), &queue->log, queue->past.reader);
+    for (uint32_t i = 0; i < queue->paused.count; i++) {
+        queue->paused.origins[i].stopped_ms = 0;
+    }
+    return error != 0 ? error : gs_queue_regions_change(queue, NULL, state, (struct gs_slice){0});
+}
+
+static int take_over(struct gs_queue *queue, struct gs_slice state, const struct gs_queue_member *kept) {
+    struct gs_work read = {0};
+    struct gs_place_statement statement = {0};
+    int error = read_settings(queue, kept);
+    if (error == 0 && !queue->ours && gs_queue_settings_has_regions(&queue->settings)) {
+        return take_over_regions(queue, state);
+    }
     error = error != 0 ? error : gs_statement_read_place(kept->place, &statement, &read);
     error = error != 0 ? error : gs_statement_read_parked(kept->parked, &queue->work);
     error = error != 0 ? error : gs_reach_move(&queue->reach, statement.cursor, &queue->log, queue->past.reader);
@@ -97,10 +94,10 @@ static int take_over(struct gs_queue *queue, const struct kept *kept) {
     return error;
 }
 
-/* Appends the subscription's aggregate, parsed. GS_ENOTFOUND if it does not exist. */
-static int read_document(const struct gs_queue *queue, struct gs_buffer *document) {
+int gs_queue_read_state(const struct gs_queue *queue, struct gs_buffer *document, struct gs_slice *ret_state) {
     struct gs_problem problem;
     int error = 0;
+    *ret_state = (struct gs_slice){0};
     struct gs_view *view =
         gs_gateway_view(queue->gateway, slice_of(GS_SUBSCRIPTION_TYPE), slice_of(queue->name), &error);
     if (view == NULL) {
@@ -110,6 +107,7 @@ static int read_document(const struct gs_queue *queue, struct gs_buffer *documen
                 ? gs_json_parse((const char *)view->json.bytes, view->json.length, DEPTH_MAX, document, &problem)
                 : GS_ENOTFOUND;
     gs_view_release(view);
+    *ret_state = gs_map_get(gs_slice_make(document->bytes, error == 0 ? document->length : 0), "state");
     return error;
 }
 
@@ -132,9 +130,9 @@ int gs_queue_load(struct gs_queue *queue) {
         return 0;
     }
     struct gs_buffer document = {0};
-    struct kept kept;
-    int error = read_document(queue, &document);
-    struct gs_slice state = gs_map_get(gs_slice_make(document.bytes, error == 0 ? document.length : 0), "state");
+    struct gs_queue_member kept;
+    struct gs_slice state;
+    int error = gs_queue_read_state(queue, &document, &state);
     uint64_t hash = hash_own_member(queue, state);
     if (is_cached && (error == 0 ? hash == queue->loaded_hash : error != GS_ENOTFOUND)) {
         gs_buffer_close(&document);
@@ -142,7 +140,7 @@ int gs_queue_load(struct gs_queue *queue) {
     }
     gs_queue_forget(queue);
     error = error == 0 ? gs_queue_look(queue) : error; /* after it: whatever the view speaks of is in the log */
-    error = error != 0 ? error : find_kept(queue, state, &kept) ? take_over(queue, &kept) : GS_ENOTFOUND;
+    error = error != 0 ? error : find_kept(queue, state, &kept) ? take_over(queue, state, &kept) : GS_ENOTFOUND;
     gs_buffer_close(&document);
     queue->loaded = error == 0;
     queue->loaded_hash = hash;
@@ -159,6 +157,7 @@ void gs_queue_forget(struct gs_queue *queue) {
     gs_arena_close(&queue->arena);
     queue->settings = (struct gs_queue_settings){0};
     gs_reach_close(&queue->reach);
+    gs_paused_close(&queue->paused);
     gs_work_close(&queue->work);
     memset(&queue->ahead, 0, sizeof queue->ahead);
     queue->lag = (struct gs_queue_lag){0};
@@ -199,6 +198,10 @@ static int make_ops(struct gs_queue *queue, enum gs_queue_part part, struct gs_c
         gs_queue_settings_write(&queue->settings, &values[2]);
         error = add_op(queue, command, &ops[(*count)++], "settings", &values[2]);
     }
+    if (error == 0 && part == GS_QUEUE_ALL) {
+        gs_paused_write(&queue->paused, &values[3]);
+        error = add_op(queue, command, &ops[(*count)++], "paused", &values[3]);
+    }
     for (uint32_t i = 0; i < WRITE_OPS; i++) {
         gs_buffer_close(&values[i]);
     }
@@ -206,21 +209,38 @@ static int make_ops(struct gs_queue *queue, enum gs_queue_part part, struct gs_c
     return error;
 }
 
+static int make_removal(struct gs_queue *queue, enum gs_queue_part part, struct gs_command *command, struct gs_op *ops,
+                        uint32_t *count) {
+    struct gs_slice *path = gs_arena_alloc(&command->arena, sizeof *path);
+    if (path == NULL) {
+        return GS_ENOMEM;
+    }
+    *path = slice_of(queue->region);
+    ops[(*count)++] = (struct gs_op){.kind = GS_OP_UNSET, .path = {.depth = 1, .names = path}};
+    if (part != GS_QUEUE_FORGOTTEN) {
+        return 0;
+    }
+    struct gs_buffer value = {0};
+    gs_write_bool(&value, true);
+    int error = add_op(queue, command, &ops[(*count)++], GS_QUEUE_MEMBER_FORGET, &value);
+    gs_buffer_close(&value);
+    return error;
+}
+
+static bool is_removal(enum gs_queue_part part) {
+    return part == GS_QUEUE_NOTHING || part == GS_QUEUE_FORGOTTEN;
+}
+
 static int make_write(struct gs_queue *queue, enum gs_queue_part part, struct gs_slice actor,
                       struct gs_command *command) {
     struct gs_op *ops = gs_arena_alloc(&command->arena, WRITE_OPS * sizeof *ops);
     struct gs_write_change *change = gs_arena_alloc(&command->arena, sizeof *change);
     struct gs_write *write = gs_arena_alloc(&command->arena, sizeof *write);
-    struct gs_slice *path = gs_arena_alloc(&command->arena, sizeof *path);
     uint32_t count = 0;
-    if (ops == NULL || change == NULL || write == NULL || path == NULL) {
+    if (ops == NULL || change == NULL || write == NULL) {
         return GS_ENOMEM;
     }
-    *path = slice_of(queue->region);
-    if (part == GS_QUEUE_NOTHING) {
-        ops[count++] = (struct gs_op){.kind = GS_OP_UNSET, .path = {.depth = 1, .names = path}};
-    }
-    int error = part == GS_QUEUE_NOTHING ? 0 : make_ops(queue, part, command, ops, &count);
+    int error = (is_removal(part) ? make_removal : make_ops)(queue, part, command, ops, &count);
     *change = (struct gs_write_change){.aggregate_type = slice_of(GS_SUBSCRIPTION_TYPE),
                                        .aggregate_id = slice_of(queue->name),
                                        .kind = GS_WRITE_OPS,
@@ -251,7 +271,7 @@ int gs_queue_store(struct gs_queue *queue, enum gs_queue_part part, struct gs_sl
         }
     }
     gs_command_free(command);
-    if (error != 0 || part == GS_QUEUE_NOTHING) {
+    if (error != 0 || is_removal(part)) {
         gs_queue_forget(queue);
         return error;
     }

@@ -2,6 +2,7 @@
 #include "node/service/subscriptions/registry.h"
 
 #include "node/base/clock.h"
+#include "node/service/subscriptions/regions.h"
 
 #include <globalstate/json_document.h>
 
@@ -66,7 +67,44 @@ static int move(struct gs_queue_call *call, struct gs_queue *queue, struct gs_sl
         return gs_problem_set(call->problem, error, "/from", "is past the end of this region's log");
     }
     gs_work_clear(&queue->work);
+    return error != 0 ? error : gs_queue_regions_restart(queue);
+}
+
+/* `before` and `from` are those of gs_queue_regions_change. */
+static int change_regions(struct gs_queue *queue, const struct gs_queue_settings *before, struct gs_slice from) {
+    struct gs_buffer document = {0};
+    struct gs_slice state;
+    int error = gs_queue_read_state(queue, &document, &state);
+    error = error != 0 ? error : gs_queue_look(queue); /* the log then has all events that the state refers to */
+    error = error != 0 ? error : gs_queue_regions_change(queue, before, state, from);
+    gs_buffer_close(&document);
     return error;
+}
+
+/* Another region has the subscription, but for other writing regions, perhaps. Those that no region has delivered begin
+ * at `from`. */
+static int join_regions(struct gs_queue_call *call, struct gs_queue *queue, const struct gs_queue_settings *settings) {
+    queue->settings = *settings;
+    queue->settings.from = settings->from.length > 0 ? settings->from : gs_slice_make("now", 3);
+    gs_work_close(&queue->work);
+    int error = move(call, queue, queue->settings.from);
+    return error != 0 ? error : change_regions(queue, NULL, settings->from);
+}
+
+static int replace_settings(struct gs_queue_call *call, struct gs_queue *queue, struct gs_queue_settings settings,
+                            bool is_new) {
+    const struct gs_queue_settings before = queue->settings;
+    const bool has_regions = gs_queue_settings_has_regions(&settings) || gs_queue_settings_has_regions(&before);
+    if (has_regions && !is_new && !queue->ours) {
+        return join_regions(call, queue, &settings);
+    }
+    bool moves = is_new || (settings.from.length > 0 && gs_slice_compare(settings.from, queue->settings.from) != 0);
+    settings.from = settings.from.length > 0 ? settings.from : is_new ? gs_slice_make("now", 3) : queue->settings.from;
+    queue->settings = settings;
+    if (moves) {
+        return move(call, queue, settings.from);
+    }
+    return has_regions ? change_regions(queue, &before, (struct gs_slice){0}) : 0;
 }
 
 static int change(struct gs_queue_call *call, struct gs_queue *queue, struct gs_slice document, bool is_new) {
@@ -78,11 +116,8 @@ static int change(struct gs_queue_call *call, struct gs_queue *queue, struct gs_
     if (error != 0) {
         return error;
     }
-    bool moves = is_new || (settings.from.length > 0 && gs_slice_compare(settings.from, queue->settings.from) != 0);
-    settings.from = settings.from.length > 0 ? settings.from : is_new ? gs_slice_make("now", 3) : queue->settings.from;
     gs_queue_settings_limit(&settings, call->who);
-    error = moves ? move(call, queue, settings.from) : 0;
-    queue->settings = settings;
+    error = replace_settings(call, queue, settings, is_new);
     error = error == 0 ? gs_queue_store(queue, GS_QUEUE_ALL, call->who->subject, call->problem) : error;
     gs_queue_forget(queue); /* what it was, too */
     return error == 0 ? gs_queue_load(queue) : error;
@@ -118,14 +153,15 @@ int gs_queues_show(struct gs_queue_call *call) {
     return error;
 }
 
-int gs_queues_remove(struct gs_queue_call *call) {
+int gs_queues_remove(struct gs_queue_call *call, bool forget) {
     struct gs_queue *queue = NULL;
     int error = gs_queue_call_enter(call, &queue);
-    if (error == 0 && !queue->ours) {
+    if (error == 0 && !queue->ours && !forget) {
         error =
             gs_problem_set(call->problem, GS_ENOTFOUND, "subscription", "the subscription belongs to another region");
     }
-    error = error == 0 ? gs_queue_store(queue, GS_QUEUE_NOTHING, call->who->subject, call->problem) : error;
+    const enum gs_queue_part part = forget ? GS_QUEUE_FORGOTTEN : GS_QUEUE_NOTHING;
+    error = error == 0 ? gs_queue_store(queue, part, call->who->subject, call->problem) : error;
     if (queue != NULL) {
         gs_queues_leave(call->queues, queue);
     }

@@ -33,24 +33,34 @@ void gs_queue_free(struct gs_queue *queue) {
     free(queue);
 }
 
+static int copy_names(struct gs_queue *queue) {
+    struct gs_command *names = gs_command_new(GS_COMMAND_ORIGINS);
+    if (names == NULL) {
+        return GS_ENOMEM;
+    }
+    gs_gateway_call(queue->gateway, names);
+    int error = names->error;
+    if (error != 0) {
+        gs_command_free(names);
+        return error;
+    }
+    gs_command_free(queue->names);
+    queue->names = names;
+    queue->past.origins = names->result.origins.names;
+    queue->past.origin_count = names->result.origins.count;
+    queue->past.region = queue->region;
+    queue->log = gs_cursor_log_of(queue->region, queue->past.origins, queue->past.origin_count);
+    return 0;
+}
+
 static int look(struct gs_queue *queue,
                 int (*borrow)(struct gs_history_pool *pool, struct gs_history_reader **reader)) {
     struct gs_history_pool *pool = gs_gateway_history(queue->gateway);
     gs_queue_rest(queue);
-    queue->names = gs_command_new(GS_COMMAND_ORIGINS);
-    if (queue->names == NULL) {
-        return GS_ENOMEM;
+    int error = copy_names(queue);
+    if (error != 0 || pool == NULL) {
+        return error != 0 ? error : GS_EUNSUPPORTED;
     }
-    gs_gateway_call(queue->gateway, queue->names);
-    int error = queue->names->error != 0 ? queue->names->error : pool == NULL ? GS_EUNSUPPORTED : 0;
-    if (error != 0) {
-        return error;
-    }
-    queue->past = (struct gs_past){.origins = queue->names->result.origins.names,
-                                   .origin_count = queue->names->result.origins.count,
-                                   .region = queue->region};
-    queue->log =
-        gs_cursor_log_of(queue->region, queue->names->result.origins.names, queue->names->result.origins.count);
     queue->read_generation = gs_history_generation(pool);
     error = borrow(pool, &queue->past.reader);
     if (error != 0) {
@@ -96,11 +106,26 @@ int gs_queue_record(struct gs_queue *queue, uint64_t position, struct gs_past_re
     return error;
 }
 
+/* An origin that has no name counts as selected, because delivery is at least once. */
+static bool is_of_selected_region(const struct gs_queue *queue, const struct gs_past_record *record) {
+    const struct gs_origin_name *name = gs_past_origin(&queue->past, &record->head.origin);
+    const struct gs_slice here = gs_slice_make(queue->region, strlen(queue->region));
+    return name == NULL || gs_queue_settings_deliver(&queue->settings, here, name->region);
+}
+
+/* Reads a record for filtering. Its origin can be newer than the names, which were copied before the log was opened. */
+static int read_named(struct gs_queue *queue, uint64_t position, struct gs_past_record **ret_record) {
+    int error = gs_queue_record(queue, position, ret_record);
+    bool is_unnamed = error == 0 && gs_queue_settings_has_regions(&queue->settings) &&
+                      gs_past_origin(&queue->past, &(*ret_record)->head.origin) == NULL;
+    return is_unnamed ? copy_names(queue) : error;
+}
+
 /* The event that is read next concerns the subscription. */
 static bool is_wanted(const struct gs_queue *queue, const struct gs_reach *reach, const struct gs_past_record *record,
                       uint64_t event) {
     return !gs_reach_has(reach, &record->head.origin, record->events[event].seq) &&
-           gs_queue_settings_want(&queue->settings, &record->events[event]);
+           gs_queue_settings_want(&queue->settings, &record->events[event]) && is_of_selected_region(queue, record);
 }
 
 static int skip_gone(struct gs_queue *queue) {
@@ -121,7 +146,7 @@ static int read_on(struct gs_queue *queue, struct gs_past_record **ret_record) {
     const uint64_t end_ms = gs_mono_ms() + LOOK_MS;
     while (reach->position <= queue->indexed && gs_mono_ms() <= end_ms) {
         struct gs_past_record *record = NULL;
-        int error = gs_queue_record(queue, reach->position, &record);
+        int error = read_named(queue, reach->position, &record);
         if (error == GS_ENOTFOUND) {
             error = skip_gone(queue);
             if (error != 0) {
@@ -240,7 +265,7 @@ int gs_queue_count(struct gs_queue *queue) {
     }
     const uint64_t end_ms = gs_mono_ms() + LOOK_MS;
     while (error == 0 && queue->ahead.position <= queue->indexed && gs_mono_ms() <= end_ms) {
-        error = gs_queue_record(queue, queue->ahead.position, &record);
+        error = read_named(queue, queue->ahead.position, &record);
         if (error == 0) {
             count_record(queue, record);
         } else if (error == GS_ENOTFOUND) { /* forgotten */

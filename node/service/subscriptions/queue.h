@@ -10,6 +10,7 @@
 #include "node/history/pool.h"
 #include "node/runtime/gateway/gateway.h"
 #include "node/service/subscriptions/backlog.h"
+#include "node/service/subscriptions/paused.h"
 #include "node/service/subscriptions/reach.h"
 #include "node/service/subscriptions/settings.h"
 #include "node/service/subscriptions/shelf.h"
@@ -51,6 +52,7 @@ struct gs_queue {
     struct gs_arena arena;
     struct gs_queue_settings settings; /* in the arena */
     struct gs_reach reach;
+    struct gs_paused paused;
     struct gs_work work;
     uint64_t stored_position;      /* of `reach` */
     struct gs_backlog_count ahead; /* from `reach` on */
@@ -87,11 +89,20 @@ int gs_queue_record(struct gs_queue *queue, uint64_t position, struct gs_past_re
 void gs_queue_rest(struct gs_queue *queue);
 
 /* Makes memory of what is stored, unless it is. GS_ENOTFOUND: no region has such a subscription. Where this one has
- * none, it is the one of the region that wrote last, and goes on where that one stands. */
+ * none, it is the one of the region that wrote last, and goes on where that one stands (regions.h); or GS_ENOTFOUND
+ * after a deletion with `forget=true`. */
 int gs_queue_load(struct gs_queue *queue);
 void gs_queue_forget(struct gs_queue *queue);
+/* Reads the subscription's aggregate into `document`, from which `*ret_state` borrows. GS_ENOTFOUND, or errors of the
+ * gateway; the state is then empty. */
+int gs_queue_read_state(const struct gs_queue *queue, struct gs_buffer *document, struct gs_slice *ret_state);
 
-enum gs_queue_part { GS_QUEUE_PLACE = 0, GS_QUEUE_ALL = 1, GS_QUEUE_NOTHING = 2 /* it is removed */ };
+enum gs_queue_part {
+    GS_QUEUE_PLACE = 0,
+    GS_QUEUE_ALL = 1,
+    GS_QUEUE_NOTHING = 2,  /* the subscription is deleted */
+    GS_QUEUE_FORGOTTEN = 3 /* it is deleted, and does not continue from another region's position */
+};
 /* Stores it in the name of `actor`, and waits. An error (`problem` has words for it, if its code is not 0): memory is
  * forgotten. */
 int gs_queue_store(struct gs_queue *queue, enum gs_queue_part part, struct gs_slice actor, struct gs_problem *problem);

@@ -58,8 +58,9 @@ struct gs_queue_call {
 /* Makes or changes it as `document` says, a canonical value (settings.h). GS_ETOOBIG: there are GS_QUEUES_MAX. */
 int gs_queues_put(struct gs_queue_call *call, struct gs_slice document, bool *ret_created);
 int gs_queues_show(struct gs_queue_call *call);
-/* This region has it no more. */
-int gs_queues_remove(struct gs_queue_call *call);
+/* Deletes it in this region. With `forget`, the next PUT here begins at its `from`, not at another region's position.
+ */
+int gs_queues_remove(struct gs_queue_call *call, bool forget);
 /* All of this region; the call has no name. Those that the token may not read are left out. */
 int gs_queues_list(struct gs_queue_call *call);
 

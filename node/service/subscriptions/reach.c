@@ -20,13 +20,13 @@ static uint32_t find(const struct gs_reach *reach, const gs_origin *origin) {
     return at;
 }
 
-static uint64_t seq_of(const struct gs_reach *reach, const gs_origin *origin) {
+uint64_t gs_reach_seq(const struct gs_reach *reach, const gs_origin *origin) {
     uint32_t at = find(reach, origin);
     return at < reach->count && gs_origin_equal(&reach->heads[at].origin, origin) ? reach->heads[at].seq : 0;
 }
 
 bool gs_reach_has(const struct gs_reach *reach, const gs_origin *origin, uint64_t seq) {
-    return seq <= seq_of(reach, origin);
+    return seq <= gs_reach_seq(reach, origin);
 }
 
 int gs_reach_pass(struct gs_reach *reach, const gs_origin *origin, uint64_t seq) {
@@ -78,7 +78,7 @@ static int find_record(struct gs_history_reader *reader, const gs_origin *origin
 static int skip_origin(struct gs_reach *reach, const struct gs_head *head, struct gs_history_reader *reader,
                        uint64_t *next, uint64_t *missing) {
     int error = 0;
-    for (uint64_t seq = seq_of(reach, &head->origin); error == 0 && seq < head->seq;) {
+    for (uint64_t seq = gs_reach_seq(reach, &head->origin); error == 0 && seq < head->seq;) {
         uint64_t position = UINT64_MAX;
         uint64_t first = head->seq + 1;
         uint64_t last = 0;
@@ -99,6 +99,40 @@ static int skip_origin(struct gs_reach *reach, const struct gs_head *head, struc
     return error;
 }
 
+/* True if events of `types` (none: all) may be missing at or after `position`, which is not after the base. */
+static bool is_removed_from(const struct gs_base *base, const struct gs_slice *types, uint32_t type_count,
+                            uint64_t position) {
+    bool is_removed = type_count == 0;
+    for (uint32_t i = 0; i < type_count && !is_removed; i++) {
+        is_removed = gs_base_floor(base, types[i]) >= position;
+    }
+    return is_removed;
+}
+
+int gs_reach_resume(struct gs_reach *reach, const gs_origin *origin, uint64_t seq, const struct gs_slice *types,
+                    uint32_t type_count, struct gs_history_reader *reader) {
+    const uint64_t passed = gs_reach_seq(reach, origin);
+    if (seq >= passed) {
+        return seq > passed ? gs_reach_pass(reach, origin, seq) : 0;
+    }
+    struct gs_base base = {0};
+    uint64_t position = UINT64_MAX;
+    uint64_t first = passed + 1;
+    uint64_t last = 0;
+    int error = find_record(reader, origin, seq + 1, &position, &first, &last);
+    position = error == 0 ? position : UINT64_MAX;
+    error = error == 0 || error == GS_ENOTFOUND ? reader->methods->base(reader, &base) : error;
+    if (error == 0) {
+        uint64_t removed = first > passed ? passed - seq : first > seq ? first - 1 - seq : 0;
+        reach->gone += is_removed_from(&base, types, type_count, 1) ? removed : 0;
+        reach->heads[find(reach, origin)].seq = seq + removed;
+        reach->event = position <= reach->position ? 0 : reach->event;
+        reach->position = position < reach->position ? position : reach->position;
+    }
+    gs_base_close(&base);
+    return error;
+}
+
 int gs_reach_skip_gone(struct gs_reach *reach, const struct gs_slice *types, uint32_t type_count,
                        struct gs_history_reader *reader) {
     struct gs_base base = {0};
@@ -106,10 +140,7 @@ int gs_reach_skip_gone(struct gs_reach *reach, const struct gs_slice *types, uin
     error = error == 0 && reach->position > base.position ? GS_ECORRUPT : error;
     uint64_t next = base.position + 1;
     uint64_t missing = 0;
-    bool concerned = type_count == 0;
-    for (uint32_t i = 0; i < type_count && !concerned; i++) {
-        concerned = gs_base_floor(&base, types[i]) >= reach->position;
-    }
+    bool concerned = is_removed_from(&base, types, type_count, reach->position);
     for (uint32_t i = 0; i < base.heads.count && error == 0; i++) {
         error = skip_origin(reach, &base.heads.heads[i], reader, &next, &missing);
     }

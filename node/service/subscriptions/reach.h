@@ -19,6 +19,8 @@ struct gs_reach {
 
 void gs_reach_close(struct gs_reach *reach);
 
+/* The last event of the origin that was read, or 0. */
+uint64_t gs_reach_seq(const struct gs_reach *reach, const gs_origin *origin);
 /* Was this event read? */
 bool gs_reach_has(const struct gs_reach *reach, const gs_origin *origin, uint64_t seq);
 /* It has been, and so has every earlier one of its origin. GS_ENOMEM. */
@@ -38,5 +40,9 @@ int gs_reach_move(struct gs_reach *reach, struct gs_slice to, const struct gs_cu
  * missing there; GS_EIO, GS_ENOMEM. */
 int gs_reach_skip_gone(struct gs_reach *reach, const struct gs_slice *types, uint32_t type_count,
                        struct gs_history_reader *reader);
+/* Continues after event `seq` of the origin, and moves the position back if necessary. Other origins are unaffected.
+ * Removed events count in `gone` as above. GS_EIO, GS_ECORRUPT, GS_ENOMEM. */
+int gs_reach_resume(struct gs_reach *reach, const gs_origin *origin, uint64_t seq, const struct gs_slice *types,
+                    uint32_t type_count, struct gs_history_reader *reader);
 
 #endif

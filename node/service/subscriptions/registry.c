@@ -101,7 +101,7 @@ static int read_page(struct gs_queues *queues, const struct gs_list_result *page
         error = gs_json_parse((const char *)json.bytes, json.length, DEPTH_MAX, &item, NULL);
         struct gs_slice document = gs_slice_make(item.bytes, error == 0 ? item.length : 0);
         struct gs_slice ours = gs_map_get(gs_map_get(document, "state"), queues->region);
-        if (ours.length > 0) {
+        if (gs_map_get(ours, "settings").length > 0) {
             gs_buffer_append(ret_names, name.bytes, name.length);
             gs_buffer_byte(ret_names, 0);
             ret_count->all++;

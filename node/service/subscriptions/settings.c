@@ -1,5 +1,6 @@
 #include "node/service/subscriptions/settings.h"
 
+#include "gossip/identity.h"
 #include "node/model/command.h"
 #include "node/service/subscriptions/reach.h"
 
@@ -8,9 +9,10 @@
 
 #include <string.h>
 
-enum { TYPES, EVENT_TYPES, FROM, RETRIES, ACK_SECONDS, AGGREGATES, MEMBERS };
+enum { TYPES, EVENT_TYPES, REGIONS, FROM, RETRIES, ACK_SECONDS, AGGREGATES, MEMBERS };
 
-static const char *const names[MEMBERS] = {"types", "eventTypes", "from", "retries", "ackSeconds", "aggregates"};
+static const char *const names[MEMBERS] = {"types",   "eventTypes", "regions",   "from",
+                                           "retries", "ackSeconds", "aggregates"};
 
 static struct gs_slice read_text(struct gs_slice value) {
     struct gs_reader reader;
@@ -82,7 +84,7 @@ static int read_members(struct gs_slice value, bool stored, struct gs_slice ret_
             memcpy(field + 1, name.bytes, length);
             field[length + 1] = '\0';
             return gs_problem_set(problem, GS_EINVAL, gs_utf8_valid(field, length + 1) ? field : NULL,
-                                  "a subscription may have types, eventTypes, from, retries and ackSeconds");
+                                  "a subscription may have types, eventTypes, regions, from, retries and ackSeconds");
         }
         ret_values[at] = member;
     }
@@ -96,6 +98,21 @@ static int read_from(struct gs_slice value, struct gs_slice *ret_from, struct gs
         return 0;
     }
     return gs_problem_set(problem, GS_EINVAL, "/from", "must be \"now\", \"start\" or a cursor");
+}
+
+static bool is_region(struct gs_slice name) {
+    return name.length > 0 && gs_region_name_valid((const char *)name.bytes, name.length);
+}
+
+static int read_regions(struct gs_slice value, struct gs_arena *arena, struct gs_queue_settings *settings,
+                        struct gs_problem *problem) {
+    settings->own_region = value.bytes != NULL && gs_slice_is(read_text(value), "own");
+    int error = settings->own_region ? 0
+                                     : read_list(value, "/regions", GS_QUEUE_NAMES_MAX, is_region, arena,
+                                                 &settings->regions, &settings->region_count, problem);
+    return error != GS_EINVAL ? error
+                              : gs_problem_set(problem, error, "/regions",
+                                               "must be \"own\" or an array of region names, such as [\"eu-west\"]");
 }
 
 int gs_queue_settings_read(struct gs_slice value, bool stored, struct gs_arena *arena,
@@ -113,6 +130,7 @@ int gs_queue_settings_read(struct gs_slice value, bool stored, struct gs_arena *
                 ? error
                 : read_list(values[AGGREGATES], "/aggregates", GS_AGGREGATE_PATTERNS_MAX, gs_pattern_valid, arena,
                             &settings.patterns, &settings.pattern_count, problem);
+    error = error != 0 ? error : read_regions(values[REGIONS], arena, &settings, problem);
     error = error != 0 ? error : read_from(values[FROM], &settings.from, problem);
     error = error != 0 ? error
                        : read_number(values[RETRIES], "/retries", 0, GS_QUEUE_RETRIES_MAX, &settings.retries, problem);
@@ -144,6 +162,7 @@ void gs_queue_settings_write(const struct gs_queue_settings *settings, struct gs
     count += settings->limited ? 1 : 0;
     count += settings->event_type_count > 0 ? 1 : 0;
     count += settings->from.length > 0 ? 1 : 0;
+    count += gs_queue_settings_has_regions(settings) ? 1 : 0;
     count += settings->type_count > 0 ? 1 : 0;
     gs_write_map(out, count);
     write_key(names[ACK_SECONDS], out);
@@ -160,6 +179,12 @@ void gs_queue_settings_write(const struct gs_queue_settings *settings, struct gs
     if (settings->from.length > 0) {
         write_key(names[FROM], out);
         gs_write_str(out, settings->from.bytes, settings->from.length);
+    }
+    if (settings->own_region) {
+        write_key(names[REGIONS], out);
+        write_key("own", out);
+    } else if (settings->region_count > 0) {
+        write_texts(names[REGIONS], settings->regions, settings->region_count, out);
     }
     write_key(names[RETRIES], out);
     gs_write_uint(out, settings->retries);
@@ -181,6 +206,10 @@ static void show_texts(const char *name, const struct gs_slice *texts, uint32_t 
 void gs_queue_settings_show(const struct gs_queue_settings *settings, struct gs_buffer *out) {
     show_texts(names[TYPES], settings->types, settings->type_count, out);
     show_texts(names[EVENT_TYPES], settings->event_types, settings->event_type_count, out);
+    show_texts(names[REGIONS], settings->regions, settings->region_count, out);
+    if (settings->own_region) {
+        gs_json_text(out, names[REGIONS], "own");
+    }
     gs_json_slice(out, names[FROM], settings->from);
     gs_json_uint(out, names[RETRIES], settings->retries);
     gs_json_uint(out, names[ACK_SECONDS], settings->ack_s);
@@ -216,6 +245,18 @@ static bool is_among(struct gs_slice text, const struct gs_slice *texts, uint32_
         }
     }
     return false;
+}
+
+bool gs_queue_settings_has_regions(const struct gs_queue_settings *settings) {
+    return settings->own_region || settings->region_count > 0;
+}
+
+bool gs_queue_settings_deliver(const struct gs_queue_settings *settings, struct gs_slice here, const char *writer) {
+    if (settings->own_region) {
+        return gs_slice_is(here, writer);
+    }
+    return settings->region_count == 0 ||
+           is_among(gs_slice_make(writer, strlen(writer)), settings->regions, settings->region_count);
 }
 
 static bool wants_change(const struct gs_queue_settings *settings, const struct gs_event_change *change) {

@@ -19,6 +19,9 @@ struct gs_queue_settings {
     uint32_t type_count;
     struct gs_slice *event_types; /* none: all */
     uint32_t event_type_count;
+    struct gs_slice *regions; /* the writing regions; if there are none and `own_region` is false, all */
+    uint32_t region_count;
+    bool own_region;
     struct gs_slice from; /* "now", "start" or a cursor; empty: nothing was said */
     uint32_t retries;
     uint32_t ack_s;
@@ -40,6 +43,10 @@ void gs_queue_settings_show(const struct gs_queue_settings *settings, struct gs_
 void gs_queue_settings_limit(struct gs_queue_settings *settings, const struct gs_principal *principal);
 /* May this one read everything that the subscription is about? */
 bool gs_queue_settings_open_to(const struct gs_queue_settings *settings, const struct gs_principal *principal);
+
+bool gs_queue_settings_has_regions(const struct gs_queue_settings *settings);
+/* True if a subscription with these settings in the region `here` delivers the events that `writer` wrote. */
+bool gs_queue_settings_deliver(const struct gs_queue_settings *settings, struct gs_slice here, const char *writer);
 
 /* Does the event concern the subscription? */
 bool gs_queue_settings_want(const struct gs_queue_settings *settings, const struct gs_event *event);

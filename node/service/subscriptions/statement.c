@@ -8,13 +8,13 @@
 
 enum { PLACE_MEMBERS = 5, LEASE_MEMBERS = 2, GROUP_HEAD = 5, PARKED_MEMBERS = 4, ORIGIN_TEXT = 2 * GS_ORIGIN_SIZE };
 
-static void write_origin(const gs_origin *origin, struct gs_buffer *out) {
+void gs_statement_write_origin(const gs_origin *origin, struct gs_buffer *out) {
     char text[ORIGIN_TEXT + 1];
     sodium_bin2hex(text, sizeof text, origin->bytes, GS_ORIGIN_SIZE);
     gs_write_str(out, text, ORIGIN_TEXT);
 }
 
-static gs_origin read_origin(struct gs_reader *reader) {
+gs_origin gs_statement_read_origin(struct gs_reader *reader) {
     gs_origin origin = {0};
     size_t length = 0;
     struct gs_slice text = gs_read_str(reader, ORIGIN_TEXT);
@@ -67,7 +67,7 @@ static void write_group(const struct gs_work *work, struct gs_under_way *const *
     const struct gs_under_way *item = sorted[first];
     uint64_t before = 0;
     gs_write_array(out, GROUP_HEAD + end - first);
-    write_origin(&item->origin, out);
+    gs_statement_write_origin(&item->origin, out);
     gs_write_uint(out, lease_index(work, item->lease));
     gs_write_uint(out, item->attempts);
     gs_write_uint(out, item->unanswered ? 1 : 0);
@@ -121,7 +121,7 @@ void gs_statement_write_parked(const struct gs_work *work, struct gs_buffer *out
     for (uint32_t i = 0; i < work->parked_count; i++) {
         const struct gs_parked *parked = &work->parked[i];
         gs_write_array(out, PARKED_MEMBERS);
-        write_origin(&parked->origin, out);
+        gs_statement_write_origin(&parked->origin, out);
         gs_write_uint(out, parked->seq);
         gs_write_uint(out, parked->attempts);
         gs_write_uint(out, parked->parked_ms);
@@ -149,7 +149,7 @@ static int read_leases(struct gs_reader *reader, struct gs_work *work) {
 static int read_group(struct gs_reader *reader, struct gs_work *work) {
     struct gs_under_way item = {0};
     uint32_t count = gs_read_array(reader, GROUP_HEAD + GS_UNDER_WAY_MAX);
-    item.origin = read_origin(reader);
+    item.origin = gs_statement_read_origin(reader);
     item.lease = gs_read_u32(reader, work->lease_count);
     item.attempts = gs_read_u32(reader, UINT32_MAX);
     item.unanswered = gs_read_uint(reader) != 0;
@@ -193,7 +193,7 @@ int gs_statement_read_parked(struct gs_slice value, struct gs_work *work) {
     for (uint32_t left = gs_read_array(&reader, GS_PARKED_MAX); left > 0 && reader.error == 0; left--) {
         struct gs_parked parked = {0};
         gs_read_array_exact(&reader, PARKED_MEMBERS);
-        parked.origin = read_origin(&reader);
+        parked.origin = gs_statement_read_origin(&reader);
         parked.seq = gs_read_uint(&reader);
         parked.attempts = gs_read_u32(&reader, UINT32_MAX);
         parked.parked_ms = gs_read_uint(&reader);

@@ -11,6 +11,8 @@
 
 #include "node/service/subscriptions/work.h"
 
+#include <globalstate/codec.h>
+
 struct gs_place_statement {
     struct gs_slice cursor;
     uint64_t gone; /* gs_reach.gone */
@@ -26,5 +28,9 @@ void gs_statement_write_parked(const struct gs_work *work, struct gs_buffer *out
  * `position` is 0, and there are no keys. The cursor borrows. GS_ECORRUPT, GS_ENOMEM. */
 int gs_statement_read_place(struct gs_slice value, struct gs_place_statement *ret_statement, struct gs_work *work);
 int gs_statement_read_parked(struct gs_slice value, struct gs_work *work);
+
+/* An origin is stored as hexadecimal text. A malformed one sets the reader's error. */
+void gs_statement_write_origin(const gs_origin *origin, struct gs_buffer *out);
+gs_origin gs_statement_read_origin(struct gs_reader *reader);
 
 #endif

@@ -8,6 +8,7 @@
 #include "node/service/handlers.h"
 #include "node/service/request/event_stream.h"
 #include "node/service/request/members.h"
+#include "node/service/request/query.h"
 
 #include <string.h>
 
@@ -69,7 +70,8 @@ static int delete_subscription(struct gs_request *request, struct gs_response *r
     struct gs_queue_call call;
     int error = begin(request, response, fault, &call);
     response->status = 204;
-    return error != 0 ? error : end(&call, gs_queues_remove(&call), response, fault);
+    bool forget = gs_query_is(request, "forget", "true");
+    return error != 0 ? error : end(&call, gs_queues_remove(&call, forget), response, fault);
 }
 
 static int list_subscriptions(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {

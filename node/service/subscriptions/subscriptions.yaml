@@ -60,6 +60,13 @@
     x-scope: events:read
     x-aggregates: named
     summary: Delete a subscription
+    parameters:
+      - name: forget
+        in: query
+        description: >-
+          If true, the next PUT in this region begins at its `from` instead of the position of another region. Until
+          then, the subscription does not exist in this region.
+        schema: {type: boolean, default: false}
     responses:
       "204":
         description: >-
@@ -163,6 +170,7 @@ SubscriptionSettings:
       maxItems: 64
       items: {$ref: "#/components/schemas/Name"}
       description: Delivers only events of these event types. Defaults to all event types.
+    regions: {$ref: "#/components/schemas/SubscriptionRegions"}
     from:
       type: string
       default: now
@@ -181,6 +189,13 @@ SubscriptionSettings:
       maximum: 86400
       default: 30
       description: "The lease duration: the number of seconds that a worker has to acknowledge its events."
+SubscriptionRegions:
+  description: >-
+    Delivers only events that were written in these regions; `own` is the region that serves the request. Defaults to
+    all regions. A region that is added continues from the position of the region that delivered its events last.
+  oneOf:
+    - {type: string, enum: [own]}
+    - {type: array, minItems: 1, maxItems: 64, items: {type: string}}
 Subscription:
   type: object
   additionalProperties: false
@@ -189,6 +204,7 @@ Subscription:
     name: {$ref: "#/components/schemas/Name"}
     types: {type: array, items: {$ref: "#/components/schemas/Name"}}
     eventTypes: {type: array, items: {$ref: "#/components/schemas/Name"}}
+    regions: {$ref: "#/components/schemas/SubscriptionRegions"}
     from: {type: string}
     retries: {type: integer}
     ackSeconds: {type: integer}

@@ -69,15 +69,36 @@ static void drop_lease(struct gs_work *work, struct gs_lease *lease) {
     memmove(lease, lease + 1, (work->lease_count - at) * sizeof *lease);
 }
 
-static bool park(struct gs_work *work, const struct gs_under_way *item, uint64_t now_ms) {
-    if (work->parked_count >= GS_PARKED_MAX ||
-        gs_array_grow(NULL, &work->parked, work->parked_count, &work->parked_capacity, 8, sizeof *work->parked)) {
-        return false;
+int gs_work_add_parked(struct gs_work *work, const struct gs_parked *parked) {
+    if (gs_array_grow(NULL, &work->parked, work->parked_count, &work->parked_capacity, 8, sizeof *parked) != 0) {
+        return GS_ENOMEM;
     }
-    work->parked[work->parked_count++] =
-        (struct gs_parked){.origin = item->origin, .seq = item->seq, .attempts = item->attempts, .parked_ms = now_ms};
+    work->parked[work->parked_count++] = *parked;
     work->parked_changed = true;
-    return true;
+    return 0;
+}
+
+static bool park(struct gs_work *work, const struct gs_under_way *item, uint64_t now_ms) {
+    const struct gs_parked parked = {
+        .origin = item->origin, .seq = item->seq, .attempts = item->attempts, .parked_ms = now_ms};
+    return work->parked_count < GS_PARKED_MAX && gs_work_add_parked(work, &parked) == 0;
+}
+
+void gs_work_drop_after(struct gs_work *work, const gs_origin *origin, uint64_t seq) {
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < work->count; i++) {
+        if (work->items[i].seq > seq && gs_origin_equal(&work->items[i].origin, origin)) {
+            gs_work_item_close(&work->items[i]);
+        } else {
+            work->items[kept++] = work->items[i];
+        }
+    }
+    work->count = kept;
+    for (uint32_t i = work->parked_count; i-- > 0;) {
+        if (work->parked[i].seq > seq && gs_origin_equal(&work->parked[i].origin, origin)) {
+            (void)gs_work_unpark(work, origin, work->parked[i].seq);
+        }
+    }
 }
 
 static uint64_t pause_of(uint32_t attempts) {

@@ -127,6 +127,11 @@ int gs_work_done(struct gs_work *work, const struct gs_work_rules *rules, const 
                  const struct gs_event_name *failed, uint32_t failed_count, uint64_t now_ms, uint32_t *ret_wrong,
                  bool *ret_again);
 
+/* Appends a parked event; the caller observes GS_PARKED_MAX. GS_ENOMEM. */
+int gs_work_add_parked(struct gs_work *work, const struct gs_parked *parked);
+/* Removes the origin's events after `seq`, whether they are in progress or parked. */
+void gs_work_drop_after(struct gs_work *work, const gs_origin *origin, uint64_t seq);
+
 /* Takes a parked event out. False: it is not parked. */
 bool gs_work_unpark(struct gs_work *work, const gs_origin *origin, uint64_t seq);
 
