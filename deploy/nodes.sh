@@ -63,10 +63,25 @@ node_pid() {
     node_owns "$1" "$pid" && echo "$pid"
 }
 
-# node_start NODE: starts it in a session of its own, with nothing from this environment, and writes its process id.
+# node_settings: prints the names of the settings in this environment that the nodes receive, one per line. The
+# others define a node's identity, addresses, store and secret, and are chosen here.
+node_settings() {
+    local name
+    for name in $("$binary" serve --help | sed -n 's/^  \([A-Z][A-Z0-9_]*\) .*/\1/p'); do
+        case $name in
+        *_ADDR | GS_REGION | GS_CLUSTER | GS_LOCATION | GS_SEEDS | GS_KEY_FILE | GS_TRUST_FILE | GS_DATA_DIR) ;;
+        DATABASE_URL | REDIS_URL | GS_STANDBY | GS_TRUSTED_PROXIES | JWT_SECRET* | JWT_DENY_FILE) ;;
+        *) [[ -z ${!name-} ]] || echo "$name" ;;
+        esac
+    done
+}
+
+# node_start NODE: starts it in a session of its own, with only node_settings from this environment, and writes its
+# process id.
 # Does not wait until it answers.
 node_start() {
-    local node=$1 region=${1%/*} other seeds=() database=() cache=() role=()
+    local node=$1 region=${1%/*} other seeds=() database=() cache=() role=() name given=()
+    for name in $(node_settings); do given+=("$name=${!name}"); done
     for other in $(nodes_of "${regions[@]}"); do
         [[ ${other%/*} == "$region" ]] || seeds+=("127.0.0.1:$(gossip_port "$other")")
     done
@@ -77,8 +92,8 @@ node_start() {
     fi
     if [[ -f $cluster/redis ]]; then cache=("REDIS_URL=$(redis_url "$region")"); fi
     if has_standbys; then role=(GS_STANDBY=on); fi
-    env -i PATH="$PATH" "${database[@]}" "${cache[@]}" "${role[@]}" GS_REGION="$region" GS_CLUSTER=demo \
-        GS_LOCATION="${location[$region]}" \
+    env -i PATH="$PATH" "${given[@]}" "${database[@]}" "${cache[@]}" "${role[@]}" \
+        GS_REGION="$region" GS_CLUSTER=demo GS_LOCATION="${location[$region]}" \
         SERVER_ADDR="127.0.0.1:$(node_port "$node")" STREAM_ADDR="127.0.0.1:$(stream_port "$node")" \
         GOSSIP_ADDR="127.0.0.1:$(gossip_port "$node")" \
         GS_SEEDS="$(IFS=,; echo "${seeds[*]}")" GS_KEY_FILE="$cluster/$region/key" GS_TRUST_FILE="$cluster/trust" \

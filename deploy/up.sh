@@ -14,6 +14,8 @@
 #                   Later runs keep the standbys.
 #   UP_FIRST_PORT   Environment variable: the first region's HTTP port (default 8087). The other regions use +10 and
 #                   +20. Each region serves WebSocket on its HTTP port + 1 and gossip on its HTTP port + 2.
+# Settings in the environment, such as GS_RETENTION=30d, apply to the nodes that this run starts. The script chooses
+# their names, addresses, keys and stores itself.
 # Data, logs and process ids are in var/cluster/REGION/, or in its folders a/ and b/. To stop the cluster, run
 # deploy/down.sh.
 set -euo pipefail
@@ -232,15 +234,19 @@ make_secrets() {
     [[ -e $cluster/denied ]] || echo "# JTI EXPIRES: see globalstate token revoke" | write_file "$cluster/denied"
     # Half its life is kept: what was copied out of it a while ago still works.
     if [[ ! -s $cluster/token || -n $(find "$cluster/token" -mtime "+$((token_days / 2))") ||
-        $cluster/jwt-secret -nt $cluster/token ]]; then
+        $cluster/jwt-secret -nt $cluster/token || -n ${GS_JWT_ISSUER-}${GS_JWT_AUDIENCE-} ]]; then
         "$binary" token --secret-file "$cluster/jwt-secret" --subject operator --days "$token_days" --scopes \
-            "admin state:read state:write events:read events:write sync:read sync:write audit:read" |
+            "admin state:read state:write events:read events:write sync:read sync:write audit:read" \
+            ${GS_JWT_ISSUER:+--issuer "$GS_JWT_ISSUER"} ${GS_JWT_AUDIENCE:+--audience "$GS_JWT_AUDIENCE"} |
             write_file "$cluster/token" || die "token creation failed"
     fi
 }
 
 # The processes `b` start last, so that `a` is the active process of a new region.
 start_nodes() {
+    local names
+    names=$(node_settings | paste -sd ' ')
+    [[ -z $names ]] || echo "settings for the nodes that start now (deploy/down.sh stops the others): $names"
     if has_standbys; then
         start_group "${regions[@]/%//a}"
         start_group "${regions[@]/%//b}"

@@ -16,6 +16,7 @@ int gs_cli_retire(int argc, char **argv);
 int gs_cli_home(int argc, char **argv);
 int gs_cli_ban(int argc, char **argv);
 int gs_cli_unban(int argc, char **argv);
+int gs_cli_schema(int argc, char **argv);
 int gs_cli_status(int argc, char **argv);
 int gs_cli_forks(int argc, char **argv);
 int gs_cli_sync(int argc, char **argv);

@@ -156,6 +156,22 @@ int gs_file_replace(const char *path, const void *bytes, size_t length, struct g
     return gs_problem_set(problem, GS_EIO, path, "cannot write %s: %s", path, strerror(reason));
 }
 
+int gs_key_file_create(const char *path, struct gs_key_pair *ret_pair, struct gs_problem *problem) {
+    uint8_t seed[GS_SEED_SIZE];
+    char text[sodium_base64_ENCODED_LEN(GS_SEED_SIZE, sodium_base64_VARIANT_ORIGINAL) + 1];
+    randombytes_buf(seed, sizeof seed);
+    sodium_bin2base64(text, sizeof text - 1, seed, sizeof seed, sodium_base64_VARIANT_ORIGINAL);
+    size_t length = strlen(text);
+    text[length] = '\n';
+    int error = gs_file_write_secret(path, text, length + 1, problem);
+    if (error == 0) {
+        gs_key_pair_from_seed(seed, ret_pair);
+    }
+    sodium_memzero(seed, sizeof seed);
+    sodium_memzero(text, sizeof text);
+    return error;
+}
+
 int gs_key_file_read(const char *path, struct gs_key_pair *ret_pair, struct gs_problem *problem) {
     struct gs_buffer text = {0};
     uint8_t seed[GS_SEED_SIZE];

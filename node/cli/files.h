@@ -37,6 +37,8 @@ int gs_file_replace(const char *path, const void *bytes, size_t length, struct g
 
 /* Key files hold one line: the 32-byte seed, base64. */
 int gs_key_file_read(const char *path, struct gs_key_pair *ret_pair, struct gs_problem *problem);
+/* Generates a key. Errors as gs_file_write_secret. */
+int gs_key_file_create(const char *path, struct gs_key_pair *ret_pair, struct gs_problem *problem);
 
 /* A trust file; on failure the problem names the line. GS_EIO, GS_ETOOBIG, GS_EINVAL, GS_ENOMEM. */
 int gs_trust_file_read(const char *path, struct gs_trust *ret_trust, struct gs_problem *problem);

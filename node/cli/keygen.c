@@ -9,22 +9,6 @@
 #include <stdio.h>
 #include <string.h>
 
-static int make_key(const char *path, struct gs_key_pair *ret_pair, struct gs_problem *problem) {
-    uint8_t seed[GS_SEED_SIZE];
-    char text[sodium_base64_ENCODED_LEN(GS_SEED_SIZE, sodium_base64_VARIANT_ORIGINAL) + 1];
-    randombytes_buf(seed, sizeof seed);
-    sodium_bin2base64(text, sizeof text - 1, seed, sizeof seed, sodium_base64_VARIANT_ORIGINAL);
-    size_t length = strlen(text);
-    text[length] = '\n';
-    int error = gs_file_write_secret(path, text, length + 1, problem);
-    if (error == 0) {
-        gs_key_pair_from_seed(seed, ret_pair);
-    }
-    sodium_memzero(seed, sizeof seed);
-    sodium_memzero(text, sizeof text);
-    return error;
-}
-
 int gs_cli_keygen(int argc, char **argv) {
     const char *region = NULL;
     const char *out = NULL;
@@ -50,7 +34,7 @@ int gs_cli_keygen(int argc, char **argv) {
     }
     struct gs_key_pair pair;
     struct gs_problem problem = {0};
-    if (make_key(out, &pair, &problem) != 0) {
+    if (gs_key_file_create(out, &pair, &problem) != 0) {
         return gs_cli_fail("keygen", "%s", problem.detail);
     }
     char text[45];

@@ -57,7 +57,12 @@ static void empty_folder(const char *path, int depth) {
     }
 }
 
-static bool has_records(const char *url) {
+void gs_leftovers_remove_directory(const char *path) {
+    empty_folder(path, 2);
+    (void)rmdir(path);
+}
+
+bool gs_leftovers_has_records(const char *url) {
     struct gs_history_reader *reader = NULL;
     struct gs_problem problem = {0};
     uint64_t last = 0;
@@ -75,7 +80,7 @@ void gs_leftovers_remove(const struct gs_leftovers *leftovers) {
     struct gs_problem problem = {0};
     int lock = -1;
     if (!leftovers->had_database && gs_lock_file_acquire(leftovers->database, &lock, &problem) == 0) {
-        if (access(leftovers->database, F_OK) != 0 || !has_records(leftovers->url)) {
+        if (access(leftovers->database, F_OK) != 0 || !gs_leftovers_has_records(leftovers->url)) {
             gs_store_remove_files(leftovers->url);
             if (leftovers->was_empty) {
                 empty_folder(leftovers->data_dir, 2);

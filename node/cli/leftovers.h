@@ -20,4 +20,9 @@ void gs_leftovers_look(struct gs_leftovers *leftovers, const char *data_dir, con
 /* Removes what has come since. Only for a process that has served nobody, once its own store is closed. */
 void gs_leftovers_remove(const struct gs_leftovers *leftovers);
 
+/* Removes a data directory with all its contents. */
+void gs_leftovers_remove_directory(const char *path);
+/* True if the store exists and its log is not empty. */
+bool gs_leftovers_has_records(const char *url);
+
 #endif

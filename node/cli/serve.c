@@ -9,6 +9,7 @@
 #include "node/base/system/process.h"
 #include "node/cli/command_line.h"
 #include "node/cli/commit.h"
+#include "node/cli/development.h"
 #include "node/cli/files.h"
 #include "node/cli/hand_over.h"
 #include "node/cli/leftovers.h"
@@ -34,6 +35,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+enum { STREAM_PORT = 8088 };
+
 enum { FILES_BESIDE_HTTP = 512 /* gossip, the store, its readers */ };
 
 enum { IDEMPOTENCY_SPARE = 1 << 19 /* keys, about 80 MB, while the database is slow to accept old ones */ };
@@ -52,6 +55,7 @@ struct service {
     uv_timer_t beat; /* to the service manager */
     uint64_t watchdog_ms, beat_ms;
     bool said_ready;
+    struct gs_development development;
     struct gs_leftovers leftovers;
     uv_work_t http_stop;
     struct gs_lease *lease; /* NULL without GS_STANDBY */
@@ -90,18 +94,6 @@ static int make_data_dir(const char *path, struct gs_problem *problem) {
     return 0;
 }
 
-static bool has_records(const char *url) {
-    struct gs_history_reader *reader = NULL;
-    uint64_t last = 0, indexed;
-    if (gs_store_look(url, &reader, &(struct gs_problem){0}) != 0) {
-        return false;
-    }
-    bool read = reader->methods->begin(reader) == 0 && reader->methods->extent(reader, &last, &indexed) == 0;
-    reader->methods->end(reader);
-    reader->methods->close(reader);
-    return read && last > 0;
-}
-
 /* The timeline in the notes counts. GS_TIMELINE sets it for a region that begins empty. */
 static int read_timeline(struct service *service, const struct gs_note_place *notes, struct gs_problem *problem) {
     const char *told = service->config.timeline;
@@ -114,7 +106,7 @@ static int read_timeline(struct service *service, const struct gs_note_place *no
                               "GS_TIMELINE is %s, but the data in %s belongs to the timeline %s", told,
                               notes->shared != NULL ? "the database" : service->config.data_dir, service->timeline);
     }
-    if (has_records(service->config.database_url)) {
+    if (gs_leftovers_has_records(service->config.database_url)) {
         return gs_problem_set(problem, GS_EINVAL, "GS_TIMELINE",
                               "GS_TIMELINE applies only to an empty region, and this store has data from before the "
                               "timeline; use globalstate restore --at");
@@ -497,10 +489,10 @@ static int start_http(struct service *service, struct gs_problem *problem) {
 }
 
 /* Where streams are served if nobody has said so: at port 8088 of the address that serves HTTP. */
-static void write_stream_address(const struct gs_serve_config *config, char *ret_address, size_t size) {
+static void write_stream_address(const struct gs_serve_config *config, int port, char *ret_address, size_t size) {
     const char *colon = strrchr(config->server_addr, ':');
     int length = colon == NULL ? 0 : (int)(colon - config->server_addr);
-    snprintf(ret_address, size, "%.*s:8088", length, config->server_addr);
+    snprintf(ret_address, size, "%.*s:%d", length, config->server_addr, port);
 }
 
 /* A region without live changes is better than none: the log and /health say what is wrong with the address. */
@@ -511,11 +503,16 @@ static void start_streams(struct service *service) {
     if (strcmp(config->stream_addr, "off") == 0) {
         return;
     }
-    write_stream_address(config, address, sizeof address);
+    write_stream_address(config, STREAM_PORT, address, sizeof address);
     const struct gs_stream_config stream = {.listen = config->stream_addr[0] != '\0' ? config->stream_addr : address,
                                             .service = service->api,
                                             .clients = config->stream_clients};
-    if (gs_stream_server_start(&stream, &service->streams, &problem) != 0) {
+    int error = gs_stream_server_start(&stream, &service->streams, &problem);
+    if (error != 0 && config->is_development && config->stream_addr[0] == '\0') { /* several may run at once */
+        write_stream_address(config, 0, address, sizeof address);
+        error = gs_stream_server_start(&stream, &service->streams, &problem);
+    }
+    if (error != 0) {
         gs_log(GS_LOG_WARNING, "no_streams",
                "live streams over WebSocket are unavailable: %s; set STREAM_ADDR to another address", problem.detail);
         return;
@@ -581,6 +578,9 @@ static int run(struct service *service, struct gs_problem *problem) {
     }
     gs_log(GS_LOG_INFO, "started", "region %s serves HTTP on %s (port %u), gossip on %s", service->config.region,
            service->config.server_addr, gs_http_server_port(service->http), service->config.gossip_addr);
+    if (service->config.is_development) {
+        gs_development_announce(&service->development, &service->config, gs_http_server_port(service->http));
+    }
     warn_of_unused(&service->config);
     warn_of_two_keys(&service->trust);
     /* This comes last, because the active process may choose a standby as its successor at once. */
@@ -603,6 +603,12 @@ int gs_cli_serve(int argc, char **argv) {
         return 2;
     }
     signal(SIGPIPE, SIG_IGN);
+    if (service.config.is_development && gs_development_prepare(&service.development, &service.config, &problem) != 0) {
+        gs_log(GS_LOG_ERROR, "failed", "%s", problem.detail);
+        gs_development_close(&service.development);
+        gs_serve_config_close(&service.config);
+        return 1;
+    }
     gs_leftovers_look(&service.leftovers, service.config.data_dir, service.config.database_url);
     error = read_files(&service, &problem);
     if (error == 0 && uv_loop_init(&service.loop) != 0) {
@@ -621,6 +627,7 @@ int gs_cli_serve(int argc, char **argv) {
     if (refused != 0) {
         gs_leftovers_remove(&service.leftovers);
     }
+    gs_development_close(&service.development);
     gs_trust_close(&service.trust);
     gs_serve_config_close(&service.config);
     return service.status;

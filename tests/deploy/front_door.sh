@@ -109,7 +109,8 @@ time.sleep(600)' "$port" &
 }
 
 check_up() {
-    expect 0 "$copy/deploy/up.sh" --no-demo
+    GS_RATE_SUBJECT=54321 GS_REGION=other expect 0 "$copy/deploy/up.sh" --no-demo
+    grep -zqx GS_RATE_SUBJECT=54321 "/proc/$(<"$cluster/eu-west/pid")/environ" || fail "a setting was dropped"
     [[ $said == *CONVERGED* && $said == *"eu-west: http://127.0.0.1:$UP_FIRST_PORT"* ]] || fail "up: $said"
     (($(count_running) == 3)) || fail "not three nodes"
     local file

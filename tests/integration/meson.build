@@ -67,6 +67,7 @@ process_tests = [
   ['message_pack', files('test_message_pack.py'), [], 240],
   ['live_resume', files('test_live_resume.py'), [], 240],
   ['live_chaos', files('test_live_chaos.py'), [], 240],
+  ['development', files('test_development.py'), [], 120],
   ['subscriptions', files('test_subscriptions.py'), [], 240],
   ['subscriptions_chaos', files('test_subscriptions_chaos.py'), [], 240],
   ['volatile', files('test_volatile.py'), [], 180],

@@ -206,7 +206,9 @@ static const struct {
 };
 
 static void print_help(void) {
-    printf("usage: globalstate serve [--FLAG VALUE]…\n\nRuns the node of one region until SIGINT or SIGTERM.\n");
+    printf("usage: globalstate serve [--dev] [--FLAG VALUE]…\n\nRuns the node of one region until SIGINT or SIGTERM.\n"
+           "With --dev, no setting is required: the node listens on 127.0.0.1 without tokens, and its data is\n"
+           "temporary unless GS_DATA_DIR is set.\n");
     for (int i = 0; i < SETTING_COUNT; i++) {
         if (settings[i].section != NULL) {
             printf("\n%s\n", settings[i].section);
@@ -248,11 +250,16 @@ static int check_environment(struct gs_problem *problem) {
     return 0;
 }
 
-static int read_flags(int argc, char **argv, const char *values[SETTING_COUNT], struct gs_problem *problem) {
+static int read_flags(int argc, char **argv, const char *values[SETTING_COUNT], bool *ret_development,
+                      struct gs_problem *problem) {
     for (int i = 0; i < argc; i++) {
         if (strcmp(argv[i], "--help") == 0 || strcmp(argv[i], "-h") == 0) {
             print_help();
             return 1;
+        }
+        if (strcmp(argv[i], "--dev") == 0) {
+            *ret_development = true;
+            continue;
         }
         int found = -1;
         for (int j = 0; j < SETTING_COUNT; j++) {
@@ -268,6 +275,36 @@ static int read_flags(int argc, char **argv, const char *values[SETTING_COUNT], 
             return gs_problem_set(problem, GS_EINVAL, argv[i - 1], "the flag needs a value");
         }
         values[found] = argv[i];
+    }
+    return 0;
+}
+
+static bool is_given(const char *values[SETTING_COUNT], enum setting setting) {
+    return values[setting] != settings[setting].fallback;
+}
+
+static int use_development_defaults(const char *values[SETTING_COUNT], struct gs_serve_config *config,
+                                    struct gs_problem *problem) {
+    static const struct {
+        enum setting setting;
+        const char *value;
+    } defaults[] = {{SERVER_ADDR, "127.0.0.1:8087"},
+                    {GOSSIP_ADDR, "127.0.0.1:0"},
+                    {ADVERTISE_ADDR, "off"},
+                    {REGION, "dev"},
+                    {WITNESS_DIR, "off"},
+                    {DATA_DIR, NULL}};
+    for (int i = JWT_SECRET; i <= AUTH; i++) {
+        config->has_auth_setting = config->has_auth_setting || is_given(values, (enum setting)i);
+    }
+    if (is_given(values, DATABASE_URL) && !is_given(values, DATA_DIR)) {
+        return gs_problem_set(problem, GS_EINVAL, settings[DATABASE_URL].name,
+                              "with --dev, this setting needs GS_DATA_DIR, which keeps the region's key");
+    }
+    for (size_t i = 0; i < sizeof defaults / sizeof defaults[0]; i++) {
+        if (!is_given(values, defaults[i].setting)) {
+            values[defaults[i].setting] = defaults[i].value;
+        }
     }
     return 0;
 }
@@ -482,10 +519,10 @@ static int read_identity(const char *values[SETTING_COUNT], struct gs_serve_conf
         error =
             gs_problem_set(problem, GS_EINVAL, settings[REGION].name, "\"%s\" is not a region name", config->region);
     }
-    if (error == 0) {
+    if (error == 0 && (!config->is_development || is_given(values, KEY_FILE))) {
         error = require(values, KEY_FILE, &config->key_file, problem);
     }
-    if (error == 0) {
+    if (error == 0 && (!config->is_development || is_given(values, TRUST_FILE))) {
         error = require(values, TRUST_FILE, &config->trust_file, problem);
     }
     if (error == 0) {
@@ -510,7 +547,7 @@ static int read_auth(const char *values[SETTING_COUNT], struct gs_serve_config *
     config->jwt_audience = values[JWT_AUDIENCE];
     bool none = config->jwt_secret == NULL && config->jwt_secret_file == NULL && config->jwt_public_key_file == NULL &&
                 config->jwt_keys_file == NULL;
-    if (!config->auth_off && none) {
+    if (!config->auth_off && !config->is_development && none) {
         return gs_problem_set(problem, GS_EINVAL, settings[JWT_SECRET].name,
                               "no JWT_SECRET, JWT_SECRET_FILE, JWT_PUBLIC_KEY_FILE or JWT_KEYS_FILE is set, so no "
                               "token can be verified (GS_AUTH=off serves loopback addresses without tokens)");
@@ -545,6 +582,14 @@ static int in_data_dir(struct gs_serve_config *config, const char *before, const
     return 0;
 }
 
+int gs_serve_config_set_data_dir(struct gs_serve_config *config, const char *data_dir) {
+    config->data_dir = data_dir;
+    int error = config->database_url != NULL
+                    ? 0
+                    : in_data_dir(config, GS_STORE_DEFAULT_PREFIX, GS_STORE_DEFAULT_FILE, &config->database_url);
+    return error != 0 ? error : in_data_dir(config, "", "/notes", &config->notes_directory);
+}
+
 int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_config, struct gs_problem *problem) {
     const char *values[SETTING_COUNT];
     for (int i = 0; i < SETTING_COUNT; i++) {
@@ -552,7 +597,10 @@ int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_conf
         values[i] = value != NULL && value[0] != '\0' ? value : settings[i].fallback;
     }
     struct gs_serve_config config = {0};
-    int error = read_flags(argc, argv, values, problem);
+    int error = read_flags(argc, argv, values, &config.is_development, problem);
+    if (error == 0 && config.is_development) {
+        error = use_development_defaults(values, &config, problem);
+    }
     if (error == 0) {
         error = check_environment(problem);
     }
@@ -589,14 +637,10 @@ int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_conf
     config.advertise_addr = values[ADVERTISE_ADDR];
     config.location = values[LOCATION];
     config.timeline = values[TIMELINE];
-    config.data_dir = values[DATA_DIR];
     config.witness_dir = values[WITNESS_DIR];
     config.database_url = values[DATABASE_URL];
-    if (error == 0 && config.database_url == NULL) {
-        error = in_data_dir(&config, GS_STORE_DEFAULT_PREFIX, GS_STORE_DEFAULT_FILE, &config.database_url);
-    }
-    if (error == 0) {
-        error = in_data_dir(&config, "", "/notes", &config.notes_directory);
+    if (error == 0 && values[DATA_DIR] != NULL) {
+        error = gs_serve_config_set_data_dir(&config, values[DATA_DIR]);
     }
     if (error != 0) {
         gs_arena_close(&config.arena);

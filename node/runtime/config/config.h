@@ -15,6 +15,9 @@ enum { GS_SEEDS_MAX = 63 };
 
 struct gs_serve_config {
     struct gs_arena arena; /* holds the strings */
+    /* --dev. The caller then supplies `data_dir`, `key_file`, `trust_file` and a token secret where they are NULL. */
+    bool is_development;
+    bool has_auth_setting; /* with --dev: a setting of the section "Authentication" was given */
     const char *region;
     const char *cluster;
     const char *timeline; /* "": as the data folder says */
@@ -74,6 +77,8 @@ struct gs_serve_config {
 /* Reads the environment and the arguments after `serve`. 0; GS_EINVAL with the setting in `problem->field`; 1 if
  * `--help` was asked for and printed. */
 int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_config, struct gs_problem *problem);
+/* Sets the data directory, which is borrowed, and the paths that depend on it. GS_ENOMEM. */
+int gs_serve_config_set_data_dir(struct gs_serve_config *config, const char *data_dir);
 void gs_serve_config_close(struct gs_serve_config *config);
 
 #endif

@@ -1,0 +1,26 @@
+/* `globalstate serve --dev`: creates what a region of one node needs, so that the node starts without any setting.
+ *
+ * The region's key and the token secret are files in the data directory. Without GS_DATA_DIR, that is a temporary
+ * directory, which gs_development_close removes. Settings that the user has given remain in effect. */
+#ifndef GS_NODE_CLI_DEVELOPMENT_H
+#define GS_NODE_CLI_DEVELOPMENT_H
+
+#include "node/runtime/config/config.h"
+
+#include <limits.h>
+
+/* Zero-initialize. The configuration borrows the paths. */
+struct gs_development {
+    char temporary[PATH_MAX]; /* empty if the data directory is the user's */
+    char key_file[PATH_MAX], trust_file[PATH_MAX], secret_file[PATH_MAX];
+};
+
+/* Completes `config`. GS_EINVAL, GS_EIO, GS_ENOMEM; close `development` in any case. */
+int gs_development_prepare(struct gs_development *development, struct gs_serve_config *config,
+                           struct gs_problem *problem);
+/* Prints the node's address and, if the node requires tokens, an administrator's token. */
+void gs_development_announce(const struct gs_development *development, const struct gs_serve_config *config,
+                             uint16_t port);
+void gs_development_close(struct gs_development *development);
+
+#endif

@@ -1,0 +1,31 @@
+/* A directory of schemas: one file TYPE.json for each aggregate type. Other files are ignored. */
+#ifndef GS_NODE_CLI_SCHEMA_FOLDER_H
+#define GS_NODE_CLI_SCHEMA_FOLDER_H
+
+#include <globalstate/error.h>
+#include <globalstate/memory.h>
+
+enum { GS_SCHEMA_FILE_BYTES_MAX = 1 << 20, GS_SCHEMA_FILES_MAX = 10000 };
+
+struct gs_schema_file {
+    const char *type;
+    struct gs_slice schema; /* a canonical map */
+};
+
+/* Zero-initialize. The arena owns everything. */
+struct gs_schema_folder {
+    struct gs_arena arena;
+    struct gs_schema_file *files; /* sorted by type */
+    uint32_t count;
+};
+
+/* The problem's detail names the file. GS_EIO, GS_EINVAL, GS_ETOOBIG, GS_ENOMEM, or an error of the JSON parser. Close
+ * the folder in any case. */
+int gs_schema_folder_read(const char *directory, struct gs_schema_folder *folder, struct gs_problem *problem);
+void gs_schema_folder_close(struct gs_schema_folder *folder);
+
+/* Writes a type's file, unless the file already has an equal schema in any layout. GS_EINVAL, GS_EIO, GS_ENOMEM. */
+int gs_schema_folder_write(const char *directory, struct gs_slice type, struct gs_slice schema, bool *ret_written,
+                           struct gs_problem *problem);
+
+#endif

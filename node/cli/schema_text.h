@@ -1,0 +1,14 @@
+/* Schemas as text for people: a file's layout, and the differences between two schemas. Pure. Arguments are canonical
+ * values. The members that GET /schema/{type} adds to a schema are ignored. */
+#ifndef GS_NODE_CLI_SCHEMA_TEXT_H
+#define GS_NODE_CLI_SCHEMA_TEXT_H
+
+#include <globalstate/memory.h>
+
+/* Appends indented JSON with one field per line, so that version control shows which fields have changed. */
+void gs_schema_text_write(struct gs_slice schema, struct gs_buffer *out);
+
+/* Appends a line for each difference, with control characters escaped; nothing if the schemas are equal. */
+void gs_schema_text_compare(struct gs_slice before, struct gs_slice after, struct gs_buffer *out);
+
+#endif
