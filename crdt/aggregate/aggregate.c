@@ -33,8 +33,23 @@ bool gs_aggregate_exists(const struct gs_aggregate *aggregate) {
     return gs_root_is_alive(&aggregate->root);
 }
 
+bool gs_aggregate_is_erased(const struct gs_aggregate *aggregate) {
+    return aggregate->is_erased;
+}
+
+void gs_aggregate_erase(struct gs_aggregate *aggregate) {
+    gs_parts_drop(aggregate);
+    gs_dot_map_close(&aggregate->root, &aggregate->memory);
+    gs_context_close(&aggregate->context, &aggregate->memory);
+    *aggregate = (struct gs_aggregate){.memory = aggregate->memory, .is_erased = true};
+}
+
 int gs_aggregate_join(struct gs_aggregate *aggregate, const struct gs_aggregate *other) {
     if (aggregate == other) {
+        return 0;
+    }
+    if (aggregate->is_erased || other->is_erased) {
+        gs_aggregate_erase(aggregate);
         return 0;
     }
     gs_parts_drop(aggregate);

@@ -105,6 +105,10 @@ static int apply_changes(struct gs_aggregate *aggregate, const struct gs_delta *
 }
 
 int gs_aggregate_apply(struct gs_aggregate *aggregate, const struct gs_delta *delta) {
+    if (aggregate->is_erased || delta->erases) {
+        gs_aggregate_erase(aggregate);
+        return 0;
+    }
     if (delta->previous >= delta->seq) {
         return GS_EINVAL;
     }

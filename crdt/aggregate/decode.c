@@ -139,7 +139,11 @@ static void decode_body(struct gs_aggregate *aggregate, struct gs_decoding *deco
     if (context_only) {
         return;
     }
-    if (reader->error == 0) {
+    if (reader->error == 0 && decoding->origin_count == 0 && !decoding->is_unsorted &&
+        gs_peek_kind(reader) == GS_KIND_NIL) {
+        gs_read_nil(reader);
+        gs_aggregate_erase(aggregate);
+    } else if (reader->error == 0) {
         union gs_store root = {.map = &aggregate->root};
         gs_type_map.decode(&root, decoding);
     }

@@ -132,7 +132,11 @@ int gs_aggregate_encode(const struct gs_aggregate *aggregate, enum gs_encode_for
         uint32_t version = form == GS_ENCODE_FULL ? GS_STATE_VERSION_FULL : GS_STATE_VERSION_CANONICAL;
         gs_state_encode_head(aggregate, version, &origins, out);
         const union gs_store root = {.map = (struct gs_dot_map *)&aggregate->root};
-        gs_type_map.encode(&root, &(struct gs_encoding){.origins = &origins, .form = form, .out = out});
+        if (aggregate->is_erased) {
+            gs_write_nil(out);
+        } else {
+            gs_type_map.encode(&root, &(struct gs_encoding){.origins = &origins, .form = form, .out = out});
+        }
         error = out->failed;
     }
     gs_origins_close(&origins, &memory);

@@ -12,6 +12,7 @@ struct gs_aggregate {
     struct gs_context context;
     struct gs_dot_map root;
     struct gs_parts *parts; /* owned; NULL: it has none (crdt/parts) */
+    bool is_erased;         /* then `context` and `root` are empty */
 };
 
 /* Whoever changes an aggregate that has parts says before what he changes (NULL: the context), or drops them. */

@@ -550,6 +550,9 @@ static int forget_old_end(struct gs_preparing *preparing) {
 int gs_aggregate_prepare(const struct gs_aggregate *aggregate, const struct gs_op *ops, uint32_t count,
                          const struct gs_stamp *stamp, const char *prefix, struct gs_arena *arena,
                          struct gs_delta *ret_delta, struct gs_problem *problem) {
+    if (aggregate->is_erased) {
+        return gs_problem_set(problem, GS_EERASED, prefix, "%s", gs_error_message(GS_EERASED));
+    }
     uint64_t previous = gs_context_seq(&aggregate->context, &stamp->origin);
     if (stamp->seq <= previous) {
         return gs_problem_set(problem, GS_EINVAL, prefix, "the event's sequence number has already been applied");

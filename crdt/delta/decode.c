@@ -407,7 +407,11 @@ int gs_delta_decode(struct gs_reader *reader, const struct gs_origin_table *tabl
         .reader = reader, .table = table, .arena = arena, .own = ret_delta->origin, .now = {.seq = ret_delta->seq}};
     gs_read_array_exact(reader, 2);
     uint64_t previous = gs_read_uint(reader);
-    uint32_t count = gs_read_array(reader, GS_CHANGES_PER_DELTA_MAX);
+    bool erases = reader->error == 0 && previous == 0 && gs_peek_kind(reader) == GS_KIND_NIL;
+    if (erases) {
+        gs_read_nil(reader);
+    }
+    uint32_t count = erases ? 0 : gs_read_array(reader, GS_CHANGES_PER_DELTA_MAX);
     if (reader->error == 0 && previous >= ret_delta->seq) {
         gs_reader_fail(reader, GS_EFORMAT);
     }
@@ -426,6 +430,7 @@ int gs_delta_decode(struct gs_reader *reader, const struct gs_origin_table *tabl
     }
     ret_delta->previous = previous;
     ret_delta->count = count;
+    ret_delta->erases = erases;
     ret_delta->changes = changes;
     return 0;
 }

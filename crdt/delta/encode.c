@@ -165,6 +165,11 @@ int gs_delta_encode(const struct gs_delta *delta, struct gs_origin_table *table,
     }
     struct encoding encoding = {.table = table, .out = out};
     gs_write_array(out, 2);
+    if (delta->erases) {
+        gs_write_uint(out, 0);
+        gs_write_nil(out);
+        return out->failed;
+    }
     gs_write_uint(out, delta->previous);
     gs_write_array(out, delta->count);
     for (uint32_t i = 0; i < delta->count && encoding.error == 0; i++) {

@@ -27,6 +27,12 @@ size_t gs_aggregate_bytes(const struct gs_aggregate *aggregate);
 const struct gs_context *gs_aggregate_context(const struct gs_aggregate *aggregate);
 /* True if anything is visible: false before the first write and after an unobstructed DELETE. */
 bool gs_aggregate_exists(const struct gs_aggregate *aggregate);
+/* True once a delta with `erases` has been applied, or an erased state has been joined. The erased state is final: it
+ * has no fields and no causal context, later deltas and joins leave it unchanged, and gs_aggregate_prepare fails with
+ * GS_EERASED. */
+bool gs_aggregate_is_erased(const struct gs_aggregate *aggregate);
+/* Makes the state the erased one, and frees its contents. */
+void gs_aggregate_erase(struct gs_aggregate *aggregate);
 
 /* Who writes, and when: the stamp of the event that the ops belong to. */
 struct gs_stamp {

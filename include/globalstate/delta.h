@@ -203,6 +203,7 @@ struct gs_delta {
     uint64_t previous; /* origin's last seq on this aggregate, 0 if none; < seq */
     gs_hlc clock;
     uint32_t count;
+    bool erases; /* it erases the aggregate permanently (gs_aggregate_is_erased); `count` and `previous` are 0 */
     const struct gs_change *changes; /* each begins behind the last dot of the one before */
 };
 

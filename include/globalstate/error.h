@@ -67,6 +67,7 @@
     X(GS_ECHECK, -56, "rule_failed", "the type's check function failed with an error")                                \
     X(GS_EVOLATILE, -60, "volatile_type", "the request is not supported for a volatile type")                         \
     X(GS_EHOME, -61, "home_unreachable", "the aggregate's home region is unreachable")                                \
+    X(GS_EERASED, -65, "erased", "the aggregate was erased permanently")                                              \
     X(GS_ENOTINDEXED, -70, "not_indexed", "the query uses a field that has no index")                                 \
     X(GS_EINDEXING, -71, "index_not_ready", "the index is being built")                                               \
     X(GS_ERENAME, -72, "rename_conflict", "the schema would separate a stored value from its name")

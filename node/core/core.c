@@ -116,8 +116,7 @@ static int dispatch(struct gs_core *core, const struct gs_core_event *event, str
     case GS_CORE_RESTORE:
         return restore(core, event);
     case GS_CORE_KEPT:
-        gs_keep_done(core, event->kept);
-        return 0;
+        return gs_keep_done(core, event->kept);
     case GS_CORE_REMEMBERED:
         gs_idempotency_handed_out(core, event->remembered);
         return 0;
@@ -232,6 +231,9 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
         error = error != 0 ? error : gs_homes_serve(core);
         error = error != 0 ? error : gs_volatile_step(core, update);
         error = error != 0 ? error : gs_indexes_step(core, update);
+    }
+    if (error == 0 && !core->mode.recovering) {
+        error = gs_erasures_step(core, update);
     }
     if (error == 0 && !core->mode.recovering && !update->reload && !core->mode.must_reload &&
         !core->decisions.must_cut && !core->left_behind.must_set_aside && !core->mode.halted) {

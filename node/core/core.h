@@ -332,6 +332,14 @@ struct gs_update {
     uint32_t load_count, load_capacity;
     char (*repaired)[GS_CORE_NAME_MAX + 1]; /* "type/id" of aggregates that gave way to what the log makes of them */
     uint32_t repaired_count, repaired_capacity;
+    /* "type/id" of aggregates that this core has newly erased, possibly before the event is stored. The update of START
+     * has all of them. The names are borrowed until the next step. */
+    struct gs_slice *erased;
+    uint32_t erased_count, erased_capacity;
+    /* The same for erased aggregates whose newest version is now in a stored checkpoint. From then on, no start needs
+     * the contents of their events. An aggregate is named again if a concurrent write to it arrives. */
+    struct gs_slice *erased_kept;
+    uint32_t erased_kept_count, erased_kept_capacity;
     gs_peer *drops; /* links that misbehaved: close them */
     uint32_t drop_count, drop_capacity;
     struct gs_core_note *notes;

@@ -34,6 +34,7 @@
 #include "node/core/snapshot/left_behind.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/compact.h"
+#include "node/core/state/erasure.h"
 #include "node/core/state/expiry.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/state/ledger.h"
@@ -72,6 +73,7 @@ static const struct module modules[] = {
     {.tick = gs_held_tick, .close = gs_held_close},
     {.tick = gs_forks_tick, .close = gs_fork_search_close},
     {.tick = gs_decisions_tick, .close = gs_decisions_close},
+    {.tick = gs_erasures_tick, .close = gs_erasures_close},
     {.tick = gs_import_tick, .close = gs_import_close},
     {.deadline = gs_jobs_deadline, .close = gs_jobs_close},
     {.deadline = gs_members_deadline, .close = gs_members_close},

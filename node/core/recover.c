@@ -184,6 +184,7 @@ int gs_core_note(struct gs_core *core, const char *name, struct gs_slice bytes) 
     int error = gs_forks_recover(core, name, bytes);
     error = error != 0 ? error : gs_decision_recover(core, name, bytes);
     error = error != 0 ? error : gs_import_recover(core, name, bytes);
+    error = error != 0 ? error : gs_erasures_recover(core, name, bytes);
     error = error != 0 ? error : gs_jobs_note(core, name, bytes);
     return error != 0 ? error : gs_held_recover(core, name, bytes);
 }

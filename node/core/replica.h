@@ -44,6 +44,7 @@
 #include "node/core/snapshot/left_behind.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/compact.h"
+#include "node/core/state/erasure.h"
 #include "node/core/state/expiry.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/state/ledger.h"
@@ -76,6 +77,7 @@ struct gs_core {
     struct gs_idempotency_keys idempotency;
     struct gs_ledger ledger;
     struct gs_expiries expiries;
+    struct gs_erasures erasures;
     struct gs_compaction compaction;
     struct gs_cold cold;
     struct gs_rulebook rules;

@@ -66,6 +66,9 @@ static int write_change(const struct gs_past *past, const struct gs_past_record 
         gs_json_name(out, "ops");
         gs_delta_write_json(&change->delta, out);
     }
+    if (error == 0 && change->delta.erases) {
+        gs_json_bool(out, "erased", true);
+    }
     gs_version_vector_close(&vector);
     return error;
 }

@@ -34,9 +34,15 @@ struct gs_past_record {
     struct gs_event *events; /* head.count of them, in the arena */
     const char *signature;   /* "valid", "invalid", "unknown_key"; NULL until it was asked for */
     bool verified;           /* gs_past_point.verify has taken it */
+    uint64_t hidden;         /* the gs_erased_generation whose aggregates are hidden in `events` */
 };
 
-/* Loads the record at `position`, unless it is the one that is loaded. GS_ENOTFOUND, GS_ECORRUPT (the problem names the
+/* Hides the values of erased aggregates in decoded events, whether or not they are still on disk: each change to such
+ * an aggregate becomes an erasing delta, and its event loses the detached data. */
+void gs_past_hide_erased(struct gs_erased *erased, struct gs_event *events, uint32_t count);
+
+/* Loads the record at `position`, unless it is the one that is loaded, and hides the reader's erased aggregates.
+ * GS_ENOTFOUND, GS_ECORRUPT (the problem names the
  * position), GS_EIO, GS_ENOMEM. */
 int gs_past_record_load(const struct gs_past *past, uint64_t position, struct gs_past_record *record,
                         struct gs_problem *problem);

@@ -41,6 +41,7 @@ static void forget(struct gs_past_record *record) {
     record->versions.length = 0;
     record->signature = NULL;
     record->verified = false;
+    record->hidden = 0;
     gs_arena_close(&record->arena);
 }
 
@@ -59,9 +60,33 @@ static int decode(struct gs_past_record *record) {
     return error == 0 || error == GS_ENOMEM ? error : GS_ECORRUPT;
 }
 
+void gs_past_hide_erased(struct gs_erased *erased, struct gs_event *events, uint32_t count) {
+    for (uint32_t i = 0; i < count; i++) {
+        for (uint32_t j = 0; j < events[i].change_count; j++) {
+            const struct gs_event_change *change = &events[i].changes[j];
+            if (gs_erased_has(erased, change->aggregate_type, change->aggregate_id)) {
+                struct gs_delta *delta = (struct gs_delta *)&change->delta; /* it is in the decoder's arena */
+                *delta = (struct gs_delta){
+                    .origin = delta->origin, .seq = delta->seq, .clock = delta->clock, .erases = true};
+                events[i].detached = (struct gs_slice){0};
+            }
+        }
+    }
+}
+
+/* A cached record may have been loaded before an erasure. */
+static void hide(const struct gs_past *past, struct gs_past_record *record) {
+    uint64_t generation = gs_erased_generation(past->reader->erased);
+    if (record->hidden != generation) {
+        record->hidden = generation;
+        gs_past_hide_erased(past->reader->erased, record->events, record->head.count);
+    }
+}
+
 int gs_past_record_load(const struct gs_past *past, uint64_t position, struct gs_past_record *record,
                         struct gs_problem *problem) {
     if (record->position == position && position != 0) {
+        hide(past, record);
         return 0;
     }
     const struct gs_history_methods *methods = past->reader->methods;
@@ -72,6 +97,9 @@ int gs_past_record_load(const struct gs_past *past, uint64_t position, struct gs
     }
     if (error == 0) {
         error = decode(record);
+    }
+    if (error == 0) {
+        hide(past, record);
     }
     if (error == GS_ECORRUPT) {
         gs_problem_set(problem, error, NULL, "log record %llu is damaged", (unsigned long long)position);

@@ -24,11 +24,17 @@ struct gs_history_pool {
     void (*hurry)(void *context);
     void *hurry_context;
     atomic_bool met_damage;
+    struct gs_erased *erased; /* owned */
 };
 
 struct gs_history_pool *gs_history_pool_new(void) {
     struct gs_history_pool *pool = calloc(1, sizeof *pool);
     if (pool == NULL) {
+        return NULL;
+    }
+    pool->erased = gs_erased_new();
+    if (pool->erased == NULL) {
+        free(pool);
         return NULL;
     }
     gs_breaker_set(&pool->breaker, 0);
@@ -44,17 +50,31 @@ void gs_history_pool_free(struct gs_history_pool *pool) {
     gs_history_pool_detach(pool);
     pthread_cond_destroy(&pool->returned);
     pthread_mutex_destroy(&pool->lock);
+    gs_erased_free(pool->erased);
     free(pool);
+}
+
+struct gs_erased *gs_history_pool_erased(struct gs_history_pool *pool) {
+    return pool->erased;
+}
+
+static int open_reader(const struct gs_history_pool *pool, struct gs_store *store,
+                       struct gs_history_reader **ret_reader) {
+    int error = store->methods->open_history(store, ret_reader);
+    if (error == 0) {
+        (*ret_reader)->erased = pool->erased;
+    }
+    return error;
 }
 
 int gs_history_pool_attach(struct gs_history_pool *pool, struct gs_store *store) {
     int error = 0;
     pthread_mutex_lock(&pool->lock);
     while (error == 0 && pool->idle_count < GS_HISTORY_READERS) {
-        error = store->methods->open_history(store, &pool->idle[pool->idle_count]);
+        error = open_reader(pool, store, &pool->idle[pool->idle_count]);
         pool->idle_count += error == 0 ? 1 : 0;
     }
-    error = error == 0 ? store->methods->open_history(store, &pool->follower) : error;
+    error = error == 0 ? open_reader(pool, store, &pool->follower) : error;
     pool->attached = error == 0;
     pool->generation++;
     pthread_mutex_unlock(&pool->lock);

@@ -25,6 +25,9 @@ struct gs_history_pool *gs_history_pool_new(void);
 /* No reader may be lent out. NULL is allowed. */
 void gs_history_pool_free(struct gs_history_pool *pool);
 
+/* The aggregates that the pool's readers hide. Borrowed. */
+struct gs_erased *gs_history_pool_erased(struct gs_history_pool *pool);
+
 /* Takes readers of a store that was opened. `hurry` may be called by any thread, until gs_history_pool_detach returns:
  * the index is waited for. GS_ENOMEM, GS_EIO, GS_ECORRUPT. */
 int gs_history_pool_attach(struct gs_history_pool *pool, struct gs_store *store);

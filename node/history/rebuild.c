@@ -225,6 +225,10 @@ int gs_past_rebuild(const struct gs_past *past, struct gs_slice type, struct gs_
         gs_past_state_close(&state);
         return error;
     }
+    if (gs_erased_has(past->reader->erased, type,
+                      id)) { /* it may have begun with a checkpoint from before the erasure */
+        gs_aggregate_erase(state.aggregate);
+    }
     *ret_state = state;
     return 0;
 }

@@ -4,6 +4,7 @@ model_lib = static_library(
   files(
     'ban.c',
     'command.c',
+    'erasure.c',
     'heads.c',
     'keep.c',
     'retention.c',

@@ -9,6 +9,7 @@
 #define GS_NODE_STORE_HISTORY_H
 
 #include "gossip/batch.h"
+#include "node/store/erased.h"
 #include "node/store/index/version_list.h"
 #include "node/store/log/base.h"
 
@@ -74,6 +75,7 @@ struct gs_history_methods {
 /* Engines embed this as their first member. */
 struct gs_history_reader {
     const struct gs_history_methods *methods;
+    struct gs_erased *erased; /* borrowed, or NULL; the methods ignore it, and node/history hides these aggregates */
 };
 
 #endif

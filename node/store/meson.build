@@ -39,6 +39,7 @@ store_lib = static_library(
   'gs_store',
   files(
     'breaker.c',
+    'erased.c',
     'removal_clock.c',
     'lock_file.c',
     'last_backup.c',

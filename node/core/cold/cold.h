@@ -3,7 +3,7 @@
  *
  * *Cold* is a cell whose `aggregate` is NULL. Only what is stored, kept and hashed goes out, so nothing is lost with
  * it, and digests, lists and ends know cold ones as they know the others. The node's own aggregates ("gs.…") never go,
- * but for those of which there are many: violations, turns, homes.
+ * but for those of which there are many: violations, turns, homes, erasures.
  *
  * Whoever needs a state says so before it does anything: a write, a read, a page of a list or a batch of another region
  * waits until what it touches has been loaded, and the rest goes on. What is asked for many times is loaded once.

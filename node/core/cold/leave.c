@@ -23,7 +23,7 @@ static bool is_permanent(struct gs_slice type) {
     bool ours = type.length >= sizeof own - 1 && memcmp(type.bytes, own, sizeof own - 1) == 0;
     struct gs_slice homed;
     return ours && !gs_slice_is(type, GS_VIOLATION_TYPE) && !gs_slice_is(type, GS_TURN_TYPE) &&
-           !gs_home_names(type, &homed);
+           !gs_slice_is(type, GS_ERASURE_TYPE) && !gs_home_names(type, &homed);
 }
 
 uint64_t gs_cold_warm_bytes(const struct gs_core_stats *stats) {
@@ -168,6 +168,7 @@ int gs_cold_restore(struct gs_core *core, struct gs_cell *cell, const struct gs_
     core->stats.cold++;
     int error = gs_digest_restored(core, cell, &marks->leaf);
     error = error == 0 && marks->has_fingerprint ? gs_fingerprinted_add(core, cell) : error;
+    error = error == 0 && !marks->exists ? gs_erasure_restore(core, cell, &marks->leaf) : error;
     if (error == 0 && marks->exists) {
         error = gs_order_insert(&core->cells.listed, &cell->entry);
         cell->listed = true;

@@ -53,6 +53,9 @@ enum gs_mended gs_mend(struct gs_core *core, struct gs_slice name, uint64_t vers
         return GS_MENDED_FAILED;
     }
     cell = gs_cell_find(core, type, id);
+    if (cell != NULL && cell->erased) {
+        return GS_MENDED_WAS_RIGHT;
+    }
     if (cell != NULL && (cell->version != version || cell->last_group > core->log.stored_group)) {
         return GS_MENDED_BUSY; /* what was read of the log is not all that memory has */
     }

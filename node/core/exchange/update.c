@@ -170,6 +170,8 @@ void gs_update_clear(struct gs_update *update) {
     free(update->rebuilds);
     free(update->loads);
     free(update->repaired);
+    free(update->erased);
+    free(update->erased_kept);
     free(update->notes);
     free(update->publishes);
     free(update->answers);

@@ -296,14 +296,26 @@ static void make_key(const struct gs_batch_head *head, uint64_t seq, struct gs_i
     memcpy(ret_key->request, hash.bytes + sizeof ret_key->key, sizeof ret_key->request);
 }
 
+static bool is_erased(const struct gs_core *core, const struct gs_event_change *change) {
+    return change->delta.erases || gs_erasure_has(core, change->aggregate_type, change->aggregate_id);
+}
+
+/* An event on an erased aggregate keeps only its changes to other aggregates. */
 static int make_write(const struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *event,
                       struct gs_arena *arena, struct gs_write *ret_write) {
+    struct gs_slice detached = event->detached;
     struct gs_write_change *changes = gs_arena_alloc(arena, event->change_count * sizeof *changes);
     if (changes == NULL) {
         return GS_ENOMEM;
     }
     for (uint32_t i = 0; i < event->change_count; i++) {
         const struct gs_event_change *change = &event->changes[i];
+        if (is_erased(core, change)) {
+            changes[i] = (struct gs_write_change){
+                .aggregate_type = change->aggregate_type, .aggregate_id = change->aggregate_id, .kind = GS_WRITE_ERASE};
+            detached = (struct gs_slice){0};
+            continue;
+        }
         struct gs_op *ops = gs_arena_alloc(arena, change->delta.count * sizeof *ops + 1);
         if (ops == NULL) {
             return GS_ENOMEM;
@@ -324,7 +336,7 @@ static int make_write(const struct gs_core *core, const struct gs_batch_head *he
     *ret_write = (struct gs_write){.event_type = event->event_type,
                                    .actor = event->actor,
                                    .idempotency = event->idempotency,
-                                   .detached = event->detached,
+                                   .detached = detached,
                                    .internal = true,
                                    .change_count = event->change_count,
                                    .changes = changes};
@@ -339,7 +351,7 @@ static int make_write(const struct gs_core *core, const struct gs_batch_head *he
 static bool has_home(const struct gs_core *core, const struct gs_event *event) {
     bool any = false;
     for (uint32_t i = 0; i < event->change_count && !any; i++) {
-        any = gs_home_type_find(core, event->changes[i].aggregate_type) != NULL;
+        any = gs_home_type_find(core, event->changes[i].aggregate_type) != NULL && !is_erased(core, &event->changes[i]);
     }
     return any;
 }

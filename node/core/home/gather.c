@@ -187,6 +187,11 @@ static void refuse(struct gathering *gathering, uint32_t index, const struct hom
 bool gs_home_is_needed(const struct gs_core *core, const struct gs_write *write, uint32_t index,
                        struct gs_slice *ret_type) {
     *ret_type = write->changes[index].aggregate_type;
+    /* An erasure commutes with every write, and a write to an erased aggregate is rejected in every region. */
+    if (write->changes[index].kind == GS_WRITE_ERASE ||
+        gs_erasure_has(core, *ret_type, write->changes[index].aggregate_id)) {
+        return false;
+    }
     if (write->internal) { /* a client's is refused, and is to move nothing */
         (void)gs_home_names(write->changes[index].aggregate_type, ret_type);
     }

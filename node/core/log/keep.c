@@ -187,6 +187,11 @@ static int add_states(struct gs_core *core, struct gs_keep *keep, uint32_t most,
         }
     }
     core->keep.far_count = 0;
+    for (struct gs_erased_cells *erased = &core->erasures.unkept;
+         error == 0 && erased->count > 0 && keep->count < most;) {
+        struct gs_cell *cell = erased->cells[--erased->count];
+        error = cell->behind ? add_state(core, keep, cell, &bytes) : 0;
+    }
     while (error == 0 && is_late(core) && keep->count < most && bytes < GS_KEEP_BYTES_MAX) {
         struct gs_cell *cell = first_behind(core);
         error = add_state(core, keep, cell, &bytes);
@@ -212,7 +217,7 @@ void gs_keep_note_far(struct gs_core *core, struct gs_cell *cell) {
 /* Something to keep, and neither an earlier keep under way nor one a moment ago? */
 static bool is_due(const struct gs_core *core) {
     return !core->keep.under_way && !core->mode.waiting_for_peers && core->mono_ms >= core->keep.next_mono_ms &&
-           (core->keep.far_count > 0 || is_late(core));
+           (core->keep.far_count > 0 || core->erasures.unkept.count > 0 || is_late(core));
 }
 
 uint64_t gs_keep_deadline(const struct gs_core *core) {
@@ -222,7 +227,7 @@ uint64_t gs_keep_deadline(const struct gs_core *core) {
     const struct gs_cell *first = first_behind(core);
     uint64_t late =
         first != NULL ? first->warm->behind_mono_ms + core->config.keep.behind_ms : core->keep.next_large_mono_ms;
-    bool now = core->keep.far_count > 0 || is_late(core);
+    bool now = core->keep.far_count > 0 || core->erasures.unkept.count > 0 || is_late(core);
     return now || late < core->keep.next_mono_ms ? core->keep.next_mono_ms : late;
 }
 
@@ -287,11 +292,16 @@ static void undo(struct gs_core *core) {
     core->keep.next_mono_ms = core->mono_ms + RETRY_MS;
 }
 
-void gs_keep_done(struct gs_core *core, int error) {
+int gs_keep_done(struct gs_core *core, int error) {
     core->keep.under_way = false;
     if (error != 0) {
         undo(core);
     }
     core->cold.written = error == 0 ? core->cold.keeps : core->cold.written;
     core->truncation.low = error == 0 && core->keep.low > 0 ? core->keep.low : core->truncation.low;
+    int failed = 0;
+    for (uint32_t i = 0; core->erasures.all.count > 0 && failed == 0 && i < core->keep.undo.count; i++) {
+        failed = core->keep.undo.cells[i]->erased ? gs_erasure_kept(core, core->keep.undo.cells[i]) : 0;
+    }
+    return failed;
 }

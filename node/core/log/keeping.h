@@ -48,7 +48,8 @@ void gs_keep_touch(struct gs_core *core, struct gs_cell *cell);
 void gs_keep_note_far(struct gs_core *core, struct gs_cell *cell);
 /* Adds a keep to the update if one is due and nothing is open. */
 int gs_keep_consider(struct gs_core *core, struct gs_update *update);
-void gs_keep_done(struct gs_core *core, int error);
+/* The store has finished the keep, with this result. 0 or GS_ENOMEM. */
+int gs_keep_done(struct gs_core *core, int error);
 /* When gs_keep_consider wants to be called next, by the monotonic clock. */
 uint64_t gs_keep_deadline(const struct gs_core *core);
 

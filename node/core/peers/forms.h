@@ -30,7 +30,8 @@ enum gs_form {
     GS_FORM_RENAMES = 9,        /* schemas that inherit the names of renamed fields: node/core/rules/renames.h */
     GS_FORM_RELEASES = 10,      /* rollbacks that let `once` names count again: crdt/types/release.h */
     GS_FORM_CONFIRMATIONS = 11, /* closings that an operator confirms: node/core/closing/confirm.h */
-    GS_FORM_NEWEST = GS_FORM_CONFIRMATIONS
+    GS_FORM_ERASURES = 12,      /* deltas that erase an aggregate: node/core/state/erasure.h */
+    GS_FORM_NEWEST = GS_FORM_ERASURES
 };
 
 struct gs_core;

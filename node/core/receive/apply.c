@@ -36,9 +36,16 @@ static int check_change(struct gs_core *core, struct claims *claims, const struc
     if (cell == NULL) {
         return GS_ENOMEM;
     }
+    if (change->delta.erases && gs_erasure_is_forbidden(change->aggregate_type)) {
+        return GS_EFORMAT;
+    }
     if (cell->warm->check_round != core->validation.round) {
         cell->warm->check_round = core->validation.round;
         cell->warm->check_seq = gs_context_seq(gs_aggregate_context(cell->aggregate), &claims->head->origin);
+    }
+    if (cell->erased || change->delta.erases || cell->warm->check_seq == GS_CHECK_SEQ_ERASED) {
+        cell->warm->check_seq = GS_CHECK_SEQ_ERASED; /* there is no context to check against, and nothing to protect */
+        return 0;
     }
     if (change->delta.previous != cell->warm->check_seq) {
         return GS_EOVERCLAIM;

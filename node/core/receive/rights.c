@@ -84,7 +84,10 @@ static int check_claims(struct claim *claims, const struct gs_delta **deltas, ui
         while (next < count && claims[next].cell == claims[first].cell) {
             next++;
         }
-        error = gs_aggregate_check_rights(claims[first].cell->aggregate, deltas + first, next - first);
+        const struct gs_cell *cell = claims[first].cell;
+        if (cell->warm->check_seq != GS_CHECK_SEQ_ERASED) {
+            error = gs_aggregate_check_rights(cell->aggregate, deltas + first, next - first);
+        }
     }
     return error;
 }

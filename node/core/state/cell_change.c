@@ -36,6 +36,9 @@ static int follow(struct gs_core *core, struct gs_cell *cell, const struct gs_de
     gs_digest_changed(core, cell);
     gs_compact_changed(core, cell);
     gs_cold_follow(core, cell);
+    if (gs_aggregate_is_erased(cell->aggregate) && gs_erasure_follow(core, cell) != 0) {
+        return GS_ENOMEM;
+    }
     if (gs_rules_follow(core, cell) != 0 || gs_homes_follow(core, cell) != 0 || gs_expiry_follow(core, cell) != 0) {
         return GS_ENOMEM;
     }
@@ -49,6 +52,11 @@ int gs_cell_changed(struct gs_core *core, struct gs_cell *cell) {
 
 int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta) {
     GS_ASSERT(cell->aggregate != NULL);
+    struct gs_delta absorbed;
+    if (cell->erased) { /* no module may derive anything from a write that was concurrent with the erasure */
+        absorbed = (struct gs_delta){.origin = delta->origin, .seq = delta->seq, .clock = delta->clock, .erases = true};
+        delta = &absorbed;
+    }
     core->stats.aggregate_bytes -= gs_aggregate_bytes(cell->aggregate);
     int error = gs_aggregate_apply(cell->aggregate, delta);
     core->stats.aggregate_bytes += gs_aggregate_bytes(cell->aggregate);

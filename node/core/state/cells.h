@@ -14,6 +14,9 @@
 struct gs_core;
 struct gs_update;
 
+/* gs_warm.check_seq of an aggregate that is erased, or that the batch erases. */
+#define GS_CHECK_SEQ_ERASED UINT64_MAX
+
 /* What a cell has while its aggregate is in memory. */
 struct gs_warm {
     struct gs_cell *cell;  /* whose it is */
@@ -68,6 +71,7 @@ struct gs_cell {
     bool expiry_came_late : 1;               /* its expiry time had passed when it arrived here */
     bool has_unaware_write : 1;              /* a write whose region did not know that time has arrived after it */
     bool has_tombstone : 1;                  /* expiry_races.h */
+    bool erased : 1;                         /* erasure.h; also set while the cell is cold */
     char name[];
 };
 

@@ -282,7 +282,7 @@ int gs_expiry_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_
     bool expires = is_expiry_event(event);
     bool buries =
         expires && had_expiry && agrees(core, cell, &before) && is_recent(core, event) && supersedes(delta, &before);
-    struct gs_tombstone *tombstone = find_tombstone(core, cell);
+    struct gs_tombstone *tombstone = cell->erased || delta->erases ? NULL : find_tombstone(core, cell);
     int error = tombstone != NULL ? collect_late(core, tombstone, head, event, delta) : 0;
     error = error != 0 ? error : gs_cell_apply(core, cell, delta);
     error = error == 0 && tombstone != NULL ? gs_late_grants_after(&tombstone->grants, cell) : error;
@@ -297,7 +297,7 @@ int gs_expiry_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_
 /* 0, GS_EBUSY, or a failure of the core. Rights are left to their holders. */
 static int delete_late(struct gs_core *core, struct gs_tombstone *tombstone) {
     struct gs_aggregate *late = tombstone->late;
-    if (late == NULL || !gs_expiry_may_delete(core)) {
+    if (late == NULL || tombstone->cell->erased || !gs_expiry_may_delete(core)) {
         return 0;
     }
     int error = gs_cold_fetch(core, tombstone->cell);

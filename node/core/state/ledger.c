@@ -223,7 +223,7 @@ static int add(const struct meeting *meeting, uint64_t fingerprint, const struct
 
 static int record(void *context, const struct gs_conflict *conflict) {
     const struct meeting *meeting = context;
-    if (!is_news(meeting, conflict)) {
+    if (meeting->cell->erased || !is_news(meeting, conflict)) {
         return 0;
     }
     struct gs_buffer path = {0};
@@ -238,6 +238,20 @@ static int record(void *context, const struct gs_conflict *conflict) {
     gs_buffer_close(&path);
     gs_buffer_close(&bytes);
     return error;
+}
+
+void gs_ledger_erase(struct gs_core *core) {
+    static const uint8_t empty[] = {0x95, 0xa0, 0x00, 0xa0, 0x00, 0x90}; /* ["", 0, "", 0, []] */
+    for (struct gs_ledger_entry *entry = core->ledger.oldest; entry != NULL; entry = entry->newer) {
+        size_t names = entry->type.length + entry->id.length;
+        if (entry->length > names + sizeof empty && gs_erasure_has(core, entry->type, entry->id)) {
+            sodium_memzero(entry->bytes + names, entry->length - names);
+            memcpy(entry->bytes + names, empty, sizeof empty);
+            core->ledger.bytes -= entry->length - names - sizeof empty;
+            entry->length = names + sizeof empty;
+            entry->fingerprint = 0;
+        }
+    }
 }
 
 int gs_ledger_meet(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta, bool alone) {

@@ -58,6 +58,9 @@ int gs_ledger_meet(struct gs_core *core, struct gs_cell *cell, const struct gs_d
  * Records it for each aggregate that the event has changed. 0 or GS_ENOMEM. */
 int gs_ledger_duplicate(struct gs_core *core, const gs_origin *origin, const struct gs_event *event,
                         const struct gs_idempotency_entry *first);
+/* Removes the paths and values from the entries of erased aggregates. The entries stay, because the journal numbers
+ * them consecutively, and readers skip them. */
+void gs_ledger_erase(struct gs_core *core);
 /* GS_COMMAND_CONFLICTS. */
 int gs_ledger_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 /* Copies the names that rendering needs into a page, and one entry into an item. */

@@ -94,7 +94,7 @@ int gs_ledger_command(struct gs_core *core, struct gs_command *command, struct g
                                          .recorded = core->ledger.recorded};
     for (const struct gs_ledger_entry *entry = core->ledger.newest; entry != NULL && report.error == 0;
          entry = entry->older) {
-        if (!is_wanted(entry, command)) {
+        if (!is_wanted(entry, command) || gs_erasure_has(core, entry->type, entry->id)) {
             continue;
         }
         if (page->count == limit) {

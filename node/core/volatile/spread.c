@@ -270,7 +270,7 @@ int gs_volatile_message(struct gs_core *core, struct gs_peer_state *peer, const 
     for (uint32_t i = 0; i < news->count && error == 0; i++) {
         const struct gs_volatile_item *item = &news->items[i];
         const struct gs_volatile_cell *cell = gs_volatile_find(core, item->type, item->id);
-        if (item->left_ms == 0 || !is_newer(item, cell)) {
+        if (item->left_ms == 0 || !is_newer(item, cell) || gs_erasure_has(core, item->type, item->id)) {
             continue;
         }
         error = may_take(core, item, cell != NULL) ? take(core, peer, item, update) : GS_EVERSION;

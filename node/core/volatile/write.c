@@ -211,6 +211,7 @@ static int stage_change(struct gs_core *core, struct staging *staging, const str
 
 static int check_write(const struct gs_core *core, const struct gs_write *write, struct gs_problem *problem) {
     int error = gs_write_check(write, problem);
+    error = error != 0 ? error : gs_erasure_admit(core, write, problem);
     for (uint32_t i = 0; i < write->change_count && error == 0; i++) {
         if (gs_volatile_ttl_ms(core, write->changes[i].aggregate_type) == 0) {
             error = gs_problem_set(problem, GS_EVOLATILE, "/changes",
@@ -348,7 +349,8 @@ static int write_atomic(struct gs_core *core, struct gs_command *command, struct
 
 bool gs_volatile_concerns(const struct gs_core *core, const struct gs_write *write) {
     for (uint32_t i = 0; i < write->change_count; i++) {
-        if (gs_volatile_ttl_ms(core, write->changes[i].aggregate_type) > 0) {
+        if (gs_volatile_ttl_ms(core, write->changes[i].aggregate_type) > 0 &&
+            write->changes[i].kind != GS_WRITE_ERASE) {
             return true;
         }
     }

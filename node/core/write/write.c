@@ -141,6 +141,9 @@ static int replay_write(struct gs_core *core, const struct gs_idempotency_entry 
                        "the key was already used for a different request");
         return fail_write(result, GS_EIDEMPOTENCY);
     }
+    if (gs_erasure_admit(core, write, &result->problem) != 0) {
+        return fail_write(result, GS_EERASED);
+    }
     result->replayed = true;
     gs_home_show_replayed(core, write, &known->origin, result);
     if (no_event) {

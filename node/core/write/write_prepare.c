@@ -296,7 +296,7 @@ static int check_ops(const struct gs_write_change *change, struct gs_problem *pr
 static int check_reserved(const struct gs_write *write, struct gs_problem *problem) {
     static const char *const reserved[] = {GS_QUARANTINE_TYPE,   GS_ORIGIN_TYPE, GS_MEMBER_TYPE, GS_REQUEST_TYPE,
                                            GS_TURN_TYPE,         GS_BAN_TYPE,    GS_SCHEMA_TYPE, GS_VIOLATION_TYPE,
-                                           GS_SUBSCRIPTION_TYPE, GS_HOMES_TYPE};
+                                           GS_SUBSCRIPTION_TYPE, GS_HOMES_TYPE,  GS_ERASURE_TYPE};
     for (uint32_t i = 0; i < write->change_count && !write->internal; i++) {
         struct gs_slice type = write->changes[i].aggregate_type;
         struct gs_slice home_of;
@@ -327,13 +327,34 @@ int gs_write_check(const struct gs_write *write, struct gs_problem *problem) {
 static int check_durable(const struct gs_core *core, const struct gs_write *write, struct gs_problem *problem) {
     for (uint32_t i = 0; i < write->change_count; i++) {
         struct gs_slice type = write->changes[i].aggregate_type;
-        if (gs_volatile_ttl_ms(core, type) > 0) {
+        if (gs_volatile_ttl_ms(core, type) > 0 && write->changes[i].kind != GS_WRITE_ERASE) {
             return gs_problem_set(problem, GS_EVOLATILE, "aggregateType",
                                   "aggregates of type %.*s are volatile, and cannot change together with durable ones",
                                   (int)type.length, (const char *)type.bytes);
         }
     }
     return 0;
+}
+
+static int prepare_erasure(const struct gs_core *core, const struct gs_write_change *change,
+                           const struct gs_stamp *stamp, struct gs_delta *ret_delta, struct gs_problem *problem) {
+    const char *region = gs_forms_who_lacks(core, GS_FORM_ERASURES);
+    if (gs_erasure_is_forbidden(change->aggregate_type)) {
+        return gs_problem_set(problem, GS_EINVAL, "type", "the types gs.… belong to the node and cannot be erased");
+    }
+    if (region != NULL) {
+        return gs_problem_set(problem, GS_EOLDREGION, "", "region %s has not declared that it supports erasure",
+                              region);
+    }
+    *ret_delta = (struct gs_delta){.origin = stamp->origin, .seq = stamp->seq, .clock = stamp->clock, .erases = true};
+    return 0;
+}
+
+/* An erasure is recorded once: a second one writes no event. */
+static bool repeats_erasure(const struct gs_core *core, const struct gs_write *write) {
+    return write->change_count > 0 && write->changes[0].kind == GS_WRITE_ERASE &&
+           gs_slice_is(write->event_type, GS_ERASE_EVENT_TYPE) &&
+           gs_erasure_is_recorded(core, write->changes[0].aggregate_type, write->changes[0].aggregate_id);
 }
 
 static void fill_event(const struct gs_write *write, const struct gs_stamp *stamp, struct gs_event *event) {
@@ -394,6 +415,7 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
                      struct gs_arena *arena, struct gs_prepared *ret_prepared, struct gs_write_result *result) {
     int error = gs_write_check(write, &result->problem);
     error = error != 0 ? error : check_durable(core, write, &result->problem);
+    error = error != 0 ? error : gs_erasure_admit(core, write, &result->problem);
     if (error != 0) {
         return error;
     }
@@ -420,7 +442,10 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
             error = gs_write_after_expiry(core, target.aggregate, &spent, &result->problem);
             target.aggregate = spent;
         }
-        if (error == 0) {
+        if (change->kind == GS_WRITE_ERASE) {
+            error = prepare_erasure(core, change, &stamp, &changes[i].delta, &result->problem);
+            has_changes = has_changes || cells[i] == NULL || !cells[i]->erased;
+        } else if (error == 0) {
             error = gs_write_prepare_change(core, change, &target, &stamp, &violations, &changes[i].delta, result);
         }
         gs_aggregate_free(spent);
@@ -442,6 +467,6 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
     fill_event(write, &stamp, &ret_prepared->event);
     ret_prepared->event.changes = changes;
     ret_prepared->cells = cells;
-    ret_prepared->has_changes = has_changes;
+    ret_prepared->has_changes = has_changes && !repeats_erasure(core, write);
     return 0;
 }

@@ -15,7 +15,8 @@ enum gs_write_kind {
     GS_WRITE_OPS,    /* ops as given: an event, even if they change nothing */
     GS_WRITE_PUT,    /* ops are the difference between the state and `document` */
     GS_WRITE_DELETE, /* unset "" */
-    GS_WRITE_BACK    /* ops as given, which lead back to an earlier state: no event if they change nothing */
+    GS_WRITE_BACK,   /* ops as given, which lead back to an earlier state: no event if they change nothing */
+    GS_WRITE_ERASE   /* erases the aggregate permanently (node/model/erasure.h); only in `internal` writes */
 };
 
 /* Precondition on one aggregate; all that are set must hold. */

@@ -363,6 +363,10 @@ struct gs_view_cache *gs_gateway_cache(struct gs_gateway *gateway) {
     return gateway->cache;
 }
 
+struct gs_erased *gs_gateway_erased(struct gs_gateway *gateway) {
+    return gs_history_pool_erased(gateway->history);
+}
+
 struct gs_history_pool *gs_gateway_history(struct gs_gateway *gateway) {
     return gateway->history;
 }

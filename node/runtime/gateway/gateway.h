@@ -63,6 +63,9 @@ struct gs_public_types *gs_gateway_public_types(struct gs_gateway *gateway);
 /* The renamed fields of all types (renames.h). Borrowed. */
 struct gs_rename_table *gs_gateway_renames(struct gs_gateway *gateway);
 
+/* The names of the erased aggregates. Borrowed. */
+struct gs_erased *gs_gateway_erased(struct gs_gateway *gateway);
+
 /* Readers of the past; NULL where there is no store to read. */
 struct gs_history_pool *gs_gateway_history(struct gs_gateway *gateway);
 

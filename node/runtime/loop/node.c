@@ -109,6 +109,10 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
     int error = 0;
     bool stored = event == GS_CORE_STORED || event == GS_CORE_START;
     gs_node_record_evidence(node, stored || update->has_commit);
+    if (gs_erased_add(gs_gateway_erased(node->gateway), update->erased, update->erased_count,
+                      event == GS_CORE_START && !update->reload) != 0) {
+        gs_node_fail(node, "out of memory; the node is stopping so that it returns no values of erased aggregates");
+    }
     if (stored) {
         announce(node);
     }

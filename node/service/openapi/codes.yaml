@@ -29,6 +29,7 @@ home_unreachable: [503, "Wait `Retry-After` seconds and retry; the write was not
 region_too_old: [409, "Upgrade, start or retire the region named in `detail`. Until then, avoid the feature that it does not support."]
 rename_conflict: [409, "Change the schema as `detail` describes: a renamed field would lose its value, or two fields would merge. `force=true` accepts that outcome."]
 gone: [410, "Request a later point. `oldest` gives the start of the retained history."]
+erased: [410, "Do not retry. An operator has erased the aggregate permanently, and its id cannot be used again."]
 length_required: [411, "Send `Content-Length`, or use chunked encoding."]
 precondition_failed: [412, "Read the aggregate again and recompute the write. See `currentVersion` and `currentETag`."]
 unsupported_media_type: [415, "Send the body as `application/json`."]

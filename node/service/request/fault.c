@@ -21,6 +21,7 @@ static int library_status(int code) {
     case GS_ERENAME:
         return 409;
     case GS_EGONE:
+    case GS_EERASED:
         return 410;
     case GS_EPRECONDITION:
         return 412;

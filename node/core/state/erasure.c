@@ -1,0 +1,137 @@
+#include "node/core/state/erasure.h"
+#include "node/core/digest/digest.h"
+#include "node/core/exchange/update.h"
+#include "node/core/replica.h"
+#include "node/core/state/cells.h"
+#include "node/core/state/ledger.h"
+#include "node/core/volatile/volatile.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+bool gs_erasure_has(const struct gs_core *core, struct gs_slice type, struct gs_slice id) {
+    const struct gs_cell *cell = core->erasures.all.count > 0 ? gs_cell_find(core, type, id) : NULL;
+    return cell != NULL && cell->erased;
+}
+
+bool gs_erasure_is_recorded(const struct gs_core *core, struct gs_slice type, struct gs_slice id) {
+    char record_id[GS_ERASURE_ID_SIZE];
+    const struct gs_cell *record = gs_cell_find(core, gs_slice_make(GS_ERASURE_TYPE, sizeof GS_ERASURE_TYPE - 1),
+                                                gs_erasure_id(type, id, record_id));
+    return record != NULL && record->listed && gs_erasure_has(core, type, id);
+}
+
+int gs_erasure_admit(const struct gs_core *core, const struct gs_write *write, struct gs_problem *problem) {
+    for (uint32_t i = 0; core->erasures.all.count > 0 && i < write->change_count; i++) {
+        struct gs_slice type = write->changes[i].aggregate_type;
+        struct gs_slice id = write->changes[i].aggregate_id;
+        if (write->changes[i].kind != GS_WRITE_ERASE && gs_erasure_has(core, type, id)) {
+            return gs_erasure_reject(type, id, problem);
+        }
+    }
+    return 0;
+}
+
+static int push(struct gs_erased_cells *list, struct gs_cell *cell) {
+    if (gs_array_reserve((void **)&list->cells, &list->capacity, list->count, sizeof(struct gs_cell *)) != 0) {
+        return GS_ENOMEM;
+    }
+    list->cells[list->count++] = cell;
+    return 0;
+}
+
+static int mark(struct gs_core *core, struct gs_cell *cell) {
+    cell->erased = true;
+    core->waits.news = true;         /* a write that waits for rights or for the home is rejected now */
+    core->quarantine.rights_moves++; /* a batch that overspent on this aggregate is valid now */
+    return push(&core->erasures.all, cell);
+}
+
+int gs_erasure_follow(struct gs_core *core, struct gs_cell *cell) {
+    struct gs_erased_cells *unkept = &core->erasures.unkept;
+    int error = cell->erased ? 0 : mark(core, cell);
+    bool is_listed = unkept->count > 0 && unkept->cells[unkept->count - 1] == cell;
+    return error != 0 || !cell->behind || is_listed ? error : push(unkept, cell);
+}
+
+int gs_erasure_restore(struct gs_core *core, struct gs_cell *cell, const gs_hash *leaf) {
+    struct gs_aggregate *erased = gs_aggregate_new(NULL);
+    gs_hash expected;
+    if (erased == NULL) {
+        return GS_ENOMEM;
+    }
+    gs_aggregate_erase(erased);
+    int error = gs_digest_leaf_of(&core->digest.tree, cell->entry.key, erased, &expected);
+    gs_aggregate_free(erased);
+    return error == 0 && memcmp(&expected, leaf, sizeof expected) == 0 ? mark(core, cell) : error;
+}
+
+int gs_erasure_kept(struct gs_core *core, struct gs_cell *cell) {
+    return cell->behind ? 0 : push(&core->erasures.kept, cell);
+}
+
+static int report(struct gs_slice **names, uint32_t *count, uint32_t *capacity, struct gs_slice name) {
+    if (gs_array_reserve((void **)names, capacity, *count, sizeof **names) != 0) {
+        return GS_ENOMEM;
+    }
+    (*names)[(*count)++] = name;
+    return 0;
+}
+
+/* A volatile aggregate is deleted under its present stamp. States of other regions are no longer accepted. */
+static int delete_volatile(struct gs_core *core, const struct gs_cell *erased, struct gs_update *update) {
+    const struct gs_volatile_cell *cell = gs_volatile_find(core, gs_cell_type(erased), gs_cell_id(erased));
+    if (cell == NULL || cell->aggregate == NULL) {
+        return 0;
+    }
+    struct gs_volatile_state deleted = {
+        .type = cell->type,
+        .id = cell->id,
+        .version = cell->version + 1,
+        .clock = cell->clock,
+        .origin = cell->origin,
+        .left_ms = cell->until_mono_ms > core->mono_ms ? (uint32_t)(cell->until_mono_ms - core->mono_ms) : 1,
+        .from = cell->from};
+    return gs_volatile_put(core, &deleted, update);
+}
+
+/* After a start, erasures that a fork decision has removed from the log are reported before they are written again. */
+static int report_start(struct gs_core *core, struct gs_update *update) {
+    struct gs_erasures *erasures = &core->erasures;
+    int error = 0;
+    erasures->has_started = true;
+    for (uint32_t i = 0; error == 0 && i < erasures->all.count; i++) {
+        error = gs_erasure_kept(core, erasures->all.cells[i]);
+    }
+    for (uint32_t i = 0; error == 0 && i < erasures->cut_count; i++) {
+        error = report(&update->erased, &update->erased_count, &update->erased_capacity, erasures->cut[i].name);
+    }
+    return error;
+}
+
+int gs_erasures_step(struct gs_core *core, struct gs_update *update) {
+    struct gs_erasures *erasures = &core->erasures;
+    int error = erasures->has_started ? 0 : report_start(core, update);
+    if (erasures->reported < erasures->all.count) {
+        gs_ledger_erase(core);
+    }
+    for (; error == 0 && erasures->reported < erasures->all.count; erasures->reported++) {
+        const struct gs_cell *cell = erasures->all.cells[erasures->reported];
+        error = report(&update->erased, &update->erased_count, &update->erased_capacity, cell->entry.key);
+        error = error != 0 ? error : delete_volatile(core, cell, update);
+    }
+    while (error == 0 && erasures->kept.count > 0) {
+        error = report(&update->erased_kept, &update->erased_kept_count, &update->erased_kept_capacity,
+                       erasures->kept.cells[--erasures->kept.count]->entry.key);
+    }
+    return error;
+}
+
+void gs_erasures_close(struct gs_core *core) {
+    struct gs_erasures *erasures = &core->erasures;
+    free(erasures->all.cells);
+    free(erasures->unkept.cells);
+    free(erasures->kept.cells);
+    free(erasures->cut);
+    gs_arena_close(&erasures->arena);
+}

@@ -1,0 +1,26 @@
+/* The names of the erased aggregates (node/core/state/erasure.h), for threads that cannot ask the core. Readers of the
+ * log use them to hide values that are still on disk. The loop thread writes the set, and any thread may read it. */
+#ifndef GS_NODE_STORE_ERASED_H
+#define GS_NODE_STORE_ERASED_H
+
+#include <globalstate/memory.h>
+
+#include <stdbool.h>
+
+struct gs_erased;
+
+/* NULL when out of memory. */
+struct gs_erased *gs_erased_new(void);
+/* NULL is allowed. */
+void gs_erased_free(struct gs_erased *erased);
+
+/* Copies names of the form "type/id" into the set. With `replaces`, they replace the present names in one step. 0 or
+ * GS_ENOMEM, after which some of them are missing. */
+int gs_erased_add(struct gs_erased *erased, const struct gs_slice *names, uint32_t count, bool replaces);
+
+/* In both functions, `erased` may be NULL, which is the empty set. */
+bool gs_erased_has(struct gs_erased *erased, struct gs_slice type, struct gs_slice id);
+/* A number that grows whenever the set changes. 0: the set has never had a name. */
+uint64_t gs_erased_generation(struct gs_erased *erased);
+
+#endif
