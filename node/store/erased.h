@@ -7,7 +7,11 @@
 
 #include <stdbool.h>
 
-struct gs_erased;
+/* The readers call through pointers, because the deterministic part of node/history must not link a lock. */
+struct gs_erased {
+    bool (*has)(struct gs_erased *erased, struct gs_slice type, struct gs_slice id);
+    uint64_t (*generation)(struct gs_erased *erased);
+};
 
 /* NULL when out of memory. */
 struct gs_erased *gs_erased_new(void);
@@ -19,8 +23,13 @@ void gs_erased_free(struct gs_erased *erased);
 int gs_erased_add(struct gs_erased *erased, const struct gs_slice *names, uint32_t count, bool replaces);
 
 /* In both functions, `erased` may be NULL, which is the empty set. */
-bool gs_erased_has(struct gs_erased *erased, struct gs_slice type, struct gs_slice id);
+static inline bool gs_erased_has(struct gs_erased *erased, struct gs_slice type, struct gs_slice id) {
+    return erased != NULL && erased->has(erased, type, id);
+}
+
 /* A number that grows whenever the set changes. 0: the set has never had a name. */
-uint64_t gs_erased_generation(struct gs_erased *erased);
+static inline uint64_t gs_erased_generation(struct gs_erased *erased) {
+    return erased != NULL ? erased->generation(erased) : 0;
+}
 
 #endif

@@ -67,6 +67,7 @@ static int run(struct gs_gateway *gateway, struct gs_core_event event) {
         event.now_ms = clock_ms(CLOCK_REALTIME);
         event.mono_ms = clock_ms(CLOCK_MONOTONIC);
         error = gs_core_step(gateway->core, &event, &gateway->update);
+        (void)gs_erased_add(gs_gateway_erased(gateway), gateway->update.erased, gateway->update.erased_count, false);
         gs_bans_follow(gateway->bans, gateway->core, &gateway->update, event.type == GS_CORE_START, event.now_ms);
         gs_rename_table_follow(gateway->renames, gateway->core, event.type, &gateway->update);
         gs_public_types_follow(gateway->public_types, gateway->core, event.type, &gateway->update, NULL, NULL);
@@ -340,6 +341,10 @@ struct gs_view *gs_gateway_view_from(struct gs_gateway *gateway, struct gs_slice
     }
     gs_command_free(command);
     return view;
+}
+
+struct gs_erased *gs_gateway_erased(struct gs_gateway *gateway) {
+    return gs_history_pool_erased(gateway->history);
 }
 
 struct gs_history_pool *gs_gateway_history(struct gs_gateway *gateway) {
