@@ -225,6 +225,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has had no successful backup for more than 26 hours"
           runbook: "runbook.md#the-last-backup-is-too-old"
+      - alert: GlobalStateNoProviderKeys
+        expr: gs_jwks_keys == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has no key of the identity provider, so players cannot sign in"
+          runbook: "runbook.md#players-cannot-sign-in"
       - alert: GlobalStateDamaged
         expr: gs_problem{code="damaged"} == 1
         for: 1m

@@ -2,11 +2,12 @@
 
 #include <globalstate/json.h>
 
-#include <assert.h>
 #include <string.h>
 
-static char *copy_text(struct gs_arena *arena, const char *text) {
-    return gs_arena_copy(arena, text, strlen(text) + 1);
+/* NULL stays NULL. False: out of memory. */
+static bool copy_text(struct gs_auth *auth, const char *text, const char **ret_copy) {
+    *ret_copy = text != NULL ? gs_arena_copy(&auth->arena, text, strlen(text) + 1) : NULL;
+    return text == NULL || *ret_copy != NULL;
 }
 
 static int add_key(struct gs_auth *auth, enum gs_jwt_algorithm algorithm, struct gs_slice bytes, struct gs_slice kid) {
@@ -23,22 +24,24 @@ static int add_key(struct gs_auth *auth, enum gs_jwt_algorithm algorithm, struct
 }
 
 static int add_names(struct gs_auth *auth, const struct gs_auth_config *config) {
-    if (config->issuer != NULL) {
-        auth->policy.issuer = copy_text(&auth->arena, config->issuer);
-    }
-    if (config->audience != NULL) {
-        auth->policy.audience = copy_text(&auth->arena, config->audience);
-    }
-    bool failed = (config->issuer != NULL && auth->policy.issuer == NULL) ||
-                  (config->audience != NULL && auth->policy.audience == NULL);
-    return failed ? GS_ENOMEM : 0;
+    struct gs_jwt_policy *policy = &auth->policy;
+    bool copied = copy_text(auth, config->issuer, &policy->issuer) &&
+                  copy_text(auth, config->audience, &policy->audience) &&
+                  copy_text(auth, config->provider_issuer, &policy->provider.issuer) &&
+                  copy_text(auth, config->provider_audience, &policy->provider.audience) &&
+                  copy_text(auth, config->scope_prefix, &auth->scope_prefix);
+    return copied ? 0 : GS_ENOMEM;
 }
 
 static int check_config(const struct gs_auth_config *config, struct gs_problem *problem) {
-    if (config->secret.length == 0 && config->public_key.length == 0 && config->key_count == 0) {
+    if ((config->provider_issuer == NULL) != (config->provider_audience == NULL)) {
+        return gs_problem_set(problem, GS_EINVAL, NULL, "an identity provider needs an issuer and an audience");
+    }
+    if (config->secret.length == 0 && config->public_key.length == 0 && config->key_count == 0 &&
+        config->provider_issuer == NULL) {
         return gs_problem_set(problem, GS_EINVAL, NULL,
                               "no key is configured to verify tokens: set JWT_SECRET (32 bytes or more), "
-                              "JWT_PUBLIC_KEY_FILE or JWT_KEYS_FILE");
+                              "JWT_PUBLIC_KEY_FILE, JWT_KEYS_FILE or JWT_JWKS_URL");
     }
     if (config->key_count + 2 > GS_JWT_KEYS_MAX) {
         return gs_problem_set(problem, GS_EINVAL, NULL, "%u token keys are configured; the maximum is %d",
@@ -114,18 +117,24 @@ static int read_text(struct gs_principal *principal, struct gs_slice value, size
     return 0;
 }
 
-static int read_patterns(struct gs_principal *principal, struct gs_slice value) {
+/* Records the flaw if `error` is GS_ESIGNATURE. Returns `error`. */
+static int blame(int error, enum gs_token_flaw flaw, struct gs_jwt_outcome *outcome) {
+    outcome->flaw = error == GS_ESIGNATURE ? flaw : outcome->flaw;
+    return error;
+}
+
+static int read_patterns(struct gs_principal *principal, struct gs_slice value, struct gs_jwt_outcome *outcome) {
     if (value.bytes == NULL) {
         return 0;
     }
     if (gs_value_kind(value) != GS_KIND_ARRAY) {
-        return GS_EINVAL;
+        return blame(GS_ESIGNATURE, GS_FLAW_AGGREGATES, outcome);
     }
     struct gs_reader reader;
     gs_reader_init(&reader, value.bytes, value.length);
     uint32_t count = gs_read_array(&reader, GS_AGGREGATE_PATTERNS_MAX);
     if (reader.error != 0) {
-        return GS_ETOOBIG;
+        return blame(GS_ESIGNATURE, GS_FLAW_AGGREGATE_COUNT, outcome);
     }
     principal->limited = true;
     principal->patterns = gs_arena_alloc(&principal->arena, (count + 1) * sizeof *principal->patterns);
@@ -135,7 +144,7 @@ static int read_patterns(struct gs_principal *principal, struct gs_slice value) 
     for (uint32_t i = 0; i < count; i++) {
         int error = read_text(principal, gs_skip_value(&reader), GS_AGGREGATE_PATTERN_BYTES, &principal->patterns[i]);
         if (error != 0 || !gs_pattern_valid(principal->patterns[i])) {
-            return error == GS_ENOMEM ? error : GS_EINVAL;
+            return blame(error != 0 ? error : GS_ESIGNATURE, GS_FLAW_AGGREGATES, outcome);
         }
         principal->pattern_count++;
     }
@@ -170,44 +179,79 @@ static int make_player(struct gs_principal *principal) {
     return 0;
 }
 
-static int read_principal(struct gs_slice claims, struct gs_principal *principal) {
+/* The scopes of a token that begin with a prefix. */
+struct scopes {
+    const char *prefix; /* NULL: no scope counts */
+    bool any;           /* a scope has the prefix, even if this API does not define it */
+    uint32_t bits;
+};
+
+static void add_scope(struct scopes *scopes, const uint8_t *name, size_t length) {
+    const size_t prefix = scopes->prefix != NULL ? strlen(scopes->prefix) : 0;
+    if (scopes->prefix != NULL && length > 0 && length >= prefix && memcmp(name, scopes->prefix, prefix) == 0) {
+        scopes->any = true;
+        scopes->bits |= gs_scope_parse((const char *)name + prefix, length - prefix);
+    }
+}
+
+/* The claim is absent, an array of names, or a string of names with spaces between them. */
+static int add_scopes(struct scopes *scopes, struct gs_slice claim) {
+    if (claim.bytes == NULL) {
+        return 0;
+    }
+    struct gs_reader reader;
+    gs_reader_init(&reader, claim.bytes, claim.length);
+    if (gs_value_kind(claim) == GS_KIND_ARRAY) {
+        for (uint32_t left = gs_read_array(&reader, GS_JWT_TOKEN_MAX); left > 0 && reader.error == 0; left--) {
+            const struct gs_slice name = gs_read_str(&reader, GS_JWT_TOKEN_MAX);
+            add_scope(scopes, name.bytes, name.length);
+        }
+        return reader.error == 0 ? 0 : GS_ESIGNATURE;
+    }
+    const struct gs_slice list = gs_read_str(&reader, GS_JWT_TOKEN_MAX);
+    for (size_t at = 0; at < list.length;) {
+        const uint8_t *space = memchr(list.bytes + at, ' ', list.length - at);
+        const size_t end = space != NULL ? (size_t)(space - list.bytes) : list.length;
+        add_scope(scopes, list.bytes + at, end - at);
+        at = end + 1;
+    }
+    return reader.error == 0 ? 0 : GS_ESIGNATURE;
+}
+
+static int read_scopes(const struct gs_auth *auth, struct gs_slice claims, struct gs_principal *principal,
+                       struct gs_jwt_outcome *outcome) {
+    struct scopes scopes = {.prefix = outcome->is_of_provider ? auth->scope_prefix : ""};
+    int error = blame(add_scopes(&scopes, gs_map_get(claims, "scope")), GS_FLAW_SCOPE, outcome);
+    if (error == 0 && outcome->is_of_provider) {
+        error = blame(add_scopes(&scopes, gs_map_get(claims, "scp")), GS_FLAW_SCP, outcome);
+    }
+    principal->scopes = scopes.bits & GS_SCOPE_ALL;
+    bool is_player = scopes.bits == GS_SCOPE_PLAYER || (outcome->is_of_provider && !scopes.any);
+    return error == 0 && is_player ? blame(make_player(principal), GS_FLAW_SUB, outcome) : error;
+}
+
+static int read_principal(const struct gs_auth *auth, struct gs_slice claims, struct gs_principal *principal,
+                          struct gs_jwt_outcome *outcome) {
     int error = read_text(principal, gs_map_get(claims, "sub"), GS_SUBJECT_MAX, &principal->subject);
-    if (error == 0 && principal->subject.length == 0) {
-        error = GS_ESIGNATURE;
-    }
-    struct gs_slice scope = gs_map_get(claims, "scope");
-    if (error == 0 && scope.bytes != NULL) {
-        struct gs_slice list = {0};
-        error = read_text(principal, scope, GS_JWT_TOKEN_MAX, &list);
-        uint32_t scopes = gs_scopes_parse(list, NULL);
-        principal->scopes = scopes & GS_SCOPE_ALL;
-        error = error == 0 && scopes == GS_SCOPE_PLAYER ? make_player(principal) : error;
-    }
-    if (error == 0) {
-        error = read_patterns(principal, gs_map_get(claims, "aggregates"));
-    }
+    error = blame(error == 0 && principal->subject.length == 0 ? GS_ESIGNATURE : error, GS_FLAW_SUB, outcome);
+    error = error != 0 ? error : read_scopes(auth, claims, principal, outcome);
+    error = error != 0 ? error : read_patterns(principal, gs_map_get(claims, "aggregates"), outcome);
     principal->expires_s = read_expiry(gs_map_get(claims, "exp"));
     return error;
 }
 
 /* A token without an id cannot be on the list. */
-static int check_denied(const struct gs_auth *auth, struct gs_slice claims, struct gs_principal *principal) {
+static int check_denied(const struct gs_auth *auth, struct gs_slice claims, struct gs_principal *principal,
+                        struct gs_jwt_outcome *outcome) {
     struct gs_slice value = gs_map_get(claims, "jti");
     struct gs_slice id = {0};
-    int error = value.bytes == NULL ? 0 : read_text(principal, value, GS_JWT_ID_MAX, &id);
-    return error == 0 && gs_deny_list_has(&auth->denied, id) ? GS_ESIGNATURE : error;
-}
-
-const char *gs_auth_reason(int error) {
-    static_assert(GS_AGGREGATE_PATTERNS_MAX == 64, "the text names the limit");
-    if (error == GS_ETOOBIG) {
-        return "the token's claim \"aggregates\" has more than 64 patterns";
-    }
-    return error == GS_EINVAL ? "the token's claim \"aggregates\" must be an array of patterns such as player/*" : NULL;
+    int error = value.bytes == NULL ? 0 : blame(read_text(principal, value, GS_JWT_ID_MAX, &id), GS_FLAW_JTI, outcome);
+    return error == 0 && gs_deny_list_has(&auth->denied, id) ? blame(GS_ESIGNATURE, GS_FLAW_REVOKED, outcome) : error;
 }
 
 int gs_auth_authenticate(const struct gs_auth *auth, struct gs_slice token, int64_t now_s,
-                         struct gs_principal *ret_principal) {
+                         struct gs_principal *ret_principal, struct gs_jwt_outcome *outcome) {
+    *outcome = (struct gs_jwt_outcome){0};
     if (auth->off) {
         static const char anonymous[] = "anonymous";
         *ret_principal = (struct gs_principal){
@@ -219,12 +263,12 @@ int gs_auth_authenticate(const struct gs_auth *auth, struct gs_slice token, int6
     }
     struct gs_buffer claims = {0};
     struct gs_principal principal = {0};
-    int error = gs_jwt_verify(&auth->policy, token, now_s, &claims);
+    int error = gs_jwt_verify(&auth->policy, token, now_s, &claims, outcome);
     if (error == 0) {
-        error = read_principal(gs_slice_make(claims.bytes, claims.length), &principal);
+        error = read_principal(auth, gs_slice_make(claims.bytes, claims.length), &principal, outcome);
     }
     if (error == 0) {
-        error = check_denied(auth, gs_slice_make(claims.bytes, claims.length), &principal);
+        error = check_denied(auth, gs_slice_make(claims.bytes, claims.length), &principal, outcome);
     }
     gs_buffer_close(&claims);
     if (error != 0) {

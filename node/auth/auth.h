@@ -79,7 +79,10 @@ struct gs_auth_config {
     struct gs_deny_list denied; /* tokens that are refused all the same */
     const char *issuer;         /* NULL: not checked */
     const char *audience;       /* NULL: not checked */
-    bool off;                   /* GS_AUTH=off: everybody is "anonymous" with all scopes */
+    /* An identity provider. Its keys are set separately, in `policy.provider` of struct gs_auth. */
+    const char *provider_issuer, *provider_audience; /* NULL: there is none */
+    const char *scope_prefix;                        /* NULL: all of its tokens are player tokens */
+    bool off;                                        /* GS_AUTH=off: everybody is "anonymous" with all scopes */
 };
 
 /* How this node tells who is who. Owned copies of the configuration. */
@@ -87,6 +90,7 @@ struct gs_auth {
     bool off;
     struct gs_arena arena;
     struct gs_jwt_policy policy;
+    const char *scope_prefix;
     struct gs_deny_list denied;
 };
 
@@ -95,13 +99,13 @@ struct gs_auth {
 int gs_auth_init(struct gs_auth *auth, const struct gs_auth_config *config, struct gs_problem *problem);
 void gs_auth_close(struct gs_auth *auth);
 
-/* The principal of a token, or, when auth is off, the anonymous one (the token is not looked at). GS_ESIGNATURE for
- * every kind of bad token, for one that is on the deny list, and for one without a usable `sub` or with a `jti` that is
- * not a string of at most GS_JWT_ID_MAX bytes. A correctly signed token gets GS_ETOOBIG for too many `aggregates`, and
- * GS_EINVAL if they are not an array of patterns. GS_ENOMEM. `ret_principal` is untouched on failure. */
+/* The principal of a token. When auth is off, the token is ignored and the principal is the anonymous one. Returns 0,
+ * GS_ENOMEM, or GS_ESIGNATURE for every kind of bad token, and always fills in `outcome`. `ret_principal` is unchanged
+ * on failure.
+ *
+ * A provider's token is a player token unless it has a scope that begins with `scope_prefix`; only those scopes count,
+ * without the prefix. Any token whose only scope of this API is `player` is also a player token. */
 int gs_auth_authenticate(const struct gs_auth *auth, struct gs_slice token, int64_t now_s,
-                         struct gs_principal *ret_principal);
-/* The reason for such an error that the client may learn, in static storage; NULL if it may learn none. */
-const char *gs_auth_reason(int error);
+                         struct gs_principal *ret_principal, struct gs_jwt_outcome *outcome);
 
 #endif

@@ -1,5 +1,9 @@
 #include "node/auth/jwt.h"
 
+#include "node/auth/signature_cache.h"
+#include "node/auth/verifier.h"
+#include "node/auth/words.h"
+
 #include <globalstate/json.h>
 
 #include <assert.h>
@@ -11,7 +15,11 @@ static_assert(GS_JWT_PUBLIC_KEY_SIZE == crypto_sign_PUBLICKEYBYTES, "libsodium's
 
 enum { HEADER_DEPTH_MAX = 4, CLAIMS_DEPTH_MAX = 8 };
 
+/* Bounds the cost of a forged token without a `kid`. OpenID Connect requires a `kid` if a set has several keys. */
+enum { PROVIDER_ATTEMPTS_MAX = 8 };
+
 struct parts {
+    struct gs_slice token;
     struct gs_slice header;
     struct gs_slice claims;
     struct gs_slice signature;
@@ -28,6 +36,7 @@ static bool split(struct gs_slice token, struct parts *ret_parts) {
     if (second == NULL || memchr(second + 1, '.', (size_t)(end - second - 1)) != NULL) {
         return false;
     }
+    ret_parts->token = token;
     ret_parts->header = gs_slice_make(token.bytes, (size_t)(first - token.bytes));
     ret_parts->claims = gs_slice_make(first + 1, (size_t)(second - first - 1));
     ret_parts->signature = gs_slice_make(second + 1, (size_t)(end - second - 1));
@@ -73,17 +82,46 @@ static bool value_is_text(struct gs_slice value, const char *text) {
     return str.length == strlen(text) && (str.length == 0 || memcmp(str.bytes, text, str.length) == 0);
 }
 
-/* Which algorithm the header names: only ever compared with the key's. 0 for any other, and for a header that asks for
- * an extension ("crit"), of which we know none. */
+bool gs_jwt_value_lists(struct gs_slice value, const char *text) {
+    if (gs_value_kind(value) != GS_KIND_ARRAY) {
+        return value_is_text(value, text);
+    }
+    struct gs_reader reader;
+    gs_reader_init(&reader, value.bytes, value.length);
+    bool found = false;
+    for (uint32_t left = gs_read_array(&reader, GS_JWT_TOKEN_MAX); left > 0 && reader.error == 0; left--) {
+        struct gs_slice item = gs_skip_value(&reader);
+        found = found || value_is_text(item, text);
+    }
+    return found && reader.error == 0;
+}
+
+enum gs_jwt_algorithm gs_jwt_algorithm_parse(struct gs_slice name) {
+    static const struct {
+        const char *name;
+        enum gs_jwt_algorithm algorithm;
+    } names[] = {{"HS256", GS_JWT_HS256},
+                 {"RS256", GS_JWT_RS256},
+                 {"ES256", GS_JWT_ES256},
+                 {"EdDSA", GS_JWT_EDDSA},
+                 {"Ed25519", GS_JWT_EDDSA}};
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        if (gs_word_is(name, names[i].name)) {
+            return names[i].algorithm;
+        }
+    }
+    return 0;
+}
+
+/* The algorithm that the header names, which is only ever compared with a key's. 0 for an unsupported one, and for a
+ * header that requires an extension ("crit"). */
 static int header_algorithm(struct gs_slice header) {
-    if (gs_map_get(header, "crit").bytes != NULL) {
-        return 0;
-    }
-    struct gs_slice algorithm = gs_map_get(header, "alg");
-    if (value_is_text(algorithm, "HS256")) {
-        return GS_JWT_HS256;
-    }
-    return value_is_text(algorithm, "EdDSA") || value_is_text(algorithm, "Ed25519") ? GS_JWT_EDDSA : 0;
+    return gs_map_get(header, "crit").bytes != NULL ? 0 : (int)gs_jwt_algorithm_parse(gs_map_text(header, "alg"));
+}
+
+static int reject(struct gs_jwt_outcome *outcome, enum gs_token_flaw flaw) {
+    outcome->flaw = flaw;
+    return GS_ESIGNATURE;
 }
 
 /* A key is found by comparing ids, and by nothing else: what a token calls its key is never a path or a query. */
@@ -104,7 +142,7 @@ static bool header_kid(struct gs_slice header, struct gs_slice *ret_kid) {
     struct gs_reader reader;
     gs_reader_init(&reader, value.bytes, value.length);
     if (gs_value_kind(value) == GS_KIND_STR) {
-        *ret_kid = gs_read_str(&reader, GS_JWT_KID_MAX);
+        *ret_kid = gs_read_str(&reader, GS_JWT_HEADER_KID_MAX);
     }
     return ret_kid->length > 0 && reader.error == 0;
 }
@@ -129,29 +167,92 @@ static bool check_signature(const struct gs_jwt_key *key, struct gs_slice messag
     return same;
 }
 
-static int check_by_keys(const struct gs_jwt_policy *policy, const struct parts *parts, int algorithm,
-                         struct gs_slice kid) {
+/* Updates `outcome->flaw` if a key fits and the signature is wrong. */
+static bool is_signed_by_own_key(const struct gs_jwt_policy *policy, const struct parts *parts, int algorithm,
+                                 struct gs_slice kid, struct gs_jwt_outcome *outcome) {
     uint8_t signature[crypto_sign_BYTES];
+    size_t length = 0;
+    for (uint32_t i = 0; i < policy->key_count && i < GS_JWT_KEYS_MAX; i++) {
+        const struct gs_jwt_key *key = &policy->keys[i];
+        if (!key_fits(key, algorithm, kid)) {
+            continue;
+        }
+        if (decode_base64(parts->signature, signature, sizeof signature, &length) &&
+            check_signature(key, parts->signed_bytes, signature, length)) {
+            return true;
+        }
+        outcome->flaw = GS_FLAW_SIGNATURE;
+    }
+    return false;
+}
+
+static int check_by_provider_key(struct gs_signature_cache *cache, const struct gs_jwk *key,
+                                 const struct parts *parts) {
+    const struct gs_signature_digest digest = gs_signature_cache_digest(cache, key, parts->token);
+    if (gs_signature_cache_has(cache, digest)) {
+        return 0;
+    }
+    uint8_t signature[GS_SIGNATURE_BYTES_MAX];
     size_t length = 0;
     if (!decode_base64(parts->signature, signature, sizeof signature, &length)) {
         return GS_ESIGNATURE;
     }
-    for (uint32_t i = 0; i < policy->key_count && i < GS_JWT_KEYS_MAX; i++) {
-        const struct gs_jwt_key *key = &policy->keys[i];
-        if (key_fits(key, algorithm, kid) && check_signature(key, parts->signed_bytes, signature, length)) {
-            return 0;
+    int error = gs_verifier_check(key->verifier, parts->signed_bytes, gs_slice_make(signature, length));
+    if (error == 0) {
+        gs_signature_cache_add(cache, digest);
+    }
+    return error;
+}
+
+static int check_by_provider(const struct gs_jwt_provider *provider, const struct parts *parts, int algorithm,
+                             struct gs_slice kid, struct gs_jwt_outcome *outcome) {
+    const uint32_t count = provider->keys != NULL ? provider->keys->count : 0;
+    bool is_kid_known = false;
+    for (uint32_t i = 0, attempts = 0; i < count && attempts < PROVIDER_ATTEMPTS_MAX; i++) {
+        const struct gs_jwk *key = &provider->keys->keys[i];
+        const bool is_named = kid.length > 0 && gs_slice_compare(key->kid, kid) == 0;
+        const bool is_candidate = is_named || kid.length == 0 || key->kid.length == 0;
+        is_kid_known = is_kid_known || is_named;
+        if (is_candidate && (int)key->algorithm == algorithm) {
+            int error = check_by_provider_key(provider->cache, key, parts);
+            if (error != GS_ESIGNATURE) {
+                outcome->is_of_provider = true;
+                return error;
+            }
+            outcome->flaw = GS_FLAW_SIGNATURE;
+            attempts++;
+        } else if (is_named) {
+            outcome->flaw = GS_FLAW_ALGORITHM;
         }
     }
+    outcome->needs_new_keys = !is_kid_known && algorithm != GS_JWT_HS256;
     return GS_ESIGNATURE;
 }
 
-static int check_signed(const struct gs_jwt_policy *policy, const struct parts *parts) {
+static int check_by_header(const struct gs_jwt_policy *policy, const struct parts *parts, struct gs_slice header,
+                           struct gs_jwt_outcome *outcome) {
+    const int algorithm = header_algorithm(header);
+    struct gs_slice kid = {0};
+    if (!header_kid(header, &kid)) {
+        return reject(outcome, GS_FLAW_MALFORMED);
+    }
+    if (algorithm == 0) {
+        return reject(outcome, GS_FLAW_ALGORITHM);
+    }
+    outcome->flaw = GS_FLAW_KEY;
+    if (is_signed_by_own_key(policy, parts, algorithm, kid, outcome)) {
+        return 0;
+    }
+    return policy->provider.issuer != NULL ? check_by_provider(&policy->provider, parts, algorithm, kid, outcome)
+                                           : GS_ESIGNATURE;
+}
+
+static int check_signed(const struct gs_jwt_policy *policy, const struct parts *parts, struct gs_jwt_outcome *outcome) {
     struct gs_buffer header = {0};
     int error = parse_part(parts->header, HEADER_DEPTH_MAX, &header);
-    struct gs_slice kid = {0};
-    bool known = error == 0 && header_kid(gs_slice_make(header.bytes, header.length), &kid);
-    int algorithm = known ? header_algorithm(gs_slice_make(header.bytes, header.length)) : 0;
-    error = error == 0 ? check_by_keys(policy, parts, algorithm, kid) : error;
+    if (error == 0) {
+        error = check_by_header(policy, parts, gs_slice_make(header.bytes, header.length), outcome);
+    }
     gs_buffer_close(&header);
     return error;
 }
@@ -175,54 +276,50 @@ static bool read_date(struct gs_slice value, int64_t *ret_s) {
     return true;
 }
 
-static bool check_times(struct gs_slice claims, int64_t now_s) {
+static enum gs_token_flaw check_times(struct gs_slice claims, int64_t now_s) {
     int64_t expires_s = 0;
     int64_t not_before_s = 0;
     struct gs_slice not_before = gs_map_get(claims, "nbf");
-    if (!read_date(gs_map_get(claims, "exp"), &expires_s) || now_s - GS_JWT_LEEWAY_S >= expires_s) {
-        return false;
+    if (!read_date(gs_map_get(claims, "exp"), &expires_s)) {
+        return GS_FLAW_EXP;
     }
-    return not_before.bytes == NULL ||
-           (read_date(not_before, &not_before_s) && not_before_s <= now_s + GS_JWT_LEEWAY_S);
+    if (now_s - GS_JWT_LEEWAY_S >= expires_s) {
+        return GS_FLAW_EXPIRED;
+    }
+    bool has_begun =
+        not_before.bytes == NULL || (read_date(not_before, &not_before_s) && not_before_s <= now_s + GS_JWT_LEEWAY_S);
+    return has_begun ? GS_FLAW_NONE : GS_FLAW_NBF;
 }
 
 /* `aud` is one string or an array of them (RFC 7519 section 4.1.3). */
-static bool check_audience(struct gs_slice value, const char *audience) {
-    if (gs_value_kind(value) != GS_KIND_ARRAY) {
-        return value_is_text(value, audience);
+static int check_claims(const struct gs_jwt_policy *policy, struct gs_slice claims, int64_t now_s,
+                        struct gs_jwt_outcome *outcome) {
+    const char *issuer = outcome->is_of_provider ? policy->provider.issuer : policy->issuer;
+    const char *audience = outcome->is_of_provider ? policy->provider.audience : policy->audience;
+    const struct gs_slice named = gs_map_get(claims, "aud");
+    outcome->flaw = check_times(claims, now_s);
+    if (outcome->flaw != GS_FLAW_NONE) {
+        return GS_ESIGNATURE;
     }
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    bool found = false;
-    for (uint32_t left = gs_read_array(&reader, GS_JWT_TOKEN_MAX); left > 0 && reader.error == 0; left--) {
-        struct gs_slice item = gs_skip_value(&reader);
-        found = found || value_is_text(item, audience);
+    if (issuer != NULL && !value_is_text(gs_map_get(claims, "iss"), issuer)) {
+        return reject(outcome, GS_FLAW_ISS);
     }
-    return found && reader.error == 0;
-}
-
-static bool check_claims(const struct gs_jwt_policy *policy, struct gs_slice claims, int64_t now_s) {
-    if (!check_times(claims, now_s)) {
-        return false;
+    if (audience != NULL && !gs_jwt_value_lists(named, audience)) {
+        return reject(outcome, GS_FLAW_AUD);
     }
-    if (policy->issuer != NULL && !value_is_text(gs_map_get(claims, "iss"), policy->issuer)) {
-        return false;
-    }
-    return policy->audience == NULL || check_audience(gs_map_get(claims, "aud"), policy->audience);
+    outcome->audience_ignored = audience == NULL && named.bytes != NULL;
+    return 0;
 }
 
 int gs_jwt_verify(const struct gs_jwt_policy *policy, struct gs_slice token, int64_t now_s,
-                  struct gs_buffer *ret_claims) {
+                  struct gs_buffer *ret_claims, struct gs_jwt_outcome *outcome) {
     struct parts parts;
-    if (!split(token, &parts)) {
-        return GS_ESIGNATURE;
-    }
-    int error = check_signed(policy, &parts);
+    *outcome = (struct gs_jwt_outcome){.flaw = GS_FLAW_MALFORMED};
+    int error = split(token, &parts) ? check_signed(policy, &parts, outcome) : GS_ESIGNATURE;
     if (error == 0) {
+        outcome->flaw = GS_FLAW_CLAIMS;
         error = parse_part(parts.claims, CLAIMS_DEPTH_MAX, ret_claims);
     }
-    if (error == 0 && !check_claims(policy, gs_slice_make(ret_claims->bytes, ret_claims->length), now_s)) {
-        error = GS_ESIGNATURE;
-    }
-    return error;
+    return error != 0 ? error
+                      : check_claims(policy, gs_slice_make(ret_claims->bytes, ret_claims->length), now_s, outcome);
 }

@@ -1,8 +1,26 @@
-# Tokens and principals: pure, links libsodium only (through crdt).
+# Tokens and principals. libsodium verifies the node's own tokens, and libcrypto those of an identity provider.
+libcrypto = dependency('libcrypto', version: '>=3.0')
 auth_lib = static_library(
   'gs_auth',
-  files('auth.c', 'deny_list.c', 'jwt.c', 'key_file.c', 'jwt_mint.c', 'pattern.c', 'scope.c', 'words.c'),
+  files(
+    'auth.c',
+    'deny_list.c',
+    'flaw.c',
+    'jwks.c',
+    'jwt.c',
+    'jwt_mint.c',
+    'key_file.c',
+    'pattern.c',
+    'scope.c',
+    'signature_cache.c',
+    'verifier.c',
+    'words.c',
+  ),
   include_directories: [public_include, root_include],
-  dependencies: [crdt, sodium, math],
+  dependencies: [crdt, sodium, libcrypto, math],
 )
-auth = declare_dependency(link_with: auth_lib, include_directories: root_include, dependencies: [crdt, sodium, math])
+auth = declare_dependency(
+  link_with: auth_lib,
+  include_directories: root_include,
+  dependencies: [crdt, sodium, libcrypto, math],
+)

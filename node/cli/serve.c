@@ -266,6 +266,7 @@ static void reload_trust(struct service *service) {
 static void reload_keys(struct service *service) {
     struct gs_token_keys keys;
     struct gs_problem problem = {0};
+    gs_service_reload_provider(service->api);
     int error = gs_token_keys_read(&service->config, &keys, &problem);
     if (error == 0) {
         error = gs_service_set_keys(service->api, &keys.auth, &problem);
@@ -461,6 +462,12 @@ static int start_http(struct service *service, struct gs_problem *problem) {
         .cors_origins = config->cors_origins,
         .log = (enum gs_access_log_level)config->http_log,
         .auth = keys.auth,
+        .provider = {.url = config->jwks.url,
+                     .file = config->jwks.file,
+                     .ca_file = config->jwks.ca_file,
+                     .refresh_ms = config->jwks.refresh_s * 1000,
+                     .data_directory = config->data_dir,
+                     .database_url = config->database_url},
         .priority = &service->request_priority,
         .region = config->region,
         .version = GS_VERSION,
@@ -526,6 +533,10 @@ static void warn_of_unused(const struct gs_serve_config *config) {
     if (config->two_secrets) {
         gs_log(GS_LOG_WARNING, "setting_unused",
                "JWT_SECRET and JWT_SECRET_FILE are both set: JWT_SECRET is used and the file is ignored");
+    }
+    if (config->jwks_unused) {
+        gs_log(GS_LOG_WARNING, "setting_unused",
+               "the GS_JWKS_ settings are ignored, because neither JWT_JWKS_URL nor JWT_JWKS_FILE is set");
     }
 }
 

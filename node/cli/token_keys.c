@@ -2,6 +2,7 @@
 
 #include "gossip/trust.h"
 #include "node/auth/key_file.h"
+#include "node/auth/verifier.h"
 #include "node/base/clock.h"
 #include "node/base/system/log.h"
 #include "node/cli/files.h"
@@ -64,6 +65,16 @@ static int read_secret(const struct gs_serve_config *config, struct gs_token_key
     return error;
 }
 
+/* Base64, base64url as in the member "x" of a JSON Web Key, or PEM. */
+static bool parse_public_key(struct gs_slice text, gs_public_key *ret_key) {
+    size_t length = 0;
+    return gs_public_key_parse((const char *)text.bytes, text.length, ret_key) == 0 ||
+           (sodium_base642bin(ret_key->bytes, sizeof ret_key->bytes, (const char *)text.bytes, text.length, NULL,
+                              &length, NULL, sodium_base64_VARIANT_URLSAFE_NO_PADDING) == 0 &&
+            length == sizeof ret_key->bytes && crypto_core_ed25519_is_valid_point(ret_key->bytes) == 1) ||
+           gs_ed25519_read_pem(text, ret_key->bytes);
+}
+
 static int read_public_key(const struct gs_serve_config *config, struct gs_token_keys *keys,
                            struct gs_problem *problem) {
     const char *path = config->jwt_public_key_file;
@@ -73,9 +84,11 @@ static int read_public_key(const struct gs_serve_config *config, struct gs_token
     struct gs_buffer text = {0};
     gs_public_key key;
     int error = gs_file_read_line(path, &text, problem);
-    if (error == 0 && gs_public_key_parse((const char *)text.bytes, text.length - 1, &key) != 0) {
-        error =
-            gs_problem_set(problem, GS_EINVAL, "JWT_PUBLIC_KEY_FILE", "%s does not contain a base64 Ed25519 key", path);
+    if (error == 0 && !parse_public_key(gs_slice_make(text.bytes, text.length - 1), &key)) {
+        error = gs_problem_set(
+            problem, GS_EINVAL, "JWT_PUBLIC_KEY_FILE",
+            "%s does not contain an Ed25519 public key as base64 or PEM; for RSA and P-256 keys, use JWT_JWKS_FILE",
+            path);
     }
     if (error == 0) {
         error = keep(keys, key.bytes, sizeof key.bytes, &keys->auth.public_key, problem);
@@ -132,8 +145,12 @@ static int read_denied(const struct gs_serve_config *config, struct gs_token_key
 
 int gs_token_keys_read(const struct gs_serve_config *config, struct gs_token_keys *ret_keys,
                        struct gs_problem *problem) {
-    *ret_keys = (struct gs_token_keys){
-        .auth = {.issuer = config->jwt_issuer, .audience = config->jwt_audience, .off = config->auth_off}};
+    *ret_keys = (struct gs_token_keys){.auth = {.issuer = config->jwt_issuer,
+                                                .audience = config->jwt_audience,
+                                                .provider_issuer = config->jwks.issuer,
+                                                .provider_audience = config->jwks.audience,
+                                                .scope_prefix = config->jwks.scope_prefix,
+                                                .off = config->auth_off}};
     ret_keys->auth.keys = ret_keys->keys;
     int error = read_keys(config, ret_keys, problem); /* first: read_secret may append a key */
     if (error == 0) {

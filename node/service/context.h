@@ -9,6 +9,7 @@
 #include "node/service/access/cors.h"
 #include "node/service/access/keyring.h"
 #include "node/service/access/tickets.h"
+#include "node/service/access/token_report.h"
 #include "node/service/request/metrics.h"
 #include "node/service/request/query_patterns.h"
 #include "node/service/request/request.h"
@@ -51,6 +52,8 @@ struct gs_service {
     uint32_t handover_grace_ms;
     bool auth_off;
     struct gs_keyring keyring;
+    struct gs_provider *provider; /* NULL: there is no identity provider */
+    struct gs_token_reports token_reports;
     struct gs_tickets *tickets;
     struct gs_rate_limit *address_limit; /* NULL: none */
     struct gs_rate_limit *subject_limit; /* NULL: none */

@@ -5,6 +5,7 @@
 #include "node/service/access/audit.h"
 #include "node/service/access/audit_reason.h"
 #include "node/service/access/handshake.h"
+#include "node/service/access/provider.h"
 #include "node/service/context.h"
 #include "node/service/request/encoding.h"
 #include "node/service/request/problem.h"
@@ -64,6 +65,9 @@ static int open_service(struct gs_service *service, const struct gs_service_conf
     }
     int error = gs_query_patterns_open(&service->query_patterns, problem);
     error = error != 0 ? error : open_access(service, config, problem);
+    if (error == 0 && !config->auth.off && config->auth.provider_issuer != NULL) {
+        error = gs_provider_new(&config->provider, &service->keyring, service->lease, &service->provider, problem);
+    }
     /* This comes last: it makes a background thread wait for the core, whose loop may not be running yet. */
     if (error == 0 && config->retention != NULL) {
         gs_queues_set_retention(service->queues, config->retention);
@@ -119,6 +123,7 @@ void gs_service_free(struct gs_service *service) {
     gs_rate_limit_free(service->address_limit);
     gs_rate_limit_free(service->subject_limit);
     gs_rate_limit_free(service->reason_limit);
+    gs_provider_free(service->provider);
     gs_keyring_close(&service->keyring);
     gs_query_patterns_close(&service->query_patterns);
     gs_waits_destroy(&service->waits);
@@ -127,6 +132,12 @@ void gs_service_free(struct gs_service *service) {
 
 int gs_service_set_keys(struct gs_service *service, const struct gs_auth_config *auth, struct gs_problem *problem) {
     return gs_keyring_replace(&service->keyring, auth, problem);
+}
+
+void gs_service_reload_provider(struct gs_service *service) {
+    if (service->provider != NULL) {
+        gs_key_fetcher_reload(gs_provider_fetcher(service->provider));
+    }
 }
 
 bool gs_service_authenticates(const struct gs_service *service) {

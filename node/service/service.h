@@ -21,11 +21,21 @@ struct gs_priority;
 struct gs_retention;
 struct gs_script_calls;
 
+/* The source of an identity provider's keys: `url`, `file` or neither. The strings are borrowed until gs_service_free
+ * returns. */
+struct gs_provider_config {
+    const char *url, *file;
+    const char *ca_file; /* may be NULL */
+    uint64_t refresh_ms;
+    const char *data_directory, *database_url; /* for the saved copies */
+};
+
 /* Pointers to modules are borrowed until gs_service_free returns; everything else is copied. */
 struct gs_service_config {
     const char *region;
     const char *version, *commit; /* of the program and of its sources; may be NULL */
     struct gs_auth_config auth;
+    struct gs_provider_config provider;
     uint32_t address_rate, subject_rate; /* requests per second; 0: no limit */
     const char *trusted_proxies;         /* access/client.h; may be NULL */
     const char *cors_origins;            /* access/cors.h; may be NULL */
@@ -53,6 +63,8 @@ void gs_service_free(struct gs_service *service);
 
 /* Replaces the keys that verify tokens, or changes nothing: GS_EINVAL, GS_ENOMEM. Any thread. */
 int gs_service_set_keys(struct gs_service *service, const struct gs_auth_config *auth, struct gs_problem *problem);
+/* Fetches the identity provider's keys again, if there is a provider. It waits briefly if they are in a file. */
+void gs_service_reload_provider(struct gs_service *service);
 /* False if tokens are not required. A front must then listen on loopback addresses only. */
 bool gs_service_authenticates(const struct gs_service *service);
 /* Gives the calling thread the scheduling priority of threads that serve requests. */

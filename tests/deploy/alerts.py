@@ -58,6 +58,8 @@ CASES = {
                                "Prometheus cannot scrape process b of eu"),
     "GlobalStateBackupOld": ([gauge("gs_backup_age_seconds", 90000, 94000)],
                              "eu has had no successful backup for more than 26 hours"),
+    "GlobalStateNoProviderKeys": ([gauge("gs_jwks_keys", 2, 0)],
+                                  "eu has no key of the identity provider, so players cannot sign in"),
     "GlobalStateAnomaly": ([counter("gs_anomalies_total", 1)],
                            "eu detected unusually large gains or frequent changes"),
     "GlobalStateUnreachable": ([problem("peer_lost", "us")], "eu cannot reach us"),

@@ -59,10 +59,12 @@ static void require_good_header(const uint8_t *data, size_t size) {
 static void check_signed(const struct gs_auth *auth, const uint8_t *data, size_t size) {
     struct gs_buffer token = {0};
     struct gs_principal principal = {0};
+    struct gs_jwt_outcome outcome;
     sign(data, size, &token);
-    int error = gs_auth_authenticate(auth, gs_slice_make(token.bytes, token.length), NOW, &principal);
-    FUZZ_REQUIRE(error == 0 || error == GS_ESIGNATURE || gs_auth_reason(error) != NULL);
-    if (error != GS_ESIGNATURE) {
+    int error = gs_auth_authenticate(auth, gs_slice_make(token.bytes, token.length), NOW, &principal, &outcome);
+    FUZZ_REQUIRE((error == 0 && outcome.flaw == GS_FLAW_NONE) ||
+                 (error == GS_ESIGNATURE && outcome.flaw != GS_FLAW_NONE));
+    if (error == 0 || gs_token_flaw_is_public(outcome.flaw)) {
         require_good_header(data, size);
     }
     if (error == 0) {
@@ -105,7 +107,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     size_t length = size > 0 ? size - 1 : 0;
     FUZZ_REQUIRE(gs_auth_init(&auth, &config, NULL) == 0);
     if (mode == 0) {
-        FUZZ_REQUIRE(gs_auth_authenticate(&auth, gs_slice_make(rest, length), NOW, &principal) == GS_ESIGNATURE);
+        struct gs_jwt_outcome outcome;
+        FUZZ_REQUIRE(gs_auth_authenticate(&auth, gs_slice_make(rest, length), NOW, &principal, &outcome) ==
+                     GS_ESIGNATURE);
+        FUZZ_REQUIRE(!gs_token_flaw_is_public(outcome.flaw));
     } else if (mode == 1) {
         check_signed(&auth, rest, length);
     } else {

@@ -40,7 +40,7 @@ build_library() {
 
 build_library
 exec 9>&- # other targets may go on
-libraries=(-lsodium -lzstd -lm -lmsgpackc)
+libraries=(-lsodium -lcrypto -lzstd -lm -lmsgpackc)
 if [[ $target == head ]]; then
     libraries+=(-lcivetweb)
 fi

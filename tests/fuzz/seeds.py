@@ -2,6 +2,7 @@
 """Writes inputs to begin with: valid bytes of every kind, from the test vectors and from this script.
 
 usage: seeds.py DATA TARGET DIR     DATA: tests/data; TARGET: the NAME of a fuzz_NAME.c"""
+import base64
 import hashlib
 import json
 import pathlib
@@ -137,6 +138,25 @@ def tokens(_data):
            b"b EdDSA GyRIAbyIXJ3nTUHdFzS0mKTyzkNZ3ba8LK0jfb5VfF0=\n")
 
 
+def provider_inputs(_data):
+    def encode(data):
+        return base64.urlsafe_b64encode(data).rstrip(b"=")
+
+    keys = [{"kty": "RSA", "kid": "rs", "alg": "RS256", "use": "sig", "e": "AQAB", "n": encode(b"\xfb" * 256).decode()},
+            {"kty": "EC", "crv": "P-256", "key_ops": ["verify"], "x": "MKBCTNIcKUSDii11ySs3526iDZ8AiTo7Tu6KPAqv7D4",
+             "y": "4Etl6SRW2YiLUrN5vfvVHuhp7x8PxltmWWlbbM4IFyM"},
+            {"kty": "OKP", "crv": "Ed25519", "x": "11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo"}]
+    for some in (keys, *([key] for key in keys), []):
+        yield b"\x00" + json.dumps({"keys": some}).encode()
+    for header, size in (({"alg": "RS256", "kid": "rs"}, 256), ({"alg": "ES256"}, 64), ({"alg": "EdDSA"}, 64)):
+        yield b"\x01" + encode(json.dumps(header).encode()) + b".e30." + encode(b"\x05" * size)
+    for more in ({}, {"scope": "openid gs.admin"}, {"scp": ["gs.state:read", "x"], "aud": ["b", "a"]},
+                 {"scope": ["gs.player"], "aggregates": ["a/*"], "jti": "j", "nbf": 5}):
+        yield b"\x02" + json.dumps({"iss": "i", "aud": "a", "sub": "auth0|1", "exp": 1800000000, **more}).encode()
+    yield (b"\x03-----BEGIN PUBLIC KEY-----\nMCowBQYDK2VwAyEAGb9ECWmEzf6FQbrBZ9w7lshQhqowtrbLDFw4rXAxZuE=\n"
+           b"-----END PUBLIC KEY-----\n")
+
+
 def comparisons(_):
     head = b"\xc4\x10" + bytes(range(16)) + b"\xcd\x01\x00" + b"\xc4\x20" + bytes(32)
     yield b"\x94\x00\x07\x93" + head + b"\x01"
@@ -209,6 +229,7 @@ SEEDS = {
     "sheet": sheets,
     "compress": frames,
     "head": lambda data: ((text + "\r\n").encode() for text in HEADS),
+    "jwks": provider_inputs,
     "jwt": tokens,
     "pointer": lambda data: (text.encode() for text in POINTERS),
     "delta": deltas,

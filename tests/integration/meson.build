@@ -72,6 +72,7 @@ process_tests = [
   ['subscriptions_chaos', files('test_subscriptions_chaos.py'), [], 240],
   ['volatile', files('test_volatile.py'), [], 180],
   ['expiry', files('test_expiry.py'), [], 180],
+  ['standby_provider', files('test_standby_provider.py'), [], 300],
   ['token_keys', files('test_token_keys.py'), [], 120],
   ['bans', files('test_bans.py'), [], 240],
   ['policy', files('test_policy.py'), [], 240],

@@ -9,13 +9,13 @@ from waits import within
 
 
 class Access(Api):
-    def test_bad_tokens_all_look_the_same(self):
+    def test_only_a_valid_signature_earns_a_reason(self):
         good = token()
         none = token(header={"alg": "none"})
         bad = ["", "x", good + "A", good[:-1], token(secret="another secret of thirty-two bytes!"), none,
                none.rsplit(".", 1)[0] + ".",
-               token(exp=int(time.time()) - 61), token(exp=None), token(nbf=int(time.time()) + 100), token(subject=""),
-               token(subject=None), token(aggregates=["x"], secret="another secret of thirty-two bytes!"),
+               token(exp=None, secret="another secret of thirty-two bytes!"),
+               token(aggregates=["x"], secret="another secret of thirty-two bytes!"),
                token(padding="x" * 8200),
                token(header={"alg": "HS256", "crit": ["exp"]}), good.replace(".", "..", 1)]
         answers = {}
@@ -26,6 +26,11 @@ class Access(Api):
             self.assertEqual(answer.headers["www-authenticate"], 'Bearer error="invalid_token"')
             answers[answer.body] = answer.headers
         self.assertEqual(len(answers), 1)
+        for claim, value in (("exp", token(exp=int(time.time()) - 61)), ("exp", token(exp=None)),
+                             ("nbf", token(nbf=int(time.time()) + 1000)), ("sub", token(subject="")),
+                             ("sub", token(subject=None)), ("scope", token(scope=7)), ("jti", token(jti=5))):
+            answer = self.call("GET", "/state/player/p", bearer=value)
+            self.assertIn(f'claim "{claim}"', self.problem(answer, 401, "unauthorized")["detail"])
         for claim, reason in (("player/*", "must be an array of patterns"), (["x"], "must be an array of patterns"),
                               ([1], "must be an array of patterns"), (["a/b"] * 65, "more than 64 patterns")):
             answer = self.call("GET", "/state/player/p", bearer=token(aggregates=claim))

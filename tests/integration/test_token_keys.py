@@ -135,8 +135,7 @@ class Keys(unittest.TestCase):
         self.reload("token keys reloaded, 3 tokens are revoked")
         self.assertEqual([self.status(t) for t in (stolen, good, named)], [401, 404, 401])
         self.assertEqual(self.status(stolen, kept), 401)
-        bodies = [self.node.call("GET", "/state/player/none", bearer=bearer).json for bearer in (stolen, "nonsense")]
-        self.assertEqual(*[{k: v for k, v in body.items() if k != "requestId"} for body in bodies])
+        self.assertIn('claim "jti"', self.node.call("GET", "/state/player/none", bearer=stolen).json["detail"])
         with open(deny, encoding="ascii") as file:
             lines = file.read().splitlines()
         self.assertEqual(lines[:3], ["# nobody yet", "later 99999999999", "ada-1"])  # what has expired has left

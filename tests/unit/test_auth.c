@@ -10,6 +10,8 @@
 
 enum { NOW = 1700000000 };
 
+static struct gs_jwt_outcome outcome; /* of the last token */
+
 static const char secret[] = "an HS256 key of 32 bytes or more";
 
 static struct gs_slice slice(const char *text) {
@@ -90,7 +92,7 @@ static int authenticate(const char *subject, const char *scope, const char *cons
         .subject = subject, .scope = scope, .aggregates = aggregates, .aggregate_count = count, .expires_s = NOW + 10};
     struct gs_buffer token = {0};
     assert_int_equal(gs_jwt_mint(&auth.policy.keys[0], &claims, &token), 0);
-    int error = gs_auth_authenticate(&auth, gs_slice_make(token.bytes, token.length), NOW, ret_principal);
+    int error = gs_auth_authenticate(&auth, gs_slice_make(token.bytes, token.length), NOW, ret_principal, &outcome);
     gs_buffer_close(&token);
     gs_auth_close(&auth);
     return error;
@@ -142,12 +144,14 @@ static void bad_principals(void **state) {
     assert_int_equal(authenticate(subject, NULL, NULL, 0, &principal), 0);
     gs_principal_close(&principal);
     static const char *const bad[] = {"player/*", "no pattern"};
-    assert_int_equal(authenticate("a", NULL, bad, 2, &principal), GS_EINVAL);
+    assert_int_equal(authenticate("a", NULL, bad, 2, &principal), GS_ESIGNATURE);
+    assert_int_equal(outcome.flaw, GS_FLAW_AGGREGATES);
     const char *many[GS_AGGREGATE_PATTERNS_MAX + 1];
     for (size_t i = 0; i < sizeof many / sizeof many[0]; i++) {
         many[i] = "a/b";
     }
-    assert_int_equal(authenticate("a", NULL, many, GS_AGGREGATE_PATTERNS_MAX + 1, &principal), GS_ETOOBIG);
+    assert_int_equal(authenticate("a", NULL, many, GS_AGGREGATE_PATTERNS_MAX + 1, &principal), GS_ESIGNATURE);
+    assert_int_equal(outcome.flaw, GS_FLAW_AGGREGATE_COUNT);
     assert_null(principal.arena.chunks);
 }
 
@@ -157,7 +161,7 @@ static void off(void **state) {
     struct gs_principal principal = {0};
     const struct gs_auth_config config = {.off = true};
     assert_int_equal(gs_auth_init(&auth, &config, NULL), 0);
-    assert_int_equal(gs_auth_authenticate(&auth, slice("whatever"), NOW, &principal), 0);
+    assert_int_equal(gs_auth_authenticate(&auth, slice("whatever"), NOW, &principal, &outcome), 0);
     assert_true(gs_principal_has(&principal, GS_SCOPE_ADMIN));
     assert_memory_equal(principal.subject.bytes, "anonymous", principal.subject.length);
     gs_principal_close(&principal);

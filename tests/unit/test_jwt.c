@@ -18,6 +18,8 @@ enum { NOW = 1700000000 };
 #define EDDSA_HEADER "{\"alg\":\"EdDSA\"}"
 #define GOOD_CLAIMS "{\"sub\":\"a\",\"exp\":1700000100}"
 
+static struct gs_jwt_outcome outcome; /* of the last token */
+
 static const char secret[] = "an HS256 key of 32 bytes or more";
 
 static struct gs_slice slice(const char *text) {
@@ -57,7 +59,7 @@ static char *hs256_token(const char *header, const char *claims, const void *key
 
 static int verify_at(const struct gs_jwt_policy *policy, const char *token, size_t length, int64_t now_s) {
     struct gs_buffer claims = {0};
-    int error = gs_jwt_verify(policy, gs_slice_make(token, length), now_s, &claims);
+    int error = gs_jwt_verify(policy, gs_slice_make(token, length), now_s, &claims, &outcome);
     gs_buffer_close(&claims);
     return error;
 }
@@ -89,7 +91,7 @@ static void rfc7515_example(void **state) {
     struct gs_jwt_policy policy = {
         .key_count = 1, .keys = {{GS_JWT_HS256, gs_slice_make(bytes, length)}}, .issuer = "joe"};
     struct gs_buffer claims = {0};
-    assert_int_equal(gs_jwt_verify(&policy, slice(token), 1300819379, &claims), 0);
+    assert_int_equal(gs_jwt_verify(&policy, slice(token), 1300819379, &claims, &outcome), 0);
     struct gs_slice root = gs_map_get(gs_slice_make(claims.bytes, claims.length), "http://example.com/is_root");
     assert_int_equal(gs_value_kind(root), GS_KIND_BOOL);
     gs_buffer_close(&claims);
@@ -347,7 +349,7 @@ static void minted_tokens_verify(void **state) {
     policy.issuer = "i";
     policy.audience = "a";
     assert_int_equal(gs_jwt_mint(&policy.keys[0], &claims, &token), 0);
-    assert_int_equal(gs_jwt_verify(&policy, gs_slice_make(token.bytes, token.length), NOW, &payload), 0);
+    assert_int_equal(gs_jwt_verify(&policy, gs_slice_make(token.bytes, token.length), NOW, &payload, &outcome), 0);
     struct gs_buffer json = {0};
     gs_json_write(gs_slice_make(payload.bytes, payload.length), &json);
     gs_buffer_byte(&json, '\0');

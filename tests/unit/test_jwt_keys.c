@@ -12,6 +12,8 @@
 
 enum { NOW = 1700000000 };
 
+static struct gs_jwt_outcome outcome; /* of the last token */
+
 static struct gs_slice slice(const char *text) {
     return gs_slice_make(text, strlen(text));
 }
@@ -27,7 +29,7 @@ static int parse(const char *text, struct gs_arena *arena, struct gs_jwt_policy 
 
 static int verify(const struct gs_jwt_policy *policy, const struct gs_buffer *token) {
     struct gs_buffer claims = {0};
-    int error = gs_jwt_verify(policy, gs_slice_make(token->bytes, token->length), NOW, &claims);
+    int error = gs_jwt_verify(policy, gs_slice_make(token->bytes, token->length), NOW, &claims, &outcome);
     gs_buffer_close(&claims);
     return error;
 }

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 enum setting {
     SERVER_ADDR,
@@ -38,6 +39,13 @@ enum setting {
     JWT_ISSUER,
     JWT_AUDIENCE,
     AUTH,
+    JWKS_URL,
+    JWKS_FILE,
+    JWKS_ISSUER,
+    JWKS_AUDIENCE,
+    JWKS_SCOPE_PREFIX,
+    JWKS_REFRESH,
+    JWKS_CA_FILE,
     HTTP_THREADS,
     HTTP_CONNECTIONS,
     STREAM_CLIENTS,
@@ -118,7 +126,7 @@ static const struct {
     [JWT_SECRET_FILE] = {"JWT_SECRET_FILE", "jwt-secret-file", NULL,
                          "file containing the HS256 key; reloaded on SIGHUP"},
     [JWT_PUBLIC_KEY_FILE] = {"JWT_PUBLIC_KEY_FILE", "jwt-public-key-file", NULL,
-                             "file containing a base64 Ed25519 public key"},
+                             "file containing an Ed25519 public key, as base64 or PEM"},
     [JWT_KEYS_FILE] = {"JWT_KEYS_FILE", "jwt-keys-file", NULL,
                        "token keys, one `KID HS256|EdDSA BASE64` per line; reloaded on SIGHUP"},
     [JWT_DENY_FILE] = {"JWT_DENY_FILE", "jwt-deny-file", NULL,
@@ -126,6 +134,19 @@ static const struct {
     [JWT_ISSUER] = {"GS_JWT_ISSUER", "jwt-issuer", NULL, "required `iss` claim"},
     [JWT_AUDIENCE] = {"GS_JWT_AUDIENCE", "jwt-audience", NULL, "required `aud` claim"},
     [AUTH] = {"GS_AUTH", "auth", "on", "off disables authentication and allows only loopback addresses"},
+    [JWKS_URL] = {"JWT_JWKS_URL", "jwt-jwks-url", NULL,
+                  "URL of the provider's key set: https, or http to a loopback address",
+                  .section = "Identity provider"},
+    [JWKS_FILE] = {"JWT_JWKS_FILE", "jwt-jwks-file", NULL, "file containing the key set, instead of a URL"},
+    [JWKS_ISSUER] = {"GS_JWKS_ISSUER", "jwks-issuer", NULL, "required `iss` claim of the provider's tokens"},
+    [JWKS_AUDIENCE] = {"GS_JWKS_AUDIENCE", "jwks-audience", NULL, "required `aud` claim of the provider's tokens"},
+    [JWKS_SCOPE_PREFIX] =
+        {"GS_JWKS_SCOPE_PREFIX", "jwks-scope-prefix", NULL,
+         "prefix of the provider's scopes for this API; without it, all of its tokens are player tokens"},
+    [JWKS_REFRESH] = {"GS_JWKS_REFRESH", "jwks-refresh", "3600", "seconds between fetches of the key set", .least = 1,
+                      .most = 86400},
+    [JWKS_CA_FILE] = {"GS_JWKS_CA_FILE", "jwks-ca-file", NULL,
+                      "PEM file of certificate authorities for the URL, instead of the system's"},
     [HTTP_THREADS] = {"GS_HTTP_THREADS", "http-threads", "256",
                       "maximum number of HTTP requests in progress; further requests wait", .least = 4, .most = 16384,
                       .section = "HTTP and load"},
@@ -531,6 +552,37 @@ static int read_identity(const char *values[SETTING_COUNT], struct gs_serve_conf
     return error;
 }
 
+/* An empty flag counts as absent, like an empty variable. */
+static const char *optional(const char *values[SETTING_COUNT], enum setting setting) {
+    return values[setting] != NULL && values[setting][0] != '\0' ? values[setting] : NULL;
+}
+
+static int read_jwks(const char *values[SETTING_COUNT], struct gs_serve_config *config, struct gs_problem *problem) {
+    const char *url = optional(values, JWKS_URL);
+    const char *file = optional(values, JWKS_FILE);
+    if (url == NULL && file == NULL) {
+        config->jwks_unused = optional(values, JWKS_ISSUER) != NULL || optional(values, JWKS_AUDIENCE) != NULL ||
+                              optional(values, JWKS_SCOPE_PREFIX) != NULL || optional(values, JWKS_CA_FILE) != NULL;
+        return 0;
+    }
+    if (url != NULL && file != NULL) {
+        return gs_problem_set(problem, GS_EINVAL, settings[JWKS_FILE].name,
+                              "cannot be combined with JWT_JWKS_URL; set only one of them");
+    }
+    if (url != NULL && !(gs_url_is_http(url) && (strncasecmp(url, "https:", 6) == 0 || gs_url_is_loopback(url)))) {
+        return gs_problem_set(problem, GS_EINVAL, settings[JWKS_URL].name,
+                              "must be an https URL such as https://login.example.com/.well-known/jwks.json; http is "
+                              "allowed only for a loopback address");
+    }
+    config->jwks.url = url;
+    config->jwks.file = file;
+    config->jwks.scope_prefix = optional(values, JWKS_SCOPE_PREFIX);
+    config->jwks.ca_file = optional(values, JWKS_CA_FILE);
+    int error = require(values, JWKS_ISSUER, &config->jwks.issuer, problem);
+    error = error != 0 ? error : require(values, JWKS_AUDIENCE, &config->jwks.audience, problem);
+    return error != 0 ? error : read_number(values, JWKS_REFRESH, &config->jwks.refresh_s, problem);
+}
+
 static int read_auth(const char *values[SETTING_COUNT], struct gs_serve_config *config, struct gs_problem *problem) {
     const char *mode = values[AUTH];
     if (strcmp(mode, "on") != 0 && strcmp(mode, "off") != 0) {
@@ -545,14 +597,16 @@ static int read_auth(const char *values[SETTING_COUNT], struct gs_serve_config *
     config->jwt_deny_file = values[JWT_DENY_FILE];
     config->jwt_issuer = values[JWT_ISSUER];
     config->jwt_audience = values[JWT_AUDIENCE];
+    int error = read_jwks(values, config, problem);
     bool none = config->jwt_secret == NULL && config->jwt_secret_file == NULL && config->jwt_public_key_file == NULL &&
-                config->jwt_keys_file == NULL;
-    if (!config->auth_off && !config->is_development && none) {
+                config->jwt_keys_file == NULL && config->jwks.issuer == NULL;
+    if (error == 0 && !config->auth_off && !config->is_development && none) {
         return gs_problem_set(problem, GS_EINVAL, settings[JWT_SECRET].name,
-                              "no JWT_SECRET, JWT_SECRET_FILE, JWT_PUBLIC_KEY_FILE or JWT_KEYS_FILE is set, so no "
-                              "token can be verified (GS_AUTH=off serves loopback addresses without tokens)");
+                              "no JWT_SECRET, JWT_SECRET_FILE, JWT_PUBLIC_KEY_FILE, JWT_KEYS_FILE, JWT_JWKS_URL or "
+                              "JWT_JWKS_FILE is set, so no token can be verified (GS_AUTH=off serves loopback "
+                              "addresses without tokens)");
     }
-    return 0;
+    return error;
 }
 
 static int read_standby(const char *values[SETTING_COUNT], struct gs_serve_config *config, struct gs_problem *problem) {

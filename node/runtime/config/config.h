@@ -44,6 +44,13 @@ struct gs_serve_config {
     const char *jwt_deny_file;       /* NULL if none is given */
     const char *jwt_issuer;          /* NULL: not checked */
     const char *jwt_audience;        /* NULL: not checked */
+    struct {
+        const char *url, *file;             /* at most one; without either, all members are NULL */
+        const char *issuer, *audience;      /* required with `url` or `file` */
+        const char *scope_prefix, *ca_file; /* may be NULL */
+        uint64_t refresh_s;
+    } jwks;
+    bool jwks_unused; /* a GS_JWKS_ setting was given without a URL or file */
     bool auth_off;
     uint32_t http_threads;
     uint32_t http_connections;

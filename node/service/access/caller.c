@@ -108,12 +108,16 @@ static bool is_cached(const struct gs_credentials *credentials, struct gs_keyrin
 
 /* Replaces the caller's credentials if the token is valid. An admitted caller has only one token and keeps its
  * credentials, because its live session borrows the principal. */
-static int verify(struct gs_caller *caller, struct gs_keyring *keyring, struct gs_slice token, int64_t at_s) {
+static int verify(struct gs_request *request, struct gs_slice token, int64_t at_s, struct gs_fault *fault) {
+    struct gs_caller *caller = request->caller;
+    struct gs_jwt_outcome outcome;
     struct gs_credentials *credentials = calloc(1, sizeof *credentials + token.length);
     if (credentials == NULL) {
-        return GS_ENOMEM;
+        return gs_fault_set(fault, GS_ENOMEM);
     }
-    int error = gs_keyring_authenticate(keyring, token, at_s, &credentials->principal, &credentials->keys_seen);
+    int error = gs_keyring_authenticate(&request->service->keyring, token, at_s, &credentials->principal,
+                                        &credentials->keys_seen, &outcome);
+    error = gs_token_report(request, token, error, &outcome, fault);
     if (error != 0) {
         free(credentials);
         return error;
@@ -138,9 +142,9 @@ int gs_request_authenticate_token(struct gs_request *request, struct gs_slice to
     struct gs_keyring *keyring = &request->service->keyring;
     struct gs_caller *caller = request->caller;
     int64_t at_s = (int64_t)(gs_wall_ms() / 1000);
-    int error = is_cached(caller->credentials, keyring, token, at_s) ? 0 : verify(caller, keyring, token, at_s);
+    int error = is_cached(caller->credentials, keyring, token, at_s) ? 0 : verify(request, token, at_s, fault);
     if (error != 0) {
-        return gs_keyring_fault(error, fault);
+        return error;
     }
     request->credentials = gs_credentials_retain(caller->credentials);
     request->principal = &caller->credentials->principal;
@@ -205,8 +209,9 @@ int gs_request_check_ban(struct gs_request *request, struct gs_fault *fault) {
 /* The keys or the list of revoked tokens have changed. Without memory, the check is repeated next time. */
 static bool is_revoked(struct gs_keyring *keyring, struct gs_credentials *credentials, int64_t at_s) {
     struct gs_principal principal = {0};
+    struct gs_jwt_outcome outcome;
     unsigned generation = 0;
-    int error = gs_keyring_authenticate(keyring, token_of(credentials), at_s, &principal, &generation);
+    int error = gs_keyring_authenticate(keyring, token_of(credentials), at_s, &principal, &generation, &outcome);
     credentials->keys_seen = error == 0 ? generation : credentials->keys_seen;
     gs_principal_close(&principal);
     return error != 0 && error != GS_ENOMEM;

@@ -1,7 +1,24 @@
 #include "node/service/access/keyring.h"
 
+#include <sodium.h>
+
+static int open_signatures(struct gs_keyring *keyring, struct gs_problem *problem) {
+    uint8_t secret[GS_SIGNATURE_CACHE_SECRET_SIZE];
+    randombytes_buf(secret, sizeof secret);
+    keyring->signatures = gs_signature_cache_new(secret);
+    keyring->auth.policy.provider.cache = keyring->signatures;
+    if (keyring->signatures == NULL) {
+        gs_auth_close(&keyring->auth);
+        return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the signature cache");
+    }
+    return 0;
+}
+
 int gs_keyring_open(struct gs_keyring *keyring, const struct gs_auth_config *config, struct gs_problem *problem) {
     int error = gs_auth_init(&keyring->auth, config, problem);
+    if (error == 0 && keyring->auth.policy.provider.issuer != NULL) {
+        error = open_signatures(keyring, problem);
+    }
     if (error == 0) {
         pthread_rwlock_init(&keyring->lock, NULL);
         atomic_store(&keyring->generation, 1);
@@ -13,6 +30,8 @@ void gs_keyring_close(struct gs_keyring *keyring) {
     if (atomic_load(&keyring->generation) != 0) {
         pthread_rwlock_destroy(&keyring->lock);
         gs_auth_close(&keyring->auth);
+        gs_jwks_free(keyring->provider_keys);
+        gs_signature_cache_free(keyring->signatures);
     }
 }
 
@@ -26,6 +45,8 @@ int gs_keyring_replace(struct gs_keyring *keyring, const struct gs_auth_config *
     }
     pthread_rwlock_wrlock(&keyring->lock);
     struct gs_auth old = keyring->auth;
+    fresh.policy.provider.keys = keyring->provider_keys;
+    fresh.policy.provider.cache = keyring->signatures;
     keyring->auth = fresh;
     atomic_fetch_add(&keyring->generation, 1);
     pthread_rwlock_unlock(&keyring->lock);
@@ -33,17 +54,28 @@ int gs_keyring_replace(struct gs_keyring *keyring, const struct gs_auth_config *
     return 0;
 }
 
+bool gs_keyring_set_provider_keys(struct gs_keyring *keyring, struct gs_jwks *set) {
+    struct gs_jwks *old = keyring->provider_keys;
+    const bool removes = !gs_jwks_includes(set, old);
+    if (old != NULL && !removes && gs_jwks_includes(old, set)) {
+        gs_jwks_free(set);
+        return false;
+    }
+    pthread_rwlock_wrlock(&keyring->lock);
+    keyring->provider_keys = set;
+    keyring->auth.policy.provider.keys = set;
+    atomic_fetch_add(&keyring->generation, removes ? 1 : 0);
+    pthread_rwlock_unlock(&keyring->lock);
+    gs_jwks_free(old);
+    return true;
+}
+
 int gs_keyring_authenticate(struct gs_keyring *keyring, struct gs_slice token, int64_t now_s,
-                            struct gs_principal *ret_principal, unsigned *ret_generation) {
+                            struct gs_principal *ret_principal, unsigned *ret_generation,
+                            struct gs_jwt_outcome *outcome) {
     pthread_rwlock_rdlock(&keyring->lock);
-    int error = gs_auth_authenticate(&keyring->auth, token, now_s, ret_principal);
+    int error = gs_auth_authenticate(&keyring->auth, token, now_s, ret_principal, outcome);
     *ret_generation = atomic_load(&keyring->generation);
     pthread_rwlock_unlock(&keyring->lock);
     return error;
-}
-
-int gs_keyring_fault(int error, struct gs_fault *fault) {
-    const char *reason = gs_auth_reason(error);
-    return reason != NULL ? gs_problem_set(&fault->problem, GS_ETOKEN, NULL, "%s", reason)
-                          : gs_fault_set(fault, error == GS_ENOMEM ? GS_ENOMEM : GS_ETOKEN);
 }

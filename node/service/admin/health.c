@@ -5,6 +5,7 @@
 #include "node/service/admin/health.h"
 
 #include "node/base/clock.h"
+#include "node/service/access/provider.h"
 #include "node/service/handlers.h"
 #include "node/service/request/query.h"
 
@@ -52,18 +53,27 @@ static bool is_active(const struct gs_health *health) {
     return health->lease.role == GS_ROLE_ACTIVE;
 }
 
+/* A standby has this condition too. If the list is full, the node is degraded already. */
+static bool add_provider_trouble(const struct gs_service *service, struct gs_node_status *node) {
+    bool added = service->provider != NULL && node->trouble_count < GS_TROUBLES_MAX &&
+                 gs_provider_get_trouble(service->provider, &node->troubles[node->trouble_count]);
+    node->trouble_count += added ? 1 : 0;
+    return added;
+}
+
 /* The lease is read first, so the status is at least as recent as the one with which the process became active. */
 void gs_health_read(const struct gs_service *service, struct gs_health *health) {
     const struct gs_node_status *node = &health->node;
     const struct gs_lease_status *lease = &health->lease;
     read_lease(service, health);
     gs_gateway_status(service->gateway, &health->node);
+    const bool has_provider_trouble = add_provider_trouble(service, &health->node);
     health->loop_age_ms = loop_age_ms(node);
     health->live = health->loop_age_ms < GS_LOOP_STUCK_MS || lease->is_recovering;
     if (!is_active(health)) {
         health->ready = health->live && lease->role == GS_ROLE_SUCCESSOR;
         health->few_peers = false;
-        health->degraded = !lease->is_eligible;
+        health->degraded = !lease->is_eligible || has_provider_trouble;
         return;
     }
     health->ready = health->live && is_node_ready(node) && lease->is_valid && !lease->is_draining;

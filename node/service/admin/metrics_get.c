@@ -4,6 +4,7 @@
 #include "node/base/clock.h"
 #include "node/core/cold/cold.h"
 #include "node/insight/feed.h"
+#include "node/service/access/provider.h"
 #include "node/service/admin/health.h"
 #include "node/service/handlers.h"
 #include "node/service/request/metrics.h"
@@ -355,6 +356,39 @@ static void write_backup(const struct gs_health *health, struct gs_buffer *out) 
     }
 }
 
+static void write_provider(const struct gs_provider *provider, struct gs_buffer *out) {
+    struct gs_provider_status status;
+    gs_provider_get_status(provider, &status);
+    const uint64_t fetched_ms = status.fetcher.fetched_ms;
+    const uint64_t now_ms = gs_wall_ms();
+    const struct number numbers[] = {
+        {"gs_jwks_keys", "gauge", "Keys of the identity provider that can verify tokens.", status.keys},
+        {"gs_jwks_fetches_total", "counter", "Successful fetches of the identity provider's keys.",
+         status.fetcher.successes},
+        {"gs_jwks_fetch_failures_total", "counter", "Failed fetches of the identity provider's keys.",
+         status.fetcher.failures},
+        {"gs_jwks_verifications_total", "counter",
+         "Valid signatures of the identity provider that were verified because they were not cached.", status.verified},
+    };
+    write_numbers(numbers, sizeof numbers / sizeof numbers[0], out);
+    if (fetched_ms != 0) {
+        write_seconds("gs_jwks_age_seconds",
+                      "Time since the identity provider's keys were fetched; absent before the first fetch.",
+                      now_ms > fetched_ms ? (double)(now_ms - fetched_ms) : 0, out);
+    }
+}
+
+static void write_tokens(const struct gs_service *service, struct gs_buffer *out) {
+    gs_metric_write_head(out, "gs_tokens_rejected_total", "counter", "Invalid tokens, by reason.");
+    for (enum gs_token_flaw flaw = GS_FLAW_NONE + 1; flaw < GS_FLAW_COUNT; flaw++) {
+        gs_buffer_printf(out, "gs_tokens_rejected_total{reason=\"%s\"} %" PRIu64 "\n", gs_token_flaw_name(flaw),
+                         atomic_load(&service->token_reports.rejected[flaw]));
+    }
+    if (service->provider != NULL) {
+        write_provider(service->provider, out);
+    }
+}
+
 static void write_process(const struct gs_service *service, struct gs_buffer *out) {
     struct rusage usage = {0};
     getrusage(RUSAGE_SELF, &usage);
@@ -402,6 +436,7 @@ int gs_handle_get_metrics(struct gs_request *request, struct gs_response *respon
     write_disk(node, out);
     write_backup(&health, out);
     gs_queues_write_metrics(request->service->queues, out);
+    write_tokens(request->service, out);
     write_process(request->service, out);
     gs_metrics_write(&request->service->metrics, out);
     response->status = 200;

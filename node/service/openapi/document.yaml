@@ -13,7 +13,8 @@ info:
 
     - An *aggregate* is an entity or document, addressed by a type and an ID, such as `player/ada`.
     - An *event* is one accepted write. It contains *operations* (`ops`), each of which usually changes one field.
-    - A *subject* is the client identity in a token (the `sub` claim). An event records it as its `actor`.
+    - A *subject* is the client identity in a token (the `sub` claim, or `player:SUB` for a player). An event records
+      it as its `actor`.
     - A *bounded counter* never falls below its lower bound. A region's *rights* are its escrow share of the counter:
       the amount that the region can subtract without contacting another region.
     - A *grant* is a one-time increment of a counter, identified by a name (`once`).
@@ -65,9 +66,11 @@ components:
       scheme: bearer
       bearerFormat: JWT
       description: |
-        A JSON Web Token signed with HS256 or EdDSA. Use `globalstate token` to create one.
+        A JSON Web Token signed with HS256 or EdDSA. Use `globalstate token` to create one. A token of the configured
+        identity provider is signed with RS256, ES256 or EdDSA, and needs the configured `iss` and `aud` claims. Such a
+        token is a player token unless its `scope` or `scp` claim has a scope that begins with `GS_JWKS_SCOPE_PREFIX`.
 
-        The token must have the claims `sub`, `exp` and `scope`. `scope` is a space-separated list of scopes:
+        A token must have the claims `sub` and `exp`. The claim `scope` is an array or a space-separated list of scopes:
         `state:read`, `state:write`, `events:read`, `events:write`, `sync:read`, `sync:write`, `audit:read` and `admin`.
         The `admin` scope includes all the others.
 

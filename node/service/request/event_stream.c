@@ -36,6 +36,9 @@ int gs_follower_authorize(struct gs_request *request, struct gs_fault *fault) {
     if (state == GS_TOKEN_BANNED) {
         return gs_request_check_ban(request, fault);
     }
+    if (state == GS_TOKEN_EXPIRED) {
+        return gs_problem_set(&fault->problem, GS_ETOKEN, NULL, "%s", gs_token_flaw_text(GS_FLAW_EXPIRED));
+    }
     return state == GS_TOKEN_VALID ? 0 : gs_fault_set(fault, GS_ETOKEN);
 }
 

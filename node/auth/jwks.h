@@ -1,0 +1,41 @@
+/* The keys of an identity provider, read from a JSON Web Key Set (RFC 7517).
+ *
+ * A key's type determines its algorithm: RS256 for RSA, ES256 for P-256 and EdDSA for Ed25519. As section 5 of the RFC
+ * recommends, a key that cannot be used is skipped, and the other keys of the set still count. A set never changes, so
+ * several threads may use it at once. */
+#ifndef GS_NODE_AUTH_JWKS_H
+#define GS_NODE_AUTH_JWKS_H
+
+#include "node/auth/jwt.h"
+
+enum {
+    GS_JWKS_BYTES_MAX = 256 * 1024,
+    GS_JWKS_KEYS_MAX = 100, /* including those that are skipped */
+    GS_JWK_FINGERPRINT_SIZE = 32
+};
+
+struct gs_jwk {
+    enum gs_jwt_algorithm algorithm;
+    struct gs_slice kid;                          /* empty: it has none */
+    uint8_t fingerprint[GS_JWK_FINGERPRINT_SIZE]; /* a hash of the algorithm, the id and the key */
+    struct gs_verifier *verifier;
+};
+
+struct gs_jwks {
+    struct gs_buffer document; /* holds the ids */
+    uint32_t count;            /* may be 0 */
+    struct gs_jwk keys[GS_JWKS_KEYS_MAX];
+    uint32_t skipped;
+    uint32_t first_skipped;  /* the position of that key in the document */
+    const char *skip_reason; /* of that key, in static storage; NULL if none was skipped */
+};
+
+/* Returns 0 and a set that the caller owns, or GS_EINVAL, GS_ETOOBIG or GS_ENOMEM with a line in `problem`. */
+int gs_jwks_parse(struct gs_slice text, struct gs_jwks **ret_set, struct gs_problem *problem);
+/* NULL is allowed. */
+void gs_jwks_free(struct gs_jwks *set);
+
+/* Whether `set` has every key of `other`. NULL is an empty set. */
+bool gs_jwks_includes(const struct gs_jwks *set, const struct gs_jwks *other);
+
+#endif

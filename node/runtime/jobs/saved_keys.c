@@ -1,0 +1,93 @@
+#include "node/runtime/jobs/saved_keys.h"
+
+#include "node/store/shared.h"
+
+#include <sodium.h>
+#include <string.h>
+
+static const char note_name[] = "provider-keys";
+
+enum { HASH_SIZE = 32, HEAD_SIZE = HASH_SIZE + 8 };
+
+/* A URL may contain a password, so only its hash is saved. */
+static void hash_url(const char *url, uint8_t ret_hash[HASH_SIZE]) {
+    crypto_generichash(ret_hash, HASH_SIZE, (const uint8_t *)url, strlen(url), NULL, 0);
+}
+
+static int encode(const char *url, const struct gs_saved_keys *keys, struct gs_buffer *out) {
+    uint8_t head[HEAD_SIZE];
+    hash_url(url, head);
+    for (size_t i = HASH_SIZE; i < HEAD_SIZE; i++) {
+        head[i] = (uint8_t)(keys->fetched_ms >> 8 * (HEAD_SIZE - 1 - i));
+    }
+    gs_buffer_append(out, head, sizeof head);
+    gs_buffer_append(out, keys->text.bytes, keys->text.length);
+    return out->failed;
+}
+
+static void decode(struct gs_slice bytes, const char *url, struct gs_saved_keys *ret_keys) {
+    uint8_t hash[HASH_SIZE];
+    hash_url(url, hash);
+    if (bytes.length <= HEAD_SIZE || memcmp(bytes.bytes, hash, sizeof hash) != 0) {
+        return;
+    }
+    gs_buffer_append(&ret_keys->text, bytes.bytes + HEAD_SIZE, bytes.length - HEAD_SIZE);
+    for (size_t i = HASH_SIZE; i < HEAD_SIZE && ret_keys->text.failed == 0; i++) {
+        ret_keys->fetched_ms = ret_keys->fetched_ms << 8 | bytes.bytes[i];
+    }
+}
+
+void gs_saved_keys_read(const char *directory, const char *url, struct gs_saved_keys *ret_keys) {
+    struct gs_buffer bytes = {0};
+    if (gs_notes_read(directory, note_name, &bytes) == 0) {
+        decode(gs_slice_make(bytes.bytes, bytes.length), url, ret_keys);
+    }
+    gs_buffer_close(&bytes);
+}
+
+int gs_saved_keys_write(const char *directory, const char *url, const struct gs_saved_keys *keys) {
+    struct gs_buffer bytes = {0};
+    int error = encode(url, keys, &bytes);
+    error = error != 0 ? error : gs_notes_put(directory, note_name, gs_slice_make(bytes.bytes, bytes.length));
+    gs_buffer_close(&bytes);
+    return error;
+}
+
+struct search {
+    const char *url;
+    struct gs_saved_keys *keys;
+};
+
+static int visit(void *context, const char *name, struct gs_slice bytes) {
+    const struct search *search = context;
+    if (strcmp(name, note_name) == 0) {
+        decode(bytes, search->url, search->keys);
+    }
+    return 0;
+}
+
+int gs_saved_keys_read_shared(const char *database_url, const char *url, struct gs_saved_keys *ret_keys) {
+    struct search search = {.url = url, .keys = ret_keys};
+    struct gs_shared_state state = {0};
+    struct gs_shared *shared = NULL;
+    int error = gs_shared_open(database_url, GS_SHARED_OBSERVER, &shared);
+    if (error == 0 && shared != NULL) {
+        error = shared->methods->read_state(shared, &state, NULL);
+        error = error != 0 || !state.in_use ? error : shared->methods->visit_notes(shared, visit, &search, NULL);
+    }
+    gs_shared_close(shared);
+    return error;
+}
+
+int gs_saved_keys_write_shared(const char *database_url, const char *url, const struct gs_saved_keys *keys) {
+    struct gs_buffer bytes = {0};
+    struct gs_shared *shared = NULL;
+    int error = encode(url, keys, &bytes);
+    error = error != 0 ? error : gs_shared_open(database_url, GS_SHARED_WRITER, &shared);
+    if (error == 0 && shared != NULL) {
+        error = shared->methods->put_note(shared, note_name, gs_slice_make(bytes.bytes, bytes.length), true, NULL);
+    }
+    gs_shared_close(shared);
+    gs_buffer_close(&bytes);
+    return error;
+}

@@ -1,0 +1,27 @@
+/* What follows from the verification of a request's token: the error response, a counter, a line in the log, and a new
+ * fetch of the provider's keys. Any thread. */
+#ifndef GS_NODE_SERVICE_ACCESS_TOKEN_REPORT_H
+#define GS_NODE_SERVICE_ACCESS_TOKEN_REPORT_H
+
+#include "node/auth/jwt.h"
+#include "node/service/request/fault.h"
+
+#include <stdatomic.h>
+
+struct gs_request;
+
+enum { GS_TOKEN_LOG_PAUSE_MS = 1000 }; /* between two lines about the same flaw */
+
+/* Zero-initialize. */
+struct gs_token_reports {
+    _Atomic uint64_t rejected[GS_FLAW_COUNT];
+    _Atomic uint64_t next_line_ms[GS_FLAW_COUNT]; /* monotonic */
+    atomic_bool has_warned_of_audience;
+};
+
+/* `error` and `outcome` are the results of gs_keyring_authenticate for `token`. Returns 0 if `error` is 0, and
+ * otherwise fills in `fault` and returns GS_ETOKEN or GS_ENOMEM. */
+int gs_token_report(const struct gs_request *request, struct gs_slice token, int error,
+                    const struct gs_jwt_outcome *outcome, struct gs_fault *fault);
+
+#endif
