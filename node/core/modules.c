@@ -8,6 +8,7 @@
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/fork_import.h"
 #include "node/core/forks/fork_point.h"
+#include "node/core/home/follow.h"
 #include "node/core/home/home.h"
 #include "node/core/identity/start.h"
 #include "node/core/index/indexes.h"
@@ -88,7 +89,8 @@ static const struct module modules[] = {
     {.tick = gs_commands_tick},
     {.tick = gs_clocks_tick},
     {.tick = gs_forms_tick},
-    {.tick = gs_keepers_tick},
+    {.tick = gs_keepers_tick, .deadline = gs_keepers_deadline},
+    {.deadline = gs_follow_deadline, .close = gs_follow_close},
     {.tick = gs_homes_tick, .deadline = gs_homes_deadline, .close = gs_homes_close},
     {.tick = gs_left_behind_consider},
     {.tick = gs_turns_tick, .deadline = gs_turns_deadline, .close = gs_turns_close},

@@ -15,6 +15,7 @@
 #include "node/core/digest/digest.h"
 #include "node/core/forks/fork.h"
 #include "node/core/forks/fork_decision.h"
+#include "node/core/home/follow.h"
 #include "node/core/home/home.h"
 #include "node/core/identity/incarnation.h"
 #include "node/core/identity/instances.h"
@@ -84,6 +85,7 @@ struct gs_core {
     struct gs_indexes indexes;
     struct gs_digest digest;
     struct gs_homes homes;
+    struct gs_follow follow;
     struct gs_volatile volatiles;
 
     /* write/, waits/, turns/, receive/ */

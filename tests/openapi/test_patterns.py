@@ -70,6 +70,7 @@ CASES = {
     + of_aggregate("/state/{}/rollback", {"toVersion": 1})[1:],
     "patchState": of_aggregate("/state/{}", {"ops": [LEVEL]}),
     "putState": of_aggregate("/state/{}", {"level": 1})[1:],
+    "createState": of_type("/state/{}", {"level": 1}) + of_type("/state/{}?prefix=ada", {"level": 1}),
     "deleteState": of_aggregate("/state/{}")[1:],
     "postEvents": [("/events", event(ADA), OK), ("/events", event(OTHER), 403), ("/events", event(ADA, OTHER), 403),
                    ("/events", {"events": [event(ADA), event(OTHER)]}, 207),

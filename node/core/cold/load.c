@@ -171,9 +171,9 @@ static int look(struct gs_core *core, struct gs_cell *cell, const struct gs_cell
     return gs_cold_ask(core, cell);
 }
 
-/* Who shows an aggregate, or writes to it, needs to know its home, too. NULL: it has none. */
+/* A read returns the aggregate's home, too. NULL: it has none. */
 static struct gs_cell *home_of(const struct gs_core *core, struct gs_slice type, struct gs_slice id) {
-    return core->homes.types.count > 0 ? gs_home_record(core, type, id) : NULL;
+    return gs_home_type_find(core, type) != NULL ? gs_home_record(core, type, id) : NULL;
 }
 
 static int look_with_home(struct gs_core *core, struct gs_cell *cell, struct gs_cell *home,
@@ -183,7 +183,7 @@ static int look_with_home(struct gs_core *core, struct gs_cell *cell, struct gs_
 }
 
 static int look_at_change(struct gs_core *core, const struct gs_write_change *change, const struct gs_cell **missing) {
-    struct gs_cell *home = home_of(core, change->aggregate_type, change->aggregate_id);
+    struct gs_cell *home = gs_home_record(core, change->aggregate_type, change->aggregate_id); /* also for grants */
     if (home != NULL && home->aggregate != NULL) {
         gs_cold_use(core, home);
     }

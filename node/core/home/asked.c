@@ -91,7 +91,7 @@ int gs_home_asked(struct gs_core *core, const struct gs_peer_state *peer, const 
     const struct gs_origin_state *asker = gs_registry_find(core, &question->asker);
     bool known =
         asker != NULL && gs_registry_is_present(core, asker) && memcmp(&asker->key, &peer->key, sizeof peer->key) == 0;
-    if (!known || gs_home_step_of(core, question->type) != GS_HOME_OWNED) {
+    if (!known || (gs_home_step_of(core, question->type) != GS_HOME_OWNED && !gs_follow_covers(core, question->type))) {
         return 0;
     }
     if (question->since_ms > core->homes.latest_since_ms &&

@@ -91,7 +91,7 @@ static void look_at_region(const struct gathering *gathering, const struct gs_or
 /* Nobody holds it: it is its keeper's to make. */
 static int look_at_keeper(struct gathering *gathering, struct home *home) {
     struct gs_core *core = gathering->core;
-    gs_keeper_find_next(core, home->type, home->id, &gathering->keeper);
+    gs_keeper_find_designated(core, home->type, home->id, &gathering->keeper);
     const struct gs_keeper keeper = gathering->keeper;
     if (!keeper.draws) {
         home->away = !keeper.soon;

@@ -163,6 +163,9 @@ int gs_home_load(struct gs_core *core, struct gs_slice type, struct gs_slice id)
  * node; or why a record that is not in memory could not be read. */
 int gs_home_holder(struct gs_core *core, struct gs_slice type, struct gs_slice id,
                    const struct gs_origin_state **ret_holder);
+/* The same, but an evicted record is read without being put back into memory. */
+int gs_home_read_holder(const struct gs_core *core, struct gs_slice type, struct gs_slice id,
+                        const struct gs_origin_state **ret_holder);
 /* True if this node may write to the aggregate by itself: it is its home, or the type has none. */
 bool gs_home_is_here(struct gs_core *core, struct gs_slice type, struct gs_slice id);
 /* The name of the home's region, for the state document; NULL: none is known, or the type has no homes. */
@@ -250,6 +253,8 @@ bool gs_home_aggregate_exists(const struct gs_cell *cell);
  * GS_EBUSY: another time, or a failure of the core. */
 int gs_home_begin(struct gs_core *core, struct gs_slice type, struct gs_slice id);
 int gs_home_give(struct gs_core *core, struct gs_slice type, struct gs_slice id, const gs_origin *to);
+/* Both in one event. */
+int gs_home_begin_for(struct gs_core *core, struct gs_slice type, struct gs_slice id, const gs_origin *to);
 /* The aggregate is deleted, and its home is nobody's again: who makes it anew asks the keeper. */
 int gs_home_end(struct gs_core *core, struct gs_slice type, struct gs_slice id);
 

@@ -72,7 +72,8 @@ int gs_homes_notice(struct gs_core *core, const struct gs_cell *record, const st
     gs_home_changed(core, type, gs_cell_id(record), NULL);
     /* What the aggregate shows has its home in it. Its view may be cached though its state has left. */
     struct gs_cell *shown = gs_cell_find(core, type, gs_cell_id(record));
-    if (error == 0 && shown != NULL) {
+    error = error == 0 && shown != NULL ? gs_follow_record_changed(core, shown) : error;
+    if (error == 0 && shown != NULL && gs_home_type_find(core, type) != NULL) {
         gs_cell_drop_view(core, shown);
         error = gs_group_touch(core, shown);
     }

@@ -34,7 +34,7 @@ struct gs_cell *gs_home_record(const struct gs_core *core, struct gs_slice type,
 }
 
 int gs_home_load(struct gs_core *core, struct gs_slice type, struct gs_slice id) {
-    struct gs_cell *record = core->homes.types.count > 0 ? gs_home_record(core, type, id) : NULL;
+    struct gs_cell *record = gs_home_record(core, type, id);
     if (record == NULL || record->aggregate != NULL) {
         return 0;
     }
@@ -69,14 +69,26 @@ static int find_holder(void *context, const struct gs_rights *rights) {
     return 0;
 }
 
-int gs_home_holder(struct gs_core *core, struct gs_slice type, struct gs_slice id,
-                   const struct gs_origin_state **ret_holder) {
+int gs_home_read_holder(const struct gs_core *core, struct gs_slice type, struct gs_slice id,
+                        const struct gs_origin_state **ret_holder) {
     struct holding holding = {.core = core};
-    struct gs_cell *record = gs_home_record(core, type, id);
-    int error = record != NULL ? gs_cold_fetch(core, record) : 0;
-    error = error == 0 && record != NULL ? gs_aggregate_visit_rights(record->aggregate, find_holder, &holding) : error;
+    const struct gs_cell *record = gs_home_record(core, type, id);
+    struct gs_aggregate *copy = NULL;
+    int error = record != NULL && record->aggregate == NULL ? gs_cold_read(core, record, &copy) : 0;
+    if (error == 0 && record != NULL) {
+        error = gs_aggregate_visit_rights(copy != NULL ? copy : record->aggregate, find_holder, &holding);
+    }
+    gs_aggregate_free(copy);
     *ret_holder = holding.holder;
     return error == 0 && holding.held && holding.holder == NULL ? GS_EBUSY : error;
+}
+
+int gs_home_holder(struct gs_core *core, struct gs_slice type, struct gs_slice id,
+                   const struct gs_origin_state **ret_holder) {
+    struct gs_cell *record = gs_home_record(core, type, id);
+    int error = record != NULL ? gs_cold_fetch(core, record) : 0;
+    *ret_holder = NULL;
+    return error != 0 ? error : gs_home_read_holder(core, type, id, ret_holder);
 }
 
 bool gs_home_is_here(struct gs_core *core, struct gs_slice type, struct gs_slice id) {

@@ -98,10 +98,10 @@ int gs_homes_tick(struct gs_core *core, struct gs_update *update) {
 
 uint64_t gs_homes_deadline(const struct gs_core *core) {
     const struct gs_homes *homes = &core->homes;
-    if (homes->types.count == 0 || core->mode.store_away || !gs_homes_may_decide(core)) {
+    if ((homes->types.count == 0 && homes->asked.count == 0) || core->mode.store_away || !gs_homes_may_decide(core)) {
         return UINT64_MAX; /* what is due stays so, and is no reason to be called */
     }
-    uint64_t look = homes->look ? core->mono_ms : homes->look_mono_ms;
+    uint64_t look = homes->types.count == 0 ? UINT64_MAX : homes->look ? core->mono_ms : homes->look_mono_ms;
     uint64_t serve = homes->asked.count == 0 ? UINT64_MAX : homes->asked.look_mono_ms;
     return look < serve ? look : serve;
 }

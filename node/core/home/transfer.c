@@ -7,15 +7,15 @@
 
 static const struct gs_slice field = {(const uint8_t *)"home", 4};
 
-/* `op` NULL: all of it goes, with the right. */
-static int write_op(struct gs_core *core, struct gs_slice type, struct gs_slice id, const char *event_type,
-                    const struct gs_op *op) {
+/* Without ops, the record is deleted together with its right. */
+static int write_ops(struct gs_core *core, struct gs_slice type, struct gs_slice id, const char *event_type,
+                     const struct gs_op *ops, uint32_t count) {
     char record[GS_ID_BYTES_MAX];
     const struct gs_write_change change = {.aggregate_type = gs_home_record_type(type, record),
                                            .aggregate_id = id,
-                                           .kind = op != NULL ? GS_WRITE_OPS : GS_WRITE_DELETE,
-                                           .ops = op,
-                                           .op_count = op != NULL ? 1 : 0};
+                                           .kind = count > 0 ? GS_WRITE_OPS : GS_WRITE_DELETE,
+                                           .ops = ops,
+                                           .op_count = count};
     const struct gs_write write = {.event_type = gs_slice_make(event_type, strlen(event_type)),
                                    .internal = true,
                                    .change_count = 1,
@@ -23,25 +23,32 @@ static int write_op(struct gs_core *core, struct gs_slice type, struct gs_slice 
     return gs_write_own(core, &write);
 }
 
+static const struct gs_op create = {
+    .kind = GS_OP_CREATE, .path = {.depth = 1, .names = &field}, .type = GS_TYPE_BOUNDED_COUNTER, .initial = 1};
+
+static struct gs_op make_transfer(const gs_origin *to) {
+    static const uint8_t one = 1; /* canonical */
+    return (struct gs_op){.kind = GS_OP_TRANSFER,
+                          .path = {.depth = 1, .names = &field},
+                          .value = {&one, 1},
+                          .target = *to,
+                          .has_target = true};
+}
+
 int gs_home_begin(struct gs_core *core, struct gs_slice type, struct gs_slice id) {
-    const struct gs_op op = {.kind = GS_OP_CREATE,
-                             .path = {.depth = 1, .names = &field},
-                             .type = GS_TYPE_BOUNDED_COUNTER,
-                             .bound = 0,
-                             .initial = 1};
-    return write_op(core, type, id, "gs.home.begun", &op);
+    return write_ops(core, type, id, "gs.home.begun", &create, 1);
 }
 
 int gs_home_give(struct gs_core *core, struct gs_slice type, struct gs_slice id, const gs_origin *to) {
-    static const uint8_t one = 1; /* canonical */
-    const struct gs_op op = {.kind = GS_OP_TRANSFER,
-                             .path = {.depth = 1, .names = &field},
-                             .value = {&one, 1},
-                             .target = *to,
-                             .has_target = true};
-    return write_op(core, type, id, "gs.home.moved", &op);
+    const struct gs_op op = make_transfer(to);
+    return write_ops(core, type, id, "gs.home.moved", &op, 1);
+}
+
+int gs_home_begin_for(struct gs_core *core, struct gs_slice type, struct gs_slice id, const gs_origin *to) {
+    const struct gs_op ops[] = {create, make_transfer(to)};
+    return write_ops(core, type, id, "gs.home.begun", ops, 2);
 }
 
 int gs_home_end(struct gs_core *core, struct gs_slice type, struct gs_slice id) {
-    return write_op(core, type, id, "gs.home.ended", NULL);
+    return write_ops(core, type, id, "gs.home.ended", NULL, 0);
 }

@@ -31,7 +31,8 @@ enum gs_form {
     GS_FORM_RELEASES = 10,      /* rollbacks that let `once` names count again: crdt/types/release.h */
     GS_FORM_CONFIRMATIONS = 11, /* closings that an operator confirms: node/core/closing/confirm.h */
     GS_FORM_ERASURES = 12,      /* deltas that erase an aggregate: node/core/state/erasure.h */
-    GS_FORM_NEWEST = GS_FORM_ERASURES
+    GS_FORM_FOLLOWING = 13,     /* the holder of a home record draws grants: node/core/peers/keepers.h */
+    GS_FORM_NEWEST = GS_FORM_FOLLOWING
 };
 
 struct gs_core;
@@ -71,7 +72,7 @@ bool gs_forms_are_declared(const struct gs_core *core, const char *location, boo
 
 /* Declares what this node can read: of a new region before its first write, … */
 int gs_forms_join(struct gs_core *core);
-/* … otherwise once there is a log to do so in. 0, or a failure of the core. */
+/* … otherwise once there is a log to do so in, or all members are linked and empty. 0, or a failure of the core. */
 int gs_forms_tick(struct gs_core *core, struct gs_update *update);
 /* What stands between a member's version and ours, in a sentence (static storage), or NULL. */
 const char *gs_forms_notice(const struct gs_core *core, const struct gs_trust_entry *trusted);

@@ -1,4 +1,5 @@
 /* Writes this node's feature level, version and location to the log. */
+#include "node/core/origins/stable.h"
 #include "node/core/peers/forms.h"
 #include "node/core/peers/members.h"
 #include "node/core/replica.h"
@@ -55,10 +56,23 @@ int gs_forms_join(struct gs_core *core) {
     return core->forms.declared || core->config.version == NULL ? 0 : declare_unless_current(core);
 }
 
+/* An empty node writes nothing by itself while a member may have data, because only an empty node can load a snapshot.
+ */
+static bool is_new_cluster(const struct gs_core *core) {
+    bool all_empty = !gs_keepers_is_alone(core);
+    for (uint32_t i = 0; all_empty && i < core->config.trust->count; i++) {
+        const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
+        const struct gs_peer_state *peer = gs_members_link(core, &trusted->key);
+        all_empty = !gs_stable_counts(core, trusted) || (peer != NULL && peer->heard && peer->told.count == 0);
+    }
+    return all_empty;
+}
+
 int gs_forms_tick(struct gs_core *core, struct gs_update *update) {
     (void)update;
     if (core->config.version == NULL || core->mode.waiting_for_peers || core->mode.store_away || core->mode.retired ||
-        core->mode.must_reload || core->mode.halted || core->bootstrap.active || core->log.stored.count == 0) {
+        core->mode.must_reload || core->mode.halted || core->bootstrap.active ||
+        (core->log.stored.count == 0 && !is_new_cluster(core))) {
         return 0;
     }
     return declare_unless_current(core);

@@ -66,9 +66,29 @@ static bool is_member(const struct gs_keepers_view *view, const struct gs_origin
     return found;
 }
 
+static void name_rule(const struct gs_buffer *origins, bool follows, char ret_set[GS_KEEPERS_SET_TEXT_SIZE]) {
+    uint8_t hash[GS_KEEPERS_SET_SIZE];
+    gs_hash16(follows ? "gs-members-v2" : "gs-members-v1", origins->bytes, origins->length, "", 0, hash);
+    sodium_bin2hex(ret_set, GS_KEEPERS_SET_TEXT_SIZE, hash, sizeof hash);
+}
+
+/* True if all members have declared the fixed rule, and one is unreachable. A new declaration would then end the
+ * agreement until that member returns. */
+static bool must_stay_fixed(const struct gs_core *core, const struct gs_keepers_view *view,
+                            const struct gs_buffer *origins) {
+    char fixed[GS_KEEPERS_SET_TEXT_SIZE];
+    bool stays = gs_closing_find_unlinked(core) != NULL;
+    if (stays) {
+        name_rule(origins, false, fixed);
+    }
+    for (uint32_t i = 0; stays && i < view->count; i++) {
+        stays = strcmp(gs_keepers_find_declared(core, &view->members[i]->key).set, fixed) == 0;
+    }
+    return stays;
+}
+
 /* Names the members in the order of their origins, which is that of the registry. False when out of memory. */
 static bool name_set(const struct gs_core *core, struct gs_keepers_view *view) {
-    uint8_t hash[GS_KEEPERS_SET_SIZE];
     struct gs_buffer all = {0};
     struct gs_keepers_view named = {.count = view->count};
     for (uint32_t i = 0; i < view->count; i++) {
@@ -79,14 +99,14 @@ static bool name_set(const struct gs_core *core, struct gs_keepers_view *view) {
             gs_buffer_append(&all, core->origins.list[i]->origin.bytes, GS_ORIGIN_SIZE);
         }
     }
-    gs_hash16("gs-members-v1", all.bytes, all.length, "", 0, hash);
-    sodium_bin2hex(view->set, GS_KEEPERS_SET_TEXT_SIZE, hash, sizeof hash);
+    view->follows = gs_forms_may_write(core, GS_FORM_FOLLOWING) && !must_stay_fixed(core, view, &all);
+    name_rule(&all, view->follows, view->set);
     bool complete = all.failed == 0;
     gs_buffer_close(&all);
     return complete;
 }
 
-bool gs_keepers_read_view(const struct gs_core *core, struct gs_keepers_view *view, struct gs_keeper *keeper) {
+static bool list_members(const struct gs_core *core, struct gs_keepers_view *view, struct gs_keeper *keeper) {
     view->count = 0;
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
@@ -102,7 +122,11 @@ bool gs_keepers_read_view(const struct gs_core *core, struct gs_keepers_view *vi
         }
         view->members[view->count++] = origin;
     }
-    return view->count > 0 && name_set(core, view);
+    return view->count > 0;
+}
+
+bool gs_keepers_read_view(const struct gs_core *core, struct gs_keepers_view *view, struct gs_keeper *keeper) {
+    return list_members(core, view, keeper) && name_set(core, view);
 }
 
 bool gs_keepers_all_declared(const struct gs_core *core, const struct gs_keepers_view *view, struct gs_keeper *keeper) {
@@ -138,48 +162,101 @@ bool gs_keepers_all_closed(const struct gs_core *core, const struct gs_keepers_v
     return true;
 }
 
+/* The rendezvous hashes of keys for one aggregate. */
+struct contest {
+    uint8_t name[GS_KEEPERS_SET_SIZE];
+    uint8_t greatest[GS_KEEPERS_SET_SIZE];
+};
+
+static struct contest begin_contest(struct gs_slice type, struct gs_slice id) {
+    struct contest contest = {0};
+    gs_hash16("gs-keeper-v1", type.bytes, type.length, id.bytes, id.length, contest.name);
+    return contest;
+}
+
+/* True if the key's hash is the greatest so far. */
+static bool leads(struct contest *contest, const gs_public_key *key) {
+    uint8_t hash[GS_KEEPERS_SET_SIZE];
+    gs_hash16("gs-keeper-v1", key->bytes, GS_PUBLIC_KEY_SIZE, contest->name, sizeof contest->name, hash);
+    if (memcmp(hash, contest->greatest, sizeof hash) < 0) {
+        return false;
+    }
+    memcpy(contest->greatest, hash, sizeof hash);
+    return true;
+}
+
 static const struct gs_origin_state *pick(const struct gs_keepers_view *view, struct gs_slice type,
                                           struct gs_slice id) {
     const struct gs_origin_state *keeper = NULL;
-    uint8_t name[GS_KEEPERS_SET_SIZE];
-    uint8_t greatest[GS_KEEPERS_SET_SIZE];
-    gs_hash16("gs-keeper-v1", type.bytes, type.length, id.bytes, id.length, name);
+    struct contest contest = begin_contest(type, id);
     for (uint32_t i = 0; i < view->count; i++) {
-        uint8_t hash[GS_KEEPERS_SET_SIZE];
-        gs_hash16("gs-keeper-v1", view->members[i]->key.bytes, GS_PUBLIC_KEY_SIZE, name, sizeof name, hash);
-        if (keeper == NULL || memcmp(hash, greatest, sizeof hash) > 0) {
-            keeper = view->members[i];
-            memcpy(greatest, hash, sizeof hash);
-        }
+        keeper = leads(&contest, &view->members[i]->key) ? view->members[i] : keeper;
     }
     return keeper;
 }
 
-void gs_keeper_find(const struct gs_core *core, struct gs_slice type, struct gs_slice id,
-                    struct gs_keeper *ret_keeper) {
-    struct gs_keepers_view view;
+bool gs_keeper_is_own_key(const struct gs_core *core, struct gs_slice type, struct gs_slice id) {
+    struct contest contest = begin_contest(type, id);
+    bool ours = leads(&contest, &core->config.keys.public_key);
+    for (uint32_t i = 0; ours && i < core->config.trust->count; i++) {
+        const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
+        ours = !gs_stable_counts(core, trusted) || !leads(&contest, &trusted->key);
+    }
+    return ours;
+}
+
+/* Fills in all of `*ret_keeper` except its origin. False if there is no view. */
+static bool find_agreement(const struct gs_core *core, struct gs_keepers_view *view, struct gs_keeper *ret_keeper) {
     *ret_keeper = (struct gs_keeper){.soon = true};
     if (!gs_forms_may_write(core, GS_FORM_GRANTS)) {
         const char *region = gs_forms_who_lacks(core, GS_FORM_GRANTS);
         ret_keeper->soon = false;
         snprintf(ret_keeper->why, sizeof ret_keeper->why, "region %s has not yet declared the required feature level",
                  region != NULL ? region : "this");
-        return;
+        return false;
     }
-    if (gs_keepers_read_view(core, &view, ret_keeper)) {
-        ret_keeper->origin = pick(&view, type, id);
-        ret_keeper->draws =
-            gs_keepers_all_closed(core, &view, ret_keeper) && gs_keepers_all_declared(core, &view, ret_keeper);
+    if (!gs_keepers_read_view(core, view, ret_keeper)) {
+        return false;
+    }
+    ret_keeper->follows = view->follows;
+    ret_keeper->draws =
+        gs_keepers_all_closed(core, view, ret_keeper) && gs_keepers_all_declared(core, view, ret_keeper);
+    return true;
+}
+
+bool gs_keepers_are_agreed(const struct gs_core *core) {
+    struct gs_keepers_view view;
+    struct gs_keeper keeper;
+    return gs_keepers_is_alone(core) || (find_agreement(core, &view, &keeper) && keeper.draws);
+}
+
+bool gs_keepers_is_alone(const struct gs_core *core) {
+    bool alone = true;
+    for (uint32_t i = 0; alone && i < core->config.trust->count; i++) {
+        alone = !gs_stable_counts(core, &core->config.trust->entries[i]);
+    }
+    return alone;
+}
+
+void gs_keeper_find_designated(const struct gs_core *core, struct gs_slice type, struct gs_slice id,
+                               struct gs_keeper *keeper) {
+    struct gs_keepers_view view;
+    if (keeper->draws ? list_members(core, &view, keeper) : find_agreement(core, &view, keeper)) {
+        keeper->origin = pick(&view, type, id);
     }
 }
 
-void gs_keeper_find_next(const struct gs_core *core, struct gs_slice type, struct gs_slice id,
-                         struct gs_keeper *keeper) {
-    struct gs_keepers_view view;
-    if (keeper->draws && gs_keepers_read_view(core, &view, keeper)) {
-        keeper->origin = pick(&view, type, id);
-    } else {
-        gs_keeper_find(core, type, id, keeper);
+void gs_keeper_find(const struct gs_core *core, struct gs_slice type, struct gs_slice id,
+                    struct gs_keeper *ret_keeper) {
+    const struct gs_origin_state *holder = NULL;
+    *ret_keeper = (struct gs_keeper){0};
+    gs_keeper_find_designated(core, type, id, ret_keeper);
+    int error = ret_keeper->follows ? gs_home_read_holder(core, type, id, &holder) : 0;
+    if (error != 0) {
+        *ret_keeper = (struct gs_keeper){.follows = true, .soon = error == GS_EBUSY};
+        snprintf(ret_keeper->why, sizeof ret_keeper->why, "this region cannot determine which region decides on them");
+    } else if (holder != NULL) {
+        ret_keeper->origin = holder;
     }
 }
 
@@ -193,6 +270,11 @@ bool gs_keeper_is_self(const struct gs_core *core, struct gs_slice type, struct 
     }
     gs_keeper_find(core, type, id, &keeper);
     return keeper.draws && keeper.origin == core->origins.self;
+}
+
+void gs_keepers_want(struct gs_core *core) {
+    core->keepers.look_mono_ms = core->keepers.wanted ? core->keepers.look_mono_ms : 0;
+    core->keepers.wanted = true;
 }
 
 void gs_keepers_notice(struct gs_core *core, const struct gs_cell *cell, const struct gs_delta *delta) {

@@ -1,35 +1,48 @@
-/* Who draws what was granted to bounded counters under names (include/globalstate/rights.h): for each aggregate one
- * member, its *keeper*, and nobody else until the members are others.
+/* Decides which member may draw an aggregate's grants (include/globalstate/rights.h), and which one may create its home
+ * record (node/core/home/home.h). Both are safe only if, of any two members that act on one aggregate, one has applied
+ * what the other did. In this file, to *act* is to draw or to create a record.
  *
- * The members are the present origins of all keys that count (gs_stable_counts), ours included. The keeper is the one
- * of them whose key has the greatest hash with the aggregate's name (rendezvous hashing), so that few change when a
- * member comes or goes. But nodes may see different members for a while. So each declares the set that it sees under a
- * number: an event of its own sets /sees of gs.member/KEY, and its numbers only grow. A node draws if it is the keeper
- * in the set S that it sees, and
+ * The members are the present origins of all keys that count (gs_stable_counts), including this node's. An aggregate's
+ * *keeper* (designated owner) is the member whose key has the greatest hash with the aggregate's name (rendezvous
+ * hashing). Nodes may see different members for a while, so each declares the set that it sees under a number: an event
+ * of its own sets /sees of gs.member/KEY, and its numbers only grow. A node acts only under an *agreement* (n, S):
  *
- *   1. each member of S, itself included, has declared S under one and the same number n, by the newest declaration of
- *      it that is applied here;
- *   2. all other origins that are known here are closed (node/core/closing), which leaves nothing of them to come.
+ *   1. Each member of S, including the node, has declared S under the same number n in its newest applied declaration.
+ *   2. All other known origins are closed (node/core/closing), so no further event of them can arrive.
  *
- * Then of any two who draw from one aggregate, one has seen what the other drew. Let a draw by (n, S), and b by (m, T).
+ * The name of a set includes the rule for drawing. Under the *fixed* rule, which version 0.2 implements, the keeper
+ * draws. Under the *following* rule, the holder of the aggregate's home record draws, and the keeper draws only while
+ * no origin holds that record. A change of the rule is therefore a new agreement, like a change of the members.
  *
- *   a is in T, and b in S. n = m would mean S = T, since nobody declares two sets under one number, and so one keeper.
- *   Let n < m. b has seen a declare m, and a drew while its newest was n, so before that: b has seen it.
+ * Different agreements. Let a act under (n, S), and b under (m, T).
  *
- *   a is not in T. If b knows of a, a is closed, and b has applied all of it that counts. So it is if a knows of b, who
- * is then not in S, else b would have declared a. If neither knows the other, no c is in both sets: it declared one
- * after the other, with what it knew of a or b in the past of that, and whoever saw the later one knew it, too.
+ *   A. a is in T, and b in S. No member declares two sets under one number, so n and m differ. Let n < m. b has applied
+ *      a's declaration of m. a acted while its newest number was n, which was earlier, so b has applied that act.
+ *   B. a is not in T. If b knows of a, then a is closed, and b has applied all of a that counts. The same holds if a
+ *      knows of b, which is then not in S, because otherwise b would have declared a. If neither knows of the other,
+ *      no member is in both sets: its later declaration would depend on its earlier one, and so reveal a or b.
  *
- * So it does not hold for sets that have nobody in common: regions that were run apart, with trust files that do not
- * name each other, and are joined later. What both drew of one grant is more than there is; the batch that comes second
- * is held (receive/rights.c).
+ * The same agreement. There is one keeper, which settles the fixed rule. Under the following rule:
+ *
+ *   C. Only a keeper creates a record, and only while it has applied none that is held. By A and B it has applied every
+ *      record that other keepers created before, so at most one is held at a time.
+ *   D. The record is one right of a bounded counter. An origin draws only while it holds that right, and a transfer
+ *      depends on all earlier events of its writer. So each holder has applied the draws of all earlier holders, and
+ *      those that the keepers made before the record was created.
+ *   E. The keeper draws again only after it has applied the event that ended the record, and so the holders' draws.
+ *   F. A node whose disk was lost, restored or copied continues under a new origin, which holds nothing. It inherits a
+ *      record only after the old origin is closed, when it has applied all of that origin that counts.
+ *
+ * The argument does not cover sets without a common member: regions that ran with trust files that do not name each
+ * other, and were joined later. If both drew one grant, the batch that arrives second is quarantined
+ * (receive/rights.c).
  *
  * An incarnation that has closed an earlier one on an operator's confirmation (closing/confirm.h) goes by that one's
  * origin in the name of a set. It has applied all that the earlier one drew and declared, so the two are one member in
- * the argument above, and the declaration of a member that is away remains valid.
+ * the argument above, and the declaration of an unreachable member remains valid.
  *
- * Nothing is declared before something is granted. Until a member that is away has declared the new set, nobody draws:
- * what is drawn already can be spent all the while. */
+ * The members of a cluster declare their set at the start. A single node declares it when it first needs to. After a
+ * change of the members, no member draws until all have declared the new set. Drawn rights remain spendable. */
 #ifndef GS_NODE_CORE_KEEPERS_H
 #define GS_NODE_CORE_KEEPERS_H
 
@@ -43,7 +56,7 @@ struct gs_update;
 enum { GS_KEEPERS_LOOK_MS = 500 };
 
 struct gs_keepers {
-    bool wanted;           /* something was granted */
+    bool wanted;           /* this node needs an agreement */
     uint64_t agreed;       /* when we last looked, all had declared this number: somebody could draw; 0: not */
     bool left;             /* something was deleted, and has a pool that somebody else was to draw and spend */
     uint64_t look_mono_ms; /* the next look; 0: at once */
@@ -53,19 +66,30 @@ struct gs_keeper {
     const struct gs_origin_state *origin; /* NULL: a member is not known yet */
     bool draws;                           /* as it is seen from here */
     bool soon;                            /* it does, or whoever it waits for can be heard */
+    bool follows;                         /* the following rule is in force, or about to be */
     char why[160];                        /* if it does not: "region X …", for a person */
 };
 
+/* The member that may draw the aggregate's grants. An evicted home record is read from the store, which blocks. */
 void gs_keeper_find(const struct gs_core *core, struct gs_slice type, struct gs_slice id, struct gs_keeper *ret_keeper);
-/* The same for many aggregates within one step. `*keeper` is zero or the previous result: the members' agreement, which
- * is the expensive part and the same for all aggregates, is not checked again. */
-void gs_keeper_find_next(const struct gs_core *core, struct gs_slice type, struct gs_slice id,
-                         struct gs_keeper *keeper);
+/* The aggregate's keeper, regardless of its home record. `*keeper` is zero, or the previous result of the same step:
+ * then the agreement, which is the expensive part and the same for all aggregates, is not checked again. */
+void gs_keeper_find_designated(const struct gs_core *core, struct gs_slice type, struct gs_slice id,
+                               struct gs_keeper *keeper);
+/* True if this node's key is the keeper's among the keys that count now. This needs no agreement. */
+bool gs_keeper_is_own_key(const struct gs_core *core, struct gs_slice type, struct gs_slice id);
+/* True if this node has an agreement, or is the only member. */
+bool gs_keepers_are_agreed(const struct gs_core *core);
+/* True if no other key counts as a member. */
+bool gs_keepers_is_alone(const struct gs_core *core);
+/* Makes the next tick declare the member set, if that has not happened yet. */
+void gs_keepers_want(struct gs_core *core);
 /* True if this node may draw from the aggregate's pools now. */
 bool gs_keeper_is_self(const struct gs_core *core, struct gs_slice type, struct gs_slice id);
 /* An aggregate has changed. */
 void gs_keepers_notice(struct gs_core *core, const struct gs_cell *cell, const struct gs_delta *delta);
 /* Declares what we see, if it is another set. 0, or a failure of the core. */
 int gs_keepers_tick(struct gs_core *core, struct gs_update *update);
+uint64_t gs_keepers_deadline(const struct gs_core *core);
 
 #endif

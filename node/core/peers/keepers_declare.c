@@ -49,7 +49,8 @@ static int declare_unless_current(struct gs_core *core, const struct gs_keepers_
     return ours.number > 0 && strcmp(ours.set, view->set) == 0 ? 0 : declare(core, view, greatest + 1);
 }
 
-/* A node that joins, or has begun with kept states, has not seen the grants, but that others have declared. */
+/* A node that starts from a checkpoint has not applied the grants in it, but finds the declarations that they caused.
+ */
 static bool has_anybody_declared(const struct gs_core *core) {
     bool any = false;
     for (uint32_t i = 0; i < core->config.trust->count && !any; i++) {
@@ -58,18 +59,24 @@ static bool has_anybody_declared(const struct gs_core *core) {
     return any;
 }
 
+static bool may_declare(const struct gs_core *core) {
+    return gs_homes_may_decide(core) && !core->mode.store_away;
+}
+
+uint64_t gs_keepers_deadline(const struct gs_core *core) {
+    return core->keepers.look_mono_ms == 0 && core->keepers.wanted && may_declare(core) ? core->mono_ms : UINT64_MAX;
+}
+
 int gs_keepers_tick(struct gs_core *core, struct gs_update *update) {
     (void)update;
     struct gs_keepers *keepers = &core->keepers;
     struct gs_keeper keeper = {.soon = true};
     struct gs_keepers_view view;
-    if (core->mono_ms < keepers->look_mono_ms || core->origins.self == NULL || core->mode.waiting_for_peers ||
-        core->mode.store_away || core->closings.self_ended || core->mode.retired || core->mode.must_reload ||
-        core->mode.halted || core->bootstrap.active) {
+    if (core->mono_ms < keepers->look_mono_ms || !may_declare(core)) {
         return 0;
     }
     keepers->look_mono_ms = core->mono_ms + GS_KEEPERS_LOOK_MS;
-    keepers->wanted = keepers->wanted || has_anybody_declared(core);
+    keepers->wanted = keepers->wanted || !gs_keepers_is_alone(core) || has_anybody_declared(core);
     if (!keepers->wanted || !gs_forms_may_write(core, GS_FORM_GRANTS) || !gs_keepers_read_view(core, &view, &keeper)) {
         return 0;
     }
@@ -82,6 +89,7 @@ int gs_keepers_tick(struct gs_core *core, struct gs_update *update) {
         core->spend.again = core->spend.again || keepers->left; /* it may be ours to draw now */
         keepers->left = false;
         core->waits.news = true;
+        core->follow.retry_mono_ms = 0;
     }
     keepers->agreed = agreed;
     return error;

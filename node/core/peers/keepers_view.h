@@ -15,7 +15,8 @@ enum { GS_KEEPERS_SET_SIZE = 16, GS_KEEPERS_SET_TEXT_SIZE = 2 * GS_KEEPERS_SET_S
 struct gs_keepers_view {
     uint32_t count;
     const struct gs_origin_state *members[GS_MEMBERS_MAX];
-    char set[GS_KEEPERS_SET_TEXT_SIZE]; /* a hash of their origins */
+    char set[GS_KEEPERS_SET_TEXT_SIZE]; /* a hash of their origins and of the rule */
+    bool follows;                       /* the rule is the following one */
 };
 
 /* [number, set]; number 0: nothing was declared. */

@@ -189,6 +189,7 @@ int gs_status_command(struct gs_core *core, struct gs_command *command, struct g
         .origin = core->origins.self->origin,
         .is_started = core->stats.started,
         .is_retired = core->mode.retired,
+        .members_agreed = gs_keepers_are_agreed(core),
         .vector = gs_report_vector(&report, &core->log.stored),
         .stable = gs_report_vector(&report, &stable),
         .log_base = core->base.position,

@@ -73,7 +73,7 @@ int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_de
         gs_homes_notice(core, cell, delta) != 0) {
         return GS_ENOMEM;
     }
-    if (gs_homes_look_at(core, cell) != 0) {
+    if (gs_homes_look_at(core, cell) != 0 || gs_follow_notice(core, cell, delta) != 0) {
         return GS_ENOMEM;
     }
     cell->version++;

@@ -57,6 +57,7 @@ struct gs_cell {
     uint32_t expiry;                      /* expiry.c: its place among those that end, from 1 on; 0: none */
     uint32_t moves;                       /* events, since this core began, that did nothing but transfer rights */
     uint8_t type_length;
+    uint8_t spender;                         /* follow.h: the region that last created it or spent from it, or 0 */
     bool listed : 1;                         /* in core->cells.listed */
     bool behind : 1, dirty : 1, unclean : 1; /* it is in the list of that */
     bool has_rights : 1, leaves_rights : 1;  /* gs_keep_marks, as of when it became cold; `leaves_rights` of a cell in
@@ -72,6 +73,8 @@ struct gs_cell {
     bool has_unaware_write : 1;              /* a write whose region did not know that time has arrived after it */
     bool has_tombstone : 1;                  /* expiry_races.h */
     bool erased : 1;                         /* erasure.h; also set while the cell is cold */
+    bool may_have_grants : 1;                /* follow.h */
+    bool follow_queued : 1;
     char name[];
 };
 

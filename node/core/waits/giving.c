@@ -59,14 +59,16 @@ static bool is_wanted_here(const struct gs_core *core, const struct gs_rights_qu
     return wanted;
 }
 
+/* `*ret_hands_over`: the other region is to draw the pool itself, and gets rights only for the remainder. */
 static int64_t count_gift(const struct gs_core *core, const struct gs_rights_question *question,
-                          const struct gs_cell *cell, const struct gs_path *path) {
+                          const struct gs_cell *cell, const struct gs_path *path, bool *ret_hands_over) {
     struct holding holding = {.core = core, .path = path};
     bool first = false;
     bool wanted = is_wanted_here(core, question, path, &first);
     int error = gs_aggregate_visit_rights(cell->aggregate, find_held, &holding);
-    if (error == 0 && holding.pool > 0 &&
-        gs_keeper_is_self(core, gs_cell_type(cell), gs_cell_id(cell))) { /* the transfer draws it */
+    bool draws = error == 0 && holding.pool > 0 && gs_keeper_is_self(core, gs_cell_type(cell), gs_cell_id(cell));
+    *ret_hands_over = draws && !wanted && gs_follow_may_hand_over(core, gs_cell_type(cell), gs_cell_id(cell));
+    if (draws && !*ret_hands_over) { /* the transfer draws it */
         holding.held = holding.held < INT64_MAX - holding.pool ? holding.held + holding.pool : INT64_MAX;
     }
     if (error != 0 || holding.held <= 0 || first) {
@@ -76,6 +78,7 @@ static int64_t count_gift(const struct gs_core *core, const struct gs_rights_que
         gs_aggregate_rights_given(cell->aggregate, path, &core->origins.self->origin, &question->asker) -
         question->given;
     int64_t gift = under_way > 0 ? question->by - under_way : question->by;
+    gift = *ret_hands_over && gift > 0 ? gift - holding.pool : gift;
     int64_t share = wanted ? 0 : holding.held / ((int64_t)core->peers.count + 1);
     gift = gift > 0 && gift < share ? share : gift;
     return gift < holding.held ? gift : holding.held;
@@ -122,9 +125,13 @@ int gs_rights_asked(struct gs_core *core, struct gs_peer_state *peer, const stru
     if (cell->aggregate == NULL) { /* it asks again */
         return gs_cold_ask(core, cell);
     }
-    int64_t gift = count_gift(core, question, cell, &path);
-    if (gift <= 0) {
-        return 0;
+    bool hands_over = false;
+    int64_t gift = count_gift(core, question, cell, &path, &hands_over);
+    const struct gs_home_question for_record = {
+        .asker = question->asker, .since_ms = question->since_ms, .type = question->type, .id = question->id};
+    int error = hands_over ? gs_home_asked(core, peer, &for_record) : 0;
+    if (error != 0 || gift <= 0) {
+        return error;
     }
     peer->gifts++;
     return give(core, cell, &path, &question->asker, gift);

@@ -17,6 +17,7 @@
 #include "node/core/volatile/volatile.h"
 #include "node/core/write/backlog.h"
 #include "node/core/write/counted.h"
+#include "node/core/write/new_id.h"
 #include "node/core/write/prepare.h"
 #include "node/core/write/write_expired.h"
 #include "node/model/render/document.h"
@@ -695,6 +696,9 @@ static int go_on(struct gs_core *core, struct gs_command *command, struct gs_upd
     }
     if (command->result.write.items == NULL && gs_import_is_pending(core, command)) {
         return refuse(command, GS_EUNCERTAIN, update);
+    }
+    if (command->request.write.new_id != NULL) {
+        gs_new_id_choose(core, command);
     }
     int lost = 0;
     if (gs_cold_holds_write(core, command, update, &lost) || lost != 0) {

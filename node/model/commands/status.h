@@ -54,6 +54,7 @@ struct gs_status_result {
     const char *region, *location;
     gs_origin origin;
     bool is_started, is_retired;
+    bool members_agreed; /* node/core/peers/keepers.h */
     struct gs_named_vector vector, stable;
     uint64_t log_base; /* the position up to which the log is truncated */
     struct gs_status_origin *origins;

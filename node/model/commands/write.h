@@ -125,6 +125,16 @@ struct gs_write_order {
     bool is_early; /* result: nothing was done, and the command's error is GS_EOVERLOADED */
 };
 
+enum { GS_NEW_ID_DIGITS = 32 };
+
+/* Lets the core choose the ID of the command's only change (node/core/write/new_id.h). The pointers are borrowed. */
+struct gs_new_id {
+    uint8_t random[16];                 /* from the system's random source */
+    char *digits;                       /* the last GS_NEW_ID_DIGITS bytes of the change's ID, which the core sets */
+    struct gs_idempotency *idempotency; /* the write's; the core changes its `request` */
+    bool is_chosen;
+};
+
 /* The core updates the preconditions of a waiting write when only rights of bounded counters have moved meanwhile. */
 struct gs_write_request {
     const struct gs_write *writes;
@@ -137,6 +147,7 @@ struct gs_write_request {
     struct gs_view_fields fields; /* of the views */
     uint32_t stored_in; /* wait until this many regions, this one included, have stored the events; 0 or 1: do not */
     struct gs_write_order order;
+    struct gs_new_id *new_id; /* NULL: the writes name their aggregates */
 };
 
 struct gs_write_results {

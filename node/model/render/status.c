@@ -124,6 +124,7 @@ void gs_render_status(const struct gs_status_result *result, struct gs_buffer *o
     gs_json_hex(out, "origin", result->origin.bytes, GS_ORIGIN_SIZE);
     gs_json_bool(out, "started", result->is_started);
     gs_json_bool(out, "retired", result->is_retired);
+    gs_json_bool(out, "membersAgreed", result->members_agreed);
     gs_json_text(out, "location", result->location);
     gs_render_vector("vector", result->vector, out);
     write_origins(result, out);

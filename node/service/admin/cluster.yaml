@@ -68,12 +68,18 @@
 Cluster:
   type: object
   additionalProperties: false
-  required: [region, origin, started, retired, location, vector, origins, closed, stable, counters, log, peers]
+  required: [region, origin, started, retired, membersAgreed, location, vector, origins, closed, stable, counters, log, peers]
   properties:
     region: {$ref: "#/components/schemas/Region"}
     origin: {type: string, pattern: "^[0-9a-f]{32}$", description: "The ID of this node's current incarnation."}
     started: {type: boolean, description: "True if the node has finished starting and accepts writes."}
     retired: {type: boolean, description: "True if this region is permanently retired and therefore rejects writes."}
+    membersAgreed:
+      type: boolean
+      description: >-
+        True if every member has confirmed the current set of members, as far as this region knows. The regions agree at
+        the start and after each change of the members, which includes a new incarnation. Until then, no region can
+        create a home or spend undrawn grants. An unreachable region does not end an agreement.
     location: &location
       type: string
       nullable: true

@@ -64,6 +64,60 @@
             schema: {$ref: "#/components/schemas/StateList"}
             x-counted: {type: object, additionalProperties: false, required: [count], properties: {count: {type: integer, minimum: 0}}}
     x-problems: [not_indexed, index_not_ready]
+  post:
+    operationId: createState
+    tags: [state]
+    x-scope: state:write
+    x-aggregates: type
+    summary: Create an aggregate under a new ID
+    description: |
+      The body is the state, as for a PUT. It needs at least one field, unless the schema gives a field an initial
+      value. The node chooses an ID of 32 hexadecimal digits with at least 96 random bits. This region is the
+      aggregate's home and decides about its grants, so the request and a later spending of `initial` values need no
+      other region. This requires that the regions have agreed on their members (`membersAgreed` in `GET /cluster`) and
+      on the type's homes.
+
+      A retry with the same `Idempotency-Key` returns the same ID in every region that has received the first write. The
+      node does not record writes to a volatile type, so it derives their ID from the token's subject and the key. The
+      type `read` cannot use this route, because `POST /state/read` reads several aggregates.
+    parameters:
+      - name: prefix
+        in: query
+        description: >-
+          Up to 96 letters, digits and characters of `_.:-` to put before the ID, such as `eu-`. The token needs to
+          cover only the aggregates with this prefix.
+        schema: {type: string, pattern: "^[A-Za-z0-9_.:-]{0,96}$"}
+        example: eu-
+      - {$ref: "#/components/parameters/IdempotencyKey"}
+      - {$ref: "#/components/parameters/Wait"}
+      - {$ref: "#/components/parameters/StoredIn"}
+      - {$ref: "#/components/parameters/Fields"}
+      - {$ref: "#/components/parameters/Prefer"}
+    requestBody:
+      required: true
+      content:
+        application/json:
+          schema: {$ref: "#/components/schemas/Free"}
+          example: {name: Ada, level: 1}
+    responses:
+      "200":
+        description: The request is a retry. The body is the aggregate's current state.
+        headers: &created
+          Location: &new_path {description: "The path of the aggregate.", required: true, schema: {type: string, pattern: "^/state/[^/]+/[^/]*[0-9a-f]{32}$"}}
+          ETag: {$ref: "#/components/headers/ETag"}
+          Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}
+          Home: {$ref: "#/components/headers/Home"}
+        content: {application/json: {schema: {$ref: "#/components/schemas/State"}}}
+      "201":
+        description: The aggregate was created.
+        headers: *created
+        content: {application/json: {schema: {$ref: "#/components/schemas/State"}}}
+      "204":
+        description: >-
+          The response has no body, either because of `Prefer: return=minimal`, or because the request is a retry and
+          the aggregate has been deleted. In the second case, the response has no ETag.
+        headers: {Location: *new_path, ETag: {$ref: "#/components/headers/PresentETag"}, Preference-Applied: {$ref: "#/components/headers/PreferenceApplied"}, Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
+    x-problems: [idempotency_key_reused, too_large, home_unreachable, rule_violated, rule_failed, not_yet_stored, region_retired, starting, store_outcome_unknown]
 TypeList:
   type: object
   additionalProperties: false

@@ -1,9 +1,11 @@
-/* Writes to one aggregate by its address: PUT (the whole state), PATCH (ops), DELETE.
+/* Writes to one aggregate by its address: PUT (the whole state), PATCH (ops), DELETE. POST to a type is a PUT under an
+ * ID that the core chooses.
  *
  * Event types are "state.put", "state.patch" (unless the client names one) and "state.delete". */
 #include "node/base/local_memory.h"
 #include "node/service/handlers.h"
 #include "node/service/request/members.h"
+#include "node/service/request/query.h"
 #include "node/service/request/text.h"
 #include "node/service/request/view.h"
 #include "node/service/state/state_base.h"
@@ -11,6 +13,7 @@
 
 #include <globalstate/json.h>
 
+#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -32,12 +35,32 @@ static int copy_slice(struct gs_arena *arena, struct gs_slice slice, struct gs_s
     return copy == NULL ? GS_ENOMEM : 0;
 }
 
+/* The ID is the prefix, followed by digits that the core replaces. */
+static int make_new_id(const struct gs_request *request, const struct making *making, struct gs_fault *fault) {
+    const struct gs_slice prefix = gs_query_text(request, "prefix");
+    struct gs_new_id *new_id = gs_arena_alloc(&making->command->arena, sizeof *new_id);
+    char *id = gs_arena_alloc(&making->command->arena, prefix.length + GS_NEW_ID_DIGITS);
+    if (new_id == NULL || id == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    if (prefix.length > 0) {
+        memcpy(id, prefix.bytes, prefix.length);
+    }
+    memset(id + prefix.length, '0', GS_NEW_ID_DIGITS);
+    *new_id = (struct gs_new_id){.digits = id + prefix.length, .idempotency = &making->write->idempotency};
+    randombytes_buf(new_id->random, sizeof new_id->random);
+    making->change->aggregate_id = gs_slice_make(id, prefix.length + GS_NEW_ID_DIGITS);
+    making->command->request.write.new_id = new_id;
+    return 0;
+}
+
 /* Address and actor. `fault` is filled in on failure. */
 static int make_write(struct gs_request *request, struct gs_command *command, struct making *ret_making,
                       struct gs_fault *fault) {
     struct gs_slice type;
-    struct gs_slice id;
-    int error = gs_request_aggregate(request, &type, &id, fault);
+    struct gs_slice id = gs_text_slice("");
+    const bool has_id = request->method != GS_METHOD_POST;
+    int error = gs_request_aggregate(request, &type, has_id ? &id : NULL, fault);
     if (error != 0) {
         return error;
     }
@@ -56,7 +79,7 @@ static int make_write(struct gs_request *request, struct gs_command *command, st
     command->request.write.writes = write;
     command->request.write.count = 1;
     *ret_making = (struct making){.command = command, .write = write, .change = change};
-    return 0;
+    return has_id ? 0 : make_new_id(request, ret_making, fault);
 }
 
 /* The same key with another method, address or body is another request. */
@@ -96,7 +119,9 @@ static int make_put(struct gs_request *request, struct making *making, struct gs
     making->change->kind = GS_WRITE_PUT;
     making->change->document = document;
     making->change->prefix = "";
-    error = gs_state_base_read(request, &making->base, &making->change->precondition, fault);
+    if (request->method == GS_METHOD_PUT) {
+        error = gs_state_base_read(request, &making->base, &making->change->precondition, fault);
+    }
     return error != 0 ? error : make_idempotency(request, making, document, fault);
 }
 
@@ -158,7 +183,7 @@ static int answer_view(struct gs_request *request, struct gs_response *response,
         response->status = 204;
         return 0;
     }
-    bool created = making->command->result.write.items[0].changes[0].created && request->method == GS_METHOD_PUT;
+    bool created = making->command->result.write.items[0].changes[0].created && making->change->kind == GS_WRITE_PUT;
     gs_response_view(response, created ? 201 : 200, gs_request_take_view(request));
     if (making->command->request.write.want_tags) {
         response->status = 204; /* with the ETag of the current state */
@@ -167,12 +192,31 @@ static int answer_view(struct gs_request *request, struct gs_response *response,
     return 0;
 }
 
+/* Reports the chosen ID to the client and in the audit log. */
+static void name_new_aggregate(struct gs_request *request, const struct gs_write_change *change,
+                               struct gs_response *response) {
+    const struct gs_slice type = change->aggregate_type;
+    const struct gs_slice id = change->aggregate_id;
+    gs_buffer_printf(&response->headers, "Location: /state/%.*s/%.*s\r\n", (int)type.length, (const char *)type.bytes,
+                     (int)id.length, (const char *)id.bytes);
+    (void)copy_slice(&request->arena, id, &request->remark);
+    request->remark.length = request->remark.bytes != NULL ? request->remark.length : 0;
+}
+
 static int answer_write(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     const struct making *making = request->state;
     const struct gs_write_change *change = making->change;
     const struct gs_write_result *result = &making->command->result.write.items[0];
     if (result->replayed) {
         gs_response_header(response, "Idempotency-Replayed", "true");
+    }
+    if (request->method == GS_METHOD_POST && result->unchanged && !result->is_volatile) {
+        return gs_problem_set(
+            &fault->problem, GS_EINVAL, NULL,
+            "a new aggregate needs a field, such as {\"name\":\"Ada\"}, or a schema with an initial value");
+    }
+    if (request->method == GS_METHOD_POST) {
+        name_new_aggregate(request, change, response);
     }
     if (change->kind == GS_WRITE_DELETE) {
         response->status = 204;
@@ -246,9 +290,9 @@ static int blame_base_version(struct gs_request *request, struct gs_response *re
 static int submit_write(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct making *making = request->state;
     struct gs_command *command = making->command;
-    int error = request->method == GS_METHOD_PUT     ? make_put(request, making, fault)
+    int error = request->method == GS_METHOD_DELETE  ? make_delete(request, making, fault)
                 : request->method == GS_METHOD_PATCH ? make_patch(request, making, fault)
-                                                     : make_delete(request, making, fault);
+                                                     : make_put(request, making, fault);
     (void)response;
     if (error != 0) {
         return error;
@@ -284,9 +328,16 @@ static int handle_write(struct gs_request *request, struct gs_response *response
     if (error != 0) {
         return error;
     }
+    if (request->method == GS_METHOD_POST) { /* a new aggregate has no state that a precondition could name */
+        return gs_step_then(request, submit_write);
+    }
     struct gs_write_change *change = making->change;
     return gs_await_precondition(request, change->aggregate_type, change->aggregate_id, &change->precondition,
                                  submit_write);
+}
+
+int gs_handle_create_state(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    return handle_write(request, response, fault);
 }
 
 int gs_handle_put_state(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
