@@ -19,6 +19,7 @@
 #include "node/core/state/ledger.h"
 #include "node/core/volatile/volatile.h"
 #include "node/core/write/backlog.h"
+#include "node/core/write/new_id.h"
 #include "node/core/write/order.h"
 #include "node/core/write/prefetch.h"
 #include "node/core/write/write.h"
@@ -27,6 +28,7 @@ enum { STEP_EVENTS_MAX = 256 /* of several commands in one step; then the store 
 
 static int begin_write(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     gs_write_begin(core, command);
+    gs_new_id_choose(core, command);
     if (gs_volatile_is_all(core, command)) { /* it waits for nothing, and no disk */
         return gs_volatile_command(core, command, update);
     }

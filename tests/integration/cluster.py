@@ -86,7 +86,7 @@ class Node:
         self.http_port, self.stream_port, self.gossip_port = free_port(), free_port(), free_port()
         self.key_file = os.path.join(self.directory, "key")
         self.log_path = os.path.join(self.directory, "node.log")
-        self.seeds, self.extra, self.process = [], {}, None
+        self.seeds, self.extra, self.process, self.starts = [], {}, None, 0
         os.makedirs(self.directory)
         self.trust_line = cluster.run("keygen", "--region", region, "--out", self.key_file).stdout.strip()
 
@@ -122,6 +122,7 @@ class Node:
             self.process = subprocess.Popen(self.command(), env=self.environment(), stdin=subprocess.DEVNULL,
                                             stdout=log, stderr=log)
         _running.add(self.process)
+        self.starts += 1
         if wait:
             self.wait_ready()
 
@@ -241,6 +242,7 @@ def will_declare(status):
 
 class Cluster:
     """Regions that trust and know each other. `network` (forwarder.Network) puts forwarders between them."""
+    is_new = True
 
     def __init__(self, program, regions=REGIONS, network=None, start=True, node_type=Node, **settings):
         self.program, self.network, self.extra = os.path.abspath(program), network, settings
@@ -330,10 +332,17 @@ class Cluster:
         return [node.status()["vector"] for node in self if node.alive()]
 
     def wait_linked(self, seconds=READY_SECONDS):
-        """Every node hears every other."""
+        """Every node hears every other. A new cluster has also replicated the events that agree on its members."""
         wait_for(lambda: [node.status()["peers"] if node.alive() else f"{node.region} has ended: {node.log()[-2000:]}"
                           for node in self],
                  lambda: all(peer["reach"] == "direct" for node in self for peer in node.status()["peers"]), seconds)
+        if self.is_new and all(node.starts == 1 and "membersAgreed" in node.status() for node in self):
+            self.wait_agreed(seconds)
+        self.is_new = False
+
+    def wait_agreed(self, seconds=READY_SECONDS):
+        wait_for("all regions agree on the members",
+                 lambda: all(node.status()["membersAgreed"] for node in self if node.alive()), seconds)
 
     def wait_converged(self, seconds=30):
         """Equal vectors in all running regions, which include the feature level that each declares."""

@@ -58,6 +58,7 @@ process_tests = [
   ['conflicts', files('test_conflicts.py'), [], 180],
   ['bounded_counters', files('test_bounded_counter.py'), [], 180],
   ['grants', files('test_grants.py'), [], 240],
+  ['local_play', files('test_local_play.py'), [], 240],
   ['once', files('test_once.py'), [], 240],
   ['waits', files('test_waits.py'), [], 120],
   ['index', files('test_index.py'), [], 300],

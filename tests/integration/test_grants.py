@@ -4,6 +4,7 @@ import shutil, sys, threading, unittest
 
 from cluster import REGIONS, Cluster, wait_for
 from forwarder import Network
+from local_game import wait_decides
 
 PROGRAM = sys.argv.pop(1)
 CREATE = {"op": "create", "path": "/gold", "type": "bounded_counter"}
@@ -23,11 +24,6 @@ class Grants(unittest.TestCase):
         self.cluster = Cluster(PROGRAM, network=self.network)
         self.addCleanup(self.cluster.close)
         self.cluster.wait_linked()
-        for region in REGIONS:  # each tells with its first event what it can read
-            self.write(region, "hello-" + region, {"op": "set", "path": "/x", "value": 1})
-        self.cluster.wait_converged()
-        once = {"op": "increment", "path": "/n", "by": 1, "once": "x"}
-        wait_for("all can read grants", lambda: self.patch(REGIONS[0], "hello", once).status == 200)
 
     def patch(self, region, player, *ops, wait=None):
         return self.cluster[region].call("PATCH", "/state/player/" + player, {"ops": list(ops)},
@@ -111,18 +107,14 @@ class Grants(unittest.TestCase):
         self.everywhere("ivy", {"gold": 10})
 
     def test_one_region_first(self):
-        """Which one may spend it while nobody hears anybody follows from the player's name."""
-        self.spends("warm", 30)
-        keepers = set()
+        """Which one may spend it while nobody hears anybody is the one that created the player."""
         for number in range(8):
             player = f"bob{number}"
             self.write(REGIONS[number % 3], player, CREATE, grant(10, "initial"))
             self.cluster.wait_converged()
-            found = self.keeper(player)
-            self.assertEqual(len(found), 1, player)
-            keepers.update(found)
+            wait_decides(self.cluster[REGIONS[number % 3]], "player/" + player)
+            self.assertEqual(self.keeper(player), [REGIONS[number % 3]], player)
             self.everywhere(player, {"gold": 9})
-        self.assertGreater(len(keepers), 1)
 
     def test_deleted_and_made_again(self):
         for region in REGIONS:  # also when it was the first thing ever granted
@@ -168,21 +160,23 @@ class Grants(unittest.TestCase):
             self.everywhere(player, {"gold": 150})
 
     def test_a_member_that_is_away_or_lost(self):
-        """Before all have agreed on who the members are nobody spends; afterwards one may be away. A region that begins
-        anew, and one that is retired, are agreed on again."""
+        """No region spends grants until all have agreed on the members. The regions agree again after one has lost its
+        disk, and after one is retired."""
         a, b, c = REGIONS
         self.cluster[c].kill()
+        self.cluster[b].kill()
+        shutil.rmtree(self.cluster[b].directory + "/data")
+        self.cluster[b].start()
+        self.write(b, "hello", {"op": "set", "path": "/x", "value": 1})
+        wait_for("the agreement has ended", lambda: not self.cluster[a].status()["membersAgreed"])
         self.write(a, "fay", CREATE, grant(100, "initial"))
         answer = self.patch(a, "fay", spend(1), wait=0)
         self.assertEqual((answer.status, answer.json["code"]), (409, "insufficient_rights"), answer)
-        self.assertIn(f"100 from grants cannot be spent yet: region {c} ", answer.json["detail"])
+        self.assertIn("100 from grants cannot be spent yet: ", answer.json["detail"])
         self.cluster[c].start()
-        wait_for("spent", lambda: self.patch(a, "fay", spend(1), wait=2000).status == 200)
+        wait_for("spent", lambda: self.patch(a, "fay", spend(1), wait=2000).status == 200, 60)
         self.cluster.wait_converged()
 
-        self.cluster[c].kill()
-        shutil.rmtree(self.cluster[c].directory + "/data")
-        self.cluster[c].start()
         self.spends("gil", 60)
         self.cluster[c].kill()
         self.assertEqual(self.cluster[a].call("POST", f"/peers/{c}/retire", {"reason": "test"}).status, 200)

@@ -244,6 +244,24 @@ class Everything(unittest.TestCase):
         self.assertEqual(self.call("PUT", path, {"c": 2**63 - 1}).json["code"], "counter_overflow")
         self.assertEqual(self.call("DELETE", path).status, 204)
 
+    def test_4_new_ids(self):
+        def code(path, body, headers=None):
+            return self.call("POST", path, body, headers).json["code"]
+
+        key = {"Idempotency-Key": self.new_id()}
+        self.assertEqual([self.call("POST", "/state/player", {"n": 1}, key).status for _ in range(2)], [201, 200])
+        self.assertEqual(code("/state/player", {"n": 2}, key), "idempotency_key_reused")
+        self.assertEqual(self.call("POST", "/state/player", {"n": 1}, {"Prefer": "return=minimal"}).status, 204)
+        self.assertEqual(code("/state/player", b'{"a":"' + b"x" * (2**20 - 8) + b'"}'), "too_large")
+        for prefix in ("overloaded", "store", "memory", "shutdown", "starting", "doubt", "away", "elsewhere"):
+            self.assertIn(self.call("POST", "/state/fault?prefix=" + prefix, {"n": 1}).status, (503, 504))
+        for schema, headers, wanted in (({"fields": {"/n": {"type": "counter", "max": 0}}}, None, "rule_violated"),
+                                        ({"check": "function check(before, after) return after.missing.field end"}, None, "rule_failed"),
+                                        ({"lifetime": {"kind": "volatile", "ttlSeconds": 60}}, {"Stored-In": "1"},
+                                         "volatile_type")):
+            self.assertEqual(self.call("PUT", "/schema/" + wanted, schema).status, 200)
+            self.assertEqual(code("/state/" + wanted, {"n": 1}, headers), wanted)
+
     def test_4_rights(self):
         """Bounded counters: what a region may not take, and whose rights are in the way."""
         id = self.new_id()

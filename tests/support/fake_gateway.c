@@ -214,7 +214,9 @@ static int write_fault(struct gs_gateway *gateway, const struct gs_write_request
     for (uint32_t i = 0; i < request->count && error == 0; i++) {
         for (uint32_t j = 0; j < request->writes[i].change_count && error == 0; j++) {
             const struct gs_write_change *change = &request->writes[i].changes[j];
-            error = fault_of(gateway, change->aggregate_type, change->aggregate_id);
+            size_t chosen = request->new_id != NULL ? GS_NEW_ID_DIGITS : 0; /* the prefix names the fault */
+            error = fault_of(gateway, change->aggregate_type,
+                             gs_slice_make(change->aggregate_id.bytes, change->aggregate_id.length - chosen));
         }
     }
     return error;

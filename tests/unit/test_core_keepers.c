@@ -100,16 +100,19 @@ static int try_to_spend(struct core_fixture *fixture, const char *id, char ret_d
     return error;
 }
 
-static void test_nothing_is_declared_without_grants(void **state) {
+static void test_the_members_are_declared_without_a_grant(void **state) {
     struct core_fixture *fixture = *state;
     struct gs_arena arena = {0};
     for (uint32_t i = 0; i < CORE_AUTHORS; i++) {
         core_declare(fixture, i, GS_FORM_NEWEST);
     }
-    core_write(fixture, "a", "[{'op':'create','path':'/n','type':'bounded_counter','initial':5}]");
     pass(fixture);
-    assert_int_equal(declared(fixture, &arena).length, 0);
-    assert_int_equal(count_kept(fixture), 0);
+    assert_true(declared(fixture, &arena).length > 0);
+    assert_false(gs_keepers_are_agreed(fixture->core));
+    for (uint32_t i = 0; i < CORE_AUTHORS; i++) {
+        core_declare_member(fixture, i, "sees", declared(fixture, &arena));
+    }
+    assert_true(gs_keepers_are_agreed(fixture->core));
     gs_arena_close(&arena);
 }
 
@@ -207,7 +210,7 @@ static void test_a_life_that_is_only_heard_of_holds_nothing_up(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_nothing_is_declared_without_grants, open_fixture, close_fixture),
+        cmocka_unit_test_setup_teardown(test_the_members_are_declared_without_a_grant, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_one_draws_when_all_agree, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_the_same_set_is_not_enough, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_another_life_holds_it_up, open_fixture, close_fixture),

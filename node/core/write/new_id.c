@@ -43,6 +43,9 @@ static void generate(const struct gs_core *core, const struct gs_write_change *c
 
 void gs_new_id_choose(const struct gs_core *core, struct gs_command *command) {
     struct gs_new_id *new_id = command->request.write.new_id;
+    if (new_id == NULL) {
+        return;
+    }
     const struct gs_write_change *change = &command->request.write.writes[0].changes[0];
     const struct gs_idempotency_entry *known = gs_idempotency_known(core, command, 0);
     if (known != NULL) {

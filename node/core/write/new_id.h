@@ -14,7 +14,7 @@
 
 struct gs_core;
 
-/* Sets the ID of a write command that has `new_id`. A later call changes the ID only if the command's idempotency key
+/* Sets the ID of a write command if it has `new_id`. A later call changes the ID only if the command's idempotency key
  * has become known meanwhile. */
 void gs_new_id_choose(const struct gs_core *core, struct gs_command *command);
 

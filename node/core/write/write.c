@@ -697,9 +697,7 @@ static int go_on(struct gs_core *core, struct gs_command *command, struct gs_upd
     if (command->result.write.items == NULL && gs_import_is_pending(core, command)) {
         return refuse(command, GS_EUNCERTAIN, update);
     }
-    if (command->request.write.new_id != NULL) {
-        gs_new_id_choose(core, command);
-    }
+    gs_new_id_choose(core, command); /* its key may have arrived from another region meanwhile */
     int lost = 0;
     if (gs_cold_holds_write(core, command, update, &lost) || lost != 0) {
         return lost;

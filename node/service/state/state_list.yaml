@@ -71,11 +71,10 @@
     x-aggregates: type
     summary: Create an aggregate under a new ID
     description: |
-      The body is the state, as for a PUT. It needs at least one field, unless the schema gives a field an initial
-      value. The node chooses an ID of 32 hexadecimal digits with at least 96 random bits. This region is the
-      aggregate's home and decides about its grants, so the request and a later spending of `initial` values need no
-      other region. This requires that the regions have agreed on their members (`membersAgreed` in `GET /cluster`) and
-      on the type's homes.
+      The body is the state, as for a PUT. The node chooses an ID of 32 hexadecimal digits with at least 96 random bits.
+      This region is the aggregate's home and decides about its grants, so neither the request nor spending the
+      `initial` values needs another region. This requires that the regions have agreed on their members
+      (`membersAgreed` in `GET /cluster`) and on the type's homes.
 
       A retry with the same `Idempotency-Key` returns the same ID in every region that has received the first write. The
       node does not record writes to a volatile type, so it derives their ID from the token's subject and the key. The
@@ -117,7 +116,7 @@
           The response has no body, either because of `Prefer: return=minimal`, or because the request is a retry and
           the aggregate has been deleted. In the second case, the response has no ETag.
         headers: {Location: *new_path, ETag: {$ref: "#/components/headers/PresentETag"}, Preference-Applied: {$ref: "#/components/headers/PreferenceApplied"}, Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
-    x-problems: [idempotency_key_reused, too_large, home_unreachable, rule_violated, rule_failed, not_yet_stored, region_retired, starting, store_outcome_unknown]
+    x-problems: [idempotency_key_reused, too_large, home_unreachable, rule_violated, rule_failed, volatile_type, not_yet_stored, region_retired, starting, store_outcome_unknown]
 TypeList:
   type: object
   additionalProperties: false

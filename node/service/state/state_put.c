@@ -210,11 +210,6 @@ static int answer_write(struct gs_request *request, struct gs_response *response
     if (result->replayed) {
         gs_response_header(response, "Idempotency-Replayed", "true");
     }
-    if (request->method == GS_METHOD_POST && result->unchanged && !result->is_volatile) {
-        return gs_problem_set(
-            &fault->problem, GS_EINVAL, NULL,
-            "a new aggregate needs a field, such as {\"name\":\"Ada\"}, or a schema with an initial value");
-    }
     if (request->method == GS_METHOD_POST) {
         name_new_aggregate(request, change, response);
     }
