@@ -22,7 +22,8 @@ class NewIds(unittest.TestCase):
 
     def test_the_response(self):
         answer = self.eu.call("POST", "/state/item?prefix=eu-", {"name": "axe"})
-        self.assertEqual((answer.status, answer.json["state"], answer.json["home"]["region"]), (201, {"name": "axe"}, EU))
+        self.assertEqual((answer.status, answer.json["state"], answer.json["home"]["region"]),
+                         (201, {"name": "axe"}, EU))
         self.assertRegex(answer.json["aggregateId"], "^eu-[0-9a-f]{32}$")
         self.assertEqual(answer.headers["location"], "/state/item/" + answer.json["aggregateId"])
         self.assertEqual(self.eu.call("GET", answer.headers["location"]).headers["etag"], answer.headers["etag"])

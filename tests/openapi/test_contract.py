@@ -256,7 +256,8 @@ class Everything(unittest.TestCase):
         for prefix in ("overloaded", "store", "memory", "shutdown", "starting", "doubt", "away", "elsewhere"):
             self.assertIn(self.call("POST", "/state/fault?prefix=" + prefix, {"n": 1}).status, (503, 504))
         for schema, headers, wanted in (({"fields": {"/n": {"type": "counter", "max": 0}}}, None, "rule_violated"),
-                                        ({"check": "function check(before, after) return after.missing.field end"}, None, "rule_failed"),
+                                        ({"check": "function check(_, after) return after.a.b end"},
+                                         None, "rule_failed"),
                                         ({"lifetime": {"kind": "volatile", "ttlSeconds": 60}}, {"Stored-In": "1"},
                                          "volatile_type")):
             self.assertEqual(self.call("PUT", "/schema/" + wanted, schema).status, 200)
