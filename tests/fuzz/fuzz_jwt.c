@@ -45,8 +45,8 @@ static void sign(const uint8_t *data, size_t size, struct gs_buffer *token) {
 static void require_good_header(const uint8_t *data, size_t size) {
     struct gs_buffer header = {0};
     const uint8_t *line = memchr(data, '\n', size);
-    FUZZ_REQUIRE(line != NULL);
-    FUZZ_REQUIRE(gs_json_parse((const char *)data, (size_t)(line - data), 8, &header, NULL) == 0);
+    const size_t length = line != NULL ? (size_t)(line - data) : size;
+    FUZZ_REQUIRE(gs_json_parse_rounded((const char *)data, length, 8, &header, NULL) == 0);
     struct gs_slice map = gs_slice_make(header.bytes, header.length);
     struct gs_slice algorithm = gs_map_get(map, "alg");
     FUZZ_REQUIRE(algorithm.length == 6 && memcmp(algorithm.bytes + 1, "HS256", 5) == 0);
