@@ -21,6 +21,7 @@ enum {
     GS_EVENT_BYTES_MAX = 1024 * 1024,      /* one encoded event: always fits a batch */
     GS_DETACHED_BYTES_MAX = 1024 * 1024,   /* one event's detached data */
     GS_RECORD_BYTES_MAX = 6 * 1024 * 1024, /* a batch with all its detached data */
+    GS_RECORD_PARTS_MAX = 65536,           /* items of detached data in a record */
     GS_EVENT_AGGREGATES_MAX = 256,
     GS_ID_BYTES_MAX = 128, /* aggregate type, aggregate id, event type */
     GS_ACTOR_BYTES_MAX = 256
@@ -40,6 +41,17 @@ struct gs_idempotency {
     uint8_t key[16];
     uint32_t item;
     uint8_t request[16];
+    bool has_salt; /* of a client's request only: `salt` is derived from its key, and is never encoded */
+    uint8_t salt[16];
+};
+
+/* Where the delta of a change is (gossip/sealed.h). A writer seals every change that is not GS_SEAL_NONE. */
+enum gs_seal {
+    GS_SEAL_NONE,    /* in the signed batch */
+    GS_SEAL_CLOSED,  /* in the record, and not attached yet: the delta is empty */
+    GS_SEAL_OPEN,    /* attached */
+    GS_SEAL_REMOVED, /* replaced by a removal proof: the delta erases the aggregate */
+    GS_SEAL_INVALID  /* the origin signed bytes that this version cannot decode: the delta is empty */
 };
 
 /* What one event does to one aggregate. */
@@ -47,6 +59,8 @@ struct gs_event_change {
     struct gs_slice aggregate_type;
     struct gs_slice aggregate_id;
     uint32_t bytes; /* that the delta takes in the batch; set by gs_batch_decode */
+    enum gs_seal seal;
+    const uint8_t *sealed; /* set by readers: the signed hash of a sealed change, or its removal proof */
     struct gs_delta delta;
 };
 
@@ -61,6 +75,7 @@ struct gs_event {
     struct gs_slice detached; /* empty if there is none, or if it was erased */
     uint32_t change_count;
     const struct gs_event_change *changes;
+    const struct gs_sealed_source *sealed; /* set by gs_batch_decode if a change is sealed, else NULL */
 };
 
 /* The fixed part of a batch, decoded; slices borrow from the bytes that were parsed. */
@@ -112,6 +127,14 @@ void gs_batch_dep(const struct gs_batch_head *head, uint32_t index, struct gs_he
  * `arena` then holds is waste. */
 int gs_batch_decode(const struct gs_batch_head *head, struct gs_arena *arena, struct gs_event **ret_events);
 
+/* The generator of a writer's salts. The owner sets `key` to a secret that is never stored. */
+struct gs_salts {
+    gs_hash key;
+    uint64_t refills;
+    uint32_t left;
+    uint8_t bytes[512];
+};
+
 /* Collects the events of one group commit. Zero-initialise, then gs_batch_writer_begin; reusable after gs_batch_seal.
  */
 struct gs_batch_writer {
@@ -124,7 +147,15 @@ struct gs_batch_writer {
     gs_hlc clock_last;
     struct gs_buffer detached; /* [index, bin] pairs, encoded */
     uint32_t detached_count;
+    size_t reserved;       /* by which `detached` grows at most when removal proofs replace sealed changes */
+    struct gs_buffer part; /* scratch space */
+    struct gs_salts salts;
 };
+
+/* The space that the detached data takes in the record. */
+static inline size_t gs_batch_writer_detached_bytes(const struct gs_batch_writer *writer) {
+    return writer->detached.length + writer->reserved;
+}
 
 void gs_batch_writer_begin(struct gs_batch_writer *writer, const gs_origin *origin, uint64_t first_seq);
 /* Encodes and appends one event; seq must be first_seq + count and the clock greater than the last. If `detached` is
@@ -162,8 +193,16 @@ int gs_record_read(struct gs_reader *reader, struct gs_record *ret_record);
 /* Attaches detached data to decoded events, checking each against its hash. Data whose hash the origin signed and which
  * is not detached data counts as erased: nodes that got it erased cannot know, and all must apply the same. Whatever
  * fails is the fault of who sent the record, not of the origin: GS_ESIGNATURE (a hash does not match), GS_EFORMAT and
- * GS_ETOOBIG (the list is malformed). The events before the culprit have theirs. */
+ * GS_ETOOBIG (the list is malformed). The events before the culprit have theirs.
+ *
+ * Sealed changes are decoded here, into the arena that was passed to gs_batch_decode, which must not have moved. One
+ * that has neither its bytes nor a removal proof is GS_ESIGNATURE. Proofs are not verified (gs_removals_verify). The
+ * call can also fail with GS_ENOMEM then, and must not be repeated for the same events. */
 int gs_record_attach(const struct gs_record *record, struct gs_event *events, uint32_t count);
+/* For readers that need the deltas but not the data: gs_record_attach if an event is sealed, otherwise nothing. */
+int gs_record_attach_sealed(const struct gs_record *record, struct gs_event *events, uint32_t count);
+/* False if the delta of a sealed change is not attached or is invalid. Such events must not be applied. */
+bool gs_events_are_readable(const struct gs_event *events, uint32_t count);
 
 /* What travels beside an event: the hash that goes into the batch, and whether it is a canonical map of one or both of
  * "data" and "metadata": 0, GS_EFORMAT, GS_ETOOBIG. */

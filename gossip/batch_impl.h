@@ -26,6 +26,11 @@ int gs_event_check(const struct gs_event *event, const gs_origin *origin);
 int gs_event_encode(const struct gs_event *event, gs_hlc clock_first, const gs_hash *detached_hash,
                     struct gs_origin_table *table, struct gs_buffer *out);
 
+/* The beginning of an event up to the number of its changes, and the beginning of a change up to its delta. */
+void gs_event_encode_head(const struct gs_event *event, gs_hlc clock_first, const gs_hash *detached_hash,
+                          struct gs_buffer *out);
+void gs_event_encode_names(const struct gs_event_change *change, struct gs_buffer *out);
+
 /* Reads and checks one event of `origin`, numbered `seq`, whose memory is in `arena` and which borrows from the reader.
  * GS_EFORMAT, GS_ETOOBIG, GS_EOVERCLAIM, GS_ENOMEM. */
 int gs_event_decode(struct gs_reader *reader, const struct gs_batch_head *head, uint64_t seq,

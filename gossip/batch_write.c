@@ -1,4 +1,4 @@
-#include "gossip/batch_impl.h"
+#include "gossip/sealed_impl.h"
 
 #include <assert.h>
 
@@ -24,6 +24,7 @@ void gs_batch_writer_begin(struct gs_batch_writer *writer, const gs_origin *orig
     writer->origins.count = 0;
     writer->count = 0;
     writer->detached_count = 0;
+    writer->reserved = 0;
     writer->clock_first = 0;
     writer->clock_last = 0;
 }
@@ -34,6 +35,7 @@ void gs_batch_writer_close(struct gs_batch_writer *writer) {
     }
     gs_buffer_close(&writer->events);
     gs_buffer_close(&writer->detached);
+    gs_buffer_close(&writer->part);
     gs_origin_table_close(&writer->origins);
     *writer = (struct gs_batch_writer){0};
 }
@@ -52,14 +54,20 @@ static int check_input(const struct gs_batch_writer *writer, const struct gs_eve
 }
 
 static int append_event(struct gs_batch_writer *writer, const struct gs_event *event) {
+    gs_hlc clock_first = writer->count == 0 ? event->clock : writer->clock_first;
+    for (uint32_t i = 0; i < event->change_count; i++) {
+        if (event->changes[i].seal != GS_SEAL_NONE) {
+            return gs_sealed_append(writer, event, clock_first);
+        }
+    }
     gs_hash hash = event->detached_hash;
     bool carries = event->has_detached && event->detached.length > 0;
     if (carries) {
         gs_detached_hash(event->detached, &hash);
         gs_write_uint(&writer->detached, writer->count);
         gs_write_bin(&writer->detached, event->detached.bytes, event->detached.length);
+        writer->detached_count++;
     }
-    gs_hlc clock_first = writer->count == 0 ? event->clock : writer->clock_first;
     int error =
         gs_event_encode(event, clock_first, event->has_detached ? &hash : NULL, &writer->origins, &writer->events);
     return error != 0 ? error : writer->detached.failed;
@@ -67,8 +75,9 @@ static int append_event(struct gs_batch_writer *writer, const struct gs_event *e
 
 static bool has_room(const struct gs_batch_writer *writer) {
     size_t batch = BATCH_FRAME + (size_t)writer->origins.count * ORIGIN_BYTES + writer->events.length;
-    size_t record = batch + RECORD_FRAME + writer->detached.length;
-    return batch <= GS_BATCH_BYTES_MAX && record <= GS_RECORD_BYTES_MAX;
+    size_t record = batch + RECORD_FRAME + gs_batch_writer_detached_bytes(writer);
+    return batch <= GS_BATCH_BYTES_MAX && record <= GS_RECORD_BYTES_MAX &&
+           writer->detached_count <= GS_RECORD_PARTS_MAX;
 }
 
 static void roll_back(struct gs_buffer *buffer, size_t length) {
@@ -86,6 +95,8 @@ int gs_batch_writer_add(struct gs_batch_writer *writer, const struct gs_event *e
     }
     const size_t events_length = writer->events.length;
     const size_t detached_length = writer->detached.length;
+    const uint32_t detached_count = writer->detached_count;
+    const size_t reserved = writer->reserved;
     const uint32_t origin_count = writer->origins.count;
     error = append_event(writer, event);
     if (error == GS_ETOOBIG && origin_count > 1 && writer->origins.count >= GS_ORIGIN_TABLE_MAX) {
@@ -100,12 +111,13 @@ int gs_batch_writer_add(struct gs_batch_writer *writer, const struct gs_event *e
     if (error != 0) {
         roll_back(&writer->events, events_length);
         roll_back(&writer->detached, detached_length);
+        writer->detached_count = detached_count;
+        writer->reserved = reserved;
         writer->origins.count = origin_count;
         return error;
     }
     writer->clock_first = writer->count == 0 ? event->clock : writer->clock_first;
     writer->clock_last = event->clock;
     writer->count++;
-    writer->detached_count += event->has_detached && event->detached.length > 0;
     return 0;
 }

@@ -1,4 +1,4 @@
-#include "gossip/batch_impl.h"
+#include "gossip/sealed_impl.h"
 
 static void read_idempotency(struct gs_reader *reader, struct gs_idempotency *ret_idempotency) {
     if (gs_peek_kind(reader) == GS_KIND_NIL) {
@@ -19,6 +19,22 @@ static void read_detached_hash(struct gs_reader *reader, struct gs_event *event)
     }
     event->has_detached = true;
     gs_read_bin_exact(reader, event->detached_hash.bytes, sizeof event->detached_hash.bytes);
+}
+
+/* Reads the hash that stands for a delta. gs_record_attach decodes the delta itself. */
+static int read_sealed(struct gs_reader *reader, const struct gs_origin_table *table, struct gs_arena *arena,
+                       struct gs_event *event, struct gs_event_change *change) {
+    const struct gs_slice hash = gs_read_bin(reader, GS_HASH_SIZE);
+    if (hash.length != GS_HASH_SIZE) {
+        return gs_reader_fail(reader, GS_EFORMAT);
+    }
+    change->seal = GS_SEAL_CLOSED;
+    change->sealed = hash.bytes;
+    if (event->sealed == NULL) {
+        const struct gs_sealed_source source = {.table = *table, .arena = arena};
+        event->sealed = gs_arena_copy(arena, &source, sizeof source);
+    }
+    return event->sealed != NULL ? 0 : GS_ENOMEM;
 }
 
 static int read_changes(struct gs_reader *reader, const struct gs_batch_head *head, const struct gs_origin_table *table,
@@ -43,11 +59,12 @@ static int read_changes(struct gs_reader *reader, const struct gs_batch_head *he
         changes[i].delta.seq = event->seq;
         changes[i].delta.clock = event->clock;
         const uint8_t *begin = reader->at;
-        int error = gs_delta_decode(reader, table, arena, &changes[i].delta);
+        int error = gs_peek_kind(reader) == GS_KIND_BIN ? read_sealed(reader, table, arena, event, &changes[i])
+                                                        : gs_delta_decode(reader, table, arena, &changes[i].delta);
         if (error != 0) {
             return error;
         }
-        changes[i].bytes = (uint32_t)(reader->at - begin);
+        changes[i].bytes = changes[i].seal == GS_SEAL_NONE ? (uint32_t)(reader->at - begin) : 0;
     }
     event->changes = changes;
     event->change_count = count;

@@ -11,8 +11,8 @@ static void write_idempotency(const struct gs_idempotency *idempotency, struct g
     gs_write_bin(out, idempotency->request, sizeof idempotency->request);
 }
 
-int gs_event_encode(const struct gs_event *event, gs_hlc clock_first, const gs_hash *detached_hash,
-                    struct gs_origin_table *table, struct gs_buffer *out) {
+void gs_event_encode_head(const struct gs_event *event, gs_hlc clock_first, const gs_hash *detached_hash,
+                          struct gs_buffer *out) {
     gs_write_array(out, 6);
     gs_write_uint(out, event->clock - clock_first);
     gs_write_str(out, event->event_type.bytes, event->event_type.length);
@@ -24,11 +24,20 @@ int gs_event_encode(const struct gs_event *event, gs_hlc clock_first, const gs_h
         gs_write_nil(out);
     }
     gs_write_array(out, event->change_count);
+}
+
+void gs_event_encode_names(const struct gs_event_change *change, struct gs_buffer *out) {
+    gs_write_array(out, 3);
+    gs_write_str(out, change->aggregate_type.bytes, change->aggregate_type.length);
+    gs_write_str(out, change->aggregate_id.bytes, change->aggregate_id.length);
+}
+
+int gs_event_encode(const struct gs_event *event, gs_hlc clock_first, const gs_hash *detached_hash,
+                    struct gs_origin_table *table, struct gs_buffer *out) {
+    gs_event_encode_head(event, clock_first, detached_hash, out);
     for (uint32_t i = 0; i < event->change_count; i++) {
         const struct gs_event_change *change = &event->changes[i];
-        gs_write_array(out, 3);
-        gs_write_str(out, change->aggregate_type.bytes, change->aggregate_type.length);
-        gs_write_str(out, change->aggregate_id.bytes, change->aggregate_id.length);
+        gs_event_encode_names(change, out);
         int error = gs_delta_encode(&change->delta, table, out);
         if (error != 0) {
             return error;

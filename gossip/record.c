@@ -1,8 +1,8 @@
-#include "gossip/batch.h"
+#include "gossip/sealed_impl.h"
 
 #include <string.h>
 
-enum { PAIRS_MAX = 2 * GS_BATCH_EVENTS_MAX };
+enum { PAIRS_MAX = 2 * GS_RECORD_PARTS_MAX };
 
 void gs_detached_hash(struct gs_slice detached, gs_hash *ret_hash) {
     gs_hash_bytes("gs-data-v1", detached.bytes, detached.length, ret_hash);
@@ -45,7 +45,7 @@ int gs_record_read(struct gs_reader *reader, struct gs_record *ret_record) {
     }
     for (uint32_t i = 0; i < count && reader->error == 0; i += 2) {
         (void)gs_read_u32(reader, GS_BATCH_EVENTS_MAX - 1);
-        (void)gs_read_bin(reader, GS_DETACHED_BYTES_MAX);
+        (void)gs_read_bin(reader, GS_PART_BYTES_MAX);
     }
     if (reader->error != 0) {
         return reader->error;
@@ -76,43 +76,81 @@ int gs_record_parse(struct gs_slice bytes, struct gs_record *ret_record) {
     return 0;
 }
 
-/* One [index, bin] pair; `*next` is the least index that it may have. */
-static int attach_one(struct gs_reader *reader, struct gs_event *events, uint32_t count, uint32_t *next) {
-    uint32_t index = gs_read_u32(reader, GS_BATCH_EVENTS_MAX - 1);
-    struct gs_slice detached = gs_read_bin(reader, GS_DETACHED_BYTES_MAX);
-    if (reader->error != 0) {
-        return reader->error;
+static int attach_detached(struct gs_event *event, struct gs_slice detached) {
+    if (detached.length > GS_DETACHED_BYTES_MAX) {
+        return GS_ETOOBIG;
     }
-    if (index < *next || index >= count || !events[index].has_detached) {
+    if (!event->has_detached) {
         return GS_EFORMAT;
     }
     gs_hash hash;
     gs_detached_hash(detached, &hash);
-    if (memcmp(hash.bytes, events[index].detached_hash.bytes, GS_HASH_SIZE) != 0) {
+    if (memcmp(hash.bytes, event->detached_hash.bytes, GS_HASH_SIZE) != 0) {
         return GS_ESIGNATURE;
     }
     /* The origin itself signed the hash of something else: as good as erased, so that everybody applies the event, with
      * these bytes or without. */
     if (gs_detached_check(detached) == 0) {
-        events[index].detached = detached;
+        event->detached = detached;
     }
-    *next = index + 1;
     return 0;
+}
+
+/* The progress of gs_record_attach: the current event, and the least slot that its next part may have. */
+struct attaching {
+    struct gs_event *events;
+    uint32_t index;
+    uint32_t next_slot;
+    bool has_request;
+};
+
+/* Finishes the events before `index`. */
+static int advance(struct attaching *at, uint32_t index) {
+    int error = 0;
+    for (; error == 0 && at->index < index; at->index++) {
+        error = at->events[at->index].sealed != NULL ? gs_sealed_finish(&at->events[at->index], at->has_request) : 0;
+        at->next_slot = 0;
+        at->has_request = false;
+    }
+    return error;
+}
+
+/* One [index, bin] pair. */
+static int attach_one(struct gs_reader *reader, struct attaching *at, uint32_t count) {
+    uint32_t index = gs_read_u32(reader, GS_BATCH_EVENTS_MAX - 1);
+    struct gs_slice part = gs_read_bin(reader, GS_PART_BYTES_MAX);
+    if (reader->error != 0) {
+        return reader->error;
+    }
+    int error = index < at->index || index >= count ? GS_EFORMAT : advance(at, index);
+    if (error != 0) {
+        return error;
+    }
+    if (at->events[index].sealed != NULL) {
+        at->has_request = at->has_request || gs_part_slot(part) == GS_SLOT_REQUEST;
+        return gs_sealed_attach(&at->events[index], part, &at->next_slot);
+    }
+    return at->next_slot++ == 0 ? attach_detached(&at->events[index], part) : GS_EFORMAT;
 }
 
 int gs_record_attach(const struct gs_record *record, struct gs_event *events, uint32_t count) {
     struct gs_reader reader;
-    uint32_t next = 0;
+    struct attaching at = {.events = events};
     gs_reader_init(&reader, record->detached.bytes, record->detached.length);
     uint32_t pairs = gs_read_array(&reader, PAIRS_MAX);
-    if (pairs % 2 != 0) {
-        return GS_EFORMAT;
+    int error = pairs % 2 != 0 ? GS_EFORMAT : 0;
+    for (uint32_t i = 0; error == 0 && i < pairs; i += 2) {
+        error = attach_one(&reader, &at, count);
     }
-    for (uint32_t i = 0; i < pairs; i += 2) {
-        int error = attach_one(&reader, events, count, &next);
-        if (error != 0) {
-            return error;
+    error = error != 0 ? error : gs_reader_finish(&reader);
+    return error != 0 ? error : advance(&at, count);
+}
+
+int gs_record_attach_sealed(const struct gs_record *record, struct gs_event *events, uint32_t count) {
+    for (uint32_t i = 0; i < count; i++) {
+        if (events[i].sealed != NULL) {
+            return gs_record_attach(record, events, count);
         }
     }
-    return gs_reader_finish(&reader);
+    return 0;
 }

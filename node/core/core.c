@@ -59,6 +59,7 @@ int gs_core_new(const struct gs_core_config *config, struct gs_core **ret_core) 
     core->cold.room = core->cold.spare = SIZE_MAX;
     core->log.open.number = 1;
     gs_rng_init(&core->rng, config->seed);
+    gs_hash_bytes("gs-salts-v1", config->seed, sizeof config->seed, &core->log.writer.salts.key);
     gs_rng_bytes(&core->rng, core->cells.table.secret, sizeof core->cells.table.secret);
     gs_rng_bytes(&core->rng, core->idempotency.table.secret, sizeof core->idempotency.table.secret);
     memcpy(core->rules.types.secret, core->cells.table.secret, sizeof core->cells.table.secret);
@@ -173,6 +174,12 @@ static int dispatch(struct gs_core *core, const struct gs_core_event *event, str
     return GS_EINVAL;
 }
 
+/* Removes the values of newly erased aggregates from the records that are held outside the log (state/strip.h). */
+static int strip_records(struct gs_core *core) {
+    int error = gs_held_strip(core);
+    return error != 0 ? error : gs_import_strip(core);
+}
+
 /* Notes of this step. Our own incarnation is written down when it begins. */
 static int hand_out_notes(struct gs_core *core, struct gs_update *update) {
     int error = gs_core_note_self(core, update);
@@ -235,6 +242,7 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
     }
     if (error == 0 && !core->mode.recovering) {
         error = gs_erasures_step(core, update);
+        error = error == 0 && update->erased_count > 0 ? strip_records(core) : error;
     }
     if (error == 0 && !core->mode.recovering && !update->reload && !core->mode.must_reload &&
         !core->decisions.must_cut && !core->left_behind.must_set_aside && !core->mode.halted) {

@@ -40,10 +40,19 @@ static int fetch_changed(struct gs_core *core, const struct gs_event *events, ui
     return error;
 }
 
-static int apply_recovered(struct gs_core *core, struct gs_origin_state *origin, const struct gs_batch_head *head) {
+/* Decodes a stored record's events with their deltas. */
+static int decode(const struct gs_record *record, const struct gs_batch_head *head, struct gs_arena *arena,
+                  struct gs_event **ret_events) {
+    int error = gs_batch_decode(head, arena, ret_events);
+    error = error != 0 ? error : gs_record_attach_sealed(record, *ret_events, head->count);
+    return error != 0 || gs_events_are_readable(*ret_events, head->count) ? error : GS_EFORMAT;
+}
+
+static int apply_recovered(struct gs_core *core, struct gs_origin_state *origin, const struct gs_record *record,
+                           const struct gs_batch_head *head) {
     struct gs_arena arena = {0};
     struct gs_event *events = NULL;
-    int error = gs_batch_decode(head, &arena, &events);
+    int error = decode(record, head, &arena, &events);
     if (error == 0) {
         error = fetch_changed(core, events, head->count);
     }
@@ -68,7 +77,7 @@ static int apply_recovered(struct gs_core *core, struct gs_origin_state *origin,
 }
 
 /* A record that the checkpoint knows already: only the aggregates whose kept state does not have it learn of it. */
-static int recover_states(struct gs_core *core, const struct gs_batch_head *head) {
+static int recover_states(struct gs_core *core, const struct gs_record *record, const struct gs_batch_head *head) {
     struct gs_arena arena = {0};
     struct gs_event *events = NULL;
     const struct gs_head *last = gs_vector_find(&core->origins.applied, &head->origin);
@@ -76,7 +85,7 @@ static int recover_states(struct gs_core *core, const struct gs_batch_head *head
     if (last == NULL || seq > last->seq || (seq == last->seq && memcmp(&last->hash, &head->hash, GS_HASH_SIZE) != 0)) {
         return GS_ECORRUPT;
     }
-    int error = gs_batch_decode(head, &arena, &events);
+    int error = decode(record, head, &arena, &events);
     for (uint32_t i = 0; error == 0 && i < head->count; i++) {
         for (uint32_t j = 0; error == 0 && j < events[i].change_count; j++) {
             const struct gs_event_change *change = &events[i].changes[j];
@@ -104,7 +113,7 @@ static int recover_record(struct gs_core *core, struct gs_slice bytes) {
         return GS_ECORRUPT;
     }
     if (core->log.position < core->keep.checkpoint_position) {
-        return recover_states(core, &head);
+        return recover_states(core, &record, &head);
     }
     int error = gs_registry_resolve(core, &head, &origin);
     if (error != 0) {
@@ -118,7 +127,7 @@ static int recover_record(struct gs_core *core, struct gs_slice bytes) {
         !gs_causal_ready(core, &head)) {
         return GS_ECORRUPT;
     }
-    error = apply_recovered(core, origin, &head);
+    error = apply_recovered(core, origin, &record, &head);
     return error == 0 || error == GS_ENOMEM || error == GS_ESTORE ? error : GS_ECORRUPT;
 }
 

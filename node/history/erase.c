@@ -1,5 +1,7 @@
 #include "node/history/erase.h"
 
+#include "gossip/sealed.h"
+
 #include <stdlib.h>
 
 enum { ONE_READ = 1 };
@@ -28,28 +30,6 @@ static int decode(struct gs_slice bytes, struct gs_arena *arena, struct gs_recor
     return error == 0 || error == GS_ENOMEM ? error : GS_ECORRUPT;
 }
 
-static bool is_kept(const struct gs_event *event, struct gs_slice actor) {
-    return event->detached.length > 0 && gs_slice_compare(event->actor, actor) != 0;
-}
-
-/* The same record without the actor's data. */
-static void write_without(const struct gs_record *record, const struct gs_event *events, uint32_t count,
-                          struct gs_slice actor, struct gs_buffer *out) {
-    uint32_t kept = 0;
-    for (uint32_t i = 0; i < count; i++) {
-        kept += is_kept(&events[i], actor) ? 1 : 0;
-    }
-    gs_write_array(out, 2);
-    gs_write_bin(out, record->batch.bytes, record->batch.length);
-    gs_write_array(out, 2 * kept);
-    for (uint32_t i = 0; i < count; i++) {
-        if (is_kept(&events[i], actor)) {
-            gs_write_uint(out, i);
-            gs_write_bin(out, events[i].detached.bytes, events[i].detached.length);
-        }
-    }
-}
-
 int gs_erase_from_record(struct gs_slice bytes, struct gs_slice actor, struct gs_buffer *ret_record,
                          struct gs_erasable *ret_found) {
     struct gs_arena arena = {0};
@@ -64,8 +44,8 @@ int gs_erase_from_record(struct gs_slice bytes, struct gs_slice actor, struct gs
         found.with_data += actors && events[i].detached.length > 0 ? 1 : 0;
     }
     if (error == 0 && ret_record != NULL && found.with_data > 0) {
-        write_without(&record, events, head.count, actor, ret_record);
-        error = ret_record->failed;
+        bool changed = false;
+        error = gs_record_strip(bytes, &(struct gs_strip){.actor = &actor}, ret_record, &changed);
     }
     gs_arena_close(&arena);
     if (error == 0) {

@@ -6,6 +6,7 @@ past_lib = static_library(
     'event_json.c',
     'past_oldest.c', 'past_record.c',
     'rebuild.c',
+    'removal.c',
     'rollback_bounded.c', 'rollback_pick.c', 'rollback_plan.c',
   ),
   include_directories: [public_include, root_include],

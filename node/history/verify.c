@@ -1,6 +1,7 @@
 #include "node/history/verify.h"
 
 #include "gossip/run.h"
+#include "gossip/sealed.h"
 #include "node/base/table.h"
 
 #include <globalstate/aggregate.h>
@@ -408,6 +409,8 @@ static int check_record(struct run *run, uint64_t position) {
     error = check_head(run, position, &head);
     if (gs_record_attach(&parts, events, head.count) != 0) {
         find(run, "record %" PRIu64 ": its event data does not match the signed hash", position);
+    } else if (gs_removals_verify(run->verify->trust, &head, events) != 0) {
+        find(run, "record %" PRIu64 ": a change was removed without a valid signature of a trusted key", position);
     }
     struct gs_head now = {.origin = head.origin, .seq = gs_batch_last_seq(&head), .hash = head.hash};
     error = error != 0 ? error : gs_vector_set(&run->heads, &now);

@@ -214,11 +214,13 @@ static void begin(struct gs_insight_feed *feed, const struct parcel *parcel) {
     }
 }
 
-static int see(struct gs_insight_feed *feed, const struct gs_batch_head *head, bool is_old, uint64_t now_ms) {
+static int see(struct gs_insight_feed *feed, const struct gs_record *record, const struct gs_batch_head *head,
+               bool is_old, uint64_t now_ms) {
     struct gs_arena arena = {0};
     struct gs_event *events = NULL;
     char region[GS_FEED_NAME_SIZE];
     int error = gs_batch_decode(head, &arena, &events);
+    error = error != 0 ? error : gs_record_attach_sealed(record, events, head->count);
     if (error == 0) {
         find_region(feed, &head->origin, region);
         const struct gs_insight_source source = {
@@ -233,7 +235,8 @@ static int see(struct gs_insight_feed *feed, const struct gs_batch_head *head, b
     return error;
 }
 
-static void see_stored(struct gs_insight_feed *feed, const struct gs_batch_head *head, uint64_t now_ms) {
+static void see_stored(struct gs_insight_feed *feed, const struct gs_record *record, const struct gs_batch_head *head,
+                       uint64_t now_ms) {
     uint64_t counted = gs_vector_seq(&feed->counted, &head->origin);
     if (head->first_seq <= counted) {
         return;
@@ -242,7 +245,7 @@ static void see_stored(struct gs_insight_feed *feed, const struct gs_batch_head 
         miss(feed, &head->origin, counted, head->first_seq - 1, gs_hlc_ms(head->clock_first));
     }
     if (count_to(feed, &head->origin, gs_batch_last_seq(head)) == 0) {
-        (void)see(feed, head, false, now_ms); /* what there is no memory for is missing */
+        (void)see(feed, record, head, false, now_ms); /* what there is no memory for is missing */
     }
 }
 
@@ -257,7 +260,7 @@ static void open_parcel(struct gs_insight_feed *feed, const struct parcel *parce
             gs_batch_read_head(record.batch.bytes, record.batch.length, &head) != 0) {
             return; /* cannot be: the core has made it */
         }
-        see_stored(feed, &head, parcel->now_ms);
+        see_stored(feed, &record, &head, parcel->now_ms);
     }
 }
 
@@ -331,7 +334,7 @@ int gs_insight_feed_fill(struct gs_insight_feed *feed, struct gs_slice bytes) {
     error = error == 0 ? gs_batch_read_head(record.batch.bytes, record.batch.length, &head) : error;
     if (error == 0) {
         pthread_mutex_lock(&feed->look_lock);
-        error = is_missing(feed, &head) ? see(feed, &head, true, feed->last_ms) : 0;
+        error = is_missing(feed, &head) ? see(feed, &record, &head, true, feed->last_ms) : 0;
         pthread_mutex_unlock(&feed->look_lock);
     }
     return error;

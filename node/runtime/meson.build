@@ -32,6 +32,8 @@ runtime_lib = static_library(
     'jobs/key_source.c',
     'jobs/note_writer.c',
     'jobs/purger.c',
+    'jobs/removal_round.c',
+    'jobs/remover.c',
     'jobs/rewriter.c',
     'jobs/saved_keys.c',
     'jobs/verdicts.c',

@@ -30,7 +30,7 @@ struct gs_books_methods {
     /* Takes ownership of the buffer, and replaces a queued row with the same `name` in the same book. An empty buffer
      * removes a job. */
     void (*put)(struct gs_books *books, enum gs_book book, const char *name, struct gs_buffer *bytes);
-    /* The number of queued rows. */
+    /* The number of rows that are queued or being written. */
     uint32_t (*waiting)(struct gs_books *books);
     /* Visits all jobs, including queued ones. Blocks. 0, the visitor's result, GS_ESTORE, GS_ENOMEM. */
     int (*visit_jobs)(struct gs_books *books, gs_notes_fn visit, void *context, struct gs_problem *problem);

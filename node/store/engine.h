@@ -12,6 +12,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct gs_aside_cursor;
+struct gs_aside_removal;
 struct gs_audit_engine;
 struct gs_books;
 struct gs_history_reader;
@@ -47,6 +49,11 @@ struct gs_store_engine {
     int (*open_lease)(const char *url, uint64_t id, uint32_t lease_ms, struct gs_lease_store **ret_store);
     /* See gs_shared_open. NULL if the processes of a region cannot share a store of this engine. */
     int (*open_shared)(const char *url, bool is_writer, struct gs_shared **ret_shared);
+
+    /* Does one bounded step of removing erased aggregates from the logs that were set aside (removal.h), on a
+     * connection of its own. GS_ENOTFOUND when all are finished. After any other error the step can be repeated. NULL
+     * if the engine sets no log aside. */
+    int (*strip_asides)(const char *location, const struct gs_aside_removal *removal, struct gs_aside_cursor *cursor);
 
     /* Writes a consistent copy of the store to the new file `to`, while a node may be writing to the store. The copy of
      * an embedded database is a database of the same engine. NULL if the engine does not support backups. */

@@ -68,6 +68,10 @@ struct gs_history_methods {
     /* The newest kept state of an aggregate up to `version`; `ret_state` is zeroed or reused. GS_ENOTFOUND. */
     int (*state)(struct gs_history_reader *reader, struct gs_slice type, struct gs_slice id, uint64_t version,
                  struct gs_kept_state *ret_state);
+    /* The version of an erased aggregate up to which its values are removed (removal.h), or 0. NULL if the engine
+     * writes nothing to a disk. */
+    int (*removed_version)(struct gs_history_reader *reader, struct gs_slice type, struct gs_slice id,
+                           uint64_t *ret_version);
 
     void (*close)(struct gs_history_reader *reader); /* frees it */
 };

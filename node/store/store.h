@@ -15,6 +15,7 @@
 #include "node/store/history.h"
 #include "node/store/index/pieces.h"
 #include "node/store/log/base.h"
+#include "node/store/removal.h"
 
 #include <stdatomic.h>
 
@@ -140,6 +141,8 @@ struct gs_store_methods {
     /* When it returns 0, what `rewrite` has taken out is gone from everything that the engine keeps itself. GS_EBUSY (a
      * reader still stands before it: to be tried again), GS_ESTORE, GS_EIO. */
     int (*scrub)(struct gs_store *store);
+    /* NULL if the engine writes nothing to a disk. Then its readers have no `removed_version`. */
+    const struct gs_removal_methods *removal;
 
     /* NULL (both): the engine cannot. Visits up to `rows_max` rows after position `after`, those that are there,
      * whatever they hold; `ret_last` is the position of the last one visited (`after`: there are no more). The

@@ -57,7 +57,13 @@ static void take(const struct gs_batch_head *head, const struct gs_record *recor
         if (record != NULL) {
             (void)gs_record_attach(record, events, head->count);
         }
-        require_written_the_same(head, events);
+        bool has_sealed = false; /* their salts differ each time, so fuzz_sealed.c writes them */
+        for (uint32_t i = 0; i < head->count; i++) {
+            has_sealed = has_sealed || events[i].sealed != NULL;
+        }
+        if (!has_sealed) {
+            require_written_the_same(head, events);
+        }
     }
     gs_arena_close(&arena);
     FUZZ_REQUIRE(count.now == 0);

@@ -237,6 +237,7 @@ SEEDS = {
     "state": states,
     "json": lambda data: (b"\x18" + text.encode() for text in JSON + [json.dumps(v["json"]) for v in vectors(data)]),
     "batch": lambda data: batches(data) + [body(record) for record in batches(data)],
+    "sealed": lambda data: [b"\x00\x02" + bytes(16) + delta[1:] for delta in deltas(data)] + [b"\x80\x02" + bytes(96)],
     "message": messages,
     "member": members,
     "compare": comparisons,

@@ -220,6 +220,7 @@ class Answers(unittest.TestCase):
         with sqlite3.connect(path) as database:
             rows = database.execute("SELECT count(*) FROM aggregate_states").fetchone()[0]
             database.execute("ALTER TABLE aggregate_states DROP COLUMN marks")
+            database.execute("ALTER TABLE aggregate_states DROP COLUMN removed")
             database.executescript("DROP TRIGGER state_lets_go; DROP TABLE state_piece_uses; DROP TABLE state_pieces")
             database.execute("DROP TABLE index_merged")
             database.execute("DELETE FROM schema_migrations WHERE version >= 6")

@@ -70,6 +70,7 @@ unit_tests = [
   ['vector', files('test_vector.c'), [gossip]],
   ['batch', files('test_batch.c'), [log_fixture]],
   ['batch_body', files('test_batch_body.c'), [log_fixture]],
+  ['sealed', files('test_sealed.c'), [log_fixture]],
   ['batch_writer', files('test_batch_writer.c'), [log_fixture]],
   ['message', files('test_message.c'), [log_fixture]],
   ['member', files('test_member.c'), [log_fixture]],

@@ -74,3 +74,28 @@ void gs_cut_note_begin(uint32_t count, struct gs_buffer *out) {
     gs_write_uint(out, 1);
     gs_write_array(out, count);
 }
+
+int gs_cut_note_strip(struct gs_slice note, const struct gs_strip *strip, struct gs_buffer *out, bool *ret_changed) {
+    struct gs_reader reader;
+    bool any = false;
+    gs_reader_init(&reader, note.bytes, note.length);
+    reader.nodes_left = UINT32_MAX; /* each record is bounded by itself */
+    gs_read_array_exact(&reader, 2);
+    (void)gs_read_uint(&reader);
+    const uint32_t count = gs_read_array(&reader, UINT32_MAX);
+    gs_cut_note_begin(count, out);
+    for (uint32_t i = 0; i < count && reader.error == 0; i++) {
+        const uint8_t *begin = reader.at;
+        struct gs_record record;
+        bool changed = false;
+        (void)gs_record_read(&reader, &record);
+        const struct gs_slice bytes = gs_slice_make(begin, (size_t)(reader.at - begin));
+        if (gs_record_strip(bytes, strip, out, &changed) == GS_ENOMEM) {
+            return GS_ENOMEM;
+        }
+        gs_buffer_append(out, bytes.bytes, changed ? 0 : bytes.length);
+        any = any || changed;
+    }
+    *ret_changed = any && reader.error == 0;
+    return out->failed;
+}

@@ -4,6 +4,7 @@
 #define GS_NODE_CORE_CUT_H
 
 #include "gossip/batch.h"
+#include "gossip/sealed.h"
 #include "gossip/vector.h"
 #include "node/core/forks/fork.h"
 
@@ -44,5 +45,8 @@ int gs_cut_decision(struct gs_slice record, char ret_name[81], struct gs_buffer 
 /* The note that keeps records for import: its form is [1, [record, …]], and `number` makes names different. */
 void gs_cut_note_name(const struct gs_cut *cut, bool ours, const gs_hash *first, uint32_t number, char ret_name[81]);
 void gs_cut_note_begin(uint32_t count, struct gs_buffer *out);
+/* Appends such a note after gs_record_strip has been applied to its records. A malformed note counts as unchanged. 0 or
+ * GS_ENOMEM. */
+int gs_cut_note_strip(struct gs_slice note, const struct gs_strip *strip, struct gs_buffer *out, bool *ret_changed);
 
 #endif

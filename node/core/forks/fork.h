@@ -149,6 +149,7 @@ struct gs_import_note {
 };
 
 struct gs_import {
+    bool must_strip; /* gs_import_strip waits for the command under way */
     struct gs_import_note *notes;
     uint32_t note_count, note_capacity;
     struct gs_import_item *items; /* in the order of the log that they were taken out of */

@@ -13,6 +13,7 @@
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/idempotency.h"
+#include "node/core/state/strip.h"
 #include "node/core/write/write.h"
 #include "node/model/command.h"
 
@@ -441,6 +442,27 @@ static int settle_note(struct gs_core *core, uint32_t number) {
     return gs_update_note(&core->later, note->name, &bytes);
 }
 
+/* A command under way borrows from the records, so they are replaced only when there is none. */
+int gs_import_strip(struct gs_core *core) {
+    struct gs_import *import = &core->import;
+    int error = 0;
+    import->must_strip = import->command != NULL;
+    for (uint32_t i = 0; error == 0 && !import->must_strip && i < import->note_count; i++) {
+        struct gs_import_note *note = &import->notes[i];
+        bool any = false;
+        for (uint32_t j = 0; error == 0 && !note->finished && j < note->record_count; j++) {
+            struct gs_buffer stripped = {0};
+            bool changed = false;
+            error = gs_strip_record(core, slice_of(&note->records[j]), &stripped, &changed);
+            gs_buffer_close(changed ? &note->records[j] : &stripped);
+            note->records[j] = changed ? stripped : note->records[j];
+            any = any || changed;
+        }
+        error = error == 0 && any ? settle_note(core, i) : error;
+    }
+    return error;
+}
+
 /* Of events that were found, those of other regions: their authors may have found them, too. They would write them
  * under the same keys, so what arrives from them is known for what it is; two that cross would both count. */
 static bool is_for_others(const struct gs_core *core, const struct gs_import_item *item) {
@@ -575,7 +597,8 @@ int gs_import_answered(struct gs_core *core, struct gs_update *update) {
         gs_command_free(command);
         import->command = NULL;
         import->count = 0;
-        return find_next(core, false) == import->item_count ? settle_notes(core) : 0;
+        int error = import->must_strip ? gs_import_strip(core) : 0;
+        return error == 0 && find_next(core, false) == import->item_count ? settle_notes(core) : error;
     }
     return 0;
 }

@@ -19,4 +19,7 @@ int gs_import_answered(struct gs_core *core, struct gs_update *update);
 uint32_t gs_import_waiting(const struct gs_import *import);
 void gs_import_close(struct gs_core *core);
 
+/* Removes the values of erased aggregates from the records and their notes. 0 or GS_ENOMEM. */
+int gs_import_strip(struct gs_core *core);
+
 #endif

@@ -127,7 +127,7 @@ static void report_imports(struct gs_report *report, bool with_changes, struct g
             continue;
         }
         if (with_changes && bytes != copied) {
-            batch = gs_report_slice(report, record.batch);
+            batch = gs_report_slice(report, gs_slice_make(bytes->bytes, bytes->length));
             copied = bytes;
         }
         result->rejections[result->rejection_count++] = (struct gs_import_rejection){

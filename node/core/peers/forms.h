@@ -32,7 +32,8 @@ enum gs_form {
     GS_FORM_CONFIRMATIONS = 11, /* closings that an operator confirms: node/core/closing/confirm.h */
     GS_FORM_ERASURES = 12,      /* deltas that erase an aggregate: node/core/state/erasure.h */
     GS_FORM_FOLLOWING = 13,     /* the holder of a home record draws grants: node/core/peers/keepers.h */
-    GS_FORM_NEWEST = GS_FORM_FOLLOWING
+    GS_FORM_PERSONAL = 14,      /* sealed events, and types that schemas declare personal: gossip/sealed.h */
+    GS_FORM_NEWEST = GS_FORM_PERSONAL
 };
 
 struct gs_core;

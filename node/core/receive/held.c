@@ -14,6 +14,7 @@
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
+#include "node/core/state/strip.h"
 
 #include <globalstate/json.h>
 
@@ -95,7 +96,8 @@ static struct gs_held *new_held(const struct gs_batch_head *head, struct gs_slic
     return held;
 }
 
-static void add(struct gs_core *core, struct gs_held *held) {
+/* Returns the link that points to the batch. */
+static struct gs_held **add(struct gs_core *core, struct gs_held *held) {
     struct gs_held **link = &core->quarantine.oldest;
     while (*link != NULL) {
         link = &(*link)->next;
@@ -103,6 +105,7 @@ static void add(struct gs_core *core, struct gs_held *held) {
     *link = held;
     core->stats.held++;
     core->quarantine.bytes += sizeof *held + held->length;
+    return link;
 }
 
 /* [version, reason, held, record] */
@@ -116,6 +119,37 @@ static int keep_note(struct gs_core *core, const struct gs_held *held) {
     gs_write_uint(&bytes, held->held_ms);
     gs_write_bin(&bytes, held->record, held->length);
     return gs_update_note(&core->later, name, &bytes);
+}
+
+/* Replaces the batch at `*link` if it has values of erased aggregates. */
+static int strip(struct gs_core *core, struct gs_held **link, bool *ret_changed) {
+    struct gs_held *old = *link;
+    struct gs_buffer record = {0};
+    int error = gs_strip_record(core, gs_slice_make(old->record, old->length), &record, ret_changed);
+    if (error == 0 && *ret_changed) {
+        struct gs_held *held = malloc(sizeof *held + record.length);
+        error = held == NULL ? GS_ENOMEM : 0;
+        if (held != NULL) {
+            *held = *old;
+            held->length = record.length;
+            memcpy(held->record, record.bytes, record.length);
+            core->quarantine.bytes = core->quarantine.bytes - old->length + held->length;
+            *link = held;
+            free(old);
+        }
+    }
+    gs_buffer_close(&record);
+    return error;
+}
+
+int gs_held_strip(struct gs_core *core) {
+    int error = 0;
+    for (struct gs_held **link = &core->quarantine.oldest; *link != NULL && error == 0; link = &(*link)->next) {
+        bool changed = false;
+        error = strip(core, link, &changed);
+        error = error == 0 && changed ? keep_note(core, *link) : error;
+    }
+    return error;
 }
 
 int gs_held_put(struct gs_core *core, const struct gs_batch_head *head, struct gs_slice record, int reason) {
@@ -134,8 +168,10 @@ int gs_held_put(struct gs_core *core, const struct gs_batch_head *head, struct g
         return 0;
     }
     held->rights_moves = core->quarantine.rights_moves;
-    add(core, held);
-    return keep_note(core, held);
+    struct gs_held **link = add(core, held);
+    bool changed = false;
+    int error = strip(core, link, &changed);
+    return error != 0 ? error : keep_note(core, *link);
 }
 
 int gs_held_remove(struct gs_core *core, struct gs_held **link) {
@@ -190,7 +226,7 @@ int gs_held_recover(struct gs_core *core, const char *name, struct gs_slice byte
     if (held == NULL) {
         return GS_ENOMEM;
     }
-    add(core, held);
+    (void)add(core, held);
     return 0;
 }
 

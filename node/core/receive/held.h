@@ -46,6 +46,8 @@ const struct gs_held *gs_held_find(const struct gs_core *core, const gs_origin *
 bool gs_held_is_next(const struct gs_core *core, const struct gs_held *held);
 /* Unlinks and frees the batch at `*link`, and deletes its note. 0 or GS_ENOMEM. */
 int gs_held_remove(struct gs_core *core, struct gs_held **link);
+/* Removes the values of erased aggregates from all batches and their notes. 0 or GS_ENOMEM. */
+int gs_held_strip(struct gs_core *core);
 /* Parses the batch head of an encoded record. False if the record is malformed. */
 bool gs_held_read_head(struct gs_slice encoded, struct gs_batch_head *ret_head);
 /* Applies what is due or released, forgets what is there already. */

@@ -1,4 +1,5 @@
 #include "node/core/receive/remote.h"
+#include "gossip/sealed.h"
 #include "node/core/closing/closing.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_decision.h"
@@ -44,6 +45,17 @@ static int place_in_chain(const struct gs_core *core, const struct gs_origin_sta
     return continues ? 0 : GS_ECHAIN;
 }
 
+/* What the origin signed is whole, so a wrong list or removal proof is the sender's fault: GS_ESIGNATURE.
+ * GS_EUNTRUSTED: the signer of a proof is not in this node's trust file. */
+static int attach(const struct gs_core *core, const struct gs_batch_head *head, const struct gs_record *record,
+                  struct gs_event *events) {
+    int error = gs_record_attach(record, events, head->count);
+    if (error != 0) {
+        return error == GS_ENOMEM ? error : GS_ESIGNATURE;
+    }
+    return gs_removals_verify(core->config.trust, head, events);
+}
+
 /* Decodes, checks and applies a batch whose signature, chain and deps are in order. GS_EOVERCLAIM and GS_EFORMAT: it
  * must not be applied. GS_EGAP: not yet, what it changes is on its way into memory, or an expiry comes first.
  * GS_ESIGNATURE: what travels beside it is not what its origin signed. `checked`: its own signature was. */
@@ -53,8 +65,10 @@ static int apply_record(struct gs_core *core, struct gs_origin_state *origin, co
     struct gs_event *events = NULL;
     int error = gs_batch_decode(head, &arena, &events);
     if (error == 0) {
-        error = gs_record_attach(record, events, head->count);
-        error = error != 0 ? GS_ESIGNATURE : 0; /* what the origin signed is whole: the list is the sender's work */
+        error = attach(core, head, record, events);
+    }
+    if (error == 0 && !gs_events_are_readable(events, head->count)) {
+        error = GS_EFORMAT;
     }
     if (error == 0 && !gs_cold_has_events(core, events, head->count, &error)) {
         error = error != 0 ? error : GS_EGAP;
@@ -114,12 +128,13 @@ static int parse(struct gs_slice bytes, struct gs_record *ret_record, struct gs_
 
 /* A verified batch whose signature's bytes are whole, and what travels beside it too: who sends garbage there is blamed
  * at once, and it takes nobody's place in the queue. */
-static int check_detached(const struct gs_batch_head *head, const struct gs_record *record) {
+static int check_detached(const struct gs_core *core, const struct gs_batch_head *head,
+                          const struct gs_record *record) {
     struct gs_arena arena = {0};
     struct gs_event *events = NULL;
     int error = gs_batch_decode(head, &arena, &events);
     if (error == 0) {
-        error = gs_record_attach(record, events, head->count) != 0 ? GS_ESIGNATURE : 0;
+        error = attach(core, head, record, events);
     } else if (error != GS_ENOMEM) {
         error = 0; /* its origin's fault: it is held when its turn comes */
     }
@@ -138,9 +153,13 @@ static int meet_fork(struct gs_core *core, struct gs_origin_state *origin, const
 /* A batch that is not next: it waits, and what is missing is asked for. */
 static int wait_for_turn(struct gs_core *core, struct gs_peer_state *peer, struct gs_origin_state *origin,
                          const struct gs_arrival *arrival, struct gs_update *update) {
-    int error = check_detached(&arrival->head, &arrival->record);
+    int error = check_detached(core, &arrival->head, &arrival->record);
     if (error == GS_ESIGNATURE) {
         return refuse(core, peer, update);
+    }
+    if (error == GS_EUNTRUSTED) {
+        core->stats.batches_refused++;
+        return 0;
     }
     error = error != 0 ? error : gs_causal_put(core, origin, &arrival->head, arrival->bytes);
     return error != 0 ? error : gs_late_wait(core, peer, &arrival->head, update);
@@ -158,6 +177,10 @@ static int take(struct gs_core *core, struct gs_peer_state *peer, struct gs_orig
     }
     if (error == GS_ESIGNATURE) {
         return refuse(core, peer, update); /* the detached data is not the one that was signed */
+    }
+    if (error == GS_EUNTRUSTED) {
+        core->stats.batches_refused++; /* the trust files may differ for a while, and the batch is requested again */
+        return 0;
     }
     if (error == GS_EGAP) {
         return gs_causal_put(core, origin, &arrival->head, arrival->bytes);
@@ -243,7 +266,7 @@ int gs_remote_apply_waiting(struct gs_core *core, struct gs_origin_state *origin
     if (error == GS_ENOMEM || error == GS_EGAP || error == 0) {
         return error;
     }
-    if (error == GS_ESIGNATURE) {
+    if (error == GS_ESIGNATURE || error == GS_EUNTRUSTED) {
         core->stats.batches_refused++;
         return GS_ECHAIN;
     }

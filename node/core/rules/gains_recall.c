@@ -44,6 +44,7 @@ int gs_gains_recall_record(struct gs_core *core, const struct gs_gains_recall *r
     struct gs_arena arena = {0};
     struct gs_event *events = NULL;
     int error = gs_batch_decode(&head, &arena, &events);
+    error = error != 0 ? error : gs_record_attach_sealed(&parts, events, head.count);
     for (uint32_t i = 0; error == 0 && i < head.count; i++) {
         for (uint32_t j = 0; error == 0 && j < events[i].change_count; j++) {
             error = recall_change(core, position, &events[i].changes[j]);

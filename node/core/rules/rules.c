@@ -33,8 +33,8 @@ static int refuse_unknown(struct gs_slice name, struct gs_problem *problem) {
     char member[72];
     snprintf(member, sizeof member, "/%.*s", (int)(name.length < 64 ? name.length : 64), (const char *)name.bytes);
     return gs_problem_set(problem, GS_EINVAL, member,
-                          "is unknown: a schema may have fields, closed, lifetime, writes, check, onRemoteBreach and "
-                          "public");
+                          "is unknown: a schema may have fields, closed, lifetime, writes, check, onRemoteBreach, "
+                          "personal and public");
 }
 
 static bool is_text(struct gs_slice value, const char *wanted) {
@@ -109,6 +109,19 @@ static int read_public(struct gs_slice value, struct gs_rules *rules, struct gs_
     return 0;
 }
 
+static bool is_true(struct gs_slice value) {
+    struct gs_reader reader;
+    gs_reader_init(&reader, value.bytes, value.length);
+    return value.length > 0 && gs_value_kind(value) == GS_KIND_BOOL && gs_read_bool(&reader);
+}
+
+static int read_personal(struct gs_slice value, struct gs_rules *rules, struct gs_problem *problem) {
+    rules->personal = is_true(value);
+    return gs_value_kind(value) == GS_KIND_BOOL
+               ? 0
+               : gs_problem_set(problem, GS_EINVAL, "/personal", "must be true or false");
+}
+
 /* What only events can have. */
 static int check_volatile(const struct gs_rules *rules, struct gs_problem *problem) {
     if (rules->volatile_ttl_ms > 0 && rules->at_home) {
@@ -138,6 +151,8 @@ int gs_rules_read(struct gs_slice document, struct gs_arena *arena, struct gs_ru
             error = read_check(value, &rules, problem);
         } else if (gs_slice_is(name, "onRemoteBreach")) {
             error = read_breach(value, &rules, problem);
+        } else if (gs_slice_is(name, "personal")) {
+            error = read_personal(value, &rules, problem);
         } else if (gs_slice_is(name, "public")) {
             error = read_public(value, &rules, problem);
         } else if (!gs_slice_is(name, "fields") && !gs_slice_is(name, "closed") && !gs_schema_adds(name)) {
@@ -160,6 +175,11 @@ const struct gs_rules *gs_rules_find(const struct gs_core *core, struct gs_slice
     }
     const struct page *page = (const struct page *)gs_table_find(&core->rules.types, type);
     return page != NULL && page->readable ? &page->rules : NULL;
+}
+
+bool gs_rules_are_personal(const struct gs_core *core, struct gs_slice type) {
+    const struct page *page = (const struct page *)gs_table_find(&core->rules.types, type);
+    return page != NULL && page->rules.personal;
 }
 
 void gs_rules_visit_readable(const struct gs_core *core, gs_rules_reader_fn visit, void *context) {
@@ -238,6 +258,7 @@ int gs_rules_load(const struct gs_aggregate *aggregate, struct gs_arena *arena, 
     struct gs_problem problem;
     int error = copy_document(aggregate, arena, &document);
     *ret_readable = document.length > 0 && gs_rules_read(document, arena, ret_rules, &problem) == 0;
+    ret_rules->personal = document.length > 0 && is_true(gs_map_get(document, "personal"));
     return error == 0 && *ret_readable ? inherit_names(aggregate, arena, ret_rules) : error;
 }
 
@@ -250,6 +271,7 @@ int gs_rules_follow(struct gs_core *core, const struct gs_cell *cell) {
     core->indexes.look = true;
     if (old != NULL) {
         core->cells.names_changed = core->cells.names_changed || old->rules.schema.rename_count > 0;
+        core->rules.personal_count -= old->rules.personal ? 1 : 0;
         gs_table_remove(&core->rules.types, &old->entry);
         free_page(core, old);
     }
@@ -267,6 +289,7 @@ int gs_rules_follow(struct gs_core *core, const struct gs_cell *cell) {
         error = gs_check_compile(core, page->rules.check, &page->rules.script, &problem) == GS_ENOMEM ? GS_ENOMEM : 0;
     }
     error = error != 0 ? error : gs_table_insert(&core->rules.types, &page->entry);
+    core->rules.personal_count += error == 0 && page->rules.personal ? 1 : 0;
     if (error != 0) {
         free_page(core, page);
     }

@@ -37,6 +37,7 @@ struct gs_rules {
     bool compensates;         /* an event that breaks them together with others is taken back: node/verdicts */
     uint32_t volatile_ttl_ms; /* 0: aggregates of the type are durable */
     bool at_home;             /* each aggregate has one region that decides about it: node/core/home */
+    bool personal;            /* its events are sealed, so that an erasure can remove them: write/personal.h */
     uint32_t public_s;        /* anybody may read it, and keep the answer so many seconds; 0: only who has a token */
     struct gs_slice check;    /* the text of a function in Lua, or empty */
     struct gs_script *script; /* … compiled, once the rules are in force (checks.h) */
@@ -60,12 +61,15 @@ int gs_rules_load(const struct gs_aggregate *aggregate, struct gs_arena *arena, 
 struct gs_rulebook {
     struct gs_table types;      /* by type */
     struct gs_scripts *scripts; /* where checks run; NULL until there is one */
+    uint32_t personal_count;    /* of types that are personal */
     struct gs_gains gains;
     struct gs_judging judging;
 };
 
 /* The rules of a type, or NULL. Borrowed until its schema changes. */
 const struct gs_rules *gs_rules_find(const struct gs_core *core, struct gs_slice type);
+/* True if the type's schema says "personal", even if this version cannot read the rest of it. */
+bool gs_rules_are_personal(const struct gs_core *core, struct gs_slice type);
 /* Calls `visit` for each type whose schema this version can read, in no order. */
 typedef void (*gs_rules_reader_fn)(void *context, struct gs_slice type, const struct gs_rules *rules);
 void gs_rules_visit_readable(const struct gs_core *core, gs_rules_reader_fn visit, void *context);

@@ -31,6 +31,10 @@ int gs_core_write_conflicts(const struct gs_core *core, uint64_t after, uint32_t
     for (; entry != NULL && entry->number > after && entry->group <= core->log.stored_group && count < max;
          entry = entry->newer) {
         count++;
+        if (gs_erasure_has(core, entry->type, entry->id)) {
+            last = entry->number;
+            continue;
+        }
         const struct gs_conflict_item item = gs_ledger_report_entry(&report, entry);
         if (report.error != 0) {
             break;

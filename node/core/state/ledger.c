@@ -241,7 +241,7 @@ static int record(void *context, const struct gs_conflict *conflict) {
 }
 
 void gs_ledger_erase(struct gs_core *core) {
-    static const uint8_t empty[] = {0x95, 0xa0, 0x00, 0xa0, 0x00, 0x90}; /* ["", 0, "", 0, []] */
+    static const uint8_t empty[] = GS_LEDGER_EMPTY;
     for (struct gs_ledger_entry *entry = core->ledger.oldest; entry != NULL; entry = entry->newer) {
         size_t names = entry->type.length + entry->id.length;
         if (entry->length > names + sizeof empty && gs_erasure_has(core, entry->type, entry->id)) {

@@ -23,6 +23,10 @@
 
 enum { GS_LEDGER_ENTRIES_MAX = 10000, GS_LEDGER_BYTES_MAX = 16 * 1024 * 1024 };
 
+/* What follows the names in the entry of an erased aggregate: ["", 0, "", 0, []]. */
+#define GS_LEDGER_EMPTY \
+    { 0x95, 0xa0, 0x00, 0xa0, 0x00, 0x90 }
+
 struct gs_core;
 struct gs_cell;
 struct gs_command;

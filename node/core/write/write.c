@@ -18,6 +18,7 @@
 #include "node/core/write/backlog.h"
 #include "node/core/write/counted.h"
 #include "node/core/write/new_id.h"
+#include "node/core/write/personal.h"
 #include "node/core/write/prepare.h"
 #include "node/core/write/write_expired.h"
 #include "node/model/render/document.h"
@@ -136,7 +137,7 @@ static int replay_write(struct gs_core *core, const struct gs_idempotency_entry 
     struct gs_arena *arena = &command->arena;
     int answer = 0;
     bool no_event = gs_idempotency_is_answer(known, &answer);
-    if (memcmp(known->request, write->idempotency.request, sizeof known->request) != 0 ||
+    if (!gs_personal_same_request(&write->idempotency, known->request) ||
         (!no_event && known->version_count != write->change_count)) {
         gs_problem_set(&result->problem, GS_EIDEMPOTENCY, "Idempotency-Key",
                        "the key was already used for a different request");
@@ -227,7 +228,7 @@ static int remember_answer(struct gs_core *core, const struct gs_write *write, i
                                            .aggregate_id = gs_slice_make(name, strlen(name))};
     const struct gs_write record = {.event_type = gs_slice_make("gs.answered", 11),
                                     .actor = write->actor,
-                                    .idempotency = write->idempotency,
+                                    .idempotency = gs_personal_idempotency(core, write),
                                     .internal = true,
                                     .change_count = 1,
                                     .changes = &change};
@@ -553,7 +554,8 @@ static int leave_homes(struct gs_core *core, const struct gs_command *command) {
 /* True if the open group has no room for so many writes. */
 static bool is_full(const struct gs_core *core, uint32_t writes) {
     return core->log.writer.count + writes > WRITES_PER_COMMIT_MAX ||
-           core->log.writer.events.length > GROUP_BYTES_FULL || core->log.writer.detached.length > GROUP_DETACHED_FULL;
+           core->log.writer.events.length > GROUP_BYTES_FULL ||
+           gs_batch_writer_detached_bytes(&core->log.writer) > GROUP_DETACHED_FULL;
 }
 
 /* Takes the command, which goes on shortly with the write `next`. */

@@ -137,7 +137,7 @@ int gs_write_rehearse(struct gs_core *core, struct gs_command *command, struct g
     core->log.writer = real;
     core->clocks.hlc = clock;
     bool fits = real.events.length + writer.events.length <= GS_BATCH_BYTES_MAX / 2 &&
-                real.detached.length + writer.detached.length <= GROUP_DETACHED_MAX;
+                gs_batch_writer_detached_bytes(&real) + gs_batch_writer_detached_bytes(&writer) <= GROUP_DETACHED_MAX;
     if (error == 0 && !fits) {
         error = GS_EBUSY;
     }

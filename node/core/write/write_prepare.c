@@ -6,6 +6,7 @@
 #include "node/core/state/idempotency.h"
 #include "node/core/volatile/volatile.h"
 #include "node/core/write/dot_names.h"
+#include "node/core/write/personal.h"
 #include "node/core/write/prepare.h"
 #include "node/core/write/spend.h"
 #include "node/core/write/transfer.h"
@@ -357,20 +358,18 @@ static bool repeats_erasure(const struct gs_core *core, const struct gs_write *w
            gs_erasure_is_recorded(core, write->changes[0].aggregate_type, write->changes[0].aggregate_id);
 }
 
-static void fill_event(const struct gs_write *write, const struct gs_stamp *stamp, struct gs_event *event) {
+static void fill_event(const struct gs_core *core, const struct gs_write *write, const struct gs_stamp *stamp,
+                       struct gs_event *event) {
     *event = (struct gs_event){
         .seq = stamp->seq,
         .clock = stamp->clock,
         .event_type = write->event_type,
         .actor = write->actor,
-        .idempotency = write->idempotency,
+        .idempotency = gs_personal_idempotency(core, write),
         .has_detached = write->detached.length > 0,
         .detached = write->detached,
         .change_count = write->change_count,
     };
-    if (event->has_detached) {
-        gs_hash_bytes("gs-data-v1", event->detached.bytes, event->detached.length, &event->detached_hash);
-    }
 }
 
 int gs_write_prepare_part(struct gs_core *core, const struct gs_write *write, size_t bytes, struct gs_arena *arena,
@@ -386,7 +385,9 @@ int gs_write_prepare_part(struct gs_core *core, const struct gs_write *write, si
     int error = changes == NULL ? GS_ENOMEM : 0;
     for (uint32_t i = 0; i < write->change_count && error == 0; i++) {
         const struct gs_write_change *change = &write->changes[i];
-        struct gs_event_change part = {.aggregate_type = change->aggregate_type, .aggregate_id = change->aggregate_id};
+        struct gs_event_change part = {.aggregate_type = change->aggregate_type,
+                                       .aggregate_id = change->aggregate_id,
+                                       .seal = gs_personal_seal(core, change)};
         struct gs_cell *cell;
         const struct gs_aggregate *aggregate = target_of(core, NULL, change, &cell).aggregate;
         const struct gs_op *ops = NULL;
@@ -435,8 +436,9 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
         const struct gs_write_change *change = &write->changes[i];
         struct gs_write_target target = target_of(core, scratch, change, &cells[i]);
         target.write = write;
-        changes[i] =
-            (struct gs_event_change){.aggregate_type = change->aggregate_type, .aggregate_id = change->aggregate_id};
+        changes[i] = (struct gs_event_change){.aggregate_type = change->aggregate_type,
+                                              .aggregate_id = change->aggregate_id,
+                                              .seal = gs_personal_seal(core, change)};
         struct gs_aggregate *spent = NULL;
         if (!write->internal && is_hidden(cells[i], &target)) {
             error = gs_write_after_expiry(core, target.aggregate, &spent, &result->problem);
@@ -464,7 +466,7 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
     if (violations.count > 0) {
         return gs_rules_refuse(&violations, result);
     }
-    fill_event(write, &stamp, &ret_prepared->event);
+    fill_event(core, write, &stamp, &ret_prepared->event);
     ret_prepared->event.changes = changes;
     ret_prepared->cells = cells;
     ret_prepared->has_changes = has_changes && !repeats_erasure(core, write);

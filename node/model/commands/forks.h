@@ -67,7 +67,7 @@ struct gs_import_rejection {
     struct gs_origin_label region;
     uint64_t seq;
     const char *detail;
-    struct gs_slice batch; /* with `with_changes`: the encoded batch, which consecutive items share */
+    struct gs_slice batch; /* with `with_changes`: the encoded record, which consecutive items share */
     uint32_t event;        /* the event's index in it */
 };
 

@@ -87,8 +87,13 @@ static void write_event(struct decoded *decoded, const struct gs_import_rejectio
         struct gs_batch_head head;
         gs_arena_close(&decoded->arena);
         *decoded = (struct decoded){.bytes = rejection->batch.bytes};
-        if (gs_batch_parse_head(rejection->batch.bytes, rejection->batch.length, &head) == 0) {
-            (void)gs_batch_decode(&head, &decoded->arena, &decoded->events);
+        struct gs_record record;
+        struct gs_event *events = NULL;
+        if (gs_record_parse(rejection->batch, &record) == 0 &&
+            gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) == 0 &&
+            gs_batch_decode(&head, &decoded->arena, &events) == 0 &&
+            gs_record_attach_sealed(&record, events, head.count) == 0) {
+            decoded->events = events;
         }
     }
     if (decoded->events == NULL) {

@@ -48,6 +48,10 @@ void gs_book_keeper_close(struct gs_book_keeper *keeper) {
     }
 }
 
+bool gs_book_keeper_is_idle(const struct gs_book_keeper *keeper) {
+    return keeper == NULL || keeper->books->methods->waiting(keeper->books) == 0;
+}
+
 static bool is_job(const char *name) {
     static const char prefix[] = GS_JOB_NOTE_PREFIX;
     return strncmp(name, prefix, sizeof prefix - 1) == 0;

@@ -29,4 +29,7 @@ void gs_book_keeper_begin(struct gs_book_keeper *keeper, const struct gs_core *c
 /* Has the core anything new to say? Several times a second. */
 void gs_book_keeper_look(struct gs_book_keeper *keeper, const struct gs_core *core);
 
+/* True if no row waits to be written. */
+bool gs_book_keeper_is_idle(const struct gs_book_keeper *keeper);
+
 #endif

@@ -117,6 +117,10 @@ void gs_note_writer_put(struct gs_note_writer *writer, const char *name, struct 
     go_on(writer);
 }
 
+bool gs_note_writer_is_idle(const struct gs_note_writer *writer) {
+    return writer->count == 0;
+}
+
 void gs_note_writer_close(struct gs_note_writer *writer, void (*closed)(void *context), void *context) {
     if (writer == NULL) {
         closed(context);

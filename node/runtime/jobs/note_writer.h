@@ -16,6 +16,8 @@ struct gs_note_writer *gs_note_writer_new(uv_loop_t *loop, const struct gs_note_
                                           void (*failed)(void *context, const char *name, int error), void *context);
 /* Takes the buffer; empty: the note is removed. A note that finds no room in the queue is lost, and reported so. */
 void gs_note_writer_put(struct gs_note_writer *writer, const char *name, struct gs_buffer *bytes);
+/* True if no note waits to be written. */
+bool gs_note_writer_is_idle(const struct gs_note_writer *writer);
 /* Finishes what is queued, frees, then calls `closed`. NULL is allowed: `closed` is called at once. */
 void gs_note_writer_close(struct gs_note_writer *writer, void (*closed)(void *context), void *context);
 

@@ -371,7 +371,7 @@ void gs_loader_set_redis(struct gs_loader *loader, struct gs_redis *redis) {
     loader->redis = redis;
 }
 
-const struct gs_redis *gs_loader_redis(const struct gs_loader *loader) {
+struct gs_redis *gs_loader_redis(const struct gs_loader *loader) {
     return loader->redis;
 }
 

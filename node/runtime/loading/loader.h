@@ -23,7 +23,7 @@ struct gs_loader *gs_loader_new(uv_loop_t *loop, gs_loader_fn loaded, void *cont
 /* Where to ask first, and what to fill. Takes it; once. */
 void gs_loader_set_redis(struct gs_loader *loader, struct gs_redis *redis);
 /* NULL: there is none. */
-const struct gs_redis *gs_loader_redis(const struct gs_loader *loader);
+struct gs_redis *gs_loader_redis(const struct gs_loader *loader);
 
 /* The store that states are read from: one that was opened. GS_ENOMEM, GS_EIO, GS_ECORRUPT. */
 int gs_loader_attach(struct gs_loader *loader, struct gs_store *store);

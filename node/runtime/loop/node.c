@@ -143,6 +143,10 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
         gs_store_thread_keep(node->store, update->keep);
         update->keep = NULL;
     }
+    if (update->erased_kept_count > 0 && !update->reload &&
+        gs_remover_add(node->remover, node->store, update->erased_kept, update->erased_kept_count) != 0) {
+        gs_node_fail(node, "out of memory; the node is stopping, and removes the erased values after its next start");
+    }
     if (update->requests.length > 0) {
         gs_request_keeper_put(node->requests, &update->requests);
     }

@@ -13,6 +13,7 @@
 #include "node/runtime/jobs/insight_keeper.h"
 #include "node/runtime/jobs/note_writer.h"
 #include "node/runtime/jobs/purger.h"
+#include "node/runtime/jobs/remover.h"
 #include "node/runtime/jobs/rewriter.h"
 #include "node/runtime/jobs/verdicts.h"
 #include "node/runtime/loading/loader.h"
@@ -44,6 +45,7 @@ struct gs_node {
     struct gs_purger *purger; /* NULL: nobody is told */
     struct gs_insight_keeper *insight;
     struct gs_rewriter rewriter;
+    struct gs_remover *remover;
     struct gs_healer *healer;
     char damage[GS_PROBLEM_DETAIL_MAX]; /* why there is no core: its log must be healed first; empty: that is not so */
     struct gs_stager *stager;

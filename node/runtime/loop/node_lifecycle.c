@@ -45,6 +45,7 @@ static void finish(struct gs_node *node) {
     gs_stager_free(node->stager);
     gs_last_run_free(node->last_run);
     gs_purger_free(node->purger);
+    gs_remover_free(node->remover);
     free(node);
     if (closed != NULL) {
         closed(context);
@@ -108,6 +109,24 @@ static void wait_for_store(struct gs_node *node, const struct gs_problem *proble
     uv_timer_start(&node->status, gs_node_on_status, 0, STATUS_INTERVAL_MS);
 }
 
+static bool writers_are_idle(void *context) {
+    const struct gs_node *node = context;
+    return gs_note_writer_is_idle(node->notes) && gs_book_keeper_is_idle(node->books);
+}
+
+static int open_remover(struct gs_node *node, struct gs_problem *problem) {
+    node->remover = gs_remover_new(&(struct gs_remover_config){.loop = node->config.loop,
+                                                               .history = gs_gateway_history(node->gateway),
+                                                               .database_url = node->config.database_url,
+                                                               .notes = &node->shared.notes,
+                                                               .keys = &node->config.core.keys,
+                                                               .cluster = node->config.core.cluster,
+                                                               .redis = gs_loader_redis(node->loader),
+                                                               .writers_are_idle = writers_are_idle,
+                                                               .context = node});
+    return node->remover != NULL ? 0 : gs_problem_set(problem, GS_ENOMEM, "", "out of memory");
+}
+
 int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node, struct gs_problem *problem) {
     struct gs_node *node = calloc(1, sizeof *node);
     uint8_t secret[16];
@@ -159,6 +178,7 @@ int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node
                     ? 0
                     : gs_problem_set(problem, GS_ENOMEM, "", "out of memory");
     error = error != 0 ? error : gs_node_open_redis(node, problem);
+    error = error != 0 ? error : open_remover(node, problem);
     error = error != 0 ? error : gs_node_start_transport(node, problem);
     if (error == 0) {
         error = config->lease != NULL ? gs_node_stand_by(node, problem) : gs_node_start_store(node, problem);
@@ -212,6 +232,8 @@ void gs_node_stop(struct gs_node *node, void (*closed)(void *context), void *con
     if (node->loader != NULL) {
         gs_loader_detach(node->loader);
     }
+    node->closing++;
+    gs_remover_close(node->remover, on_part_closed, node);
     node->closing++;
     gs_loader_close(node->loader, on_part_closed, node);
     if (node->store != NULL) {

@@ -306,6 +306,7 @@ void gs_node_reload(struct gs_node *node) {
         return;
     }
     node->store_closing = true;
+    gs_remover_detach(node->remover);
     gs_history_pool_detach(gs_gateway_history(node->gateway));
     gs_loader_detach(node->loader);
     gs_store_thread_stop(node->store, on_store_closed_for_reload, node);

@@ -133,6 +133,11 @@ Schema:
         The action to take for an event that was valid in its own region but violates the schema in combination with
         concurrent writes in other regions. With `flag` (the default), the event remains in effect. With `compensate`,
         the event is rolled back automatically. In both cases, `GET /violations` lists the event.
+    personal:
+      type: boolean
+      description: >-
+        With `true`, an erasure also removes the operations of this type's aggregates from the signed log. It applies to
+        the events that are written while the schema says so. Each change takes about 55 more bytes in the log.
     public:
       type: object
       additionalProperties: false

@@ -9,6 +9,8 @@
 
 #include <globalstate/json.h>
 
+#include <sodium.h>
+
 int gs_request_idempotency(const struct gs_request *request, uint32_t item, struct gs_slice value,
                            struct gs_idempotency *ret_idempotency, struct gs_fault *fault) {
     struct gs_slice key;
@@ -25,7 +27,9 @@ int gs_request_idempotency(const struct gs_request *request, uint32_t item, stru
                               GS_IDEMPOTENCY_KEY_MAX);
     }
     struct gs_slice subject = request->principal->subject;
-    struct gs_idempotency idempotency = {.present = true, .item = item};
+    struct gs_idempotency idempotency = {.present = true, .item = item, .has_salt = true};
+    static const uint8_t public_key[crypto_shorthash_siphashx24_KEYBYTES]; /* the hash only shortens the key */
+    crypto_shorthash_siphashx24(idempotency.salt, key.bytes, key.length, public_key);
     gs_hash16("gs-idem-v1", subject.bytes, subject.length, key.bytes, key.length, idempotency.key);
     gs_hash16("gs-request-v1", value.bytes, value.length, "", 0, idempotency.request);
     *ret_idempotency = idempotency;

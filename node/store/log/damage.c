@@ -1,5 +1,7 @@
 #include "node/store/log/damage.h"
 
+#include "gossip/sealed.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -87,6 +89,9 @@ static bool is_signed(const struct gs_damage *damage, const struct gs_batch_head
     int error = gs_batch_decode(head, &arena, &events);
     if (error == 0) {
         error = gs_record_attach(record, events, head->count);
+    }
+    if (error == 0 && gs_removals_verify(damage->trust, head, events) == GS_ESIGNATURE) {
+        error = GS_ESIGNATURE;
     }
     gs_arena_close(&arena);
     return error == 0;

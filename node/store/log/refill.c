@@ -1,4 +1,5 @@
 /* The second half of damage.h: records that others have sent, into the gaps of a log. */
+#include "gossip/sealed.h"
 #include "node/store/log/damage.h"
 
 #include <stdlib.h>
@@ -38,7 +39,8 @@ static int check(const struct gs_damage *damage, const struct gs_damage_gap *gap
     if (error == 0) {
         error = gs_batch_decode(&head, &arena, &events);
     }
-    if (error == 0 && gs_record_attach(&record, events, head.count) != 0) {
+    if (error == 0 &&
+        (gs_record_attach(&record, events, head.count) != 0 || gs_removals_verify(damage->trust, &head, events) != 0)) {
         error = GS_ESIGNATURE;
     }
     gs_arena_close(&arena);

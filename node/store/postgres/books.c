@@ -31,6 +31,7 @@ struct pg_books {
     pthread_mutex_t lock; /* guards the rest */
     pthread_cond_t wake;
     bool stopping;
+    bool is_writing; /* a row has left the list and is not written yet */
     struct row *first, *last;
     uint32_t count;
 };
@@ -181,6 +182,7 @@ static int write_all(struct pg_books *books) {
     for (;;) {
         pthread_mutex_lock(&books->lock);
         struct row *row = pop(books);
+        books->is_writing = row != NULL;
         pthread_mutex_unlock(&books->lock);
         if (row == NULL) {
             return 0;
@@ -189,6 +191,7 @@ static int write_all(struct pg_books *books) {
         if (error != 0) {
             pthread_mutex_lock(&books->lock);
             put_back(books, row);
+            books->is_writing = false;
             pthread_mutex_unlock(&books->lock);
             return error;
         }
@@ -284,7 +287,7 @@ static void put(struct gs_books *base, enum gs_book book, const char *name, stru
 static uint32_t waiting(struct gs_books *base) {
     struct pg_books *books = (struct pg_books *)base;
     pthread_mutex_lock(&books->lock);
-    uint32_t count = books->count;
+    uint32_t count = books->count + (books->is_writing ? 1 : 0);
     pthread_mutex_unlock(&books->lock);
     return count;
 }

@@ -358,6 +358,28 @@ static int state(struct gs_history_reader *base, struct gs_slice type, struct gs
     return error;
 }
 
+/* The statement is not prepared with the others, because stores of earlier releases lack the column. Valid names need
+ * no quoting. */
+static int removed_version(struct gs_history_reader *base, struct gs_slice type, struct gs_slice id,
+                           uint64_t *ret_version) {
+    char sql[2 * GS_ID_BYTES_MAX + 128];
+    PGresult *result = NULL;
+    if (!gs_id_valid(type) || !gs_id_valid(id)) {
+        *ret_version = 0;
+        return 0;
+    }
+    (void)snprintf(
+        sql, sizeof sql,
+        "SELECT coalesce(max(version), 0) FROM aggregate_states WHERE type = '%.*s' AND id = '%.*s' AND removed",
+        (int)type.length, (const char *)type.bytes, (int)id.length, (const char *)id.bytes);
+    int error = shown(gs_pg_link_query(&reader_of(base)->link, sql, &result));
+    if (error == 0) {
+        *ret_version = strtoull(PQgetvalue(result, 0, 0), NULL, 10);
+    }
+    PQclear(result);
+    return error;
+}
+
 static void close_reader(struct gs_history_reader *base) {
     struct reader *reader = reader_of(base);
     turn_page(reader, NULL);
@@ -381,6 +403,7 @@ static const struct gs_history_methods methods = {
     .entries_from = entries_from,
     .origin_record = origin_record,
     .state = state,
+    .removed_version = removed_version,
     .close = close_reader,
 };
 

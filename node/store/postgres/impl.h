@@ -14,6 +14,7 @@
  *   postgres/reindex.c   … and what they begin with where the first ones are gone
  *   postgres/keep.c      states that are kept beside the log
  *   postgres/rewrite.c   data that is erased
+ *   postgres/removal.c, postgres/aside.c   the rest of an erased aggregate
  *   postgres/history.c   readers of the past, a connection each
  *
  * A commit is one round trip: the inserts of its records go out in pipeline mode behind each other and end in one Sync,
@@ -164,7 +165,10 @@ int gs_pg_each_row(struct gs_pg_link *link, const char *name, int (*row)(void *c
 
 /* postgres/rewrite.c */
 int gs_postgres_rewrite(struct gs_store *store, uint64_t position, struct gs_slice record);
+int gs_postgres_rewrite_list(struct gs_store *store, struct gs_slice rewrites);
 int gs_postgres_scrub(struct gs_store *store);
+/* postgres/removal.c */
+extern const struct gs_removal_methods gs_postgres_removal;
 /* postgres/truncate.c */
 int gs_postgres_truncate(struct gs_store *store, const struct gs_truncation *truncation,
                          struct gs_truncated *ret_truncated);

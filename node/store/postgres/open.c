@@ -141,6 +141,7 @@ static const struct gs_store_methods postgres_methods = {
     .forget_kept = gs_postgres_forget_kept,
     .install = gs_postgres_install,
     .rewrite = gs_postgres_rewrite,
+    .removal = &gs_postgres_removal,
     .scrub = gs_postgres_scrub,
     .truncate = gs_postgres_truncate,
     .inspect = gs_postgres_inspect,

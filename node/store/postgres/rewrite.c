@@ -1,11 +1,22 @@
-/* Erased data: taken out of the record, and of the rows that the projection made of it, in one transaction. The server
- * keeps old versions of both until VACUUM, and in its own write-ahead log and backups as long as these are kept. */
+/* Erased data: taken out of the records, and of the rows that the projection made of them, in one transaction. The
+ * server keeps old versions of both until VACUUM, and in its own write-ahead log and backups as long as these are kept.
+ */
+#include "node/store/log/rewrite.h"
 #include "node/store/postgres/copy.h"
 #include "node/store/postgres/impl.h"
 
 #include <stdio.h>
 
 enum { PROJECTED = 6 };
+
+/* The parameters of the statement "rewrite": arrays over the records, and over the rows of event_store that change. */
+enum column { POSITIONS, CHECKSUMS, RECORDS, EVENT_TYPES, PLACES, COLUMNS };
+enum { PLACE_NUMBERS = 6 };
+
+struct rewriting {
+    struct gs_buffer elements[COLUMNS];
+    uint32_t record_count, row_count;
+};
 
 /* Whether the row may be replaced; `ret_row` borrows from `result`. */
 static int check_row(const PGresult *result, struct gs_slice record, struct gs_log_row *ret_row) {
@@ -22,67 +33,114 @@ static int check_row(const PGresult *result, struct gs_slice record, struct gs_l
     return error;
 }
 
-/* The numbers of the events whose data is still there, as an array. */
-static void put_kept(struct gs_slice bytes, struct gs_buffer *out) {
+/* Adds the rows of an event whose data or operations the record no longer has. */
+static void add_rows(struct rewriting *rewriting, uint64_t position, uint32_t index, const struct gs_event *event) {
+    const bool lacks_data = event->has_detached && event->detached.length == 0;
+    for (uint32_t i = 0; i < event->change_count; i++) {
+        const bool lacks_ops = event->changes[i].seal == GS_SEAL_REMOVED;
+        const uint64_t numbers[PLACE_NUMBERS] = {gs_hlc_ms(event->clock), position, index, i, lacks_data, lacks_ops};
+        if (!lacks_data && !lacks_ops) {
+            continue;
+        }
+        gs_pg_put_text(&rewriting->elements[EVENT_TYPES], event->event_type);
+        for (int j = 0; j < PLACE_NUMBERS; j++) {
+            gs_pg_put_int8(&rewriting->elements[PLACES], numbers[j]);
+        }
+        rewriting->row_count++;
+    }
+}
+
+static int add_record(struct rewriting *rewriting, const struct gs_log_row *row) {
     struct gs_record record;
-    struct gs_reader reader;
-    if (gs_record_parse(bytes, &record) != 0) {
-        out->failed = GS_ECORRUPT;
-        return;
-    }
-    gs_reader_init(&reader, record.detached.bytes, record.detached.length);
-    uint32_t count = gs_read_array(&reader, UINT32_MAX) / 2;
-    gs_pg_put_array(out, count, GS_PG_OID_INT8);
-    for (uint32_t i = 0; i < count && reader.error == 0; i++) {
-        gs_pg_put_int8(out, gs_read_uint(&reader));
-        (void)gs_read_bin(&reader, SIZE_MAX);
-    }
-    out->failed = out->failed != 0 ? out->failed : reader.error;
-}
-
-static int update(struct gs_postgres *postgres, const struct gs_log_row *row) {
-    struct gs_pg_parameters parameters = {.count = 0};
-    struct gs_buffer kept = {0};
+    struct gs_batch_head head;
+    struct gs_arena arena = {0};
+    struct gs_event *events = NULL;
     uint8_t checksum[GS_LOG_CHECKSUM_SIZE];
-    PGresult *result = NULL;
-    gs_log_row_checksum(row, checksum);
-    put_kept(row->record, &kept);
-    gs_pg_add_number(&parameters, row->position);
-    gs_pg_add_bytes(&parameters, checksum, sizeof checksum);
-    gs_pg_add_bytes(&parameters, row->record.bytes, row->record.length);
-    gs_pg_add_bytes(&parameters, kept.bytes, kept.length);
-    gs_pg_add_number(&parameters, postgres->epoch);
-    int error = kept.failed;
-    if (error == 0) {
-        error = gs_pg_link_run(&postgres->link, "rewrite", &parameters, &result);
+    int error = gs_record_parse(row->record, &record);
+    error = error != 0 ? error : gs_batch_read_head(record.batch.bytes, record.batch.length, &head);
+    error = error != 0 ? error : gs_batch_decode(&head, &arena, &events);
+    error = error != 0 ? error : gs_record_attach(&record, events, head.count);
+    for (uint32_t i = 0; error == 0 && i < head.count; i++) {
+        add_rows(rewriting, row->position, i, &events[i]);
     }
-    PQclear(result);
-    gs_buffer_close(&kept);
-    return error;
+    gs_arena_close(&arena);
+    gs_log_row_checksum(row, checksum);
+    gs_pg_put_int8(&rewriting->elements[POSITIONS], row->position);
+    gs_pg_put_bytes(&rewriting->elements[CHECKSUMS], gs_slice_make(checksum, sizeof checksum));
+    gs_pg_put_bytes(&rewriting->elements[RECORDS], row->record);
+    rewriting->record_count++;
+    return error == 0 || error == GS_ENOMEM ? error : GS_EINVAL;
 }
 
-int gs_postgres_rewrite(struct gs_store *store, uint64_t position, struct gs_slice record) {
-    struct gs_postgres *postgres = gs_postgres_of(store);
+static int add_checked(struct gs_postgres *postgres, struct rewriting *rewriting, uint64_t position,
+                       struct gs_slice record) {
     struct gs_pg_parameters parameters = {.count = 0};
     struct gs_log_row row = {.position = 0};
     PGresult *result = NULL;
+    gs_pg_add_number(&parameters, position);
+    int error = gs_pg_link_run(&postgres->link, "row_to_rewrite", &parameters, &result);
+    error = error != 0 ? error : check_row(result, record, &row);
+    if (error == 0) {
+        row.record = record;
+        error = add_record(rewriting, &row);
+    }
+    PQclear(result);
+    return error;
+}
+
+static int update(struct gs_postgres *postgres, const struct rewriting *rewriting) {
+    static const uint32_t types[COLUMNS] = {GS_PG_OID_INT8, GS_PG_OID_BYTEA, GS_PG_OID_BYTEA, GS_PG_OID_TEXT,
+                                            GS_PG_OID_INT8};
+    const uint32_t counts[COLUMNS] = {rewriting->record_count, rewriting->record_count, rewriting->record_count,
+                                      rewriting->row_count, rewriting->row_count * PLACE_NUMBERS};
+    struct gs_buffer arrays[COLUMNS] = {{0}};
+    struct gs_pg_parameters parameters = {.count = 0};
+    PGresult *result = NULL;
+    int error = 0;
+    for (int i = 0; i < COLUMNS; i++) {
+        gs_pg_put_array(&arrays[i], counts[i], types[i]);
+        gs_buffer_append(&arrays[i], rewriting->elements[i].bytes, rewriting->elements[i].length);
+        gs_pg_add_bytes(&parameters, arrays[i].bytes, arrays[i].length);
+        error = rewriting->elements[i].failed != 0 || arrays[i].failed != 0 ? GS_ENOMEM : error;
+    }
+    gs_pg_add_number(&parameters, postgres->epoch);
+    error = error != 0 ? error : gs_pg_link_run(&postgres->link, "rewrite", &parameters, &result);
+    PQclear(result);
+    for (int i = 0; i < COLUMNS; i++) {
+        gs_buffer_close(&arrays[i]);
+    }
+    return error;
+}
+
+int gs_postgres_rewrite_list(struct gs_store *store, struct gs_slice rewrites) {
+    struct gs_postgres *postgres = gs_postgres_of(store);
+    struct rewriting rewriting = {.record_count = 0};
+    struct gs_reader reader;
     if (postgres->failed) {
         return GS_EIO;
     }
-    gs_pg_add_number(&parameters, position);
+    gs_reader_init(&reader, rewrites.bytes, rewrites.length);
+    reader.nodes_left = UINT32_MAX;
     int error = gs_pg_connect(postgres, NULL);
-    if (error == 0) {
-        error = gs_pg_link_run(&postgres->link, "row_to_rewrite", &parameters, &result);
+    while (error == 0 && reader.at < reader.end) {
+        const uint64_t position = gs_read_uint(&reader);
+        const struct gs_slice record = gs_read_bin(&reader, SIZE_MAX);
+        error = reader.error != 0 ? reader.error : add_checked(postgres, &rewriting, position, record);
     }
-    if (error == 0) {
-        error = check_row(result, record, &row);
+    error = error != 0 ? error : update(postgres, &rewriting);
+    for (int i = 0; i < COLUMNS; i++) {
+        gs_buffer_close(&rewriting.elements[i]);
     }
-    if (error == 0) {
-        row.record = record;
-        error = update(postgres, &row);
-    }
-    PQclear(result);
     return error == GS_ESTORE || error == GS_EIO ? gs_pg_trouble(postgres, GS_ESTORE) : error;
+}
+
+int gs_postgres_rewrite(struct gs_store *store, uint64_t position, struct gs_slice record) {
+    struct gs_buffer list = {0};
+    gs_store_rewrite_add(&list, position, record);
+    int error =
+        list.failed != 0 ? list.failed : gs_postgres_rewrite_list(store, gs_slice_make(list.bytes, list.length));
+    gs_buffer_close(&list);
+    return error;
 }
 
 int gs_postgres_scrub(struct gs_store *store) {

@@ -46,11 +46,36 @@ static const struct {
     {"row_to_rewrite",
      "SELECT " ROW_COLUMNS ", (SELECT position FROM projection) FROM delta_log WHERE position = $1::bigint",
      GS_PG_WRITER},
-    /* Both in one statement: what is projected is a copy of what the record held. */
+    /* Both in one statement: what is projected is a copy of what the record held. $5 has six numbers for each row of
+     * event_store (rewrite.c). The index by event type and time finds the rows. */
     {"rewrite",
-     "WITH log AS (UPDATE delta_log SET checksum = $2::bytea, record = $3::bytea WHERE position = $1::bigint AND "
-     "$5::bigint = (SELECT epoch FROM lease)) UPDATE event_store SET data = NULL, metadata = NULL WHERE "
-     "position = $1::bigint AND NOT event = ANY ($4::bigint[]) AND (data IS NOT NULL OR metadata IS NOT NULL)",
+     "WITH log AS (UPDATE delta_log SET checksum = now.checksum, record = now.record FROM unnest($1::bigint[], "
+     "$2::bytea[], $3::bytea[]) AS now(position, checksum, record) WHERE delta_log.position = now.position AND "
+     "$6::bigint = (SELECT epoch FROM lease)), "
+     "wanted AS MATERIALIZED (SELECT type, ($5::bigint[])[6 * n - 5 : 6 * n] AS p FROM unnest($4::text[]) WITH "
+     "ORDINALITY AS types(type, n)), "
+     "found AS MATERIALIZED (SELECT e.*, p FROM wanted CROSS JOIN LATERAL (SELECT at, aggregate, version FROM "
+     "event_store WHERE event_type = wanted.type AND at = 'epoch'::timestamptz + p[1] * interval '1 millisecond' AND "
+     "position + 0 = p[2] AND event = p[3] AND change = p[4] LIMIT 1) AS e) "
+     "UPDATE event_store e SET data = CASE WHEN p[5] = 0 THEN data END, metadata = CASE WHEN p[5] = 0 THEN metadata "
+     "END, ops = CASE WHEN p[6] = 0 THEN ops ELSE '[]' END FROM found f WHERE e.at = f.at AND "
+     "e.aggregate = f.aggregate AND e.version = f.version",
+     GS_PG_WRITER},
+    {"drop_older",
+     "WITH states AS (DELETE FROM aggregate_states WHERE type = $1::text AND id = $2::text AND version = ANY (ARRAY "
+     "(SELECT version FROM aggregate_states WHERE type = $1::text AND id = $2::text AND version < $3::bigint ORDER BY "
+     "version LIMIT $4::bigint)) RETURNING 1), "
+     "reports AS (DELETE FROM conflicts WHERE number = ANY (ARRAY (SELECT number FROM conflicts WHERE "
+     "aggregate_type = $1::text AND aggregate_id = $2::text LIMIT $5::bigint)) RETURNING 1) "
+     "SELECT (SELECT count(*) FROM states), (SELECT count(*) FROM reports)",
+     GS_PG_WRITER},
+    {"next_entries",
+     "SELECT last, first, hash, entries FROM kept_entries WHERE journal = $1::bigint AND last > $2::bigint "
+     "ORDER BY last LIMIT 1",
+     GS_PG_WRITER},
+    {"mark_removed",
+     "UPDATE aggregate_states SET removed = true WHERE type = $1::text AND id = $2::text AND version = $3::bigint "
+     "RETURNING set_config('synchronous_commit', 'off', true)",
      GS_PG_WRITER},
 
     {"keep_state",

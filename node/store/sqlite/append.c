@@ -64,11 +64,11 @@ int gs_sqlite_settle(struct gs_sqlite *sqlite) {
 }
 
 /* Moves the WAL into the database. Without room the WAL just goes on growing; an error of the disk is final. */
-int gs_sqlite_checkpoint_if_due(struct gs_sqlite *sqlite) {
+int gs_sqlite_checkpoint_beyond(struct gs_sqlite *sqlite, int pages) {
     int result = SQLITE_OK;
     if (sqlite->unsettled) {
         result = gs_sqlite_settle(sqlite);
-    } else if (sqlite->wal_pages > GS_SQLITE_WAL_PAGES) {
+    } else if (sqlite->wal_pages > pages) {
         result = sqlite3_wal_checkpoint_v2(sqlite->db, NULL, SQLITE_CHECKPOINT_PASSIVE, NULL, NULL);
         result = gs_sqlite_is_full(result) ? SQLITE_FULL : result;
     }
@@ -81,6 +81,10 @@ int gs_sqlite_checkpoint_if_due(struct gs_sqlite *sqlite) {
         return GS_ESTORE;
     }
     return 0;
+}
+
+int gs_sqlite_checkpoint_if_due(struct gs_sqlite *sqlite) {
+    return gs_sqlite_checkpoint_beyond(sqlite, GS_SQLITE_WAL_PAGES);
 }
 
 int gs_sqlite_insert(struct gs_sqlite *sqlite, const struct gs_log_row *row) {

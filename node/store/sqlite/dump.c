@@ -1,13 +1,15 @@
 #include "node/store/engines.h"
+#include "node/store/sqlite/impl.h"
 
 #include <sqlite3.h>
 #include <stddef.h>
 
-/* A read transaction holds up no writer (WAL); the log only grows meanwhile. */
+/* A read transaction holds up no writer (WAL); the log only grows meanwhile. The copy is written through the
+ * engine's VFS, so that a restored store has no stray copies of rows (page_gap.c). */
 int gs_sqlite_dump(const char *from, const char *to, struct gs_problem *problem) {
     sqlite3 *db = NULL;
     sqlite3_stmt *statement = NULL;
-    int result = sqlite3_open_v2(from, &db, SQLITE_OPEN_READONLY | SQLITE_OPEN_NOMUTEX, NULL);
+    int result = sqlite3_open_v2(from, &db, SQLITE_OPEN_READONLY | SQLITE_OPEN_NOMUTEX, gs_sqlite_buffering_vfs());
     if (result == SQLITE_OK) {
         result = sqlite3_busy_timeout(db, 5000);
     }

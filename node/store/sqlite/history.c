@@ -378,6 +378,22 @@ static int state(struct gs_history_reader *base, struct gs_slice type, struct gs
     return error;
 }
 
+/* The statement is not prepared with the others, because stores of earlier releases lack the column. */
+static int removed_version(struct gs_history_reader *base, struct gs_slice type, struct gs_slice id,
+                           uint64_t *ret_version) {
+    sqlite3_stmt *statement = NULL;
+    int result = sqlite3_prepare_v2(
+        reader_of(base)->db,
+        "SELECT coalesce(max(version), 0) FROM aggregate_states WHERE type = ?1 AND id = ?2 AND removed = 1", -1,
+        &statement, NULL);
+    int error = step(statement, result == SQLITE_OK ? bind_names(statement, type, id) : result);
+    if (error == 0) {
+        *ret_version = (uint64_t)sqlite3_column_int64(statement, 0);
+    }
+    (void)sqlite3_finalize(statement); /* repeats the error of the step */
+    return error;
+}
+
 static void close_reader(struct gs_history_reader *base) {
     struct reader *reader = reader_of(base);
     for (int i = 0; i < STATEMENT_COUNT; i++) {
@@ -402,6 +418,7 @@ static const struct gs_history_methods methods = {
     .entries = entries,
     .origin_record = origin_record,
     .state = state,
+    .removed_version = removed_version,
     .close = close_reader,
 };
 

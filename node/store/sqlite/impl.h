@@ -151,6 +151,8 @@ int gs_sqlite_insert_link(struct gs_sqlite *sqlite, const struct gs_chain_link *
 int gs_sqlite_settle(struct gs_sqlite *sqlite);
 /* Moves a long WAL into the database, outside a transaction. GS_ESTORE (see gs_sqlite_settle), GS_EIO (fail-stop). */
 int gs_sqlite_checkpoint_if_due(struct gs_sqlite *sqlite);
+/* The same with another limit than GS_SQLITE_WAL_PAGES. */
+int gs_sqlite_checkpoint_beyond(struct gs_sqlite *sqlite, int pages);
 /* Rolls back after `result`: GS_ESTORE if nothing was written, else GS_EIO, and the engine stops (fail-stop). */
 int gs_sqlite_undo(struct gs_sqlite *sqlite, int result, bool committing);
 /* A wal_hook: remembers how long the WAL is. */
@@ -224,6 +226,28 @@ int gs_sqlite_set_aside(struct gs_store *store, uint64_t now_ms, char ret_where[
 /* sqlite/rewrite.c */
 int gs_sqlite_rewrite(struct gs_store *store, uint64_t position, struct gs_slice record);
 int gs_sqlite_scrub(struct gs_store *store);
+/* Replaces a record. Returns why it must not be replaced, or 0. In the latter case `*ret_result` is SQLite's result. */
+int gs_sqlite_replace(struct gs_sqlite *sqlite, uint64_t position, struct gs_slice record, int *ret_result);
+/* Writes the record and the checksum of a row. SQLITE_OK or an SQLite error. */
+int gs_sqlite_update_row(sqlite3 *db, const struct gs_log_row *row);
+
+/* sqlite/removal.c */
+/* Runs a statement whose parameters are the type, the id and the version. SQLITE_OK or an SQLite error. */
+int gs_sqlite_run_on_state(sqlite3 *db, const char *sql, const struct gs_erased_state *state);
+extern const struct gs_removal_methods gs_sqlite_removal;
+
+/* sqlite/page_gap.c */
+struct gs_page_file {
+    const sqlite3_io_methods *real;
+    sqlite3_io_methods methods;
+    uint8_t *copy;      /* owned; one page */
+    sqlite3_int64 size; /* the greatest that the file has had */
+    bool has_pointer_map;
+};
+/* Wraps a database file that the default VFS has just opened for writing. SQLITE_OK or an SQLite error. */
+int gs_sqlite_wrap_pages(sqlite3_file *file);
+/* The space that the engine's VFS reserves after the default VFS's file structure (sqlite/wal_buffer.c). */
+void *gs_sqlite_file_data(sqlite3_file *file);
 
 /* sqlite/heal.c */
 int gs_sqlite_inspect(struct gs_store *store, uint64_t after, uint32_t rows_max, gs_store_row_fn visit, void *context,

@@ -58,6 +58,7 @@ static const struct gs_store_methods sqlite_methods = {
     .set_aside = gs_sqlite_set_aside,
     .rewrite = gs_sqlite_rewrite,
     .scrub = gs_sqlite_scrub,
+    .removal = &gs_sqlite_removal,
     .inspect = gs_sqlite_inspect,
     .heal = gs_sqlite_heal,
     .watch = gs_sqlite_watch,
@@ -113,6 +114,7 @@ static int configure(sqlite3 *db) {
         "PRAGMA cell_size_check = ON", /* notices more damage */
         "PRAGMA mmap_size = 0",        /* an error of the disk is a result, not SIGBUS */
         "PRAGMA cache_size = -32768",  /* KiB: an index over more aggregates than pages would be read with each slice */
+        "PRAGMA secure_delete = ON",   /* deleted rows may be those of a player who is erased later */
         "PRAGMA synchronous = FULL",
     };
     for (size_t i = 0; i < sizeof pragmas / sizeof pragmas[0] && result == SQLITE_OK; i++) {

@@ -19,12 +19,12 @@ static int load_row(struct gs_sqlite *sqlite, uint64_t position, struct gs_slice
     return error;
 }
 
-static int update(struct gs_sqlite *sqlite, const struct gs_log_row *row) {
+int gs_sqlite_update_row(sqlite3 *db, const struct gs_log_row *row) {
     sqlite3_stmt *statement = NULL;
     uint8_t checksum[GS_LOG_CHECKSUM_SIZE];
     gs_log_row_checksum(row, checksum);
-    int result = sqlite3_prepare_v2(sqlite->db, "UPDATE delta_log SET checksum = ?2, record = ?3 WHERE position = ?1",
-                                    -1, &statement, NULL);
+    int result = sqlite3_prepare_v2(db, "UPDATE delta_log SET checksum = ?2, record = ?3 WHERE position = ?1", -1,
+                                    &statement, NULL);
     if (result == SQLITE_OK) {
         result = sqlite3_bind_int64(statement, 1, (int64_t)row->position);
     }
@@ -42,31 +42,41 @@ static int update(struct gs_sqlite *sqlite, const struct gs_log_row *row) {
     return result;
 }
 
-/* What is taken out must be gone from the file, too: freed pages are overwritten. */
-int gs_sqlite_rewrite(struct gs_store *store, uint64_t position, struct gs_slice record) {
-    struct gs_sqlite *sqlite = gs_sqlite_of(store);
+int gs_sqlite_replace(struct gs_sqlite *sqlite, uint64_t position, struct gs_slice record, int *ret_result) {
     struct gs_log_row row;
-    int error = sqlite->failed ? GS_EIO : load_row(sqlite, position, record, &row);
-    if (error != 0) {
-        return error;
+    int error = load_row(sqlite, position, record, &row);
+    if (error == 0) {
+        row.record = record;
+        *ret_result = gs_sqlite_update_row(sqlite->db, &row);
     }
-    row.record = record;
-    int result = sqlite3_exec(sqlite->db, "PRAGMA secure_delete = ON", NULL, NULL, NULL);
-    if (result == SQLITE_OK) {
-        result = update(sqlite, &row);
-    }
-    return result == SQLITE_OK ? 0 : gs_sqlite_undo(sqlite, result, true);
+    return error;
 }
 
-/* The WAL has the pages as they were: it is emptied. A reader that stands before its end keeps it. */
+int gs_sqlite_rewrite(struct gs_store *store, uint64_t position, struct gs_slice record) {
+    struct gs_sqlite *sqlite = gs_sqlite_of(store);
+    int result = SQLITE_OK;
+    int error = sqlite->failed ? GS_EIO : gs_sqlite_replace(sqlite, position, record, &result);
+    return error != 0 || result == SQLITE_OK ? error : gs_sqlite_undo(sqlite, result, true);
+}
+
+/* The WAL has the pages as they were: it is emptied. A reader that stands before its end keeps it, and short ones are
+ * waited for. Cached pages still have the bytes that page_gap.c zeros in the file, so the cache is dropped. */
 int gs_sqlite_scrub(struct gs_store *store) {
+    enum { READERS_MS = 10 };
     struct gs_sqlite *sqlite = gs_sqlite_of(store);
     if (sqlite->failed) {
         return GS_EIO;
     }
+    (void)sqlite3_busy_timeout(sqlite->db, READERS_MS);
     int result = sqlite3_wal_checkpoint_v2(sqlite->db, NULL, SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL);
+    (void)sqlite3_busy_timeout(sqlite->db, 0);
     if ((result & 0xff) == SQLITE_BUSY) {
         return GS_EBUSY;
     }
-    return result == SQLITE_OK ? 0 : gs_sqlite_undo(sqlite, result, false);
+    if (result != SQLITE_OK) {
+        return gs_sqlite_undo(sqlite, result, false);
+    }
+    sqlite->wal_pages = 0;
+    (void)sqlite3_db_release_memory(sqlite->db); /* always SQLITE_OK */
+    return 0;
 }

@@ -27,7 +27,7 @@ static const char *const texts[GS_SQLITE_STATEMENT_COUNT] = {
     [GS_SQLITE_ORIGIN_ADD] = "INSERT INTO origins (origin) VALUES (?1)",
     [GS_SQLITE_EVENT_ADD] = "INSERT OR IGNORE INTO aggregate_events VALUES (?1, ?2, ?3, ?4, ?5)",
     [GS_SQLITE_VERSIONS_ADD] = "INSERT INTO event_versions VALUES (?1, ?2)",
-    [GS_SQLITE_STATE_ADD] = "INSERT OR REPLACE INTO aggregate_states VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8)",
+    [GS_SQLITE_STATE_ADD] = "INSERT OR REPLACE INTO aggregate_states VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, NULL)",
     [GS_SQLITE_STATE_BEFORE] = "SELECT version, position, updated, hash, state FROM aggregate_states WHERE type = ?1 "
                                "AND id = ?2 AND position < ?3 ORDER BY version DESC LIMIT 1",
     [GS_SQLITE_STATES_BEFORE] = "SELECT version FROM aggregate_states WHERE type = ?1 AND id = ?2 AND version < ?3 "

@@ -3,7 +3,8 @@
  *
  * Only frames that are not committed wait in the buffer. The header of a commit frame flushes the buffer, and the write
  * after it is not buffered. A transaction is therefore in the file before SQLite syncs it or shows it to readers, and a
- * write error still occurs before the commit's last frame is complete. All other files are those of the default VFS. */
+ * write error still occurs before the commit's last frame is complete. Database files are wrapped by page_gap.c.
+ * All other files are those of the default VFS. */
 #include "node/store/sqlite/impl.h"
 
 #include <pthread.h>
@@ -32,8 +33,17 @@ static sqlite3_vfs *default_vfs;
 static sqlite3_vfs vfs;
 static size_t wal_file_at;
 
+union file_data {
+    struct wal_file wal;
+    struct gs_page_file pages;
+};
+
+void *gs_sqlite_file_data(sqlite3_file *file) {
+    return (char *)file + wal_file_at;
+}
+
 static struct wal_file *wal_of(sqlite3_file *file) {
-    return (struct wal_file *)(void *)((char *)file + wal_file_at);
+    return gs_sqlite_file_data(file);
 }
 
 /* If this fails, the frames are lost and their transaction is rolled back. */
@@ -89,6 +99,9 @@ static int close_wal(sqlite3_file *file) {
 static int open_file(sqlite3_vfs *own, const char *name, sqlite3_file *file, int flags, int *ret_flags) {
     (void)own;
     int result = default_vfs->xOpen(default_vfs, name, file, flags, ret_flags);
+    if (result == SQLITE_OK && (flags & SQLITE_OPEN_MAIN_DB) != 0 && (flags & SQLITE_OPEN_READWRITE) != 0) {
+        return gs_sqlite_wrap_pages(file);
+    }
     uint8_t *bytes = result == SQLITE_OK && (flags & SQLITE_OPEN_WAL) != 0 ? sqlite3_malloc(BUFFER_BYTES) : NULL;
     if (bytes == NULL) {
         return result; /* without memory for its buffer, a WAL is written directly */
@@ -106,7 +119,7 @@ static int open_file(sqlite3_vfs *own, const char *name, sqlite3_file *file, int
 }
 
 static void register_vfs(void) {
-    const size_t alignment = alignof(struct wal_file);
+    const size_t alignment = alignof(union file_data);
     default_vfs = sqlite3_vfs_find(NULL);
     if (default_vfs == NULL) {
         return;
@@ -114,7 +127,7 @@ static void register_vfs(void) {
     wal_file_at = ((size_t)default_vfs->szOsFile + alignment - 1) / alignment * alignment;
     vfs = *default_vfs;
     vfs.zName = "globalstate";
-    vfs.szOsFile = (int)(wal_file_at + sizeof(struct wal_file));
+    vfs.szOsFile = (int)(wal_file_at + sizeof(union file_data));
     vfs.xOpen = open_file;
     if (sqlite3_vfs_register(&vfs, 0) != SQLITE_OK) {
         vfs.zName = NULL;

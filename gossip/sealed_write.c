@@ -1,0 +1,86 @@
+/* Writes a sealed event: its parts with their salts, and the event with their hashes. */
+#include "gossip/bytes.h"
+#include "gossip/sealed_impl.h"
+
+#include <sodium.h>
+#include <string.h>
+
+/* Each part has its own salt, because the other parts of an event remain readable after an erasure. */
+static void take_salt(struct gs_salts *salts, uint8_t ret_salt[GS_PART_SALT_SIZE]) {
+    if (salts->left == 0) {
+        uint8_t nonce[crypto_stream_chacha20_NONCEBYTES];
+        gs_put_be(nonce, salts->refills++, sizeof nonce);
+        (void)crypto_stream_chacha20(salts->bytes, sizeof salts->bytes, nonce, salts->key.bytes); /* cannot fail */
+        salts->left = sizeof salts->bytes;
+    }
+    salts->left -= GS_PART_SALT_SIZE;
+    memcpy(ret_salt, salts->bytes + salts->left, GS_PART_SALT_SIZE);
+}
+
+static void begin_part(struct gs_batch_writer *writer, uint32_t slot) {
+    writer->part.length = 0;
+    writer->part.failed = 0;
+    uint8_t *head = gs_buffer_reserve(&writer->part, GS_PART_HEAD_SIZE);
+    if (head != NULL) {
+        gs_put_be(head, slot, GS_PART_SLOT_SIZE);
+        take_salt(&writer->salts, head + GS_PART_SLOT_SIZE);
+    }
+}
+
+static int end_part(struct gs_batch_writer *writer, gs_hash *ret_hash) {
+    if (writer->part.failed != 0) {
+        return writer->part.failed;
+    }
+    gs_part_hash(gs_slice_make(writer->part.bytes, writer->part.length), ret_hash);
+    gs_write_uint(&writer->detached, writer->count);
+    gs_write_bin(&writer->detached, writer->part.bytes, writer->part.length);
+    writer->detached_count++;
+    return writer->detached.failed;
+}
+
+static int add_bytes(struct gs_batch_writer *writer, uint32_t slot, struct gs_slice bytes, gs_hash *ret_hash) {
+    begin_part(writer, slot);
+    gs_buffer_append(&writer->part, bytes.bytes, bytes.length);
+    return end_part(writer, ret_hash);
+}
+
+/* Adds the bytes of the delta to `*bytes`. */
+static int add_change(struct gs_batch_writer *writer, const struct gs_event *event, uint32_t index, size_t *bytes) {
+    gs_hash hash;
+    begin_part(writer, GS_SLOT_CHANGE + index);
+    int error = gs_delta_encode(&event->changes[index].delta, &writer->origins, &writer->part);
+    error = error != 0 ? error : end_part(writer, &hash);
+    if (error != 0) {
+        return error;
+    }
+    *bytes += writer->part.length - GS_PART_HEAD_SIZE;
+    writer->reserved += writer->part.length < GS_PART_PROOF_SIZE ? GS_PART_PROOF_SIZE - writer->part.length : 0;
+    gs_write_bin(&writer->events, hash.bytes, sizeof hash.bytes);
+    return 0;
+}
+
+int gs_sealed_append(struct gs_batch_writer *writer, const struct gs_event *event, gs_hlc clock_first) {
+    struct gs_event signed_event = *event;
+    const size_t begin = writer->events.length;
+    size_t sealed_bytes = 0;
+    int error = 0;
+    if (event->has_detached && event->detached.length > 0) {
+        error = add_bytes(writer, GS_SLOT_DATA, event->detached, &signed_event.detached_hash);
+    }
+    if (error == 0 && event->idempotency.present) {
+        gs_hash hash = {{0}};
+        const struct gs_slice request = gs_slice_make(event->idempotency.request, sizeof event->idempotency.request);
+        error = add_bytes(writer, GS_SLOT_REQUEST, request, &hash);
+        memcpy(signed_event.idempotency.request, hash.bytes, sizeof signed_event.idempotency.request);
+    }
+    gs_event_encode_head(&signed_event, clock_first, event->has_detached ? &signed_event.detached_hash : NULL,
+                         &writer->events);
+    for (uint32_t i = 0; error == 0 && i < event->change_count; i++) {
+        const struct gs_event_change *change = &event->changes[i];
+        gs_event_encode_names(change, &writer->events);
+        error = change->seal != GS_SEAL_NONE ? add_change(writer, event, i, &sealed_bytes)
+                                             : gs_delta_encode(&change->delta, &writer->origins, &writer->events);
+    }
+    error = error != 0 ? error : writer->events.failed;
+    return error == 0 && writer->events.length - begin + sealed_bytes > GS_EVENT_BYTES_MAX ? GS_ETOOBIG : error;
+}

@@ -1,0 +1,198 @@
+#include "node/history/removal.h"
+
+#include "node/store/log/rewrite.h"
+
+enum {
+    ENTRIES_AT_ONCE = 256,
+    READS_MAX = 1024, /* of one step, so that its read transaction is short */
+    READ_BYTES_MAX = 4 * 1024 * 1024,
+    REWRITES_MAX = 32, /* of one step, because commits wait while the store writes them */
+    REWRITE_BYTES_MAX = 128 * 1024
+};
+
+struct step {
+    struct gs_removal_walk *walk;
+    struct gs_history_reader *reader;
+    struct gs_removal_list list;
+    struct gs_base base;
+    struct gs_buffer record, stripped;
+    struct gs_buffer *rewrites;
+    uint32_t reads, rewrite_count;
+    size_t read_bytes;
+};
+
+const struct gs_removal *gs_removal_list_find(void *list, const struct gs_event_change *change) {
+    const struct gs_removal_list *all = list;
+    for (uint32_t i = 0; i < all->count; i++) {
+        if (gs_slice_compare(all->removals[i].id, change->aggregate_id) == 0 &&
+            gs_slice_compare(all->removals[i].type, change->aggregate_type) == 0) {
+            return &all->removals[i];
+        }
+    }
+    return NULL;
+}
+
+static bool is_full(const struct step *step) {
+    return step->reads >= READS_MAX || step->read_bytes >= READ_BYTES_MAX || step->rewrite_count >= REWRITES_MAX ||
+           step->rewrites->length >= REWRITE_BYTES_MAX;
+}
+
+/* Adds the replacement of `step->record`, if it needs one. */
+static int strip(struct step *step, uint64_t position) {
+    const struct gs_strip what = {.find = gs_removal_list_find, .context = &step->list};
+    bool changed = false;
+    step->reads++;
+    step->read_bytes += step->record.length;
+    step->stripped.length = 0;
+    int error =
+        gs_record_strip(gs_slice_make(step->record.bytes, step->record.length), &what, &step->stripped, &changed);
+    if (error != 0) {
+        return error == GS_ENOMEM ? error : GS_ECORRUPT;
+    }
+    if (changed) {
+        gs_store_rewrite_add(step->rewrites, position, gs_slice_make(step->stripped.bytes, step->stripped.length));
+        step->rewrite_count++;
+    }
+    return step->rewrites->failed;
+}
+
+/* The position from which the index lists all records, unless an operator has dropped a month after an older one. */
+static int find_index_start(struct step *step, uint64_t *ret_position) {
+    const struct gs_history_methods *methods = step->reader->methods;
+    struct gs_record record;
+    struct gs_batch_head head;
+    uint64_t from = 0;
+    int error = 0;
+    if (methods->entries_from != NULL) {
+        step->record.length = 0;
+        error = methods->record(step->reader, step->base.position + 1, &step->record);
+        if (error == 0 && (gs_record_parse(gs_slice_make(step->record.bytes, step->record.length), &record) != 0 ||
+                           gs_batch_read_head(record.batch.bytes, record.batch.length, &head) != 0)) {
+            error = GS_ECORRUPT;
+        }
+        error = error != 0 ? error : methods->entries_from(step->reader, head.clock_last, &from);
+    }
+    *ret_position = from > step->base.position ? from : step->base.position + 1;
+    return error == GS_ENOTFOUND ? 0 : error; /* the log ends at its base */
+}
+
+/* The index lacks the versions after `walk->version`, whose records are not after the one at `position`. */
+static int note_gap(struct step *step, uint64_t position) {
+    uint64_t until = position + 1;
+    uint64_t start = UINT64_MAX;
+    int error = step->walk->version == 0 ? find_index_start(step, &start) : 0;
+    until = start < until ? start : until;
+    step->walk->scan_until = until > step->walk->scan_until ? until : step->walk->scan_until;
+    return error;
+}
+
+static int read_indexed(struct step *step, const struct gs_erased_state *state) {
+    struct gs_removal_walk *walk = step->walk;
+    struct gs_history_reader *reader = step->reader;
+    struct gs_history_entry entries[ENTRIES_AT_ONCE];
+    const struct gs_history_range range = {.first = walk->version + 1, .last = state->version};
+    uint32_t count = 0;
+    uint64_t position = 0;
+    int error = range.first > range.last ? 0
+                                         : reader->methods->entries(reader, state->type, state->id, &range, entries,
+                                                                    ENTRIES_AT_ONCE, &count);
+    if (error == 0 && count == 0) {
+        error = walk->version < state->version ? note_gap(step, GS_SEQ_MAX) : 0;
+        walk->aggregate++;
+        walk->version = 0;
+    }
+    for (uint32_t i = 0; error == 0 && i < count && (entries[i].position == position || !is_full(step)); i++) {
+        error = entries[i].version > walk->version + 1 ? note_gap(step, entries[i].position) : 0;
+        walk->version = entries[i].version;
+        if (error == 0 && entries[i].position != position) {
+            position = entries[i].position;
+            step->record.length = 0;
+            error = reader->methods->record(reader, position, &step->record);
+            error = error == 0 ? strip(step, position) : error == GS_ENOTFOUND ? 0 : error;
+        }
+    }
+    return error;
+}
+
+/* Enumerates the origins of the base, and then the others of the index. GS_ENOTFOUND after the last one. */
+static int find_origin(struct step *step, gs_origin *ret_origin) {
+    const struct gs_vector *heads = &step->base.heads;
+    struct gs_removal_walk *walk = step->walk;
+    if (walk->origin < heads->count) {
+        *ret_origin = heads->heads[walk->origin].origin;
+        return 0;
+    }
+    for (;; walk->origin++) {
+        int error = step->reader->methods->origin(step->reader, walk->origin - heads->count + 1, ret_origin);
+        if (error != 0 || gs_vector_find(heads, ret_origin) == NULL) {
+            return error;
+        }
+    }
+}
+
+/* Reads the next record of an origin. Positions cannot be counted through, because most old records are removed. */
+static int scan(struct step *step) {
+    struct gs_removal_walk *walk = step->walk;
+    struct gs_record record;
+    struct gs_batch_head head;
+    gs_origin origin;
+    uint64_t position = 0;
+    int error = walk->scan_until > 1 ? find_origin(step, &origin) : GS_ENOTFOUND;
+    if (error != 0) {
+        walk->is_done = error == GS_ENOTFOUND;
+        return walk->is_done ? 0 : error;
+    }
+    step->record.length = 0;
+    error = step->reader->methods->origin_record(step->reader, &origin, walk->seq + 1, &step->record, &position);
+    if (error == GS_ENOTFOUND || (error == 0 && position >= walk->scan_until)) {
+        walk->origin++;
+        walk->seq = 0;
+        return 0;
+    }
+    if (error == 0 && (gs_record_parse(gs_slice_make(step->record.bytes, step->record.length), &record) != 0 ||
+                       gs_batch_read_head(record.batch.bytes, record.batch.length, &head) != 0)) {
+        error = GS_ECORRUPT;
+    }
+    walk->seq = error == 0 ? gs_batch_last_seq(&head) : walk->seq;
+    return error != 0 ? error : strip(step, position);
+}
+
+int gs_removal_walk_step(struct gs_removal_walk *walk, struct gs_history_reader *reader,
+                         const struct gs_erased_state *states, const struct gs_removal *removals, uint32_t count,
+                         struct gs_buffer *rewrites) {
+    struct step step = {
+        .walk = walk, .reader = reader, .list = {.removals = removals, .count = count}, .rewrites = rewrites};
+    int error = reader->methods->base(reader, &step.base);
+    if (error == 0 && walk->origin_count != step.base.heads.count) {
+        walk->origin_count = step.base.heads.count;
+        walk->origin = 0;
+        walk->seq = 0;
+    }
+    if (error == 0 && walk->aggregate < count) {
+        error = read_indexed(&step, &states[walk->aggregate]);
+    } else {
+        while (error == 0 && !walk->is_done && !is_full(&step)) {
+            error = scan(&step);
+        }
+    }
+    gs_base_close(&step.base);
+    gs_buffer_close(&step.record);
+    gs_buffer_close(&step.stripped);
+    return error;
+}
+
+int gs_removal_is_complete(struct gs_history_reader *reader, struct gs_slice type, struct gs_slice id,
+                           bool *ret_complete) {
+    uint64_t removed = 0;
+    uint64_t version = 0;
+    if (reader->methods->removed_version == NULL) {
+        *ret_complete = true;
+        return 0;
+    }
+    int error = reader->methods->removed_version(reader, type, id, &removed);
+    error = error != 0 ? error : reader->methods->version(reader, type, id, &version);
+    if (error == 0) {
+        *ret_complete = removed > 0 && removed >= version;
+    }
+    return error;
+}

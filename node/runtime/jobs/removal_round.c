@@ -1,0 +1,192 @@
+#include "node/runtime/jobs/removal_round.h"
+
+#include "node/core/forks/cut.h"
+#include "node/core/forks/fork.h"
+#include "node/core/log/ledger_journal.h"
+#include "node/store/engine.h"
+#include "node/store/failpoint.h"
+
+#include <string.h>
+
+enum { LEDGER_ROWS_AT_ONCE = 32, LEDGER_BYTES_AT_ONCE = 256 * 1024 };
+
+/* Sets the version to that of the newest checkpointed state, or to 0 if nothing is left to remove. */
+static int find_version(struct gs_history_reader *reader, struct gs_erased_state *state) {
+    struct gs_kept_state kept = {0};
+    uint64_t removed = 0;
+    state->version = 0;
+    if (reader->methods->removed_version == NULL) {
+        return 0;
+    }
+    int error = reader->methods->removed_version(reader, state->type, state->id, &removed);
+    error = error != 0 ? error : reader->methods->state(reader, state->type, state->id, GS_SEQ_MAX, &kept);
+    state->version = error == 0 && kept.version > removed ? kept.version : 0;
+    gs_buffer_close(&kept.state);
+    return error == GS_ENOTFOUND ? 0 : error;
+}
+
+static int select_states(struct gs_removal_round *round, struct gs_history_reader *reader) {
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && i < round->count; i++) {
+        error = find_version(reader, &round->states[i]);
+    }
+    if (error != 0) {
+        return error;
+    }
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < round->count; i++) {
+        const struct gs_erased_state state = round->states[i];
+        if (state.version > 0) {
+            round->states[count] = state;
+            round->removals[count++] =
+                gs_removal_sign(round->config->keys, &round->config->cluster, state.type, state.id);
+        }
+    }
+    round->count = count;
+    round->stage = count > 0 ? GS_STAGE_WRITERS : GS_STAGE_DONE;
+    return 0;
+}
+
+static int read_records(struct gs_removal_round *round, struct gs_history_reader *reader) {
+    gs_buffer_close(&round->rewrites);
+    round->next_walk = round->walk;
+    int error =
+        gs_removal_walk_step(&round->next_walk, reader, round->states, round->removals, round->count, &round->rewrites);
+    if (error == 0 && round->rewrites.length > 0) {
+        round->stage = GS_STAGE_WRITE;
+    } else if (error == 0) {
+        round->walk = round->next_walk;
+        round->stage = round->walk.is_done ? GS_STAGE_NOTES : GS_STAGE_READ;
+    }
+    return error;
+}
+
+/* The core does not load these files. It strips the others that hold records itself (node/core/state/strip.h). */
+static int strip_note(void *context, const char *name, struct gs_slice bytes) {
+    struct gs_removal_round *round = context;
+    struct gs_removal_list list = {.removals = round->removals, .count = round->count};
+    struct gs_buffer stripped = {0};
+    bool changed = false;
+    if (strncmp(name, GS_NOTE_LEFT, sizeof GS_NOTE_LEFT - 1) != 0) {
+        return 0;
+    }
+    int error = gs_cut_note_strip(bytes, &(struct gs_strip){.find = gs_removal_list_find, .context = &list}, &stripped,
+                                  &changed);
+    if (error == 0 && changed) {
+        error = gs_note_place_put(round->config->notes, name, gs_slice_make(stripped.bytes, stripped.length));
+    }
+    gs_buffer_close(&stripped);
+    return error;
+}
+
+static int strip_asides(struct gs_removal_round *round) {
+    const char *url = round->config->database_url;
+    const struct gs_store_engine *engine = gs_store_engine_of(url, NULL);
+    struct gs_removal_list list = {.removals = round->removals, .count = round->count};
+    const struct gs_strip strip = {.find = gs_removal_list_find, .context = &list};
+    const struct gs_aside_removal removal = {.states = round->states, .count = round->count, .strip = &strip};
+    int error = engine->strip_asides != NULL
+                    ? engine->strip_asides(gs_store_location(engine, url), &removal, &round->asides)
+                    : GS_ENOTFOUND;
+    round->stage = error == GS_ENOTFOUND ? GS_STAGE_SCRUB : round->stage;
+    return error == GS_ENOTFOUND ? 0 : error;
+}
+
+int gs_removal_round_read(struct gs_removal_round *round) {
+    struct gs_history_reader *reader = NULL;
+    if (round->stage == GS_STAGE_ASIDES) {
+        return strip_asides(round);
+    }
+    if (round->stage == GS_STAGE_NOTES) {
+        struct gs_problem problem;
+        int error = gs_note_place_visit(round->config->notes, strip_note, round, &problem);
+        round->stage = error == 0 ? GS_STAGE_ASIDES : round->stage;
+        return error;
+    }
+    /* Once the index covers the erased states, later steps need not wait for it. */
+    const bool selects = round->stage == GS_STAGE_SELECT;
+    int error = selects ? gs_history_borrow(round->config->history, &reader)
+                        : gs_history_borrow_early(round->config->history, &reader);
+    if (error != 0) {
+        return error;
+    }
+    error = selects ? select_states(round, reader) : read_records(round, reader);
+    gs_history_return(round->config->history, reader);
+    if (error == GS_ECORRUPT) {
+        gs_history_pool_note_damage(round->config->history);
+    }
+    return error;
+}
+
+static int drop_states(struct gs_removal_round *round, struct gs_store *store) {
+    bool more = false;
+    int error = store->methods->removal->drop_older(store, &round->states[round->next_state], &more);
+    round->next_state += error == 0 && !more ? 1 : 0;
+    round->stage = round->next_state == round->count ? GS_STAGE_PIECES : round->stage;
+    return error;
+}
+
+static int sweep_pieces(struct gs_removal_round *round, struct gs_store *store) {
+    bool more = false;
+    int error = store->methods->sweep_pieces != NULL ? store->methods->sweep_pieces(store, &more) : 0;
+    round->stage = error == 0 && !more ? GS_STAGE_LEDGER : round->stage;
+    return error;
+}
+
+static bool is_in_round(void *context, struct gs_slice type, struct gs_slice id) {
+    const struct gs_removal_round *round = context;
+    struct gs_removal_list list = {.removals = round->removals, .count = round->count};
+    return gs_removal_list_find(&list, &(struct gs_event_change){.aggregate_type = type, .aggregate_id = id}) != NULL;
+}
+
+/* Stops after the first row that it replaces. */
+static int empty_ledger(struct gs_removal_round *round, struct gs_store *store) {
+    size_t bytes = 0;
+    bool changed = false;
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && !changed && i < LEDGER_ROWS_AT_ONCE && bytes < LEDGER_BYTES_AT_ONCE; i++) {
+        struct gs_keep_entries row = {0};
+        error = store->methods->removal->read_ledger(store, round->ledger_after, &row);
+        bytes += row.entries.length;
+        error = error != 0 ? error : gs_ledger_journal_erase(&row.entries, is_in_round, round, &changed);
+        error = error != 0 || !changed ? error : store->methods->removal->replace_ledger(store, &row);
+        round->ledger_after = error == 0 ? row.last : round->ledger_after;
+        gs_buffer_close(&row.entries);
+    }
+    round->stage = error == GS_ENOTFOUND ? GS_STAGE_READ : round->stage;
+    return error == GS_ENOTFOUND ? 0 : error;
+}
+
+/* If retention or the erasure of an actor has changed a record in the meantime, the records are read again. */
+static int write_records(struct gs_removal_round *round, struct gs_store *store) {
+    int error =
+        store->methods->removal->rewrite_list(store, gs_slice_make(round->rewrites.bytes, round->rewrites.length));
+    round->walk = error == 0 ? round->next_walk : round->walk;
+    round->stage = GS_STAGE_READ;
+    return error == GS_ENOTFOUND || error == GS_EINVAL ? GS_EBUSY : error;
+}
+
+int gs_removal_round_write(struct gs_removal_round *round, struct gs_store *store) {
+    int error = 0;
+    switch (round->stage) {
+    case GS_STAGE_STATES:
+        return drop_states(round, store);
+    case GS_STAGE_PIECES:
+        return sweep_pieces(round, store);
+    case GS_STAGE_LEDGER:
+        return empty_ledger(round, store);
+    case GS_STAGE_WRITE:
+        return write_records(round, store);
+    case GS_STAGE_SCRUB:
+        error = store->methods->scrub(store);
+        round->stage = error == 0 ? GS_STAGE_REDIS : round->stage;
+        return error;
+    case GS_STAGE_MARK:
+        GS_FAILPOINT("removal.mark");
+        error = store->methods->removal->mark(store, round->states, round->count);
+        round->stage = error == 0 ? GS_STAGE_DONE : round->stage;
+        return error;
+    default:
+        return GS_EINVAL;
+    }
+}

@@ -1,0 +1,343 @@
+/* The queue of the remover, and the scheduling of its rounds. removal_round.c has the steps. */
+#include "node/runtime/jobs/remover.h"
+
+#include "node/base/clock.h"
+#include "node/base/system/log.h"
+#include "node/base/table.h"
+#include "node/runtime/jobs/removal_round.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    PAUSE_MS = 1,      /* between two steps, in which commits have the store to themselves */
+    BUSY_MS = 50,      /* before a step that met a reader or another writer is repeated */
+    RETRY_MS = 1000,   /* before a step that failed is repeated */
+    FAILURES_MAX = 10, /* in a row, after which the other aggregates have their turn */
+    LOG_EVERY_MS = 60000
+};
+
+struct item {
+    struct gs_table_entry entry; /* key: "type/id" */
+    struct item *next;
+    /* If only Redis remains to be done, the version up to which the store is done. Otherwise 0. */
+    uint64_t stored_version;
+    uint8_t name[];
+};
+
+struct check {
+    struct gs_redis_read read;
+    struct gs_remover *remover;
+};
+
+struct gs_remover {
+    struct gs_remover_config config;
+    struct gs_store_thread *store; /* NULL: detached */
+    struct gs_table queued;
+    struct item *first, *last; /* the newest first, so that the reports of a start delay no new erasure */
+    uv_timer_t timer;
+    uv_work_t work;
+
+    struct item *items[GS_ROUND_AGGREGATES]; /* of the round; owned, and not in `queued` */
+    uint32_t item_count;
+    struct gs_removal_round round;
+    bool is_stale; /* the round belongs to an earlier store */
+    bool is_reading, is_writing;
+    int error; /* of the step on the thread pool */
+    uint32_t failures;
+    uint64_t next_log_mono_ms;
+    struct check checks[GS_ROUND_AGGREGATES];
+    uint32_t open_checks;
+    bool redis_failed;
+
+    void (*closed)(void *context); /* NULL until the remover is closed */
+    void *closed_context;
+};
+
+static void on_timer(uv_timer_t *timer);
+
+static void continue_in(struct gs_remover *remover, uint64_t ms) {
+    if (remover->store != NULL) {
+        (void)uv_timer_start(&remover->timer, on_timer, ms, 0);
+    }
+}
+
+static struct gs_erased_state state_of(const struct item *item) {
+    const struct gs_slice name = item->entry.key;
+    const size_t type_length = (size_t)((const uint8_t *)memchr(name.bytes, '/', name.length) - name.bytes);
+    return (struct gs_erased_state){.type = gs_slice_make(name.bytes, type_length),
+                                    .id = gs_slice_make(name.bytes + type_length + 1, name.length - type_length - 1),
+                                    .version = item->stored_version};
+}
+
+/* Takes the item. A newer report of the same aggregate makes it unnecessary. */
+static void requeue(struct gs_remover *remover, struct item *item) {
+    struct gs_table_entry *newer = NULL;
+    if (gs_table_insert_new(&remover->queued, &item->entry, &newer) != 0 || newer != NULL) {
+        free(item); /* without memory, the next start reports the aggregate again */
+        return;
+    }
+    item->next = NULL;
+    *(remover->first != NULL ? &remover->last->next : &remover->first) = item;
+    remover->last = item;
+}
+
+/* With `again`, the aggregates that are not finished go to the end of the queue. */
+static void end_round(struct gs_remover *remover, bool again) {
+    const struct gs_removal_round *round = &remover->round;
+    for (uint32_t i = 0; i < remover->item_count; i++) {
+        struct item *item = remover->items[i];
+        uint32_t at = 0;
+        while (at < round->count && round->states[at].type.bytes != item->name) {
+            at++;
+        }
+        if (again && at < round->count) {
+            item->stored_version = round->stage >= GS_STAGE_REDIS ? round->states[at].version : 0;
+            requeue(remover, item);
+        } else {
+            free(item);
+        }
+    }
+    gs_buffer_close(&remover->round.rewrites);
+    remover->item_count = 0;
+    remover->failures = 0;
+    remover->is_stale = false;
+}
+
+static void begin_round(struct gs_remover *remover) {
+    struct gs_removal_round *round = &remover->round;
+    const bool is_stored = remover->first->stored_version > 0;
+    *round =
+        (struct gs_removal_round){.config = &remover->config, .stage = is_stored ? GS_STAGE_REDIS : GS_STAGE_SELECT};
+    while (remover->first != NULL && round->count < GS_ROUND_AGGREGATES &&
+           (remover->first->stored_version > 0) == is_stored) {
+        struct item *item = remover->first;
+        remover->first = item->next;
+        gs_table_remove(&remover->queued, &item->entry);
+        remover->items[remover->item_count++] = item;
+        round->states[round->count++] = state_of(item);
+    }
+}
+
+static void report(struct gs_remover *remover, const char *reason) {
+    if (gs_mono_ms() >= remover->next_log_mono_ms) {
+        remover->next_log_mono_ms = gs_mono_ms() + LOG_EVERY_MS;
+        gs_log(GS_LOG_WARNING, "removal_delayed",
+               "the values of an erased aggregate cannot be removed yet: %s; the node keeps trying", reason);
+    }
+}
+
+static void end_step(struct gs_remover *remover, int error) {
+    if (error == 0 || remover->is_stale) {
+        remover->failures = 0;
+        continue_in(remover, PAUSE_MS);
+        return;
+    }
+    const bool is_busy = error == GS_EBUSY || error == GS_EOVERLOADED;
+    remover->failures++;
+    if (is_busy && remover->failures < FAILURES_MAX * RETRY_MS / BUSY_MS) {
+        continue_in(remover, BUSY_MS);
+        return;
+    }
+    report(remover, remover->round.stage == GS_STAGE_SCRUB && is_busy
+                        ? "a long read transaction is open in the database"
+                        : gs_error_message(error));
+    if (remover->failures >= FAILURES_MAX) {
+        end_round(remover, true);
+    }
+    continue_in(remover, RETRY_MS);
+}
+
+static void on_timer_closed(uv_handle_t *timer) {
+    const struct gs_remover *remover = timer->data;
+    remover->closed(remover->closed_context);
+}
+
+static void read_step(uv_work_t *work) {
+    struct gs_remover *remover = work->data;
+    remover->error = gs_removal_round_read(&remover->round);
+}
+
+static void on_read(uv_work_t *work, int status) {
+    struct gs_remover *remover = work->data;
+    remover->is_reading = false;
+    if (remover->closed != NULL) {
+        uv_close((uv_handle_t *)&remover->timer, on_timer_closed);
+    } else {
+        end_step(remover, status != 0 ? GS_EBUSY : remover->error);
+    }
+}
+
+static int write_step(struct gs_store *store, void *context) {
+    return gs_removal_round_write(&((struct gs_remover *)context)->round, store);
+}
+
+static void on_written(void *context, int error) {
+    struct gs_remover *remover = context;
+    remover->is_writing = false;
+    end_step(remover, error);
+}
+
+static bool has_value(const struct gs_redis_read *read, struct gs_slice bytes) {
+    (void)read;
+    return bytes.length > 0;
+}
+
+static void on_checked(struct gs_redis_read *read, enum gs_redis_outcome outcome, struct gs_slice bytes) {
+    struct gs_remover *remover = ((struct check *)read)->remover;
+    (void)bytes;
+    remover->redis_failed = remover->redis_failed || outcome != GS_REDIS_MISS;
+    if (--remover->open_checks > 0) {
+        return;
+    }
+    if (!remover->redis_failed || remover->is_stale) {
+        remover->round.stage = GS_STAGE_MARK;
+        continue_in(remover, PAUSE_MS);
+        return;
+    }
+    report(remover, "Redis is unavailable, or rejects writes");
+    end_round(remover, true);
+    continue_in(remover, remover->first != NULL && remover->first->stored_version == 0 ? PAUSE_MS : RETRY_MS);
+}
+
+/* The entries are overwritten, because the node's Redis user needs no permission for DEL. A put has no result, so each
+ * entry is read back. */
+static void empty_redis(struct gs_remover *remover) {
+    const struct gs_removal_round *round = &remover->round;
+    remover->redis_failed = false;
+    remover->open_checks = round->count;
+    for (uint32_t i = 0; i < round->count; i++) {
+        const struct gs_erased_state *state = &round->states[i];
+        const struct gs_slice key = gs_slice_make(state->type.bytes, state->type.length + 1 + state->id.length);
+        remover->checks[i] =
+            (struct check){.read = {.key = key, .is_wanted = has_value, .done = on_checked}, .remover = remover};
+        gs_redis_put(remover->config.redis, key, gs_slice_make("", 0));
+        gs_redis_get(remover->config.redis, &remover->checks[i].read);
+    }
+}
+
+static void begin_step(struct gs_remover *remover) {
+    struct gs_removal_round *round = &remover->round;
+    int error = 0;
+    if (round->stage == GS_STAGE_WRITERS) {
+        const bool is_idle = remover->config.writers_are_idle(remover->config.context);
+        round->stage = is_idle ? GS_STAGE_STATES : round->stage;
+        end_step(remover, is_idle ? 0 : GS_EBUSY);
+    } else if (round->stage == GS_STAGE_REDIS && remover->config.redis != NULL) {
+        empty_redis(remover);
+    } else if (round->stage == GS_STAGE_SELECT || round->stage == GS_STAGE_READ || round->stage == GS_STAGE_NOTES ||
+               round->stage == GS_STAGE_ASIDES) {
+        error = uv_queue_work(remover->config.loop, &remover->work, read_step, on_read) == 0 ? 0 : GS_ENOMEM;
+        remover->is_reading = error == 0;
+    } else {
+        round->stage = round->stage == GS_STAGE_REDIS ? GS_STAGE_MARK : round->stage;
+        error = gs_store_thread_call(remover->store, write_step, on_written, remover);
+        remover->is_writing = error == 0;
+    }
+    if (error != 0) {
+        end_step(remover, error);
+    }
+}
+
+static void on_timer(uv_timer_t *timer) {
+    struct gs_remover *remover = timer->data;
+    if (remover->is_reading || remover->is_writing || remover->open_checks > 0) {
+        return;
+    }
+    if (remover->is_stale || (remover->item_count > 0 && remover->round.stage == GS_STAGE_DONE)) {
+        end_round(remover, false);
+    }
+    if (remover->item_count == 0 && remover->first != NULL) {
+        begin_round(remover);
+    }
+    if (remover->item_count > 0) {
+        begin_step(remover);
+    }
+}
+
+struct gs_remover *gs_remover_new(const struct gs_remover_config *config) {
+    struct gs_remover *remover = calloc(1, sizeof *remover);
+    if (remover == NULL) {
+        return NULL;
+    }
+    remover->config = *config;
+    randombytes_buf(remover->queued.secret, sizeof remover->queued.secret);
+    (void)uv_timer_init(config->loop, &remover->timer); /* cannot fail */
+    remover->timer.data = remover->work.data = remover;
+    return remover;
+}
+
+static int add(struct gs_remover *remover, struct gs_slice name) {
+    struct item *item = (struct item *)gs_table_find(&remover->queued, name);
+    if (item != NULL) {
+        item->stored_version = 0;
+        return 0;
+    }
+    item = calloc(1, sizeof *item + name.length);
+    if (item == NULL) {
+        return GS_ENOMEM;
+    }
+    memcpy(item->name, name.bytes, name.length);
+    item->entry.key = gs_slice_make(item->name, name.length);
+    if (gs_table_insert(&remover->queued, &item->entry) != 0) {
+        free(item);
+        return GS_ENOMEM;
+    }
+    item->next = remover->first;
+    remover->last = remover->first == NULL ? item : remover->last;
+    remover->first = item;
+    return 0;
+}
+
+int gs_remover_add(struct gs_remover *remover, struct gs_store_thread *store, const struct gs_slice *names,
+                   uint32_t count) {
+    int error = 0;
+    if (remover->store == NULL) {
+        remover->is_writing = false; /* the earlier store thread has ended without a completion */
+    }
+    remover->store = store;
+    for (uint32_t i = 0; error == 0 && i < count; i++) {
+        error = add(remover, names[i]);
+    }
+    if (uv_is_active((uv_handle_t *)&remover->timer) == 0) {
+        continue_in(remover, PAUSE_MS);
+    }
+    return error;
+}
+
+void gs_remover_detach(struct gs_remover *remover) {
+    if (remover == NULL) {
+        return;
+    }
+    remover->store = NULL;
+    remover->is_stale = true;
+    (void)uv_timer_stop(&remover->timer);
+    while (remover->first != NULL) {
+        struct item *item = remover->first;
+        remover->first = item->next;
+        gs_table_remove(&remover->queued, &item->entry);
+        free(item);
+    }
+}
+
+void gs_remover_close(struct gs_remover *remover, void (*closed)(void *context), void *context) {
+    if (remover == NULL) {
+        closed(context);
+        return;
+    }
+    gs_remover_detach(remover);
+    remover->closed = closed;
+    remover->closed_context = context;
+    if (!remover->is_reading) {
+        uv_close((uv_handle_t *)&remover->timer, on_timer_closed);
+    }
+}
+
+void gs_remover_free(struct gs_remover *remover) {
+    if (remover != NULL) {
+        end_round(remover, false);
+        gs_table_close(&remover->queued);
+        free(remover);
+    }
+}

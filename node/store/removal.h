@@ -1,0 +1,56 @@
+/* The methods with which a store removes the values of erased aggregates (node/runtime/jobs/remover.h has the order).
+ *
+ * Each call does a bounded amount of work in one transaction, and can be repeated. A transaction may be lost in a
+ * crash, but only together with all later ones. All methods return 0, GS_ESTORE (nothing was done; try again),
+ * GS_ENOMEM, GS_ECORRUPT, or GS_EIO (the store has failed). */
+#ifndef GS_NODE_STORE_REMOVAL_H
+#define GS_NODE_STORE_REMOVAL_H
+
+#include "gossip/sealed.h"
+#include "node/model/keep.h"
+
+struct gs_store;
+
+enum { GS_REMOVAL_STATES_AT_ONCE = 4, GS_REMOVAL_CONFLICTS_AT_ONCE = 500 };
+
+/* An erased aggregate. Its checkpointed state at `version` is the erased state. The names are borrowed. */
+struct gs_erased_state {
+    struct gs_slice type;
+    struct gs_slice id;
+    uint64_t version;
+};
+
+struct gs_removal_methods {
+    /* Deletes some of the aggregate's older states, and some of its rows in the reporting tables. `*ret_more`: there
+     * may be others. Pieces of large states stay until gs_store_methods.sweep_pieces. */
+    int (*drop_older)(struct gs_store *store, const struct gs_erased_state *state, bool *ret_more);
+
+    /* Reads the first row of the conflict ledger's journal that ends after the entry `after`. The entries are appended
+     * to `ret_row->entries`. GS_ENOTFOUND. */
+    int (*read_ledger)(struct gs_store *store, uint64_t after, struct gs_keep_entries *ret_row);
+    /* Replaces the entries of that row. */
+    int (*replace_ledger)(struct gs_store *store, const struct gs_keep_entries *row);
+
+    /* gs_store_methods.rewrite for each record of a list (node/store/log/rewrite.h), with the same errors. */
+    int (*rewrite_list)(struct gs_store *store, struct gs_slice rewrites);
+
+    /* Records that the removal is complete up to these states (gs_history_methods.removed_version). */
+    int (*mark)(struct gs_store *store, const struct gs_erased_state *states, uint32_t count);
+};
+
+/* For gs_store_engine.strip_asides: what is removed from the copies that gs_store_methods.set_aside has made. */
+struct gs_aside_removal {
+    const struct gs_erased_state *states;
+    uint32_t count;
+    const struct gs_strip *strip;
+};
+
+/* Zero-initialize it. */
+struct gs_aside_cursor {
+    uint64_t made_ms;  /* earlier copies are finished */
+    uint64_t position; /* of the last finished record in the copy of that time */
+};
+
+enum { GS_ASIDE_ROWS_AT_ONCE = 4096, GS_ASIDE_BYTES_AT_ONCE = 4 * 1024 * 1024 };
+
+#endif
