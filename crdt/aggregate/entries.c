@@ -7,7 +7,12 @@
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
 
+#include <sodium.h>
 #include <stdlib.h>
+
+/* A cursor is the base64url form of one byte and a key. The byte is the type of the collection, whose `mark` wrote the
+ * key, or BY_PLACE. */
+enum { BY_PLACE = 0, ASCENDING = 0x80, CURSOR_BYTES_MAX = 1024, BASE64 = sodium_base64_VARIANT_URLSAFE_NO_PADDING };
 
 /* A collection: the entries of a field's type, or of what has no such type but shows one. */
 struct collection {
@@ -15,6 +20,8 @@ struct collection {
     const union gs_store *store; /* of a field */
     const struct gs_dot_map *board;
     uint32_t total;
+    int type; /* 0: an array in a register, or nothing */
+    bool is_ascending;
     /* The aggregate itself: its fields under all their names. */
     struct gs_shown_name *names;
     /* What a register shows: a canonical array. */
@@ -58,6 +65,7 @@ static int list_root(const struct gs_aggregate *aggregate, const struct gs_schem
         qsort(names, count, sizeof(*names), compare_names);
     }
     collection->names = names;
+    collection->type = GS_TYPE_MAP;
     collection->total = count;
     return 0;
 }
@@ -81,13 +89,18 @@ static int read_array(const struct gs_field *field, struct gs_arena *arena, stru
 }
 
 static int open_collection(const struct gs_aggregate *aggregate, const struct gs_schema *schema,
-                           const struct gs_path *path, struct gs_arena *arena, struct collection *collection) {
+                           const struct gs_path *path, const struct gs_entries_wanted *wanted, struct gs_arena *arena,
+                           struct collection *collection) {
     struct gs_path stored = *path;
     int error = gs_schema_resolve_path(schema, aggregate, arena, &stored);
     if (error != 0 || path->depth == 0) {
         return error != 0 ? error : list_root(aggregate, schema, arena, collection);
     }
     const struct gs_field *field = gs_expiry_is_at(&stored) ? NULL : gs_dot_map_shown_at(&aggregate->root, &stored);
+    const struct gs_field *board = wanted->has_season ? gs_board_at(&aggregate->root, &stored) : NULL;
+    if (board) {
+        field = board->store.map->season == wanted->season ? board : NULL;
+    }
     if (!field) {
         return 0;
     }
@@ -96,6 +109,7 @@ static int open_collection(const struct gs_aggregate *aggregate, const struct gs
         return read_array(field, arena, collection);
     }
     collection->store = &field->store;
+    collection->type = field->type;
     collection->board = field->type == GS_TYPE_LEADERBOARD ? field->store.map : NULL;
     collection->total = collection->entries->count(&field->store);
     return 0;
@@ -173,13 +187,91 @@ static struct range range_of_scores(const struct collection *collection, const s
                                                   : collection->total;
         range.end = range.end > range.first ? range.end : range.first;
     }
-    return range;
+    return collection->is_ascending
+               ? (struct range){.first = collection->total - range.end, .end = collection->total - range.first}
+               : range;
+}
+
+static void write_cursor(const struct collection *collection, uint32_t place, struct gs_buffer *out) {
+    struct gs_buffer bytes = {.memory = out->memory};
+    char text[sodium_base64_ENCODED_LEN(CURSOR_BYTES_MAX, BASE64)];
+    gs_buffer_byte(&bytes, (uint8_t)(collection->type | (collection->is_ascending ? ASCENDING : 0)));
+    if (collection->entries) {
+        collection->entries->mark(collection->store, place, &bytes);
+    } else if (collection->names) {
+        gs_buffer_append(&bytes, collection->names[place - 1].name.bytes, collection->names[place - 1].name.length);
+    }
+    if (collection->type == 0 || bytes.length > CURSOR_BYTES_MAX) { /* set elements with a very long common prefix */
+        bytes.length = 0;
+        gs_buffer_byte(&bytes, BY_PLACE);
+        gs_write_uint(&bytes, place);
+    }
+    if (bytes.failed) {
+        out->failed = out->failed ? out->failed : bytes.failed;
+    } else {
+        gs_json_text(out, "cursor", sodium_bin2base64(text, sizeof(text), bytes.bytes, bytes.length, BASE64));
+    }
+    gs_buffer_close(&bytes);
+}
+
+static void use_order(struct collection *collection, bool is_ascending) {
+    collection->is_ascending = is_ascending && collection->board;
+    collection->entries = collection->is_ascending ? &gs_board_ascending : collection->entries;
+}
+
+/* The place after the gap that the key of a cursor names. False if the cursor is not one of this collection. */
+static bool seek(const struct collection *collection, int type, struct gs_slice key, uint32_t *ret_place) {
+    struct gs_reader reader;
+    *ret_place = 0;
+    if (type == BY_PLACE) {
+        gs_reader_init(&reader, key.bytes, key.length);
+        *ret_place = gs_read_u32(&reader, UINT32_MAX);
+        return gs_reader_finish(&reader) == 0 &&
+               (collection->type == 0 || collection->type == GS_TYPE_SET || collection->type == GS_TYPE_SET_RW);
+    }
+    if (type != collection->type) { /* the collection may have been removed since */
+        return collection->total == 0 && gs_type_has(type, GS_TRAIT_COLLECTION);
+    }
+    if (collection->entries) {
+        return collection->entries->seek(collection->store, key, ret_place);
+    }
+    while (*ret_place < collection->total && gs_slice_compare(collection->names[*ret_place].name, key) <= 0) {
+        ++*ret_place;
+    }
+    return true;
+}
+
+/* Sets the order of the collection, and finds the first place that the request asks for. 0 or GS_EINVAL. */
+static int find_start(struct collection *collection, const struct gs_entries_wanted *wanted, uint64_t *ret_place,
+                      struct gs_problem *problem) {
+    uint8_t bytes[CURSOR_BYTES_MAX];
+    size_t length = 0;
+    uint32_t place = 0;
+    if (!wanted->cursor.bytes) {
+        use_order(collection, wanted->order == GS_ORDER_ASCENDING);
+        uint32_t last = collection->total > wanted->limit ? collection->total - wanted->limit : 0;
+        *ret_place = wanted->is_last ? last : wanted->from - 1;
+        return 0;
+    }
+    bool is_valid = sodium_base642bin(bytes, sizeof(bytes), (const char *)wanted->cursor.bytes, wanted->cursor.length,
+                                      NULL, &length, NULL, BASE64) == 0 &&
+                    length > 0;
+    bool is_ascending = is_valid && (bytes[0] & ASCENDING);
+    use_order(collection, is_ascending);
+    if (!is_valid || !seek(collection, bytes[0] & ~ASCENDING, gs_slice_make(bytes + 1, length - 1), &place)) {
+        return gs_problem_set(problem, GS_EINVAL, "cursor",
+                              "is not a cursor of this collection: send the \"cursor\" of the previous page unchanged");
+    }
+    if (wanted->order != GS_ORDER_DEFAULT && is_ascending != (wanted->order == GS_ORDER_ASCENDING)) {
+        return gs_problem_set(problem, GS_EINVAL, "cursor", "belongs to order=%s", is_ascending ? "asc" : "desc");
+    }
+    *ret_place = place;
+    return 0;
 }
 
 /* The part of `all` that is answered. */
 static int choose(const struct collection *collection, const struct gs_entries_wanted *wanted, struct range all,
-                  struct range *ret_some) {
-    uint64_t first = wanted->from - 1;
+                  uint64_t first, struct range *ret_some) {
     if (wanted->around) {
         uint32_t place = 0;
         int error = collection->total > 0 ? find_member(collection, *wanted->around, &place) : GS_ENOTFOUND;
@@ -232,32 +324,45 @@ static const char *refusal(const struct collection *collection, const struct gs_
     if (collection->total == 0) {
         return NULL;
     }
+    if (wanted->is_last && has_members) {
+        return "is not a log or list, so \"last\" does not apply: use top or from";
+    }
+    if ((wanted->order != GS_ORDER_DEFAULT || wanted->has_season) && !collection->board) {
+        return wanted->has_season ? "is not a leaderboard, so it has no seasons"
+                                  : "is not a leaderboard, so its order cannot be chosen";
+    }
     if ((wanted->around || wanted->members) && !has_members) {
-        return "is a list; list entries are addressed by position, not by name";
+        return collection->type == GS_TYPE_LOG ? "is a log; log entries are addressed by position, not by name"
+                                               : "is a list; list entries are addressed by position, not by name";
     }
     return wanted->has_scores && !collection->board ? "is not a leaderboard, so it has no scores" : NULL;
 }
 
-static int write_collection(const struct collection *collection, const struct gs_entries_wanted *wanted,
+static int write_collection(const struct collection *collection, const struct gs_entries_wanted *wanted, uint64_t start,
                             struct gs_arena *arena, struct gs_buffer *out) {
     struct range all = range_of_scores(collection, wanted);
     struct range some = {0};
     gs_json_object(out, NULL);
     gs_json_uint(out, "total", collection->total);
-    if (collection->board && collection->board->season > 0) {
+    if (wanted->has_season) {
+        gs_json_uint(out, "season", wanted->season);
+    } else if (collection->board && collection->board->season > 0) {
         gs_json_uint(out, "season", collection->board->season);
     }
     gs_json_array(out, "entries");
-    int error =
-        wanted->members ? write_members(collection, wanted, all, arena, out) : choose(collection, wanted, all, &some);
+    int error = wanted->members ? write_members(collection, wanted, all, arena, out)
+                                : choose(collection, wanted, all, start, &some);
     if (error == 0 && some.end > some.first) {
         write_some(collection, some.first, some.end - some.first, out);
     }
     gs_json_end_array(out);
     if (some.end > some.first && some.end < all.end) {
         gs_json_uint(out, "next", (uint64_t)some.end + 1);
+        write_cursor(collection, some.end, out);
     }
-    gs_json_end_object(out);
+    if (!wanted->stays_open) {
+        gs_json_end_object(out);
+    }
     return error;
 }
 
@@ -266,14 +371,16 @@ int gs_aggregate_write_entries(const struct gs_aggregate *aggregate, const struc
                                struct gs_buffer *out, struct gs_problem *problem) {
     struct gs_arena arena = {0};
     struct collection collection = {0};
-    int error = open_collection(aggregate, schema, path, &arena, &collection);
-    const char *why = error == GS_ETYPE ? "is not a leaderboard, set, map or list, so it has no entries"
+    uint64_t start = 0;
+    int error = open_collection(aggregate, schema, path, wanted, &arena, &collection);
+    const char *why = error == GS_ETYPE ? "is not a leaderboard, set, map, list or log, so it has no entries"
                       : error == 0      ? refusal(&collection, wanted)
                                         : NULL;
     if (why) {
         error = gs_problem_set(problem, GS_ETYPE, "path", "%s", why);
     }
-    error = error != 0 ? error : write_collection(&collection, wanted, &arena, out);
+    error = error != 0 ? error : find_start(&collection, wanted, &start, problem);
+    error = error != 0 ? error : write_collection(&collection, wanted, start, &arena, out);
     gs_arena_close(&arena);
     return error != 0 ? error : out->failed;
 }

@@ -32,6 +32,16 @@ int gs_aggregate_field(const struct gs_aggregate *aggregate, const struct gs_pat
     return write_field(find_field(&aggregate->root, path), out);
 }
 
+int gs_aggregate_field_recent(const struct gs_aggregate *aggregate, const struct gs_path *path, uint32_t limit,
+                              struct gs_buffer *out) {
+    const struct gs_field *field = find_field(&aggregate->root, path);
+    if (!field || field->type != GS_TYPE_LOG) {
+        return write_field(field, out);
+    }
+    gs_log_write_last(&field->store, limit, out);
+    return GS_TYPE_LOG;
+}
+
 uint32_t gs_aggregate_count_entries(const struct gs_aggregate *aggregate, const struct gs_path *path) {
     return gs_field_count_entries(find_field(&aggregate->root, path));
 }

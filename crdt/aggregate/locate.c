@@ -3,6 +3,7 @@
 #include "crdt/delta/path.h"
 #include "crdt/list/list.h"
 #include "crdt/types/board.h"
+#include "crdt/types/log_store.h"
 #include "crdt/types/wide.h"
 
 #include <globalstate/json.h>
@@ -74,6 +75,19 @@ static struct gs_located in_list(const struct gs_list *list, const struct gs_sli
     return index < gs_list_length(list) ? in_value(gs_list_at(list, index, &dot), names + 1, count - 1) : absent;
 }
 
+static struct gs_located in_log(const struct gs_log_store *log, const struct gs_slice *names, uint32_t count) {
+    uint32_t index = 0;
+    uint32_t hidden = gs_log_store_hidden(log);
+    if (!read_index(names[0], &index)) {
+        return no_index;
+    }
+    if (index >= gs_log_store_count(log) - hidden) {
+        return absent;
+    }
+    struct gs_log_cursor cursor = gs_log_cursor_at(log, hidden + index);
+    return in_value(gs_log_entry_value(gs_log_cursor_next(&cursor)), names + 1, count - 1);
+}
+
 static struct gs_located in_board(const struct gs_dot_map *board, const struct gs_slice *names, uint32_t count,
                                   struct gs_buffer *buffer) {
     struct gs_member member;
@@ -95,6 +109,8 @@ static struct gs_located in_field(const struct gs_field *field, const struct gs_
         return in_board(field->store.map, names, count, buffer);
     case GS_TYPE_LIST:
         return in_list(field->store.list, names, count);
+    case GS_TYPE_LOG:
+        return in_log(field->store.own, names, count);
     default:
         if (gs_field_ops(field)->opaque) {
             return unknown(gs_field_ops(field)->opaque);

@@ -173,6 +173,12 @@ static int resolve_drawing(struct gs_preparing *preparing, const struct gs_op *o
     return error != 0 ? error : result;
 }
 
+/* Of the op's and the schema's `keep`, the smaller one applies. */
+static uint32_t find_keep(const struct gs_preparing *preparing, const struct gs_op *op) {
+    const struct gs_schema_field *declared = gs_schema_find(preparing->stamp->schema, &op->path);
+    return declared && declared->keep > 0 && (op->keep == 0 || declared->keep < op->keep) ? declared->keep : op->keep;
+}
+
 int gs_preparing_resolve_field(struct gs_preparing *preparing, const struct gs_op *op, int kind,
                                const struct gs_field *field) {
     const struct gs_kind_info *info = gs_kind_find(kind);
@@ -180,6 +186,9 @@ int gs_preparing_resolve_field(struct gs_preparing *preparing, const struct gs_o
         .kind = (enum gs_op_kind)kind, .path = op->path, .member = op->member, .target = op->target};
     if (info->parts & GS_PART_VALUE) {
         change.value = op->value;
+    }
+    if (info->parts & GS_PART_KEEP) {
+        change.keep = find_keep(preparing, op);
     }
     const struct gs_type_ops *ops = gs_type_find(info->type);
     const union gs_store *store = field ? &field->store : NULL;
@@ -594,6 +603,9 @@ int gs_aggregate_prepare(const struct gs_aggregate *aggregate, const struct gs_o
     }
     if (error == 0 && begins && gs_root_is_alive(&scratch)) {
         error = give_fields(&preparing);
+    }
+    if (error == 0 && stamp->base) {
+        gs_preparing_omit_ended_seasons(&preparing);
     }
     gs_preparing_close(&preparing);
     if (error == GS_ENOMEM) {

@@ -2,12 +2,13 @@
  * leaderboards and sets of which they name members, it has what is named, and one dot of presence that stands for all
  * the rest. No change names that dot: an op that looks at a collection as a whole gets all of it. A large one that is
  * emptied before anything else is done to it is lent instead, until its unset is made. Of a counter
- * that is only incremented it has an excerpt (excerpt.h). */
+ * that is only incremented it has an excerpt (excerpt.h), and the copy of a log borrows its entries (log_store.h). */
 #include "crdt/aggregate/preparing.h"
 #include "crdt/delta/path.h"
 #include "crdt/dots/root.h"
 #include "crdt/types/elements.h"
 #include "crdt/types/excerpt.h"
+#include "crdt/types/log_store.h"
 
 #include <stdlib.h>
 
@@ -50,8 +51,7 @@ static bool read_member(const struct gs_op *op, uint32_t depth, struct gs_slice 
         return gs_text_read(entry, ret_name);
     }
     *ret_name = op->member;
-    return op->kind == GS_OP_SCORE_TO || op->kind == GS_OP_SCORE_BY || op->kind == GS_OP_REMOVE_MEMBER ||
-           (op->kind == GS_OP_REMOVE && gs_text_read(op->value, ret_name));
+    return gs_op_names_member((int)op->kind) || (op->kind == GS_OP_REMOVE && gs_text_read(op->value, ret_name));
 }
 
 /* The element that an op names of the set at `depth` names; empty if there is none. */
@@ -136,6 +136,15 @@ static bool only_count(struct looking looking, const struct gs_field *field) {
     return only;
 }
 
+static int copy_presence(struct gs_field *copy, const struct gs_field *field, struct gs_memory *memory) {
+    if (!field->presence) {
+        return 0;
+    }
+    const struct gs_joining joining = copying(memory);
+    struct gs_dot_set *presence = gs_field_obtain_presence(copy, memory);
+    return presence ? gs_dot_set_join(presence, field->presence, &joining) : GS_ENOMEM;
+}
+
 static int copy_counter(struct gs_field *copy, const struct gs_field *field, struct looking looking) {
     struct gs_excerpt excerpt = gs_excerpt_open(field->type, &field->store, looking.memory);
     for (uint32_t i = 0; i < looking.count; i++) {
@@ -143,18 +152,17 @@ static int copy_counter(struct gs_field *copy, const struct gs_field *field, str
         gs_excerpt_add_lines(&excerpt, looking.ops[i]->once);
     }
     int error = gs_excerpt_copy(&excerpt, &copy->store);
-    if (error != 0 || !field->presence) {
-        return error;
-    }
-    const struct gs_joining joining = copying(looking.memory);
-    struct gs_dot_set *presence = gs_field_obtain_presence(copy, looking.memory);
-    return presence ? gs_dot_set_join(presence, field->presence, &joining) : GS_ENOMEM;
+    return error != 0 ? error : copy_presence(copy, field, looking.memory);
 }
 
 static int copy_field(struct gs_dot_map *into, const struct gs_field *field, struct looking looking) {
     struct gs_field *copy = gs_dot_map_obtain(into, looking.memory, gs_field_name(field), field->type);
     if (!copy) {
         return GS_ENOMEM;
+    }
+    if (field->type == GS_TYPE_LOG) {
+        copy->store.own = gs_log_store_borrow(field->store.own, looking.memory);
+        return copy->store.own ? copy_presence(copy, field, looking.memory) : GS_ENOMEM;
     }
     if (only_count(looking, field)) {
         return copy_counter(copy, field, looking);

@@ -76,6 +76,9 @@ bool gs_require_is_about_entry(const struct gs_op *op, struct gs_slice *ret_entr
  * conditions of the event on the same path. */
 bool gs_preparing_list_contains(struct gs_preparing *preparing, const struct gs_op *op, const struct gs_list *list,
                                 struct gs_slice wanted);
+/* Takes out of the finished changes what a base version made them do to a season that has ended in `root`. That has no
+ * effect on the state, and would change a season whose table is final (seasons.c). */
+void gs_preparing_omit_ended_seasons(struct gs_preparing *preparing);
 /* Resolves an `expire`. GS_EGUARD if there is nothing that could. */
 int gs_preparing_expire(struct gs_preparing *preparing, const struct gs_op *op);
 /* Resolves ops one after the other. */

@@ -363,6 +363,10 @@ static void read_parts(struct decoding *decoding, const struct gs_kind_info *inf
             gs_reader_fail(reader, GS_EFORMAT);
         }
     }
+    if (parts & GS_PART_KEEP) {
+        change->keep = gs_read_u32(reader, UINT32_MAX);
+        change->placed = gs_read_uint(reader);
+    }
     if (reader->error == 0 && info->is_valid && !info->is_valid(change)) {
         gs_reader_fail(reader, GS_EFORMAT);
     }

@@ -136,6 +136,10 @@ static void write_parts(struct encoding *encoding, const struct gs_change *chang
         gs_write_str(out, change->member.bytes, change->member.length);
         write_once(encoding, change->once);
     }
+    if (parts & GS_PART_KEEP) {
+        gs_write_uint(out, change->keep);
+        gs_write_uint(out, change->placed);
+    }
 }
 
 static void write_change(struct encoding *encoding, const struct gs_change *change) {

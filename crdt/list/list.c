@@ -184,6 +184,16 @@ bool gs_list_find(const struct gs_list *list, const gs_dot *dot, uint32_t *ret_i
     return true;
 }
 
+bool gs_list_count_through(const struct gs_list *list, const gs_dot *dot, uint32_t *ret_count) {
+    uint32_t offset = 0;
+    uint32_t span = list ? gs_list_locate(list, dot, &offset) : GS_SPAN_NONE;
+    if (span == GS_SPAN_NONE || !(list->spans[span].flags & GS_SPAN_ATTACHED)) {
+        return false;
+    }
+    *ret_count = gs_sequence_position(&list->sequence, span) + (gs_span_is_alive(&list->spans[span]) ? offset + 1 : 0);
+    return true;
+}
+
 struct gs_list_cursor gs_list_cursor_at(const struct gs_list *list, uint32_t index) {
     struct gs_list_cursor cursor = {.list = list};
     if (index < gs_list_length(list)) { /* found, not walked to: any number of deleted ones may lie in front */

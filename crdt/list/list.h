@@ -74,6 +74,8 @@ struct gs_list_anchor gs_list_anchor_at(const struct gs_list *list, uint32_t ind
 struct gs_slice gs_list_at(const struct gs_list *list, uint32_t index, gs_dot *ret_dot);
 /* The index at which the element is shown; false if it is not. */
 bool gs_list_find(const struct gs_list *list, const gs_dot *dot, uint32_t *ret_index);
+/* The number of visible elements up to and including this one, which may be deleted; false if it has no position. */
+bool gs_list_count_through(const struct gs_list *list, const gs_dot *dot, uint32_t *ret_count);
 
 /* Walks over elements: zero-initialise, set `list`, and call gs_list_next until it returns false. The list must not
  * change meanwhile. */

@@ -206,7 +206,12 @@ static int read_member(const struct reading *reading, struct gs_slice name, stru
     if (gs_slice_is(name, "maxSize")) {
         return gs_type_has((int)into->type, GS_TRAIT_COLLECTION | GS_TRAIT_MULTI_VALUE)
                    ? read_cap(reading, value, "maxSize", &into->max_size)
-                   : refuse(reading, GS_EINVAL, "maxSize", "applies only to sets, lists, maps and leaderboards");
+                   : refuse(reading, GS_EINVAL, "maxSize", "applies only to sets, lists, logs, maps and leaderboards");
+    }
+    if (gs_slice_is(name, "keep")) {
+        return into->type == GS_TYPE_LOG
+                   ? read_cap(reading, value, "keep", &into->keep)
+                   : refuse(reading, GS_EINVAL, "keep", "applies only to logs, as in {\"type\":\"log\",\"keep\":100}");
     }
     if (gs_slice_is(name, "min")) {
         return read_limit(reading, value, "min", &into->min);
@@ -235,7 +240,7 @@ static int read_member(const struct reading *reading, struct gs_slice name, stru
                ? refuse(reading, GS_EINVAL, member, "is not supported for individual fields")
                : refuse(reading, GS_EINVAL, member,
                         "is unknown: a field may have type, value, required, immutable, maxLength, maxSize, min, max, "
-                        "initial, maxGain, transitions, was and index");
+                        "keep, initial, maxGain, transitions, was and index");
 }
 
 /* Every bounded counter begins once, with its least value if there is no other. */

@@ -31,12 +31,54 @@ bool gs_board_find(const struct gs_dot_map *board, struct gs_slice name, struct 
     return ret_member->to || ret_member->by;
 }
 
-gs_wide gs_board_score(const struct gs_member *member) {
-    int64_t to = 0;
-    if (member->to) {
-        gs_integer_read(gs_entry_value(gs_store_fun_latest(&member->to->store.fun)), &to);
+enum { PAIR = 0x92 /* msgpack: an array of two */, TAG_MAX = 1, TAG_MIN = 2, HEAD_BYTES = 2 };
+
+bool gs_board_read_write(const struct gs_entry *entry, struct gs_score_write *ret_write) {
+    struct gs_slice value = gs_entry_value(entry);
+    ret_write->kind = GS_OP_SCORE_TO;
+    if (value.length > HEAD_BYTES && value.bytes[0] == PAIR &&
+        (value.bytes[1] == TAG_MAX || value.bytes[1] == TAG_MIN)) {
+        ret_write->kind = value.bytes[1] == TAG_MAX ? GS_OP_SCORE_MAX : GS_OP_SCORE_MIN;
+        value = gs_slice_make(value.bytes + HEAD_BYTES, value.length - HEAD_BYTES);
     }
-    return to + (member->by ? gs_counter_sum(&member->by->store.counter) : 0);
+    return gs_integer_read(value, &ret_write->score);
+}
+
+struct gs_slice gs_board_encode_write(const struct gs_change *change, uint8_t bytes[GS_SCORE_WRITE_BYTES_MAX]) {
+    if (change->kind == GS_OP_SCORE_TO || change->value.length > GS_SCORE_WRITE_BYTES_MAX - HEAD_BYTES) {
+        return change->value;
+    }
+    bytes[0] = PAIR;
+    bytes[1] = change->kind == GS_OP_SCORE_MAX ? TAG_MAX : TAG_MIN;
+    memcpy(bytes + HEAD_BYTES, change->value.bytes, change->value.length);
+    return gs_slice_make(bytes, HEAD_BYTES + change->value.length);
+}
+
+const struct gs_entry *gs_board_winner(const struct gs_dot_fun *writes) {
+    const struct gs_entry *winner = gs_store_fun_latest(writes);
+    struct gs_score_write best = {.kind = GS_OP_SCORE_TO};
+    if (writes->count > 1) {
+        gs_board_read_write(winner, &best);
+    }
+    for (uint32_t i = 0; best.kind != GS_OP_SCORE_TO && i < writes->count; i++) {
+        const struct gs_entry *entry = gs_dot_fun_at(writes, i);
+        struct gs_score_write write = {0};
+        gs_board_read_write(entry, &write);
+        bool is_better = best.kind == GS_OP_SCORE_MAX ? write.score > best.score : write.score < best.score;
+        if (write.kind == best.kind && (is_better || (write.score == best.score && entry->clock >= winner->clock))) {
+            best = write;
+            winner = entry;
+        }
+    }
+    return winner;
+}
+
+gs_wide gs_board_score(const struct gs_member *member) {
+    struct gs_score_write write = {0};
+    if (member->to) {
+        gs_board_read_write(gs_board_winner(&member->to->store.fun), &write);
+    }
+    return write.score + (member->by ? gs_counter_sum(&member->by->store.counter) : 0);
 }
 
 static struct gs_ranked ranked_of(const struct gs_member *member) {
@@ -162,6 +204,15 @@ struct gs_leader *gs_board_read(const struct gs_dot_map *board, uint32_t from, u
     }
     gs_memory_free(memory, entries, ((size_t)room + 1) * sizeof(*entries));
     return leaders;
+}
+
+const struct gs_field *gs_board_at(const struct gs_dot_map *root, const struct gs_path *path) {
+    const struct gs_field *field = NULL;
+    for (uint32_t i = 0; root && i < path->depth; i++) {
+        field = gs_dot_map_find(root, path->names[i], i + 1 < path->depth ? GS_TYPE_MAP : GS_TYPE_LEADERBOARD);
+        root = field ? field->store.map : NULL;
+    }
+    return field;
 }
 
 /* The board at a path, or NULL. */

@@ -26,6 +26,29 @@ bool gs_board_next(struct gs_member_cursor *cursor, struct gs_member *ret_member
 bool gs_board_find(const struct gs_dot_map *board, struct gs_slice name, struct gs_member *ret_member);
 gs_wide gs_board_score(const struct gs_member *member);
 
+/* An entry of a member's register. It holds an integer for a `to`, [1, integer] for a `max` and [2, integer] for a
+ * `min`. */
+struct gs_score_write {
+    int kind; /* GS_OP_SCORE_TO, GS_OP_SCORE_MAX or GS_OP_SCORE_MIN */
+    int64_t score;
+};
+
+enum { GS_SCORE_WRITE_BYTES_MAX = 11 };
+
+/* False if the entry holds anything else. */
+bool gs_board_read_write(const struct gs_entry *entry, struct gs_score_write *ret_write);
+/* The value of the entry that a change of one of these kinds adds; borrows from the change or from `bytes`. */
+struct gs_slice gs_board_encode_write(const struct gs_change *change, uint8_t bytes[GS_SCORE_WRITE_BYTES_MAX]);
+/* The write that counts, of a register that is not empty. */
+const struct gs_entry *gs_board_winner(const struct gs_dot_fun *writes);
+
+/* The leaderboard at a path, even if it is hidden or has nothing but its season; or NULL. */
+const struct gs_field *gs_board_at(const struct gs_dot_map *root, const struct gs_path *path);
+
+/* The entries from the highest score down, and from the lowest up (board_entries.c). */
+extern const struct gs_type_entries gs_board_descending;
+extern const struct gs_type_entries gs_board_ascending;
+
 uint32_t gs_board_count(const struct gs_dot_map *board);
 /* How many stand before the member `name` with `score`, whether that is in or not. */
 uint32_t gs_board_before(const struct gs_dot_map *board, int64_t score, struct gs_slice name);

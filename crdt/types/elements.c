@@ -359,6 +359,34 @@ void gs_elements_write_entries(const struct gs_ordered *elements, const struct g
     }
 }
 
+/* The key is the shortest beginning of the next element that sorts after the element before the gap. */
+void gs_elements_mark(const struct gs_ordered *elements, const struct gs_ordered *hidden, uint32_t place,
+                      struct gs_buffer *out) {
+    struct gs_ordered_cursor cursor = gs_ordered_cursor_at(elements, hides(hidden) ? 0 : place - 1);
+    for (uint32_t i = 1; hides(hidden) && i < place; i++) {
+        (void)next_shown(&cursor, hidden);
+    }
+    const struct gs_element *last = next_shown(&cursor, hidden);
+    const struct gs_element *next = next_shown(&cursor, hidden);
+    uint32_t same = 0;
+    while (same < last->length && same + 1 < next->length && last->bytes[same] == next->bytes[same]) {
+        same++;
+    }
+    gs_buffer_append(out, next->bytes, same + 1);
+}
+
+uint32_t gs_elements_before(const struct gs_ordered *elements, const struct gs_ordered *hidden, struct gs_slice key) {
+    if (!hides(hidden)) {
+        return gs_ordered_before(elements, compare_element, &key);
+    }
+    struct gs_ordered_cursor cursor = {.ordered = elements};
+    uint32_t place = 0;
+    for (const struct gs_element *e = NULL; (e = next_shown(&cursor, hidden)) && compare_element(&key, e) > 0;) {
+        place++;
+    }
+    return place;
+}
+
 static int compare_slices(const void *a, const void *b) {
     return gs_slice_compare(*(const struct gs_slice *)a, *(const struct gs_slice *)b);
 }

@@ -59,6 +59,9 @@ bool gs_elements_place(const struct gs_ordered *elements, const struct gs_ordere
                        uint32_t *ret_place);
 void gs_elements_write_entries(const struct gs_ordered *elements, const struct gs_ordered *hidden, uint32_t from,
                                uint32_t count, struct gs_buffer *out);
+void gs_elements_mark(const struct gs_ordered *elements, const struct gs_ordered *hidden, uint32_t place,
+                      struct gs_buffer *out);
+uint32_t gs_elements_before(const struct gs_ordered *elements, const struct gs_ordered *hidden, struct gs_slice key);
 /* Removes and adds that lead from what is shown to the array `value`. GS_ETYPE if it is no array of scalars. */
 int gs_elements_diff(const struct gs_ordered *elements, const struct gs_ordered *hidden, const struct gs_path *path,
                      struct gs_slice value, struct gs_op_list *list);

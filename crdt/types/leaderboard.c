@@ -5,6 +5,9 @@
  * sorted sets, where ZINCRBY beside ZREM leaves the increment alone.) Store: a DotMap with a register and a counter for
  * each member.
  *
+ * A `max` or `min` that improves the score acts as a `to`. Among writes side by side, the kind of the latest one
+ * decides: of `max` writes the greatest counts, and of `min` writes the smallest.
+ *
  * All of that holds within a season. Of two seasons the greater one wins whole (a lexicographic pair), so a reset names
  * no member, and what was scored beside it belongs to the season that is over. */
 #include "crdt/delta/path.h"
@@ -66,41 +69,13 @@ static void write_json(const union gs_store *store, struct gs_buffer *out) {
     gs_memory_free(out->memory, leaders, count * sizeof(*leaders));
 }
 
-static uint32_t count_entries(const union gs_store *store) {
-    return gs_board_count(store->map);
-}
-
-static bool find_entry(const union gs_store *store, struct gs_slice value, uint32_t *ret_place) {
-    struct gs_slice name;
-    struct gs_member member;
-    bool found = gs_text_read(value, &name) && gs_board_find(store->map, name, &member);
-    if (found) {
-        *ret_place = gs_board_before(store->map, gs_wide_clamp(gs_board_score(&member)), name);
-    }
-    return found;
-}
-
-static void write_entries(const union gs_store *store, uint32_t from, uint32_t count, struct gs_buffer *out) {
-    struct gs_leader *leaders = read_leaders(store->map, from, &count, out);
-    for (uint32_t i = 0; i < count; i++) {
-        gs_json_object(out, NULL);
-        gs_json_uint(out, "rank", (uint64_t)from + i + 1);
-        gs_json_slice(out, "member", leaders[i].member);
-        gs_json_int(out, "score", leaders[i].score);
-        gs_json_end_object(out);
-    }
-    gs_memory_free(out->memory, leaders, count * sizeof(*leaders));
-}
-
-static const struct gs_type_entries places = {.count = count_entries, .find = find_entry, .write = write_entries};
-
 static void decode(union gs_store *store, struct gs_decoding *decoding) {
     gs_store_map_decode(store, decoding, holds);
     struct gs_ordered_cursor cursor = {.ordered = &store->map->fields};
     const struct gs_field *field = NULL;
     while ((field = gs_ordered_next(&cursor))) {
         for (uint32_t i = 0; field->type == GS_TYPE_REGISTER && i < field->store.fun.count; i++) {
-            if (gs_value_kind(gs_entry_value(gs_dot_fun_at(&field->store.fun, i))) != GS_KIND_INT) {
+            if (!gs_board_read_write(gs_dot_fun_at(&field->store.fun, i), &(struct gs_score_write){0})) {
                 gs_reader_fail(decoding->reader, GS_EFORMAT);
             }
         }
@@ -125,19 +100,21 @@ static int add_score(struct gs_dot_map *board, const struct gs_applying *applyin
     if (applying->seen && gs_context_contains(applying->seen, &applying->dot)) {
         return 0;
     }
+    uint8_t bytes[GS_SCORE_WRITE_BYTES_MAX];
+    struct gs_slice value = gs_board_encode_write(change, bytes);
     struct gs_field *to = gs_dot_map_obtain(board, applying->memory, change->member, GS_TYPE_REGISTER);
-    int error = to ? gs_dot_fun_add(&to->store.fun, applying->memory, &applying->dot, applying->clock, change->value)
-                   : GS_ENOMEM;
+    int error =
+        to ? gs_dot_fun_add(&to->store.fun, applying->memory, &applying->dot, applying->clock, value) : GS_ENOMEM;
     if (to) {
         gs_dot_map_prune(board, applying->memory, to);
     }
     return error;
 }
 
-/* What a `to` and a remove do. */
+/* What a `to`, a `max`, a `min` and a remove do. */
 static int supersede(struct gs_dot_map *board, const struct gs_applying *applying) {
     const struct gs_change *change = applying->change;
-    int error = change->kind == GS_OP_SCORE_TO ? add_score(board, applying) : 0;
+    int error = change->kind != GS_OP_REMOVE_MEMBER ? add_score(board, applying) : 0;
     struct gs_cleared taken[] = {
         {.name = change->member, .type = GS_TYPE_COUNTER, .mark_count = change->mark_count, .marks = change->marks},
         {.name = change->member, .type = GS_TYPE_REGISTER, .dot_count = change->dot_count, .dots = change->dots}};
@@ -227,7 +204,7 @@ static int see_member(const struct gs_member *member, struct gs_arena *arena, st
 
 /* The member that an op names. False if it is no text. */
 static bool read_member(const struct gs_op *op, struct gs_slice *ret_name) {
-    if (op->kind == GS_OP_SCORE_TO || op->kind == GS_OP_SCORE_BY || op->kind == GS_OP_REMOVE_MEMBER) {
+    if (gs_op_names_member((int)op->kind)) {
         *ret_name = op->member;
         return true;
     }
@@ -235,6 +212,16 @@ static bool read_member(const struct gs_op *op, struct gs_slice *ret_name) {
     gs_reader_init(&reader, op->value.bytes, op->value.length);
     *ret_name = gs_read_str(&reader, SIZE_MAX);
     return gs_reader_finish(&reader) == 0;
+}
+
+/* True of a `max` or `min` that would not improve the member's score. */
+static bool is_no_better(const struct gs_change *change, const struct gs_member *member) {
+    int64_t score = 0;
+    if ((change->kind != GS_OP_SCORE_MAX && change->kind != GS_OP_SCORE_MIN) ||
+        !gs_integer_read(change->value, &score)) {
+        return false;
+    }
+    return change->kind == GS_OP_SCORE_MAX ? score <= gs_board_score(member) : score >= gs_board_score(member);
 }
 
 static int resolve(const union gs_store *store, const struct gs_op *op, const gs_origin *writer, struct gs_arena *arena,
@@ -254,9 +241,12 @@ static int resolve(const union gs_store *store, const struct gs_op *op, const gs
     }
     bool is_there = store && gs_board_find(store->map, name, &member);
     change->member = name;
+    if (is_there && is_no_better(change, &member)) {
+        return 0;
+    }
     if (change->kind != GS_OP_SCORE_BY) {
         int error = is_there ? see_member(&member, arena, change) : 0;
-        return error != 0 ? error : is_there || change->kind == GS_OP_SCORE_TO;
+        return error != 0 ? error : is_there || change->kind != GS_OP_REMOVE_MEMBER;
     }
     int64_t by = 0;
     if (!gs_integer_read(op->value, &by)) {
@@ -386,7 +376,40 @@ static int compare_entries(const void *a, const void *b) {
     return (*x)->clock != (*y)->clock ? ((*x)->clock < (*y)->clock ? 1 : -1) : -gs_dot_compare(&(*x)->dot, &(*y)->dot);
 }
 
-/* Reports the `to`s of one member, the winner first; each value is {"member": …, "to": …}. */
+/* A canonical map has its keys in order: "max", "member", "min", "to". */
+static void write_rival(struct gs_slice member, const struct gs_entry *entry, struct gs_buffer *out) {
+    struct gs_score_write write = {0};
+    gs_board_read_write(entry, &write);
+    const char *kind = gs_kind_find(write.kind)->member;
+    gs_write_map(out, 2);
+    for (int i = 0; i < 2; i++) {
+        if ((i == 0) == (write.kind == GS_OP_SCORE_MAX)) {
+            gs_write_str(out, kind, strlen(kind));
+            gs_write_int(out, write.score);
+        } else {
+            gs_write_str(out, "member", 6);
+            gs_write_str(out, member.bytes, member.length);
+        }
+    }
+}
+
+/* Writes that are all `max`, or all `min`, lose nothing that their writers wanted. */
+static bool has_rivals(const struct gs_member *member) {
+    const struct gs_dot_fun *fun = member->to ? &member->to->store.fun : NULL;
+    struct gs_score_write first = {0};
+    struct gs_score_write write = {0};
+    for (uint32_t i = 1; fun && i < fun->count; i++) {
+        gs_board_read_write(gs_dot_fun_at(fun, 0), &first);
+        gs_board_read_write(gs_dot_fun_at(fun, i), &write);
+        if (write.kind == GS_OP_SCORE_TO || write.kind != first.kind) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Reports the writes of one member: the winner, then the others from the latest on. Each value is {"member": …, "to":
+ * …}, or has "max" or "min" in place of "to". */
 static int visit_member(const struct gs_member *member, const struct gs_path *path, struct gs_memory *memory,
                         gs_conflict_fn visit, void *context) {
     const struct gs_dot_fun *fun = &member->to->store.fun;
@@ -399,14 +422,17 @@ static int visit_member(const struct gs_member *member, const struct gs_path *pa
     }
     if (error == 0) {
         qsort(entries, fun->count, sizeof(struct gs_entry *), compare_entries);
+        const struct gs_entry *winner = gs_board_winner(fun);
+        for (uint32_t i = fun->count - 1; i > 0; i--) {
+            if (entries[i] == winner) {
+                entries[i] = entries[i - 1];
+                entries[i - 1] = winner;
+            }
+        }
     }
     for (uint32_t i = 0; i < fun->count && error == 0; i++) {
         struct gs_buffer value = {.memory = memory};
-        gs_write_map(&value, 2);
-        gs_write_str(&value, "member", 6);
-        gs_write_str(&value, member->name.bytes, member->name.length);
-        gs_write_str(&value, "to", 2);
-        gs_buffer_append(&value, entries[i]->bytes, entries[i]->length);
+        write_rival(member->name, entries[i], &value);
         const uint8_t *bytes = value.failed ? NULL : gs_arena_copy(&arena, value.bytes, value.length);
         values[i] = (struct gs_conflict_value){.op = "score",
                                                .dot = entries[i]->dot,
@@ -429,11 +455,11 @@ static int visit_conflicts(const union gs_store *store, const struct gs_path *pa
     struct gs_member member;
     int result = 0;
     if (met) {
-        bool found = gs_board_find(store->map, met->member, &member) && member.to;
-        return found && member.to->store.fun.count > 1 ? visit_member(&member, path, memory, visit, context) : 0;
+        bool found = gs_board_find(store->map, met->member, &member);
+        return found && has_rivals(&member) ? visit_member(&member, path, memory, visit, context) : 0;
     }
     while (result == 0 && gs_board_next(&cursor, &member)) {
-        if (member.to && member.to->store.fun.count > 1) {
+        if (has_rivals(&member)) {
             result = visit_member(&member, path, memory, visit, context);
         }
     }
@@ -459,7 +485,7 @@ const struct gs_type_ops gs_type_leaderboard = {
     .join = join,
     .retain = retain,
     .compact = gs_store_map_compact,
-    .entries = &places,
+    .entries = &gs_board_descending,
     .has = has,
     .write_value = write_value,
     .write_json = write_json,
@@ -476,7 +502,7 @@ const struct gs_type_ops gs_type_leaderboard = {
 
 static void write_score(const struct gs_op *op, struct gs_buffer *out) {
     gs_json_slice(out, "member", op->member);
-    gs_json_value(out, op->kind == GS_OP_SCORE_TO ? "to" : "by", op->value);
+    gs_json_value(out, op->kind == GS_OP_SCORE_BY ? "by" : gs_kind_find((int)op->kind)->member, op->value);
 }
 
 static void write_remove(const struct gs_op *op, struct gs_buffer *out) {
@@ -487,10 +513,15 @@ static void write_removed(const struct gs_change *change, struct gs_buffer *out)
     gs_json_slice(out, "value", change->member);
 }
 
-/* With `by` it is the other kind. */
+/* The member that holds the number decides the kind. */
 static int read_score(const struct gs_asked *asked, struct gs_op *op) {
-    struct gs_slice to = gs_asked_member(asked, "to");
-    struct gs_slice by = gs_asked_member(asked, "by");
+    static const struct {
+        const char *place, *misfit;
+        enum gs_op_kind kind;
+    } ways[] = {{"/to", "\"to\" must be a 64-bit integer", GS_OP_SCORE_TO},
+                {"/by", "\"by\" must be a 64-bit integer", GS_OP_SCORE_BY},
+                {"/max", "\"max\" must be a 64-bit integer, as in \"max\":1200", GS_OP_SCORE_MAX},
+                {"/min", "\"min\" must be a 64-bit integer, as in \"min\":61234", GS_OP_SCORE_MIN}};
     if (!gs_asked_text(asked, "member", &op->member)) {
         return gs_asked_refuse(asked, GS_EINVAL, "/member", "\"member\" must be a string");
     }
@@ -498,19 +529,25 @@ static int read_score(const struct gs_asked *asked, struct gs_op *op) {
         return gs_asked_refuse(asked, GS_EINVAL, "/member",
                                "a member name can have at most 256 bytes and must not contain NUL");
     }
-    if ((to.length > 0) == (by.length > 0)) {
-        return gs_asked_refuse(asked, GS_EINVAL, "", "score requires exactly one of \"to\" and \"by\"");
+    size_t way = 0;
+    uint32_t given = 0;
+    for (size_t i = 0; i < sizeof(ways) / sizeof(ways[0]); i++) {
+        if (gs_asked_member(asked, ways[i].place + 1).length > 0) {
+            way = i;
+            given++;
+        }
     }
-    if (by.length > 0) {
-        op->kind = GS_OP_SCORE_BY;
-        return gs_asked_by(asked, INT64_MIN, op);
+    if (given != 1) {
+        return gs_asked_refuse(asked, GS_EINVAL, "",
+                               "score requires exactly one of \"to\", \"by\", \"max\" and \"min\", as in \"max\":1200");
     }
-    int64_t score = 0;
-    return gs_whole_read(to, &score) ? gs_asked_settle(asked, to, &op->value)
-                                     : gs_asked_refuse(asked, GS_ETYPE, "/to", "\"to\" must be a 64-bit integer");
+    struct gs_slice number = gs_asked_member(asked, ways[way].place + 1);
+    op->kind = ways[way].kind;
+    return gs_whole_read(number, &(int64_t){0}) ? gs_asked_settle(asked, number, &op->value)
+                                                : gs_asked_refuse(asked, GS_ETYPE, ways[way].place, ways[way].misfit);
 }
 
-static const struct gs_op_form form = {.needs = {"member"}, .may = {"to", "by"}, .read = read_score};
+static const struct gs_op_form form = {.needs = {"member"}, .may = {"to", "by", "max", "min"}, .read = read_score};
 
 const struct gs_kind_info gs_kind_score_to = {
     .op = "score",
@@ -519,6 +556,24 @@ const struct gs_kind_info gs_kind_score_to = {
     .member = "to",
     .fits = gs_is_integer,
     .form = &form,
+    .write_op = write_score,
+};
+
+const struct gs_kind_info gs_kind_score_max = {
+    .op = "score",
+    .type = GS_TYPE_LEADERBOARD,
+    .parts = GS_PART_DOTS | GS_PART_MEMBER | GS_PART_MARKS | GS_PART_VALUE,
+    .member = "max",
+    .fits = gs_is_integer,
+    .write_op = write_score,
+};
+
+const struct gs_kind_info gs_kind_score_min = {
+    .op = "score",
+    .type = GS_TYPE_LEADERBOARD,
+    .parts = GS_PART_DOTS | GS_PART_MEMBER | GS_PART_MARKS | GS_PART_VALUE,
+    .member = "min",
+    .fits = gs_is_integer,
     .write_op = write_score,
 };
 

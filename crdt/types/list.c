@@ -73,7 +73,28 @@ static void write_entries(const union gs_store *store, uint32_t from, uint32_t c
     }
 }
 
-static const struct gs_type_entries places = {.count = count_entries, .write = write_entries};
+/* The key is the dot of the element before the gap, and the place in case its tombstone has been discarded. */
+static void mark(const union gs_store *store, uint32_t place, struct gs_buffer *out) {
+    gs_dot last;
+    (void)gs_list_at(store->list, place - 1, &last);
+    gs_dot_write_key(&last, out);
+    gs_write_uint(out, place);
+}
+
+static bool seek(const union gs_store *store, struct gs_slice key, uint32_t *ret_place) {
+    struct gs_reader reader;
+    gs_reader_init(&reader, key.bytes, key.length);
+    const gs_dot last = gs_dot_read_key(&reader);
+    *ret_place = gs_read_u32(&reader, UINT32_MAX);
+    if (gs_reader_finish(&reader) != 0) {
+        return false;
+    }
+    (void)gs_list_count_through(store->list, &last, ret_place);
+    return true;
+}
+
+static const struct gs_type_entries places = {
+    .count = count_entries, .write = write_entries, .mark = mark, .seek = seek};
 
 static void write_value(const union gs_store *store, struct gs_buffer *out) {
     struct gs_list_cursor cursor = {.list = store->list};
@@ -300,7 +321,7 @@ static int read_natural(const struct gs_asked *asked, const char *name, int64_t 
     return 0;
 }
 
-static int read_insert(const struct gs_asked *asked, struct gs_op *op) {
+int gs_asked_values(const struct gs_asked *asked, struct gs_op *op) {
     struct gs_slice one = gs_asked_member(asked, "value");
     struct gs_slice many = gs_asked_member(asked, "values");
     if ((one.length > 0) == (many.length > 0)) {
@@ -313,7 +334,12 @@ static int read_insert(const struct gs_asked *asked, struct gs_op *op) {
     if (one.length > 0 && gs_value_wrap(one, gs_asked_arena(asked), &op->value) != 0) {
         return gs_asked_refuse(asked, GS_ENOMEM, "", gs_error_message(GS_ENOMEM));
     }
-    return read_natural(asked, "index", 0, &op->position);
+    return 0;
+}
+
+static int read_insert(const struct gs_asked *asked, struct gs_op *op) {
+    int error = gs_asked_values(asked, op);
+    return error != 0 ? error : read_natural(asked, "index", 0, &op->position);
 }
 
 static int read_delete(const struct gs_asked *asked, struct gs_op *op) {

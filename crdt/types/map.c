@@ -86,7 +86,28 @@ static void write_entries(const union gs_store *store, uint32_t from, uint32_t c
     }
 }
 
-static const struct gs_type_entries places = {.count = count_entries, .find = find_entry, .write = write_entries};
+/* The key is the name before the gap. */
+static void mark(const union gs_store *store, uint32_t place, struct gs_buffer *out) {
+    struct gs_ordered_cursor cursor = {.ordered = &store->map->fields};
+    const struct gs_field *last = step(&cursor, NULL);
+    for (uint32_t i = 1; i < place; i++) {
+        last = step(&cursor, last);
+    }
+    gs_buffer_append(out, last->name, last->name_length);
+}
+
+static bool seek(const union gs_store *store, struct gs_slice key, uint32_t *ret_place) {
+    struct gs_ordered_cursor cursor = {.ordered = &store->map->fields};
+    uint32_t place = 0;
+    for (const struct gs_field *f = NULL; (f = step(&cursor, f)) && gs_slice_compare(gs_field_name(f), key) <= 0;) {
+        place++;
+    }
+    *ret_place = place;
+    return true;
+}
+
+static const struct gs_type_entries places = {
+    .count = count_entries, .find = find_entry, .write = write_entries, .mark = mark, .seek = seek};
 
 static void write_value(const union gs_store *store, struct gs_buffer *out) {
     write_fields(store->map, gs_dot_map_next_shown, out);

@@ -92,7 +92,17 @@ static void write_entries(const union gs_store *store, uint32_t from, uint32_t c
     gs_elements_write_entries(&read_store(store)->adds, &read_store(store)->removes, from, count, out);
 }
 
-static const struct gs_type_entries places = {.count = count_entries, .find = find_entry, .write = write_entries};
+static void mark(const union gs_store *store, uint32_t place, struct gs_buffer *out) {
+    gs_elements_mark(&read_store(store)->adds, &read_store(store)->removes, place, out);
+}
+
+static bool seek(const union gs_store *store, struct gs_slice key, uint32_t *ret_place) {
+    *ret_place = gs_elements_before(&read_store(store)->adds, &read_store(store)->removes, key);
+    return true;
+}
+
+static const struct gs_type_entries places = {
+    .count = count_entries, .find = find_entry, .write = write_entries, .mark = mark, .seek = seek};
 
 static void write_value(const union gs_store *store, struct gs_buffer *out) {
     const struct gs_set_rw *set = read_store(store);

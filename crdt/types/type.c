@@ -107,6 +107,11 @@ int gs_change_type(const struct gs_change *change) {
     return change->kind == GS_OP_CREATE ? (int)change->type : gs_type_of_kind((int)change->kind);
 }
 
+bool gs_op_names_member(int kind) {
+    const struct gs_kind_info *info = gs_kind_find(kind);
+    return info && (info->parts & GS_PART_MEMBER);
+}
+
 bool gs_op_is_idempotent(int kind) {
     const struct gs_kind_info *info = gs_kind_find(kind);
     return !info || !(info->traits & GS_KIND_NOT_IDEMPOTENT);
@@ -129,8 +134,22 @@ uint32_t gs_change_last_index(const struct gs_change *change) {
 
 uint32_t gs_kind_length(const struct gs_kind_info *info, bool fresh) {
     uint32_t length = 3 + (uint32_t)__builtin_popcount(info->parts);
-    length += (info->parts & (GS_PART_SPAN | GS_PART_ONCE)) != 0;
+    length += (info->parts & (GS_PART_SPAN | GS_PART_ONCE | GS_PART_KEEP)) != 0;
     return length + ((info->parts & GS_PART_TALLY) != 0 && !fresh);
+}
+
+void gs_dot_write_key(const gs_dot *dot, struct gs_buffer *out) {
+    gs_write_bin(out, dot->origin.bytes, sizeof(dot->origin.bytes));
+    gs_write_uint(out, dot->at.seq);
+    gs_write_uint(out, dot->at.index);
+}
+
+gs_dot gs_dot_read_key(struct gs_reader *reader) {
+    gs_dot dot = {.at.seq = 0};
+    gs_read_bin_exact(reader, dot.origin.bytes, sizeof(dot.origin.bytes));
+    dot.at.seq = gs_read_uint(reader);
+    dot.at.index = gs_read_u32(reader, UINT32_MAX);
+    return dot;
 }
 
 static int read_nothing(const struct gs_asked *asked, struct gs_op *op) {

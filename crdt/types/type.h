@@ -29,7 +29,8 @@
         KIND(GS_OP_INCREMENT_ONCE, gs_kind_increment_once) \
     TYPE(GS_TYPE_LEADERBOARD, gs_type_leaderboard) KIND(GS_OP_SCORE_TO, gs_kind_score_to) \
         KIND(GS_OP_SCORE_BY, gs_kind_score_by) KIND(GS_OP_REMOVE_MEMBER, gs_kind_remove_member) \
-        KIND(GS_OP_RESET, gs_kind_reset) \
+        KIND(GS_OP_RESET, gs_kind_reset) KIND(GS_OP_SCORE_MAX, gs_kind_score_max) \
+        KIND(GS_OP_SCORE_MIN, gs_kind_score_min) \
     TYPE(GS_TYPE_MAX, gs_type_max) KIND(GS_OP_MAX, gs_kind_max) \
     TYPE(GS_TYPE_MIN, gs_type_min) KIND(GS_OP_MIN, gs_kind_min) \
     TYPE(GS_TYPE_FLAG_EW, gs_type_flag_ew) KIND(GS_OP_ENABLE, gs_kind_enable) KIND(GS_OP_DISABLE, gs_kind_disable) \
@@ -38,6 +39,8 @@
     TYPE(GS_TYPE_HYPERLOGLOG, gs_type_hyperloglog) KIND(GS_OP_OBSERVE, gs_kind_observe) \
     TYPE(GS_TYPE_MVREGISTER, gs_type_mvregister) KIND(GS_OP_WRITE, gs_kind_write) \
     TYPE(GS_TYPE_REGISTER, gs_type_register) KIND(GS_OP_SET, gs_kind_set) \
+    TYPE(GS_TYPE_LOG, gs_type_log) KIND(GS_OP_APPEND, gs_kind_append) \
+        KIND(GS_OP_DELETE_ENTRIES, gs_kind_delete_entries) \
     /* What goes to fields of any type. */ \
     KIND(GS_OP_UNSET, gs_kind_unset) KIND(GS_OP_CREATE, gs_kind_create) KIND(GS_OP_REQUIRE, gs_kind_require) \
     KIND(GS_OP_EXPIRE, gs_kind_expire)
@@ -62,6 +65,7 @@ enum gs_part {
     GS_PART_SPAN = 1 << 9,    /* by and before */
     GS_PART_ANCHOR = 1 << 10, /* where in a list */
     GS_PART_ONCE = 1 << 11,   /* a name, which may be empty, and what counts once */
+    GS_PART_KEEP = 1 << 12,   /* keep and placed */
 };
 
 enum { GS_KIND_IN_SEASON = 64 }; /* added to the kind of a change with a member that has a season behind its path */
@@ -93,6 +97,9 @@ int gs_asked_refuse(const struct gs_asked *asked, int code, const char *member, 
 int gs_asked_settle(const struct gs_asked *asked, struct gs_slice value, struct gs_slice *ret_value);
 /* The member `by`, an integer of at least `least`, for op->value. 0 or an error that has been reported. */
 int gs_asked_by(const struct gs_asked *asked, int64_t least, struct gs_op *op);
+
+/* Exactly one of the members `value` and `values`, as an array for op->value. 0 or an error that has been reported. */
+int gs_asked_values(const struct gs_asked *asked, struct gs_op *op);
 
 /* How clients ask for a change, besides "op" and "path". */
 struct gs_op_form {
@@ -222,6 +229,10 @@ struct gs_type_entries {
     bool (*find)(const union gs_store *store, struct gs_slice value, uint32_t *ret_place);
     /* Appends `count` of them from `from` on, which are there, as JSON objects. */
     void (*write)(const union gs_store *store, uint32_t from, uint32_t count, struct gs_buffer *out);
+    /* Appends a key for the gap before `place`, which has an entry on each side. `seek` returns the place after that
+     * gap in a later state, whatever has been added or removed since, or false if the key is malformed. */
+    void (*mark)(const union gs_store *store, uint32_t place, struct gs_buffer *out);
+    bool (*seek)(const union gs_store *store, struct gs_slice key, uint32_t *ret_place);
 };
 
 struct gs_type_ops {
@@ -324,6 +335,14 @@ GS_TYPE_TABLE(GS_DECLARE_TYPE, GS_DECLARE_KIND)
 int gs_counter_invert(const union gs_store *now, bool alive, const union gs_store *past, const struct gs_path *path,
                       struct gs_op_list *list);
 
+/* Appends the last `limit` visible entries of a log as a canonical array. */
+void gs_log_write_last(const union gs_store *store, uint32_t limit, struct gs_buffer *out);
+/* The log's `diff` and `invert` (crdt/types/log_diff.c). */
+int gs_log_diff(const union gs_store *store, const struct gs_path *path, struct gs_slice value,
+                struct gs_op_list *list);
+int gs_log_invert(const union gs_store *now, bool alive, const union gs_store *past, const struct gs_path *path,
+                  struct gs_op_list *list);
+
 /* The members `by` and `once` of an op, and of a change, that counts once. */
 void gs_counter_write_op_once(const struct gs_op *op, struct gs_buffer *out);
 void gs_counter_write_once(const struct gs_change *change, struct gs_buffer *out);
@@ -368,6 +387,10 @@ uint32_t gs_season_spare(struct gs_cleared *nodes, uint32_t count, const struct 
 gs_point gs_point_decode(struct gs_reader *reader);
 /* A dot that must be in the context; false after an error. */
 bool gs_dot_decode(struct gs_decoding *decoding, gs_dot *ret_dot);
+
+/* A dot in the key of a cursor (struct gs_type_entries); errors stay in the reader. */
+void gs_dot_write_key(const gs_dot *dot, struct gs_buffer *out);
+gs_dot gs_dot_read_key(struct gs_reader *reader);
 
 /* Appends {"key":…,"value":…} of a map's field, under the name that it is shown by. */
 void gs_map_write_entry(struct gs_slice name, const struct gs_field *field, struct gs_buffer *out);

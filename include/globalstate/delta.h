@@ -37,11 +37,12 @@ enum gs_type {
     GS_TYPE_HYPERLOGLOG = 12,
     GS_TYPE_MVREGISTER = 13,
     GS_TYPE_REGISTER = 14, /* last writer wins */
+    GS_TYPE_LOG = 15,
     GS_TYPE_COUNT
 };
 
 /* "map", "list", "set", "set_rw", "bounded_counter", "counter", "leaderboard", "max", "min", "flag_ew", "flag_dw",
- * "hyperloglog", "mvregister", "register"; "unknown" for what is no type. Static storage. */
+ * "hyperloglog", "mvregister", "register", "log"; "unknown" for what is no type. Static storage. */
 const char *gs_type_name(int type);
 /* The type of that name, or 0. */
 int gs_type_named(struct gs_slice name);
@@ -80,8 +81,12 @@ enum gs_op_kind {
     GS_OP_REQUIRE = 27,        /* never a change: the whole event stands on it; value: its conditions, a map */
     GS_OP_GRANT_ONCE = 28,     /* bounded_counter: by, under the name `member`, for who draws it */
     GS_OP_DRAW = 29,           /* bounded_counter: `by` of what was granted under names, to the writer's rights */
-    GS_OP_EXPIRE = 30, /* never a change: it becomes a `set` or an `unset` of GS_EXPIRY_NAME; value: when, a map */
-    GS_OP_RESET = 31,  /* leaderboard: value, the season that begins */
+    GS_OP_EXPIRE = 30,    /* never a change: it becomes a `set` or an `unset` of GS_EXPIRY_NAME; value: when, a map */
+    GS_OP_RESET = 31,     /* leaderboard: value, the season that begins */
+    GS_OP_APPEND = 32,    /* log: values, keep */
+    GS_OP_SCORE_MAX = 33, /* leaderboard: the score of `member`, if that is greater */
+    GS_OP_SCORE_MIN = 34, /* leaderboard: the score of `member`, if that is smaller */
+    GS_OP_DELETE_ENTRIES = 35, /* log: entries */
     GS_OP_KIND_COUNT
 };
 
@@ -113,6 +118,8 @@ struct gs_op {
     bool has_target;             /* false: the name is none, or the caller has not looked it up */
     bool leaves_rights;  /* unset: takes bounded counters away though they have rights, which others are to spend */
     uint32_t generation; /* set while a grant is prepared: how often its name, which is released, has counted */
+    uint32_t keep;       /* append: how many entries stay, up to the last of its own; 0: all */
+    gs_hlc placed;       /* append by an inverse: the clock that the entries had; 0: they get the event's */
     /* The change that it does once more, or NULL: it leaves leaderboards alone that are in a later season than then. */
     const struct gs_change *again;
 };
@@ -190,8 +197,13 @@ struct gs_change {
     int64_t before; /* counters: the origin's own total before; meaningless when fresh. Bounded: its cell before */
     const struct gs_once *once;          /* increment: what counts once */
     const struct gs_list_anchor *anchor; /* insert; NULL: at the beginning */
-    bool fresh;      /* increment, score: a new frame; all earlier increments of this origin there are cancelled */
+    bool fresh; /* increment, score: a new frame; all earlier increments of this origin there are cancelled */
+    /* append, never encoded: it also removes the entries that are hidden after it. Only for a private state that is
+     * replayed without some events, where the dots that the writer superseded are not the right ones. */
+    bool trims;
     uint32_t season; /* of a change with a member: the one that its writer saw */
+    uint32_t keep;   /* append: as in struct gs_op */
+    gs_hlc placed;
 };
 
 /* The index of the change's last dot. */

@@ -1,20 +1,28 @@
-/* A part of a collection as JSON, without building the whole: of a leaderboard, a set, a map or a list.
+/* A part of a collection as JSON, without building the whole: of a leaderboard, a set, a map, a list or a log.
  *
  *     {"total":50000,"entries":[{"rank":1,"member":"ada","score":1200}, …],"next":11}
  *
  * Entries have places, from 1 on, in the order in which the collection is shown. In a leaderboard a place is a rank,
  * and members with equal scores have ranks of their own, in the order of their names. An entry of a set is {"value"},
- * of a map {"key","value"}, of a list (and of an array in a register) {"index","value"}, from 0 on. `next` is the place
- * that goes on from here, where there is more.
+ * of a map {"key","value"}, of a list, a log and an array in a register {"index","value"}, from 0 on. Where there is
+ * more, `next` is the place that goes on from here, and `cursor` is a text that still finds that point after entries
+ * have been added or removed.
  *
- * Leaderboards, sets and lists cost what is answered; of maps, remove-wins sets and arrays in registers the entries
- * before are passed over one by one. */
+ * Leaderboards, sets, lists and logs cost what is answered; of maps, remove-wins sets and arrays in registers the
+ * entries before are passed over one by one. */
 #ifndef GLOBALSTATE_ENTRIES_H
 #define GLOBALSTATE_ENTRIES_H
 
 #include <globalstate/schema.h>
 
 enum { GS_ENTRIES_MAX = 1000 };
+
+/* Of a leaderboard. Members with equal scores are in the order of their names in both. */
+enum gs_entries_order {
+    GS_ORDER_DEFAULT, /* that of the cursor, if there is one; else descending */
+    GS_ORDER_DESCENDING,
+    GS_ORDER_ASCENDING
+};
 
 /* Which entries. `limit` is GS_ENTRIES_MAX at most. */
 struct gs_entries_wanted {
@@ -28,12 +36,20 @@ struct gs_entries_wanted {
     /* If not NULL, these and nothing else, in the order of their places; those that are not in are left out. */
     const struct gs_slice *members;
     uint32_t member_count; /* GS_ENTRIES_MAX at most */
+    enum gs_entries_order order;
+    bool is_last;           /* the last `limit` entries of a list, a log or an array; `from` does not matter */
+    struct gs_slice cursor; /* bytes not NULL: the `cursor` of the page before; `from` does not matter */
+    /* The leaderboard at the path, even if it is hidden; it has no entries unless it is in `season` (seasons.h). */
+    bool has_season;
+    uint32_t season;
+    bool stays_open; /* the caller appends further members, and ends the object */
 };
 
 /* Appends the object. Members are named by their text: names in leaderboards and maps, elements of sets, where `5` is
  * the text or else the number. `path` may have an alias of `schema` (NULL: none); the empty one is the aggregate
  * itself, a map. A field that is not there has no entries. GS_ETYPE: it is no collection, or has no members or no
- * scores to ask for; `problem` says so, its field is "path". GS_ENOMEM. */
+ * scores to ask for; `problem` says so, its field is "path". GS_EINVAL: the cursor is not one of this
+ * collection and order. GS_ENOMEM. */
 int gs_aggregate_write_entries(const struct gs_aggregate *aggregate, const struct gs_schema *schema,
                                const struct gs_path *path, const struct gs_entries_wanted *wanted,
                                struct gs_buffer *out, struct gs_problem *problem);

@@ -8,6 +8,9 @@
 /* The type of the field at `path`, 0 if there is none; appends its canonical value to `out`, if that is not NULL.
  * Costs the field's size; without `out`, the path's. */
 int gs_aggregate_field(const struct gs_aggregate *aggregate, const struct gs_path *path, struct gs_buffer *out);
+/* The same, except that only the last `limit` entries of a log are appended, at their cost. */
+int gs_aggregate_field_recent(const struct gs_aggregate *aggregate, const struct gs_path *path, uint32_t limit,
+                              struct gs_buffer *out);
 
 /* The number of entries of the map, set, list or leaderboard at `path`; 0 for anything else. A map is counted once and
  * remembers the result, so this must not run beside another call with the same aggregate. */

@@ -17,6 +17,7 @@ install_headers(
   'parts.h',
   'rights.h',
   'schema.h',
+  'seasons.h',
   'text.h',
   'traits.h',
   subdir: 'globalstate',

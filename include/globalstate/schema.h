@@ -49,6 +49,7 @@ struct gs_schema_field {
     bool immutable;              /* once there, it stays as it is */
     uint32_t max_length;         /* of a text, in characters; 0: any */
     uint32_t max_size;           /* elements; 0: any */
+    uint32_t keep;               /* log: the `keep` of every append; 0: none */
     struct gs_slice min;         /* a number, or empty */
     struct gs_slice max;         /* a number, or empty */
     struct gs_slice transitions; /* a map of texts to arrays of texts, or empty; "": the field is not there */

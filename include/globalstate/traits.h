@@ -35,6 +35,9 @@ uint32_t gs_type_feature_level(int type);
 /* The type of the field that `change` writes or creates. 0 if the change applies to any type, as an unset does. */
 int gs_change_type(const struct gs_change *change);
 
+/* True if an operation of `kind` is about the one member of a leaderboard that its `member` names. */
+bool gs_op_names_member(int kind);
+
 /* False if an operation of `kind` has a further effect when it is written a second time, as an increment does. */
 bool gs_op_is_idempotent(int kind);
 

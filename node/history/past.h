@@ -10,6 +10,8 @@
 #include "node/model/render/document.h"
 #include "node/store/history.h"
 
+struct gs_season;
+
 /* One look. Borrowed for as long as it is used. */
 struct gs_past {
     struct gs_history_reader *reader;
@@ -106,6 +108,8 @@ struct gs_past_point {
      * put to this first. Its error, but for GS_ENOMEM, is GS_ECORRUPT. */
     int (*verify)(void *context, const struct gs_batch_head *head);
     void *verify_context;
+    /* Not NULL: the changes to later seasons of this leaderboard are left out (globalstate/seasons.h). */
+    const struct gs_season *season;
 };
 
 /* A state as it was. gs_past_state_close frees. */
@@ -115,6 +119,7 @@ struct gs_past_state {
     gs_hlc updated;                 /* the greatest clock among them */
     uint64_t current;               /* the aggregate's version in this look */
     uint64_t replayed;              /* events applied over the kept state it began with */
+    bool is_season_final;           /* with a `season`: every member has applied a change to a later one */
 };
 
 /* What is left of an aggregate's past, where old events are gone (node/store/log/base.h). */

@@ -3,6 +3,8 @@
  * region would have had with exactly these. */
 #include "node/history/past.h"
 
+#include <globalstate/seasons.h>
+
 #include <stdlib.h>
 
 enum { PAGE = 256 };
@@ -43,6 +45,18 @@ static const struct gs_event_change *find_change(const struct rebuild *rebuild, 
     return NULL;
 }
 
+/* A member that has applied a later season writes no more to this one, and the batch that acknowledges this comes after
+ * all that it did write there. */
+static int apply_in_season(struct rebuild *rebuild, const struct gs_delta *delta) {
+    bool is_later = false;
+    int error = gs_season_apply(rebuild->point->season, rebuild->state->aggregate, delta, &is_later);
+    const struct gs_origin_name *origin = is_later ? gs_past_origin(rebuild->past, &delta->origin) : NULL;
+    if (origin != NULL && delta->seq <= origin->stable_seq) {
+        rebuild->state->is_season_final = true;
+    }
+    return error;
+}
+
 static int apply(struct rebuild *rebuild, const struct gs_history_entry *entry) {
     struct gs_past_record *record = &rebuild->record;
     struct gs_past_records *shared = rebuild->past->records;
@@ -74,7 +88,8 @@ static int apply(struct rebuild *rebuild, const struct gs_history_entry *entry) 
         gs_origin_compare(&record->head.origin, &rebuild->point->origin) >= 0) {
         return 0;
     }
-    error = gs_aggregate_apply(rebuild->state->aggregate, &change->delta);
+    error = rebuild->point->season != NULL ? apply_in_season(rebuild, &change->delta)
+                                           : gs_aggregate_apply(rebuild->state->aggregate, &change->delta);
     rebuild->state->version++;
     rebuild->state->replayed++;
     rebuild->state->updated = gs_hlc_observe(rebuild->state->updated, change->delta.clock);
@@ -149,6 +164,11 @@ static int begin_with(struct rebuild *rebuild, uint64_t version) {
         }
         if (error == 0 && aggregate != NULL && has_too_much(rebuild->point, kept.updated)) {
             gs_aggregate_free(aggregate); /* events of later are in it, whose entries may be gone */
+            aggregate = NULL;
+        }
+        if (error == 0 && aggregate != NULL && rebuild->point->season != NULL &&
+            gs_season_is_over(rebuild->point->season, aggregate)) {
+            gs_aggregate_free(aggregate);
             aggregate = NULL;
         }
         version = kept.version > 0 ? kept.version - 1 : 0;

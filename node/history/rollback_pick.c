@@ -12,6 +12,7 @@
 #include "node/history/rollback_planning.h"
 #include "node/model/commands/write.h"
 
+#include <globalstate/leaderboard.h>
 #include <globalstate/rights.h>
 
 #include <stdlib.h>
@@ -178,7 +179,7 @@ static int take_back(struct gs_planning *planning, struct picking *picking, cons
     }
     bool lists_are_undone = contains(&picking->undone_alone, &delta->origin, delta->seq);
     for (uint32_t i = 0; i < count && error == 0; i++) {
-        bool changes_list = ops[i].kind == GS_OP_INSERT || ops[i].kind == GS_OP_DELETE;
+        bool changes_list = ops[i].kind == GS_OP_INSERT || ops[i].kind == GS_OP_DELETE || ops[i].kind == GS_OP_APPEND;
         error = changes_list && lists_are_undone ? 0 : carry_out(planning, picking, &ops[i], 1);
     }
     gs_aggregate_free(past);
@@ -190,12 +191,13 @@ static int claims_picked(void *context, const gs_origin *origin, gs_point at) {
     return is_picked(context, origin, at.seq);
 }
 
-/* True if the change overwrote, took away or stands beside what goes. What only renews presence does not count. */
+/* True if the change overwrote, took away or stands beside what goes. What only renews presence, or trims
+ * a log, does not count. */
 static bool builds_on(const struct gs_rollback_goal *goal, const struct gs_delta *delta, uint32_t index) {
     const struct gs_delta one = {
         .origin = delta->origin, .seq = delta->seq, .count = 1, .changes = &delta->changes[index]};
     enum gs_op_kind kind = delta->changes[index].kind;
-    return kind != GS_OP_INCREMENT_BC && kind != GS_OP_GRANT && kind != GS_OP_GRANT_ONCE &&
+    return kind != GS_OP_INCREMENT_BC && kind != GS_OP_GRANT && kind != GS_OP_GRANT_ONCE && kind != GS_OP_APPEND &&
            gs_delta_visit_claims(&one, claims_picked, (void *)goal) != 0;
 }
 
@@ -248,6 +250,33 @@ static bool precedes_rewrite(const struct gs_delta *delta, uint32_t index) {
     return false;
 }
 
+/* Applies an event that stays. A `max` or `min` that improved on a cancelled score may be no improvement on the score
+ * that the member has without it, so that score is offered again afterward. */
+static int apply_staying(struct gs_planning *planning, struct picking *picking, const struct gs_delta *delta) {
+    struct gs_buffer scores = {0}; /* for each such change its number, and the score */
+    for (uint32_t i = 0; i < delta->count; i++) {
+        const struct gs_change *change = &delta->changes[i];
+        uint32_t rank = 0;
+        int64_t score = 0;
+        if ((change->kind == GS_OP_SCORE_MAX || change->kind == GS_OP_SCORE_MIN) &&
+            builds_on(picking->goal, delta, i) &&
+            gs_leaderboard_rank(picking->replay.state, &change->path, change->member, &rank, &score) == 0) {
+            gs_write_uint(&scores, i);
+            gs_write_int(&scores, score);
+        }
+    }
+    int error = scores.failed != 0 ? scores.failed : gs_replay_apply(&picking->replay, delta);
+    struct gs_reader reader;
+    gs_reader_init(&reader, scores.bytes, scores.length);
+    while (error == 0 && reader.at != reader.end) {
+        struct gs_change earlier = delta->changes[gs_read_uint(&reader)];
+        earlier.value = gs_read_value(&reader);
+        error = repeat(planning, picking, &earlier, delta->clock);
+    }
+    gs_buffer_close(&scores);
+    return error;
+}
+
 /* An event that stays. */
 static int keep(struct gs_planning *planning, struct picking *picking, const struct gs_delta *delta, bool *ret_builds) {
     int error = 0;
@@ -256,7 +285,7 @@ static int keep(struct gs_planning *planning, struct picking *picking, const str
             error = repeat(planning, picking, &delta->changes[i], delta->clock);
         }
     }
-    error = error != 0 ? error : gs_aggregate_apply(picking->replay.state, delta);
+    error = error != 0 ? error : apply_staying(planning, picking, delta);
     *ret_builds = false;
     for (uint32_t i = 0; i < delta->count && error == 0; i++) {
         const struct gs_change *change = &delta->changes[i];
@@ -267,7 +296,7 @@ static int keep(struct gs_planning *planning, struct picking *picking, const str
         *ret_builds = true;
         /* Elements of lists have places of their own, which hold; and what counts once has counted. */
         if (change->kind != GS_OP_INSERT && change->kind != GS_OP_DELETE && change->kind != GS_OP_INCREMENT_ONCE &&
-            !precedes_rewrite(delta, i)) {
+            change->kind != GS_OP_DELETE_ENTRIES && !precedes_rewrite(delta, i)) {
             error = repeat(planning, picking, change, delta->clock);
         }
     }

@@ -40,6 +40,9 @@ enum gs_measure_kind gs_measure(const struct gs_change *change, double *ret_size
     case GS_OP_ADD_RW:
     case GS_OP_WRITE:
     case GS_OP_INSERT:
+    case GS_OP_APPEND:
+    case GS_OP_SCORE_MAX:
+    case GS_OP_SCORE_MIN:
         return valued(change->value, ret_size);
     case GS_OP_SCORE_TO:
         *ret_size = fabs((double)change->by);
@@ -50,7 +53,7 @@ enum gs_measure_kind gs_measure(const struct gs_change *change, double *ret_size
 }
 
 uint32_t gs_measure_elements(const struct gs_change *change) {
-    if (change->kind == GS_OP_INSERT) {
+    if (change->kind == GS_OP_INSERT || change->kind == GS_OP_APPEND) {
         return gs_change_last_index(change) - change->index + 1;
     }
     return change->kind == GS_OP_ADD || change->kind == GS_OP_ADD_RW ? 1 : 0;

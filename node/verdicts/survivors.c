@@ -3,6 +3,8 @@
 #include "node/history/rollback_planning.h"
 #include "node/model/commands/write.h"
 
+#include <globalstate/traits.h>
+
 enum { PAGE = 128 };
 
 bool gs_delta_precedes(const struct gs_delta *a, const struct gs_delta *b) {
@@ -11,10 +13,6 @@ bool gs_delta_precedes(const struct gs_delta *a, const struct gs_delta *b) {
 
 static bool names_element(enum gs_op_kind kind) {
     return kind == GS_OP_ADD || kind == GS_OP_REMOVE || kind == GS_OP_ADD_RW || kind == GS_OP_REMOVE_RW;
-}
-
-static bool names_member(enum gs_op_kind kind) {
-    return kind == GS_OP_SCORE_TO || kind == GS_OP_SCORE_BY || kind == GS_OP_REMOVE_MEMBER;
 }
 
 bool gs_op_overlaps(const struct gs_op *op, const struct gs_change *change) {
@@ -26,14 +24,15 @@ bool gs_op_overlaps(const struct gs_op *op, const struct gs_change *change) {
     if (names_element(op->kind) && names_element(change->kind)) {
         return gs_slice_compare(op->value, change->value) == 0;
     }
-    return !names_member(op->kind) || !names_member(change->kind) || gs_slice_compare(op->member, change->member) == 0;
+    return !gs_op_names_member((int)op->kind) || !gs_op_names_member((int)change->kind) ||
+           gs_slice_compare(op->member, change->member) == 0;
 }
 
 struct gs_op gs_change_removal(const struct gs_change *change) {
     if (names_element(change->kind)) {
         return (struct gs_op){.kind = GS_OP_REMOVE, .path = change->path, .value = change->value};
     }
-    if (names_member(change->kind)) {
+    if (gs_op_names_member((int)change->kind)) {
         return (struct gs_op){.kind = GS_OP_REMOVE_MEMBER, .path = change->path, .member = change->member};
     }
     return (struct gs_op){.kind = GS_OP_UNSET, .path = change->path};
@@ -164,7 +163,7 @@ static int include(struct gs_survivors *survivors, const struct gs_delta *delta)
             error = gs_survivors_apply_op(survivors, &again, delta->clock);
         }
     }
-    error = error != 0 ? error : gs_aggregate_apply(survivors->replay.state, delta);
+    error = error != 0 ? error : gs_replay_apply(&survivors->replay, delta);
     error = error != 0 ? error : gs_replay_correct_drops(&survivors->replay, delta, false);
     return error == GS_ENOMEM ? error : 0;
 }

@@ -4,11 +4,12 @@ import collections
 from typing import Any, Iterable, Optional
 
 import guards
+import logs
 from outcomes import Skip, text
 from schemas import Schema
 from state import EXPIRY, GRANT, SEASON, Entry, Interval, Path, State
-from model import (BOUNDED, COUNTER, EMPTY, FLAG_DW, FLAG_EW, HYPERLOGLOG, LEADERBOARD, LIST, MAP, MAX, MIN, MVREGISTER,
-                   REGISTER, SET, SET_RW, TYPES, UNSET, Refused, Writer)
+from model import (BOUNDED, COUNTER, EMPTY, FLAG_DW, FLAG_EW, HYPERLOGLOG, LEADERBOARD, LIST, LOG, MAP, MAX, MIN,
+                   MVREGISTER, REGISTER, SET, SET_RW, TYPES, UNSET, Refused, Writer)
 from values import is_int, pointer, to_pointer
 
 
@@ -129,6 +130,8 @@ class Editor(Writer):
             self.set_set(path, value, declared)
         elif declared == LIST:
             self.set_list(path, value)
+        elif declared == LOG:
+            logs.set_log(self, path, value)
         elif declared == LEADERBOARD:
             self.set_board(path, value)
         elif declared in (MVREGISTER, HYPERLOGLOG, MAX, MIN):

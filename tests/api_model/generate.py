@@ -138,7 +138,7 @@ class Draws:
 
     def question(self, key: str) -> dict[str, Any]:
         words, field = self.words(key, REGIONS[0]), self.rng.choice(INDEXED)
-        if FIELDS[field] in ("set", "list"):
+        if FIELDS[field] in ("set", "list", "log"):
             return {"type": type_of(key), "where": [field, "has", self.rng.choice(WORDS)]}
         operator = "eq" if field == "/open" else self.rng.choice(("eq", "lt", "lte", "gt", "gte"))
         return {"type": type_of(key), "where": [words.any_name(field), operator, words.value(field)],

@@ -24,7 +24,8 @@ class Prediction:
 def is_repeatable(ops: Ops) -> bool:
     """Whether a volatile write may have an Idempotency-Key: doing it twice must equal doing it once."""
     for index, op in enumerate(ops):
-        if op["op"] in ("insert", "delete") or op["op"] in ("increment", "score") and "by" in op and "once" not in op:
+        adds = op["op"] in ("increment", "score") and "by" in op and "once" not in op
+        if adds or op["op"] in ("insert", "delete", "append"):
             return False
         if ("once" in op or op["op"] == "reset") and index > 0:
             raise Skip("a keyed volatile write whose `once` or `reset` follows another operation")

@@ -1,11 +1,12 @@
 """What a rollback or a compensation does (docs/api.md, "Roll back"): records that lead from one state to another."""
 from typing import Iterable
 
+import logs
 from editor import Editor
 from outcomes import Skip, text
 from state import GRANT, RELEASE, SEASON, Entry, Path, State
 from world import Event, World
-from model import BOUNDED, COUNTER, EMPTY, HYPERLOGLOG, MAP, SCORE, SET, TYPE_NAMES, UNSET
+from model import BOUNDED, COUNTER, EMPTY, HYPERLOGLOG, LOG, MAP, SCORE, SET, TYPE_NAMES, UNSET
 
 
 def commutes(record: Entry) -> bool:
@@ -65,6 +66,8 @@ def restore_field(editor: Editor, target: State, path: Path) -> None:
             restore_field(editor, target, (*path, name))
     elif kind == COUNTER:
         restore_counter(editor, target, path)
+    elif kind == LOG:
+        restore_log(editor, target, path)
     elif kind == BOUNDED:
         if target.rights(path) < 0:
             editor.refusals.add("insufficient_rights")
@@ -105,6 +108,26 @@ def restore_counter(editor: Editor, target: State, path: Path) -> None:
     for dot in sorted(wanted.keys() - now.keys()):
         editor.record(COUNTER, path, wanted[dot].value)
     editor.commit()
+
+
+def restore_log(editor: Editor, target: State, path: Path) -> None:
+    """Entries return to the positions of their clocks. Those of one clock are replaced together if one is missing."""
+    def entries(state: State) -> list[tuple[int, int, str]]:
+        return [(entry.placed or entry.clock, entry.keep, text(entry.value)) for entry in logs.visible(state, path)]
+
+    restore_presence(editor, target, path, LOG)
+    now, wanted = entries(editor.view), entries(target)
+    staying: set[int] = set()
+    missing: set[int] = set()
+    for clock in {entry[0] for entry in wanted}:
+        rest = iter(enumerate(now))
+        found = [next((at for at, other in rest if other == entry), -1) for entry in wanted if entry[0] == clock]
+        (missing if -1 in found else staying).update([clock] if -1 in found else found)
+    for index in sorted(set(range(len(now))) - staying, reverse=True):
+        logs.delete(editor, path, index, 1)
+    for entry in logs.visible(target, path):
+        if (entry.placed or entry.clock) in missing:
+            editor.append(path, [entry.value], entry.keep, entry.placed or entry.clock)
 
 
 def restore_value(editor: Editor, target: State, path: Path, kind: int) -> None:

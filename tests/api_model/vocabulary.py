@@ -11,14 +11,15 @@ Op = dict[str, Any]
 FIELDS = {"/name": "register", "/owner": "register", "/quest": "register", "/gold": "counter", "/bag/iron": "counter",
           "/bag/rope": "counter", "/gems": "bounded_counter", "/stock": "bounded_counter", "/items": "set",
           "/bans": "set_rw", "/open": "flag_ew", "/lock": "flag_dw", "/best": "max", "/lap": "min",
-          "/board": "leaderboard", "/log": "list", "/seen": "hyperloglog", "/pick": "mvregister"}
+          "/board": "leaderboard", "/log": "list", "/seen": "hyperloglog", "/pick": "mvregister",
+          "/chat": "log"}
 NEEDS_CREATE = ("bounded_counter", "set_rw", "flag_dw", "mvregister")  # no other operation implies these types
 WORDS = ("ada", "bob", "cleo", "dorothea")
 QUEST = ("open", "done", "failed")
 RULES = {"/name": {"maxLength": 4}, "/owner": {"immutable": True}, "/gold": {"max": 150}, "/items": {"maxSize": 2},
          "/best": {"max": 70}, "/bag/*": {"min": 0}, "/board": {"maxSize": 3}, "/log": {"maxSize": 4},
          "/quest": {"transitions": {"": ["open"], "open": ["done", "failed"], "done": ["open"]}}}
-INDEXED = ("/name", "/gold", "/items", "/open", "/best", "/gems", "/log")
+INDEXED = ("/name", "/gold", "/items", "/open", "/best", "/gems", "/log", "/chat")
 
 
 def op(name: str, path: str, **members: Any) -> Op:
@@ -50,7 +51,7 @@ class Vocabulary:
         rng, kind = self.rng, FIELDS[path]
         if kind == "register":
             return rng.choice(QUEST if path == "/quest" else (*WORDS, 7) if path == "/owner" else WORDS)
-        if kind in ("set", "set_rw", "list", "mvregister"):
+        if kind in ("set", "set_rw", "list", "log", "mvregister"):
             return rng.sample(WORDS, rng.randint(kind == "mvregister", 3))
         if kind == "leaderboard":
             return [{"member": member, "score": rng.randint(1, 900)} for member in rng.sample(WORDS, rng.randint(0, 2))]
@@ -83,7 +84,11 @@ class Vocabulary:
             return op(kind, path, by=rng.randint(1, 90))
         if kind == "leaderboard":
             return rng.choice([op("score", path, member=word, to=rng.randint(1, 900)), op("remove", path, value=word),
-                               op("score", path, member=word, by=rng.randint(-9, 50)), self.season(rng.randint(-1, 1))])
+                               op("score", path, member=word, by=rng.randint(-9, 50)), self.season(rng.randint(-1, 1)),
+                               op("score", path, member=word, **{rng.choice(("max", "min")): rng.randint(1, 900)})])
+        if kind == "log":
+            limit = {"keep": rng.choice((2, 3))} if rng.random() < 0.6 else {}
+            return op("append", path, values=rng.sample(WORDS, rng.randint(1, 2)), **limit)
         if kind == "list":
             length = len(now) if isinstance(now, list) else 0
             if length and rng.random() < 0.35:

@@ -1,13 +1,14 @@
 #!/usr/bin/env python3
 """Large leaderboards: what it costs to write one score and to ask who leads, by the number of members.
 
-usage: [chrt -r 1] board_figures.py GLOBALSTATE [--members N,N] [--scores to|by] [--seconds S]
+usage: [chrt -r 1] board_figures.py GLOBALSTATE [--members N,N] [--scores to|by|max] [--seconds S]
                                     [--scheduling shared|realtime]
 
 One node with SQLite. A board is filled by events of 1,000 scores. Then one client sends scores of random members for
 so many seconds, with `Prefer: return=minimal`, and the processor time of the node is taken for each, all that goes on
 behind the writes included (digests, kept states). Then it asks for the first ten, for who is around somebody, and for
-ranks in the middle. At last the board is emptied in both ways, while another client writes elsewhere.
+ranks in the middle. A chat with `keep` 100, and a log without a limit, get as many appends as the board has members,
+and are then measured in the same way. At last the board is emptied in both ways, while another client writes elsewhere.
 The client shares the machine; where others do, too, chrt and --scheduling realtime keep them out
 of the figures. Nothing is asserted.
 """
@@ -56,6 +57,19 @@ def measure(title, node, seconds, call):
           f"{spent:6.0f} us of the node's processor time each")
 
 
+def measure_log(node, client, appends, seconds, **keep):
+    path = f"/state/room/keep-{keep.get('keep', 'all')}"
+
+    def append(count=1):
+        op = {"op": "append", "path": "/chat", "values": ["good game"] * count, **keep}
+        return client.call("PATCH", path, {"ops": [op]}, MINIMAL)
+    for _ in range(0, appends, AN_EVENT):
+        assert append(AN_EVENT).status == 204
+    measure(f"an append, keep {keep.get('keep', 'all')}", node, seconds, append)
+    measure("its last twenty", node, seconds, lambda: client.call("GET", path + "/entries?path=/chat&last=20"))
+    assert client.call("DELETE", path).status == 204
+
+
 def empty(node, path, op, other):
     """Empties the board, while `other` is asked again and again."""
     begun, longest = time.monotonic(), 0.0
@@ -74,7 +88,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("program")
     parser.add_argument("--members", default="1000,1000000")
-    parser.add_argument("--scores", choices=("to", "by"), default="to")
+    parser.add_argument("--scores", choices=("to", "by", "max"), default="to")
     parser.add_argument("--seconds", type=float, default=10)
     parser.add_argument("--scheduling", choices=("shared", "realtime"), default="shared")
     arguments = parser.parse_args()
@@ -107,6 +121,12 @@ def main():
             measure("ten around somebody", node, arguments.seconds / 2, lambda: ask(f"around={one()}&n=10"))
             measure("ten from any rank", node, arguments.seconds / 2,
                     lambda: ask(f"from={random.randrange(1, members)}&limit=10"))
+            measure("the same, ascending", node, arguments.seconds / 2,
+                    lambda: ask(f"from={random.randrange(1, members)}&limit=10&order=asc"))
+            cursor = ask(f"from={members // 2}&limit=1").json["cursor"]
+            measure("ten after a cursor", node, arguments.seconds / 2, lambda: ask(f"cursor={cursor}&limit=10"))
+            measure_log(node, client, members, arguments.seconds / 2, keep=100)
+            measure_log(node, client, members, arguments.seconds / 2)
 
             def other():
                 return client.call("PUT", "/state/player/ada", {"at": time.time()})

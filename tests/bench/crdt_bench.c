@@ -48,6 +48,8 @@ static const struct subject subjects[] = {
     {"set_rw", "set_rw", "{\"op\":\"add\",\"path\":\"/f%u\",\"value\":%u}", false},
     {"bounded_counter", "bounded_counter", "{\"op\":\"increment\",\"path\":\"/f%u\",\"by\":%u}", true},
     {"list", NULL, "{\"op\":\"insert\",\"path\":\"/f%u\",\"index\":0,\"value\":%u}", false},
+    {"log", NULL, "{\"op\":\"append\",\"path\":\"/f%u\",\"value\":%u}", false},
+    {"log, keep 100", NULL, "{\"op\":\"append\",\"path\":\"/f%u\",\"value\":%u,\"keep\":100}", false},
 };
 
 struct world {

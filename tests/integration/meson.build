@@ -120,6 +120,7 @@ process_tests = [
   ['backup', files('test_backup.py'), [], 180],
   ['heal', files('test_heal.py'), [], 180],
   ['import', files('test_import.py'), [], 240],
+  ['logs_and_seasons', files('test_logs_and_seasons.py'), [], 180],
   ['boards', files('test_boards.py'), [], 180],
   ['large', files('test_large.py'), [], 240],
   ['large_requests', files('test_large_requests.py'), [], 180],

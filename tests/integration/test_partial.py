@@ -4,6 +4,7 @@ usage: test_partial.py SERVER (tests/support/http_server.c)"""
 import json
 import sys
 import unittest
+from unittest.mock import ANY
 
 from http_client import SECRET, Server
 
@@ -161,7 +162,7 @@ class Partial(unittest.TestCase):
             {"rank": 1, "member": "bob", "score": 9}, {"rank": 2, "member": "ada", "score": 5},
             {"rank": 3, "member": "cy \"c\"", "score": 5}, {"rank": 4, "member": "dee", "score": 1}]})
         self.assertEqual(self.entries("one", "path=/board", "from=2", "limit=1"), {
-            "total": 4, "entries": [{"rank": 2, "member": "ada", "score": 5}], "next": 3})
+            "total": 4, "entries": [{"rank": 2, "member": "ada", "score": 5}], "next": 3, "cursor": ANY})
         self.assertEqual(self.entries("one", "path=/board", "from=4", "limit=1"), {
             "total": 4, "entries": [{"rank": 4, "member": "dee", "score": 1}]})
         self.assertEqual(self.entries("one", "path=/board", "from=5"), {"total": 4, "entries": []})

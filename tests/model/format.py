@@ -61,13 +61,15 @@ class Raw:
 
 
 MAP, SET, SET_RW, COUNTER, MAX, MIN, FLAG_EW, FLAG_DW, MVREGISTER, REGISTER = 1, 3, 4, 6, 8, 9, 10, 11, 13, 14
-LIST, BOUNDED, LEADERBOARD, HYPERLOGLOG = 2, 5, 7, 12
+LIST, BOUNDED, LEADERBOARD, HYPERLOGLOG, LOG = 2, 5, 7, 12, 15
+DELETE_ENTRIES = 111  # of a log
 ONCE = 109  # an increment that counts once, or what an inverse makes of a counter
 DRAW = 110  # what was granted under names becomes rights
 UNSET, REMOVE, REMOVE_RW, SCORE, REMOVE_MEMBER, TRANSFER, DELETE, TAKEOVER = 101, 102, 103, 104, 105, 106, 107, 108
 KINDS = {REGISTER: 0, UNSET: 1, COUNTER: 2, SET: 3, REMOVE: 4, MAX: 5, MIN: 6, MAP: 7, MVREGISTER: 9, SET_RW: 14,
          REMOVE_RW: 15, LEADERBOARD: 21, SCORE: 22, REMOVE_MEMBER: 23, HYPERLOGLOG: 24, BOUNDED: 17, TRANSFER: 18,
-         LIST: 19, DELETE: 20, TAKEOVER: 25, ONCE: 26, DRAW: 29}
+         LIST: 19, DELETE: 20, TAKEOVER: 25, ONCE: 26, DRAW: 29, LOG: 32, DELETE_ENTRIES: 35}
+SCORE_KINDS, SCORE_TAGS = {"max": 33, "min": 34}, {"max": 1, "min": 2}
 GRANT, GRANT_ONCE = 16, 28
 CREATE, FLAG_KINDS = 8, {(FLAG_EW, True): 10, (FLAG_EW, False): 11, (FLAG_DW, True): 12, (FLAG_DW, False): 13}
 
@@ -101,7 +103,7 @@ class Delta:
             return [CREATE] + where + [self.dots(record.takes), record.kind]
         if record.kind in (FLAG_EW, FLAG_DW):
             return [FLAG_KINDS[record.kind, record.value]] + where + [self.dots(record.takes)]
-        start = [KINDS[record.kind]] + where
+        start = [SCORE_KINDS.get(record.how, KINDS[record.kind])] + where
         if record.kind == ONCE:
             return start + [record.member, self.once(record.lines[record.path])]
         if record.kind in (COUNTER, SCORE):
@@ -116,7 +118,9 @@ class Delta:
             self.lines = record.lines
             named = [r for path in record.lines for r in [Lines(path)]]
             return start + [self.nodes(taken + named, record.path)]
-        if record.kind in (MAP, DELETE):
+        if record.kind == LOG:
+            return start + [self.dots(record.takes), [r.value for r in record.run], record.keep, record.placed]
+        if record.kind in (MAP, DELETE, DELETE_ENTRIES):
             return start + [self.dots(record.takes)]
         if record.kind == LIST:
             return start + [[r.value for r in record.run], self.anchor(record.anchor)]
@@ -283,6 +287,9 @@ class State:
                     for n in [register, rank] + self.triple(dot)]
         if kind == MAP:
             return self.map_payload(path)
+        if kind == LOG:
+            return [self.triple(r.dot) + [r.placed or r.clock, r.keep, r.value]
+                    for r in sorted(here, key=lambda r: (r.placed or r.clock, r.dot))]
         if kind == BOUNDED:
             return self.rights_payload(path)
         if kind == COUNTER:
@@ -300,7 +307,9 @@ class State:
         return self.entries(here, kind not in (MAX, MIN))
 
     def entries(self, records, clocks=True):
-        return [self.triple(r.dot) + [r.clock if clocks else 0, r.value] for r in records]
+        return [self.triple(r.dot)
+                + [r.clock if clocks else 0, r.value if r.how == "to" else [SCORE_TAGS[r.how], r.value]]
+                for r in records]
 
     def board(self, path, here):
         """> leaderboard: map-payload whose fields are the members' registers and counters"""

@@ -16,18 +16,19 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from format import msgpack, observation, type_of  # noqa: E402  the canonical encoding: identity and order
 from estimate import estimate  # noqa: E402
 import conditions  # noqa: E402
+import logs  # noqa: E402
 import once  # noqa: E402
 from lists import ListView, ListWriter  # noqa: E402
 from values import (INT_MAX, INT_MIN, chain_of, fits, is_int, is_number, is_row, is_scalar,  # noqa: E402
                     pointer, saturated, to_pointer, whole)
 
 # > Numbers: map 1, list 2, set 3, set_rw 4, bounded_counter 5, counter 6, leaderboard 7, max 8, min 9, flag_ew 10,
-# > flag_dw 11, hyperloglog 12, mvregister 13, register 14
+# > flag_dw 11, hyperloglog 12, mvregister 13, register 14, log 15
 MAP, SET, SET_RW, COUNTER, MAX, MIN, FLAG_EW, FLAG_DW, MVREGISTER, REGISTER = 1, 3, 4, 6, 8, 9, 10, 11, 13, 14
-LIST, BOUNDED, LEADERBOARD, HYPERLOGLOG = 2, 5, 7, 12
+LIST, BOUNDED, LEADERBOARD, HYPERLOGLOG, LOG = 2, 5, 7, 12, 15
 TYPE_NAMES = {MAP: "map", LIST: "list", SET: "set", SET_RW: "set_rw", BOUNDED: "bounded_counter", COUNTER: "counter",
               LEADERBOARD: "leaderboard", MAX: "max", MIN: "min", FLAG_EW: "flag_ew", FLAG_DW: "flag_dw",
-              HYPERLOGLOG: "hyperloglog", MVREGISTER: "mvregister", REGISTER: "register"}
+              HYPERLOGLOG: "hyperloglog", MVREGISTER: "mvregister", REGISTER: "register", LOG: "log"}
 TYPES = {name: number for number, name in TYPE_NAMES.items()}
 UNSET, REMOVE = 101, 102  # records that only take away
 REMOVE_RW = 103  # a remove that stays, and wins, until something that saw it takes it away
@@ -35,10 +36,11 @@ SCORE, REMOVE_MEMBER = 104, 105  # leaderboard: an increment, which stays as a c
 TRANSFER = 106  # rights of a bounded counter change hands
 DELETE = 107  # list: takes elements away
 # Types whose fields `create` makes empty: presence keeps them there.
-EMPTY = (LIST, SET, SET_RW, LEADERBOARD, MAX, MIN, HYPERLOGLOG)
+EMPTY = (LIST, SET, SET_RW, LEADERBOARD, MAX, MIN, HYPERLOGLOG, LOG)
 TAKEOVER = 108  # rights of a bounded counter, of an origin that writes no more, pass to its heir
 ONCE = 109  # an increment that counts once, or what an inverse makes of a counter
 DRAW = 110  # what was granted to a bounded counter under names becomes rights of the writer
+DELETE_ENTRIES = 111  # log: takes entries away
 DEPTH_MAX = 16
 
 
@@ -49,6 +51,10 @@ class Refused(Exception):
 
 
 class Record:
+    how = "to"  # a write of a score: "to", "max" or "min"
+    keep = placed = 0  # an entry of a log: its limit, and the clock that it had before an inverse restored it
+    is_stored = True  # False: a value of an append that its own limit drops
+
     def __init__(self, kind, dot, path, value, takes, clock):
         self.kind, self.dot, self.path, self.value, self.clock = kind, dot, path, value, clock
         self.member = None  # leaderboard
@@ -91,7 +97,8 @@ def kept_records(records):
     gone = set()
     for record in known.values():
         gone |= record.takes
-    return [r for r in known.values() if (r.kind in TYPE_NAMES or r.kind in (REMOVE_RW, SCORE)) and r.dot not in gone]
+    return [r for r in known.values()
+            if (r.kind in TYPE_NAMES or r.kind in (REMOVE_RW, SCORE)) and r.dot not in gone and r.is_stored]
 
 
 def alive_records(kept):
@@ -211,7 +218,14 @@ class View(ListView):
         return sorted({r.member for kind in (LEADERBOARD, SCORE) for r in self.at(path, kind)}, key=str.encode)
 
     def score_writes(self, path, member):
-        return [r for r in self.writes(path, LEADERBOARD) if r.member == member]
+        """> The kind of the latest write decides: of `max` writes the greatest counts, of `min` the smallest. The one
+        that counts comes first."""
+        writes = [r for r in self.writes(path, LEADERBOARD) if r.member == member]
+        if not writes or writes[0].how == "to":
+            return writes
+        best = (max if writes[0].how == "max" else min)((r for r in writes if r.how == writes[0].how),
+                                                        key=lambda r: r.value)
+        return [best] + [r for r in writes if r is not best]
 
     def score_steps(self, path, member):
         return [r for r in self.at(path, SCORE) if r.member == member]
@@ -263,6 +277,8 @@ class View(ListView):
             return saturated(self.bound(path) + self.rights(path))
         if kind == LIST:
             return [r.value for r in self.sequence(path)]
+        if kind == LOG:
+            return [r.value for r in logs.visible(self, path)]
         if kind in (SET, SET_RW):
             return self.elements(path, kind)
         if kind == COUNTER:
@@ -298,9 +314,10 @@ class View(ListView):
             found += self.rival_elements(path)
             for member in self.members(path):
                 writes = self.score_writes(path, member)
-                if len(writes) > 1:
+                if len(writes) > 1 and {r.how for r in writes} not in ({"max"}, {"min"}):
                     found.append((path, "last_writer_wins", [(r.clock, r.dot[0], r.dot[1],
-                                                              {"member": member, "to": r.value}) for r in writes]))
+                                                              dict(sorted({"member": member, r.how: r.value}.items())))
+                                                             for r in writes]))
         return found
 
     def rival_elements(self, path):
@@ -495,6 +512,23 @@ class Writer(ListWriter):
         self.typed(path, LEADERBOARD)
         self.take_member(LEADERBOARD, path, member, to)
 
+    def score_best(self, path, member, how, score):
+        """> acts as `score to` if the member has no score or a worse one; otherwise does nothing"""
+        self.typed(path, LEADERBOARD)
+        now = self.view.score(path, member)
+        if member not in self.view.members(path) or (score > now if how == "max" else score < now):
+            self.take_member(LEADERBOARD, path, member, score)
+            self.made[-1].how = how
+
+    def append(self, path, values, keep=0, placed=0):
+        logs.append(self, path, values, keep, placed)
+
+    def delete(self, path, index, count):
+        if self.typed(path, LIST, LOG) == LOG:
+            logs.delete(self, path, index, count)
+        else:
+            super().delete(path, index, count)
+
     def take_member(self, kind, path, member, value=None):
         writes, steps = self.view.score_writes(path, member), self.view.score_steps(path, member)
         takes, marks = self.cancel(steps)
@@ -644,6 +678,8 @@ class Writer(ListWriter):
             self.set_object(path, value, shown)
         elif shown == LIST:
             self.set_list(path, value)
+        elif shown == LOG:
+            logs.set_log(self, path, value)
         elif shown == COUNTER:
             self.set_counter(path, value, self.view.exact_sum(path))
         elif shown == BOUNDED:
@@ -776,7 +812,7 @@ class Writer(ListWriter):
     def apply(self, op):
         path, kind = pointer(op["path"]), op["op"]
         # > Where an integer is wanted, and for the elements of sets, a whole number is an integer however it is written
-        if kind not in ("set", "max", "min", "observe", "insert"):
+        if kind not in ("set", "max", "min", "observe", "insert", "append"):
             op = {name: whole(member) for name, member in op.items()}
         if kind == "unset":
             self.unset(path)
@@ -811,8 +847,13 @@ class Writer(ListWriter):
         elif kind == "score":
             if "to" in op:
                 self.score_to(path, op["member"], op["to"])
-            else:
+            elif "by" in op:
                 self.score_by(path, op["member"], op["by"])
+            else:
+                how = "max" if "max" in op else "min"
+                self.score_best(path, op["member"], how, op[how])
+        elif kind == "append":
+            self.append(path, op["values"] if "values" in op else [op["value"]], op.get("keep", 0), op.get("placed", 0))
         elif kind == "insert":
             self.insert(path, op["index"], op["values"] if "values" in op else [op["value"]])
         elif kind == "delete":
@@ -829,7 +870,7 @@ def check_arguments(op):
         or (kind in ("max", "min") and not is_number(op["by"]))  # > `max by` a finite number
         or (kind == "observe" and isinstance(op["value"], dict))
         or (kind in ("add", "remove") and not is_scalar(op["value"]))  # > Set elements: … scalars
-        or (kind == "score" and not is_int(whole(op.get("to", op.get("by")))))
+        or (kind == "score" and not any(is_int(whole(op.get(how))) for how in ("to", "by", "max", "min")))
     ):
         raise Refused("type_mismatch", path)
 

@@ -92,6 +92,10 @@ def delete(path, index, count):
     return {"op": "delete", "path": path, "index": index, "count": count}
 
 
+def append(*values, **keep):
+    return {"op": "append", "path": "/a", "values": list(values), **keep}
+
+
 def solo(*events):
     return [["A", clock, list(ops)] for clock, ops in enumerate(events, 1)]
 
@@ -209,6 +213,11 @@ HISTORIES = {
     "list, set": solo([insert("/a", 0, 1, 2, 3, 4)], [put("/a", [0, 1, 3, 5])]),
     "list, several ops in one event": solo(
         [insert("/a", 0, 1, 2), insert("/a", 1, 3), delete("/a", 0, 1), put("/b", 1)]),
+    "log, appends apart": apart([append(1, 2, keep=3)], [append(3, 4, keep=3)], [append(5)]),
+    "log, more values than it keeps": solo([append(1)], [append(2, 3, 4, keep=2), delete("/a", 0, 1)]),
+    "log, unset and append apart": apart([append(1, 2)], [unset("/a")], [append(9)]),
+    "leaderboard, max apart": apart([score("x", by=1)], [score("x", max=9)], [score("x", max=5)]),
+    "leaderboard, min and to apart": apart(None, [score("x", to=1)], [score("x", min=5)]),
     "root, PUT": solo([put("", {"a": 1})], [put("", {"b": 2})]),
     "root, DELETE": solo([put("", {"a": 1})], [unset("")]),
     "root, DELETE and a write apart": apart([put("", {"a": 1})], [unset("")], [put("/b", 2)]),

@@ -301,6 +301,7 @@ class Everything(unittest.TestCase):
         for method, where, body, headers in (
                 ("PUT", path, {"x": 1}, stored), ("PATCH", path, change, key), ("DELETE", path, None, stored),
                 ("POST", "/events", {"eventType": "moved", **spot}, key), ("GET", path + "?atVersion=1", None, None),
+                ("GET", path + "/entries?season=1", None, None),
                 ("GET", "/events/spot/s1", None, None), ("GET", path + "/conflicts", None, None),
                 ("GET", path + "/stability", None, None), ("POST", path + "/rollback", {"toVersion": 1}, None),
                 ("PUT", "/schema/spot", {"fields": {}}, None), ("DELETE", "/schema/spot", None, None)):
@@ -329,6 +330,7 @@ class Everything(unittest.TestCase):
             self.assertEqual(self.call(method, path + "/entries", headers={"If-Match": '"x"'}).status, 412)
             self.assertEqual(self.call(method, path + "/entries", headers={"If-None-Match": etag}).status, 304)
             self.assertEqual(self.call(method, path + "/entries?path=/a").status, 422)
+            self.assertEqual(self.call(method, path + "/entries?atVersion=1").status, 200)
             self.assertEqual(self.call(method, path + "x/entries").status, 404)
 
     def test_5_public(self):

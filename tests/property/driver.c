@@ -288,6 +288,10 @@ static void write_ops_json(struct gs_buffer *out, const struct gs_op *ops, uint3
         } else {
             gs_op_write_json(&ops[i], out);
         }
+        if (ops[i].placed > 0 && !out->failed) { /* no client can send this member */
+            out->length--;
+            gs_buffer_printf(out, ",\"placed\":%llu}", (unsigned long long)ops[i].placed);
+        }
     }
     gs_buffer_byte(out, ']');
 }

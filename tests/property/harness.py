@@ -137,12 +137,16 @@ class Run:
     def view(self, replica):
         return model.View(model.records_of(self.known[replica]))
 
+    def latest(self, replica):
+        return max((event.clock for event in self.known[replica]), default=0)
+
     # Steps
 
     def op(self, number, replica, clock, skip, ops, first_index):
         if model.mixes_frames(self.known[replica]):
             return  # SEMANTICS.md leaves open what this writer sees
         self.seq[replica] += 1 + skip
+        clock += self.latest(replica) if getattr(self.kind, "CAUSAL_CLOCKS", False) else 0
         stamp = (replica, self.seq[replica], clock, first_index)
         expected = self.write(replica, clock, ops, first_index)
         if not self.driver:
@@ -185,7 +189,8 @@ class Run:
                  model.REMOVE_RW: "remove", model.MVREGISTER: "set", model.LEADERBOARD: "score", model.SCORE: "score",
                  model.REMOVE_MEMBER: "remove", model.HYPERLOGLOG: "observe",
                  model.BOUNDED: "increment", model.TRANSFER: "transfer", model.TAKEOVER: "takeover",
-                 model.LIST: "insert", model.DELETE: "delete", model.ONCE: "increment", model.DRAW: "draw"}
+                 model.LIST: "insert", model.DELETE: "delete", model.ONCE: "increment", model.DRAW: "draw",
+                 model.LOG: "append", model.DELETE_ENTRIES: "delete"}
         records = [r for r in event.records
                    if not r.follows and not (r.kind == model.ONCE and model.once.are_markers(r.lines[r.path]))]
         switches = {True: "enable", False: "disable"}
@@ -193,8 +198,8 @@ class Run:
         wanted = [("create", model.to_pointer(r.path), None) if r in creates else
                   (switches[r.value], model.to_pointer(r.path), None) if r.kind in (model.FLAG_EW, model.FLAG_DW) else
                   (names[r.kind], model.to_pointer(r.path), {} if r.kind == model.MAP else
-                   [e.value for e in r.run] if r.kind == model.LIST else
-                   len(r.takes) if r.kind == model.DELETE else
+                   [e.value for e in r.run] if r.kind in (model.LIST, model.LOG) else
+                   len(r.takes) if r.kind in (model.DELETE, model.DELETE_ENTRIES) else
                    model.once.effect(r.granted) if r.granted else
                    max(-2 ** 63, min(2 ** 63 - 1, r.value)) if r.kind == model.ONCE else r.value)  # as the API can
                   for r in records]
@@ -203,8 +208,10 @@ class Run:
                   for op, r in zip(wanted, records)]
         wanted = [op + ((r.member,) if (r.kind == model.ONCE or r.granted) and r.member else ())
                   for op, r in zip(wanted, records)]
-        got = [(op["op"], op["path"], next((op[m] for m in ("by", "to", "value", "values", "count") if m in op), None))
-               + tuple(op[key] for key in ("member", "from", "once") if key in op)
+        wanted = [op + ((r.keep,) if r.keep else ()) for op, r in zip(wanted, records)]
+        arguments = ("by", "to", "max", "min", "value", "values", "count")
+        got = [(op["op"], op["path"], next((op[m] for m in arguments if m in op), None))
+               + tuple(op[key] for key in ("member", "from", "once", "keep") if key in op)
                + ((op["to"],) if op["op"] == "transfer" else ())
                for op in written]
         if len(got) != len(wanted) or not all(same(list(a), list(b)) for a, b in zip(got, wanted)):
@@ -214,6 +221,7 @@ class Run:
         if model.mixes_frames(self.known[replica]) or not self.driver:
             return
         document = random_document(random.Random(seed), self.view(replica).value())
+        clock += self.latest(replica) if self.kind is MixedLogs else 0  # a log gets new entries at its end
         self.seq[replica] += 1
         answer = self.driver.ask("put", replica, self.seq[replica], clock, compact(document)).split(" ", 4)
         allowed = self.write(replica, clock, [{"op": "set", "path": "", "value": document}], 0)
@@ -551,7 +559,7 @@ class Mixed:
         if kind == "transfer":
             return {"op": kind, "path": path, "to": origin_of(rng.randrange(4)).hex(), "by": rng.randint(1, 3)}
         if kind == "create":
-            wanted = rng.choice(sorted(model.TYPES))
+            wanted = rng.choice(sorted(set(model.TYPES) - {"log"}))
             more = {"bound": rng.choice((0, 0, 0, -2)), "initial": 3} if wanted == "bounded_counter" else {}
             return {"op": kind, "path": path, "type": wanted, **more}
         if kind in ("max", "min"):
@@ -575,8 +583,29 @@ class Mixed:
         return rng.choice(SCALARS)
 
 
+class MixedLogs:
+    """Mostly logs and best scores, with the ops of Mixed at the same paths."""
+
+    @staticmethod
+    def generate(rng):
+        path, roll = rng.choice(("/a", "/a", "/a", "/c/a", "/c")), rng.random()
+        if roll < 0.4:
+            values = [rng.choice((1, 2, "x", {"k": [1]}, 2.0)) for _ in range(rng.choice((1, 1, 2, 4)))]
+            limit = {"keep": rng.choice((1, 3, 3, 5))} if rng.random() < 0.6 else {}
+            return {"op": "append", "path": path, "values": values, **limit}
+        if roll < 0.5:
+            return {"op": "delete", "path": path, "index": rng.choice((0, 0, 1, 2)), "count": rng.choice((1, 1, 2))}
+        if roll < 0.55:
+            return rng.choice(({"op": "create", "path": path, "type": "log"}, {"op": "unset", "path": path},
+                               {"op": "require", "path": path + "/1", "equals": 2}))
+        if roll < 0.85:
+            how = rng.choice(("max", "max", "min", "min", "to", "by"))
+            return {"op": "score", "path": "/b", "member": rng.choice(("x", "x", "y")), how: rng.randint(-4, 9)}
+        return Mixed.generate(rng)
+
+
 def load_types():
-    found = {"mixed": Mixed, "names": Names}
+    found = {"mixed": Mixed, "mixed_logs": MixedLogs, "names": Names}
     folder = os.path.join(HERE, "types")
     for name in sorted(os.listdir(folder)):
         if name.endswith(".py"):
@@ -600,13 +629,13 @@ def random_step(rng, kind, count, numbers):
         return ["op", replica, rng.randint(1, 6), rng.choice((0, 0, 0, 2)), ops, rng.choice((0, 0, 0, 4))]
     if roll < 0.7 and kind is Names:
         return ["keep", replica] if roll < 0.53 else ["back", replica, rng.randint(1, 6), rng.randrange(1 << 30)]
-    if roll < 0.55 and kind is Mixed:
+    if roll < 0.55 and kind in (Mixed, MixedLogs):
         return ["put", replica, rng.randint(1, 6), rng.randrange(1 << 30)]
-    if roll < 0.58 and kind is Mixed:
+    if roll < 0.58 and kind in (Mixed, MixedLogs):
         return ["keep", replica]
-    if roll < 0.63 and kind is Mixed:
+    if roll < 0.63 and kind in (Mixed, MixedLogs):
         return ["back", replica, rng.randint(1, 6), rng.randrange(1 << 30)]
-    if roll < 0.68 and kind is Mixed:
+    if roll < 0.68 and kind in (Mixed, MixedLogs):
         return ["beside", replica, rng.randint(1, 6), rng.randrange(1 << 30), rng.randrange(1 << 30)]
     if roll < 0.75:
         return ["deliver", replica, rng.choice(numbers) if numbers else 0]

@@ -71,6 +71,14 @@ test('simulation-expiry', executable(
   include_directories: root_include,
 ), suite: 'simulation', timeout: 120)
 
+test('simulation-logs', executable(
+  'test_logs',
+  files('sessions.c', 'test_logs.c'),
+  link_with: simulation,
+  dependencies: [core, test_batches, cmocka],
+  include_directories: root_include,
+), suite: 'simulation', timeout: 120)
+
 test('simulation-turns', executable(
   'test_turns',
   files('rollbacks.c', 'sessions.c', 'test_turns.c'),

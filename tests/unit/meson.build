@@ -53,6 +53,7 @@ unit_tests = [
   ['core_large', files('test_core_large.c'), [core_fixture]],
   ['core_keep', files('test_core_keep.c'), [core_fixture]],
   ['fingerprint', files('test_fingerprint.c'), [crdt]],
+  ['log_type', files('test_log_type.c'), [crdt]],
   ['season', files('test_season.c'), [crdt]],
   ['prepare_copy', files('test_prepare_copy.c'), [crdt]],
   ['part', files('test_part.c'), [crdt]],

@@ -251,6 +251,29 @@ static void test_seasons_wait(void **state) {
     core_write(fixture, "a", reset);
 }
 
+static void test_logs_and_best_scores_wait(void **state) {
+    struct core_fixture *fixture = *state;
+    static const char *const writes[] = {
+        "[{'op':'append','path':'/chat','value':1}]", "[{'op':'create','path':'/mail','type':'log'}]",
+        "[{'op':'score','path':'/b','member':'x','max':1}]", "[{'op':'score','path':'/b','member':'y','min':1}]"};
+    for (uint32_t i = 0; i < CORE_AUTHORS; i++) {
+        core_declare(fixture, i, GS_FORM_LOGS - (i == 1));
+    }
+    for (size_t i = 0; i < sizeof writes / sizeof *writes; i++) {
+        int answered = 0;
+        struct gs_command *command = core_write_new(1, &answered);
+        core_write_set(command, 0, "a", writes[i]);
+        core_ask(fixture, command);
+        core_settle(fixture);
+        assert_int_equal(command->result.write.items[0].error, GS_EOLDREGION);
+        gs_command_free(command);
+    }
+    core_declare(fixture, 1, GS_FORM_LOGS);
+    for (size_t i = 0; i < sizeof writes / sizeof *writes; i++) {
+        core_write(fixture, "a", writes[i]);
+    }
+}
+
 /* A bounded counter takes it in a form that is newer. */
 static void test_grants_wait(void **state) {
     struct core_fixture *fixture = *state;
@@ -352,6 +375,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_what_counts_once_waits, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_grants_wait, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_seasons_wait, open_fixture, close_fixture),
+        cmocka_unit_test_setup_teardown(test_logs_and_best_scores_wait, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_a_write_waits_for_a_version_that_is_not_known_yet, open_fixture,
                                         close_fixture),
         cmocka_unit_test_setup_teardown(test_a_write_does_not_wait_for_a_version_that_is_too_old, open_fixture,

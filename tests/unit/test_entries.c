@@ -135,6 +135,20 @@ static void answer_naively(const struct naive *naive, const struct gs_entries_wa
     gs_json_end_object(out);
 }
 
+/* Takes the cursor, which is opaque, out of a response. A page has one exactly if it has a `next`. */
+static void cut_cursor(struct gs_buffer *response, struct gs_buffer *ret_cursor) {
+    static const char name[] = ",\"cursor\":\"";
+    gs_buffer_byte(response, '\0');
+    char *at = strstr((char *)response->bytes, name);
+    assert_int_equal(at != NULL, strstr((char *)response->bytes, "\"next\":") != NULL);
+    if (at && ret_cursor) {
+        gs_buffer_append(ret_cursor, at + strlen(name), strcspn(at + strlen(name), "\""));
+    }
+    if (at) {
+        memcpy(at, "}", 2);
+    }
+}
+
 static void ask(const struct gs_aggregate *state, int kind, const struct gs_entries_wanted *wanted,
                 const struct naive *naive, struct gs_arena *arena) {
     struct gs_buffer got = {0}, expected = {0};
@@ -147,7 +161,7 @@ static void ask(const struct gs_aggregate *state, int kind, const struct gs_entr
     assert_int_equal(error, can ? 0 : GS_ETYPE);
     if (can) {
         answer_naively(naive, wanted, &expected);
-        gs_buffer_byte(&got, '\0');
+        cut_cursor(&got, NULL);
         gs_buffer_byte(&expected, '\0');
         assert_string_equal((char *)got.bytes, (char *)expected.bytes);
     } else {
@@ -161,6 +175,23 @@ static struct gs_slice some_member(const struct naive *naive, struct random *ran
     static const char absent[] = "nobody";
     return naive->count > 0 && random_below(random, 8) > 0 ? naive->entries[random_below(random, naive->count)].member
                                                            : gs_slice_make(absent, sizeof(absent) - 1);
+}
+
+static int compare_ascending(const void *a, const void *b) {
+    const struct entry *x = a;
+    const struct entry *y = b;
+    return x->score != y->score ? (x->score < y->score ? -1 : 1) : gs_slice_compare(x->member, y->member);
+}
+
+static void sort_ascending(struct naive *naive, struct gs_arena *arena) {
+    qsort(naive->entries, naive->count, sizeof(*naive->entries), compare_ascending);
+    for (uint32_t i = 0; i < naive->count; i++) {
+        struct entry *entry = &naive->entries[i];
+        char json[96];
+        snprintf(json, sizeof(json), "{'member':'%.*s','score':%d}", (int)entry->member.length,
+                 (const char *)entry->member.bytes, (int)entry->score);
+        print_entry(BOARD, i, (struct gs_slice){0}, value_of(arena, json), arena, entry);
+    }
 }
 
 static void ask_everything(const struct gs_aggregate *state, int kind, struct random *random, struct naive *naive) {
@@ -186,6 +217,14 @@ static void ask_everything(const struct gs_aggregate *state, int kind, struct ra
     };
     for (size_t i = 0; i < sizeof(questions) / sizeof(questions[0]); i++) {
         ask(state, kind, &questions[i], naive, &arena);
+    }
+    if (kind == BOARD) {
+        sort_ascending(naive, &arena);
+    }
+    for (size_t i = 0; kind == BOARD && i < sizeof(questions) / sizeof(questions[0]); i++) {
+        struct gs_entries_wanted ascending = questions[i];
+        ascending.order = GS_ORDER_ASCENDING;
+        ask(state, kind, &ascending, naive, &arena);
     }
     gs_arena_close(&arena);
 }
@@ -251,6 +290,137 @@ static void as_the_whole_says(void **state) {
     free(naive);
 }
 
+/* Appends the page after `cursor`, which is empty for the first one, and replaces the cursor. */
+static void turn_page(const struct gs_aggregate *state, const char *pointer, enum gs_entries_order order,
+                      struct gs_buffer *cursor, struct gs_buffer *pages) {
+    struct gs_arena arena = {0};
+    struct gs_buffer page = {0};
+    struct gs_path path;
+    const struct gs_entries_wanted wanted = {
+        .from = 1, .limit = 7, .order = order, .cursor = {cursor->length > 0 ? cursor->bytes : NULL, cursor->length}};
+    assert_int_equal(gs_path_parse(gs_slice_make(pointer, strlen(pointer)), &arena, &path), 0);
+    assert_int_equal(gs_aggregate_write_entries(state, NULL, &path, &wanted, &page, NULL), 0);
+    cursor->length = 0;
+    cut_cursor(&page, cursor);
+    gs_buffer_text(pages, (const char *)page.bytes);
+    gs_buffer_close(&page);
+    gs_arena_close(&arena);
+}
+
+struct paged {
+    const char *path;
+    enum gs_entries_order order;
+    const char *add;    /* the ops for entry #, with $ for a random number */
+    const char *remove; /* with $ for its position among the entries that were added in order */
+};
+
+static void write_form(struct replica *replica, const char *form, uint32_t entry, uint32_t number) {
+    struct gs_arena arena = {0};
+    struct gs_buffer ops = {0};
+    for (; *form; form++) {
+        if (*form == '#' || *form == '$') {
+            gs_buffer_printf(&ops, *form == '#' ? "e%03u." : "%u", (unsigned)(*form == '#' ? entry : number));
+        } else {
+            gs_buffer_byte(&ops, (uint8_t)*form);
+        }
+    }
+    gs_buffer_byte(&ops, '\0');
+    replica_write(replica, replica->seq + 1, (const char *)ops.bytes, &arena);
+    gs_buffer_close(&ops);
+    gs_arena_close(&arena);
+}
+
+/* Between the pages, entries are removed: also the last one of the page before, and the first one of the next. */
+static void page_through(const struct paged *paged, struct random *random) {
+    enum { COUNT = 300 };
+    struct replica a = replica_new(1);
+    struct gs_buffer cursor = {0}, pages = {0};
+    uint32_t left[COUNT];
+    uint32_t count = 0;
+    for (; count < COUNT; count++) {
+        left[count] = count;
+        write_form(&a, paged->add, count, strstr(paged->add, "index") ? count : random_below(random, 20));
+    }
+    do {
+        turn_page(a.state, paged->path, paged->order, &cursor, &pages);
+        gs_buffer_byte(&pages, '\0');
+        uint32_t last = (uint32_t)strtoul(strrchr((const char *)pages.bytes, '.') - 3, NULL, 10);
+        pages.length--;
+        for (uint32_t at = count; at-- > 0;) {
+            if (random_below(random, left[at] - last < 2 ? 2 : 100) == 0) {
+                write_form(&a, paged->remove, left[at], at);
+                memmove(&left[at], &left[at + 1], (--count - at) * sizeof(*left));
+            }
+        }
+    } while (cursor.length > 0);
+    gs_buffer_byte(&pages, '\0');
+    assert_true(count > COUNT / 3);
+    for (uint32_t i = 0; i < count; i++) {
+        char name[16];
+        snprintf(name, sizeof(name), "e%03u.", (unsigned)left[i]);
+        const char *first = strstr((const char *)pages.bytes, name);
+        assert_non_null(first);
+        assert_null(strstr(first + 1, name));
+    }
+    gs_buffer_close(&cursor);
+    gs_buffer_close(&pages);
+    gs_aggregate_free(a.state);
+}
+
+static void an_entry_that_stays_is_on_exactly_one_page(void **state) {
+    static const char score[] = "[{'op':'score','path':'/c','member':'#','to':$}]";
+    static const char remove[] = "[{'op':'remove','path':'/c','value':'#'}]";
+    static const char delete[] = "[{'op':'delete','path':'/c','index':$}]";
+    static const struct paged all[] = {
+        {"/c", GS_ORDER_DEFAULT, score, remove},
+        {"/c", GS_ORDER_ASCENDING, score, remove},
+        {"/c", GS_ORDER_DEFAULT, "[{'op':'add','path':'/c','value':'#'}]", remove},
+        {"/c", GS_ORDER_DEFAULT, "[{'op':'create','path':'/c','type':'set_rw'},{'op':'add','path':'/c','value':'#'}]",
+         remove},
+        {"/c", GS_ORDER_DEFAULT, "[{'op':'set','path':'/c/#','value':1}]", "[{'op':'unset','path':'/c/#'}]"},
+        {"", GS_ORDER_DEFAULT, "[{'op':'set','path':'/#','value':1}]", "[{'op':'unset','path':'/#'}]"},
+        {"/c", GS_ORDER_DEFAULT, "[{'op':'insert','path':'/c','index':$,'value':'#'}]", delete},
+        {"/c", GS_ORDER_DEFAULT, "[{'op':'append','path':'/c','value':'#'}]", delete},
+    };
+    struct random random = {.state = 3};
+    (void)state;
+    for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++) {
+        page_through(&all[i], &random);
+    }
+}
+
+static void *count_bytes(void *context, void *pointer, size_t size) {
+    *(size_t *)context += size;
+    if (size == 0) {
+        free(pointer);
+        return NULL;
+    }
+    return realloc(pointer, size);
+}
+
+/* The bytes allocated for an ascending page and its cursor, between two large groups of equal scores. */
+static size_t count_page_bytes(uint32_t members) {
+    struct replica a = replica_new(1);
+    struct gs_arena arena = {0};
+    struct gs_memory memory = {.resize = count_bytes, .context = &(size_t){0}};
+    struct gs_buffer page = {.memory = &memory};
+    const struct gs_path path = path_of(BOARD, &arena);
+    for (uint32_t i = 0; i < members; i++) {
+        write_form(&a, "[{'op':'score','path':'/board','member':'#','max':$}]", i, i % 3);
+    }
+    const struct gs_entries_wanted wanted = {.from = members / 3 - 2, .limit = 5, .order = GS_ORDER_ASCENDING};
+    assert_int_equal(gs_aggregate_write_entries(a.state, NULL, &path, &wanted, &page, NULL), 0);
+    gs_buffer_close(&page);
+    gs_arena_close(&arena);
+    gs_aggregate_free(a.state);
+    return *(size_t *)memory.context;
+}
+
+static void a_page_does_not_read_the_whole_board(void **state) {
+    (void)state;
+    assert_in_range(count_page_bytes(30000), 1, 2 * count_page_bytes(300));
+}
+
 static void assert_answer(const struct gs_aggregate *state, const char *path, const char *member, const char *wanted) {
     struct gs_arena arena = {0};
     struct gs_buffer out = {0};
@@ -259,7 +429,7 @@ static void assert_answer(const struct gs_aggregate *state, const char *path, co
     const struct gs_entries_wanted question = {.from = 1, .limit = 1, .around = &one};
     assert_int_equal(gs_path_parse(gs_slice_make(path, strlen(path)), &arena, &at), 0);
     assert_int_equal(gs_aggregate_write_entries(state, NULL, &at, &question, &out, NULL), 0);
-    gs_buffer_byte(&out, '\0');
+    cut_cursor(&out, NULL);
     for (char *byte = (char *)out.bytes; *byte; byte++) {
         *byte = *byte == '"' ? '\'' : *byte;
     }
@@ -288,6 +458,8 @@ static void what_is_no_text_is_found_by_its_spelling(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(as_the_whole_says),
+        cmocka_unit_test(an_entry_that_stays_is_on_exactly_one_page),
+        cmocka_unit_test(a_page_does_not_read_the_whole_board),
         cmocka_unit_test(what_is_no_text_is_found_by_its_spelling),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

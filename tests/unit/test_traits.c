@@ -24,6 +24,7 @@ static void test_traits_agree_with_the_entry(void **state) {
         assert_int_equal(gs_type_feature_level(type) == GS_FORM_BASE, type <= GS_TYPE_REGISTER);
         assert_true(gs_type_feature_level(type) <= GS_FORM_NEWEST);
     }
+    assert_int_equal(gs_type_feature_level(GS_TYPE_LOG), GS_FORM_LOGS);
     assert_false(gs_type_has(0, UINT32_MAX));
     assert_false(gs_type_has(-1, UINT32_MAX));
     assert_false(gs_type_has(GS_TYPE_COUNT, UINT32_MAX));

@@ -13,7 +13,7 @@ export type Op =
     | { op: "increment"; path: string; by: number; once?: string }
     | { op: "add" | "remove"; path: string; value: unknown }
     | { op: "max" | "min"; path: string; by: number }
-    | { op: "score"; path: string; member: string; to?: number; by?: number }
+    | { op: "score"; path: string; member: string; to?: number; by?: number; max?: number; min?: number }
     | { op: "reset"; path: string; season: number }
     | { op: "observe"; path: string; value: unknown }
     | { op: "create"; path: string; type: string; bound?: number; initial?: number }
@@ -21,6 +21,7 @@ export type Op =
     | { op: "require"; path: string; min?: number; max?: number; equals?: unknown; exists?: boolean; contains?: unknown }
     | { op: "expire"; inSeconds?: number; at?: string | null }
     | { op: "insert"; path: string; index?: number; value?: unknown; values?: unknown[] }
+    | { op: "append"; path: string; value?: unknown; values?: unknown[]; keep?: number; restoredAt?: string }
     | { op: "delete"; path: string; index?: number; count?: number }
     | { op: "enable" | "disable"; path: string }
     | { op: "takeover"; path: string; from: string; by: number }
@@ -72,7 +73,7 @@ export interface StateList<T = Free> {
     next: string | null;
 }
 
-/** Which entries: of `from`, `top`, `around` and `members` one. */
+/** Which entries: of `from`, `cursor`, `top`, `last`, `around` and `members` one. */
 export interface EntriesWanted {
     /** The first place, from 1 on: the rank in a leaderboard. */
     from?: number;
@@ -87,6 +88,16 @@ export interface EntriesWanted {
     /** Of a leaderboard, scores from here on, and up to there. */
     minScore?: number;
     maxScore?: number;
+    /** The last so many entries of a log or list, oldest first. */
+    last?: number;
+    /** With "asc", rank 1 of a leaderboard is the lowest score. */
+    order?: "asc" | "desc";
+    /** The `cursor` of the previous page. */
+    cursor?: string;
+    /** The entries at an earlier time or version, or those of a leaderboard's season. */
+    at?: string;
+    atVersion?: number;
+    season?: number;
 }
 
 export interface Entries {
@@ -95,6 +106,12 @@ export interface Entries {
     entries: { rank?: number; member?: string; score?: number; key?: string; index?: number; value?: unknown }[];
     /** `from` of the next page; absent where there is no more. */
     next?: number;
+    /** `cursor` of the next page. Unlike `next`, it remains valid when entries are added or removed. */
+    cursor?: string;
+    at?: string;
+    atVersion?: number;
+    /** For a read of the past: no event can still arrive that changes it. */
+    final?: boolean;
 }
 
 export interface NewChange {

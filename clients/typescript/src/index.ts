@@ -100,7 +100,7 @@ export class GlobalState {
         return (answer.body as { items: (State<T> | null)[] }).items;
     }
 
-    /** A page of a leaderboard, set, map or list. */
+    /** A page of a leaderboard, set, map, list or log. */
     async getEntries(type: string, id: string, path: string,
         options: EntriesWanted & { signal?: AbortSignal } = {}): Promise<Entries> {
         const { signal, members, ...wanted } = options;

@@ -262,7 +262,12 @@ static int make_op(const struct gs_core *core, const struct gs_event_change *on,
     case GS_OP_INSERT:
         op->position = place_insert(core, on, ops, index, &change->path);
         return 0;
+    case GS_OP_APPEND:
+        op->keep = change->keep;
+        op->placed = change->placed;
+        return 0;
     case GS_OP_DELETE:
+    case GS_OP_DELETE_ENTRIES:
         return GS_EUNSUPPORTED;
     default:
         return 0;

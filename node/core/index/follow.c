@@ -77,7 +77,7 @@ static void read_field(const struct gs_index_version *version, uint32_t field, c
                        struct gs_buffer *out) {
     struct gs_slice names[GS_PATH_DEPTH_MAX];
     const struct gs_path path = stored_path(version, field, aggregate, names);
-    (void)gs_aggregate_field(aggregate, &path, out);
+    (void)gs_aggregate_field_recent(aggregate, &path, GS_INDEX_ELEMENTS_MAX, out);
 }
 
 /* What the document shows at each field: one value, or elements. */
@@ -178,7 +178,7 @@ static int follow_value(const struct following *following, uint32_t field, const
         return NEEDS_ALL;
     }
     indexes->value.length = 0;
-    (void)gs_aggregate_field(following->aggregate, path, &indexes->value);
+    (void)gs_aggregate_field_recent(following->aggregate, path, GS_INDEX_ELEMENTS_MAX, &indexes->value);
     struct gs_slice shown = gs_slice_make(indexes->value.bytes, indexes->value.length);
     if (indexes->value.failed != 0 || gs_value_kind(shown) == GS_KIND_ARRAY) {
         return indexes->value.failed != 0 ? indexes->value.failed : NEEDS_ALL;

@@ -33,7 +33,8 @@ enum gs_form {
     GS_FORM_ERASURES = 12,      /* deltas that erase an aggregate: node/core/state/erasure.h */
     GS_FORM_FOLLOWING = 13,     /* the holder of a home record draws grants: node/core/peers/keepers.h */
     GS_FORM_PERSONAL = 14,      /* sealed events, and types that schemas declare personal: gossip/sealed.h */
-    GS_FORM_NEWEST = GS_FORM_PERSONAL
+    GS_FORM_LOGS = 15,          /* the field type log, and `score` with `max` or `min` */
+    GS_FORM_NEWEST = GS_FORM_LOGS
 };
 
 struct gs_core;

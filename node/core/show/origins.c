@@ -8,6 +8,7 @@
 #include "node/core/closing/closing.h"
 #include "node/core/exchange/update.h"
 #include "node/core/origins/registry.h"
+#include "node/core/origins/stable.h"
 #include "node/core/replica.h"
 #include "node/core/show/report.h"
 #include "node/core/show/show.h"
@@ -68,7 +69,7 @@ static uint64_t final_ms(const struct gs_core *core) {
     return least;
 }
 
-struct gs_origins_result gs_origins_report(struct gs_report *report) {
+static struct gs_origin_name *list_names(struct gs_report *report) {
     const struct gs_core *core = report->core;
     struct gs_origin_name *names = gs_report_array(report, core->origins.count, sizeof *names);
     for (uint32_t i = 0; names != NULL && i < core->origins.count; i++) {
@@ -80,14 +81,33 @@ struct gs_origins_result gs_origins_report(struct gs_report *report) {
         memcpy(names[i].region, state->region, sizeof names[i].region);
         gs_core_write_name(core, &state->origin, names[i].name, sizeof names[i].name);
     }
-    return (struct gs_origins_result){.names = names, .count = names != NULL ? core->origins.count : 0};
+    return names;
+}
+
+struct gs_origins_result gs_origins_report(struct gs_report *report) {
+    const struct gs_origin_name *names = list_names(report);
+    return (struct gs_origins_result){.names = names, .count = names != NULL ? report->core->origins.count : 0};
+}
+
+/* Nothing is stable while a trusted region has never written, because its first events may be on their way. */
+static int add_stability(const struct gs_core *core, struct gs_origin_name *names, uint32_t count) {
+    struct gs_vector stable = {0};
+    bool is_known = false;
+    int error = gs_stable_everywhere(core, &stable, &is_known);
+    for (uint32_t i = 0; i < count; i++) {
+        names[i].stable_seq = error == 0 && is_known ? gs_vector_seq(&stable, &names[i].origin) : 0;
+    }
+    gs_vector_close(&stable);
+    return error;
 }
 
 int gs_origins_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_ORIGINS);
     struct gs_report report = {.core = core, .arena = &command->arena};
-    command->result.origins = gs_origins_report(&report);
-    command->error = report.error;
+    struct gs_origin_name *names = list_names(&report);
+    uint32_t count = names != NULL ? core->origins.count : 0;
+    command->result.origins = (struct gs_origins_result){.names = names, .count = count};
+    command->error = report.error != 0 ? report.error : add_stability(core, names, count);
     command->result.origins.final_ms = final_ms(core);
     return command->request.origins.verdicts != NULL && command->error == 0 ? gs_judging_command(core, command, update)
                                                                             : gs_update_answer(update, command);

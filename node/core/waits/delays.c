@@ -40,6 +40,10 @@ static enum need find_need(const struct gs_core *core, const struct gs_write_cha
         if (op->kind == GS_OP_RESET || (op->kind == GS_OP_INCREMENT_ONCE && op->once == NULL)) {
             return NEED_REQUIRED;
         }
+        if (op->kind == GS_OP_SCORE_MAX || op->kind == GS_OP_SCORE_MIN || op->kind == GS_OP_APPEND ||
+            (op->kind == GS_OP_CREATE && op->type == GS_TYPE_LOG)) {
+            return NEED_REQUIRED;
+        }
         need = op->once != NULL ? NEED_PREFERRED : need;
     }
     for (uint32_t i = 0; rules != NULL && i < rules->schema.count; i++) {

@@ -1,4 +1,5 @@
-/* Ops that some members cannot read yet: increments that count once, released names, seasons, and new field types. */
+/* Ops that some members cannot read yet: increments that count once, released names, seasons, best scores, and new
+ * field types. */
 #include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/write/prepare.h"
@@ -45,12 +46,27 @@ static int admit_names(const struct gs_core *core, struct gs_arena *arena, const
     return 0;
 }
 
+static int refuse_score(const struct gs_core *core, const struct gs_write_change *change, uint32_t number,
+                        const char *member, struct gs_problem *problem) {
+    const char *region = gs_forms_who_lacks(core, GS_FORM_LOGS);
+    char field[GS_PROBLEM_FIELD_MAX];
+    snprintf(field, sizeof field, "%s/%u/%s", change->prefix != NULL ? change->prefix : "", (unsigned)number, member);
+    return gs_problem_set(problem, GS_EOLDREGION, field,
+                          "region %s has not yet declared support for scores with \"%s\": upgrade, start or retire "
+                          "that region",
+                          region != NULL ? region : "this", member);
+}
+
 static int admit_ops(const struct gs_core *core, const struct gs_write_change *change, struct gs_arena *arena,
                      const struct gs_op **ops, uint32_t count, struct gs_problem *problem) {
     struct gs_op *plain = NULL;
     for (uint32_t i = 0; i < count; i++) {
         if ((*ops)[i].kind == GS_OP_RESET && !gs_forms_may_write(core, GS_FORM_SEASONS)) {
             return refuse(core, change, i, GS_FORM_SEASONS, problem);
+        }
+        bool is_max = (*ops)[i].kind == GS_OP_SCORE_MAX;
+        if ((is_max || (*ops)[i].kind == GS_OP_SCORE_MIN) && !gs_forms_may_write(core, GS_FORM_LOGS)) {
+            return refuse_score(core, change, i, is_max ? "max" : "min", problem);
         }
         if ((*ops)[i].kind != GS_OP_INCREMENT_ONCE || gs_forms_may_write(core, GS_FORM_ONCE)) {
             continue;

@@ -99,6 +99,13 @@ function list(field) {
 }
 
 /** @param {Field} field @returns {Edit[]} */
+function log(field) {
+  return [
+    { label: "Append an entry", inputs: [element(field)], ops: (form) => [{ op: "append", path: field.path, value: valueOf(form) }] },
+    ...list(field).slice(1)];
+}
+
+/** @param {Field} field @returns {Edit[]} */
 function leaderboard({ path }) {
   const member = { name: "member", label: "Member" };
   return [
@@ -110,7 +117,7 @@ function leaderboard({ path }) {
 
 /** By field type. The node turns a `set` into the operations of the field's type. @type {Record<string, (field: Field) => Edit[]>} */
 const EDITS = {
-  counter, bounded_counter: counter, set, set_rw: set, list, leaderboard, flag, flag_ew: flag, flag_dw: flag,
+  counter, bounded_counter: counter, set, set_rw: set, list, log, leaderboard, flag, flag_ew: flag, flag_dw: flag,
   mvregister: (field) => replace(field, field.value[0] ?? ""), hyperloglog: () => [], map: () => [],
 };
 

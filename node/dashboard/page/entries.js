@@ -1,5 +1,5 @@
 // @ts-check
-/** A leaderboard, set, map or list of any size, page by page. */
+/** A leaderboard, set, map, list or log of any size, page by page. */
 import { Refused, get } from "./api.js";
 import { h } from "./dom.js";
 import { nameOf } from "./fields.js";
@@ -11,21 +11,24 @@ const PAGE = 15;
 export function entriesOf(path, signal, draw) {
   /** @type {string | null} */
   let field = null;
-  /** @type {{total: number, entries: any[], next?: number} | null} */
+  /** @type {{total: number, entries: any[], next?: number, season?: number, final?: boolean} | null} */
   let page = null;
   let from = 1, member = "", error = "", asked = 0;
+  let isBoard = false, ascending = false, season = "";  // the last two apply to leaderboards
 
   /** @param {string | null} wanted  the collection's path; null: none */
   async function look(wanted) {
     const mine = ++asked;
-    if (wanted !== field) [field, page, from, member] = [wanted, null, 1, ""];
+    if (wanted !== field) [field, page, from, member, isBoard, ascending, season] = [wanted, null, 1, "", false, false, ""];
     if (field === null) return;
-    const query = member ? `around=${encodeURIComponent(member)}&n=${PAGE}` : `from=${from}&limit=${PAGE}`;
+    const query = (member ? `around=${encodeURIComponent(member)}&n=${PAGE}` : `from=${from}&limit=${PAGE}`)
+      + (ascending ? "&order=asc" : "") + (season && `&season=${encodeURIComponent(season)}`);
     const found = await get(`${path}/entries?${query}${field && `&path=${encodeURIComponent(field)}`}`, signal)
       .catch((problem) => { if (problem instanceof Refused) return { problem }; throw problem; });
     if (mine !== asked) return;
     error = found.problem?.message ?? "";
     if (!error) page = found;
+    isBoard ||= page?.season !== undefined || page?.entries[0]?.rank !== undefined;
   }
   /** @param {number} place @param {string} name */
   const go = (place, name = "") => {
@@ -40,8 +43,11 @@ export function entriesOf(path, signal, draw) {
     const heads = one.rank ? ["Rank", "Member", "Score"] : one.key !== undefined ? ["Position", "Key", "Value"] : ["Position", "Value"];
     return h("section", { class: "panel entries", "aria-label": "Entries", "data-key": `entries ${field}` },
       h("div", { class: "row" }, h("h2", null, nameOf(field) || "All fields", " ",
-        h("small", { role: "status" }, entries.length > 0 ? `${number(first)} to ${number(first + entries.length - 1)} of ${number(total)}` : member ? `${member} was not found` : "empty")),
+        h("small", { role: "status" }, entries.length > 0 ? `${number(first)} to ${number(first + entries.length - 1)} of ${number(total)}` : member ? `${member} was not found` : "empty"),
+        page.final !== undefined && h("small", null, page.final ? " (final)" : " (not final yet)")),
       h("span", { class: "buttons" },
+        page.season !== undefined && h("input", { type: "number", min: 0, "aria-label": "Season", placeholder: `Season ${page.season}`, onchange: (/** @type {Event} */ event) => { season = typed(event); return go(1, member); } }),
+        isBoard && h("button", { onclick: () => { ascending = !ascending; return go(1, member); }, "aria-pressed": String(ascending) }, "Lowest first"),
         one.index === undefined && h("input", { type: "search", value: member, "aria-label": "Find by name", placeholder: "Find by name", spellcheck: "false", oninput: (/** @type {Event} */ event) => go(1, typed(event)) }),
         h("input", { type: "number", min: 1, max: total, "aria-label": "Go to position", placeholder: "Position", oninput: (/** @type {Event} */ event) => go(Number(typed(event))) }),
         h("button", { onclick: () => go(first - PAGE), disabled: first <= 1, "aria-label": "Previous page" }, "◀"),

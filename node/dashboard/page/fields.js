@@ -12,7 +12,7 @@ import { regionLabel } from "./regions.js";
 /** By operation; `set` and `unset` work on any. @type {Record<string, string>} */
 const TYPES = {
   increment: "counter", add: "set", remove: "set", enable: "flag", disable: "flag", max: "max", min: "min", insert: "list",
-  delete: "list", score: "leaderboard", reset: "leaderboard",
+  append: "log", delete: "list", score: "leaderboard", reset: "leaderboard",
   observe: "hyperloglog", transfer: "bounded_counter", takeover: "bounded_counter",
   draw: "bounded_counter", set: "register",
 };
@@ -21,7 +21,7 @@ const TYPES = {
 export const TYPE_NAMES = {
   counter: "counter", bounded_counter: "bounded counter", set: "set", set_rw: "remove-wins set", register: "register",
   mvregister: "multi-value register", flag: "flag", flag_ew: "flag", flag_dw: "disable-wins flag", max: "maximum", min: "minimum",
-  list: "list", leaderboard: "leaderboard", hyperloglog: "distinct count", map: "map",
+  list: "list", log: "log", leaderboard: "leaderboard", hyperloglog: "distinct count", map: "map",
 };
 
 /** What decided, in plain words. @type {Record<string, string>} */
@@ -68,6 +68,7 @@ export function typeOf(events, path, state) {
       if (op.path !== path) continue;
       if (op.op === "create") return String(op["type"]);
       if (op.op === "unset") return found;
+      if (op.op === "delete") { found ||= "list"; continue; }  // an earlier operation shows whether it is a log
       if (op.op !== "set") return TYPES[op.op] ?? "";
       found ||= isMap(op["value"]) ? "map" : "register";
     }
@@ -106,7 +107,11 @@ export function words(op, json) {
     case "disable": return "disabled";
     case "max": return `max ${json(op["by"])}`;
     case "min": return `min ${json(op["by"])}`;
-    case "score": return `${op["member"]} ${op["to"] !== undefined ? `= ${json(op["to"])}` : by()}`;
+    case "score": {
+      const how = ["to", "max", "min"].find((name) => op[name] !== undefined);
+      return `${op["member"]} ${how ? `${how === "to" ? "=" : how} ${json(op[how])}` : by()}`;
+    }
+    case "append": return `${op["restoredAt"] ? "restore" : "append"} ${json(op["values"] ?? op["value"])}${op["keep"] ? `, keep ${op["keep"]}` : ""}`;
     case "insert": return `insert ${json(op["values"] ?? op["value"])}`;
     case "delete": return `delete ${op["count"] ?? 1} from the list`;
     case "reset": return `reset to season ${json(op["season"])}`;

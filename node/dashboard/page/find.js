@@ -13,7 +13,7 @@ export const indexed = (schema) => Object.keys(schema?.indexes ?? {});
 /** Sets, lists and multi-value registers have elements; a register may hold an array, too. @param {any} schema @param {string} field */
 function waysOf(schema, field) {
   const type = schema.fields[field]?.type;
-  return WAYS.filter(([how]) => type === "register" || ["set", "set_rw", "list", "mvregister"].includes(type) === (how === "has"));
+  return WAYS.filter(([how]) => type === "register" || ["set", "set_rw", "list", "log", "mvregister"].includes(type) === (how === "has"));
 }
 
 /** As the query has it; what is not complete yet is left out. @param {Filter[]} filters @param {string} order */

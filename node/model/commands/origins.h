@@ -14,6 +14,7 @@ struct gs_origin_name {
     char name[GS_REGION_NAME_MAX + 8];   /* as the API prints it: an earlier incarnation is "region~XXXX" */
     bool is_latest;                      /* the one that goes by the plain name */
     bool is_inherited;                   /* it has ended, and this region answers for what it wrote */
+    uint64_t stable_seq;                 /* GS_COMMAND_ORIGINS: every member has applied its events up to this one */
 };
 
 struct gs_origins_request {

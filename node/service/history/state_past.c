@@ -5,8 +5,10 @@
 #include "node/service/request/outline.h"
 #include "node/service/request/query.h"
 #include "node/service/request/text.h"
+#include "node/service/state/entries.h"
 
 #include <globalstate/json_document.h>
+#include <globalstate/seasons.h>
 
 #include <string.h>
 
@@ -19,17 +21,36 @@ struct wanted {
     uint64_t cut_ms;
     struct gs_schema renames; /* of today: a past state has the names that clients use now */
     uint64_t outline;         /* 0: none is asked for */
+    bool has_entries;         /* a page of a collection is asked for, and not the state */
+    struct gs_entries_query entries;
+    struct gs_season season;
 };
 
 bool gs_state_past_wanted(const struct gs_request *request) {
     return gs_query_text(request, "at").bytes != NULL || gs_query_text(request, "atVersion").bytes != NULL ||
-           gs_query_text(request, "as").bytes != NULL;
+           gs_query_text(request, "as").bytes != NULL || gs_query_text(request, "season").bytes != NULL;
+}
+
+/* A season has all events that are here, whenever they were written. */
+static int read_season(const struct gs_request *request, struct wanted *wanted, struct gs_fault *fault) {
+    if (gs_query_text(request, "at").bytes != NULL || gs_query_text(request, "atVersion").bytes != NULL) {
+        return gs_problem_set(&fault->problem, GS_EINVAL, "season", "cannot be combined with at or atVersion");
+    }
+    wanted->season = (struct gs_season){
+        .schema = &wanted->renames, .path = wanted->entries.path, .number = (uint32_t)gs_query_uint(request, "season")};
+    wanted->entries.wanted.has_season = true;
+    wanted->entries.wanted.season = wanted->season.number;
+    wanted->point = (struct gs_past_point){.kind = GS_POINT_TIME, .ms = UINT64_MAX, .season = &wanted->season};
+    return 0;
 }
 
 static int read_wanted(const struct gs_request *request, struct wanted *wanted, struct gs_fault *fault) {
     bool by_time = gs_query_text(request, "at").bytes != NULL;
     bool by_version = gs_query_text(request, "atVersion").bytes != NULL;
     wanted->as = gs_query_text(request, "as");
+    if (gs_query_text(request, "season").bytes != NULL) {
+        return read_season(request, wanted, fault);
+    }
     if (by_time == by_version) {
         return gs_problem_set(&fault->problem, GS_EINVAL, "at", "one of at and atVersion is required%s",
                               by_time ? ", not both" : "");
@@ -75,6 +96,37 @@ static int resolve_region(const struct gs_look *look, struct wanted *wanted, str
     return 0;
 }
 
+/* Appends the member that names the point. True if no event can still arrive that belongs before it. */
+static bool write_point(const struct gs_look *look, const struct wanted *wanted, struct gs_buffer *out) {
+    if (wanted->point.kind == GS_POINT_VERSION) {
+        gs_json_uint(out, "atVersion", wanted->point.version);
+        return true;
+    }
+    gs_json_time(out, "at", wanted->point.ms);
+    /* A cut is named by a batch that is here, and whose deps are: nothing can be missing from it. */
+    return wanted->point.kind == GS_POINT_CUT || wanted->point.ms < look->final_ms;
+}
+
+static int write_entries(const struct gs_look *look, struct wanted *wanted, const struct gs_past_state *state,
+                         struct gs_response *response, struct gs_fault *fault) {
+    struct gs_buffer *out = &response->body;
+    bool is_season = wanted->point.season != NULL;
+    if (!is_season && !gs_aggregate_exists(state->aggregate)) {
+        return gs_problem_set(&fault->problem, GS_ENOTFOUND, NULL, "the aggregate did not exist at that point");
+    }
+    wanted->entries.wanted.stays_open = true;
+    int error = gs_aggregate_write_entries(state->aggregate, &wanted->renames, &wanted->entries.path,
+                                           &wanted->entries.wanted, out, &fault->problem);
+    if (error != 0) {
+        return error;
+    }
+    bool final = is_season ? state->is_season_final : write_point(look, wanted, out);
+    gs_json_bool(out, "final", final);
+    gs_json_end_object(out);
+    response->status = 200;
+    return out->failed;
+}
+
 static int write_state(const struct gs_look *look, const struct wanted *wanted, const struct gs_past_state *state,
                        struct gs_response *response) {
     struct gs_buffer *out = &response->body;
@@ -88,14 +140,7 @@ static int write_state(const struct gs_look *look, const struct wanted *wanted, 
         .schema = &wanted->renames,
     };
     int error = gs_document_write_open(&document, gs_past_namer(&look->past), out);
-    bool final = true;
-    if (wanted->point.kind == GS_POINT_VERSION) {
-        gs_json_uint(out, "atVersion", wanted->point.version);
-    } else {
-        gs_json_time(out, "at", wanted->point.ms);
-        /* A cut is named by a batch that is here, and whose deps are: nothing can be missing from it. */
-        final = wanted->point.kind == GS_POINT_CUT || wanted->point.ms < look->final_ms;
-    }
+    bool final = write_point(look, wanted, out);
     if (wanted->as.bytes != NULL) {
         gs_json_slice(out, "as", wanted->as);
     }
@@ -129,7 +174,8 @@ static int answer(const struct gs_look *look, struct wanted *wanted, struct gs_r
         return gs_problem_set(&fault->problem, GS_ENOTFOUND, NULL, "the aggregate did not exist at that point");
     }
     if (error == 0) {
-        error = write_state(look, wanted, &state, response);
+        error = wanted->has_entries ? write_entries(look, wanted, &state, response, fault)
+                                    : write_state(look, wanted, &state, response);
     }
     gs_past_state_close(&state);
     return error == 0 || fault->problem.code != 0 ? error : gs_fault_set(fault, error);
@@ -147,19 +193,30 @@ static void close_wanted(void *state) {
     gs_vector_close(&((struct wanted *)state)->cut);
 }
 
-int gs_state_past_answer(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+static int begin(struct gs_request *request, bool has_entries, struct gs_fault *fault) {
     struct wanted *wanted = gs_step_state(request, sizeof *wanted, close_wanted);
-    (void)response;
     if (wanted == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
     wanted->type = request->target.segments[1];
     wanted->id = request->target.segments[2];
-    int error = read_wanted(request, wanted, fault);
+    wanted->has_entries = has_entries;
+    int error = has_entries ? gs_entries_query_read(request, &wanted->entries, fault) : 0;
+    error = error != 0 ? error : read_wanted(request, wanted, fault);
     if (error == 0 && gs_rename_table_find(gs_gateway_renames(request->service->gateway), wanted->type, &request->arena,
                                            &wanted->renames) != 0) {
         error = gs_fault_set(fault, GS_ENOMEM);
     }
     error = error != 0 ? error : gs_catch_volatile(request, wanted->type, wanted->id);
     return error != 0 ? error : gs_await_look(request, read_log);
+}
+
+int gs_state_past_answer(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)response;
+    return begin(request, false, fault);
+}
+
+int gs_entries_past_answer(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)response;
+    return begin(request, true, fault);
 }

@@ -52,8 +52,8 @@ parameters:
     name: path
     in: query
     description: >-
-      The JSON Pointer of the leaderboard, set, map or list. If omitted, the entries are the top-level fields of the
-      state.
+      The JSON Pointer of the leaderboard, set, map, list or log. If omitted, the entries are the top-level fields of
+      the state.
     schema: {type: string}
     example: /board
   EntriesFrom:
@@ -88,6 +88,26 @@ parameters:
       Members that do not exist are omitted. To look up a name that contains a comma, use `around` with `n=1`.
     schema: {type: string}
     example: ada,bob
+  EntriesLast:
+    name: last
+    in: query
+    description: Returns this number of entries from the end of a log or list, oldest first.
+    schema: {type: integer, minimum: 1, maximum: 1000}
+    example: 20
+  EntriesOrder:
+    name: order
+    in: query
+    description: >-
+      The order of a leaderboard. With `asc`, rank 1 is the lowest score. The default is `desc`, or the order of the
+      `cursor`. Members with equal scores are ordered by name in both cases.
+    schema: {type: string, enum: [asc, desc]}
+  EntriesCursor:
+    name: cursor
+    in: query
+    description: >-
+      The `cursor` of the previous page. An entry that has not moved is on exactly one page, even if other entries are
+      added or removed between the requests. Repeat the other parameters, except `from` and `around`.
+    schema: {type: string}
   EntriesMinScore:
     name: minScore
     in: query

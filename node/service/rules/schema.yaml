@@ -195,6 +195,7 @@ SchemaField:
     immutable: {type: boolean, description: "If `true`, the field cannot be changed after it has been set."}
     maxLength: {type: integer, minimum: 1, description: "The maximum length of a string, in characters."}
     maxSize: {type: integer, minimum: 1, description: "The maximum number of elements in a collection."}
+    keep: {type: integer, minimum: 1, description: "The number of entries that a log retains. Each append drops the older ones."}
     min: {type: number}
     max: {type: number}
     initial:

@@ -5,17 +5,17 @@
 #include "node/service/request/view.h"
 #include "node/service/state/writing.h"
 
-#include <globalstate/entries.h>
+#include <string.h>
 
-/* One way to say which entries. */
+/* One way to say which entries. With a cursor, `top` is the size of the page. */
 static int check_choice(const struct gs_request *request, struct gs_fault *fault) {
-    static const char *const ways[] = {"top", "around", "members", "from"};
+    static const char *const ways[] = {"top", "around", "members", "from", "last", "cursor"};
     const char *chosen = NULL;
     for (size_t i = 0; i < sizeof ways / sizeof ways[0]; i++) {
         if (gs_query_text(request, ways[i]).bytes == NULL) {
             continue;
         }
-        if (chosen != NULL) {
+        if (chosen != NULL && !(chosen == ways[0] && strcmp(ways[i], "cursor") == 0)) {
             return gs_problem_set(&fault->problem, GS_EINVAL, ways[i], "cannot be combined with %s", chosen);
         }
         chosen = ways[i];
@@ -44,24 +44,44 @@ static int read_members(struct gs_request *request, struct gs_entries_wanted *wa
     return 0;
 }
 
-/* `around` must live as long as `wanted`. */
-static int read_wanted(struct gs_request *request, struct gs_slice *around, struct gs_entries_wanted *wanted,
-                       struct gs_fault *fault) {
+/* The parameter that has the size of the page. */
+static const char *find_size(const struct gs_request *request) {
+    if (gs_query_text(request, "around").bytes != NULL) {
+        return "n";
+    }
+    if (gs_query_text(request, "last").bytes != NULL) {
+        return "last";
+    }
+    return gs_query_text(request, "top").bytes != NULL ? "top" : "limit";
+}
+
+static enum gs_entries_order read_order(const struct gs_request *request) {
+    if (gs_query_text(request, "order").bytes == NULL) {
+        return GS_ORDER_DEFAULT;
+    }
+    return gs_query_is(request, "order", "asc") ? GS_ORDER_ASCENDING : GS_ORDER_DESCENDING;
+}
+
+int gs_entries_query_read(struct gs_request *request, struct gs_entries_query *query, struct gs_fault *fault) {
     int error = check_choice(request, fault);
-    bool has_top = gs_query_text(request, "top").bytes != NULL;
-    *around = gs_query_text(request, "around");
-    *wanted = (struct gs_entries_wanted){
+    query->around = gs_query_text(request, "around");
+    query->wanted = (struct gs_entries_wanted){
         .from = gs_query_uint(request, "from"),
-        .limit = (uint32_t)gs_query_uint(request, around->bytes != NULL ? "n"
-                                                  : has_top             ? "top"
-                                                                        : "limit"),
+        .limit = (uint32_t)gs_query_uint(request, find_size(request)),
         .has_scores =
             gs_query_text(request, "minScore").bytes != NULL || gs_query_text(request, "maxScore").bytes != NULL,
         .min_score = gs_query_score(request, "minScore", INT64_MIN),
         .max_score = gs_query_score(request, "maxScore", INT64_MAX),
-        .around = around->bytes != NULL ? around : NULL,
+        .around = query->around.bytes != NULL ? &query->around : NULL,
+        .order = read_order(request),
+        .is_last = gs_query_text(request, "last").bytes != NULL,
+        .cursor = gs_query_text(request, "cursor"),
     };
-    return error != 0 ? error : read_members(request, wanted, fault);
+    error = error != 0 ? error : read_members(request, &query->wanted, fault);
+    if (error == 0 && gs_path_parse(gs_query_text(request, "path"), &request->arena, &query->path) != 0) {
+        error = gs_problem_set(&fault->problem, GS_EINVAL, "path", "must be a JSON Pointer, like /board");
+    }
+    return error;
 }
 
 static int take_entries(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -77,24 +97,20 @@ int gs_await_entries(struct gs_request *request, struct gs_slice type, struct gs
     struct gs_command *command = gs_step_command(request, GS_COMMAND_READ);
     struct {
         struct gs_read_key key;
-        struct gs_entries_wanted wanted;
-        struct gs_slice around;
+        struct gs_entries_query query;
     } *input = gs_arena_alloc(&request->arena, sizeof *input);
     if (command == NULL || input == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
-    int error = read_wanted(request, &input->around, &input->wanted, fault);
-    if (error == 0 &&
-        gs_path_parse(gs_query_text(request, "path"), &command->arena, &command->request.read.entries_path) != 0) {
-        error = gs_problem_set(&fault->problem, GS_EINVAL, "path", "must be a JSON Pointer, like /board");
-    }
+    int error = gs_entries_query_read(request, &input->query, fault);
     if (error != 0) {
         return error;
     }
     input->key = (struct gs_read_key){.aggregate_type = type, .aggregate_id = id};
     command->request.read.keys = &input->key;
     command->request.read.count = 1;
-    command->request.read.entries = &input->wanted;
+    command->request.read.entries = &input->query.wanted;
+    command->request.read.entries_path = input->query.path;
     gs_step_push(request, next);
     return gs_await_success(request, command, take_entries);
 }

@@ -1,9 +1,21 @@
-/* `…/entries?path=/board&top=10`: entries of a leaderboard, set, map or list (globalstate/entries.h), read by the core
- * without its making a view of the whole aggregate. */
+/* `…/entries?path=/board&top=10`: entries of a leaderboard, set, map, list or log (globalstate/entries.h), read by the
+ * core without its making a view of the whole aggregate. */
 #ifndef GS_NODE_SERVICE_ENTRIES_H
 #define GS_NODE_SERVICE_ENTRIES_H
 
 #include "node/service/context.h"
+
+#include <globalstate/entries.h>
+
+/* What the query of a request asks for. It borrows from the request and from itself, so it must not be moved. */
+struct gs_entries_query {
+    struct gs_path path;
+    struct gs_entries_wanted wanted;
+    struct gs_slice around;
+};
+
+/* 0, or GS_EINVAL or GS_ENOMEM with `fault` filled in. */
+int gs_entries_query_read(struct gs_request *request, struct gs_entries_query *query, struct gs_fault *fault);
 
 /* Appends {"total":50000,"entries":[…],"next":11} to the response's body, and continues with `next`. request->view is
  * then the aggregate's view without its document; if the aggregate does not exist, nothing was appended. */

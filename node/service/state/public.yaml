@@ -49,6 +49,9 @@
       - {$ref: "#/components/parameters/EntriesMembers"}
       - {$ref: "#/components/parameters/EntriesMinScore"}
       - {$ref: "#/components/parameters/EntriesMaxScore"}
+      - {$ref: "#/components/parameters/EntriesLast"}
+      - {$ref: "#/components/parameters/EntriesOrder"}
+      - {$ref: "#/components/parameters/EntriesCursor"}
       - {$ref: "#/components/parameters/IfNoneMatchRead"}
     responses:
       "200":

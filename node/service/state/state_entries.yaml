@@ -7,9 +7,10 @@
     x-aggregates: aggregate
     summary: List a collection's entries
     description: >-
-      Returns a page of a leaderboard, set, map or list. Specify at most one of `from` (with `limit`), `top`, `around`
-      (with `n`) and `members`. The cost of a request depends on the size of the response, not on the size of the
-      collection.
+      Returns a page of a leaderboard, set, map, list or log. Specify at most one of `from` or `cursor` (with `limit`),
+      `top`, `last`, `around` (with `n`) and `members`. The cost of a request depends on the size of the response, not
+      on the size of the collection. The exceptions are `at`, `atVersion` and `season`, which rebuild the aggregate from
+      its history. Their responses have no ETag.
     parameters:
       - {$ref: "#/components/parameters/EntriesPath"}
       - {$ref: "#/components/parameters/EntriesFrom"}
@@ -20,6 +21,21 @@
       - {$ref: "#/components/parameters/EntriesMembers"}
       - {$ref: "#/components/parameters/EntriesMinScore"}
       - {$ref: "#/components/parameters/EntriesMaxScore"}
+      - {$ref: "#/components/parameters/EntriesLast"}
+      - {$ref: "#/components/parameters/EntriesOrder"}
+      - {$ref: "#/components/parameters/EntriesCursor"}
+      - name: at
+        in: query
+        description: Returns the entries at this time, given in RFC 3339 format or as milliseconds since the Unix epoch.
+        x-form: time
+        schema: {type: string}
+      - {name: atVersion, in: query, description: "Returns the entries at this version.", schema: {$ref: "#/components/schemas/Count"}}
+      - name: season
+        in: query
+        description: >-
+          Returns a leaderboard as this season left it, including scores that arrived after the reset. Season 0 is the
+          time before the first reset. A season is available for as long as its history is retained.
+        schema: {type: integer, format: int64, minimum: 0, maximum: 4294967295}
       - {$ref: "#/components/parameters/IfMatchRead"}
       - {$ref: "#/components/parameters/IfNoneMatchRead"}
     responses:
@@ -30,4 +46,4 @@
       "304":
         description: The aggregate has not changed.
         headers: {Cache-Status: {$ref: "#/components/headers/CacheStatus"}, ETag: {$ref: "#/components/headers/ETag"}}
-    x-problems: [not_found, precondition_failed, type_mismatch]
+    x-problems: [not_found, gone, precondition_failed, type_mismatch, volatile_type]

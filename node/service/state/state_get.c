@@ -55,5 +55,9 @@ int gs_handle_get_entries(struct gs_request *request, struct gs_response *respon
     struct gs_slice id;
     int error = gs_request_aggregate(request, &type, &id, fault);
     (void)response;
-    return error != 0 ? error : gs_await_entries(request, type, id, answer_view);
+    if (error != 0) {
+        return error;
+    }
+    return gs_state_past_wanted(request) ? gs_step_then(request, gs_entries_past_answer)
+                                         : gs_await_entries(request, type, id, answer_view);
 }

@@ -17,6 +17,7 @@ Op:
     - {$ref: "#/components/schemas/OpExpire"}
     - {$ref: "#/components/schemas/OpInsert"}
     - {$ref: "#/components/schemas/OpDelete"}
+    - {$ref: "#/components/schemas/OpAppend"}
     - {$ref: "#/components/schemas/OpFlag"}
     - {$ref: "#/components/schemas/OpTakeover"}
     - {$ref: "#/components/schemas/OpDraw"}
@@ -39,6 +40,7 @@ Op:
       expire: "#/components/schemas/OpExpire"
       insert: "#/components/schemas/OpInsert"
       delete: "#/components/schemas/OpDelete"
+      append: "#/components/schemas/OpAppend"
       enable: "#/components/schemas/OpFlag"
       disable: "#/components/schemas/OpFlag"
       takeover: "#/components/schemas/OpTakeover"
@@ -52,7 +54,7 @@ Pointer:
 FieldType:
   type: string
   description: The type of a field, which determines its operations and how concurrent changes are merged.
-  enum: [map, list, set, set_rw, bounded_counter, counter, leaderboard, max, min, flag_ew, flag_dw, hyperloglog, mvregister, register]
+  enum: [map, list, set, set_rw, bounded_counter, counter, leaderboard, max, min, flag_ew, flag_dw, hyperloglog, mvregister, register, log]
 OpSet:
   type: object
   description: Writes a value. An object is written as a map, and existing keys that are not in the object are removed.
@@ -128,22 +130,27 @@ OpMax:
     by: {type: number}
 OpScore:
   type: object
-  description: Sets the score of a leaderboard member (`to`) or adds to it (`by`). Specify exactly one of `to` and `by`.
+  description: >-
+    Changes the score of a leaderboard member. Specify exactly one of `to`, `by`, `max` and `min`. Of concurrent `max`
+    operations the greatest counts, and of concurrent `min` operations the smallest. If `to`, `max` and `min` are mixed,
+    the kind of the latest operation applies. Increments that the writer had not received are added to the result.
   additionalProperties: false
   required: [op, path, member]
   properties:
     op: {type: string, enum: [score]}
     path: {$ref: "#/components/schemas/Pointer"}
     member: {type: string, description: "The name of the member, at most 256 bytes long."}
-    to: {type: integer, format: int64}
-    by: {type: integer, format: int64}
+    to: {type: integer, format: int64, description: "Sets the score."}
+    by: {type: integer, format: int64, description: "Adds to the score."}
+    max: {type: integer, format: int64, description: "Sets the score if the member has none or a smaller one."}
+    min: {type: integer, format: int64, description: "Sets the score if the member has none or a greater one."}
 OpReset:
   type: object
   description: >-
     Starts a new, empty season of a leaderboard. Scores that other regions write before they receive the reset belong to
     the previous season. A reset to the current season has no effect, and a reset to an earlier season is rejected.
-    If a PUT arrives after the reset, but its `Base-Version` comes from a read before the reset, the scores in that PUT
-    also belong to the previous season.
+    If a PUT arrives after the reset, but its `Base-Version` comes from a read before the reset, the PUT's changes
+    to the leaderboard are ignored.
   additionalProperties: false
   required: [op, path, season]
   properties:
@@ -277,8 +284,8 @@ OpInsert:
 OpDelete:
   type: object
   description: >-
-    Deletes `count` elements from a list, starting at `index`. `count` defaults to 1. In the history, the operation has
-    `count` and no `index`.
+    Deletes `count` elements from a list or log, starting at `index`. `count` defaults to 1. In the history, the
+    operation has `count` and no `index`.
   additionalProperties: false
   required: [op, path]
   properties:
@@ -286,6 +293,30 @@ OpDelete:
     path: {$ref: "#/components/schemas/Pointer"}
     index: {type: integer, format: int64, minimum: 0, description: "The zero-based position of the first element to delete. Required in requests."}
     count: {type: integer, format: int64, minimum: 1}
+OpAppend:
+  type: object
+  description: >-
+    Appends one value (`value`) or several values (`values`) to a log. If the field does not exist, the operation creates
+    the log. Entries are ordered by the clocks of their events, in the same way in every region. In the history, the
+    operation has `values`, and the `keep` that applied.
+  additionalProperties: false
+  required: [op, path]
+  properties:
+    op: {type: string, enum: [append]}
+    path: {$ref: "#/components/schemas/Pointer"}
+    value: {description: "Any JSON value."}
+    values: {type: array, minItems: 1, items: {description: "Any JSON value."}}
+    keep:
+      type: integer
+      format: int64
+      minimum: 1
+      maximum: 4294967295
+      description: >-
+        Drops all but this number of the newest entries, including older entries that arrive later from other regions.
+        If the field's schema also has `keep`, the smaller number applies.
+    restoredAt:
+      type: string
+      description: Only in the history of a rollback. The entries return to the position of this time, their original one.
 Ops:
   type: array
   maxItems: 1000

@@ -7,9 +7,17 @@ Entries:
   required: [total, entries]
   properties:
     total: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of entries in the whole collection."}
-    season: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The current season. Present only for a leaderboard that has been reset."}
+    season: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The requested season, or else the current season of a leaderboard that has been reset."}
     entries: {type: array, maxItems: 1000, items: {$ref: "#/components/schemas/Entry"}}
     next: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The `from` value for the next page. Absent on the last page."}
+    cursor: {type: string, description: "The `cursor` value for the next page. Absent on the last page."}
+    at: {type: string, description: "The time that the request named."}
+    atVersion: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The version that the request named."}
+    final:
+      type: boolean
+      description: >-
+        Present with `at`, `atVersion` and `season`. If `true`, no event can still arrive that changes the result. A
+        season is final once every region has acknowledged a later season, and is then the same in every region.
   example:
     total: 50000
     entries: [{rank: 1, member: ada, score: 1200}, {rank: 2, member: bob, score: 900}]
@@ -19,7 +27,7 @@ Entry:
   additionalProperties: false
   description: >-
     One entry of a collection. A leaderboard entry has `rank`, `member` and `score`. A set entry has `value`. A map
-    entry has `key` and `value`. An entry of a list, or of an array stored in a register, has `index` and `value`.
+    entry has `key` and `value`. An entry of a list, a log or an array in a register has `index` and `value`.
   properties:
     rank:
       allOf: [{$ref: "#/components/schemas/Count"}]
