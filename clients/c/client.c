@@ -173,9 +173,17 @@ static bool is_one_of(const char *code, const char *const *codes) {
 
 /* What an answer means for the request. */
 static enum turn judge(struct gs_client *client, struct gs_region *region) {
-    static const char *const elsewhere[] = {
-        "overloaded",    "starting",        "clock_wrong",    "store_unavailable", "out_of_memory",
-        "shutting_down", "request_timeout", "region_retired", "standby",           NULL};
+    static const char *const elsewhere[] = {"overloaded",
+                                            "starting",
+                                            "clock_wrong",
+                                            "store_unavailable",
+                                            "out_of_memory",
+                                            "shutting_down",
+                                            "request_timeout",
+                                            "region_retired",
+                                            "standby",
+                                            "draining",
+                                            NULL};
     static const char *const here[] = {"rate_limited", "not_caught_up", NULL};
     static const char *const unsure[] = {"store_outcome_unknown", "not_yet_stored", NULL};
     const struct gs_answer *answer = &client->answer;

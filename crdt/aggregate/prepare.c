@@ -152,25 +152,37 @@ static int refuse_field(struct gs_preparing *preparing, const struct gs_op *op, 
     return gs_preparing_fail(preparing, error, refusal.member, &op->path, refusal.text);
 }
 
-/* What the writer lacks may lie in the pool, from which it may draw: all that is left there becomes its rights, by a
- * change before the op's. As `resolve` of a type, with the last error or refusal. */
+/* The writer may take what it lacks from the origins that it acts for, and from the pool, by changes before the op's.
+ * It takes all of one source after the other, until it has enough. As `resolve` of a type, with the last error or
+ * refusal. */
 static int resolve_drawing(struct gs_preparing *preparing, const struct gs_op *op, const struct gs_field *field,
                            struct gs_change *change) {
     const struct gs_type_ops *ops = &gs_type_bounded_counter;
-    const gs_origin *origin = &preparing->stamp->origin;
+    const struct gs_stamp *stamp = preparing->stamp;
+    const uint32_t sources = stamp->takes_count + (stamp->draws ? 1 : 0);
     struct gs_memory memory = gs_memory_like(preparing->memory);
-    struct gs_change draw = {.path = op->path};
-    union gs_store drawn = {.bounded = NULL};
-    int result = gs_bounded_counter_draw(&field->store, origin, &memory, &draw, &drawn);
-    if (result > 0) {
-        result = ops->resolve(&drawn, op, origin, preparing->arena, change);
-        result = result < 0 ? refuse_field(preparing, op, result, ops, &drawn) : result;
-    } else if (result == 0) {
-        result = refuse_field(preparing, op, GS_EBOUND, ops, &field->store);
+    union gs_store held = {.bounded = NULL}; /* the counter after the changes so far */
+    int result = GS_EBOUND;
+    int error = 0;
+    for (uint32_t i = 0; i < sources && result == GS_EBOUND && error == 0; i++) {
+        const union gs_store *before = held.bounded ? &held : &field->store;
+        union gs_store after = {.bounded = NULL};
+        struct gs_change taking = {.path = op->path};
+        taking.target = i < stamp->takes_count ? stamp->takes_from[i] : taking.target;
+        int took = i < stamp->takes_count ? gs_bounded_counter_take(before, &stamp->origin, &memory, &taking, &after)
+                                          : gs_bounded_counter_draw(before, &stamp->origin, &memory, &taking, &after);
+        if (took != 0) {
+            ops->close(&held, &memory);
+            held = after;
+            error = took < 0 ? took : gs_preparing_emit(preparing, &taking);
+            result = error == 0 ? ops->resolve(&held, op, &stamp->origin, preparing->arena, change) : error;
+        }
     }
-    ops->close(&drawn, &memory);
-    int error = result > 0 ? gs_preparing_emit(preparing, &draw) : 0;
-    return error != 0 ? error : result;
+    if (result < 0 && error == 0) {
+        result = refuse_field(preparing, op, result, ops, held.bounded ? &held : &field->store);
+    }
+    ops->close(&held, &memory);
+    return result;
 }
 
 /* Of the op's and the schema's `keep`, the smaller one applies. */
@@ -193,7 +205,8 @@ int gs_preparing_resolve_field(struct gs_preparing *preparing, const struct gs_o
     const struct gs_type_ops *ops = gs_type_find(info->type);
     const union gs_store *store = field ? &field->store : NULL;
     int result = ops->resolve(store, op, &preparing->stamp->origin, preparing->arena, &change);
-    if (result <= 0 && !(result == GS_EBOUND && preparing->stamp->draws && field && kind != GS_OP_TAKEOVER)) {
+    bool has_sources = preparing->stamp->draws || preparing->stamp->takes_count > 0;
+    if (result <= 0 && !(result == GS_EBOUND && has_sources && field && kind != GS_OP_TAKEOVER)) {
         return refuse_field(preparing, op, result, ops, store);
     }
     if ((info->traits & GS_KIND_PRESENT) && supersede_presence(preparing, field, &change) != 0) {

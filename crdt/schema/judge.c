@@ -465,7 +465,8 @@ static int judge_old_container(const struct judging *judging, const struct gs_pa
 }
 
 static bool gives_up_rights(const struct gs_change *change) {
-    return change->kind == GS_OP_DRAW || (change->kind == GS_OP_INCREMENT_BC && change->by < 0);
+    return change->kind == GS_OP_DRAW || change->kind == GS_OP_TAKEOVER ||
+           (change->kind == GS_OP_INCREMENT_BC && change->by < 0);
 }
 
 /* True if change `index` gives up the rights of a counter that the delta then unsets, as a forced unset does.

@@ -270,6 +270,28 @@ static int resolve_once(const struct gs_bounded_counter *counter, const struct g
     return gs_once_make(&name, 1, by, arena, &change->once) == 0 ? 1 : GS_ENOMEM;
 }
 
+/* 1 or GS_ENOMEM. */
+static int apply_to_copy(const union gs_store *store, const gs_origin *origin, struct gs_memory *memory,
+                         const struct gs_change *change, union gs_store *ret_store) {
+    const struct gs_applying applying = {.memory = memory, .dot = {.origin = *origin}, .change = change};
+    struct gs_excerpt excerpt = gs_excerpt_open(GS_TYPE_BOUNDED_COUNTER, store, memory);
+    return gs_excerpt_copy(&excerpt, ret_store) == 0 && apply(ret_store, &applying) == 0 ? 1 : GS_ENOMEM;
+}
+
+int gs_bounded_counter_take(const union gs_store *store, const gs_origin *origin, struct gs_memory *memory,
+                            struct gs_change *ret_change, union gs_store *ret_store) {
+    gs_wide held = gs_bounded_counter_rights_of(store->bounded, &ret_change->target);
+    int64_t taken = held > 0 ? gs_rights_cells_find(&store->bounded->taken, origin, &ret_change->target) : INT64_MAX;
+    if (taken == INT64_MAX) {
+        return 0;
+    }
+    ret_change->kind = GS_OP_TAKEOVER;
+    ret_change->bound = store->bounded->bound;
+    ret_change->by = held > INT64_MAX - taken ? INT64_MAX - taken : (int64_t)held;
+    ret_change->before = taken;
+    return apply_to_copy(store, origin, memory, ret_change, ret_store);
+}
+
 int gs_bounded_counter_draw(const union gs_store *store, const gs_origin *origin, struct gs_memory *memory,
                             struct gs_change *ret_change, union gs_store *ret_store) {
     const struct gs_pool *pool = store && store->bounded ? store->bounded->pool : NULL;
@@ -283,9 +305,7 @@ int gs_bounded_counter_draw(const union gs_store *store, const gs_origin *origin
     ret_change->bound = store->bounded->bound;
     ret_change->by = by;
     ret_change->before = drawn;
-    const struct gs_applying applying = {.memory = memory, .dot = {.origin = *origin}, .change = ret_change};
-    struct gs_excerpt excerpt = gs_excerpt_open(GS_TYPE_BOUNDED_COUNTER, store, memory);
-    return gs_excerpt_copy(&excerpt, ret_store) == 0 && apply(ret_store, &applying) == 0 ? 1 : GS_ENOMEM;
+    return apply_to_copy(store, origin, memory, ret_change, ret_store);
 }
 
 static int resolve(const union gs_store *store, const struct gs_op *op, const gs_origin *writer, struct gs_arena *arena,

@@ -5,8 +5,8 @@
  * origin i writes row i, and every cell only grows. So a join takes the greater of each cell, whatever the order, and
  * nobody but i can lower the rights of i: i never overspends, therefore nobody does.
  *
- * Beyond the paper: an origin that will never write again may have one heir. T[i][j] are the rights that i took over
- * from j; only i writes them, they only grow, and they never exceed what j held at its end. And what is granted under a
+ * Beyond the paper: one other origin may act for an origin that has stopped spending. T[i][j] are the rights that i
+ * took over from j; only i writes them, they only grow, and they never exceed what j held. And what is granted under a
  * name, to count once, are nobody's rights until somebody draws them (pool.h). */
 #ifndef GS_CRDT_BOUNDED_COUNTER_H
 #define GS_CRDT_BOUNDED_COUNTER_H
@@ -33,6 +33,9 @@ gs_wide gs_bounded_counter_value(const struct gs_bounded_counter *counter);
  * stores are), and the change that does so in `ret_change`, whose path is there. 1; 0: nothing is left to draw;
  * GS_ENOMEM. */
 int gs_bounded_counter_draw(const union gs_store *store, const gs_origin *origin, struct gs_memory *memory,
+                            struct gs_change *ret_change, union gs_store *ret_store);
+/* The same for a copy in which `origin` has taken over all that ret_change->target holds. */
+int gs_bounded_counter_take(const union gs_store *store, const gs_origin *origin, struct gs_memory *memory,
                             struct gs_change *ret_change, union gs_store *ret_store);
 
 #endif

@@ -17,7 +17,7 @@ groups:
           summary: "Prometheus cannot scrape the node of {{ $labels.instance }}"
           runbook: "runbook.md#a-node-is-down"
       - alert: GlobalStateNotReady
-        expr: gs_ready == 0 unless gs_active == 0
+        expr: gs_ready == 0 unless gs_active == 0 unless gs_draining == 1
         for: 2m
         labels: {severity: critical}
         annotations:

@@ -49,6 +49,10 @@ struct gs_stamp {
     /* The writer may draw from the pools of this aggregate's bounded counters (rights.h). An op that lacks rights then
      * draws all that is left there, by a change before its own. */
     bool draws;
+    /* Origins that have stopped spending, and for which the writer alone acts; borrowed. An op that lacks rights takes
+     * over all that they hold of its counter, by changes before its own. */
+    const gs_origin *takes_from;
+    uint32_t takes_count;
     /* Somebody cannot read such grants: what a schema lets a bounded counter begin with is added by each who makes it.
      */
     bool adds_initial;

@@ -12,6 +12,7 @@ int gs_cli_keygen(int argc, char **argv);
 int gs_cli_trust(int argc, char **argv);
 int gs_cli_token(int argc, char **argv);
 int gs_cli_confirm_disk(int argc, char **argv);
+int gs_cli_drain(int argc, char **argv);
 int gs_cli_retire(int argc, char **argv);
 int gs_cli_home(int argc, char **argv);
 int gs_cli_ban(int argc, char **argv);

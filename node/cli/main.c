@@ -18,6 +18,7 @@ static const struct {
     {"token", gs_cli_token, "create or revoke a client token (JWT)"},
     {"status", gs_cli_status,
      "report each region's version vector and replication lag, and whether the regions have converged"},
+    {"drain", gs_cli_drain, "prepare a region for a planned stop, or bring it back"},
     {"retire", gs_cli_retire, "remove a region from the cluster permanently"},
     {"confirm-disk", gs_cli_confirm_disk,
      "declare that a rebooted node's disk is current, if a region that could verify this is down"},

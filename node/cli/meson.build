@@ -42,6 +42,7 @@ globalstate_exe = executable(
     'replay.c',
     'replay_store.c',
     'confirm_disk.c',
+    'drain.c',
     'retire.c',
     'schema.c',
     'schema_folder.c',

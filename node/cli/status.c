@@ -36,7 +36,22 @@ static bool is_true(struct gs_slice value) {
     return gs_value_kind(value) == GS_KIND_BOOL && gs_read_bool(&reader);
 }
 
-static void print_peer(struct gs_slice peer) {
+/* Nothing if the region is not drained, or the node runs a version without drains. */
+static void print_drain(struct gs_slice drains, struct gs_slice region) {
+    struct gs_reader reader;
+    gs_reader_init(&reader, drains.bytes, drains.length);
+    uint32_t count = drains.length > 0 ? gs_read_array(&reader, GS_REGIONS_MAX) : 0;
+    for (uint32_t i = 0; i < count && reader.error == 0; i++) {
+        struct gs_slice drain = gs_read_value(&reader);
+        if (gs_slice_compare(gs_map_get(drain, "region"), region) == 0) {
+            gs_print("  drained to ");
+            print_text(gs_map_get(drain, "to"));
+            gs_print("%s", is_true(gs_map_get(drain, "returning")) ? ", returning" : "");
+        }
+    }
+}
+
+static void print_peer(struct gs_slice peer, struct gs_slice drains) {
     struct gs_slice lag = gs_map_get(peer, "lag");
     gs_print("    → ");
     print_text(gs_map_get(peer, "region"));
@@ -51,6 +66,7 @@ static void print_peer(struct gs_slice peer) {
         gs_print(" through ");
         print_text(via);
     }
+    print_drain(drains, gs_map_get(peer, "region"));
     gs_print("  round trip ");
     print_json(gs_map_get(peer, "roundTripMs"));
     gs_print(" ms  behind by ");
@@ -165,7 +181,7 @@ static void print_region(const struct gs_region_view *region) {
     gs_reader_init(&reader, peers.bytes, peers.length);
     uint32_t count = gs_read_array(&reader, GS_REGIONS_MAX);
     for (uint32_t i = 0; i < count && reader.error == 0; i++) {
-        print_peer(gs_read_value(&reader));
+        print_peer(gs_read_value(&reader), gs_region_member(region, "drains"));
     }
 }
 

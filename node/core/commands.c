@@ -65,6 +65,8 @@ int gs_commands_run(struct gs_core *core, struct gs_command *command, struct gs_
         return gs_retire_command(core, command, update);
     case GS_COMMAND_CONFIRM_DISK:
         return gs_confirm_command(core, command, update);
+    case GS_COMMAND_DRAIN:
+        return gs_drain_command(core, command, update);
     case GS_COMMAND_QUARANTINE:
         return gs_quarantine_command(core, command, update);
     case GS_COMMAND_LIST:

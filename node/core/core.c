@@ -334,3 +334,7 @@ int gs_core_stable(const struct gs_core *core, struct gs_vector *ret_vector) {
 gs_origin gs_core_origin(const struct gs_core *core) {
     return core->origins.self->origin;
 }
+
+bool gs_core_is_draining(const struct gs_core *core) {
+    return gs_drain_is_on(core);
+}

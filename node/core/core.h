@@ -123,6 +123,9 @@ struct gs_core_config {
     struct gs_numbered numbered;
     struct gs_store_witness witness; /* the same evidence from the database, for a region with standbys */
     bool has_standbys;               /* another process may have replaced this one (identity/instances.c) */
+    uint64_t run;                    /* identifies the process, which may make several cores; at most INT64_MAX */
+    /* A restart ends this region's drain: one that another process began before this time. 0: none is ended. */
+    uint64_t recalls_drains_before_ms;
     gs_instance machine; /* a name of this machine; zeros: it has none. A disk that was last used on another one does
                             not go on with its life: there may be a copy of it, with what that machine has noted */
     /* The store has lost what it acknowledged: our own events up to `seq` of this origin, if `seq` is not 0. The core
@@ -427,6 +430,8 @@ struct gs_core_stats {
     uint64_t volatiles;          /* now, volatile aggregates, deleted ones for a while included (volatile.h) */
     uint64_t volatile_bytes;     /* now */
     uint64_t volatiles_refused;  /* states of other regions that were not taken */
+    bool is_draining;            /* now: this region is drained (node/core/drain/drain.h) */
+    uint64_t drained_regions;    /* now, including this one */
     uint64_t homes_came;         /* homes of aggregates that other regions gave to this one, … */
     uint64_t homes_went;         /* … and that it gave to them */
     uint64_t homes_inherited;    /* … and that it took over from lives that were closed */
@@ -464,6 +469,8 @@ void gs_core_get_stats(const struct gs_core *core, struct gs_core_stats *ret_sta
 const struct gs_vector *gs_core_applied(const struct gs_core *core);
 const struct gs_vector *gs_core_stored(const struct gs_core *core);
 gs_origin gs_core_origin(const struct gs_core *core);
+/* True while this region is drained. */
+bool gs_core_is_draining(const struct gs_core *core);
 /* What every live member has applied, by the applied log alone; the caller closes `ret_vector`. 0 or GS_ENOMEM. */
 int gs_core_stable(const struct gs_core *core, struct gs_vector *ret_vector);
 /* True if the log has closed the origin: `ret_final` is the last seq of it that is ever taken. */

@@ -13,6 +13,7 @@
 #include "node/core/compare/compare.h"
 #include "node/core/core.h"
 #include "node/core/digest/digest.h"
+#include "node/core/drain/drain.h"
 #include "node/core/forks/fork.h"
 #include "node/core/forks/fork_decision.h"
 #include "node/core/home/follow.h"
@@ -65,13 +66,14 @@ struct gs_core {
     struct gs_core_stats stats;
     struct gs_update later; /* notes that are added to the update at the end of the step */
 
-    /* identity/, origins/, closing/ */
+    /* identity/, origins/, closing/, drain/ */
     struct gs_start start;
     struct gs_own_incarnation incarnation;
     struct gs_instances instances;
     struct gs_registry origins;
     struct gs_closings closings;
     struct gs_unconfirmed unconfirmed;
+    struct gs_drains drains;
 
     /* state/, and the modules that derive from it */
     struct gs_cells cells;

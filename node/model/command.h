@@ -13,6 +13,7 @@
 #include "node/model/commands/conflicts.h"
 #include "node/model/commands/contradictions.h"
 #include "node/model/commands/digest.h"
+#include "node/model/commands/drain.h"
 #include "node/model/commands/forks.h"
 #include "node/model/commands/home.h"
 #include "node/model/commands/indexes.h"
@@ -39,6 +40,7 @@ enum gs_command_kind {
     GS_COMMAND_CONFLICTS,
     GS_COMMAND_RETIRE,
     GS_COMMAND_CONFIRM_DISK,
+    GS_COMMAND_DRAIN,
     GS_COMMAND_REWRITE,
     GS_COMMAND_FORKS,
     GS_COMMAND_CONTRADICTIONS,
@@ -65,6 +67,7 @@ struct gs_command {
     union {
         struct gs_conflicts_request conflicts;
         struct gs_contradictions_request contradictions;
+        struct gs_drain_request drain;
         struct gs_forks_request forks;
         struct gs_home_request home;
         struct gs_indexes_request indexes;
@@ -84,6 +87,7 @@ struct gs_command {
         struct gs_conflicts_result conflicts;
         struct gs_contradictions_result contradictions;
         struct gs_digest_result digest;
+        struct gs_drain_result drain;
         struct gs_forks_result forks;
         struct gs_home_result home;
         struct gs_indexes_result indexes;

@@ -29,6 +29,7 @@ service_route_sources = files(
   'state/public.c',
   'admin/quarantine.c',
   'admin/confirm_disk.c',
+  'admin/drain.c',
   'admin/retire.c',
   'history/rollback.c',
   'history/rollback_show.c',

@@ -158,7 +158,7 @@ static int detect(struct gs_judge *judge, const struct gs_past *past) {
 static bool is_transient(int error) {
     static const int transient[] = {GS_ENOMEM,   GS_EOVERLOADED,      GS_ESTORE,     GS_EIO,
                                     GS_EBUSY,    GS_ECLOCK,           GS_EUNCERTAIN, GS_ESHUTDOWN,
-                                    GS_ERETIRED, GS_EVERSIONCONFLICT, GS_EHOME};
+                                    GS_ERETIRED, GS_EVERSIONCONFLICT, GS_EHOME,      GS_EDRAINING};
     for (size_t i = 0; i < sizeof transient / sizeof transient[0]; i++) {
         if (error == transient[i]) {
             return true;

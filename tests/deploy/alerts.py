@@ -111,6 +111,7 @@ FURTHER_CASES = [
     ("GlobalStateDown", [gauge("gs_active", 1, 1, A), gauge("up", 0, 0, B)], False),
     ("GlobalStateDown", [gauge("gs_active", 0, 0, A), gauge("up", 0, 0, B)], True),
     ("GlobalStateNotReady", [STANDBY, gauge("gs_ready", 0, 0, B)], False),
+    ("GlobalStateNotReady", [gauge("gs_ready", 0, 0), gauge("gs_draining", 1, 1)], False),
     ("GlobalStateNotReady", [STANDBY, gauge("gs_active", 1, 1, A), gauge("gs_ready", 0, 0, A)], True),
     ("GlobalStateErrors", [STANDBY, counter("gs_http_requests_total", 60, B + ',status="5xx"')], False),
     ("GlobalStateErrors", [STANDBY, counter("gs_http_requests_total", 60, A + ',status="5xx"')], True),

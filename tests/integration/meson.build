@@ -126,6 +126,7 @@ process_tests = [
   ['large_requests', files('test_large_requests.py'), [], 180],
   ['bootstrap', files('test_bootstrap.py'), [], 180],
   ['old_backup', files('test_old_backup.py'), [], 300],
+  ['drain', files('test_drain.py'), [], 300],
   ['confirm_disk', files('test_confirm_disk.py'), [], 300],
   ['left_behind', files('test_left_behind.py'), [], 300],
   ['successor_identity', files('test_successor_identity.py'), [], 600],

@@ -11,10 +11,10 @@ from contract import Contract
 PROGRAM = sys.argv.pop(1)
 DEEP = b'{"a":' * 40 + b"1" + b"}" * 40
 # Codes that this server cannot be brought to: they need a store, a load or a head that is malformed in ways of its own
-# (test_http_framing.py), another region that decides (test_closing.py), or records that are gone (test_truncation.py).
-# All else in the document must be seen.
+# (test_http_framing.py), another region that decides (test_closing.py, test_drain.py), or records that are gone
+# (test_truncation.py). All else in the document must be seen.
 UNREACHED = {"gone", "http_version_not_supported", "bad_request", "head_too_large", "expectation_failed",
-             "unsupported_media_type", "request_timeout", "region_retired"}
+             "unsupported_media_type", "request_timeout", "region_retired", "draining"}
 # The fake gateway fails by address, and these have none.
 NO_FAULTS = {"postStreamTicket", "getCluster", "getClusterDigest", "getPeers", "getHistory", "findHistory", "getFeed",
              "rollBackState", "listAudit", "listConflicts", "listQuarantine", "getQuarantined", "releaseQuarantined",
@@ -24,14 +24,17 @@ NO_FAULTS = {"postStreamTicket", "getCluster", "getClusterDigest", "getPeers", "
              "listSyncs", "postSync", "getSync", "deleteSync", "retirePeer", "exportSubject",
              "eraseSubject", "listTypes", "listBans", "getBan", "banSubject", "unbanSubject", "listSubscriptions",
              "getSubscription", "putSubscription", "deleteSubscription", "takeEvents", "finishEvents",
-             "listParkedEvents", "retryParkedEvents", "confirmDisk"}
+             "listParkedEvents", "retryParkedEvents", "drainRegion", "endDrain", "confirmDisk"}
 
 # Another region that holds rights (test_bounded_counter.py), a disk that is away (test_waits.py), 100,000 bans
 # (tests/unit/test_bans.c), a long past (test_rules_check.py), or many aggregates (tests/unit/test_core_index.c).
-# Or a reboot while a region is down (test_confirm_disk.py).
+# Or a reboot while a region is down (test_confirm_disk.py), or regions that are linked (test_drain.py).
 NEEDS_ANOTHER = {("rollBackState", 409, "insufficient_rights"), ("deleteState", 409, "insufficient_rights"),
                  ("rollBackState", 504, "not_yet_stored"), ("banSubject", 422, "too_large"),
                  ("confirmDisk", 200, None), ("confirmDisk", 409, "region_too_old"),
+                 ("drainRegion", 200, None), ("drainRegion", 409, "region_too_old"),
+                 ("drainRegion", 409, "drain_canceled"), ("drainRegion", 409, "last_region"),
+                 ("drainRegion", 504, "not_yet_stored"),
                  ("putSchema", 409, "region_too_old"), ("checkRules", 202, None),
                  ("listStates", 503, "index_not_ready"), ("findHistory", 503, "index_not_ready"),
                  ("getHistory", 503, "index_not_ready")}
@@ -103,6 +106,8 @@ class Everything(unittest.TestCase):
                     answer = self.call(operation.method.upper(), self.path(operation), body)
                     if operation.id == "confirmDisk":  # it succeeds only after a reboot: test_confirm_disk.py
                         self.assertEqual(answer.status, 404, answer)
+                    elif operation.id == "drainRegion":  # it succeeds only with linked regions: test_drain.py
+                        self.assertEqual(answer.json["code"], "not_linked", answer)
                     else:
                         self.assertLess(answer.status, 300, answer)
 
@@ -563,6 +568,10 @@ class Everything(unittest.TestCase):
         for wrong in ({"rightsTo": "ap-south"}, {"rightsTo": "mars"}, {"rightsTo": 1}, {"reason": ""}, {"more": 1},
                       {"reason": "x" * 1025}):
             self.assertEqual(self.call("POST", "/peers/us-east/retire", wrong).status, 400, wrong)
+
+    def test_6_drain_of_an_unknown_region(self):
+        self.assertEqual(self.call("POST", "/cluster/drain", {"to": 1}).json["field"], "/to")
+        self.assertEqual(self.call("DELETE", "/cluster/drain?region=mars").json["field"], "region")
 
     def test_6_nothing_to_confirm(self):
         self.assertEqual(self.call("POST", "/cluster/confirm-disk").json["code"], "not_found")

@@ -116,6 +116,8 @@ CASES = {
     "getClusterDigest": reads(OK, "/cluster/digest"),
     "getPeers": reads(OK, "/peers"),
     "confirmDisk": reads(403, "/cluster/confirm-disk"),
+    "drainRegion": [("/cluster/drain", {}, 403)],
+    "endDrain": reads(403, "/cluster/drain"),
     "retirePeer": [("/peers/us-east/retire", {}, 403)],
     "listSyncs": reads(FILTERED, "/sync"),
     "getSync": reads(FILTERED, "/sync/<sync>"),

@@ -127,6 +127,14 @@ static void restore(struct sim_world *world, struct sim_node *node) {
     }
 }
 
+void sim_disk_fault(struct sim_world *world, struct sim_node *node) {
+    if (world->plan.restored_disks && (!world->plan.wiped_disks || sim_chance(&world->rng, 70))) {
+        restore(world, node);
+    } else if (world->plan.wiped_disks) {
+        wipe(world, node);
+    }
+}
+
 /* Two halves, one of which may still hear the other, or which one node still reaches both of. */
 static void split(struct sim_world *world) {
     uint64_t side = sim_random(&world->rng);

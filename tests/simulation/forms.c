@@ -12,7 +12,7 @@ enum { FORM = GS_FORM_NEWEST }; /* one that newer nodes read */
 void sim_forms_start(struct sim_world *world, struct sim_node *node) {
     if (world->plan.mixed) {
         node->upgraded = node->upgraded || world->healed || sim_chance(&world->rng, 40);
-    } else if (world->plan.rights || world->plan.volatiles || world->plan.homes) {
+    } else if (world->plan.rights || world->plan.volatiles || world->plan.homes || world->plan.drains) {
         node->upgraded = true; /* they ask each other for rights and homes, or send volatile states */
     }
 }

@@ -1,5 +1,5 @@
 /* usage: simulate [--first SEED] [--seeds N] [--forks | --found | --snapshots | --clocks | --volatile | --homes |
- * --verdicts] [--cold] [--standbys] [--queues] [--no-floors] [--jobs N] [--verbose]
+ * --verdicts] [--cold] [--standbys] [--drains] [--queues] [--no-floors] [--jobs N] [--verbose]
  *
  * --forks: in every world a member signs two histories (forker.h).
  * --found: in every world disks are lost, and some of them found again.
@@ -11,6 +11,7 @@
  * --cold, with any of these: nodes have no memory for all of their state (cold.c).
  * --queues, with any of these: calls wait in a queue at their node, so that one step takes several.
  * --standbys, with any of these but --forks and --found: standbys take over from most regions' processes (standbys.h).
+ * --drains, with any of these but --forks: an operator drains and recalls regions (drains.h).
  * --no-floors: a check that judged too few cases (tally.h) does not fail the run. Mutants are tried with it.
  *
  * Runs N worlds, in as many processes as --jobs says. Every sixteenth is run twice: the same seed must give the same
@@ -46,7 +47,7 @@ struct options {
     uint32_t jobs;
     bool verbose;
     enum sim_kind kind;
-    bool cold, standbys;
+    bool cold, standbys, drains;
     bool queues;
     bool no_floors;
     const char *program;
@@ -56,7 +57,7 @@ struct options {
 struct totals {
     uint64_t seed; /* the last one begun, for a process that dies */
     uint64_t steps, removed, cleaned, reseeded, installed, aside, cuts, found, imported, ahead, restarts, volatiles,
-        loads, home_writes, home_moves, home_looks, takeovers;
+        loads, home_writes, home_moves, home_looks, takeovers, drains;
     uint64_t kills[SIM_KILL_POINTS];
     struct sim_tally tally;
 };
@@ -99,6 +100,7 @@ static void print_plan(const struct sim_plan *plan) {
         {plan->wrong_clocks, "wrong-clocks"},
         {plan->cold, "cold"},
         {plan->standbys, "standbys"},
+        {plan->drains, "drains"},
         {plan->asides, "snapshots"},
         {plan->clones, plan->images ? "image" : "clone"},
     };
@@ -220,10 +222,20 @@ static void add_standbys(struct sim_plan *plan) {
     plan->chaos_ms += plan->nodes > 5 ? 0 : 3000;
 }
 
+/* The same world with drains, which need members that all take part. The events of a found disk are written again,
+ * which the checks of bounded counters do not model. */
+static void add_drains(struct sim_plan *plan) {
+    plan->drains = true;
+    plan->nodes = plan->nodes > 5 ? 5 : plan->nodes;
+    plan->byzantine = plan->mixed = false;
+    plan->rights = plan->rights || !(plan->found_disks || plan->rules || plan->clones);
+    plan->chaos_ms += 3000;
+}
+
 static void print_again(const struct options *options, uint64_t seed) {
-    printf("again: %s%s%s%s%s --first %llu --seeds 1\n", options->program, kind_options[options->kind],
-           options->cold ? " --cold" : "", options->standbys ? " --standbys" : "", options->queues ? " --queues" : "",
-           (unsigned long long)seed);
+    printf("again: %s%s%s%s%s%s --first %llu --seeds 1\n", options->program, kind_options[options->kind],
+           options->cold ? " --cold" : "", options->standbys ? " --standbys" : "", options->drains ? " --drains" : "",
+           options->queues ? " --queues" : "", (unsigned long long)seed);
 }
 
 static bool run_seed(struct sim_world *world, uint64_t seed, const struct options *options, struct totals *totals,
@@ -241,6 +253,9 @@ static bool run_seed(struct sim_world *world, uint64_t seed, const struct option
     }
     if (options->standbys) {
         add_standbys(&plan);
+    }
+    if (options->drains) {
+        add_drains(&plan);
     }
     plan.cold = plan.cold || options->cold;
     plan.queues = options->queues;
@@ -269,6 +284,7 @@ static bool run_seed(struct sim_world *world, uint64_t seed, const struct option
     totals->imported += world->imported;
     totals->ahead += world->ahead;
     totals->restarts += world->restarts;
+    totals->drains += world->drains;
     totals->takeovers += world->takeovers;
     totals->volatiles += world->volatiles;
     totals->loads += world->loads;
@@ -356,6 +372,7 @@ static struct totals add_up(const struct options *options, const struct run *run
         all.imported += one->imported;
         all.ahead += one->ahead;
         all.restarts += one->restarts;
+        all.drains += one->drains;
         all.takeovers += one->takeovers;
         all.volatiles += one->volatiles;
         all.loads += one->loads;
@@ -413,6 +430,11 @@ static bool report(const struct totals *all, const struct options *options) {
     if (options->standbys) {
         enough = report_takeovers(all, options) && enough;
     }
+    if (options->drains) {
+        printf("%llu drains\n", (unsigned long long)all->drains);
+        enough = enough && (options->no_floors ||
+                            all->tally.checks[SIM_CHECK_ONE_ACTOR].covered >= sim_tally_required(seeds, 35));
+    }
     if (options->cold) {
         printf("%llu states were loaded again\n", (unsigned long long)all->loads);
         enough = enough && (seeds < 50 || all->loads > seeds * 20);
@@ -460,6 +482,8 @@ static bool read_options(int argc, char **argv, struct options *options) {
             options->queues = true;
         } else if (strcmp(argv[i], "--standbys") == 0) {
             options->standbys = true;
+        } else if (strcmp(argv[i], "--drains") == 0) {
+            options->drains = true;
         } else if (strcmp(argv[i], "--no-floors") == 0) {
             options->no_floors = true;
         } else if (strcmp(argv[i], "--verbose") == 0) {
@@ -469,6 +493,7 @@ static bool read_options(int argc, char **argv, struct options *options) {
         }
     }
     bool combines = !options->standbys || (options->kind != KIND_FORKS && options->kind != KIND_FOUND);
+    combines = combines && (!options->drains || options->kind != KIND_FORKS);
     return combines && options->jobs >= 1 && options->jobs <= JOBS_MAX;
 }
 
@@ -477,7 +502,7 @@ int main(int argc, char **argv) {
     if (!read_options(argc, argv, &options)) {
         fprintf(stderr,
                 "usage: %s [--first SEED] [--seeds N] [--forks | --found | --snapshots | --clocks | --volatile | "
-                "--homes | --verdicts] [--cold] [--standbys] [--queues] [--no-floors] [--jobs 1..%d] "
+                "--homes | --verdicts] [--cold] [--standbys] [--drains] [--queues] [--no-floors] [--jobs 1..%d] "
                 "[--verbose]\n",
                 argv[0], JOBS_MAX);
         return 2;

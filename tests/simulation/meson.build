@@ -1,7 +1,7 @@
 # Whole clusters in virtual time. `simulate --seeds N --first S` runs more; a failing seed is printed.
 tally = files('floors.c', 'tally.c')
 simulation = static_library('simulation', files(
-  'apart.c', 'byzantine.c', 'checks.c', 'clients.c', 'clocks.c', 'clones.c', 'closings.c', 'cold.c', 'decisions.c', 'disk.c', 'events.c', 'faults.c', 'forker.c', 'forms.c', 'homes.c', 'homes_model.c', 'keeps.c', 'kill_points.c',
+  'apart.c', 'byzantine.c', 'checks.c', 'clients.c', 'clocks.c', 'clones.c', 'closings.c', 'cold.c', 'decisions.c', 'disk.c', 'drains.c', 'events.c', 'faults.c', 'forker.c', 'forms.c', 'homes.c', 'homes_model.c', 'keeps.c', 'kill_points.c',
   'items.c', 'losses.c', 'members.c', 'network.c', 'operator.c', 'refusals.c', 'stored_in.c',
   'nodes.c', 'once.c', 'requests.c', 'rights.c', 'rules.c', 'snapshot.c', 'standbys.c', 'story.c', 'truncation.c', 'verify.c', 'versions.c', 'volatiles.c', 'witness.c', 'world.c', '../../node/store/log/base.c',
   '../../node/store/log/truncate.c',
@@ -33,6 +33,7 @@ test('simulation-cold-snapshots', simulate, args: ['--cold', '--snapshots', '--f
 test('simulation-queues', simulate, args: ['--queues', '--first', '1', '--seeds', '100'], suite: 'simulation', timeout: 1200)
 test('simulation-standbys', simulate, args: ['--standbys', '--first', '1', '--seeds', '250'], suite: 'simulation', timeout: 1200)
 test('simulation-standbys-homes', simulate, args: ['--standbys', '--homes', '--first', '1', '--seeds', '60'], suite: 'simulation', timeout: 1200)
+test('simulation-drains', simulate, args: ['--homes', '--drains', '--first', '1', '--seeds', '80'], suite: 'simulation', timeout: 1200)
 test('simulation-forks', simulate, args: ['--forks', '--first', '1', '--seeds', '250'], suite: 'simulation', timeout: 1200)
 
 # A peer applies a verdict of a lost disk from its causal queue, after it has acknowledged the new incarnation.
@@ -54,6 +55,14 @@ test('simulation-home-scenes', executable(
   dependencies: [core, test_batches, cmocka],
   include_directories: root_include,
 ), suite: 'simulation', timeout: 60)
+
+test('simulation-drain-scenes', executable(
+  'test_drains',
+  files('test_drains.c'),
+  link_with: simulation,
+  dependencies: [core, test_batches, cmocka],
+  include_directories: root_include,
+), suite: 'simulation', timeout: 120)
 
 test('simulation-tally', executable(
   'test_tally',

@@ -1,4 +1,5 @@
 #include "tests/simulation/checks.h"
+#include "tests/simulation/drains.h"
 #include "tests/simulation/items.h"
 #include "tests/simulation/standbys.h"
 #include "tests/simulation/verdicts.h"
@@ -45,6 +46,7 @@ static struct gs_core *make_core(struct sim_world *world, const struct sim_node 
     sim_requests_configure(world, &config);
     sim_witness_configure(world, node, &config);
     sim_cold_configure(world, node, &config);
+    sim_drains_configure(world, node, &config);
     snprintf(config.addresses[0], sizeof config.addresses[0], "node-%u:1", sim_region_of(world, node->index));
     for (size_t i = 0; i < sizeof config.seed; i += 8) {
         uint64_t word = sim_random(&world->rng);

@@ -3,6 +3,7 @@
 #include "node/core/replica.h"
 #include "tests/simulation/byzantine.h"
 #include "tests/simulation/checks.h"
+#include "tests/simulation/drains.h"
 #include "tests/simulation/forker.h"
 #include "tests/simulation/standbys.h"
 #include "tests/simulation/verdicts.h"
@@ -223,6 +224,9 @@ static void dispatch(struct sim_world *world, struct sim_event *event) {
     case SIM_STANDBY:
         sim_standbys_act(world);
         break;
+    case SIM_DRAIN:
+        sim_drains_act(world);
+        break;
     case SIM_REPLACED:
         sim_replaced_act(world, node, event);
         break;
@@ -236,6 +240,7 @@ static void dispatch(struct sim_world *world, struct sim_event *event) {
         sim_forms_look(world);
         sim_witness_look(world);
         sim_volatile_look(world);
+        sim_drains_check(world);
         sim_reseed(world);
         sim_join_sides(world);
         sim_schedule(world, RELINK_MS, (struct sim_event){.type = SIM_RELINK});
@@ -273,6 +278,9 @@ static void schedule_beginning(struct sim_world *world) {
     }
     if (plan->standbys) {
         sim_schedule(world, 200 + sim_below(&world->rng, 1000), (struct sim_event){.type = SIM_STANDBY});
+    }
+    if (plan->drains) {
+        sim_schedule(world, 200, (struct sim_event){.type = SIM_DRAIN});
     }
     if (plan->clones) {
         sim_schedule(world, plan->chaos_ms / 4 + sim_below(&world->rng, plan->chaos_ms / 2),
@@ -315,7 +323,7 @@ static void run_until(struct sim_world *world, uint64_t until_ms, bool may_end) 
             sim_fail(world, "more than %llu steps: something goes round in circles", (unsigned long long)most);
         }
         if (may_end && world->steps % 16 == 0 && calls_done(world) && sim_all_agree(world) && sim_all_closed(world) &&
-            sim_forks_done(world) && sim_forms_open(world)) {
+            sim_forks_done(world) && sim_forms_open(world) && sim_drains_done(world)) {
             return;
         }
     }
@@ -429,6 +437,9 @@ bool sim_world_run(struct sim_world *world, const struct sim_plan *plan) {
                  (unsigned long long)plan->settle_ms, calls_done(world) ? "done" : "open",
                  sim_all_agree(world) ? "equal" : "differ", sim_all_closed(world) ? "closed" : "open",
                  sim_forms_open(world) ? "written" : "not written");
+    }
+    if (!sim_drains_done(world)) {
+        sim_fail(world, "drain: everything is well, and a recalled drain does not end");
     }
     sim_check_agreement(world);
     (void)sim_judges(world, SIM_CHECK_CLOSED, sim_has_guest(world) ? "a member that does not vote" : NULL);

@@ -69,6 +69,7 @@ struct sim_plan {
     bool verdicts;       /* all nodes write aggregates with tight rules, and run the judge: verdicts.h */
     bool clones, images; /* a copy of a region runs beside it; of its whole machine: clones.c */
     bool standbys;       /* most regions have standbys that take over: standbys.h */
+    bool drains;         /* an operator drains and recalls regions: drains.h */
     bool mixed;          /* some nodes are of an older version at first: forms.c */
     bool stored_in;      /* half of the calls ask for `Stored-In`: stored_in.c */
     bool tells;          /* what happens is printed: story.c */
@@ -212,7 +213,8 @@ enum sim_event_type {
     SIM_CLONE,
     SIM_VERDICTS,
     SIM_STANDBY,
-    SIM_REPLACED
+    SIM_REPLACED,
+    SIM_DRAIN
 };
 
 struct sim_event {
@@ -304,6 +306,7 @@ struct sim_world {
     uint64_t trace;                                   /* running hash of everything that happened */
     uint64_t steps;
     uint64_t takeovers;                 /* by standbys */
+    uint64_t drains;                    /* that have begun */
     uint64_t restarts;                  /* after which a life went on */
     uint64_t ahead;                     /* batches that were signed far ahead of their time, … */
     gs_origin strange[SIM_STRANGE_MAX]; /* … and whose they were, or of whom the clock was wrong then */
@@ -590,6 +593,8 @@ uint32_t sim_region_of(const struct sim_world *world, uint32_t node);
 /* faults.c */
 /* Cuts or mends the links between a node and those of a set. */
 void sim_set_links(struct sim_world *world, const struct sim_node *node, uint64_t set, bool cut);
+/* The node's disk is lost, backed up or restored, as far as the plan has these faults. */
+void sim_disk_fault(struct sim_world *world, struct sim_node *node);
 void sim_fault(struct sim_world *world);
 void sim_heal(struct sim_world *world);
 

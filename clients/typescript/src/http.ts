@@ -35,7 +35,7 @@ export type Outcome =
 /** Refusals that pass, after which any region may be asked: the write was not carried out. */
 const ELSEWHERE = new Set([
     "overloaded", "starting", "clock_wrong", "store_unavailable", "out_of_memory", "shutting_down", "request_timeout",
-    "region_retired", "standby",
+    "region_retired", "standby", "draining",
 ]);
 /** … after which the same one is asked again. */
 const HERE = new Set(["rate_limited", "not_caught_up"]);

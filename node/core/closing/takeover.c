@@ -42,7 +42,8 @@ static int look_at_counter(void *context, const struct gs_rights *rights) {
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < rights->count; i++) {
         const struct gs_rights_holder *holder = &rights->holders[i];
-        if (holder->rights <= 0 || !gs_closing_inherits(taking->core, &holder->origin, self)) {
+        if (holder->rights <= 0 || !gs_closing_inherits(taking->core, &holder->origin, self) ||
+            gs_drain_is_lent(taking->core, &holder->origin)) {
             continue;
         }
         if (taking->ops == NULL) {
@@ -136,7 +137,7 @@ int gs_takeover_tick(struct gs_core *core) {
     struct gs_closings *closings = &core->closings;
     bool waits = false;
     int error = 0;
-    if ((!closings->look_for_rights && !closings->is_looking) || !are_closings_stored(core)) {
+    if ((!closings->look_for_rights && !closings->is_looking) || !are_closings_stored(core) || gs_drain_is_on(core)) {
         return 0;
     }
     if (!closings->is_looking) {

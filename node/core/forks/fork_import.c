@@ -242,7 +242,11 @@ static int make_op(const struct gs_core *core, const struct gs_event_change *on,
         op->bound = change->bound;
         op->value = make_number(arena, 0);
         return op->value.bytes != NULL ? 0 : GS_ENOMEM;
-    case GS_OP_DRAW: /* who needs it draws again */
+    case GS_OP_TAKEOVER: /* like a draw, if a later change needed it (gs_stamp.takes_from) */
+    case GS_OP_DRAW:     /* who needs it draws again */
+        if (on->delta.changes[on->delta.count - 1].kind == GS_OP_TAKEOVER) {
+            return 0;
+        }
         op->kind = GS_OP_INCREMENT_BC;
         op->value = make_number(arena, 0);
         return op->value.bytes != NULL ? 0 : GS_ENOMEM;
@@ -546,7 +550,7 @@ int gs_import_tick(struct gs_core *core, struct gs_update *update) {
     struct gs_import *import = &core->import;
     bool quiet = !core->mode.waiting_for_peers && !core->mode.store_away && !gs_clocks_are_off(core) &&
                  !core->decisions.must_cut && core->backlog.count == 0 && core->stats.started &&
-                 !core->left_behind.is_stale && !gs_decisions_pending(core);
+                 !core->left_behind.is_stale && !gs_decisions_pending(core) && !gs_drain_is_on(core);
     if (!quiet || import->count > 0 || import->note_count == 0) {
         return 0;
     }

@@ -24,7 +24,8 @@ static const struct gs_origin_state *find_spender(const struct gs_core *core, co
 
 /* A record that goes to an unreachable region would block the grants in all others. */
 static bool may_receive(const struct gs_core *core, const struct gs_origin_state *origin) {
-    return gs_detector_hears(core, gs_members_link(core, &origin->key));
+    return gs_detector_hears(core, gs_members_link(core, &origin->key)) &&
+           gs_drain_of_region(core, origin->region) == NULL;
 }
 
 /* This node holds the record, or is the keeper and there is none. */
@@ -39,7 +40,7 @@ static int place(struct gs_core *core, struct gs_cell *cell, bool is_held) {
     }
     if (spender == NULL || spender == core->origins.self) {
         /* Without a record, a new member could become the keeper. */
-        return spender == NULL || is_held ? 0 : gs_home_begin(core, type, id);
+        return spender == NULL ? 0 : is_held ? gs_home_adopt(core, type, id) : gs_home_begin(core, type, id);
     }
     if (stays || !may_receive(core, spender)) {
         return GS_EBUSY;

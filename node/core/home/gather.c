@@ -137,6 +137,10 @@ static int look_at(struct gathering *gathering, struct home *home) {
     if (holder == NULL) {
         return look_at_keeper(gathering, home);
     }
+    if (home->here && core->log.writer.count + gathering->command->request.write.count < GS_BATCH_EVENTS_MAX) {
+        error = gs_home_adopt(core, home->type, home->id);
+        return error == GS_EBUSY || error == GS_EINVAL ? 0 : error;
+    }
     if (!home->here && gs_registry_is_present(core, holder)) {
         look_at_region(gathering, holder, home);
     } else if (!home->here) {

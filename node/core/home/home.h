@@ -159,13 +159,16 @@ struct gs_cell *gs_home_record(const struct gs_core *core, struct gs_slice type,
 /* 0 if the functions below can read the home record without blocking on the store. GS_EBUSY: the record is not in
  * memory, and an asynchronous load was requested. GS_ENOMEM. */
 int gs_home_load(struct gs_core *core, struct gs_slice type, struct gs_slice id);
-/* Who holds it; NULL: nobody. 0; GS_EBUSY: an origin does whose log has not begun here yet, as after a crash of this
- * node; or why a record that is not in memory could not be read. */
+/* Who holds it, or acts for a drained holder; NULL: nobody. 0; GS_EBUSY: an origin does whose log has not begun here
+ * yet, as after a crash of this node; or why a record that is not in memory could not be read. */
 int gs_home_holder(struct gs_core *core, struct gs_slice type, struct gs_slice id,
                    const struct gs_origin_state **ret_holder);
 /* The same, but an evicted record is read without being put back into memory. */
 int gs_home_read_holder(const struct gs_core *core, struct gs_slice type, struct gs_slice id,
                         const struct gs_origin_state **ret_holder);
+/* The same without regard to drains. */
+int gs_home_recorded_holder(const struct gs_core *core, struct gs_slice type, struct gs_slice id,
+                            const struct gs_origin_state **ret_holder);
 /* True if this node may write to the aggregate by itself: it is its home, or the type has none. */
 bool gs_home_is_here(struct gs_core *core, struct gs_slice type, struct gs_slice id);
 /* The name of the home's region, for the state document; NULL: none is known, or the type has no homes. */
@@ -255,6 +258,9 @@ int gs_home_begin(struct gs_core *core, struct gs_slice type, struct gs_slice id
 int gs_home_give(struct gs_core *core, struct gs_slice type, struct gs_slice id, const gs_origin *to);
 /* Both in one event. */
 int gs_home_begin_for(struct gs_core *core, struct gs_slice type, struct gs_slice id, const gs_origin *to);
+/* This node is the home. If it only acts for a drained holder, it takes the home over, so that the home stays here
+ * after the drain. It may use the home either way. */
+int gs_home_adopt(struct gs_core *core, struct gs_slice type, struct gs_slice id);
 /* The aggregate is deleted, and its home is nobody's again: who makes it anew asks the keeper. */
 int gs_home_end(struct gs_core *core, struct gs_slice type, struct gs_slice id);
 

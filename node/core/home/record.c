@@ -69,8 +69,8 @@ static int find_holder(void *context, const struct gs_rights *rights) {
     return 0;
 }
 
-int gs_home_read_holder(const struct gs_core *core, struct gs_slice type, struct gs_slice id,
-                        const struct gs_origin_state **ret_holder) {
+int gs_home_recorded_holder(const struct gs_core *core, struct gs_slice type, struct gs_slice id,
+                            const struct gs_origin_state **ret_holder) {
     struct holding holding = {.core = core};
     const struct gs_cell *record = gs_home_record(core, type, id);
     struct gs_aggregate *copy = NULL;
@@ -81,6 +81,13 @@ int gs_home_read_holder(const struct gs_core *core, struct gs_slice type, struct
     gs_aggregate_free(copy);
     *ret_holder = holding.holder;
     return error == 0 && holding.held && holding.holder == NULL ? GS_EBUSY : error;
+}
+
+int gs_home_read_holder(const struct gs_core *core, struct gs_slice type, struct gs_slice id,
+                        const struct gs_origin_state **ret_holder) {
+    int error = gs_home_recorded_holder(core, type, id, ret_holder);
+    *ret_holder = gs_drain_actor(core, *ret_holder);
+    return error;
 }
 
 int gs_home_holder(struct gs_core *core, struct gs_slice type, struct gs_slice id,

@@ -22,7 +22,8 @@ static struct gs_slice id_of(const struct gs_home_wanted *wanted) {
 /* A home that went to a region which is away would be away with it. */
 static bool is_open(const struct gs_core *core, const struct gs_home_ask *ask) {
     const struct gs_origin_state *asker = gs_registry_find(core, &ask->asker);
-    return core->mono_ms < ask->until_mono_ms && asker != NULL && gs_members_link(core, &asker->key) != NULL;
+    return core->mono_ms < ask->until_mono_ms && asker != NULL && gs_members_link(core, &asker->key) != NULL &&
+           gs_drain_of_region(core, asker->region) == NULL;
 }
 
 /* Drops the questions that are over, and that of who has it, which came after its answer. Of the others the one whose

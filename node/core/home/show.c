@@ -48,6 +48,13 @@ static int admit_move(const struct gs_core *core, struct gs_command *command) {
                                   "the home was not moved: %s is unreachable from this region", to->region);
         }
     }
+    for (uint32_t i = 0; i < core->config.trust->count; i++) {
+        const char *region = core->config.trust->entries[i].region;
+        if (gs_slice_is(command->request.home.move_to, region) && gs_drain_of_region(core, region) != NULL) {
+            return gs_problem_set(&command->problem, GS_EHOME, "/region", "the home was not moved: %s is drained",
+                                  region);
+        }
+    }
     bool leaves = core->origins.self != NULL && !gs_slice_is(command->request.home.move_to, core->origins.self->region);
     return leaves ? gs_transfer_admit(core, command->request.home.move_to, "/region", &command->problem) : 0;
 }

@@ -49,6 +49,21 @@ int gs_home_begin_for(struct gs_core *core, struct gs_slice type, struct gs_slic
     return write_ops(core, type, id, "gs.home.begun", ops, 2);
 }
 
+int gs_home_adopt(struct gs_core *core, struct gs_slice type, struct gs_slice id) {
+    static const uint8_t one = 1;
+    const struct gs_origin_state *holder = NULL;
+    if (core->drains.open_count == 0 || gs_home_recorded_holder(core, type, id, &holder) != 0 || holder == NULL ||
+        !gs_drain_acts_for(core, &core->origins.self->origin, &holder->origin)) {
+        return 0;
+    }
+    const struct gs_op op = {.kind = GS_OP_TAKEOVER,
+                             .path = {.depth = 1, .names = &field},
+                             .value = {&one, 1},
+                             .target = holder->origin,
+                             .has_target = true};
+    return write_ops(core, type, id, "gs.home.moved", &op, 1);
+}
+
 int gs_home_end(struct gs_core *core, struct gs_slice type, struct gs_slice id) {
     return write_ops(core, type, id, "gs.home.ended", NULL, 0);
 }

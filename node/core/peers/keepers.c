@@ -242,7 +242,7 @@ void gs_keeper_find_designated(const struct gs_core *core, struct gs_slice type,
                                struct gs_keeper *keeper) {
     struct gs_keepers_view view;
     if (keeper->draws ? list_members(core, &view, keeper) : find_agreement(core, &view, keeper)) {
-        keeper->origin = pick(&view, type, id);
+        keeper->origin = gs_drain_actor(core, pick(&view, type, id));
     }
 }
 

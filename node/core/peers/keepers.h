@@ -33,6 +33,9 @@
  *   F. A node whose disk was lost, restored or copied continues under a new origin, which holds nothing. It inherits a
  *      record only after the old origin is closed, when it has applied all of that origin that counts.
  *
+ * While a member is drained, one other member acts for it (node/core/drain/drain.h). That member is subject to the same
+ * agreement, so A and B hold for it. Successive actors have applied each other's acts, so they count as one in C to F.
+ *
  * The argument does not cover sets without a common member: regions that ran with trust files that do not name each
  * other, and were joined later. If both drew one grant, the batch that arrives second is quarantined
  * (receive/rights.c).

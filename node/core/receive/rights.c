@@ -46,17 +46,19 @@ bool gs_rights_move(const struct gs_delta *delta) {
 bool gs_rights_only_move(const struct gs_delta *delta) {
     bool only = delta->count > 0;
     for (uint32_t i = 0; only && i < delta->count; i++) {
-        only = delta->changes[i].kind == GS_OP_TRANSFER;
+        only = delta->changes[i].kind == GS_OP_TRANSFER || delta->changes[i].kind == GS_OP_TAKEOVER;
     }
     return only;
 }
 
 /* An heir takes over only from what the log has closed, and passed to it: its own closing is behind it in its own log,
- * and so is, among what that depends on, all that the origin ever wrote. */
+ * and so is, among what that depends on, all that the origin ever wrote. Otherwise the writer must act for a drained
+ * origin. */
 static bool inherits_all(const struct gs_core *core, const struct gs_delta *delta) {
     for (uint32_t i = 0; i < delta->count; i++) {
         const struct gs_change *change = &delta->changes[i];
-        if (change->kind == GS_OP_TAKEOVER && !gs_closing_inherits(core, &change->target, &delta->origin)) {
+        if (change->kind == GS_OP_TAKEOVER && !gs_closing_inherits(core, &change->target, &delta->origin) &&
+            !gs_drain_acts_for(core, &delta->origin, &change->target)) {
             return false;
         }
     }
@@ -96,6 +98,9 @@ int gs_rights_check(const struct gs_core *core, const struct gs_batch_head *head
     uint32_t count = 0;
     for (uint32_t i = 0; i < head->count; i++) {
         for (uint32_t j = 0; j < events[i].change_count; j++) {
+            if (!gs_drain_allows(core, &events[i].changes[j])) {
+                return GS_ECLOSING;
+            }
             count += names_bounded(&events[i].changes[j].delta);
         }
     }

@@ -190,6 +190,8 @@ int gs_status_command(struct gs_core *core, struct gs_command *command, struct g
         .is_started = core->stats.started,
         .is_retired = core->mode.retired,
         .members_agreed = gs_keepers_are_agreed(core),
+        .is_draining = gs_drain_is_on(core),
+        .drains = gs_drains_report(&report),
         .vector = gs_report_vector(&report, &core->log.stored),
         .stable = gs_report_vector(&report, &stable),
         .log_base = core->base.position,

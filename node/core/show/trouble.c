@@ -51,6 +51,27 @@ static void add_retired(struct list *list) {
     }
 }
 
+static void add_draining(struct list *list) {
+    const struct gs_core *core = list->core;
+    const struct gs_drain *drain = gs_drain_of_region(core, core->origins.self->region);
+    struct gs_trouble *trouble = drain != NULL ? add(list, "draining", "") : NULL;
+    if (trouble == NULL) {
+        return;
+    }
+    const char *unlinked = gs_drain_find_unlinked(core);
+    trouble->unready = true;
+    DETAIL(trouble, "this region is drained and does not accept writes: %s uses its homes and rights",
+           gs_drain_actor(core, gs_registry_find(core, &drain->of))->region);
+    if (!gs_drain_is_recalled(core, drain)) {
+        REMEDY(trouble, "stop the node when globalstate drain has succeeded; to bring the region back, restart it or "
+                        "run globalstate drain --end");
+    } else if (unlinked != NULL) {
+        REMEDY(trouble, "the drain ends when all members are linked: start, reconnect or retire %s", unlinked);
+    } else {
+        REMEDY(trouble, "wait: the drain ends when all members are linked and this region has caught up");
+    }
+}
+
 static void add_clock(struct list *list) {
     struct gs_trouble *trouble = gs_clocks_are_off(list->core) ? add(list, "clock_wrong", "") : NULL;
     if (trouble != NULL) {
@@ -181,7 +202,12 @@ static void add_peer(struct list *list, const struct gs_trust_entry *peer) {
     const struct gs_peer_state *link = gs_members_link(list->core, &peer->key);
     if (life == GS_PEER_DEAD || life == GS_PEER_LEFT) {
         struct gs_trouble *trouble = add(list, "peer_lost", peer->region);
-        if (trouble != NULL) {
+        if (trouble != NULL && gs_drain_of_region(list->core, peer->region) != NULL) {
+            trouble->patience_ms = PEER_MS;
+            DETAIL(trouble, "%s is drained and unreachable: no write waits for its homes or rights", peer->region);
+            REMEDY(trouble, "start the region after its maintenance; if it will not return, run globalstate retire %s",
+                   peer->region);
+        } else if (trouble != NULL) {
             trouble->patience_ms = PEER_MS;
             DETAIL(trouble,
                    life == GS_PEER_LEFT ? "%s was stopped"
@@ -218,6 +244,7 @@ uint32_t gs_core_troubles(const struct gs_core *core, struct gs_trouble *ret_tro
         return list.count;
     }
     add_retired(&list);
+    add_draining(&list);
     add_clock(&list);
     add_clock_doubt(&list);
     add_unconfirmed(&list);

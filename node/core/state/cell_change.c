@@ -42,7 +42,7 @@ static int follow(struct gs_core *core, struct gs_cell *cell, const struct gs_de
     if (gs_rules_follow(core, cell) != 0 || gs_homes_follow(core, cell) != 0 || gs_expiry_follow(core, cell) != 0) {
         return GS_ENOMEM;
     }
-    return gs_cell_relist_delta(core, cell, delta);
+    return gs_drains_follow(core, cell) != 0 ? GS_ENOMEM : gs_cell_relist_delta(core, cell, delta);
 }
 
 int gs_cell_changed(struct gs_core *core, struct gs_cell *cell) {

@@ -56,7 +56,7 @@ bool gs_expiry_awaits_peers(const struct gs_core *core) {
 bool gs_expiry_may_delete(const struct gs_core *core) {
     return core->origins.self != NULL && !core->mode.waiting_for_peers && !core->mode.store_away &&
            !core->closings.self_ended && !core->mode.retired && !core->mode.must_reload && !core->mode.halted &&
-           !core->bootstrap.active && !core->left_behind.is_stale && !gs_clocks_are_off(core);
+           !core->bootstrap.active && !core->left_behind.is_stale && !gs_clocks_are_off(core) && !gs_drain_is_on(core);
 }
 
 /* How long we leave it to others: the region that set the moment does not wait, the rest take turns by their keys. */

@@ -102,8 +102,7 @@ struct rights_search {
 static int can_spend(void *context, const struct gs_rights *rights) {
     const struct rights_search *search = context;
     for (uint32_t i = 0; i < rights->count; i++) {
-        if (rights->holders[i].rights > 0 &&
-            gs_origin_equal(&rights->holders[i].origin, &search->core->origins.self->origin)) {
+        if (rights->holders[i].rights > 0 && gs_drain_may_spend(search->core, &rights->holders[i].origin)) {
             return 1;
         }
     }

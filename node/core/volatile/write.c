@@ -375,7 +375,9 @@ static int check_command(const struct gs_core *core, struct gs_command *command)
     if (core->left_behind.is_stale && !core->mode.retired) {
         return gs_left_behind_refuse(command);
     }
-    return core->mode.retired ? GS_ERETIRED : gs_clocks_are_off(core) ? GS_ECLOCK : 0;
+    return core->mode.retired        ? GS_ERETIRED
+           : gs_clocks_are_off(core) ? GS_ECLOCK
+                                     : gs_drain_admit_write(core, &command->problem);
 }
 
 int gs_volatile_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {

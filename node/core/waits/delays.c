@@ -91,7 +91,7 @@ static bool will_be_spent(const struct dropped *dropped, const struct gs_rights 
     const struct gs_core *core = dropped->core;
     struct gs_keeper keeper;
     for (uint32_t i = 0; i < rights->count; i++) {
-        if (!is_reachable(core, gs_registry_find(core, &rights->holders[i].origin))) {
+        if (!is_reachable(core, gs_drain_actor(core, gs_registry_find(core, &rights->holders[i].origin)))) {
             return false;
         }
     }

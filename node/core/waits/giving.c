@@ -25,8 +25,9 @@ static int find_held(void *context, const struct gs_rights *rights) {
         same = gs_slice_compare(rights->path.names[i], holding->path->names[i]) == 0;
     }
     for (uint32_t i = 0; same && i < rights->count; i++) {
-        if (gs_origin_equal(&rights->holders[i].origin, &holding->core->origins.self->origin)) {
-            holding->held = rights->holders[i].rights;
+        if (gs_drain_may_spend(holding->core, &rights->holders[i].origin) &&
+            __builtin_add_overflow(holding->held, rights->holders[i].rights, &holding->held)) {
+            holding->held = INT64_MAX;
         }
     }
     holding->pool = same && rights->pool > 0 ? rights->pool : holding->pool;

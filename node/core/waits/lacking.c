@@ -107,9 +107,16 @@ static int add_sources(struct search *search, const struct gs_rights *rights, st
     }
     for (uint32_t i = 0; i < rights->count; i++) {
         const struct gs_rights_holder *holder = &rights->holders[i];
-        const struct gs_origin_state *origin = gs_registry_find(search->core, &holder->origin);
+        const struct gs_origin_state *origin =
+            gs_drain_actor(search->core, gs_registry_find(search->core, &holder->origin));
+        uint32_t known = 0;
+        while (known < counter->other_count && counter->others[known].origin != origin) {
+            known++;
+        }
         if (origin == search->core->origins.self) {
-            counter->held = holder->rights;
+            counter->held = add(counter->held, holder->rights);
+        } else if (known < counter->other_count) {
+            counter->others[known].rights = add(counter->others[known].rights, holder->rights);
         } else if (origin != NULL && holder->rights > 0) {
             counter->others[counter->other_count++] = (struct source){.origin = origin, .rights = holder->rights};
         }

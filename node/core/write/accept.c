@@ -32,7 +32,7 @@ int gs_write_own(struct gs_core *core, const struct gs_write *write) {
     if (core->left_behind.is_stale) {
         return GS_EBUSY;
     }
-    if (gs_clocks_are_off(core)) {
+    if (gs_clocks_are_off(core) || gs_drain_blocks(core, write)) {
         return GS_EBUSY;
     }
     for (uint32_t i = 0; i < write->change_count; i++) {

@@ -48,9 +48,11 @@ static int64_t find_share(struct spending *spending, const struct gs_rights *rig
     int64_t held = 0;
     for (uint32_t i = 0; i < rights->count; i++) {
         const struct gs_rights_holder *holder = &rights->holders[i];
-        bool ours = gs_origin_equal(&holder->origin, &spending->core->origins.self->origin) ||
+        bool ours = gs_drain_may_spend(spending->core, &holder->origin) ||
                     gs_origin_equal(&holder->origin, &gs_volatile_writer);
-        held = ours && holder->rights > 0 ? holder->rights : held;
+        if (ours && holder->rights > 0) {
+            held = held < INT64_MAX - holder->rights ? held + holder->rights : INT64_MAX;
+        }
     }
     bool draws = rights->pool > 0 && gs_keeper_is_self(spending->core, spending->type, spending->id);
     if (draws || (rights->pool > 0 && spending->asks)) { /* drawn on the way, or lacking */

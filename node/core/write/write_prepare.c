@@ -188,7 +188,8 @@ static int prepare_ops(const struct gs_core *core, const struct gs_write_change 
                        struct gs_stamp *stamp, const char *prefix, struct gs_arena *arena, struct gs_delta *ret_delta,
                        struct gs_problem *problem) {
     stamp->draws = stamp->adds_initial = false;
-    int error = gs_aggregate_prepare(aggregate, ops, count, stamp, prefix, arena, ret_delta, problem);
+    int error = gs_drain_list_lenders(core, arena, &stamp->takes_from, &stamp->takes_count);
+    error = error != 0 ? error : gs_aggregate_prepare(aggregate, ops, count, stamp, prefix, arena, ret_delta, problem);
     if (error == GS_EBOUND && gs_keeper_is_self(core, change->aggregate_type, change->aggregate_id)) {
         *problem = (struct gs_problem){0};
         stamp->draws = true;

@@ -4,18 +4,25 @@ import { get } from "./api.js";
 import { count, duration, list } from "./format.js";
 
 /**
+ * @typedef {{region: string, to: string, since: string, returning: boolean}} Drain
  * @typedef {{region: string, address: string, state: string, retired: boolean, reach: string, via: string | null,
  *   silentMs: number | null, roundTripMs: number | null, version: string | null, notice: string | null,
- *   lag: {events: number, bytes: number, seconds: number}, vector: Record<string, number>, location: string | null}} Peer
+ *   lag: {events: number, bytes: number, seconds: number}, vector: Record<string, number>, location: string | null,
+ *   drain?: Drain | undefined}} Peer
  * @typedef {{region: string, vector: Record<string, number>, retired: boolean, location: string | null, peers: Peer[],
- *   origins: Record<string, string>, counters: Record<string, number>}} Cluster
+ *   drains: Drain[], origins: Record<string, string>, counters: Record<string, number>}} Cluster
  * @typedef {"ok" | "late" | "away" | "left"} Level
  */
 
 const LATE_SECONDS = 3;
 
 /** @param {AbortSignal} signal @returns {Promise<Cluster>} */
-export const readCluster = (signal) => get("/cluster", signal);
+export async function readCluster(signal) {
+  /** @type {Cluster} */
+  const cluster = await get("/cluster", signal);
+  for (const peer of cluster.peers) peer.drain = cluster.drains.find((drain) => drain.region === peer.region);
+  return cluster;
+}
 
 /** Regions keep their colour on every page. @type {string[]} */
 let names = [];
@@ -54,6 +61,7 @@ export function missing(cluster, peer) {
 
 /** @param {Peer} peer */
 export function describe(peer) {
+  if (peer.drain) return `${peer.drain.returning ? "returning" : "drained"}${peer.state === "alive" ? "" : ", not running"}`;
   switch (level(peer)) {
     case "left": return peer.retired ? "retired" : "shut down";
     case "away": return peer.silentMs === null ? "never connected" : `unreachable for ${duration(peer.silentMs / 1000)}`;
@@ -65,13 +73,18 @@ export function describe(peer) {
 /** The state of the world in one line, and what it means in another. @param {Cluster} cluster @returns {{level: Level, title: string, text: string}} */
 export function verdict(cluster) {
   const of = (/** @type {Level} */ wanted) => cluster.peers.filter((peer) => level(peer) === wanted);
-  const away = of("away"), late = of("late"), ok = of("ok");
+  const away = of("away").filter((peer) => !peer.drain), late = of("late"), ok = of("ok");
   const here = [cluster.region, ...ok.map((peer) => peer.region)];
   if (away.length > 0) {
     const events = Math.max(...away.map((peer) => peer.lag.events));
     return { level: "away", title: `${list(away.map((peer) => peer.region))} ${away.length === 1 ? "is" : "are"} unreachable`,
       text: `${list(here)} ${here.length > 1 ? "continue" : "continues"} to serve requests. The replication lag is ${count(events, "event")}. ` +
         "Writes from both sides merge automatically when the connection is restored." };
+  }
+  if (cluster.drains.length > 0) {
+    return { level: "late", title: `${list(cluster.drains.map((drain) => drain.region))} ${cluster.drains.length === 1 ? "is" : "are"} drained`,
+      text: cluster.drains.map(({ region, to, returning }) => `${region} rejects writes, and ${to} uses its homes and rights. ` +
+        (returning ? "It returns when all regions are linked." : "A restart or globalstate drain --end brings it back.")).join(" ") };
   }
   if (late.length > 0) {
     const events = Math.max(...late.map((peer) => peer.lag.events));

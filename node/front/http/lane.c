@@ -19,7 +19,8 @@ static bool is_frequent(const char *path) {
 static bool can_wait(const struct gs_http_head *head) {
     const char *last = strrchr(head->path, '/');
     if (strcmp(last, "/take") == 0 || strcmp(last, "/erase") == 0 || is_below(head->path, "/rules") ||
-        (is_below(head->path, "/sync") && head->query != NULL) || strchr(head->path, '%') != NULL) {
+        (is_below(head->path, "/sync") && head->query != NULL) || strchr(head->path, '%') != NULL ||
+        strcmp(head->path, "/cluster/drain") == 0) {
         return true;
     }
     for (uint32_t i = 0; i < head->header_count; i++) {

@@ -2,6 +2,7 @@
 #ifndef GS_NODE_MODEL_COMMANDS_STATUS_H
 #define GS_NODE_MODEL_COMMANDS_STATUS_H
 
+#include "node/model/commands/drain.h"
 #include "node/model/names.h"
 
 /* What we make of another region. */
@@ -55,6 +56,8 @@ struct gs_status_result {
     gs_origin origin;
     bool is_started, is_retired;
     bool members_agreed; /* node/core/peers/keepers.h */
+    bool is_draining;
+    struct gs_drain_reports drains;
     struct gs_named_vector vector, stable;
     uint64_t log_base; /* the position up to which the log is truncated */
     struct gs_status_origin *origins;

@@ -25,6 +25,9 @@ void gs_render_peer(const struct gs_peer_report *peer, struct gs_buffer *out);
 
 /* The body of GET /peers. */
 void gs_render_peers(const struct gs_status_result *result, struct gs_buffer *out);
+/* One drained region as an object, and all of them as the member `drains`. */
+void gs_render_drain(const struct gs_drain_report *drain, struct gs_buffer *out);
+void gs_render_drains(const struct gs_drain_reports *drains, struct gs_buffer *out);
 
 /* The functions to which gs_render_result dispatches. */
 void gs_render_status(const struct gs_status_result *result, struct gs_buffer *out);

@@ -118,6 +118,23 @@ static void write_log(const struct gs_status_result *result, struct gs_buffer *o
     gs_json_end_object(out);
 }
 
+void gs_render_drain(const struct gs_drain_report *drain, struct gs_buffer *out) {
+    gs_json_object(out, NULL);
+    gs_json_text(out, "region", drain->region);
+    gs_json_text(out, "to", drain->to);
+    gs_json_time(out, "since", drain->since_ms);
+    gs_json_bool(out, "returning", drain->is_returning);
+    gs_json_end_object(out);
+}
+
+void gs_render_drains(const struct gs_drain_reports *drains, struct gs_buffer *out) {
+    gs_json_array(out, "drains");
+    for (uint32_t i = 0; i < drains->count; i++) {
+        gs_render_drain(&drains->items[i], out);
+    }
+    gs_json_end_array(out);
+}
+
 void gs_render_status(const struct gs_status_result *result, struct gs_buffer *out) {
     gs_json_object(out, NULL);
     gs_json_text(out, "region", result->region);
@@ -125,6 +142,8 @@ void gs_render_status(const struct gs_status_result *result, struct gs_buffer *o
     gs_json_bool(out, "started", result->is_started);
     gs_json_bool(out, "retired", result->is_retired);
     gs_json_bool(out, "membersAgreed", result->members_agreed);
+    gs_json_bool(out, "draining", result->is_draining);
+    gs_render_drains(&result->drains, out);
     gs_json_text(out, "location", result->location);
     gs_render_vector("vector", result->vector, out);
     write_origins(result, out);

@@ -69,6 +69,7 @@ static void publish_row(struct gs_lease *lease, const struct gs_lease_row *row, 
     status->backup_ms = row->backup_ms;
     status->standbys = row->standbys;
     status->takeovers = lease->policy.phase != GS_LEASE_WAITING && lease->policy.has_predecessor ? 1 : 0;
+    status->has_stood_by = (lease->policy.saw_activity && lease->policy.has_predecessor) || lease->policy.is_invited;
     memcpy(status->holder, row->holder_name, sizeof status->holder);
     if (is_leaving) {
         status->offer = row->successor != 0   ? GS_OFFER_MADE

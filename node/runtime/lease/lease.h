@@ -28,6 +28,7 @@ struct gs_lease_status {
     bool is_eligible;   /* it holds the lease, or would claim the lease if it expired */
     bool is_recovering; /* the event loop is blocked by a recovery */
     bool is_draining;   /* it is handing over, and new requests should go to its successor */
+    bool has_stood_by;  /* while another process was active */
     enum gs_lease_offer offer;
     uint64_t epoch;
     uint64_t takeovers; /* by this process: 0 or 1 */

@@ -23,6 +23,7 @@ static void watch(struct gs_lease_policy *policy, const struct gs_lease_row *row
     }
     if (is_in_use) {
         policy->extra_ms = 0;
+        policy->saw_activity = true;
     }
     policy->is_watching = true;
     policy->changes = row->changes;

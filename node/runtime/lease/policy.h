@@ -35,6 +35,7 @@ struct gs_lease_policy {
     enum gs_lease_phase phase;
     bool is_invited;      /* a hand-over to this process has begun */
     bool has_predecessor; /* another process had the lease or the store while this one was waiting */
+    bool saw_activity;    /* that process was running: this one is a standby, and not its restart after a crash */
 
     /* While waiting. */
     bool is_watching; /* no read has failed since `unchanged_since_ms` */

@@ -219,6 +219,10 @@ uint32_t gs_node_step(struct gs_node *node, struct gs_core_event *event) {
     const struct gs_removal_limit limit = gs_removal_time_limit(node->core);
     gs_removal_clock_set(limit.latest_ms, limit.step_ms);
     gs_node_tell_insight(node, event);
+    if (gs_core_is_draining(node->core) != node->is_draining && !node->stopping) { /* readiness follows at once */
+        node->is_draining = !node->is_draining;
+        uv_timer_start(&node->status, gs_node_on_status, 0, uv_timer_get_repeat(&node->status));
+    }
     int append_error = carry_out(node, event->type, &update);
     uint64_t commit = update.commit.number;
     uint64_t next = update.next_mono_ms;

@@ -81,6 +81,7 @@ struct gs_node {
     uv_timer_t gather;                 /* runs while writes collect in the gateway's queue */
     bool gather_timed_out;             /* since the last commit */
     uv_timer_t status;                 /* refreshes what /health shows */
+    bool is_draining;                  /* after the previous step */
     uv_timer_t retry;                  /* the next attempt to recover */
     uint64_t retry_ms;                 /* after which it comes */
     uv_timer_t grace;                  /* for a store that is away */

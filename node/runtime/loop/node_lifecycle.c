@@ -161,6 +161,9 @@ int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node
                          ? gs_request_keeper_new(config->loop, requests, node->shared.files, on_remembered, node)
                          : NULL;
     node->loader = gs_loader_new(config->loop, gs_node_on_loaded, node);
+    randombytes_buf(&node->config.core.run, sizeof node->config.core.run);
+    node->config.core.run >>= 1;
+    node->config.core.recalls_drains_before_ms = config->lease != NULL ? gs_wall_ms() : UINT64_MAX;
     node->config.core.busy_us = gs_busy_us;
     node->config.core.fetch = gs_loader_fetch;
     node->config.core.fetch_context = node->loader;

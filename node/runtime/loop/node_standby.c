@@ -55,6 +55,11 @@ static void on_lease_changed(uv_async_t *async) {
     }
     if (lease.is_valid && !node->standby.is_taking_over && !node->stopping) {
         node->standby.is_taking_over = true;
+        /* A takeover does not end a drain. A process that found the lease taken but never renewed is a restart after a
+         * crash, unless it was started before the drain. */
+        if (lease.has_stood_by || lease.takeovers == 0) {
+            node->config.core.recalls_drains_before_ms = lease.has_stood_by ? 0 : UINT64_MAX;
+        }
         gs_log(GS_LOG_INFO, "takeover", "this process holds the lease (epoch %llu) and is opening the store",
                (unsigned long long)lease.epoch);
         gs_node_retry_now(node);

@@ -50,7 +50,7 @@
       "200":
         description: The ban is active in this region and is being replicated to the other regions.
         content: {application/json: {schema: {$ref: "#/components/schemas/Ban"}}}
-    x-problems: [too_large, region_retired]
+    x-problems: [too_large, region_retired, draining]
   delete:
     operationId: unbanSubject
     tags: [operations]
@@ -66,7 +66,7 @@
     responses:
       "204":
         description: The ban is lifted in this region, and the change is being replicated to the other regions.
-    x-problems: [not_found, region_retired]
+    x-problems: [not_found, region_retired, draining]
 
 # The documents that it takes and gives.
 BanReason: {type: string, minLength: 1, maxLength: 1024, description: "A human-readable reason of at most 1,024 bytes. It is recorded in the history."}

@@ -28,6 +28,56 @@
         description: The confirmation was accepted.
         content: {application/json: {schema: {$ref: "#/components/schemas/DiskConfirmed"}}}
     x-problems: [not_found, region_too_old, region_retired, starting]
+/cluster/drain:
+  post:
+    operationId: drainRegion
+    tags: [cluster]
+    x-scope: admin
+    x-aggregates: unrestricted
+    summary: Drain this region before a planned stop
+    description: |
+      The region stops accepting writes, and writes one event that lets the region `to` take over its homes, its rights
+      of bounded counters, its grants and its share of new IDs when they are first needed. From then on, it rejects
+      writes with `draining` and `GET /health/ready` fails. Reads and replication continue. The response arrives when
+      every other region has that event and all earlier writes of this region. You can then stop the node.
+
+      All members must be linked. The request is idempotent. After 20 seconds it fails with `not_yet_stored`; the drain
+      then remains in effect, and repeating the request continues the wait.
+
+      A restart of the node or `DELETE /cluster/drain` ends the drain. A takeover by a standby does not.
+    requestBody:
+      required: false
+      content:
+        application/json:
+          schema: {$ref: "#/components/schemas/DrainRequest"}
+          example: {to: us-east}
+    responses:
+      "200":
+        description: The region is drained, and may be stopped.
+        content: {application/json: {schema: {$ref: "#/components/schemas/Drain"}}}
+    x-problems: [not_linked, last_region, drain_canceled, region_too_old, region_retired, not_yet_stored, starting]
+  delete:
+    operationId: endDrain
+    tags: [cluster]
+    x-scope: admin
+    x-aggregates: unrestricted
+    summary: Bring drained regions back
+    description: |
+      Any region accepts this request. A drain ends once all members are linked and the drained region has caught up.
+      If all members are linked, the response waits for that, for at most 20 seconds. Otherwise the response lists the
+      drain as `returning`, and the drain ends later without a further request.
+
+      The returning region can use the homes and rights that no other region has taken over in the meantime.
+    parameters:
+      - name: region
+        in: query
+        description: The drained region to bring back. By default, all drains end.
+        schema: {type: string}
+    responses:
+      "200":
+        description: The drains have ended, or will end.
+        content: {application/json: {schema: {$ref: "#/components/schemas/DrainsLeft"}}}
+    x-problems: [region_retired, starting]
 /peers:
   get:
     operationId: getPeers
@@ -68,7 +118,7 @@
 Cluster:
   type: object
   additionalProperties: false
-  required: [region, origin, started, retired, membersAgreed, location, vector, origins, closed, stable, counters, log, peers]
+  required: [region, origin, started, retired, membersAgreed, draining, drains, location, vector, origins, closed, stable, counters, log, peers]
   properties:
     region: {$ref: "#/components/schemas/Region"}
     origin: {type: string, pattern: "^[0-9a-f]{32}$", description: "The ID of this node's current incarnation."}
@@ -80,6 +130,11 @@ Cluster:
         True if every member has confirmed the current set of members, as far as this region knows. The regions agree at
         the start and after each change of the members, which includes a new incarnation. Until then, no region can
         create a home or spend undrawn grants. An unreachable region does not end an agreement.
+    draining: {type: boolean, description: "True if this region is drained and therefore rejects writes."}
+    drains: &drains
+      type: array
+      description: The regions that are drained, including this one.
+      items: {$ref: "#/components/schemas/Drain"}
     location: &location
       type: string
       nullable: true
@@ -218,6 +273,33 @@ DiskConfirmed:
   required: [done]
   properties:
     done: {type: boolean, description: "True once the node has taken over the rights and homes."}
+DrainRequest:
+  type: object
+  additionalProperties: false
+  properties:
+    to:
+      allOf: [{$ref: "#/components/schemas/Region"}]
+      description: >-
+        The region that takes over. The default is the region with the shortest round trip that is not drained.
+Drain:
+  type: object
+  additionalProperties: false
+  required: [region, to, since, returning]
+  properties:
+    region: {$ref: "#/components/schemas/Region"}
+    to:
+      allOf: [{$ref: "#/components/schemas/Region"}]
+      description: >-
+        The region that may take over the homes and rights. If the region named in the request has been drained since,
+        this is the region at the end of that chain.
+    since: {type: string, format: date-time, description: "The time at which the drain began."}
+    returning: {type: boolean, description: "True if the drain will end once all members are linked."}
+DrainsLeft:
+  type: object
+  additionalProperties: false
+  required: [drains]
+  properties:
+    drains: *drains
 Retire:
   type: object
   additionalProperties: false

@@ -249,7 +249,7 @@ static const char *readiness(const struct gs_health *health) {
     if (!is_active(health) || health->lease.is_draining) {
         return is_active(health) ? "shutting_down" : "standby";
     }
-    return !core->started ? "starting" : core->clock_wrong ? "clock_wrong" : "down";
+    return !core->started ? "starting" : core->clock_wrong ? "clock_wrong" : core->is_draining ? "draining" : "down";
 }
 
 int gs_handle_get_health_ready(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {

@@ -55,7 +55,7 @@ Level:
   additionalProperties: false
   required: [status, region, version]
   properties:
-    status: {type: string, enum: [ok, starting, clock_wrong, down, standby, shutting_down]}
+    status: {type: string, enum: [ok, starting, clock_wrong, draining, down, standby, shutting_down]}
     role: &role
       type: string
       enum: [active, standby]

@@ -49,7 +49,7 @@
       "200":
         description: The log batch was released.
         content: {application/json: {schema: {$ref: "#/components/schemas/Released"}}}
-    x-problems: [not_found, not_releasable, region_retired]
+    x-problems: [not_found, not_releasable, region_retired, draining]
 
 # The documents that it takes and gives.
 Quarantine:

@@ -53,7 +53,7 @@
       "201":
         description: The rollback event that was written.
         content: {application/json: {schema: {$ref: "#/components/schemas/PastEvent"}}}
-    x-problems: [not_found, gone, already_rolled_back, idempotency_key_reused, too_large, insufficient_rights, home_unreachable, not_yet_stored, region_retired, volatile_type]
+    x-problems: [not_found, gone, already_rolled_back, idempotency_key_reused, too_large, insufficient_rights, home_unreachable, not_yet_stored, region_retired, draining, volatile_type]
 
 # The documents that it takes and gives.
 Rollback:

@@ -16,6 +16,8 @@ static int library_status(int code) {
     case GS_EIDEMPOTENCY:
     case GS_EBOUND:
     case GS_ERETIRED:
+    case GS_ENOTLINKED:
+    case GS_ELASTREGION:
     case GS_ERIGHTS:
     case GS_EOLDREGION:
     case GS_ERENAME:
@@ -46,6 +48,7 @@ static int library_status(int code) {
     case GS_ECLOCK:
     case GS_EINDEXING:
     case GS_EHOME:
+    case GS_EDRAINING:
         return 503;
     case GS_ENOTSTORED:
         return 504;

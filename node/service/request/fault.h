@@ -35,6 +35,7 @@
     X(GS_ENOTLOCATED, 32, 409, "not_located", "the point at which the histories diverge is not known yet")  \
     X(GS_EDECIDED, 33, 409, "already_decided", "the fork has already been decided")                         \
     X(GS_EROLLEDBACK, 30, 409, "already_rolled_back", "there is nothing left to roll back")                 \
+    X(GS_EDRAINCANCELED, 36, 409, "drain_canceled", "the drain was ended before it had finished")           \
     X(GS_EUNKNOWNMETHOD, 15, 501, "unknown_method", "the method is not implemented")                        \
     X(GS_ESTANDBY, 40, 503, "standby", "this process is a standby and does not serve this request")         \
     X(GS_EHTTPVERSION, 12, 505, "http_version_not_supported", "only HTTP/1.0 and HTTP/1.1 are supported")

@@ -74,7 +74,7 @@
       "200":
         description: The schema is in effect. With `dryRun`, the schema is acceptable but was not stored.
         content: {application/json: {schema: {$ref: "#/components/schemas/SchemaSet"}}}
-    x-problems: [too_large, type_mismatch, invalid_path, precondition_failed, volatile_type, rename_conflict, region_too_old, region_retired, starting, store_outcome_unknown]
+    x-problems: [too_large, type_mismatch, invalid_path, precondition_failed, volatile_type, rename_conflict, region_too_old, region_retired, draining, starting, store_outcome_unknown]
   delete:
     operationId: deleteSchema
     tags: [rules]
@@ -88,7 +88,7 @@
         description: >-
           The schema was deleted. Existing fields retain their types, and renamed fields are accessible only under their
           stored names.
-    x-problems: [not_found, precondition_failed, volatile_type, region_retired, starting, store_outcome_unknown]
+    x-problems: [not_found, precondition_failed, volatile_type, region_retired, draining, starting, store_outcome_unknown]
 
 # The documents that it takes and gives.
 Schema:

@@ -38,7 +38,7 @@
       "200":
         description: Ownership was transferred.
         content: {application/json: {schema: {$ref: "#/components/schemas/Home"}}}
-    x-problems: [not_found, precondition_failed, home_unreachable, region_retired, starting, store_outcome_unknown]
+    x-problems: [not_found, precondition_failed, home_unreachable, region_retired, draining, starting, store_outcome_unknown]
 
 Home:
   type: object

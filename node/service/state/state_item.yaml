@@ -86,7 +86,7 @@
           of `Prefer: return=minimal`. If it has no ETag, the aggregate does not exist after the write, because merging
           the changes since `Base-Version` left no fields.
         headers: {ETag: {$ref: "#/components/headers/PresentETag"}, Preference-Applied: {$ref: "#/components/headers/PreferenceApplied"}, Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
-    x-problems: [version_conflict, gone, idempotency_key_reused, precondition_failed, too_large, counter_overflow, insufficient_rights, home_unreachable, rights_left, rule_violated, rule_failed, volatile_type, not_yet_stored, region_retired, starting, store_outcome_unknown]
+    x-problems: [version_conflict, gone, idempotency_key_reused, precondition_failed, too_large, counter_overflow, insufficient_rights, home_unreachable, rights_left, rule_violated, rule_failed, volatile_type, not_yet_stored, region_retired, draining, starting, store_outcome_unknown]
   patch:
     operationId: patchState
     tags: [state]
@@ -118,7 +118,7 @@
           of `Prefer: return=minimal`. If it has no ETag, the aggregate did not exist and the operations did not create
           it.
         headers: {ETag: {$ref: "#/components/headers/PresentETag"}, Preference-Applied: {$ref: "#/components/headers/PreferenceApplied"}, Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
-    x-problems: [version_conflict, idempotency_key_reused, precondition_failed, too_large, invalid_path, type_mismatch, counter_overflow, insufficient_rights, home_unreachable, rights_left, not_yet_stored, unknown_op, guard_failed, rule_violated, rule_failed, volatile_type, region_retired, region_too_old, starting, store_outcome_unknown]
+    x-problems: [version_conflict, idempotency_key_reused, precondition_failed, too_large, invalid_path, type_mismatch, counter_overflow, insufficient_rights, home_unreachable, rights_left, not_yet_stored, unknown_op, guard_failed, rule_violated, rule_failed, volatile_type, region_retired, draining, region_too_old, starting, store_outcome_unknown]
   delete:
     operationId: deleteState
     tags: [state]
@@ -146,4 +146,4 @@
       "204":
         description: The aggregate was deleted.
         headers: {Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
-    x-problems: [home_unreachable, not_found, version_conflict, gone, idempotency_key_reused, precondition_failed, not_yet_stored, region_retired, starting, store_outcome_unknown, volatile_type]
+    x-problems: [home_unreachable, not_found, version_conflict, gone, idempotency_key_reused, precondition_failed, not_yet_stored, region_retired, draining, starting, store_outcome_unknown, volatile_type]

@@ -116,7 +116,7 @@
           The response has no body, either because of `Prefer: return=minimal`, or because the request is a retry and
           the aggregate has been deleted. In the second case, the response has no ETag.
         headers: {Location: *new_path, ETag: {$ref: "#/components/headers/PresentETag"}, Preference-Applied: {$ref: "#/components/headers/PreferenceApplied"}, Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
-    x-problems: [idempotency_key_reused, too_large, home_unreachable, rule_violated, rule_failed, volatile_type, not_yet_stored, region_retired, starting, store_outcome_unknown]
+    x-problems: [idempotency_key_reused, too_large, home_unreachable, rule_violated, rule_failed, volatile_type, not_yet_stored, region_retired, draining, starting, store_outcome_unknown]
 TypeList:
   type: object
   additionalProperties: false
