@@ -283,7 +283,8 @@ static int resolve_unset_root(struct gs_preparing *preparing, const struct gs_op
         return refuse_unset(preparing, op, error);
     }
     preparing->left = collecting.left;
-    return emit_unset(preparing, op, cleared, 1);
+    /* Rights alone can keep a deleted aggregate alive. An unset that removes nothing has no valid encoding. */
+    return emit_unset(preparing, op, cleared, gs_cleared_is_empty(cleared) ? 0 : 1);
 }
 
 static int resolve_root(struct gs_preparing *preparing, const struct gs_op *op) {

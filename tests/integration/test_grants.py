@@ -143,6 +143,18 @@ class Grants(unittest.TestCase):
                 wait_for("gone in " + node.region, lambda node=node, number=number: node.call(
                     "GET", f"/state/player/kay{number}").status == 404)
 
+    def test_deleted_twice_while_rights_are_left(self):
+        """The second deletion has nothing to remove, and must not write an event that other regions cannot decode."""
+        a, b, _ = REGIONS
+        self.write(b, "lou", {**CREATE, "initial": 5})
+        self.cluster.wait_converged()
+        self.network.cut_all()
+        statuses = [self.cluster[a].call("DELETE", "/state/player/lou").status for _ in range(2)]
+        self.network.heal()
+        wait_for("deleted everywhere", lambda: all(node.state("player/lou") == {} for node in self.cluster))
+        self.cluster.wait_converged()
+        self.assertEqual(statuses, [204, 404])
+
     def test_rolled_back(self):
         """What a name gave goes again, in whatever region, and then the name counts once more."""
         for region in REGIONS:

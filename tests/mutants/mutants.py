@@ -108,6 +108,7 @@ def targets_of(check):
         "clocks": ["tests/simulation/simulate"],
         "cold": ["tests/simulation/simulate"],
         "homes": ["tests/simulation/simulate"],
+        "grants": ["tests/simulation/simulate"],
         "verdicts": ["tests/simulation/simulate"],
         "standbys": ["tests/simulation/simulate"],
         "scenes": [f"tests/simulation/test_{check[1] if len(check) > 1 else ''}"],
@@ -125,11 +126,13 @@ def all_targets(checks):
 
 
 def command_of(check, source, build):
-    """simulate SEEDS [FIRST] | (forks | found | snapshots | clocks | cold | homes | verdicts | standbys) SEEDS [FIRST]
+    """simulate SEEDS [FIRST] | (forks | found | snapshots | clocks | cold | homes | verdicts | standbys | grants)
+    SEEDS [FIRST]
     | (unit | conformance | integration | scenes) NAME
     | property TYPE PROGRAMS | transcript NAME | script FILE PROGRAM… [TEST…]"""
     program = str(build / targets_of(check)[0])
-    if check[0] in ("simulate", "forks", "found", "snapshots", "clocks", "cold", "homes", "verdicts", "standbys"):
+    if check[0] in ("simulate", "forks", "found", "snapshots", "clocks", "cold", "homes", "verdicts", "standbys",
+                    "grants"):
         worlds = [] if check[0] == "simulate" else ["--" + check[0]]
         return [program, *worlds, "--no-floors", "--seeds", check[1], "--first", check[2] if len(check) > 2 else "1"]
     if check[0] == "transcript":

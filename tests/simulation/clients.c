@@ -1,6 +1,7 @@
 /* Clients: each call is one request, with an idempotency key, that is repeated until it is answered. What it asks for
  * is a function of the seed and its number, so that a retry asks for the same. */
 #include "tests/simulation/checks.h"
+#include "tests/simulation/grants.h"
 #include "tests/simulation/items.h"
 
 #include <stdio.h>
@@ -426,7 +427,7 @@ void sim_client_answered(struct sim_world *world, struct sim_node *node, struct 
         return;                /* whoever asked has it */
     }
     if (sim_retire_answered(world, command) || sim_volatile_answered(world, command) ||
-        sim_homes_answered(world, command)) {
+        sim_homes_answered(world, command) || sim_grants_answered(world, command)) {
         gs_command_free(command);
         return;
     }
@@ -454,6 +455,7 @@ void sim_client_answered(struct sim_world *world, struct sim_node *node, struct 
 /* The node is gone, and with it whatever it would have answered. */
 void sim_client_crashed(struct sim_world *world, const struct sim_node *node) {
     sim_homes_crashed(world, node);
+    sim_grants_crashed(world, node);
     if (world->retirement != NULL && world->retirement_node == node->index) {
         gs_command_free(world->retirement);
         world->retirement = NULL;

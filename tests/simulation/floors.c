@@ -2,7 +2,7 @@
  * check in a long run: `simulate` prints that number in the column "worlds". */
 #include "tests/simulation/tally.h"
 
-/* The columns are the kinds of world: any, forks, found, snapshots, clocks, volatile, homes, verdicts. */
+/* The columns are the kinds of world: any, forks, found, snapshots, clocks, volatile, homes, verdicts, grants. */
 const struct sim_floor sim_floors[SIM_CHECKS] = {
     [SIM_CHECK_IDENTITY] = {"identity", .percent = {80, 80, 80, 80, 80, 80, 80}},
     [SIM_CHECK_CHAIN] = {"chain", .percent = {80, 80, 80, 80, 80, 80, 80}},
@@ -59,4 +59,6 @@ const struct sim_floor sim_floors[SIM_CHECKS] = {
     [SIM_CHECK_NO_VERDICT] = {"no-verdict", .percent = {[KIND_VERDICTS] = 60}},
     [SIM_CHECK_UNDONE] = {"undone", .percent = {[KIND_VERDICTS] = 60}},
     [SIM_CHECK_RESTORED] = {"restored", .percent = {[KIND_VERDICTS] = 60}},
+    [SIM_CHECK_DRAWN] = {"drawn", .percent = {[KIND_GRANTS] = 90}},
+    [SIM_CHECK_LOCAL_PLAY] = {"local-play", .percent = {[KIND_GRANTS] = 90}},
 };

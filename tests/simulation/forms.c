@@ -17,7 +17,12 @@ void sim_forms_start(struct sim_world *world, struct sim_node *node) {
     }
 }
 
-void sim_forms_configure(const struct sim_node *node, struct gs_core_config *config) {
+void sim_forms_configure(const struct sim_world *world, const struct sim_node *node, struct gs_core_config *config) {
+    if (world->plan.grants && !node->upgraded) { /* it draws by the fixed rule */
+        config->version = "0.2";
+        config->reads = GS_FORM_CONFIRMATIONS;
+        return;
+    }
     config->version = node->upgraded ? "9.0" : NULL;
     config->reads = node->upgraded ? FORM : GS_FORM_BASE;
 }

@@ -1,5 +1,5 @@
 /* usage: simulate [--first SEED] [--seeds N] [--forks | --found | --snapshots | --clocks | --volatile | --homes |
- * --verdicts] [--cold] [--standbys] [--drains] [--queues] [--no-floors] [--jobs N] [--verbose]
+ * --verdicts | --grants] [--cold] [--standbys] [--drains] [--queues] [--no-floors] [--jobs N] [--verbose]
  *
  * --forks: in every world a member signs two histories (forker.h).
  * --found: in every world disks are lost, and some of them found again.
@@ -8,6 +8,7 @@
  * --volatile: in every world there are aggregates that live in memory alone (volatiles.c).
  * --homes: in every world there is a type whose aggregates have one home each (homes.c).
  * --verdicts: in every world regions break rules together, and each node runs the judge (verdicts.h).
+ * --grants: in every world players spend grants in changing regions, and disks are lost, restored or copied (grants.h).
  * --cold, with any of these: nodes have no memory for all of their state (cold.c).
  * --queues, with any of these: calls wait in a queue at their node, so that one step takes several.
  * --standbys, with any of these but --forks and --found: standbys take over from most regions' processes (standbys.h).
@@ -35,7 +36,8 @@ static const char *const kind_options[] = {[KIND_ANY] = "",
                                            [KIND_CLOCKS] = " --clocks",
                                            [KIND_VOLATILE] = " --volatile",
                                            [KIND_HOMES] = " --homes",
-                                           [KIND_VERDICTS] = " --verdicts"};
+                                           [KIND_VERDICTS] = " --verdicts",
+                                           [KIND_GRANTS] = " --grants"};
 
 enum {
     JOBS_MAX = 64,
@@ -215,6 +217,28 @@ static void add_verdicts(struct sim_plan *plan) {
     plan->chaos_ms += plan->patient ? 0 : 4000;
 }
 
+/* The same world with no clients but the players. Of 7 worlds, two each lose disks and restore them from backups, and
+ * one each has a copy of a disk and an image of a machine. Few nodes make a world cheap, and races between them likely.
+ */
+static void add_grants(struct sim_plan *plan) {
+    const uint64_t variant = plan->seed % 7;
+    plan->grants = plan->rights = plan->partitions = true;
+    plan->nodes = plan->nodes > 4 ? 3 : plan->nodes;
+    plan->calls = 0;
+    plan->byzantine = plan->found_disks = plan->rules = plan->patient = false;
+    plan->retention_ms = 0;
+    plan->fault_every_ms = 100 + plan->fault_every_ms % 400;
+    plan->chaos_ms = 5000 + plan->chaos_ms % 3000;
+    plan->cold = plan->seed % 11 < 2;
+    plan->gains_homes = plan->seed % 9 == 0 && !plan->mixed;
+    plan->wiped_disks = plan->wiped_disks || variant < 2;
+    plan->restored_disks = plan->restored_disks || variant == 2 || variant == 3;
+    if (variant == 4 || variant == 5) {
+        add_clone(plan, variant == 5);
+        plan->chaos_ms -= 6000;
+    }
+}
+
 /* The same world with takeovers, and without a second process that writes to a copy of a region's disk. */
 static void add_standbys(struct sim_plan *plan) {
     plan->standbys = !plan->clones;
@@ -245,9 +269,9 @@ static bool run_seed(struct sim_world *world, uint64_t seed, const struct option
     totals->seed = seed;
     sim_plan_draw(seed, &plan);
     static void (*const adds[])(struct sim_plan *) = {
-        [KIND_FORKS] = add_fork,       [KIND_FOUND] = add_found,       [KIND_SNAPSHOTS] = add_snapshots,
-        [KIND_CLOCKS] = add_clocks,    [KIND_VOLATILE] = add_volatile, [KIND_HOMES] = add_homes,
-        [KIND_VERDICTS] = add_verdicts};
+        [KIND_FORKS] = add_fork,        [KIND_FOUND] = add_found,       [KIND_SNAPSHOTS] = add_snapshots,
+        [KIND_CLOCKS] = add_clocks,     [KIND_VOLATILE] = add_volatile, [KIND_HOMES] = add_homes,
+        [KIND_VERDICTS] = add_verdicts, [KIND_GRANTS] = add_grants};
     if (kind != KIND_ANY) {
         adds[kind](&plan);
     }
@@ -476,6 +500,8 @@ static bool read_options(int argc, char **argv, struct options *options) {
             options->kind = KIND_HOMES;
         } else if (strcmp(argv[i], "--verdicts") == 0) {
             options->kind = KIND_VERDICTS;
+        } else if (strcmp(argv[i], "--grants") == 0) {
+            options->kind = KIND_GRANTS;
         } else if (strcmp(argv[i], "--cold") == 0) {
             options->cold = true;
         } else if (strcmp(argv[i], "--queues") == 0) {
@@ -500,11 +526,12 @@ static bool read_options(int argc, char **argv, struct options *options) {
 int main(int argc, char **argv) {
     struct options options;
     if (!read_options(argc, argv, &options)) {
-        fprintf(stderr,
-                "usage: %s [--first SEED] [--seeds N] [--forks | --found | --snapshots | --clocks | --volatile | "
-                "--homes | --verdicts] [--cold] [--standbys] [--drains] [--queues] [--no-floors] [--jobs 1..%d] "
-                "[--verbose]\n",
-                argv[0], JOBS_MAX);
+        fprintf(
+            stderr,
+            "usage: %s [--first SEED] [--seeds N] [--forks | --found | --snapshots | --clocks | --volatile | "
+            "--homes | --verdicts | --grants] [--cold] [--standbys] [--drains] [--queues] [--no-floors] [--jobs 1..%d] "
+            "[--verbose]\n",
+            argv[0], JOBS_MAX);
         return 2;
     }
     struct run *run = mmap(NULL, sizeof *run, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);

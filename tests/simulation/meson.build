@@ -1,7 +1,7 @@
 # Whole clusters in virtual time. `simulate --seeds N --first S` runs more; a failing seed is printed.
 tally = files('floors.c', 'tally.c')
 simulation = static_library('simulation', files(
-  'apart.c', 'byzantine.c', 'checks.c', 'clients.c', 'clocks.c', 'clones.c', 'closings.c', 'cold.c', 'decisions.c', 'disk.c', 'drains.c', 'events.c', 'faults.c', 'forker.c', 'forms.c', 'homes.c', 'homes_model.c', 'keeps.c', 'kill_points.c',
+  'apart.c', 'byzantine.c', 'checks.c', 'clients.c', 'clocks.c', 'clones.c', 'closings.c', 'cold.c', 'decisions.c', 'disk.c', 'drains.c', 'events.c', 'faults.c', 'forker.c', 'forms.c', 'grants.c', 'homes.c', 'homes_model.c', 'keeps.c', 'kill_points.c',
   'items.c', 'losses.c', 'members.c', 'network.c', 'operator.c', 'refusals.c', 'stored_in.c',
   'nodes.c', 'once.c', 'requests.c', 'rights.c', 'rules.c', 'snapshot.c', 'standbys.c', 'story.c', 'truncation.c', 'verify.c', 'versions.c', 'volatiles.c', 'witness.c', 'world.c', '../../node/store/log/base.c',
   '../../node/store/log/truncate.c',
@@ -27,6 +27,7 @@ test('simulation-snapshots', simulate, args: ['--snapshots', '--first', '1', '--
 test('simulation-clocks', simulate, args: ['--clocks', '--first', '1', '--seeds', '300'], suite: 'simulation', timeout: 1200)
 test('simulation-volatile', simulate, args: ['--volatile', '--first', '1', '--seeds', '150'], suite: 'simulation', timeout: 1200)
 test('simulation-homes', simulate, args: ['--homes', '--first', '1', '--seeds', '150'], suite: 'simulation', timeout: 1200)
+test('simulation-grants', simulate, args: ['--grants', '--first', '1', '--seeds', '250'], suite: 'simulation', timeout: 1200)
 test('simulation-verdicts', simulate, args: ['--verdicts', '--first', '1', '--seeds', '150'], suite: 'simulation', timeout: 1200)
 test('simulation-cold', simulate, args: ['--cold', '--first', '1', '--seeds', '300'], suite: 'simulation', timeout: 1200)
 test('simulation-cold-snapshots', simulate, args: ['--cold', '--snapshots', '--first', '1', '--seeds', '100'], suite: 'simulation', timeout: 1200)

@@ -23,6 +23,7 @@ enum sim_kind {
     KIND_VOLATILE,
     KIND_HOMES,
     KIND_VERDICTS,
+    KIND_GRANTS,
     SIM_KINDS
 };
 
@@ -81,6 +82,8 @@ enum sim_check {
     SIM_CHECK_NO_VERDICT,
     SIM_CHECK_UNDONE,
     SIM_CHECK_RESTORED,
+    SIM_CHECK_DRAWN,
+    SIM_CHECK_LOCAL_PLAY,
     SIM_CHECKS
 };
 

@@ -5,6 +5,7 @@
 #include "tests/simulation/checks.h"
 #include "tests/simulation/drains.h"
 #include "tests/simulation/forker.h"
+#include "tests/simulation/grants.h"
 #include "tests/simulation/standbys.h"
 #include "tests/simulation/verdicts.h"
 
@@ -218,6 +219,9 @@ static void dispatch(struct sim_world *world, struct sim_event *event) {
     case SIM_VERDICTS:
         sim_verdicts_act(world);
         break;
+    case SIM_GRANTS:
+        sim_grants_act(world);
+        break;
     case SIM_CLONE:
         sim_clone_act(world);
         break;
@@ -275,6 +279,9 @@ static void schedule_beginning(struct sim_world *world) {
     }
     if (plan->verdicts) {
         sim_schedule(world, 10, (struct sim_event){.type = SIM_VERDICTS});
+    }
+    if (plan->grants) {
+        sim_schedule(world, 10, (struct sim_event){.type = SIM_GRANTS});
     }
     if (plan->standbys) {
         sim_schedule(world, 200 + sim_below(&world->rng, 1000), (struct sim_event){.type = SIM_STANDBY});
@@ -458,6 +465,9 @@ bool sim_world_run(struct sim_world *world, const struct sim_plan *plan) {
     if (plan->verdicts) {
         sim_verdicts_check(world);
     }
+    if (plan->grants) {
+        sim_grants_check(world);
+    }
     sim_check_members(world);
     sim_forker_check(world);
     if (!world->failed && plan->seed % QUIET_EVERY == 0) {
@@ -491,6 +501,7 @@ void sim_world_close(struct sim_world *world) {
     }
     sim_once_close(world);
     sim_homes_close(world);
+    sim_grants_close(world);
     sim_verdicts_close(world);
     free(world->events);
     free(world->identities);

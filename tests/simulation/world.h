@@ -67,6 +67,8 @@ struct sim_plan {
     bool volatiles;      /* any node writes volatile aggregates: volatiles.c */
     bool homes;          /* any node writes aggregates that have one home each: homes.c */
     bool verdicts;       /* all nodes write aggregates with tight rules, and run the judge: verdicts.h */
+    bool grants;         /* players receive and spend grants in any region: grants.h */
+    bool gains_homes;    /* … and their type is switched to homes halfway */
     bool clones, images; /* a copy of a region runs beside it; of its whole machine: clones.c */
     bool standbys;       /* most regions have standbys that take over: standbys.h */
     bool drains;         /* an operator drains and recalls regions: drains.h */
@@ -212,6 +214,7 @@ enum sim_event_type {
     SIM_HOMES,
     SIM_CLONE,
     SIM_VERDICTS,
+    SIM_GRANTS,
     SIM_STANDBY,
     SIM_REPLACED,
     SIM_DRAIN
@@ -238,6 +241,7 @@ struct sim_decisions {
 
 struct sim_loss;
 struct sim_byzantine;
+struct sim_grants;
 struct sim_homes;
 struct sim_verdicts;
 struct sim_forker;
@@ -315,6 +319,7 @@ struct sim_world {
     uint64_t found;                            /* disks that were lost and came back */
     uint64_t volatiles;                        /* writes of volatile aggregates */
     struct sim_homes *homes;                   /* owned; NULL: nobody has written any */
+    struct sim_grants *grants;                 /* owned; NULL: not such a world */
     struct sim_verdicts *verdicts;             /* owned; NULL: not such a world */
     uint64_t home_writes, home_moves;          /* at the end */
     uint64_t home_looks;                       /* … reads and failed guards that were judged */
@@ -482,7 +487,7 @@ void sim_witness_look(struct sim_world *world);
 
 /* forms.c */
 void sim_forms_start(struct sim_world *world, struct sim_node *node);
-void sim_forms_configure(const struct sim_node *node, struct gs_core_config *config);
+void sim_forms_configure(const struct sim_world *world, const struct sim_node *node, struct gs_core_config *config);
 void sim_forms_heal(struct sim_world *world);
 void sim_forms_look(struct sim_world *world);
 /* True if every node may write every form that it reads. */
