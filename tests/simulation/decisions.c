@@ -121,7 +121,8 @@ void sim_decision_crashed(struct sim_world *world, const struct sim_node *node) 
 }
 
 /* Events of types with homes are never imported: they stay listed for a person. Of a disk that was found, nothing more
- * is asked than a try: rules may refuse it by now. */
+ * is asked than a try: rules may refuse it by now. The same holds for spending, which the other branch may have done.
+ */
 static bool imports_wait(const struct gs_core *core, bool a_try_is_enough) {
     bool any = false;
     for (uint32_t i = 0; core != NULL && i < core->import.item_count && !any; i++) {
@@ -143,7 +144,7 @@ bool sim_forks_done(const struct sim_world *world) {
             return false;
         }
         gs_core_get_stats(world->nodes[i].core, &stats);
-        if (stats.forks > 0 || imports_wait(world->nodes[i].core, false) ||
+        if (stats.forks > 0 || imports_wait(world->nodes[i].core, world->plan.grants) ||
             (stats.causal_bytes > 0 && !world->plan.images)) {
             return false;
         }

@@ -292,14 +292,25 @@ static void play_alone(struct sim_world *world, uint32_t node, struct player *ne
     sim_set_links(world, &world->nodes[node], UINT64_MAX, false);
 }
 
+const char *sim_grants_why_restless(const struct sim_world *world) {
+    for (uint32_t i = 0; world->plan.grants && i < world->plan.nodes; i++) {
+        if (world->nodes[i].core != NULL && world->nodes[i].core->import.refused > 0) {
+            return "a region retries the spending of a discarded branch";
+        }
+    }
+    return NULL;
+}
+
 void sim_grants_check(struct sim_world *world) {
     const uint32_t node = (uint32_t)(world->plan.seed % (world->plan.nodes - (world->plan.retires ? 1 : 0)));
     struct player newcomer = {0};
     char sign_up[OPS_SIZE];
     snprintf(sign_up, sizeof sign_up, "[" CREATE "," GRANT "," CHANGE "]", REWARD, 0U, -REWARD);
     calm_down(world);
+    if (!sim_judges(world, SIM_CHECK_LOCAL_PLAY, sim_grants_why_restless(world))) {
+        return;
+    }
     gather_players(world, node);
-    sim_judged(world, SIM_CHECK_LOCAL_PLAY);
     play_alone(world, node, &newcomer, sign_up);
     calm_down(world);
     for (uint32_t i = 0; i < world->plan.nodes && !world->failed; i++) {

@@ -14,6 +14,8 @@ void sim_grants_act(struct sim_world *world);
 /* True if the command was one of these calls; the caller frees it. */
 bool sim_grants_answered(struct sim_world *world, const struct gs_command *command);
 void sim_grants_crashed(struct sim_world *world, const struct sim_node *node);
+/* Why a region may spend although no client asks it to, or NULL. The text is an exemption for sim_judges. */
+const char *sim_grants_why_restless(const struct sim_world *world);
 /* Runs the final phase, when all nodes have converged. */
 void sim_grants_check(struct sim_world *world);
 void sim_grants_close(struct sim_world *world);

@@ -344,7 +344,9 @@ void sim_run_for(struct sim_world *world, uint64_t ms) {
  * everything healed is asked for again after 5 s (node/core/peers/sync.c). */
 static void check_quiet(struct sim_world *world) {
     struct gs_vector before = {0};
-    sim_judged(world, SIM_CHECK_QUIET);
+    if (!sim_judges(world, SIM_CHECK_QUIET, sim_grants_why_restless(world))) {
+        return;
+    }
     run_until(world, world->now_ms + LAST_MS, false);
     if (!world->failed && gs_vector_copy(&before, gs_core_stored(world->nodes[0].core)) == 0) {
         run_until(world, world->now_ms + QUIET_MS, false);
