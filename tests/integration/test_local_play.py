@@ -57,6 +57,13 @@ class NewIds(unittest.TestCase):
             for path, body in (("/state/guest?prefix=h", {"n": 1}), ("/state/guest?prefix=g", {"n": 2})):
                 self.assertEqual(node.call("POST", path, body, key).json["code"], "idempotency_key_reused")
 
+    def test_a_key_gives_the_same_id_for_a_personal_type(self):
+        self.assertEqual(self.eu.call("PUT", "/schema/profile", {"personal": True}).status, 200)
+        answers = [self.eu.call("POST", "/state/profile", {"email": email}, {"Idempotency-Key": "profile"})
+                   for email in ("a@example.org", "a@example.org", "b@example.org")]
+        self.assertEqual([answer.status for answer in answers], [201, 200, 409])
+        self.assertEqual(answers[0].headers["location"], answers[1].headers["location"])
+
     def test_websocket_and_volatile(self):
         with WebSocket(self.eu.stream_port, timeout=60) as socket:
             response = socket.call("POST", "/state/player?prefix=ws-", {"level": 1})

@@ -1,6 +1,7 @@
 #include "node/core/write/new_id.h"
 
 #include "node/core/replica.h"
+#include "node/core/write/personal.h"
 
 #include <sodium.h>
 #include <string.h>
@@ -48,6 +49,9 @@ void gs_new_id_choose(const struct gs_core *core, struct gs_command *command) {
     }
     const struct gs_write_change *change = &command->request.write.writes[0].changes[0];
     const struct gs_idempotency_entry *known = gs_idempotency_known(core, command, 0);
+    if (new_id->idempotency->has_salt) { /* for every type, because a later salting would destroy the seed */
+        *new_id->idempotency = gs_personal_add_salt(new_id->idempotency);
+    }
     if (known != NULL) {
         use_seed(new_id, known->request);
     } else if (!new_id->is_chosen) {

@@ -12,6 +12,9 @@ struct gs_core;
 /* How the change is written. An erasure has no values, so it is never sealed. */
 enum gs_seal gs_personal_seal(const struct gs_core *core, const struct gs_write_change *change);
 
+/* The idempotency data with a salted request hash, and without `has_salt`. */
+struct gs_idempotency gs_personal_add_salt(const struct gs_idempotency *plain);
+
 /* The write's idempotency data as an event records it. If the write changes a personal type, the request hash is salted
  * with the Idempotency-Key, which no region stores. */
 struct gs_idempotency gs_personal_idempotency(const struct gs_core *core, const struct gs_write *write);
