@@ -230,7 +230,7 @@ static void add_grants(struct sim_plan *plan) {
     plan->fault_every_ms = 100 + plan->fault_every_ms % 400;
     plan->chaos_ms = 5000 + plan->chaos_ms % 3000;
     plan->cold = plan->seed % 11 < 2;
-    plan->gains_homes = plan->seed % 9 == 0 && !plan->mixed;
+    plan->gains_homes = plan->seed % 9 == 0;
     plan->wiped_disks = plan->wiped_disks || variant < 2;
     plan->restored_disks = plan->restored_disks || variant == 2 || variant == 3;
     if (variant == 4 || variant == 5) {

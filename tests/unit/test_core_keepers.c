@@ -165,6 +165,27 @@ static void test_the_same_set_is_not_enough(void **state) {
     gs_arena_close(&arena);
 }
 
+/* A member that has not applied the last upgrade still draws by the fixed rule. */
+static void test_another_rule_needs_another_agreement(void **state) {
+    struct core_fixture *fixture = *state;
+    struct gs_arena arena = {0};
+    struct gs_keeper keeper;
+    for (uint32_t level = GS_FORM_FOLLOWING - 1; level <= GS_FORM_FOLLOWING; level++) {
+        for (uint32_t i = 0; i < CORE_AUTHORS; i++) {
+            core_declare(fixture, i, level);
+        }
+        pass(fixture);
+        assert_int_equal(count_kept(fixture), 0);
+        for (uint32_t i = 0; i < CORE_AUTHORS; i++) {
+            core_declare_member(fixture, i, "sees", declared(fixture, &arena));
+        }
+        gs_keeper_find(fixture->core, text("t"), text("a"), &keeper);
+        assert_true(keeper.draws);
+        assert_int_equal(keeper.follows, level == GS_FORM_FOLLOWING);
+    }
+    gs_arena_close(&arena);
+}
+
 /* An earlier life of a member may have drawn what has not arrived. */
 static void test_another_life_holds_it_up(void **state) {
     static const uint8_t random[6] = {9};
@@ -213,6 +234,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_the_members_are_declared_without_a_grant, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_one_draws_when_all_agree, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_the_same_set_is_not_enough, open_fixture, close_fixture),
+        cmocka_unit_test_setup_teardown(test_another_rule_needs_another_agreement, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_another_life_holds_it_up, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_a_life_that_is_only_heard_of_holds_nothing_up, open_fixture,
                                         close_fixture),
