@@ -1,7 +1,8 @@
-/* `globalstate erase`: what one actor's events carry beside their operations is taken out of the logs of running nodes,
- * or out of a stopped node's. */
+/* `globalstate erase`: erases one aggregate in all regions. With --actor, it instead removes the data and metadata of
+ * one subject's events from the logs of running nodes, or from a stopped node's log. */
 #include "node/history/erase.h"
 #include "node/base/system/terminal.h"
+#include "node/cli/aggregate_path.h"
 #include "node/cli/command_line.h"
 #include "node/cli/options.h"
 #include "node/cli/progress.h"
@@ -163,30 +164,75 @@ static int erase_regions(const char *const *urls, uint32_t count, const char *to
     return status;
 }
 
+static int erase_aggregate(const char *name, const char *reason, const char *url, const char *token_file, bool json) {
+    char path[GS_AGGREGATE_PATH_SIZE];
+    struct gs_region_view region = {0};
+    struct gs_buffer token = {0};
+    struct gs_buffer body = {0};
+    struct gs_buffer value = {0};
+    if (!gs_aggregate_path(name, "erase", path)) {
+        return 2;
+    }
+    gs_json_object(&body, NULL);
+    gs_json_text(&body, "reason", reason);
+    gs_json_end_object(&body);
+    int status = gs_region_token("erase", token_file, &token) != 0 ? 1 : 0;
+    if (status == 0 && (body.failed != 0 || gs_region_open(&region, url, (const char *)token.bytes) != 0)) {
+        status = gs_cli_fail("erase", "out of memory");
+    }
+    status = status != 0 ? status : call(&region, path, &body, &value);
+    if (status == 0 && json) {
+        struct gs_buffer line = {0};
+        gs_json_value(&line, NULL, gs_slice_make(value.bytes, value.length));
+        gs_cli_print_line(stdout, &line);
+    } else if (status == 0) {
+        gs_print("%s is erased; GET %s reports each region's progress on disk\n", name, path);
+    }
+    gs_buffer_close(&value);
+    gs_buffer_close(&body);
+    gs_buffer_close(&token);
+    gs_region_close(&region);
+    return status;
+}
+
 int gs_cli_erase(int argc, char **argv) {
-    const char *urls[GS_REGIONS_MAX];
+    const char *urls[GS_REGIONS_MAX] = {"http://127.0.0.1:8087"};
     const char *store = NULL;
     const char *actor = NULL;
     const char *token_file = NULL;
+    const char *reason = NULL;
+    const char *name = NULL;
     struct gs_option options[] = {
-        {"actor", &actor, 1, 0, "token subject that wrote the events (required)"},
+        {"actor", &actor, 1, 0, "erase only the data and metadata of the events that this token subject wrote"},
         {"url", urls, GS_REGIONS_MAX, 0,
-         "URL of a running node; repeat for every region, because each has its own copy"},
+         "URL of a running node (default for TYPE/ID: http://127.0.0.1:8087); with --actor, repeat for every region"},
         {"token-file", &token_file, 1, 0, "file containing a JWT with scope admin"},
-        {"store", &store, 1, 0, "store of a stopped node, in DATABASE_URL format"},
+        {"store", &store, 1, 0, "with --actor: store of a stopped node, in DATABASE_URL format"},
         {"json", NULL, 1, 0, "print JSON"},
+        {"reason", &reason, 1, 0, "with TYPE/ID: the reason, which is retained permanently"},
         {NULL, NULL, 0, 0, NULL},
     };
-    uint32_t words;
-    int parsed = gs_options_parse("erase", "--actor SUBJECT (--url URL… [--token-file FILE] | --store URL) [--json]",
-                                  argc, argv, options, NULL, 0, &words);
+    uint32_t words = 0;
+    int parsed = gs_options_parse("erase",
+                                  "TYPE/ID [--reason TEXT] [--url URL] [--token-file FILE] [--json]\n"
+                                  "   or: globalstate erase --actor SUBJECT (--url URL… [--token-file FILE] | "
+                                  "--store URL) [--json]",
+                                  argc, argv, options, &name, 1, &words);
     if (parsed != 0) {
         return parsed > 0 ? 0 : 2;
     }
-    if (actor == NULL || (store == NULL) == (options[1].count == 0)) {
-        return gs_cli_usage("erase", "--actor and exactly one of --url and --store are required");
-    }
     bool json = options[4].count > 0;
+    if (name != NULL && (actor != NULL || store != NULL || options[1].count > 1)) {
+        return gs_cli_usage("erase",
+                            "TYPE/ID takes one --url, and neither --actor nor --store: the erasure replicates");
+    }
+    if (name != NULL) {
+        return erase_aggregate(name, reason != NULL ? reason : "erased from the command line", urls[0], token_file,
+                               json);
+    }
+    if (actor == NULL || reason != NULL || (store == NULL) == (options[1].count == 0)) {
+        return gs_cli_usage("erase", "give TYPE/ID, or --actor and exactly one of --url and --store");
+    }
     return store != NULL ? erase_store(store, actor, json)
                          : erase_regions(urls, options[1].count, token_file, actor, json);
 }

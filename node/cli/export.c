@@ -1,5 +1,7 @@
-/* `globalstate export`: everything that a region has written down about one subject, one JSON document a line. */
+/* `globalstate export`: everything that a region has written down about one aggregate or one subject, one JSON
+ * document a line. */
 #include "node/base/system/terminal.h"
+#include "node/cli/aggregate_path.h"
 #include "node/cli/command_line.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
@@ -29,14 +31,30 @@ static void print_all(struct gs_slice answer, const char *list, const char *kind
     fflush(stdout);
 }
 
+static void print_page(struct gs_slice page) {
+    struct gs_slice state = gs_map_get(page, "state");
+    if (state.length > 0) {
+        struct gs_buffer line = {0};
+        gs_json_object(&line, NULL);
+        gs_json_value(&line, "state", state);
+        gs_json_end_object(&line);
+        gs_cli_print_line(stdout, &line);
+    }
+    print_all(page, "events", "event");
+    print_all(page, "conflicts", "conflict");
+    print_all(page, "violations", "violation");
+    print_all(page, "audit", "audit");
+}
+
 /* One page: the exit status; `ret_next` (owned by the caller) is NULL at the end. */
-static int show_page(struct gs_region_view *region, const char *subject, const char *cursor, char **ret_next) {
+static int show_page(struct gs_region_view *region, const struct gs_buffer *route, const char *cursor,
+                     char **ret_next) {
     struct gs_buffer path = {0};
     struct gs_buffer value = {0};
     struct gs_http_answer answer = {0};
     struct gs_problem problem = {0};
     int status = 0;
-    gs_subject_path_write(subject, "export", &path);
+    gs_buffer_append(&path, route->bytes, route->length);
     gs_buffer_printf(&path, "?limit=%d%s%s", PAGE, cursor != NULL ? "&cursor=" : "", cursor != NULL ? cursor : "");
     gs_buffer_byte(&path, '\0');
     if (path.failed != 0 || gs_http_client_call(region->client, "GET", (const char *)path.bytes, (struct gs_slice){0},
@@ -52,8 +70,7 @@ static int show_page(struct gs_region_view *region, const char *subject, const c
     if (status == 0) {
         struct gs_slice map = gs_slice_make(value.bytes, value.length);
         struct gs_slice next = gs_map_get(map, "next");
-        print_all(map, "events", "event");
-        print_all(map, "audit", "audit");
+        print_page(map);
         if (gs_value_kind(next) == GS_KIND_STR) {
             struct gs_reader reader;
             gs_reader_init(&reader, next.bytes, next.length);
@@ -71,12 +88,12 @@ static int show_page(struct gs_region_view *region, const char *subject, const c
     return status;
 }
 
-static int show(struct gs_region_view *region, const char *subject, const char *from) {
+static int show(struct gs_region_view *region, const struct gs_buffer *route, const char *from) {
     char *cursor = from != NULL ? strdup(from) : NULL;
     int status = 0;
     do {
         char *next = NULL;
-        status = show_page(region, subject, cursor, &next);
+        status = show_page(region, route, cursor, &next);
         if (status != 0 && cursor != NULL) {
             gs_print_to(stderr, "to resume the export, add: --cursor %s\n", cursor);
         }
@@ -93,29 +110,43 @@ int gs_cli_export(int argc, char **argv) {
     const char *subject = NULL;
     const char *cursor = NULL;
     struct gs_option options[] = {
-        {"subject", &subject, 1, 0, "token subject (required)"},
+        {"subject", &subject, 1, 0, "export what this token subject wrote, instead of an aggregate"},
         {"url", &url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
         {"token-file", &token_file, 1, 0, "file containing a JWT with scope admin"},
         {"cursor", &cursor, 1, 0, "resume at the cursor that a failed export printed"},
         {NULL, NULL, 0, 0, NULL},
     };
-    uint32_t words;
-    int parsed = gs_options_parse("export", "--subject SUBJECT [--url URL] [--token-file FILE] [--cursor CURSOR]", argc,
-                                  argv, options, NULL, 0, &words);
+    const char *name = NULL;
+    char path[GS_AGGREGATE_PATH_SIZE];
+    uint32_t words = 0;
+    int parsed =
+        gs_options_parse("export", "(TYPE/ID | --subject SUBJECT) [--url URL] [--token-file FILE] [--cursor CURSOR]",
+                         argc, argv, options, &name, 1, &words);
     if (parsed != 0) {
         return parsed > 0 ? 0 : 2;
     }
-    if (subject == NULL) {
-        return gs_cli_usage("export", "--subject is required");
+    if ((subject == NULL) == (name == NULL)) {
+        return gs_cli_usage("export", "exactly one of TYPE/ID and --subject is required");
+    }
+    if (name != NULL && !gs_aggregate_path(name, "export", path)) {
+        return 2;
     }
     struct gs_buffer token = {0};
+    struct gs_buffer route = {0};
     struct gs_region_view region = {0};
     if (gs_region_token("export", token_file, &token) != 0) {
         return 1;
     }
-    int status = gs_region_open(&region, url, (const char *)token.bytes) != 0 ? gs_cli_fail("export", "out of memory")
-                                                                              : show(&region, subject, cursor);
+    if (name != NULL) {
+        gs_buffer_text(&route, path);
+    } else {
+        gs_subject_path_write(subject, "export", &route);
+    }
+    int status = route.failed != 0 || gs_region_open(&region, url, (const char *)token.bytes) != 0
+                     ? gs_cli_fail("export", "out of memory")
+                     : show(&region, &route, cursor);
     gs_region_close(&region);
+    gs_buffer_close(&route);
     gs_buffer_close(&token);
     return status;
 }

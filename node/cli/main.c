@@ -36,8 +36,8 @@ static const struct {
     {"restore", gs_cli_restore, "restore a backup, optionally to a point in time"},
     {"ban", gs_cli_ban, "reject a subject's requests in every region"},
     {"unban", gs_cli_unban, "lift a ban in every region"},
-    {"export", gs_cli_export, "export all data that a region has recorded about a subject"},
-    {"erase", gs_cli_erase, "erase the personal data in the events that one subject wrote"},
+    {"export", gs_cli_export, "export all data that a region has recorded about an aggregate or a subject"},
+    {"erase", gs_cli_erase, "erase an aggregate in all regions, or the data in the events that one subject wrote"},
     {"salvage", gs_cli_salvage, "list, and optionally discard, the unrepairable part of a stopped node's log"},
     {"verify", gs_cli_verify, "check a stopped node's database for damage"},
 };

@@ -11,6 +11,7 @@ commit_source = vcs_tag(
 globalstate_exe = executable(
   'globalstate',
   files(
+    'aggregate_path.c',
     'backup.c',
     'ban.c',
     'convergence.c',

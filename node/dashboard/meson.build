@@ -12,7 +12,7 @@ dashboard_page = files(
   'page/dom.js',
   'page/edits.js',
   'page/entries.js',
-  'page/events.js',
+  'page/erasure.js', 'page/events.js',
   'page/fields.js',
   'page/find.js',
   'page/format.js',

@@ -64,7 +64,12 @@ static int write_change(const struct gs_past *past, const struct gs_past_record 
     }
     if (error == 0 && ops) {
         gs_json_name(out, "ops");
-        gs_delta_write_json(&change->delta, out);
+        static const struct gs_delta none;
+        bool hidden = false;
+        for (uint32_t i = 0; i < change->delta.count && !hidden; i++) {
+            hidden = gs_past_quotes_erased(past, change->aggregate_type, change->delta.changes[i].value);
+        }
+        gs_delta_write_json(hidden ? &none : &change->delta, out);
     }
     if (error == 0 && change->delta.erases) {
         gs_json_bool(out, "erased", true);

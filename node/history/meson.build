@@ -16,6 +16,7 @@ history_lib = static_library(
   'gs_history',
   files(
     'erase.c',
+    'erased_events.c',
     'finding.c',
     'pool.c',
     'region_cut.c',

@@ -43,6 +43,9 @@ struct gs_past_record {
  * an aggregate becomes an erasing delta, and its event loses the detached data. */
 void gs_past_hide_erased(struct gs_erased *erased, struct gs_event *events, uint32_t count);
 
+/* True if `value`, the register of a violation record, is about an erased aggregate and may quote its values. */
+bool gs_past_quotes_erased(const struct gs_past *past, struct gs_slice type, struct gs_slice value);
+
 /* Loads the record at `position`, unless it is the one that is loaded, and hides the reader's erased aggregates.
  * GS_ENOTFOUND, GS_ECORRUPT (the problem names the
  * position), GS_EIO, GS_ENOMEM. */

@@ -1,5 +1,7 @@
 #include "node/history/past.h"
 
+#include "node/core/rules/rules.h"
+
 const struct gs_origin_name *gs_past_origin(const struct gs_past *past, const gs_origin *origin) {
     uint32_t low = 0;
     uint32_t high = past->origin_count;
@@ -72,6 +74,13 @@ void gs_past_hide_erased(struct gs_erased *erased, struct gs_event *events, uint
             }
         }
     }
+}
+
+bool gs_past_quotes_erased(const struct gs_past *past, struct gs_slice type, struct gs_slice value) {
+    struct gs_slice subject_type;
+    struct gs_slice subject_id;
+    return gs_slice_is(type, GS_VIOLATION_TYPE) && gs_violation_subject(value, &subject_type, &subject_id) &&
+           gs_erased_has(past->reader->erased, subject_type, subject_id);
 }
 
 /* A cached record may have been loaded before an erasure. */

@@ -175,7 +175,7 @@ static int take_change(struct walk *walk, const struct gs_event *event, const st
         verdict->counts = true;
         verdict->unknown = verdict->unknown || aggregate == NULL;
     }
-    if (error == 0 && inside && aggregate != NULL && !own) {
+    if (error == 0 && inside && aggregate != NULL && !own && !change->delta.erases) {
         struct asker asker = {.walk = walk, .id = change->aggregate_id, .now_ms = ms};
         error = gs_schema_judge(&trial->rules->schema, aggregate->state, &change->delta, tell_gained, &asker,
                                 &verdict->violations);
@@ -279,6 +279,7 @@ static int take_record(struct walk *walk) {
     if (error != 0) {
         return error == GS_ENOMEM || error == GS_EIO || error == GS_ESTORE ? error : say_damaged(walk);
     }
+    gs_past_hide_erased(reader->erased, events, head.count);
     uint32_t index = 0;
     for (uint32_t i = 0; error == 0 && i < head.count; i++) {
         error = take_event(walk, &events[i], i, index);

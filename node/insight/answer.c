@@ -120,6 +120,10 @@ void gs_answer_forecast(struct gs_answer *answer, const char *name, struct gs_se
 static bool is_asked_for(const struct gs_answer *answer, const struct gs_oddity *item) {
     const struct gs_insight_question *question = answer->question;
     struct gs_slice type = gs_slice_make(item->type, strlen(item->type));
+    if (question->is_erased != NULL &&
+        question->is_erased(question->erased, type, gs_slice_make(item->id, strlen(item->id)))) {
+        return false;
+    }
     return item->last_ms >= gs_windows_begin(question->window, question->now_ms) &&
            (question->cluster || item->is_ours) && question->covers(question->context, type) &&
            (question->type.length == 0 || gs_slice_compare(question->type, type) == 0);

@@ -30,6 +30,12 @@ static void write_names(struct gs_answer *answer, const struct gs_hottest *names
     for (uint32_t i = 0; i < count && items[i]->count >= GS_INSIGHT_HOT_MARGINS * margin; i++) {
         const char *slash = aggregates ? memchr(items[i]->name, '/', items[i]->length) : items[i]->name;
         size_t type = (size_t)(slash - items[i]->name);
+        const struct gs_insight_question *question = answer->question;
+        if (aggregates && question->is_erased != NULL &&
+            question->is_erased(question->erased, gs_slice_make(items[i]->name, type),
+                                gs_slice_make(slash + 1, items[i]->length - type - 1))) {
+            continue;
+        }
         gs_json_object(answer->out, NULL);
         if (aggregates) {
             gs_json_slice(answer->out, "aggregateType", gs_slice_make(items[i]->name, type));

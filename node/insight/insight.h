@@ -66,6 +66,9 @@ struct gs_insight_question {
     struct gs_slice type;                                      /* of aggregates; empty: all that are covered */
     bool (*covers)(const void *context, struct gs_slice type); /* may the asker know of every aggregate of the type? */
     const void *context;
+    /* NULL, or true for an aggregate that the response must not name because it is erased. */
+    bool (*is_erased)(void *erased, struct gs_slice type, struct gs_slice id);
+    void *erased;
     uint64_t now_ms;
     bool has_total;
     uint64_t total; /* aggregates that there are */

@@ -23,7 +23,7 @@ struct gs_view {
     bool exists;             /* false: nothing visible (never written, deleted, or expired) */
     bool is_expired;         /* expired, and not deleted yet: the core has to be asked each time */
     bool is_volatile;        /* of a type that lives in memory alone: there is no past of it */
-    bool is_part;            /* its document has some fields only: for who asked for these */
+    bool is_part;            /* it must not be cached: it has only some fields, or is a violation record */
     char etag[GS_ETAG_SIZE]; /* names the exact causal context: equal everywhere at equal clocks; quotes included */
 };
 

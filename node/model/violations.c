@@ -1,5 +1,7 @@
 #include "node/model/violations.h"
 
+#include <globalstate/json.h>
+
 #include <string.h>
 
 int gs_violations_copy(const struct gs_violations *violations, struct gs_arena *arena, struct gs_violations *ret_copy) {
@@ -19,4 +21,16 @@ int gs_violations_copy(const struct gs_violations *violations, struct gs_arena *
     ret_copy->items = items;
     ret_copy->count = ret_copy->capacity = violations->count;
     return 0;
+}
+
+bool gs_violation_subject(struct gs_slice value, struct gs_slice *ret_type, struct gs_slice *ret_id) {
+    struct gs_reader reader;
+    gs_reader_init(&reader, value.bytes, value.length);
+    if (value.length == 0 || gs_read_array(&reader, 1) != 1) {
+        return false;
+    }
+    struct gs_slice record = gs_read_value(&reader);
+    *ret_type = gs_map_text(record, "aggregateType");
+    *ret_id = gs_map_text(record, "aggregateId");
+    return ret_type->length > 0 && ret_id->length > 0;
 }

@@ -8,4 +8,8 @@
  * empty. */
 int gs_violations_copy(const struct gs_violations *violations, struct gs_arena *arena, struct gs_violations *ret_copy);
 
+/* The aggregate that a violation record is about. `value` is the record's register /violation, and the results borrow
+ * from it. False if it is no such value. */
+bool gs_violation_subject(struct gs_slice value, struct gs_slice *ret_type, struct gs_slice *ret_id);
+
 #endif

@@ -7,6 +7,7 @@
 #include "node/service/access/cors.h"
 #include "node/service/access/patterns.h"
 #include "node/service/access/role.h"
+#include "node/service/history/erasure.h"
 #include "node/service/request/encoding.h"
 #include "node/service/request/fields.h"
 #include "node/service/request/outline.h"
@@ -126,12 +127,16 @@ static int accept_body(struct gs_request *request, struct gs_response *response,
     if (request->route->may_lack_it && request->body.length == 0) {
         request->body = gs_text_slice(gs_request_sends_msgpack(request) ? "\x80" : "{}");
     }
-    return request->route->handle(request, response, fault);
+    int error = gs_route_check_erased(request, fault);
+    return error != 0 ? error : request->route->handle(request, response, fault);
 }
 
 static int call_handler(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    return request->route->takes_body ? gs_await_body(request, accept_body)
-                                      : request->route->handle(request, response, fault);
+    if (request->route->takes_body) {
+        return gs_await_body(request, accept_body);
+    }
+    int error = gs_route_check_erased(request, fault);
+    return error != 0 ? error : request->route->handle(request, response, fault);
 }
 
 /* The fields become the state of shape_response, unless all are wanted. */

@@ -1,5 +1,6 @@
 // The scenarios of support staff on a player's page: edit, grant, ban and delete, each with a reason.
 import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
 import { MARKUP, confirm, eventually, leave, look, reasonsOf, request, see, settings, submit, visit } from "./harness.mjs";
 
 const { node, regions, token, reader, agent, player, shots } = settings;
@@ -206,11 +207,31 @@ async function editVolatile(page) {
   assert.deepEqual(await reasonsOf("/state/presence/zoe", "write"), ["stuck in a wall"]);
 }
 
+async function exportAndErase(page) {
+  const path = "/state/account/eve";
+  await patch(path, [{ op: "set", path: "/name", value: "Evelyn" }]);
+  await page.goto(`${node}/#${path}`);
+  await actions(page).getByRole("button", { name: "Export" }).click();
+  const [file] = await Promise.all([page.waitForEvent("download"), confirm(page, "Download", "access request")]);
+  assert.deepEqual(JSON.parse(await readFile(await file.path(), "utf8")).state, { name: "Evelyn" });
+  await actions(page).getByRole("button", { name: "Erase" }).click();
+  const confirmation = page.getByRole("dialog").getByLabel("Enter eve to confirm");
+  await confirmation.fill("zoe");
+  await submit(page, "Erase permanently", "ticket 4711");
+  await alert(page, "Enter the ID eve");
+  await confirmation.fill("eve");
+  await confirm(page, "Erase permanently", "ticket 4711");
+  await everywhere((to) => statusOf(to + path), 410);
+  await see(page, "This aggregate was erased permanently.");
+  await see(page, "The removal from disk is complete");
+  assert.equal(await page.getByText("Evelyn").count(), 0);
+}
+
 export async function support() {
   await createPlayer();
   const page = await visit(`${node}/#token=${token}`);
   await page.getByRole("navigation", { name: "Pages" }).waitFor();
   await page.goto(`${node}/#${ZOE}`);
-  for (const scenario of [editEachType, exactIntegers, noLostUpdate, clearErrors, grantOnce, banAndUnban, auditLog, permissions, deletePlayer, editVolatile]) await scenario(page);
+  for (const scenario of [editEachType, exactIntegers, noLostUpdate, clearErrors, grantOnce, banAndUnban, auditLog, permissions, deletePlayer, editVolatile, exportAndErase]) await scenario(page);
   await leave(page);
 }

@@ -75,6 +75,7 @@ process_tests = [
   ['expiry', files('test_expiry.py'), [], 180],
   ['standby_provider', files('test_standby_provider.py'), [], 300],
   ['token_keys', files('test_token_keys.py'), [], 120],
+  ['erasure', files('test_erasure.py'), [], 400],
   ['bans', files('test_bans.py'), [], 240],
   ['policy', files('test_policy.py'), [], 240],
   ['departures', files('test_departures.py'), [], 240],

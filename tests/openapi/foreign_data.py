@@ -48,6 +48,7 @@ def plant_aggregates(cluster):
     cluster.wait_converged()
     for node in cluster:
         call(node, "POST", "/subjects/foreigncheater/ban", {"reason": "foreignreason"})
+        call(node, "POST", "/state/player/foreignerased/erase", {"reason": "foreignreason"})
         call(node, "PUT", "/state/foreigntype/ada", {"foreignname": node.region})
         call(node, "PUT", "/state/foreignsession/s", {"foreignname": 1})
         call(node, "PUT", f"/state/{ADA}-foreignneighbor", {"foreignname": node.region})

@@ -22,7 +22,8 @@ NO_FAULTS = {"postStreamTicket", "getCluster", "getClusterDigest", "getPeers", "
              "listSchemas", "listViolations", "getSchema", "putSchema", "deleteSchema", "checkRules", "getCheck",
              "deleteCheck",
              "listSyncs", "postSync", "getSync", "deleteSync", "retirePeer", "exportSubject",
-             "eraseSubject", "listTypes", "listBans", "getBan", "banSubject", "unbanSubject", "listSubscriptions",
+             "eraseSubject", "exportState", "eraseState", "getErasure", "listErasures",
+             "listTypes", "listBans", "getBan", "banSubject", "unbanSubject", "listSubscriptions",
              "getSubscription", "putSubscription", "deleteSubscription", "takeEvents", "finishEvents",
              "listParkedEvents", "retryParkedEvents", "drainRegion", "endDrain", "confirmDisk"}
 
@@ -35,6 +36,7 @@ NEEDS_ANOTHER = {("rollBackState", 409, "insufficient_rights"), ("deleteState", 
                  ("drainRegion", 200, None), ("drainRegion", 409, "region_too_old"),
                  ("drainRegion", 409, "drain_canceled"), ("drainRegion", 409, "last_region"),
                  ("drainRegion", 504, "not_yet_stored"),
+                 ("eraseState", 409, "region_too_old"), ("eraseState", 504, "not_yet_stored"),
                  ("putSchema", 409, "region_too_old"), ("checkRules", 202, None),
                  ("listStates", 503, "index_not_ready"), ("findHistory", 503, "index_not_ready"),
                  ("getHistory", 503, "index_not_ready")}
@@ -77,6 +79,7 @@ class Everything(unittest.TestCase):
 
     def path(self, operation, **values):
         kind = {"schema": "hero", "public": "board"}.get(operation.path.split("/")[1], "player")
+        kind = "ghost" if operation.id.startswith(("eraseState", "getErasure")) else kind
         kind = "sword" if operation.path.endswith("/home") else kind
         values = {"region": "ap-south", "type": kind, "id": "ada", "heldId": self.held, "syncId": self.sync,
                   "checkId": self.check, "forkOrigin": self.located, "file": "style.css", **values}
@@ -96,6 +99,7 @@ class Everything(unittest.TestCase):
         """Every operation, with every body that the document shows, does something."""
         self.call("PUT", "/state/player/ada", {"name": "Ada"})
         order = {"getState": 1, "getStateHead": 1, "putSchema": 1, "putSubscription": 1, "banSubject": 4,
+                 "eraseState": 4,
                  "rollBackState": 8, "releaseQuarantined": 9, "deleteState": 9, "unbanSubject": 9, "deleteSchema": 9,
                  "deleteSubscription": 9}
         for operation in sorted(self.contract.operations, key=lambda o: order.get(o.id, 5)):
@@ -536,6 +540,22 @@ class Everything(unittest.TestCase):
         history = self.call("GET", "/events/gs.quarantine/" + self.held).json["events"]
         self.assertEqual([event["eventType"] for event in history], ["gs.release"])
         self.assertEqual(self.call("PATCH", "/state/gs.quarantine/" + self.held, {"ops": []}).status, 400)
+
+    def test_6_erasure(self):
+        """Every operation on an aggregate, except those of the erasure itself, returns 410 afterward."""
+        id = self.new_id()
+        self.assertEqual(self.call("PUT", f"/state/board/{id}", {"a": 1}).status, 201)
+        for method, route in (("GET", f"/state/board/{id}/erase"), ("GET", "/state/board/nobody/export")):
+            self.assertEqual(self.call(method, route).status, 404)
+        self.assertEqual(self.call("POST", f"/state/board/{id}/erase", {"reason": "asked"}).status, 200)
+        for operation in self.contract.operations:
+            if "{type}/{id}" in operation.path and not operation.path.endswith("/erase"):
+                answer = self.call(operation.method.upper(), self.path(operation, type="board", id=id),
+                                   operation.examples()[0])
+                self.assertEqual(answer.status, 410, operation.id)
+        event = {"aggregateType": "board", "aggregateId": id, "eventType": "x"}
+        self.assertEqual(self.call("POST", "/events", event).json["code"], "erased")
+        self.assertTrue(self.call("GET", f"/events?type=board&id={id}").json["events"][0]["erased"])
 
     def test_6_bans(self):
         path = "/subjects/eve%40example.org/ban"

@@ -89,6 +89,14 @@ test('simulation-logs', executable(
   include_directories: root_include,
 ), suite: 'simulation', timeout: 120)
 
+test('simulation-erasure', executable(
+  'test_erasure',
+  files('rollbacks.c', 'sessions.c', 'test_erasure.c'),
+  link_with: simulation,
+  dependencies: [core, verdicts, test_batches, cmocka],
+  include_directories: root_include,
+), suite: 'simulation', timeout: 600)
+
 test('simulation-turns', executable(
   'test_turns',
   files('rollbacks.c', 'sessions.c', 'test_turns.c'),

@@ -60,8 +60,21 @@ int gs_answer_ask(struct gs_core *core, gs_peer peer, struct gs_compare *ask, st
     return gs_compares_tick(core, update);
 }
 
+/* A peer without events asks only in order to confirm a snapshot, and treats a different root as its sender's fault. */
+static bool is_bootstrapping(const struct gs_core *core, const struct gs_comparison *c) {
+    for (uint32_t i = 0; i < core->peers.count; i++) {
+        if (core->peers.list[i].id == c->peer) {
+            return core->peers.list[i].told.count == 0 && c->theirs.count > 0;
+        }
+    }
+    return false;
+}
+
 int gs_answer_root(struct gs_core *core, struct gs_comparison *c, struct gs_update *update) {
     struct gs_attestation attestation;
+    if (is_bootstrapping(core, c) && !gs_erasures_are_within(core, &c->cut)) {
+        return gs_comparison_fail(core, c, GS_COMPARE_BUSY, "an aggregate was erased after the snapshot", update);
+    }
     int error = gs_digest_attest(core, &c->tree, &c->cut, &attestation);
     if (error != 0) {
         return error;

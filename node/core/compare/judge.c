@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-enum { FIELDS_SHOWN = 8 };
+enum { FIELDS_SHOWN = 8, ERASED_BYTES_MAX = 16 /* of the encoded erased state */ };
 
 static bool same(const gs_hash *a, const gs_hash *b, size_t bytes) {
     return memcmp(a->bytes, b->bytes, bytes) == 0;
@@ -90,10 +90,30 @@ static int note_mends(struct gs_verify *verify, const char *name, uint32_t fault
     return 0;
 }
 
+/* An erasure can take effect ahead of the cut, on either side. The other side then receives it with later events. */
+static bool is_erased_ahead(struct gs_core *core, const struct gs_comparison *c, const struct gs_verify_item *item) {
+    struct gs_slice type;
+    struct gs_slice id;
+    struct gs_aggregate *theirs = NULL;
+    if (gs_name_split(gs_slice_make(item->name, strlen(item->name)), &type, &id) && gs_erasure_has(core, type, id)) {
+        return !gs_erasures_are_within(core, &c->cut);
+    }
+    bool erased = item->there_in_full && !gs_vector_covers(&c->cut, &c->theirs) &&
+                  item->state.length <= ERASED_BYTES_MAX &&
+                  gs_aggregate_decode(item->state.bytes, item->state.length, NULL, &theirs) == 0 &&
+                  gs_aggregate_is_erased(theirs);
+    gs_aggregate_free(theirs);
+    return erased;
+}
+
 int gs_verify_judge(struct gs_core *core, const struct gs_comparison *c, const struct gs_verify_item *item,
                     const struct gs_core_event *event) {
     struct gs_verify *verify = c->verify;
     uint32_t fault = 0;
+    if (is_erased_ahead(core, c, item)) {
+        verify->erased++;
+        return 0;
+    }
     int error = find_fault(c, item, event, &fault);
     if (error != 0 || fault == 0) {
         return error; /* a few bytes of hash that differed by where they were cut */

@@ -104,6 +104,9 @@ int gs_verify_at_cut(struct gs_core *core, struct gs_comparison *c, struct gs_up
     verify->equal = memcmp(verify->ours.bytes, verify->theirs.bytes, GS_HASH_SIZE) == 0;
     verify->ranges++;
     int error = gs_vector_copy(&verify->cut, &c->cut);
+    /* Only the leaves can show whether an erasure beyond the cut explains the difference. */
+    verify->drill = verify->drill || !gs_erasures_are_within(core, &c->cut) ||
+                    (core->erasures.all.count > 0 && !gs_vector_covers(&c->cut, &c->theirs));
     if (error != 0 || verify->equal || !verify->drill) {
         return error != 0 ? error : finish(core, c, update);
     }

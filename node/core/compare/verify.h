@@ -67,6 +67,7 @@ struct gs_verify {
     uint64_t leaves;            /* in the peer's tree */
     uint64_t ranges;            /* nodes compared */
     uint64_t differing, repaired;
+    uint64_t erased; /* aggregates that were left out because only one side had erased them at the cut */
     struct gs_difference *differences; /* owned; at most GS_VERIFY_SHOWN */
     uint32_t difference_count, difference_capacity;
     /* Work. */

@@ -108,6 +108,18 @@ static struct gs_fork_report report_fork(struct gs_report *report, const gs_orig
     return fork;
 }
 
+/* The changes of such an event are not returned. */
+static bool changes_erased(const struct gs_core *core, const struct gs_batch_head *head, uint32_t index) {
+    struct gs_arena arena = {0};
+    struct gs_event *events = NULL;
+    bool erased = core->erasures.all.count > 0 && gs_batch_decode(head, &arena, &events) != 0;
+    for (uint32_t i = 0; !erased && events != NULL && i < events[index].change_count; i++) {
+        erased = gs_erasure_has(core, events[index].changes[i].aggregate_type, events[index].changes[i].aggregate_id);
+    }
+    gs_arena_close(&arena);
+    return erased;
+}
+
 static void report_imports(struct gs_report *report, bool with_changes, struct gs_forks_result *result) {
     const struct gs_import *import = &report->core->import;
     const struct gs_buffer *copied = NULL;
@@ -134,7 +146,7 @@ static void report_imports(struct gs_report *report, bool with_changes, struct g
             .region = gs_report_origin(report, &head.origin),
             .seq = head.first_seq + item->event,
             .detail = gs_report_text(report, item->detail != NULL ? item->detail : gs_error_message(item->error)),
-            .batch = batch,
+            .batch = with_changes && changes_erased(report->core, &head, item->event) ? (struct gs_slice){0} : batch,
             .event = item->event,
         };
     }

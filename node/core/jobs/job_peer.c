@@ -141,9 +141,9 @@ static int exchange(struct gs_core *core, const struct gs_job *job, struct gs_sy
     return here > 0 ? ask_on(core, peer, link, update) : 0;
 }
 
-/* What counts is the job's types: others may differ. */
+/* What counts is the job's types: others may differ, and so may aggregates that only one side has erased yet. */
 static bool has_converged(const struct gs_job *job, const struct gs_verify *verify) {
-    return verify->equal || (job->type_count > 0 && verify->drill && verify->differing == 0);
+    return verify->equal || ((job->type_count > 0 || verify->erased > 0) && verify->drill && verify->differing == 0);
 }
 
 /* Ordinary gossip brings them; a comparison asks for nothing. */

@@ -39,6 +39,13 @@ static int send_end(gs_peer peer, uint64_t session, enum gs_snapshot_end end, st
     return gs_snapshot_send(peer, &message, update);
 }
 
+static int end_giving(struct gs_core *core, struct gs_comparison *c, enum gs_snapshot_end end,
+                      struct gs_update *update) {
+    int error = send_end(c->peer, c->session, end, update);
+    gs_comparison_end(core, c);
+    return error;
+}
+
 /* Of the peer's snapshots one is enough: a new question ends the one before. */
 static uint32_t make_room(struct gs_core *core, gs_peer peer) {
     uint32_t count = 0;
@@ -97,9 +104,10 @@ int gs_giving_root(struct gs_core *core, struct gs_comparison *c, struct gs_upda
     struct gs_giving *giving = c->giving;
     struct gs_snapshot root = {.op = GS_SNAPSHOT_ROOT, .session = c->session, .fingerprints = c->fingerprints};
     if (giving->besides.length > GS_GIVING_BESIDES_MAX) {
-        int error = send_end(c->peer, c->session, GS_SNAPSHOT_LARGE, update);
-        gs_comparison_end(core, c);
-        return error;
+        return end_giving(core, c, GS_SNAPSHOT_LARGE, update);
+    }
+    if (!gs_erasures_are_recorded(core)) { /* a second region might not confirm the root */
+        return end_giving(core, c, GS_SNAPSHOT_BUSY, update);
     }
     int error = gs_vector_copy(&c->cut, &c->vector);
     error = error != 0 ? error : gs_vector_copy(&root.vector, &c->vector);
@@ -280,11 +288,29 @@ static int answer_next(struct gs_core *core, struct gs_comparison *c, struct gs_
     return error;
 }
 
+/* True if the aggregate was erased after the tree was taken, so that its state in the snapshot cannot be rebuilt. */
+static bool is_erased_since(const struct gs_core *core, const struct gs_comparison *c, struct gs_slice name,
+                            struct gs_slice rebuilt) {
+    struct gs_slice type;
+    struct gs_slice id;
+    struct gs_digest_leaf leaf;
+    gs_hash hash;
+    if (!gs_name_split(name, &type, &id) || !gs_erasure_has(core, type, id)) {
+        return false;
+    }
+    gs_digest_path path = gs_digest_path_of(c->tree.key, name);
+    return !gs_digest_tree_find(&c->tree, &path, &leaf) || gs_rebuilt_hash(c, name, rebuilt, &hash) != 0 ||
+           memcmp(&hash, &leaf.hash, sizeof hash) != 0;
+}
+
 int gs_giving_rebuilt(struct gs_core *core, struct gs_comparison *c, const struct gs_rebuild_slot *slot,
                       const struct gs_core_event *event, struct gs_update *update) {
     struct gs_giving *giving = c->giving;
     if (slot->item < giving->leaf_count) {
         struct gs_giving_leaf *leaf = &giving->leaves[slot->item];
+        if (is_erased_since(core, c, leaf->name, event->rebuilt.state)) {
+            return end_giving(core, c, GS_SNAPSHOT_BUSY, update); /* the peer keeps its chunks, and asks again */
+        }
         int error = event->rebuilt.error != 0 ? event->rebuilt.error : event->rebuilt.version == 0 ? GS_ENOTFOUND : 0;
         c->rebuild_error = error != 0 ? error : c->rebuild_error;
         leaf->version = event->rebuilt.version;

@@ -1,6 +1,7 @@
 #include "node/core/state/erasure.h"
 #include "node/core/digest/digest.h"
 #include "node/core/exchange/update.h"
+#include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/ledger.h"
@@ -8,6 +9,8 @@
 
 #include <stdlib.h>
 #include <string.h>
+
+enum { LOOKUPS_MAX = 4096 };
 
 bool gs_erasure_has(const struct gs_core *core, struct gs_slice type, struct gs_slice id) {
     const struct gs_cell *cell = core->erasures.all.count > 0 ? gs_cell_find(core, type, id) : NULL;
@@ -19,6 +22,40 @@ bool gs_erasure_is_recorded(const struct gs_core *core, struct gs_slice type, st
     const struct gs_cell *record = gs_cell_find(core, gs_slice_make(GS_ERASURE_TYPE, sizeof GS_ERASURE_TYPE - 1),
                                                 gs_erasure_id(type, id, record_id));
     return record != NULL && record->listed && gs_erasure_has(core, type, id);
+}
+
+/* This node's newest events enter the applied vector only when their batch is sealed. */
+static int move_horizon(struct gs_core *core) {
+    int error = gs_vector_copy(&core->erasures.horizon, &core->origins.applied);
+    if (error == 0 && core->origins.self != NULL && core->log.writer.count > 0) {
+        const struct gs_head own = {.origin = core->origins.self->origin,
+                                    .seq = core->log.writer.first_seq + core->log.writer.count - 1};
+        error = gs_vector_set(&core->erasures.horizon, &own);
+    }
+    return error;
+}
+
+bool gs_erasures_are_recorded(struct gs_core *core) {
+    struct gs_erasures *erasures = &core->erasures;
+    uint32_t next = erasures->recorded;
+    while (
+        next < erasures->all.count && next - erasures->recorded < LOOKUPS_MAX &&
+        gs_erasure_is_recorded(core, gs_cell_type(erasures->all.cells[next]), gs_cell_id(erasures->all.cells[next]))) {
+        next++;
+    }
+    if (next > erasures->recorded && move_horizon(core) == 0) {
+        erasures->recorded = next;
+    }
+    return erasures->recorded == erasures->all.count;
+}
+
+bool gs_erasures_are_within(struct gs_core *core, const struct gs_vector *vector) {
+    const struct gs_vector *horizon = &core->erasures.horizon;
+    bool within = gs_erasures_are_recorded(core);
+    for (uint32_t i = 0; within && i < horizon->count; i++) {
+        within = horizon->heads[i].seq <= gs_vector_seq(vector, &horizon->heads[i].origin);
+    }
+    return within;
 }
 
 int gs_erasure_admit(const struct gs_core *core, const struct gs_write *write, struct gs_problem *problem) {
@@ -133,5 +170,6 @@ void gs_erasures_close(struct gs_core *core) {
     free(erasures->unkept.cells);
     free(erasures->kept.cells);
     free(erasures->cut);
+    gs_vector_close(&erasures->horizon);
     gs_arena_close(&erasures->arena);
 }

@@ -10,6 +10,7 @@
 #ifndef GS_NODE_CORE_STATE_ERASURE_H
 #define GS_NODE_CORE_STATE_ERASURE_H
 
+#include "gossip/vector.h"
 #include "node/model/erasure.h"
 
 struct gs_cell;
@@ -37,7 +38,9 @@ struct gs_erasures {
     struct gs_erased_cells kept;   /* those that the next update reports as checkpointed */
     uint32_t reported;             /* so many of `all` have been in an update */
     uint32_t recorded;             /* so many of `all` are known to have a record */
-    uint64_t repeat_mono_ms;       /* when the missing records are written; 0: the wait has not begun */
+    uint32_t awaited;              /* the number, from 1, of the cell in `all` whose record is awaited, … */
+    uint64_t repeat_mono_ms;       /* … and when the missing records are written */
+    struct gs_vector horizon;      /* owned: a vector that covers the events of the first `recorded` */
     bool has_started;              /* the first update after the recovery has been made */
     struct gs_cut_erasure *cut;    /* owned; bounded by the notes that hold the removed records */
     uint32_t cut_count, cut_capacity;
@@ -50,6 +53,11 @@ struct gs_erasures {
 bool gs_erasure_has(const struct gs_core *core, struct gs_slice type, struct gs_slice id);
 /* True if the log has a gs.erase event for the aggregate. */
 bool gs_erasure_is_recorded(const struct gs_core *core, struct gs_slice type, struct gs_slice id);
+/* True if every erased aggregate is known to have such an event. A call does a bounded amount of work. */
+bool gs_erasures_are_recorded(struct gs_core *core);
+/* True if a region at this version vector has certainly erased every aggregate that this region has erased. Otherwise
+ * the two digests may differ at that vector, because the earlier states of an erased aggregate cannot be rebuilt. */
+bool gs_erasures_are_within(struct gs_core *core, const struct gs_vector *vector);
 /* Returns GS_EERASED, with a problem that names the aggregate, if the write changes an erased aggregate. */
 int gs_erasure_admit(const struct gs_core *core, const struct gs_write *write, struct gs_problem *problem);
 /* The state of a cell in memory has changed, and is the erased one. */

@@ -35,6 +35,9 @@ enum need {
 static enum need find_need(const struct gs_core *core, const struct gs_write_change *change) {
     const struct gs_rules *rules = gs_rules_find(core, change->aggregate_type);
     enum need need = NEED_NONE;
+    if (change->kind == GS_WRITE_ERASE) {
+        return NEED_REQUIRED;
+    }
     for (uint32_t i = 0; i < change->op_count; i++) {
         const struct gs_op *op = &change->ops[i];
         if (op->kind == GS_OP_RESET || (op->kind == GS_OP_INCREMENT_ONCE && op->once == NULL)) {
@@ -124,7 +127,7 @@ static bool awaits_shares(struct gs_core *core, const struct gs_write_change *ch
     struct gs_cell *cell = gs_cell_find(core, change->aggregate_type, change->aggregate_id);
     bool conditional = change->precondition.has_version || gs_write_wants_etag(change);
     if (cell == NULL || !cell->leaves_rights || cell->aggregate == NULL || change->kind == GS_WRITE_DELETE ||
-        (conditional && change->kind != GS_WRITE_BACK)) {
+        change->kind == GS_WRITE_ERASE || (conditional && change->kind != GS_WRITE_BACK)) {
         return false;
     }
     struct gs_arena arena = {0};

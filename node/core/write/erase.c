@@ -10,7 +10,7 @@
 
 #include <string.h>
 
-enum { WRITES_PER_TICK = 256, LOOKUPS_PER_TICK = 4096 };
+enum { WRITES_PER_TICK = 256 };
 
 static struct gs_erasure_record repeated(const struct gs_core *core, struct gs_slice type, struct gs_slice id) {
     static const char reason[] = "the event that recorded this erasure was lost, so a region repeated it";
@@ -123,19 +123,6 @@ static int write_cut(struct gs_core *core, uint32_t *written) {
     return error;
 }
 
-static bool lacks_record(struct gs_core *core) {
-    struct gs_erasures *erasures = &core->erasures;
-    for (uint32_t i = 0; i < LOOKUPS_PER_TICK && erasures->recorded < erasures->all.count; i++) {
-        const struct gs_cell *cell = erasures->all.cells[erasures->recorded];
-        if (!gs_erasure_is_recorded(core, gs_cell_type(cell), gs_cell_id(cell))) {
-            return true;
-        }
-        erasures->recorded++;
-        erasures->repeat_mono_ms = 0;
-    }
-    return false;
-}
-
 /* True if some linked peer is far ahead, in which case the missing event is probably on its way. */
 static bool is_catching_up(const struct gs_core *core) {
     for (uint32_t i = 0; i < core->peers.count; i++) {
@@ -150,22 +137,24 @@ static bool is_catching_up(const struct gs_core *core) {
     return false;
 }
 
+/* The wait begins again whenever a missing event has arrived. */
 static int write_missing(struct gs_core *core, uint32_t *written) {
     struct gs_erasures *erasures = &core->erasures;
-    if (!lacks_record(core)) {
+    if (gs_erasures_are_recorded(core)) {
         return 0;
     }
-    if (erasures->repeat_mono_ms == 0 || is_catching_up(core)) {
+    if (erasures->awaited != erasures->recorded + 1 || is_catching_up(core)) {
+        erasures->awaited = erasures->recorded + 1;
         erasures->repeat_mono_ms = core->mono_ms + GS_ERASURE_REPEAT_MS;
     }
     int error = 0;
-    while (error == 0 && core->mono_ms >= erasures->repeat_mono_ms && erasures->recorded < erasures->all.count) {
+    while (error == 0 && core->mono_ms >= erasures->repeat_mono_ms && !gs_erasures_are_recorded(core)) {
         const struct gs_cell *cell = erasures->all.cells[erasures->recorded];
         const struct gs_erasure_record erasure = repeated(core, gs_cell_type(cell), gs_cell_id(cell));
-        error = write_unless_recorded(core, &erasure, written);
-        erasures->recorded += error == 0 ? 1 : 0;
+        erasures->awaited = erasures->recorded + 1;
+        error = gs_erasure_is_recorded(core, erasure.type, erasure.id) ? GS_EBUSY
+                                                                       : write_unless_recorded(core, &erasure, written);
     }
-    erasures->repeat_mono_ms = erasures->recorded == erasures->all.count ? 0 : erasures->repeat_mono_ms;
     return error;
 }
 

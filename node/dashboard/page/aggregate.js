@@ -5,6 +5,7 @@ import { ask } from "./ask.js";
 import { bansOf } from "./bans.js";
 import { h, show } from "./dom.js";
 import { entriesOf } from "./entries.js";
+import { download, erase, erased, isErased, mayErase } from "./erasure.js";
 import { isMap, rows, valueAt } from "./fields.js";
 import { ago, count, list, number, same, time } from "./format.js";
 import { homeOf } from "./home.js";
@@ -123,7 +124,19 @@ async function learnTypes(look, path, signal) {
 }
 
 /** @param {HTMLElement} root @param {AbortSignal} signal @param {string[]} parts  type and id; perhaps two regions and a time */
-export async function aggregate(root, signal, [type = "", id = "", one, other, when]) {
+export async function aggregate(root, signal, parts) {
+  const stop = new AbortController();
+  try {
+    await existing(root, AbortSignal.any([signal, stop.signal]), parts);
+  } catch (error) {
+    if (!isErased(error)) throw error;
+    stop.abort();
+    await erased(root, signal, { type: parts[0] ?? "", id: parts[1] ?? "" });
+  }
+}
+
+/** @param {HTMLElement} root @param {AbortSignal} signal @param {string[]} parts */
+async function existing(root, signal, [type = "", id = "", one, other, when]) {
   const path = `/state/${at(type, id)}`;
   /** @type {Look} */
   const look = { type, id, now: null, types: {}, events: [], gone: 0, next: null, ledger: [], version: null, moment: null, shown: null, pinned: null,
@@ -176,7 +189,9 @@ export async function aggregate(root, signal, [type = "", id = "", one, other, w
       may("audit:read") && h("a", { class: "quiet", href: `#/audit/${encodeURIComponent(`/state/${type}/${id}`)}` }, "Audit log"),
       counters.length > 0 && h("button", { "data-key": "grant", onclick: () => report(grant(look, counters), "The grant was applied.") }, "Grant …"),
       bans.button(),
-      writable && h("button", { "data-key": "delete", onclick: () => report(remove(look), "The aggregate was deleted.") }, "Delete …"));
+      writable && h("button", { "data-key": "delete", onclick: () => report(remove(look), "The aggregate was deleted.") }, "Delete …"),
+      mayErase(look) && [h("button", { "data-key": "export", onclick: () => report(download(look), "The export was downloaded.") }, "Export …"),
+        h("button", { "data-key": "erase", onclick: () => report(erase(look), "The aggregate was erased.") }, "Erase …")]);
   }
   /** @param {string} selector */
   const focus = (selector) => /** @type {HTMLElement | null} */ (root.querySelector(selector))?.focus();

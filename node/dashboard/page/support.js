@@ -85,7 +85,7 @@ export function grant(aggregate, counters) {
 /** @param {Aggregate} aggregate */
 export const remove = (aggregate) => ask({
   title: `Delete ${aggregate.type} ${aggregate.id}?`, button: `Delete ${aggregate.id}`, danger: true,
-  text: [h("p", null, "All of its fields are deleted in every region. Its history is retained, so this does not erase personal data."),
+  text: [h("p", null, "All of its fields are deleted in every region. Its history is retained. To remove personal data, erase the aggregate instead."),
     h("p", { class: "quiet" }, "A later write to the same ID creates the aggregate again.")],
   act: ({ options }) => write("DELETE", aggregate, undefined, options),
 });

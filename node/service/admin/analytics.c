@@ -18,11 +18,17 @@ static bool covers(const void *context, struct gs_slice type) {
     return !principal->limited || (type.length > 0 && gs_principal_covers_type(principal, type));
 }
 
+static bool is_erased(void *erased, struct gs_slice type, struct gs_slice id) {
+    return gs_erased_has(erased, type, id);
+}
+
 static struct gs_insight_question read_question(const struct gs_request *request) {
     struct gs_insight_question question = {.cluster = gs_query_is(request, "scope", "cluster"),
                                            .type = gs_query_text(request, "type"),
                                            .covers = covers,
-                                           .context = request->principal};
+                                           .context = request->principal,
+                                           .is_erased = is_erased,
+                                           .erased = gs_gateway_erased(request->service->gateway)};
     for (int window = 0; window < GS_WINDOW_COUNT; window++) {
         if (gs_query_is(request, "window", gs_window_names[window])) {
             question.window = (enum gs_window)window;

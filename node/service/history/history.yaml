@@ -119,6 +119,7 @@ PastEvent:
     ops: {$ref: "#/components/schemas/Ops"}
     data: {$ref: "#/components/schemas/Free"}
     metadata: {$ref: "#/components/schemas/Free"}
+    erased: {type: boolean, description: "True if the aggregate has been erased. `ops` is then empty."}
     dataErased: {type: boolean, description: "True if the event's `data` and `metadata` have been erased."}
     alsoChanged:
       type: array

@@ -1,5 +1,7 @@
 #include "node/service/history/state_past.h"
 
+#include "node/core/rules/rules.h"
+#include "node/model/erasure.h"
 #include "node/runtime/gateway/renames.h"
 #include "node/service/history/look.h"
 #include "node/service/request/outline.h"
@@ -7,6 +9,7 @@
 #include "node/service/request/text.h"
 #include "node/service/state/entries.h"
 
+#include <globalstate/json.h>
 #include <globalstate/json_document.h>
 #include <globalstate/seasons.h>
 
@@ -155,6 +158,19 @@ static int write_state(const struct gs_look *look, const struct wanted *wanted, 
     return error != 0 ? error : out->failed;
 }
 
+/* The aggregate may have been erased since the request arrived, or be the record of an erased aggregate's violation. */
+static int check_erased(const struct gs_look *look, const struct wanted *wanted, const struct gs_aggregate *aggregate,
+                        struct gs_fault *fault) {
+    struct gs_buffer state = {0};
+    int error = gs_slice_is(wanted->type, GS_VIOLATION_TYPE) ? gs_aggregate_write_value(aggregate, &state) : 0;
+    struct gs_slice value = gs_map_get(gs_slice_make(state.bytes, state.length), "violation");
+    if (error == 0 && (gs_aggregate_is_erased(aggregate) || gs_past_quotes_erased(&look->past, wanted->type, value))) {
+        error = gs_erasure_reject(wanted->type, wanted->id, &fault->problem);
+    }
+    gs_buffer_close(&state);
+    return error;
+}
+
 static int answer(const struct gs_look *look, struct wanted *wanted, struct gs_response *response,
                   struct gs_fault *fault) {
     struct gs_past_state state = {0};
@@ -173,6 +189,7 @@ static int answer(const struct gs_look *look, struct wanted *wanted, struct gs_r
         gs_past_state_close(&state);
         return gs_problem_set(&fault->problem, GS_ENOTFOUND, NULL, "the aggregate did not exist at that point");
     }
+    error = error != 0 ? error : check_erased(look, wanted, state.aggregate, fault);
     if (error == 0) {
         error = wanted->has_entries ? write_entries(look, wanted, &state, response, fault)
                                     : write_state(look, wanted, &state, response);

@@ -32,7 +32,7 @@ static bool touches(const struct gs_tail *tail, const struct gs_change_ask *ask,
     struct gs_buffer text = {0};
     struct gs_arena arena = {0};
     struct gs_schema renames;
-    bool touched = ask->subscription->field_count == 0 ||
+    bool touched = ask->subscription->field_count == 0 || delta->erases ||
                    gs_rename_table_find(gs_gateway_renames(tail->gateway), ask->type, &arena, &renames) != 0;
     for (uint32_t i = 0; i < delta->count && !touched; i++) {
         struct gs_spellings spellings = {.schema = &renames, .of = &delta->changes[i].path};
@@ -104,7 +104,7 @@ static int write_events(struct gs_tail *tail, const struct gs_change_ask *ask, c
 }
 
 static bool takes_away(const struct gs_delta *delta) {
-    bool found = false;
+    bool found = delta != NULL && delta->erases;
     for (uint32_t i = 0; delta != NULL && i < delta->count && !found; i++) {
         found = delta->changes[i].kind == GS_OP_UNSET;
     }

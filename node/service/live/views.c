@@ -33,6 +33,7 @@ struct gs_hub_views {
     struct text_slot texts[SLOTS];
     int64_t budget;
     uint64_t budget_ms;
+    uint64_t erased; /* the gs_erased_generation at which the slots were last emptied */
 };
 
 struct gs_hub_views *gs_hub_views_new(void) {
@@ -46,6 +47,16 @@ void gs_hub_views_free(struct gs_hub_views *views) {
         gs_buffer_close(&views->texts[i].text);
     }
     free(views);
+}
+
+/* After an erasure, no cached view or text is used again. The views stay allocated, because callers borrow them. */
+static void expire_erased(struct gs_hub *hub) {
+    uint64_t generation = gs_erased_generation(gs_gateway_erased(hub->tail.gateway));
+    for (int i = 0; hub->views->erased != generation && i < SLOTS; i++) {
+        hub->views->current[i].key = hub->views->earlier[i].key = 0;
+        hub->views->texts[i].kind = 0;
+    }
+    hub->views->erased = generation;
 }
 
 static uint64_t key_of(const struct gs_change_ask *ask, uint64_t version) {
@@ -69,6 +80,7 @@ static struct gs_view *read_view(struct gs_hub *hub, const struct gs_change_ask 
 
 int gs_hub_current_view(struct gs_hub *hub, const struct gs_change_ask *ask, uint64_t newest,
                         const struct gs_view **ret_view) {
+    expire_erased(hub);
     struct view_slot *slot = slot_of(hub->views->current, key_of(ask, 0));
     /* A view of this turn shows all that the turn has heard of. If it is too old, the log is ahead of the core. */
     bool usable = slot->view != NULL && (slot->turn == hub->turns ||
@@ -142,6 +154,7 @@ static struct gs_view *rebuild(struct gs_hub *hub, const struct gs_change_ask *a
 }
 
 const struct gs_view *gs_hub_earlier_view(struct gs_hub *hub, const struct gs_change_ask *ask) {
+    expire_erased(hub);
     struct view_slot *slot = slot_of(hub->views->earlier, ask->hash + ask->to);
     if (slot->view == NULL || slot->turn != hub->turns) { /* an erasure changes the past */
         gs_view_release(slot->view);
@@ -152,6 +165,7 @@ const struct gs_view *gs_hub_earlier_view(struct gs_hub *hub, const struct gs_ch
 }
 
 int gs_hub_change_text(struct gs_hub *hub, const struct gs_change_ask *ask, struct gs_buffer *out, bool *ret_wanted) {
+    expire_erased(hub);
     uint64_t key = key_of(ask, ask->to);
     struct text_slot *slot = &hub->views->texts[key % SLOTS];
     int kind = ask->ops ? 1 : 2;

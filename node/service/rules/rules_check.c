@@ -126,6 +126,9 @@ static int write_found(const struct gs_past *past, struct gs_past_record *record
     if (error == 0) {
         error = gs_past_event_write(past, record, found->event, NULL, filter, &event, &shown);
     }
+    for (uint32_t i = 0; error == 0 && shown && i < record->events[found->event].change_count; i++) {
+        shown = !record->events[found->event].changes[i].delta.erases; /* it was erased after the backtest ran */
+    }
     if (error == 0 && shown) {
         gs_json_object(out, NULL);
         gs_json_raw(out, "event", gs_slice_make(event.bytes, event.length));

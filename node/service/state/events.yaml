@@ -91,7 +91,7 @@
           event.
         headers: {Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Newly-Written: {$ref: "#/components/headers/NewlyWritten"}, Home: {$ref: "#/components/headers/Home"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/EventBatch"}}}
-    x-problems: [version_conflict, idempotency_key_reused, too_large, invalid_path, type_mismatch, counter_overflow, insufficient_rights, home_unreachable, rights_left, not_yet_stored, unknown_op, guard_failed, rule_violated, rule_failed, volatile_type, region_retired, draining, region_too_old, starting, store_outcome_unknown]
+    x-problems: [erased, version_conflict, idempotency_key_reused, too_large, invalid_path, type_mismatch, counter_overflow, insufficient_rights, home_unreachable, rights_left, not_yet_stored, unknown_op, guard_failed, rule_violated, rule_failed, volatile_type, region_retired, draining, region_too_old, starting, store_outcome_unknown]
 
 # The documents that it takes and gives.
 NewEvents:
@@ -204,6 +204,7 @@ Change:
     version: {$ref: "#/components/schemas/Count"}
     vectorClock: {$ref: "#/components/schemas/VectorClock"}
     ops: {$ref: "#/components/schemas/Ops"}
+    erased: {type: boolean, description: "True if the aggregate has been erased. `ops` is then empty."}
 EventBatch:
   type: object
   additionalProperties: false

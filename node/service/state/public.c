@@ -5,6 +5,7 @@
 #include "node/base/clock.h"
 #include "node/runtime/gateway/public_types.h"
 #include "node/service/handlers.h"
+#include "node/service/history/erasure.h"
 #include "node/service/request/fields.h"
 #include "node/service/request/json_walk.h"
 #include "node/service/request/text.h"
@@ -99,7 +100,7 @@ static int answer(struct gs_request *request, struct gs_response *response, stru
     const struct gs_view *view = request->view;
     char etag[GS_ETAG_SIZE];
     if (!view->exists) {
-        return not_found(fault);
+        return gs_request_check_erased(request, fault) != 0 ? GS_EERASED : not_found(fault);
     }
     write_etag(&response->body, etag);
     response->status = gs_request_if_none_match(request, etag) ? 304 : 200;

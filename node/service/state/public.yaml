@@ -30,7 +30,7 @@
       "304":
         description: The cached copy is current.
         headers: *cached
-    x-problems: [not_found, overloaded, store_unavailable, out_of_memory, shutting_down, standby]
+    x-problems: [not_found, erased, overloaded, store_unavailable, out_of_memory, shutting_down, standby]
 /public/{type}/{id}/entries:
   parameters: [{$ref: "#/components/parameters/AggregateType"}, {$ref: "#/components/parameters/AggregateId"}]
   get:
@@ -61,7 +61,7 @@
       "304":
         description: The cached copy is current.
         headers: *cached
-    x-problems: [not_found, type_mismatch, overloaded, store_unavailable, out_of_memory, shutting_down, standby]
+    x-problems: [not_found, erased, type_mismatch, overloaded, store_unavailable, out_of_memory, shutting_down, standby]
 
 PublicState:
   type: object

@@ -1,6 +1,7 @@
 /* One aggregate, as the node's cache has it, or a page of a collection in it; with ?at or ?atVersion, as it was
  * (state_past.c). */
 #include "node/service/handlers.h"
+#include "node/service/history/erasure.h"
 #include "node/service/history/state_past.h"
 #include "node/service/live/state_follow.h"
 #include "node/service/request/event_stream.h"
@@ -15,6 +16,9 @@ static int answer_view(struct gs_request *request, struct gs_response *response,
     const struct gs_view *view = request->view;
     struct gs_slice type = request->target.segments[1];
     struct gs_slice id = request->target.segments[2];
+    if (!view->exists && gs_request_check_erased(request, fault) != 0) {
+        return GS_EERASED;
+    }
     if (!view->exists) {
         return gs_problem_set(&fault->problem, GS_ENOTFOUND, NULL, "%.*s/%.*s does not exist", (int)type.length,
                               (const char *)type.bytes, (int)id.length, (const char *)id.bytes);

@@ -1,0 +1,73 @@
+// @ts-check
+/** Exports and erases one aggregate, and displays an erased one. */
+import { Refused, at, call, every, get, mayOn } from "./api.js";
+import { InvalidInput, ask } from "./ask.js";
+import { h, show } from "./dom.js";
+import { count, time } from "./format.js";
+
+/** @typedef {{type: string, id: string}} Aggregate */
+
+const POLL_MS = 2000, LISTS = ["events", "conflicts", "violations", "audit"];
+
+/** @param {Aggregate} aggregate */
+export const mayErase = ({ type, id }) => !type.startsWith("gs.") && mayOn("admin", type, id);
+
+/** @param {unknown} error */
+export const isErased = (error) => error instanceof Refused && error.code === "erased";
+
+/** Integers beyond 2⁵³ are written as strings, because a JSON reader would round them. @param {string} _name @param {unknown} value */
+const exact = (_name, value) => (typeof value === "bigint" ? String(value) : value);
+
+/** Joins all pages, and saves them as one JSON file. @param {Aggregate} aggregate */
+export const download = ({ type, id }) => ask({
+  title: `Export ${type} ${id}?`, button: "Download",
+  text: h("p", null, "The file contains everything that this region has about the aggregate: its state, events, conflicts, violations and audit log entries."),
+  act: async ({ options }) => {
+    const page = (/** @type {string} */ query) => call("GET", `/state/${at(type, id)}/export${query}`, undefined, options);
+    const { next, ...all } = await page("");
+    for (let cursor = next; cursor !== null;) {
+      const more = await page(`?cursor=${encodeURIComponent(cursor)}`);
+      for (const name of LISTS) all[name] = all[name].concat(more[name]);
+      cursor = more.next;
+    }
+    const href = URL.createObjectURL(new Blob([JSON.stringify(all, exact, 1)], { type: "application/json" }));
+    h("a", { href, download: `${type}-${id}.json` }).click();
+    setTimeout(() => URL.revokeObjectURL(href), 60_000);
+  },
+});
+
+/** @param {Aggregate} aggregate */
+export const erase = ({ type, id }) => ask({
+  title: `Erase ${type} ${id}?`, button: "Erase permanently", danger: true,
+  text: [h("p", null, "Every region erases the aggregate's state and history, and rejects all later writes to this ID. An erasure cannot be undone."),
+    h("p", { class: "warn" }, "The type, the ID and the reason are retained permanently, so do not put personal data into the reason."),
+    h("label", null, `Enter ${id} to confirm`, h("input", { name: "confirm", required: true, autocomplete: "off", spellcheck: "false" }))],
+  act: ({ reason, form, options }) => {
+    if (form.get("confirm") !== id) throw new InvalidInput(`Enter the ID ${id} to confirm the erasure.`);
+    return call("POST", `/state/${at(type, id)}/erase`, { reason }, options);
+  },
+});
+
+/** @param {any} progress  of GET …/erase */
+const details = (progress) => [
+  progress.erasedAt && h("p", null, `Erased${progress.erasedBy ? ` by ${progress.erasedBy}` : ""} at ${time(progress.erasedAt)}. Reason: `, h("bdi", null, progress.reason)),
+  h("p", { role: "status" }, progress.status === "completed" ? `The removal from disk is complete in ${progress.region}.` : `The removal from disk is running in ${progress.region}.`),
+  progress.status === "completed" && progress.eventsLeftOnDisk > 0 && h("p", { class: "warn" },
+    `The operations of ${count(progress.eventsLeftOnDisk, "event")} stay in the signed log until retention removes them, because the type was not personal when they were written.`)];
+
+/** The page of an erased aggregate. @param {HTMLElement} root @param {AbortSignal} signal @param {Aggregate} aggregate */
+export async function erased(root, signal, { type, id }) {
+  /** @param {any} progress */
+  const draw = (progress) => signal.aborted || show(root,
+    h("header", { class: "top", "data-key": "erased" }, h("h1", null, h("a", { href: `#/state/${encodeURIComponent(type)}`, class: "quiet" }, type), " ", id)),
+    h("section", { "aria-label": "Erasure", "data-key": "erasure" }, h("p", null, h("strong", null, "This aggregate was erased permanently.")), progress && details(progress)));
+  draw(null);
+  if (!mayErase({ type, id })) return;
+  let completed = false;
+  await every(POLL_MS, signal, async () => {
+    if (completed) return;
+    const progress = await get(`/state/${at(type, id)}/erase`, signal);
+    completed = progress.status === "completed";
+    draw(progress);
+  });
+}

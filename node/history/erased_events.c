@@ -1,0 +1,83 @@
+#include "node/history/erased_events.h"
+
+#include <globalstate/aggregate.h>
+
+enum { PAGE = 256 };
+
+/* A record as it is stored: node/history/past.h would hide the operations. */
+struct stored {
+    uint64_t position;
+    struct gs_buffer bytes;
+    struct gs_arena arena;
+    uint32_t count; /* 0: retention has removed the record */
+    struct gs_event *events;
+};
+
+static int load(struct gs_history_reader *reader, uint64_t position, struct stored *stored) {
+    struct gs_record record;
+    struct gs_batch_head head;
+    stored->position = position;
+    stored->bytes.length = 0;
+    stored->count = 0;
+    gs_arena_close(&stored->arena);
+    int error = reader->methods->record(reader, position, &stored->bytes);
+    if (error != 0) {
+        return error == GS_ENOTFOUND ? 0 : error;
+    }
+    error = gs_record_parse(gs_slice_make(stored->bytes.bytes, stored->bytes.length), &record);
+    error = error != 0 ? error : gs_batch_read_head(record.batch.bytes, record.batch.length, &head);
+    error = error != 0 ? error : gs_batch_decode(&head, &stored->arena, &stored->events);
+    error = error != 0 ? error : gs_record_attach(&record, stored->events, head.count);
+    stored->count = error == 0 ? head.count : 0;
+    return error == 0 || error == GS_ENOMEM ? error : GS_ECORRUPT;
+}
+
+static bool has_operations(const struct gs_event *event, struct gs_slice type, struct gs_slice id) {
+    for (uint32_t i = 0; i < event->change_count; i++) {
+        const struct gs_event_change *change = &event->changes[i];
+        if (gs_slice_compare(change->aggregate_type, type) == 0 && gs_slice_compare(change->aggregate_id, id) == 0) {
+            return !change->delta.erases;
+        }
+    }
+    return false;
+}
+
+int gs_erased_count_events(struct gs_history_reader *reader, struct gs_slice type, struct gs_slice id,
+                           uint64_t *ret_count) {
+    struct gs_history_entry entries[PAGE];
+    struct gs_history_range range = {.first = 1};
+    struct stored stored = {0};
+    uint64_t total = 0;
+    uint32_t count = PAGE;
+    int error = reader->methods->version(reader, type, id, &range.last);
+    while (error == 0 && count == PAGE && range.first <= range.last) {
+        error = reader->methods->entries(reader, type, id, &range, entries, PAGE, &count);
+        for (uint32_t i = 0; error == 0 && i < count; i++) {
+            error = entries[i].position != stored.position ? load(reader, entries[i].position, &stored) : 0;
+            total += entries[i].event < stored.count && has_operations(&stored.events[entries[i].event], type, id);
+            range.first = entries[i].version + 1;
+        }
+    }
+    gs_buffer_close(&stored.bytes);
+    gs_arena_close(&stored.arena);
+    if (error == 0) {
+        *ret_count = total;
+    }
+    return error;
+}
+
+int gs_erased_is_complete(struct gs_history_reader *reader, struct gs_slice type, struct gs_slice id,
+                          bool *ret_complete) {
+    struct gs_kept_state kept = {0};
+    struct gs_aggregate *state = NULL;
+    uint64_t version = 0;
+    int error = reader->methods->version(reader, type, id, &version);
+    error = error != 0 ? error : reader->methods->state(reader, type, id, version, &kept);
+    error = error != 0 ? error : gs_aggregate_decode(kept.state.bytes, kept.state.length, NULL, &state);
+    if (error == 0 || error == GS_ENOTFOUND) {
+        *ret_complete = error == 0 && kept.version == version && gs_aggregate_is_erased(state);
+    }
+    gs_aggregate_free(state);
+    gs_buffer_close(&kept.state);
+    return error == GS_ENOTFOUND ? 0 : error;
+}
