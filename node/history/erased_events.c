@@ -1,7 +1,5 @@
 #include "node/history/erased_events.h"
 
-#include <globalstate/aggregate.h>
-
 enum { PAGE = 256 };
 
 /* A record as it is stored: node/history/past.h would hide the operations. */
@@ -64,20 +62,4 @@ int gs_erased_count_events(struct gs_history_reader *reader, struct gs_slice typ
         *ret_count = total;
     }
     return error;
-}
-
-int gs_erased_is_complete(struct gs_history_reader *reader, struct gs_slice type, struct gs_slice id,
-                          bool *ret_complete) {
-    struct gs_kept_state kept = {0};
-    struct gs_aggregate *state = NULL;
-    uint64_t version = 0;
-    int error = reader->methods->version(reader, type, id, &version);
-    error = error != 0 ? error : reader->methods->state(reader, type, id, version, &kept);
-    error = error != 0 ? error : gs_aggregate_decode(kept.state.bytes, kept.state.length, NULL, &state);
-    if (error == 0 || error == GS_ENOTFOUND) {
-        *ret_complete = error == 0 && kept.version == version && gs_aggregate_is_erased(state);
-    }
-    gs_aggregate_free(state);
-    gs_buffer_close(&kept.state);
-    return error == GS_ENOTFOUND ? 0 : error;
 }

@@ -219,6 +219,15 @@ bool gs_finding_read(struct gs_reader *reader, struct gs_finding *ret_finding) {
     return reader->error == 0;
 }
 
+/* A violation record is not sealed, so an erasure could not remove the values that details and map keys contain. */
+static void omit_values(struct gs_violations *violations) {
+    for (uint32_t i = 0; i < violations->count; i++) {
+        struct gs_violation *violation = &violations->items[i];
+        violation->path.depth = violation->path.depth > 1 ? 1 : violation->path.depth;
+        violation->detail = GS_PERSONAL_DETAIL;
+    }
+}
+
 static int apply_rules(struct gs_evaluator *evaluator, const struct gs_event *event, uint32_t index,
                        const struct gs_rules *rules, const struct gs_aggregate *state, struct gs_breach *breach) {
     const struct gs_event_change *change = &event->changes[index];
@@ -235,6 +244,9 @@ static int apply_rules(struct gs_evaluator *evaluator, const struct gs_event *ev
         error = run_check(evaluator, event, change, rules, state, &violations);
     }
     drop_spent_bounds(rules, &violations);
+    if (change->seal != GS_SEAL_NONE) {
+        omit_values(&violations);
+    }
     if (error == 0 && violations.count > 0) {
         breach->compensates = breach->compensates || rules->compensates;
         error = write_finding(event, index, &violations, &breach->findings);

@@ -41,6 +41,9 @@ struct gs_evaluator {
     uint64_t uses;
 };
 
+/* Replaces the texts of a violation record that could quote values of a personal type. */
+#define GS_PERSONAL_DETAIL "details are not recorded for a personal type"
+
 /* What one change of an event breaks. Findings are encoded one after another as [change, violations, summary]. */
 struct gs_finding {
     uint32_t change;

@@ -1,5 +1,5 @@
-"""Export and erasure of one aggregate, as the API of three regions shows them. The type is not `personal`, so the
-values stay on disk and every route has to hide them.
+"""Export and erasure of one aggregate, as the API of three regions shows them. The values of a type that is not
+`personal` stay on disk, so every route has to hide them.
 
 usage: test_erasure.py GLOBALSTATE
 """
@@ -52,9 +52,9 @@ class Erasure(unittest.TestCase):
             return answer.status == 200 and answer.json["status"] == "completed" and answer.json
         return wait_for("the removal is complete", completed)
 
-    def play(self):
+    def play(self, schema=SCHEMA):
         """Leaves marked values in the state, in events of two subjects, in a conflict and in a violation."""
-        self.ok(self.eu, "PUT", "/schema/hero", SCHEMA)
+        self.ok(self.eu, "PUT", "/schema/hero", schema)
         self.write(self.eu, put("/name", MARK + "First"), headers={"Idempotency-Key": "first"})
         self.write(self.eu, put("/name", "Neighbor"), path=ADA + "m")
         self.ok(self.eu, "POST", "/events", {
@@ -160,6 +160,12 @@ class Erasure(unittest.TestCase):
         wait_for("the comparison", lambda: self.ok(self.eu, "GET", "/sync/" + job)["status"] == "completed", 60)
         self.assertTrue(self.ok(self.eu, "GET", "/sync/" + job)["converged"])
         self.cluster.check_logs()
+
+    def test_a_violation_of_a_personal_type_quotes_nothing(self):
+        self.play({"personal": True, "fields": {"/titles": {"type": "map"}},
+                   "check": "function check(_, after) local names = {} for name in pairs(after.titles or {}) do "
+                            "names[#names + 1] = name end if #names > 1 then return names[1] end end"})
+        self.assertNotIn(MARK, json.dumps(self.ok(self.eu, "GET", "/violations")))
 
     def test_listeners(self):
         def until_deleted(socket):

@@ -123,6 +123,23 @@ class Forks(unittest.TestCase):
         self.write(US, "after", 1)
         self.check_end(self.written)
 
+    def test_an_erasure_on_a_dropped_branch_counts(self):
+        write = self.write
+
+        def write_and_erase(region, field, times):
+            write(region, field, times)
+            if field == "second":  # the region is alone, so no other region's version is unknown
+                answer = self.cluster[EU].call("POST", "/state/hero/ada/erase", {"reason": "ticket 4711"})
+                self.assertEqual(answer.status, 200, answer)
+        self.write = write_and_erase
+        self.decide("--others", "drop")
+        del self.written["second"]
+        wait_for("the original decision is recorded everywhere", lambda: all(
+            [item["reason"] for item in node.call("GET", "/erasures").json.get("items", [])] == ["ticket 4711"]
+            and self.shown(node.region) == self.written for node in self.cluster), SECONDS)
+        self.assertEqual([node.call("GET", "/state/hero/ada").status for node in self.cluster], [410] * 3)
+        self.check_end(self.written)
+
     def test_one_branch_is_dropped(self):
         """… but for what honest regions built on it."""
         self.decide("--others", "drop")

@@ -36,7 +36,7 @@ NEEDS_ANOTHER = {("rollBackState", 409, "insufficient_rights"), ("deleteState", 
                  ("drainRegion", 200, None), ("drainRegion", 409, "region_too_old"),
                  ("drainRegion", 409, "drain_canceled"), ("drainRegion", 409, "last_region"),
                  ("drainRegion", 504, "not_yet_stored"),
-                 ("eraseState", 409, "region_too_old"), ("eraseState", 504, "not_yet_stored"),
+                 ("eraseState", 409, "region_too_old"),
                  ("putSchema", 409, "region_too_old"), ("checkRules", 202, None),
                  ("listStates", 503, "index_not_ready"), ("findHistory", 503, "index_not_ready"),
                  ("getHistory", 503, "index_not_ready")}
@@ -553,6 +553,7 @@ class Everything(unittest.TestCase):
                 answer = self.call(operation.method.upper(), self.path(operation, type="board", id=id),
                                    operation.examples()[0])
                 self.assertEqual(answer.status, 410, operation.id)
+        self.assertEqual(self.call("POST", "/state/fault/elsewhere/erase", {"reason": "asked"}).status, 504)
         event = {"aggregateType": "board", "aggregateId": id, "eventType": "x"}
         self.assertEqual(self.call("POST", "/events", event).json["code"], "erased")
         self.assertTrue(self.call("GET", f"/events?type=board&id={id}").json["events"][0]["erased"])

@@ -190,6 +190,9 @@ void sim_node_cut(struct sim_world *world, struct sim_node *node, const struct g
     struct gs_cut_walk walk;
     struct sim_disk kept = {0};
     struct gs_buffer ours = {0};
+    struct gs_buffer others = {0};
+    gs_hash first_other = {{0}};
+    uint32_t other_count = 0;
     gs_hash first = {{0}};
     uint32_t count = 0;
     char region[32];
@@ -213,6 +216,9 @@ void sim_node_cut(struct sim_world *world, struct sim_node *node, const struct g
         if (fate == GS_CUT_OURS) {
             first = count++ == 0 ? record->head.hash : first;
             gs_buffer_append(&ours, record->bytes, record->length);
+        } else {
+            first_other = other_count++ == 0 ? record->head.hash : first_other;
+            gs_buffer_append(&others, record->bytes, record->length);
         }
     }
     gs_cut_close(&walk);
@@ -225,7 +231,15 @@ void sim_node_cut(struct sim_world *world, struct sim_node *node, const struct g
         gs_buffer_append(&note.bytes, ours.bytes, ours.length);
         sim_disk_note(world, &node->disk, &note);
     }
+    if (other_count > 0) { /* nobody imports these, but the erasures among them still count */
+        struct gs_core_note left = {0};
+        gs_cut_note_name(cut, false, &first_other, 0, left.name);
+        gs_cut_note_begin(other_count, &left.bytes);
+        gs_buffer_append(&left.bytes, others.bytes, others.length);
+        sim_disk_note(world, &node->disk, &left);
+    }
     gs_buffer_close(&ours);
+    gs_buffer_close(&others);
     if (!world->healed && sim_chance(&world->rng, 20)) {
         sim_disk_clear(&kept); /* power is lost here */
         return;

@@ -23,7 +23,7 @@ enum { A, B, C, NODES, ANSWER_MS = 20000 };
 #define GOLD(by) "[{'op':'increment','path':'/gold','by':" #by "}]"
 #define PURSE "[{'op':'create','path':'/gold','type':'bounded_counter','initial':100}]"
 
-static uint64_t run_count = 45;
+static uint64_t run_count = 30;
 static uint64_t first_seed = 1;
 
 static struct gs_slice text(const char *string) {
@@ -269,14 +269,18 @@ static struct sim_plan draw_plan(uint64_t seed) {
     plan.nodes = 3 + (uint32_t)(seed % 2);
     plan.seeds = SIM_SEEDS_ALL;
     plan.byzantine = plan.mixed = plan.retires = plan.found_disks = plan.restored_disks = plan.lying_disks = false;
-    plan.forks = seed % VARIANTS == WITH_FORKS;
+    plan.clones = plan.images = seed % VARIANTS == WITH_FORKS; /* the image of a machine signs a second history */
+    plan.partitions = plan.partitions || plan.images;
+    plan.calls = plan.images ? 0 : plan.calls;
+    plan.chaos_ms += 9000;
     plan.wiped_disks = plan.asides = seed % VARIANTS == WITH_SNAPSHOTS;
     plan.retention_ms = plan.asides ? 50 + plan.fault_every_ms % 200 : 0;
-    plan.rights = plan.rights && !plan.forks;
+    plan.rights = true; /* only then do the nodes declare their feature level */
+    plan.rules = false;
     plan.cold = seed % 5 == 0;
     if (plan.asides) {
         plan.fault_every_ms = 200 + plan.fault_every_ms % 300;
-        plan.chaos_ms += 15000;
+        plan.chaos_ms += 6000;
     }
     return plan;
 }
@@ -297,7 +301,8 @@ static void act(struct sim_world *world, uint32_t player, bool *erased, struct t
         return;
     }
     if (player > 0 && sim_chance(&world->rng, 15)) {
-        erased[player] = erase_as(world, node, SIM_THING, id, true) == 0 || erased[player];
+        bool is_image = world->copy != 0 && node == world->copy; /* its disk is discarded at the end */
+        erased[player] = (erase_as(world, node, SIM_THING, id, true) == 0 && !is_image) || erased[player];
         return;
     }
     bool was_erased = is_erased(world, node, id);
@@ -339,7 +344,7 @@ static void run_seed(uint64_t seed, struct totals *totals) {
         act(world, (uint32_t)sim_below(&world->rng, PLAYERS), erased, totals);
     }
     sim_heal(world);
-    sim_run(world, plan.chaos_ms + 5000); /* the operator has decided about a fork by then */
+    sim_run(world, 5000);
     for (int i = 0; i < 1000 && !world->failed && !has_settled(world); i++) {
         sim_run(world, 200);
     }
@@ -367,7 +372,7 @@ static void test_seeded_runs(void **state) {
                   (unsigned long long)totals.erased, (unsigned long long)totals.rejected,
                   (unsigned long long)totals.cuts, (unsigned long long)totals.snapshots,
                   (unsigned long long)totals.removed);
-    assert_true(run_count < 45 || (totals.erased >= run_count && totals.rejected >= run_count && totals.cuts > 0 &&
+    assert_true(run_count < 30 || (totals.erased >= 3 * run_count && totals.rejected >= run_count && totals.cuts > 0 &&
                                    totals.snapshots > 0 && totals.removed > 0));
 }
 

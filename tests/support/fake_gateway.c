@@ -4,6 +4,7 @@
 
 #include "node/core/home/home.h"
 #include "node/insight/feed.h"
+#include "node/model/erasure.h"
 #include "node/runtime/gateway/bans.h"
 #include "node/runtime/gateway/gateway_load.h"
 #include "node/runtime/gateway/news.h"
@@ -255,6 +256,11 @@ void gs_gateway_call(struct gs_gateway *gateway, struct gs_command *command) {
     if (command->kind == GS_COMMAND_HOME) { /* the other regions never agree to homes here, and would bar every move */
         command->request.home.move_to.length = 0;
     }
+    const uint32_t regions = gateway->trust.count;
+    if (command->kind == GS_COMMAND_WRITE && command->request.write.count == 1 &&
+        gs_slice_is(command->request.write.writes[0].event_type, GS_ERASE_EVENT_TYPE)) {
+        gateway->trust.count = 1; /* the other regions never declare a feature level, and would prevent every erasure */
+    }
     if (error != 0) {
         command->error = error;
     } else if (command->kind == GS_COMMAND_REWRITE) {
@@ -264,6 +270,7 @@ void gs_gateway_call(struct gs_gateway *gateway, struct gs_command *command) {
     } else if (run(gateway, (struct gs_core_event){.type = GS_CORE_COMMAND, .command = command}) != 0) {
         abort();
     }
+    gateway->trust.count = regions;
     pthread_mutex_unlock(&gateway->lock);
 }
 

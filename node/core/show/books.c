@@ -39,9 +39,7 @@ int gs_core_write_conflicts(const struct gs_core *core, uint64_t after, uint32_t
         if (report.error != 0) {
             break;
         }
-        if (!gs_erasure_has(core, entry->type, entry->id)) {
-            gs_render_conflict(&item, &page, out);
-        }
+        gs_render_conflict(&item, &page, out);
         last = entry->number;
     }
     gs_json_end_array(out);

@@ -11,6 +11,7 @@
 
 #include "node/base/clock.h"
 #include "node/history/erased_events.h"
+#include "node/history/removal.h"
 #include "node/model/erasure.h"
 
 #include <globalstate/json.h>
@@ -144,7 +145,7 @@ static int answer_progress(struct gs_request *request, struct gs_response *respo
     uint64_t left = 0;
     bool complete = false;
     int error = gs_look_open(request, &look, fault);
-    error = error != 0 ? error : gs_erased_is_complete(look.past.reader, type, id, &complete);
+    error = error != 0 ? error : gs_removal_is_complete(look.past.reader, type, id, &complete);
     error = error != 0 ? error : gs_erased_count_events(look.past.reader, type, id, &left);
     gs_look_close(&look);
     if (error != 0) {
