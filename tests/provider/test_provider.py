@@ -201,10 +201,11 @@ class Provider(unittest.TestCase):
                            for each in (leaving, staying))
         ticket = self.node.call("POST", "/stream/ticket", bearer=leaving).json["ticket"]
         self.provider.publish({**self.keys["next"], "kid": "rs"}, self.keys["es"])  # only the id stays
+        wait_for("the new set", lambda: self.status(leaving) == REJECTED)
+        self.assertEqual(self.status(leaving, kept), REJECTED)
         with self.assertRaises(Closed) as closed:
             ending.receive()
         self.assertEqual(closed.exception.reason, "unauthorized")
-        self.assertEqual([self.status(leaving, kept), self.status(leaving)], [REJECTED, REJECTED])
         with self.assertRaises(Refused) as refused:
             WebSocket(self.node.stream_port, path=f"/stream?ticket={ticket}", headers={"Authorization": None})
         self.assertEqual(refused.exception.status, 401)
