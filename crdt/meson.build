@@ -21,6 +21,7 @@ crdt_lib = static_library(
     'aggregate/prepare_contains.c',
     'aggregate/prepare_copy.c',
     'aggregate/prepare_create.c',
+    'aggregate/prepare_named.c',
     'aggregate/prepare_require.c',
     'aggregate/prepare_set.c',
     'aggregate/seasons.c',

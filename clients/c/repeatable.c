@@ -29,10 +29,18 @@ static bool are_harmless(struct gs_json_part ops) {
     return true;
 }
 
+/* A region rejects a change with `once` unless it is safe to apply in two regions. */
+static bool has_name(struct gs_json_part event) {
+    return gs_json_at(event, "/once").at != NULL;
+}
+
 /* What has `ops`, or a list of those. */
 static bool are_all(struct gs_json_part list) {
     struct gs_json_items items = gs_json_items(list);
     while (gs_json_next(&items)) {
+        if (has_name(items.value)) {
+            continue;
+        }
         struct gs_json_items changes = gs_json_items(gs_json_at(items.value, "/changes"));
         while (gs_json_next(&changes)) {
             if (!are_harmless(gs_json_at(changes.value, "/ops"))) {
@@ -48,6 +56,6 @@ static bool are_all(struct gs_json_part list) {
 
 bool gs_is_repeatable(const char *body) {
     struct gs_json_part event = gs_json_whole(body);
-    return are_harmless(gs_json_at(event, "/ops")) && are_all(gs_json_at(event, "/changes")) &&
-           are_all(gs_json_at(event, "/events"));
+    return has_name(event) || (are_harmless(gs_json_at(event, "/ops")) && are_all(gs_json_at(event, "/changes")) &&
+                               are_all(gs_json_at(event, "/events")));
 }

@@ -7,6 +7,7 @@
 #include "crdt/types/type.h"
 
 #include <globalstate/json.h>
+#include <globalstate/once.h>
 
 #include <stdio.h>
 
@@ -145,6 +146,9 @@ static int refuse_field(struct gs_preparing *preparing, const struct gs_op *op, 
     default:
         return error;
     }
+    if (error == GS_EBOUND && preparing->stamp->ret_lacking) {
+        *preparing->stamp->ret_lacking = op->path;
+    }
     snprintf(refusal.text, sizeof(refusal.text), "%s", text);
     if (ops->explain) {
         ops->explain(store, op, &preparing->stamp->origin, error, &refusal);
@@ -178,8 +182,12 @@ static int resolve_drawing(struct gs_preparing *preparing, const struct gs_op *o
             result = error == 0 ? ops->resolve(&held, op, &stamp->origin, preparing->arena, change) : error;
         }
     }
+    const union gs_store *store = held.bounded ? &held : &field->store;
+    if (result == GS_EBOUND && error == 0 && stamp->overdraws) {
+        result = gs_bounded_counter_overdraw(store->bounded, op, &stamp->origin, change);
+    }
     if (result < 0 && error == 0) {
-        result = refuse_field(preparing, op, result, ops, held.bounded ? &held : &field->store);
+        result = refuse_field(preparing, op, result, ops, store);
     }
     ops->close(&held, &memory);
     return result;
@@ -446,7 +454,8 @@ static int resolve(struct gs_preparing *preparing, const struct gs_op *op) {
         return gs_preparing_set(preparing, &op->path, op->value, false);
     }
     if (gs_op_is_marker(op)) { /* it makes nothing visible, so any type may be at its path */
-        return gs_preparing_emit(preparing, &(struct gs_change){.kind = op->kind, .path = op->path, .once = op->once});
+        struct gs_change marker = {.kind = op->kind, .path = op->path, .member = op->member, .once = op->once};
+        return gs_preparing_emit(preparing, &marker);
     }
     if (op->kind == GS_OP_INCREMENT_ONCE && !op->once && is_used_under_alias(preparing, op)) {
         return 0;
@@ -600,6 +609,14 @@ int gs_aggregate_prepare(const struct gs_aggregate *aggregate, const struct gs_o
         preparing.number = i;
         error = check_op(&preparing, &ops[i]);
     }
+    const bool is_restricted = stamp->once.length > 0 && !stamp->is_sole_writer;
+    if (error == 0 && stamp->once.length > 0 && gs_aggregate_has_applied(aggregate, stamp->once)) {
+        count = 0;
+    } else if (error == 0 && stamp->once.length > 0) {
+        error = gs_preparing_use_name(&preparing);
+        error = error == 0 && is_restricted ? gs_preparing_name_increments(&preparing) : error;
+        ops = preparing.ops;
+    }
     error = error == 0 && count > 0 ? forget_old_end(&preparing) : error;
     bool begins = count > 0 && begins_with_fields(aggregate, stamp);
     uint32_t first = 0; /* conditions that come before any change need no copy */
@@ -613,7 +630,11 @@ int gs_aggregate_prepare(const struct gs_aggregate *aggregate, const struct gs_o
     }
     for (uint32_t i = first; i < count && error == 0; i++) {
         preparing.number = i;
-        error = gs_preparing_resolve(&preparing, &ops[i]);
+        error = is_restricted ? gs_preparing_check_named(&preparing, &ops[i]) : 0;
+        error = error != 0 ? error : gs_preparing_resolve(&preparing, &ops[i]);
+    }
+    if (is_restricted) {
+        gs_preparing_show_name(&preparing);
     }
     if (error == 0 && begins && gs_root_is_alive(&scratch)) {
         error = give_fields(&preparing);

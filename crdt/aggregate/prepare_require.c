@@ -1,6 +1,6 @@
 /* `require`: a condition that an event stands on. It is judged by the state that the ops before it leave, and makes no
- * change. A field that is not there is 0 for `min` and `max`, and holds nothing. A path that cannot be judged
- * (locate.h) fails. */
+ * change. A field that is not there holds nothing; for `min` and `max` it has the schema's `initial` value, or else 0.
+ * A path that cannot be judged (locate.h) fails. */
 #include "crdt/aggregate/locate.h"
 #include "crdt/aggregate/preparing.h"
 #include "crdt/delta/path.h"
@@ -36,6 +36,12 @@ static int read_require(const struct gs_asked *asked, struct gs_op *op) {
     if (count == 0) {
         return gs_asked_refuse(asked, GS_EINVAL, "", "require needs a condition: min, max, equals, exists or contains");
     }
+    bool has_reason = gs_asked_member(asked, "reason").length > 0;
+    if (has_reason &&
+        (!gs_asked_text(asked, "reason", &op->member) || op->member.length == 0 || !gs_name_valid(op->member))) {
+        return gs_asked_refuse(asked, GS_EINVAL, "/reason",
+                               "\"reason\" must be a string of 1 to 256 bytes, like \"nickname_taken\"");
+    }
     gs_write_map(&map, count);
     for (int i = 0; i < CONDITIONS; i++) {
         struct gs_slice value = gs_asked_member(asked, conditions[i]);
@@ -57,6 +63,13 @@ static void write_require(const struct gs_op *op, struct gs_buffer *out) {
             gs_json_value(out, conditions[i], value);
         }
     }
+    if (op->member.length > 0) {
+        gs_json_slice(out, "reason", op->member);
+    }
+}
+
+struct gs_slice gs_op_reason(const struct gs_op *op) {
+    return op->kind == GS_OP_REQUIRE ? op->member : (struct gs_slice){0};
 }
 
 /* No log has such a change. */
@@ -65,7 +78,8 @@ static bool is_never_valid(const struct gs_change *change) {
     return false;
 }
 
-static const struct gs_op_form form = {.may = {"min", "max", "equals", "exists", "contains"}, .read = read_require};
+static const struct gs_op_form form = {.may = {"min", "max", "equals", "exists", "contains", "reason"},
+                                       .read = read_require};
 
 const struct gs_kind_info gs_kind_require = {
     .op = "require", .traits = GS_KIND_AT_ROOT, .form = &form, .is_valid = is_never_valid, .write_op = write_require};
@@ -188,13 +202,24 @@ static bool equals(struct subject *subject, struct gs_slice wanted) {
     return shown.length > 0 && gs_value_same(shown, wanted);
 }
 
+/* The number that an absent field counts as. */
+static int64_t find_initial(const struct subject *subject) {
+    const struct gs_schema_field *wanted = gs_schema_find(subject->schema, &subject->op->path);
+    return wanted && wanted->has_initial ? wanted->initial : 0;
+}
+
+/* That number as a value; empty if the buffer has failed. */
+static struct gs_slice read_initial(struct subject *subject) {
+    subject->buffer.length = 0;
+    gs_write_int(&subject->buffer, find_initial(subject));
+    return gs_slice_make(subject->buffer.bytes, subject->buffer.failed ? 0 : subject->buffer.length);
+}
+
 static bool is_within(struct subject *subject, int condition, struct gs_slice bound) {
-    static const uint8_t zero[] = {0x00};
     if (collection_type(subject)) {
         return false;
     }
-    struct gs_slice number =
-        subject->at.kind == GS_LOCATED_ABSENT ? gs_slice_make(zero, sizeof(zero)) : read_value(subject);
+    struct gs_slice number = subject->at.kind == GS_LOCATED_ABSENT ? read_initial(subject) : read_value(subject);
     return gs_is_number(number) &&
            (condition == MIN ? gs_number_compare(number, bound) >= 0 : gs_number_compare(number, bound) <= 0);
 }
@@ -221,6 +246,8 @@ static void describe(struct subject *subject, int condition, struct gs_buffer *o
     const struct gs_type_ops *ops = collection_type(subject);
     if (subject->at.reason) {
         gs_buffer_printf(out, "cannot be evaluated, because the path %s", subject->at.reason);
+    } else if (!is_there(subject) && (condition == MIN || condition == MAX) && find_initial(subject) != 0) {
+        gs_buffer_printf(out, "has its initial value %lld", (long long)find_initial(subject));
     } else if (!is_there(subject) || condition == CONTAINS) {
         gs_buffer_text(out, is_there(subject) ? "does not contain the value" : "does not exist");
     } else if (ops && subject->at.value.length == 0) {

@@ -79,6 +79,15 @@ bool gs_preparing_list_contains(struct gs_preparing *preparing, const struct gs_
 /* Takes out of the finished changes what a base version made them do to a season that has ended in `root`. That has no
  * effect on the state, and would change a season whose table is final (seasons.c). */
 void gs_preparing_omit_ended_seasons(struct gs_preparing *preparing);
+/* The steps of a named change, in this order (prepare_named.c). Only the first is for a sole writer, too.
+ * Emits the marker. 0 or GS_ENOMEM. */
+int gs_preparing_use_name(struct gs_preparing *preparing);
+/* Replaces `preparing->ops` by ops whose increments count once. GS_EINVAL: the kind of an op is not allowed. */
+int gs_preparing_name_increments(struct gs_preparing *preparing);
+/* Before each op is resolved. GS_EINVAL: the op is not allowed on the field that is in the view. */
+int gs_preparing_check_named(struct gs_preparing *preparing, const struct gs_op *op);
+/* After the last op: gives the changes of those increments the name that the client sent. */
+void gs_preparing_show_name(struct gs_preparing *preparing);
 /* Resolves an `expire`. GS_EGUARD if there is nothing that could. */
 int gs_preparing_expire(struct gs_preparing *preparing, const struct gs_op *op);
 /* Resolves ops one after the other. */

@@ -5,6 +5,7 @@
 #include "crdt/types/type.h"
 
 #include <globalstate/json_document.h>
+#include <globalstate/once.h>
 
 /* When an aggregate expires is a field that nobody names: the op that sets it is shown. */
 static void write_expiry(const struct gs_change *change, struct gs_buffer *out) {
@@ -46,13 +47,25 @@ static void write_change(const struct gs_change *change, struct gs_buffer *out) 
     gs_buffer_byte(out, '}');
 }
 
+/* True if the change is an increment that counts once only because its whole change has the name. */
+static bool has_derived_name(const struct gs_change *change, struct gs_slice name) {
+    if (name.length == 0 || !change->once || change->once->count == 0 || gs_slice_compare(change->member, name) != 0) {
+        return false;
+    }
+    const struct gs_once_name own = gs_once_name_read(name);
+    return !gs_series_are_related(&own.series, &change->once->lines[0].id);
+}
+
 void gs_delta_write_json(const struct gs_delta *delta, struct gs_buffer *out) {
+    const struct gs_slice name = gs_delta_name(delta);
     const char *separator = "";
     gs_buffer_byte(out, '[');
     for (uint32_t i = 0; i < delta->count; i++) {
         if (!gs_once_is_markers(delta->changes[i].once)) {
+            struct gs_change shown = delta->changes[i];
+            shown.member = has_derived_name(&shown, name) ? (struct gs_slice){0} : shown.member;
             gs_buffer_text(out, separator);
-            write_change(&delta->changes[i], out);
+            write_change(&shown, out);
             separator = ",";
         }
     }

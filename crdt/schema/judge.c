@@ -7,6 +7,7 @@
 
 #include <globalstate/fields.h>
 #include <globalstate/json.h>
+#include <globalstate/once.h>
 #include <globalstate/schema.h>
 
 #include <stdio.h>
@@ -552,6 +553,12 @@ int gs_schema_judge(const struct gs_schema *schema, const struct gs_aggregate *a
                     gs_gained_fn gained, void *context, struct gs_violations *violations) {
     struct judging judging = {
         .schema = schema, .aggregate = aggregate, .gained = gained, .context = context, .violations = violations};
+    struct gs_delta unnamed = *delta;
+    if (gs_delta_name(delta).length > 0) { /* its marker is not a field */
+        unnamed.changes++;
+        unnamed.count--;
+        delta = &unnamed;
+    }
     if (delta->count == 0 || takes_all(delta)) {
         return 0;
     }

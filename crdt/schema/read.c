@@ -106,12 +106,11 @@ static int read_limit(const struct reading *reading, struct gs_slice value, cons
     return 0;
 }
 
-/* `once` says meanwhile that there is one. */
 static int read_initial(const struct reading *reading, struct gs_slice value) {
     if (reading->into->type != GS_TYPE_BOUNDED_COUNTER) {
         return refuse(reading, GS_EINVAL, "initial", "applies only to bounded counters");
     }
-    reading->into->once = true;
+    reading->into->has_initial = true;
     return gs_whole_read(value, &reading->into->initial)
                ? 0
                : refuse(reading, GS_ETYPE, "initial", "must be a 64-bit integer");
@@ -247,7 +246,7 @@ static int read_member(const struct reading *reading, struct gs_slice name, stru
 static int settle_initial(const struct reading *reading) {
     struct gs_schema_field *into = reading->into;
     int64_t most = 0;
-    into->initial = into->once ? into->initial : into->bound;
+    into->initial = into->has_initial ? into->initial : into->bound;
     into->once = into->type == GS_TYPE_BOUNDED_COUNTER;
     if (into->initial < into->bound) {
         return refuse(reading, GS_EINVAL, "initial", "is less than \"min\"");

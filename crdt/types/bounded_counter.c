@@ -249,6 +249,18 @@ static int resolve_transfer(const struct gs_bounded_counter *counter, int64_t by
     return held ? settle(gs_rights_cells_find(cells, writer, &change->target), by, change) : GS_EBOUND;
 }
 
+int gs_bounded_counter_overdraw(const struct gs_bounded_counter *counter, const struct gs_op *op,
+                                const gs_origin *writer, struct gs_change *change) {
+    int64_t by = 0;
+    (void)gs_integer_read(op->value, &by);
+    if (!counter || count_rights(counter) < (by < 0 ? -(gs_wide)by : by)) {
+        return GS_EBOUND;
+    }
+    return change->kind == GS_OP_TRANSFER
+               ? settle(gs_rights_cells_find(&counter->rights, writer, &change->target), by, change)
+               : settle(gs_rights_cells_find(&counter->spent, writer, writer), by, change);
+}
+
 /* Nothing to do where the name has counted. */
 static int resolve_once(const struct gs_bounded_counter *counter, const struct gs_op *op, int64_t by,
                         struct gs_arena *arena, struct gs_change *change) {

@@ -15,6 +15,7 @@
 #include "crdt/types/rights_cells.h"
 
 struct gs_change;
+struct gs_op;
 union gs_store;
 
 struct gs_bounded_counter {
@@ -37,5 +38,9 @@ int gs_bounded_counter_draw(const union gs_store *store, const gs_origin *origin
 /* The same for a copy in which `origin` has taken over all that ret_change->target holds. */
 int gs_bounded_counter_take(const union gs_store *store, const gs_origin *origin, struct gs_memory *memory,
                             struct gs_change *ret_change, union gs_store *ret_store);
+/* Resolves a decrement or a transfer as if `writer` held all rights of the counter, which may be NULL. 1, GS_EBOUND if
+ * even these are too few, or GS_EOVERFLOW. */
+int gs_bounded_counter_overdraw(const struct gs_bounded_counter *counter, const struct gs_op *op,
+                                const gs_origin *writer, struct gs_change *change);
 
 #endif

@@ -1,4 +1,5 @@
 #include "crdt/types/excerpt.h"
+#include "crdt/types/release.h"
 
 #include <string.h>
 
@@ -9,10 +10,6 @@ static gs_origin id_of_rest(void) {
     gs_origin id;
     memset(id.bytes, 0xff, sizeof(id.bytes));
     return id;
-}
-
-static bool is_same_family(const gs_origin *a, const gs_origin *b) {
-    return memcmp(a->bytes, b->bytes, FAMILY_SIZE) == 0;
 }
 
 static void add_line(struct gs_excerpt *excerpt, const struct gs_line *line) {
@@ -45,9 +42,9 @@ static uint32_t find_family(const struct gs_once *all, const gs_origin *id) {
 
 static void add_family(struct gs_excerpt *excerpt, const gs_origin *id) {
     const gs_origin rest = id_of_rest();
-    const struct gs_once *all = excerpt->all = is_same_family(id, &rest) ? NULL : excerpt->all;
+    const struct gs_once *all = excerpt->all = gs_series_are_related(id, &rest) ? NULL : excerpt->all;
     for (uint32_t i = all ? find_family(all, id) : 0;
-         all && i < all->count && all->lines[i].series && is_same_family(&all->lines[i].id, id); i++) {
+         all && i < all->count && all->lines[i].series && gs_series_are_related(&all->lines[i].id, id); i++) {
         add_line(excerpt, &all->lines[i]);
     }
 }

@@ -10,6 +10,7 @@
 enum { PREFIX_SIZE = 10, TAG_AT = PREFIX_SIZE + 1, NUMBER_AT = PREFIX_SIZE + 2, NUMBER_SIZE = 4 };
 enum tag { TAG_GENERATION = 1, TAG_MARKER = 2 };
 enum marker { MARKER_RELEASES = 0, MARKER_RESERVATIONS = 1, MARKER_BOUNDED = 2 /* added to either */ };
+enum { MARKER_CHANGE = 4 }; /* of the name of a whole change */
 
 static struct gs_memory *const libc = NULL;
 
@@ -23,6 +24,10 @@ static gs_origin derive(const gs_origin *series, enum tag tag, uint32_t number) 
     return id;
 }
 
+bool gs_series_are_related(const gs_origin *a, const gs_origin *b) {
+    return memcmp(a->bytes, b->bytes, PREFIX_SIZE) == 0;
+}
+
 static gs_origin marker_id(const gs_origin *series, enum marker marker, bool bounded) {
     return derive(series, TAG_MARKER, (uint32_t)marker + (bounded ? MARKER_BOUNDED : 0U));
 }
@@ -33,15 +38,20 @@ static bool is_marker(const struct gs_line *line, enum marker marker) {
     return line->series && (gs_origin_equal(&line->id, &plain) || gs_origin_equal(&line->id, &bounded));
 }
 
+static bool is_change_marker(const struct gs_line *line) {
+    const gs_origin id = derive(&line->id, TAG_MARKER, MARKER_CHANGE);
+    return line->series && gs_origin_equal(&line->id, &id);
+}
+
 static bool is_any_marker(const struct gs_line *line) {
-    return is_marker(line, MARKER_RELEASES) || is_marker(line, MARKER_RESERVATIONS);
+    return is_marker(line, MARKER_RELEASES) || is_marker(line, MARKER_RESERVATIONS) || is_change_marker(line);
 }
 
 static bool are_markers(const struct gs_once *once, bool only_releases) {
     bool all = once != NULL && once->count > 0;
     for (uint32_t i = 0; all && i < once->count; i++) {
         const struct gs_line *line = &once->lines[i];
-        all = only_releases ? is_marker(line, MARKER_RELEASES) : is_any_marker(line);
+        all = only_releases ? is_marker(line, MARKER_RELEASES) || is_change_marker(line) : is_any_marker(line);
         for (uint32_t j = 0; all && j < line->count; j++) { /* a peer must not hide an amount in a marker */
             all = !gs_step_is_on(&line->steps[j]) && line->steps[j].amount == 0;
         }
@@ -123,6 +133,26 @@ bool gs_name_is_used(const struct gs_names *names, const struct gs_once_name *na
     return is_used(&usage);
 }
 
+/* The number in the marker of a whole change's name. It holds for all places up to `usage->last`, which it may lower.
+ */
+static uint32_t read_change_number(const struct gs_once *markers, const struct gs_once_name *name,
+                                   struct usage *usage) {
+    const gs_origin id = derive(&name->series, TAG_MARKER, MARKER_CHANGE);
+    return read_step(markers, &id, name->place, usage).turn / 2;
+}
+
+bool gs_change_name_is_used(const struct gs_once *markers, const struct gs_once_name *name) {
+    return read_change_number(markers, name, &(struct usage){0}) % 2 == 1;
+}
+
+int gs_change_name_use(const struct gs_once *markers, const struct gs_once_name *name, struct gs_arena *arena,
+                       const struct gs_once **ret_marker) {
+    const struct gs_once_name marker = {.series = derive(&name->series, TAG_MARKER, MARKER_CHANGE),
+                                        .place = name->place};
+    uint32_t number = read_change_number(markers, name, &(struct usage){0}); /* even, so below the greatest one */
+    return gs_once_make(&marker, 2 * (number + 1), 0, arena, ret_marker);
+}
+
 /* Consecutive places of one series. */
 struct run {
     uint64_t first;
@@ -183,6 +213,22 @@ static int invert_series(const struct gs_names *now, const struct gs_names *past
     return error;
 }
 
+static int invert_change_names(const struct gs_names *now, const struct gs_names *past, const struct gs_line *line,
+                               struct gs_names_change *change) {
+    struct gs_once_name name = {.series = line->id, .place = 1};
+    int error = 0;
+    while (error == 0 && name.place <= line->steps[line->count - 1].to.seq) {
+        struct usage both = {.last = GS_PLACE_MAX};
+        uint32_t is = read_change_number(now->markers, &name, &both);
+        uint32_t was = read_change_number(past->markers, &name, &both);
+        if (is % 2 != was % 2) {
+            error = add_marker(&change->releases, line->id, (struct run){name.place, both.last}, is + 1);
+        }
+        name.place = both.last + 1;
+    }
+    return error;
+}
+
 /* True if the line is the series of a client's name: not a generation, a marker or what an inverse has restored. */
 static bool is_named(const struct gs_line *line) {
     const gs_origin generation = derive(&line->id, TAG_GENERATION, 0);
@@ -195,6 +241,7 @@ int gs_names_invert(const struct gs_names *now, const struct gs_names *past, str
     for (uint32_t i = 0; now->uses && i < now->uses->count && error == 0; i++) {
         const struct gs_line *line = &now->uses->lines[i];
         error = is_named(line) ? invert_series(now, past, line, change) : 0;
+        error = error == 0 && is_change_marker(line) ? invert_change_names(now, past, line, change) : error;
     }
     return error;
 }

@@ -12,7 +12,10 @@
  *
  * Releases and reservations are *markers*: series of the plain counter at the same path, whose places have twice the
  * number as their turn. An even turn adds nothing and does not make the counter visible, so markers need no encoding of
- * their own. The ids of a name's series, generations and markers share a prefix (crdt/FORMAT.md). */
+ * their own. The ids of a name's series, generations and markers share a prefix (crdt/FORMAT.md).
+ *
+ * The name of a whole change (include/globalstate/once.h) has no amount, and therefore a single marker. Its number is
+ * odd while the name is used. */
 #ifndef GS_CRDT_RELEASE_H
 #define GS_CRDT_RELEASE_H
 
@@ -36,7 +39,17 @@ bool gs_name_is_used(const struct gs_names *names, const struct gs_once_name *na
 /* The place of a bounded counter's grant under a name that has counted `uses` times before. */
 struct gs_once_name gs_name_generation(const struct gs_once_name *name, uint32_t uses);
 
-/* True if the lines are nothing but markers; and if they are nothing but releases. `once` may be NULL. */
+/* True if two ids belong to the same names: each is their series, or one of its generations or markers. */
+bool gs_series_are_related(const gs_origin *a, const gs_origin *b);
+
+/* True if a whole change has used the name. `markers` may be NULL. */
+bool gs_change_name_is_used(const struct gs_once *markers, const struct gs_once_name *name);
+/* The marker that makes such a name used, which it must not be yet, in the arena. 0 or GS_ENOMEM. */
+int gs_change_name_use(const struct gs_once *markers, const struct gs_once_name *name, struct gs_arena *arena,
+                       const struct gs_once **ret_marker);
+
+/* True if the lines are nothing but markers; and if they are nothing but releases, which include the markers of whole
+ * changes. `once` may be NULL. */
 bool gs_once_is_markers(const struct gs_once *once);
 bool gs_once_is_releases(const struct gs_once *once);
 

@@ -104,7 +104,7 @@ int gs_asked_values(const struct gs_asked *asked, struct gs_op *op);
 /* How clients ask for a change, besides "op" and "path". */
 struct gs_op_form {
     const char *needs[3];
-    const char *may[5];
+    const char *may[6];
     /* Fills the op, whose kind and path are there; 0 or an error that has been reported. NULL: the op's value is the
      * member that the kind names, and must fit it. */
     int (*read)(const struct gs_asked *asked, struct gs_op *op);

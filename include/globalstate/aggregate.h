@@ -56,6 +56,13 @@ struct gs_stamp {
     /* Somebody cannot read such grants: what a schema lets a bounded counter begin with is added by each who makes it.
      */
     bool adds_initial;
+    /* With `draws`: an op may also use the rights of other origins, up to the counter's whole value. The delta shows
+     * what a writer with all rights would write. It is only for such a rehearsal, and no replica may apply it. */
+    bool overdraws;
+    struct gs_path *ret_lacking; /* NULL, or with GS_EBOUND the counter's path, which borrows as a change would */
+    /* The name of the whole change, or empty (once.h). If the name is used, the delta has no changes. */
+    struct gs_slice once;
+    bool is_sole_writer; /* no other origin writes concurrently, so a named change may contain any op */
 };
 
 /* Delta-mutator: resolves `ops`, in order, each seeing the ones before it, against the state as it is; the state does
@@ -110,6 +117,8 @@ int gs_aggregate_inverse_names(const struct gs_aggregate *now, const struct gs_a
 bool gs_op_is_marker(const struct gs_op *op);
 /* True if it is a marker that lets names count again. */
 bool gs_op_releases_names(const struct gs_op *op);
+/* The `reason` of a `require`, borrowed from the op; empty if it has none, and for any other op. */
+struct gs_slice gs_op_reason(const struct gs_op *op);
 
 /* Appends the state as JSON: an object; map → object, set → array sorted by encoding, counters of both kinds, max and
  * min → number, flag → boolean, mvregister → array of its values sorted by encoding, leaderboard → array of

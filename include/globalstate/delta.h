@@ -105,8 +105,8 @@ struct gs_op {
     enum gs_op_kind kind;
     struct gs_path path;
     struct gs_slice value; /* canonical; for increment, max, min, score and transfer the number; insert: an array */
-    struct gs_slice
-        member; /* score, and remove from a leaderboard: UTF-8; increment: the name that it counts once under */
+    /* score, and remove from a leaderboard: UTF-8; increment: the name that it counts once under; require: `reason` */
+    struct gs_slice member;
     const struct gs_once *once;  /* increment: what an inverse made, which has no name; `value` is what it does */
     uint64_t position;           /* insert, delete: the index in the list */
     uint64_t count;              /* delete: how many elements */

@@ -14,6 +14,7 @@ install_headers(
   'json_document.h',
   'leaderboard.h',
   'memory.h',
+  'once.h',
   'parts.h',
   'rights.h',
   'schema.h',

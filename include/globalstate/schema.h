@@ -44,6 +44,7 @@ struct gs_schema_field {
      * the name "initial" (rights.h). A `set` that makes the field gives it the value that it is set to, in the same
      * way; of two values the greater counts. */
     bool once;
+    bool has_initial; /* the document gives `initial` */
     enum gs_schema_value value;
     bool required;               /* whoever creates the aggregate gives it, and it stays */
     bool immutable;              /* once there, it stays as it is */

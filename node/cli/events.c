@@ -56,6 +56,10 @@ static void print_change(struct gs_slice change) {
     print_text(change, "aggregateType", "/");
     print_text(change, "aggregateId", " v");
     print_json(gs_map_get(change, "version"), " ");
+    if (gs_map_get(change, "once").length > 0) {
+        gs_print("once=");
+        print_json(gs_map_get(change, "once"), " ");
+    }
     print_json(gs_map_get(change, "ops"), "");
 }
 

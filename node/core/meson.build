@@ -164,6 +164,7 @@ core_lib = static_library(
     'write/counted.c',
     'write/erase.c',
     'write/given.c',
+    'write/named.c',
     'write/new_id.c',
     'write/personal.c',
     'write/prefetch.c',

@@ -2,6 +2,7 @@
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
+#include <globalstate/once.h>
 
 void gs_past_event_id_write(const gs_origin *origin, uint64_t seq, struct gs_buffer *out) {
     gs_buffer_hex(out, origin->bytes, GS_ORIGIN_SIZE);
@@ -61,6 +62,10 @@ static int write_change(const struct gs_past *past, const struct gs_past_record 
         gs_json_slice(out, "aggregateId", change->aggregate_id);
         gs_json_uint(out, "version", version);
         error = write_clock(past, &vector, out);
+    }
+    const struct gs_slice name = gs_delta_name(&change->delta);
+    if (error == 0 && ops && name.length > 0) {
+        gs_json_slice(out, "once", name);
     }
     if (error == 0 && ops) {
         gs_json_name(out, "ops");

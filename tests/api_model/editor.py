@@ -7,10 +7,12 @@ import guards
 import logs
 from outcomes import Skip, text
 from schemas import Schema
-from state import EXPIRY, GRANT, SEASON, Entry, Interval, Path, State
+from state import EXPIRY, GRANT, NAMED, SEASON, Entry, Interval, Path, State
 from model import (BOUNDED, COUNTER, EMPTY, FLAG_DW, FLAG_EW, HYPERLOGLOG, LEADERBOARD, LIST, LOG, MAP, MAX, MIN,
                    MVREGISTER, REGISTER, SET, SET_RW, TYPES, UNSET, Refused, Writer)
 from values import is_int, pointer, to_pointer
+
+DERIVED = "~"  # begins the name under which an increment of a named change counts; no generated name does
 
 
 class Editor(Writer):
@@ -21,7 +23,9 @@ class Editor(Writer):
         self.refusals: set[str] = set()  # the codes of all operations that fail; a node reports one of them
         self.spent: collections.Counter[Path] = collections.Counter()  # from bounded counters
         self.drops_rights = False
-        self.granted: set[Path] = set()
+        self.name: Optional[str] = None  # of a change that other regions may apply, too
+        self.increments: collections.Counter[Path] = collections.Counter()  # of that change
+        self.reasons: list[Optional[str]] = []  # of the operations that fail with guard_failed
         self.counted_names: list[str] = []  # of the `once` increments that count
         self.features: set[str] = set()  # that took effect
 
@@ -40,6 +44,7 @@ class Editor(Writer):
                 self.run_one(op)
             except Refused as refusal:
                 self.refusals.add(refusal.code)
+                self.reasons += [op.get("reason")] * (refusal.code == "guard_failed")
         if not self.start.exists and self.schema.initial_paths():
             if not self.view.exists and not self.refusals:
                 raise Skip("a write that creates only the initial fields")
@@ -47,7 +52,28 @@ class Editor(Writer):
                 if not self.view.types(path):
                     self.create_declared_bounded(path)
 
+    def use_name(self, name: str) -> None:
+        self.add_named(NAMED, (), 0, name)
+        self.name = None if self.schema.has_homes else name
+        self.features.add("named change")
+
+    def restricted(self, op: dict[str, Any]) -> dict[str, Any]:
+        """What an operation beside `once` becomes in a type without homes."""
+        if op["op"] not in ("increment", "add", "max", "min", "enable", "disable", "set", "require"):
+            raise Refused("invalid_argument")
+        path = self.schema.stored(pointer(op["path"]))
+        kind = self.view.shown(path) or self.declared(path)
+        if op["op"] == "set" and (isinstance(op["value"], dict) or kind not in (None, REGISTER)):
+            raise Refused("invalid_argument")
+        if op["op"] != "increment" or "once" in op:
+            return op
+        if kind == BOUNDED and op["by"] <= 0:
+            raise Refused("invalid_argument")
+        self.increments[path] += 1
+        return {**op, "once": f"{DERIVED}{self.increments[path]}/{self.name}"}
+
     def run_one(self, op: dict[str, Any]) -> None:
+        op = self.restricted(op) if self.name else op
         if op["op"] == "expire":
             if not self.view.exists:
                 raise Refused("guard_failed")
@@ -200,8 +226,6 @@ class Editor(Writer):
 
     def add_named(self, kind: int, path: Path, by: int, name: str) -> None:
         self.record(kind, path, by).name = self.view.current_name(path, name)
-        if kind == GRANT:
-            self.granted.add(path)
         self.commit()
 
     def increment_once(self, path: Path, by: int, name: str) -> None:
@@ -215,8 +239,9 @@ class Editor(Writer):
         if kind == GRANT:
             self.change_cell(BOUNDED, path, 0, self.view.bound(path))
         self.add_named(kind, path, by, name)
-        self.counted_names.append(name)
-        self.features.add("grant")
+        if not name.startswith(DERIVED):
+            self.counted_names.append(name)
+            self.features.add("grant")
 
     # Seasons, guards and expiry
 
@@ -238,9 +263,7 @@ class Editor(Writer):
             self.commit()
 
     def require(self, path: Path, op: dict[str, Any]) -> None:
-        if path[:1] in self.schema.initial_paths() and not self.view.types(path[:1]):
-            raise Skip("a guard on an initial field that is not there yet")
-        if not guards.holds(self.view, path, op):
+        if not guards.holds(self.view, path, op, (self.schema.field(path) or {}).get("initial", 0)):
             raise Refused("guard_failed", path)
         self.features.add("guard")
 

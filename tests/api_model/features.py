@@ -14,6 +14,7 @@ FEATURES = {  # and what counts as taking effect
     "compensation": "a breach between regions was compensated",
     "volatile": "a volatile aggregate was changed",
     "grant": "a `once` increment counted",
+    "named change": "a change with `once` beside its operations was applied",
     "guard": "a `require` held in an accepted write",
     "expiry": "the aggregate expired",
     "season": "a new season began",

@@ -83,6 +83,8 @@ class Draws:
         options = {"keyed": True} if rng.random() < 0.3 else {}
         if rng.random() < 0.02:
             options["probe"] = True  # sent even if the home is unreachable, which takes a second
+        if chance < 0.8 and rng.random() < 0.15:
+            options["once"] = f"daily-{rng.randint(1, 3)}"
         if chance < 0.3:
             return self.events(key, region, rng.choice(("single", "single", "batch", "atomic")), **options)
         options.update(rng.choice([{"ifMatch": self.earlier_read(key)}, {"ifAbsent": True}, *[{}] * 12]))

@@ -38,7 +38,7 @@ def elements(state: State, path: Path, value: Any) -> list[Any]:
     return list(value) if isinstance(value, (list, dict)) else []
 
 
-def holds(state: State, path: Path, op: dict[str, Any]) -> bool:
+def holds(state: State, path: Path, op: dict[str, Any], initial: int) -> bool:
     value = value_at(state, path)
     conditions = {name: op[name] for name in ("min", "max", "equals", "exists", "contains") if name in op}
     if value is UNJUDGEABLE:
@@ -47,7 +47,7 @@ def holds(state: State, path: Path, op: dict[str, Any]) -> bool:
         return conditions == {"exists": False}
     if value is None and conditions.keys() & {"min", "max"}:
         raise Skip("a numeric guard on null")
-    number = 0 if value is ABSENT else value
+    number = initial if value is ABSENT else value
     tests = {
         "min": lambda limit: is_number(number) and number >= limit,
         "max": lambda limit: is_number(number) and number <= limit,

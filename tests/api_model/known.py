@@ -6,11 +6,7 @@ import collections
 
 from outcomes import Difference
 
-KNOWN = {
-    "spending a grant that the same request makes":
-        "A request that spends from a bounded counter which it also creates with `initial`, or grants to with `once`, "
-        "is refused with insufficient_rights.",
-}
+KNOWN: dict[str, str] = {}
 
 occurred: collections.Counter[str] = collections.Counter()
 

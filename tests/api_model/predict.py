@@ -5,7 +5,7 @@ from typing import Any, Optional
 import rules
 from editor import Editor
 from outcomes import Skip
-from state import EXPIRY, GRANT, Path, Period, State
+from state import EXPIRY, GRANT, NAMED, Path, Period, State
 from world import Event, World
 from model import BOUNDED, COUNTER, MAP, TYPE_NAMES, type_of
 
@@ -19,6 +19,7 @@ class Prediction:
     editors: dict[str, Editor]
     refusals: set[str] = field(default_factory=set)
     violations: dict[str, set[tuple[str, Path]]] = field(default_factory=dict)
+    is_applied: bool = False  # the name of the change is used, so no event is written
 
 
 def is_repeatable(ops: Ops) -> bool:
@@ -33,8 +34,9 @@ def is_repeatable(ops: Ops) -> bool:
 
 
 def predict(world: World, region: str, changes: dict[str, Ops], now: Period, keyed: bool = False,
-            base: Optional[frozenset[Event]] = None) -> Prediction:
-    """`now` bounds the time of the request. `base` has the events that the writer had read (Base-Version)."""
+            base: Optional[frozenset[Event]] = None, name: Optional[str] = None) -> Prediction:
+    """`now` bounds the time of the request. `base` has the events that the writer had read (Base-Version). `name` is
+    the `once` beside the operations."""
     prediction = Prediction(world.draft("write", region, {}), {})
     if len({bool(world.schema(key).ttl) for key in changes}) > 1:
         prediction.refusals.add("volatile_type")
@@ -43,6 +45,10 @@ def predict(world: World, region: str, changes: dict[str, Ops], now: Period, key
         if world.may_show_dropped_rights(key, region):
             raise Skip("creating an expired aggregate again while a separated region holds its rights")
         editor = world.editor(before if base is None else world.state_of(key, base), schema, region)
+        if name and ((), name) in before.used_names(NAMED):
+            return Prediction(prediction.event, {key: editor}, is_applied=True)
+        if name:
+            editor.use_name(name)
         if ops == DELETE:
             delete(editor, prediction, before)
         else:
@@ -63,7 +69,7 @@ def predict(world: World, region: str, changes: dict[str, Ops], now: Period, key
             prediction.refusals.add("rule_violated")
         if schema.ttl:
             make_volatile(editor, ops, now)
-            if keyed and ops != DELETE and not is_repeatable(ops):
+            if keyed and not name and ops != DELETE and not is_repeatable(ops):
                 prediction.refusals.add("volatile_type")
         prediction.editors[key] = editor
         whole = editor.view.records if editor.view.exists else []
@@ -82,6 +88,8 @@ def delete(editor: Editor, prediction: Prediction, before: State) -> None:
 def make_volatile(editor: Editor, ops: Ops, now: Period) -> None:
     if any(op["op"] == "expire" for op in ops) or any(record.kind == BOUNDED for record in editor.made):
         raise Skip("`expire` or a bounded counter in a volatile aggregate")
+    if not editor.view.exists and any(record.kind == NAMED for record in editor.view.records):
+        raise Skip("a name in a volatile aggregate without fields")
     if editor.view.exists:
         editor.expire(now.after(editor.schema.ttl))
 

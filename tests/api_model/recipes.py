@@ -128,6 +128,17 @@ class Recipes(Draws):
             yield self.step("rollback", on=self.key, **self.rng.choice([{"to": before}, {"cancel": before + 1}]))
         yield self.step("events", events=[{self.key: [grant, op("increment", "/claims", by=1)]}])
 
+    def make_named_change(self) -> Steps:
+        name, gold = f"reward-{self.count}", self.words(self.key, self.region()).any_name("/gold")
+        ops = [op("increment", gold, by=2), op("set", "/note", value=self.count), op("increment", gold, by=1)]
+        yield from self.existing()
+        yield self.touch()
+        before = self.count
+        yield self.patch(*ops, once=name)
+        if "rollback" in self.focus and self.rng.random() < 0.5:
+            yield self.step("rollback", on=self.key, **self.rng.choice([{"to": before}, {"cancel": before + 1}]))
+        yield self.step("events", events=[{self.key: ops}], once=name)
+
     def make_guard(self) -> Steps:
         yield from self.existing()
         region = self.region()

@@ -8,8 +8,8 @@ from model import BOUNDED, COUNTER, LEADERBOARD, MAP, SCORE, Record, View
 
 Path = tuple[str, ...]
 # Kinds of records beside those of model.py: a season begins; a bounded counter receives an amount under a name; a
-# rollback makes a name usable again; the expiry time is set.
-SEASON, GRANT, RELEASE, EXPIRY = 201, 202, 203, 204
+# rollback makes a name usable again; the expiry time is set; a whole change uses a name (at the empty path).
+SEASON, GRANT, RELEASE, EXPIRY, NAMED = 201, 202, 203, 204, 205
 
 
 @dataclass

@@ -4,7 +4,7 @@ from typing import Iterable
 import logs
 from editor import Editor
 from outcomes import Skip, text
-from state import GRANT, RELEASE, SEASON, Entry, Path, State
+from state import GRANT, NAMED, RELEASE, SEASON, Entry, Path, State
 from world import Event, World
 from model import BOUNDED, COUNTER, EMPTY, HYPERLOGLOG, LOG, MAP, SCORE, SET, TYPE_NAMES, UNSET
 
@@ -24,10 +24,11 @@ def state_without(world: World, key: str, region: str, cancelled: Iterable[Event
         grants = {(record.path, record.name) for record in records if record.name}
         if any((record.path, record.name) in grants for other in remaining for record in other.changes[key]):
             raise Skip("cancelling one of several events that made the same grant")
+        records = [record for record in records if record.kind != NAMED]
         for later in (other for other in remaining if other.clock > event.clock):
             for ours, theirs in ((ours, theirs) for ours in records for theirs in later.changes[key]):
                 overlap = ours.path[:1] == theirs.path[:1] or not theirs.path or not ours.path and ours.kind != MAP
-                if overlap and not (commutes(ours) and commutes(theirs)):
+                if overlap and theirs.kind != NAMED and not (commutes(ours) and commutes(theirs)):
                     raise Skip("a later event depends on the cancelled one")
     return world.state_of(key, remaining)
 
@@ -42,12 +43,12 @@ def restore(editor: Editor, target: State, releases_names: bool) -> None:
 
 def release_names(editor: Editor, target: State) -> None:
     """A name that was unused in the target state counts again."""
-    for kind in (COUNTER, GRANT):
+    for kind in (COUNTER, GRANT, NAMED):
         for path, name in sorted(editor.view.used_names(kind) - target.used_names(kind)):
             if not name.startswith("initial"):
                 editor.record(RELEASE, path).name = editor.view.current_name(path, name)
     editor.commit()
-    for kind in (COUNTER, GRANT):
+    for kind in (COUNTER, GRANT, NAMED):
         for path, name in sorted(target.used_names(kind) - editor.view.used_names(kind)):
             editor.add_named(kind, path, 0, name)  # marks the name as used; restore_field brings the amount back
             editor.record(UNSET, path, None, [editor.made[-1].dot])

@@ -120,7 +120,8 @@ class Vocabulary:
     def ops(self) -> list[Op]:
         changes = [each for _ in range(self.rng.choice((1, 1, 2, 3))) for each in self.change(self.field())]
         if self.rng.random() < 0.15:
-            changes.insert(self.rng.randint(0, len(changes)), self.guard())
+            reason = self.rng.choice(({}, {"reason": self.rng.choice(WORDS)}))
+            changes.insert(self.rng.randint(0, len(changes)), {**self.guard(), **reason})
         return changes
 
     def document(self) -> dict[str, Any]:

@@ -2,7 +2,6 @@
 import time
 from typing import Any, Optional
 
-import known
 from outcomes import Difference, Skip, Undetermined, expect, text
 from predict import DELETE, Ops, Prediction, predict
 from regions import TRANSIENT, Answer, code_of
@@ -27,8 +26,10 @@ class Write:
         if step.get("keyed"):
             self.headers["Idempotency-Key"] = f"key-{session.serial}-{step['n']}"
         self.members: dict[str, Any] = {}  # of the body, beside the operations
+        # The step's `once` names each of its events that changes one aggregate.
+        self.names = [step.get("once") if len(event) == 1 else None for event in self.events]
         self.base: Optional[frozenset[Event]] = None
-        self.may_lack_rights = self.spends_grant = self.drops_rights = False
+        self.may_lack_rights = self.drops_rights = False
         self.precondition_refusals = self.add_conditions()
         self.before = {key: self.world.state(key, self.region) for key in self.keys}
 
@@ -75,13 +76,17 @@ class Write:
 
         def event_body(index: int) -> dict[str, Any]:
             changes = [{**self.session.address(key), "ops": sendable(ops)} for key, ops in self.events[index].items()]
-            return {"eventType": self.event_type(index), **(changes[0] if len(changes) == 1 else {"changes": changes})}
+            return {"eventType": self.event_type(index), **name(index),
+                    **(changes[0] if len(changes) == 1 else {"changes": changes})}
+
+        def name(index: int) -> dict[str, str]:
+            return {"once": self.names[index]} if self.names[index] else {}
 
         if self.route == "events":
             bodies = [event_body(index) for index in range(len(self.events))]
             body = bodies[0] if self.mode == "single" else {"events": bodies, "atomic": self.mode == "atomic"}
             return "POST", "/events", body, self.headers
-        body = {"patch": {"ops": sendable(self.events[0][self.keys[0]]), **self.members},
+        body = {"patch": {"ops": sendable(self.events[0][self.keys[0]]), **self.members, **name(0)},
                 "put": self.step.get("document"), "delete": None}[self.route]
         return self.route.upper(), "/state/" + self.session.name(self.keys[0]), body, self.headers
 
@@ -90,8 +95,8 @@ class Write:
 
     def predict(self, index: int) -> Prediction:
         prediction = predict(self.world, self.region, self.events[index], self.period, self.step.get("keyed", False),
-                             self.base)
-        prediction.refusals |= self.precondition_refusals
+                             self.base, self.names[index])
+        prediction.refusals |= set() if prediction.is_applied else self.precondition_refusals
         if self.mode == "atomic" and len({bool(self.world.schema(key).ttl) for key in self.keys}) > 1:
             prediction.refusals.add("volatile_type")
         return prediction
@@ -102,7 +107,7 @@ class Write:
         try:
             for index in range(len(self.events)):
                 predictions.append(self.predict(index))
-                if not predictions[-1].refusals:
+                if not predictions[-1].refusals and not predictions[-1].is_applied:
                     self.world.add(predictions[-1].event)
         finally:
             self.world.events, self.world.known = events, known_before
@@ -125,24 +130,17 @@ class Write:
                     return True
         return False
 
-    def spends_own_grant(self, predictions: list[Prediction]) -> bool:
-        editors = [(key, editor) for prediction in predictions for key, editor in prediction.editors.items()]
-        granted = {(key, path) for key, editor in editors for path in editor.granted}
-        return any((key, path) in granted for key, editor in editors for path in editor.spent)
-
     def play(self) -> None:
         predictions = self.predict_all()
         if self.home_is_unreachable() and (not self.step.get("probe") or self.mode == "batch"):
             raise Skip("the home is unreachable")
         self.may_lack_rights = not self.world.is_linked and self.lacks_own_rights(predictions)
-        self.spends_grant = self.spends_own_grant(predictions)
         self.drops_rights = any(prediction.event.drops_rights for prediction in predictions)
-        expects_success = not any(prediction.refusals for prediction in predictions)
 
         def is_transient(answer: Answer) -> bool:
             code = code_of(answer)
             if code == "insufficient_rights":  # a loaded machine can make a linked region look unreachable
-                return expects_success and not self.may_lack_rights and not self.spends_grant
+                return answer.json["reason"] == "unreachable" and not self.may_lack_rights
             return code in TRANSIENT and not (code == "home_unreachable" and self.home_is_unreachable())
 
         if not self.world.is_linked:
@@ -156,19 +154,19 @@ class Write:
             self.judge_whole(answer, predictions)
         is_refused = answer.status >= 400 or answer.status == 207 and all(
             "error" in result for result in answer.json["events"])
-        if self.step.get("keyed") and not is_refused and b'"status":503' not in answer.body:
+        is_recorded = b'"status":503' not in answer.body and b'"reason":"unreachable"' not in answer.body
+        if self.step.get("keyed") and not is_refused and is_recorded:
             self.session.sent[self.step["n"]] = Sent(request, self.region, answer, self.keys)
         self.follow_up(answer)
 
     def is_permitted_refusal(self, problem: dict[str, Any], predictions: list[Prediction]) -> bool:
-        code = problem.get("code")
-        if code == "home_unreachable" or code == "insufficient_rights" and self.may_lack_rights:
+        """Rights can be unreachable only for a write that a region with all rights would accept."""
+        if problem.get("code") == "insufficient_rights" and problem["reason"] == "unreachable":
+            is_valid = not any(prediction.refusals for prediction in predictions)
+            if not is_valid or not self.may_lack_rights:
+                raise Difference("write: rights are unreachable", text(problem), waited=is_valid)
             return True
-        if code == "insufficient_rights" and self.spends_grant and not any(
-                code in prediction.refusals for prediction in predictions):
-            known.tolerate("spending a grant that the same request makes", text(problem))
-            return True
-        return False
+        return problem.get("code") == "home_unreachable"
 
     def judge_whole(self, answer: Answer, predictions: list[Prediction]) -> None:
         """All events of the request are written, or none."""
@@ -180,20 +178,23 @@ class Write:
             self.judge_refusal(answer.status, body, predictions, refusals)
             return
         exists = predictions[-1].editors[self.keys[0]].view.exists if self.route != "events" else True
+        exists = exists or self.names[0] is not None
         if (self.base is None or self.route != "put") and not self.drops_rights:
-            created = self.route == "events" or self.route == "put" and not self.before[self.keys[0]].exists
+            created = self.route == "put" and not self.before[self.keys[0]].exists or self.route == "events" and any(
+                not prediction.is_applied for prediction in predictions)
             expect_status("write", answer, 201 if created else 200 if exists and self.route != "delete" else 204)
         expect_status("write", answer, 200, 201, 204)
         for index, prediction in enumerate(predictions):
             self.accept(index, prediction, body["events"][index] if self.mode == "atomic" else body)
         if self.route in ("patch", "put") and not self.drops_rights:
-            self.session.compare("answer", self.keys[0], self.region, body or None)
+            self.session.compare("answer", self.keys[0], self.region, body if "state" in body else None)
 
     def judge_batch(self, answer: Answer) -> None:
-        expect_status("batch", answer, 201, 207)
+        expect_status("batch", answer, 200, 201, 207)
         results = answer.json["events"]
+        accepted = 200 if all(result.get("alreadyApplied") for result in results) else 201
         expect("batch: status", [answer.status, len(results)],
-               [207 if any("error" in result for result in results) else 201, len(self.events)])
+               [207 if any("error" in result for result in results) else accepted, len(self.events)])
         for index, result in enumerate(results):
             try:
                 prediction = self.predict(index)
@@ -214,6 +215,9 @@ class Write:
     def judge_refusal(self, status: int, body: Any, predictions: list[Prediction], refusals: set[str]) -> None:
         expect_refusal("write", status, body, refusals)
         refused = next(prediction for prediction in predictions if prediction.refusals)
+        if body["code"] == "guard_failed":
+            reasons = [reason for editor in refused.editors.values() for reason in editor.reasons]
+            expect("write: reason", [body.get("reason")], reasons[:1] or [body.get("reason")])
         if refusals == {"rule_violated"} and len(refused.violations) == 1:
             (key, wanted), = refused.violations.items()
             seen = {(item["rule"], self.world.schema(key).stored(pointer(item["path"]))) for item in body["violations"]}
@@ -222,7 +226,10 @@ class Write:
 
     def accept(self, index: int, prediction: Prediction, result: dict[str, Any]) -> None:
         event = prediction.event
-        event.optional = self.route != "events" and all(
+        expect("write: alreadyApplied", result.get("alreadyApplied"), self.names[index] and prediction.is_applied)
+        if prediction.is_applied:
+            return
+        event.optional = self.route != "events" and not self.names[index] and all(
             text(editor.start.document) == text(editor.view.document) for editor in prediction.editors.values())
         for key, editor in prediction.editors.items():
             if self.route == "events" and not editor.schema.ttl:
@@ -306,7 +313,8 @@ def write(session: Session, step: Step) -> None:
 
 def event_summaries(body: Optional[dict[str, Any]]) -> list[Any]:
     return [event["error"]["code"] if "error" in event else
-            [event["eventId"], [change["ops"] for change in event.get("changes", [event])]]
+            [event.get("eventId"), event.get("alreadyApplied"),
+             [change["ops"] for change in event.get("changes", [event])]]
             for event in body.get("events", [body])]
 
 
@@ -332,5 +340,5 @@ def retry(session: Session, step: Step) -> None:
         expect("retry: events", event_summaries(answer.json), event_summaries(sent.answer.json))
     for key in sent.keys:
         session.verify("after a retry", key, region)
-        if any(key in event.changes and not event.optional for event in session.written[step["of"]]):
+        if any(key in event.changes and not event.optional for event in session.written.get(step["of"], [])):
             session.took_effect(key, "retry")

@@ -83,6 +83,13 @@ class Mocked(unittest.TestCase):
             Client(self, near, far).send("POST", "/events", unsafe)
             self.assertEqual(len(far.heard), 0, body)
 
+    def test_named_change_is_repeatable(self):
+        named = {**json.loads(INCREMENT), "once": "daily-1"}
+        for method, path, body in (("PATCH", "/state/player/ada", named), ("POST", "/events", {"events": [named]})):
+            near, far = Region(self, LOST), Region(self)
+            Client(self, near, far).send(method, path, json.dumps(body))
+            self.assertEqual(len(far.heard), 1, body)
+
     def test_not_written(self):
         """The next region gets it, and what comes after."""
         near, far = Region(self, refusal(503, "starting", {"Retry-After": "60"})), Region(self)

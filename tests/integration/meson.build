@@ -60,6 +60,7 @@ process_tests = [
   ['grants', files('test_grants.py'), [], 240],
   ['local_play', files('test_local_play.py'), [], 240],
   ['once', files('test_once.py'), [], 240],
+  ['rewards', files('test_rewards.py'), [], 240],
   ['waits', files('test_waits.py'), [], 120],
   ['index', files('test_index.py'), [], 300],
   ['homes', files('test_homes.py'), [], 180],

@@ -25,7 +25,7 @@ def generation(key, uses):
 
 def are_markers(lines):
     """> Tag 2: markers"""
-    return all(key[0] == 0 and key in [derived(key, 2, number) for number in range(4)] for key in lines)
+    return all(key[0] == 0 and key in [derived(key, 2, number) for number in range(5)] for key in lines)
 
 
 def usage(name, lines, grants=None):

@@ -296,6 +296,14 @@ class Everything(unittest.TestCase):
         self.assertEqual(self.call("PATCH", path, {"ops": [give]}).json["field"], "/ops/0/to")
         self.assertEqual(self.call("DELETE", path).status, 204)  # spends them
 
+    def test_4_names_and_reasons(self):
+        """The other regions here are too old for named changes; test_rewards.py checks their responses."""
+        path = "/state/player/" + self.new_id()
+        problem = self.call("PATCH", path, {"once": "daily-1", "ops": []}).json
+        self.assertEqual((problem["code"], problem["field"]), ("region_too_old", "/once"))
+        guard = {"op": "require", "path": "", "exists": True, "reason": "no_such_player"}
+        self.assertEqual(self.call("PATCH", path, {"ops": [guard]}).json["reason"], "no_such_player")
+
     def test_4_volatile(self):
         """State without a log: what needs one is refused."""
         lifetime = {"fields": {}, "lifetime": {"kind": "volatile", "ttlSeconds": 60}}

@@ -5,6 +5,8 @@
  *   reset                             → ok        forgets replicas and deltas
  *   new R ORIGIN                      → ok        replica number R, empty; ORIGIN in hex
  *   op R SEQ CLOCK INDEX OPS          → delta N COUNT HEX | empty | error CODE FIELD      prepares and applies
+ *   named R SEQ CLOCK SOLE NAME OPS   → likewise, as a named change; SOLE 1: stamp.is_sole_writer
+ *   applied R NAME                    → true | false                                      gs_aggregate_has_applied
  *   beside R T SEQ CLOCK S DOCUMENT    → done OPS | empty | error …  T := R and what leads from S to it (stamp.base)
  *   put R SEQ CLOCK DOCUMENT          → delta N COUNT HEX OPS | empty | error …           gs_aggregate_diff
  *   keep R S                          → ok        a copy of R as it is now, as replica S
@@ -24,6 +26,7 @@
 
 #include <globalstate/aggregate.h>
 #include <globalstate/json.h>
+#include <globalstate/once.h>
 #include <globalstate/rights.h>
 
 #include <inttypes.h>
@@ -215,6 +218,25 @@ static bool may_draw(const struct words *words) {
     return number(words->word[1]) == 0;
 }
 
+static void write_text(struct driver *driver, struct replica *replica, const struct gs_stamp *stamp, const char *text) {
+    struct gs_buffer value = {0};
+    struct gs_arena arena = {0};
+    struct gs_problem problem = {0};
+    struct gs_op *ops = NULL;
+    uint32_t count = 0;
+    int error = gs_json_parse(text, strlen(text), GS_VALUE_DEPTH_MAX + 8, &value, &problem);
+    if (error == 0) {
+        error = gs_ops_parse(gs_slice_make(value.bytes, value.length), "/ops", &arena, &ops, &count, &problem);
+    }
+    if (error != 0) {
+        say_error(driver, "error", error, &problem);
+    } else {
+        write_ops(driver, replica, stamp, ops, count, &arena);
+    }
+    gs_arena_close(&arena);
+    gs_buffer_close(&value);
+}
+
 static void do_op(struct driver *driver, const struct words *words) {
     struct replica *replica = replica_get(driver, words->word[1]);
     struct gs_stamp stamp = {.origin = replica->origin,
@@ -222,22 +244,23 @@ static void do_op(struct driver *driver, const struct words *words) {
                              .clock = number(words->word[3]),
                              .first_index = (uint32_t)number(words->word[4]),
                              .draws = may_draw(words)};
-    struct gs_buffer value = {0};
-    struct gs_arena arena = {0};
-    struct gs_problem problem = {0};
-    struct gs_op *ops = NULL;
-    uint32_t count = 0;
-    int error = gs_json_parse(words->word[5], strlen(words->word[5]), GS_VALUE_DEPTH_MAX + 8, &value, &problem);
-    if (error == 0) {
-        error = gs_ops_parse(gs_slice_make(value.bytes, value.length), "/ops", &arena, &ops, &count, &problem);
-    }
-    if (error != 0) {
-        say_error(driver, "error", error, &problem);
-    } else {
-        write_ops(driver, replica, &stamp, ops, count, &arena);
-    }
-    gs_arena_close(&arena);
-    gs_buffer_close(&value);
+    write_text(driver, replica, &stamp, words->word[5]);
+}
+
+static void do_named(struct driver *driver, const struct words *words) {
+    struct replica *replica = replica_get(driver, words->word[1]);
+    struct gs_stamp stamp = {.origin = replica->origin,
+                             .seq = number(words->word[2]),
+                             .clock = number(words->word[3]),
+                             .draws = may_draw(words),
+                             .is_sole_writer = number(words->word[4]) != 0,
+                             .once = gs_slice_make(words->word[5], strlen(words->word[5]))};
+    write_text(driver, replica, &stamp, words->word[6]);
+}
+
+static void do_applied(struct driver *driver, const struct words *words) {
+    const struct gs_slice name = gs_slice_make(words->word[2], strlen(words->word[2]));
+    say(driver, gs_aggregate_has_applied(replica_get(driver, words->word[1])->state, name) ? "true" : "false");
 }
 
 /* What only a diff makes has names of its own, which the model knows. */
@@ -683,6 +706,8 @@ static const struct command commands[] = {
     {"reset", 1, do_reset},
     {"new", 3, do_new},
     {"op", 6, do_op},
+    {"named", 7, do_named},
+    {"applied", 3, do_applied},
     {"put", 5, do_put},
     {"beside", 7, do_beside},
     {"keep", 3, do_keep},

@@ -11,6 +11,7 @@
 #include "tests/simulation/losses.h"
 
 #include <globalstate/json.h>
+#include <globalstate/once.h>
 
 #include <sodium.h>
 #include <stdio.h>
@@ -338,8 +339,8 @@ bool sim_all_agree(const struct sim_world *world) {
 /* What a log holds, as far as the sums go. */
 struct tally {
     int64_t sums[SIM_AGGREGATES];
-    int64_t rights[SIM_AGGREGATES]; /* made and not spent */
-    bool gifts[SIM_AGGREGATES][SIM_GIFTS];
+    int64_t rights[SIM_AGGREGATES];           /* made and not spent */
+    bool gifts[2][SIM_AGGREGATES][SIM_GIFTS]; /* names of increments, and names of whole changes */
     bool grants[SIM_AGGREGATES][SIM_GIFTS];
 };
 
@@ -353,8 +354,9 @@ static void count_event(void *context, const gs_origin *origin, const struct gs_
             if (op->kind == GS_OP_INCREMENT && op->path.depth == 1 && op->path.names[0].bytes[0] == 'n') {
                 tally->sums[change->aggregate_id.bytes[0] - '0'] += op->by;
             } else if (op->kind == GS_OP_INCREMENT_ONCE && gs_slice_is(op->path.names[0], "n")) {
-                bool *given =
-                    &tally->gifts[change->aggregate_id.bytes[0] - '0'][op->member.bytes[op->member.length - 1] - '0'];
+                bool is_named = gs_delta_name(&change->delta).length > 0;
+                bool *given = &tally->gifts[is_named][change->aggregate_id.bytes[0] - '0']
+                                           [op->member.bytes[op->member.length - 1] - '0'];
                 tally->sums[change->aggregate_id.bytes[0] - '0'] += *given ? 0 : SIM_GIFT;
                 *given = true;
             } else if (op->kind == GS_OP_GRANT_ONCE) {

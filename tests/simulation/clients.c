@@ -191,7 +191,7 @@ static struct gs_command *draw_rights(const struct sim_world *world, struct sim_
     struct gs_write *write = gs_arena_alloc(&command->arena, sizeof *write);
     draw_write(command, rng, call->number, 0, write);
     struct gs_write_change *change = (struct gs_write_change *)write->changes;
-    struct gs_op *ops = gs_arena_alloc(&command->arena, 2 * sizeof *ops);
+    struct gs_op *ops = gs_arena_alloc(&command->arena, 3 * sizeof *ops);
     ops[0] = (struct gs_op){.kind = GS_OP_CREATE,
                             .path = path_of(command, "gold", NULL),
                             .type = GS_TYPE_BOUNDED_COUNTER,
@@ -202,6 +202,10 @@ static struct gs_command *draw_rights(const struct sim_world *world, struct sim_
     change->aggregate_id = digits(command, sim_below(rng, 2));
     change->ops = ops;
     change->op_count = 2;
+    if (ops[1].kind == GS_OP_INCREMENT_ONCE && call->number % 3 == 0) { /* the event spends its own grant */
+        ops[change->op_count++] =
+            (struct gs_op){.kind = GS_OP_INCREMENT, .path = ops[1].path, .value = int_value(command, -SIM_GRANT)};
+    }
     write->change_count = 1;
     call->writes = 1;
     command->request.write.writes = write;
@@ -230,6 +234,9 @@ static struct gs_command *draw_once(struct sim_call *call, struct sim_rng *rng) 
     command->request.write.writes = write;
     command->request.write.count = 1;
     sim_once_add_reward(command);
+    if (!call->leads_back && call->number % 2 == 0) {
+        sim_once_name_change(command);
+    }
     return command;
 }
 
@@ -397,6 +404,9 @@ static void check_results(struct sim_world *world, struct sim_node *node, struct
             continue;
         }
         call->items[i].accepted = true;
+        if (result->already_applied) {
+            call->items[i].lost = "its name was already used, so it has no event";
+        }
         bool counts = !result->replayed && !command->request.write.writes[i].internal;
         for (uint32_t j = 0; counts && j < command->request.write.writes[i].change_count; j++) {
             uint8_t digit = command->request.write.writes[i].changes[j].aggregate_id.bytes[0];

@@ -75,6 +75,14 @@ void sim_once_add_reward(struct gs_command *command) {
     change->op_count = 2;
 }
 
+void sim_once_name_change(struct gs_command *command) {
+    struct gs_write_change *change = (struct gs_write_change *)command->request.write.writes[0].changes;
+    struct gs_op *ops = (struct gs_op *)change->ops;
+    change->once = ops[0].member;
+    ops[0].kind = GS_OP_INCREMENT;
+    ops[0].member = (struct gs_slice){0};
+}
+
 void sim_once_lead_back(struct sim_world *world, const struct sim_node *node, struct gs_command *command) {
     struct gs_write_change *change = (struct gs_write_change *)command->request.write.writes[0].changes;
     struct look look = {.digit = change->aggregate_id.bytes[0]};

@@ -60,14 +60,15 @@ static bool can_take_rights(const struct sim_world *world, const struct gs_core 
     return known;
 }
 
-/* Calls on bounded counters have two operations: the first creates the counter if it does not exist. */
+/* The first operation of a call on a bounded counter creates the counter if it does not exist. The second uses it, and
+ * a third may spend what the second grants. */
 static bool uses_rights(const struct gs_write_change *change) {
-    return change->op_count == 2 && change->ops[0].kind == GS_OP_CREATE;
+    return change->op_count >= 2 && change->ops[0].kind == GS_OP_CREATE;
 }
 
 static void sample_rights(const struct sim_world *world, const struct gs_core *core,
                           const struct gs_write_change *change, struct sim_item *item) {
-    const struct gs_op *op = &change->ops[1];
+    const struct gs_op *op = &change->ops[change->op_count - 1];
     const struct gs_cell *cell = gs_cell_find(core, change->aggregate_type, change->aggregate_id);
     int64_t created = change->ops[0].initial - change->ops[0].bound;
     struct counter counter = {.self = gs_core_origin(core), .held = created, .above_bound = created > 0};
@@ -96,6 +97,9 @@ static void sample_change(const struct sim_world *world, const struct gs_core *c
                           const struct gs_write_change *change, struct sim_item *item) {
     if (uses_rights(change)) {
         sample_rights(world, core, change, item);
+    }
+    if (change->once.length > 0 && !gs_forms_may_write(core, GS_FORM_NAMES)) {
+        item->causes |= CAUSE_OLD_REGION;
     }
     for (uint32_t i = 0; i < change->op_count; i++) {
         const struct gs_op *op = &change->ops[i];

@@ -85,7 +85,7 @@ void sim_check_stored_in(struct sim_world *world, const struct sim_node *node, c
     struct sim_call *call = command->owner;
     for (uint32_t i = 0; command->request.write.stored_in > 1 && i < call->writes; i++) {
         struct sim_item *item = &call->items[i];
-        if (item->accepted) {
+        if (item->accepted && !command->result.write.items[i].already_applied) {
             item->stored_in = command->request.write.stored_in;
             item->origin = command->result.write.items[i].origin;
             item->seq = command->result.write.items[i].seq;

@@ -555,6 +555,8 @@ void sim_homes_close(struct sim_world *world);
 void sim_once_lead_back(struct sim_world *world, const struct sim_node *node, struct gs_command *command);
 /* Makes a write of one `once` increment give the same name to /reward, whose names rollbacks restore. */
 void sim_once_add_reward(struct gs_command *command);
+/* Moves the name of that write's first increment to the whole change, where it is another name with the same text. */
+void sim_once_name_change(struct gs_command *command);
 void sim_once_close(struct sim_world *world);
 
 void sim_client_act(struct sim_world *world, uint32_t number);

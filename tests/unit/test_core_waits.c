@@ -209,8 +209,8 @@ static void test_a_batch_goes_on_where_it_stopped(void **state) {
     gs_command_free(command);
 }
 
-/* Each region spends its own when it hears of it; what is given to us meanwhile, we spend. */
-static void test_a_deletion_asks_nobody(void **state) {
+/* With the rights of the other regions, the deletion leaves nothing to be seen. */
+static void test_a_deletion_collects_rights(void **state) {
     struct core_fixture *fixture = *state;
     int answered = 0;
     push(fixture, 0, CREATE(10));
@@ -218,7 +218,26 @@ static void test_a_deletion_asks_nobody(void **state) {
     struct gs_command *command = ask_for(TAKE(1), &answered);
     ((struct gs_write_change *)command->request.write.writes[0].changes)->kind = GS_WRITE_DELETE;
     core_ask(fixture, command);
-    assert_rights_asked(fixture, 0, 0, 0);
+    assert_rights_asked(fixture, 0, 10, 0);
+    give(fixture, 0, 10);
+    core_settle(fixture);
+    assert_answer(command, answered, 0);
+    gs_command_free(command);
+    command = core_read_a(fixture);
+    assert_false(command->result.read.views[0]->exists);
+    gs_command_free(command);
+}
+
+/* If they do not come, each region spends its own when it hears of it; what is given to us meanwhile, we spend. */
+static void test_a_deletion_needs_nobody(void **state) {
+    struct core_fixture *fixture = *state;
+    int answered = 0;
+    push(fixture, 0, CREATE(10));
+    core_settle(fixture);
+    struct gs_command *command = ask_for(TAKE(1), &answered);
+    ((struct gs_write_change *)command->request.write.writes[0].changes)->kind = GS_WRITE_DELETE;
+    core_ask(fixture, command);
+    core_tick(fixture, 1000);
     core_settle(fixture);
     assert_answer(command, answered, 0);
     gs_command_free(command);
@@ -526,7 +545,8 @@ int main(void) {
         WAITING(test_the_refusal_comes_at_once),
         WAITING(test_nobody_waits_for_ever),
         WAITING(test_a_batch_goes_on_where_it_stopped),
-        WAITING(test_a_deletion_asks_nobody),
+        WAITING(test_a_deletion_collects_rights),
+        WAITING(test_a_deletion_needs_nobody),
         WAITING(test_rights_are_given),
         WAITING(test_the_older_client_comes_first),
         WAITING(test_gifts_are_bounded),

@@ -6,6 +6,7 @@
 #include "tests/unit/failing_memory.h"
 
 #include <globalstate/fields.h>
+#include <globalstate/once.h>
 #include <globalstate/rights.h>
 #include <globalstate/schema.h>
 
@@ -243,6 +244,44 @@ static void test_allocations_do_not_grow(void **state) {
     }
 }
 
+/* The allocations for preparing, judging and applying the last of `count` named changes. */
+static uint64_t count_named_allocations(uint32_t count) {
+    static const char reward[] = "[{'op':'increment','path':'/c','by':1},{'op':'add','path':'/s','value':1}]";
+    struct failing_memory counting = {0};
+    struct gs_memory memory = failing_memory(&counting);
+    struct gs_aggregate *aggregate = gs_aggregate_new(&memory);
+    struct gs_arena arena = {0};
+    struct gs_violations violations = {.arena = &arena};
+    struct gs_schema schema;
+    struct gs_op *ops = NULL;
+    uint32_t op_count = 0;
+    uint64_t before = 0;
+    const struct gs_slice document =
+        value_of(&arena, "{'fields':{'/*':{'type':'counter','min':0},'/s':{'type':'set'}}}");
+    assert_int_equal(gs_schema_read(document, &arena, &schema, NULL), 0);
+    assert_int_equal(gs_ops_parse(value_of(&arena, reward), "", &arena, &ops, &op_count, NULL), 0);
+    for (uint32_t seq = 1; seq <= count; seq++) {
+        char name[32];
+        const size_t length = (size_t)snprintf(name, sizeof(name), "order-%ux", (unsigned)seq);
+        const struct gs_stamp stamp = {.origin = origin_of(1), .seq = seq, .once = gs_slice_make(name, length)};
+        struct gs_delta delta;
+        before = counting.count;
+        assert_int_equal(gs_aggregate_prepare(aggregate, ops, op_count, &stamp, "", &arena, &delta, NULL), 0);
+        assert_int_equal(gs_schema_judge(&schema, aggregate, &delta, NULL, NULL, &violations), 0);
+        assert_int_equal(gs_aggregate_apply(aggregate, &delta), 0);
+    }
+    assert_int_equal(violations.count, 0);
+    assert_true(gs_aggregate_has_applied(aggregate, gs_slice_make("order-7x", 8)));
+    gs_aggregate_free(aggregate);
+    gs_arena_close(&arena);
+    return counting.count - before;
+}
+
+static void test_allocations_of_named_changes_do_not_grow(void **state) {
+    (void)state;
+    assert_in_range(count_named_allocations(3000), 1, count_named_allocations(100) + 5);
+}
+
 static void test_old_names_count_once_among_many(void **state) {
     (void)state;
     struct replica replica = replica_new(1);
@@ -288,6 +327,7 @@ int main(void) {
         cmocka_unit_test(test_joins_keep_steps_and_sum),
         cmocka_unit_test(test_previews_of_random_writes),
         cmocka_unit_test(test_allocations_do_not_grow),
+        cmocka_unit_test(test_allocations_of_named_changes_do_not_grow),
         cmocka_unit_test(test_old_names_count_once_among_many),
         cmocka_unit_test(test_conditions_on_a_list_see_earlier_ops),
     };

@@ -18,7 +18,8 @@ export type Op =
     | { op: "observe"; path: string; value: unknown }
     | { op: "create"; path: string; type: string; bound?: number; initial?: number }
     | { op: "transfer"; path: string; to: string; by: number }
-    | { op: "require"; path: string; min?: number; max?: number; equals?: unknown; exists?: boolean; contains?: unknown }
+    | { op: "require"; path: string; min?: number; max?: number; equals?: unknown; exists?: boolean; contains?: unknown;
+        reason?: string }
     | { op: "expire"; inSeconds?: number; at?: string | null }
     | { op: "insert"; path: string; index?: number; value?: unknown; values?: unknown[] }
     | { op: "append"; path: string; value?: unknown; values?: unknown[]; keep?: number; restoredAt?: string }
@@ -29,6 +30,8 @@ export type Op =
 
 export interface Patch {
     ops: Op[];
+    /** Names the whole change, which the aggregate then accepts once. */
+    once?: string;
     eventType?: string;
     data?: Free;
     metadata?: Free;
@@ -46,6 +49,8 @@ export interface State<T = Free> {
     updatedAt: string;
     expiresAt?: string;
     region: string;
+    /** After a patch with `once`: true if the name was already used, so that nothing was written. */
+    alreadyApplied?: boolean;
 }
 
 export interface Conflict {
@@ -123,6 +128,7 @@ export interface NewChange {
 
 /** One event on one aggregate. */
 export interface NewEvent extends NewChange {
+    once?: string;
     eventType: string;
     data?: Free;
     metadata?: Free;
@@ -149,6 +155,8 @@ export interface ProblemDocument {
     code: string;
     detail: string;
     field?: string;
+    /** The `reason` of a failed `require`; for `insufficient_rights`, "insufficient" or "unreachable". */
+    reason?: string;
     requestId: string;
     currentVersion?: number;
     currentETag?: string;
@@ -164,6 +172,7 @@ export interface Change {
     aggregateId: string;
     version: number;
     vectorClock: VectorClock;
+    once?: string;
     ops: Op[];
 }
 
@@ -181,6 +190,8 @@ interface Written {
 export interface Event extends Written, Change {
     /** There was nothing to do. */
     unchanged?: boolean;
+    /** With `once`. If true, no event was written, and only `eventType` and the members of `Change` are present. */
+    alreadyApplied?: boolean;
 }
 
 export interface EventOverSeveral extends Written {

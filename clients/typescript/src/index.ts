@@ -217,5 +217,6 @@ function pathOf(...parts: string[]): string {
 
 /** A write that leaves no aggregate is answered without one. */
 function tagged<T>(answer: Answer): Tagged<T> | null {
-    return answer.status === 204 ? null : { ...(answer.body as State<T>), etag: answer.headers.get("ETag") ?? "" };
+    const exists = answer.status !== 204 && "state" in (answer.body as object); // a patch with `once` always has a body
+    return exists ? { ...(answer.body as State<T>), etag: answer.headers.get("ETag") ?? "" } : null;
 }

@@ -8,6 +8,7 @@ export class Problem extends Error implements ProblemDocument {
     declare readonly code: string;
     declare readonly detail: string;
     declare readonly field?: string;
+    declare readonly reason?: string;
     declare readonly requestId: string;
     declare readonly currentVersion?: number;
     declare readonly currentETag?: string;

@@ -19,6 +19,6 @@ function isHarmless(op: Op): boolean {
 /** May a write go to a second region while it is not known what became of it in the first? `body` is that of a PATCH or
  * of POST /events. */
 export function isRepeatable(body: unknown): boolean {
-    const { ops, changes, events } = body as { ops?: Op[]; changes?: unknown[]; events?: unknown[] };
-    return (ops ?? []).every(isHarmless) && [...(changes ?? []), ...(events ?? [])].every(isRepeatable);
+    const { once, ops, changes, events } = body as { once?: string; ops?: Op[]; changes?: unknown[]; events?: unknown[] };
+    return once !== undefined || (ops ?? []).every(isHarmless) && [...(changes ?? []), ...(events ?? [])].every(isRepeatable);
 }

@@ -35,7 +35,8 @@ enum gs_form {
     GS_FORM_PERSONAL = 14,      /* sealed events, and types that schemas declare personal: gossip/sealed.h */
     GS_FORM_LOGS = 15,          /* the field type log, and `score` with `max` or `min` */
     GS_FORM_DRAINS = 16,        /* rights that are taken over from a drained origin: node/core/drain/drain.h */
-    GS_FORM_NEWEST = GS_FORM_DRAINS
+    GS_FORM_NAMES = 17,         /* `once` for a whole change, and recorded responses that name their failed guard */
+    GS_FORM_NEWEST = GS_FORM_NAMES
 };
 
 struct gs_core;

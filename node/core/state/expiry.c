@@ -114,7 +114,7 @@ int gs_expiry_delete(struct gs_core *core, struct gs_cell *cell, struct gs_aggre
                                            .aggregate_id = gs_cell_id(cell),
                                            .kind = GS_WRITE_DELETE,
                                            .base = base,
-                                           .leaves_pool = true};
+                                           .leaves_shares = true};
     const struct gs_write write = {
         .event_type = gs_slice_make(type, sizeof type - 1), .internal = true, .change_count = 1, .changes = &change};
     struct gs_expiry expiry;

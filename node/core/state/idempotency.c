@@ -3,8 +3,13 @@
 #include "node/core/peers/clocks.h"
 #include "node/core/replica.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#define GUARD_PREFIX "guard_failed."
+
+enum { FIRST_GUARD = 256 }; /* above all error codes */
 
 enum {
     ROOM_STEPS = 4, /* entries moved on for each that comes: more than one, so that a run that was late is caught up */
@@ -41,11 +46,34 @@ const struct gs_idempotency_entry *gs_idempotency_known(const struct gs_core *co
     return known == NULL && recalled != NULL && still_counts(core, recalled) ? recalled : known;
 }
 
-/* Such an entry has one version, and no aggregate comes to so great a one: UINT64_MAX plus the (negative) code. */
-bool gs_idempotency_is_answer(const struct gs_idempotency_entry *entry, int *ret_error) {
+/* Such an entry has one version, and no aggregate comes to so great a one: UINT64_MAX plus the (negative) code. For a
+ * guard with a reason, it is UINT64_MAX - FIRST_GUARD - the number of the op. */
+bool gs_idempotency_is_answer(const struct gs_idempotency_entry *entry, int *ret_error, uint32_t *ret_guard) {
     bool answer = entry->version_count == 1 && entry->versions[0] > UINT64_MAX - UINT16_MAX;
-    *ret_error = answer ? -(int)(UINT64_MAX - entry->versions[0]) : 0;
+    uint32_t code = answer ? (uint32_t)(UINT64_MAX - entry->versions[0]) : 0;
+    *ret_error = code >= FIRST_GUARD ? GS_EGUARD : -(int)code;
+    *ret_guard = code >= FIRST_GUARD ? code - FIRST_GUARD : UINT32_MAX;
     return answer;
+}
+
+struct gs_slice gs_idempotency_name_answer(int error, uint32_t guard, char ret_name[GS_ID_BYTES_MAX]) {
+    int length = guard < GS_OPS_PER_EVENT_MAX ? snprintf(ret_name, GS_ID_BYTES_MAX, GUARD_PREFIX "%u", (unsigned)guard)
+                                              : snprintf(ret_name, GS_ID_BYTES_MAX, "%s", gs_error_name(error));
+    return gs_slice_make(ret_name, (size_t)length);
+}
+
+/* The number in the name of a failed guard's answer; GS_OPS_PER_EVENT_MAX or more if the name is another one. */
+static uint32_t read_guard(struct gs_slice name) {
+    const size_t prefix = strlen(GUARD_PREFIX);
+    if (name.length <= prefix || memcmp(name.bytes, GUARD_PREFIX, prefix) != 0) {
+        return UINT32_MAX;
+    }
+    uint32_t number = 0;
+    for (size_t i = prefix; i < name.length && number < GS_OPS_PER_EVENT_MAX; i++) {
+        bool is_digit = name.bytes[i] >= '0' && name.bytes[i] <= '9';
+        number = is_digit ? 10 * number + (uint32_t)(name.bytes[i] - '0') : UINT32_MAX;
+    }
+    return number;
 }
 
 /* True if the event only says how a request was answered: `*ret_version` stands for that. */
@@ -53,7 +81,8 @@ static bool names_answer(const struct gs_event *event, uint64_t *ret_version) {
     if (event->change_count != 1 || !gs_slice_is(event->changes->aggregate_type, GS_REQUEST_TYPE)) {
         return false;
     }
-    *ret_version = UINT64_MAX;
+    uint32_t guard = read_guard(event->changes->aggregate_id);
+    *ret_version = guard < GS_OPS_PER_EVENT_MAX ? UINT64_MAX - FIRST_GUARD - guard : UINT64_MAX;
     for (int code = -1; code > -UINT8_MAX; code--) {
         if (gs_slice_is(event->changes->aggregate_id, gs_error_name(code))) {
             *ret_version = UINT64_MAX - (uint64_t)-code;

@@ -55,8 +55,11 @@ struct gs_idempotency_keys {
  * error's name or "ok". */
 #define GS_REQUEST_TYPE "gs.request"
 
-/* True if the entry is of such a request: `*ret_error` is what its answer was. */
-bool gs_idempotency_is_answer(const struct gs_idempotency_entry *entry, int *ret_error);
+/* True if the entry is of such a request: `*ret_error` is what its answer was. `*ret_guard` is the number, among all
+ * ops of the write, of the `require` whose reason it returned, or UINT32_MAX. */
+bool gs_idempotency_is_answer(const struct gs_idempotency_entry *entry, int *ret_error, uint32_t *ret_guard);
+/* The id of that aggregate, in `ret_name`. A `guard` other than UINT32_MAX needs GS_FORM_NAMES. */
+struct gs_slice gs_idempotency_name_answer(int error, uint32_t guard, char ret_name[GS_ID_BYTES_MAX]);
 
 struct gs_idempotency_entry *gs_idempotency_find(const struct gs_core *core, const struct gs_idempotency *key);
 /* What is known of a write of the command, here or by what the shell has brought; NULL: nothing. */

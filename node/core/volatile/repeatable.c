@@ -47,7 +47,7 @@ static const char *why_not_repeatable(const struct gs_op *ops, uint32_t index) {
 int gs_volatile_check_repeatable(const struct gs_write *write, struct gs_problem *problem) {
     for (uint32_t i = 0; i < write->change_count; i++) {
         const struct gs_write_change *change = &write->changes[i];
-        for (uint32_t j = 0; change->kind == GS_WRITE_OPS && j < change->op_count; j++) {
+        for (uint32_t j = 0; change->kind == GS_WRITE_OPS && change->once.length == 0 && j < change->op_count; j++) {
             const char *why = why_not_repeatable(change->ops, j);
             if (why != NULL) {
                 return gs_problem_set(problem, GS_EVOLATILE, "Idempotency-Key",

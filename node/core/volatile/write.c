@@ -173,12 +173,16 @@ static int stage_change(struct gs_core *core, struct staging *staging, const str
     struct gs_stamp stamp = {.origin = gs_volatile_writer, .clock = gs_hlc_next(last, core->now_ms)};
     stamp.seq = stamp.clock;
     struct gs_delta delta;
+    ret_change->version = target.version;
+    result->already_applied = gs_write_is_applied(change, target.aggregate);
+    if (result->already_applied) {
+        return 0;
+    }
     int error = check_change(change, target.version, result);
     bool existed = gs_aggregate_exists(target.aggregate);
     error = error != 0 ? error : gs_write_prepare_change(core, change, &target, &stamp, violations, &delta, result);
     error = error != 0 ? error : prepare_empty(core, change, &stamp, &staging->arena, &target, &delta);
     error = error != 0 ? error : gs_counted_report(core, change, target.aggregate, &delta, result->arena, ret_change);
-    ret_change->version = target.version;
     if (error != 0 || is_idle(change, &target)) {
         return error;
     }

@@ -2,10 +2,12 @@
  *
  * - the declaration of a member whose version is not known yet (node/core/peers/forms.h);
  * - the event in which a region gives up its share of a dropped bounded counter (node/core/write/spend.h). A write that
- *   came before that event would go to the old counter, and not create a new one.
+ *   came before that event would go to the old counter, and not create a new one;
+ * - the steps by which the members give a type homes. Only then may a named change contain any op.
  *
  * When the time is up, the write is carried out with what is known. */
 #include "node/core/origins/registry.h"
+#include "node/core/origins/stable.h"
 #include "node/core/peers/forms.h"
 #include "node/core/peers/members.h"
 #include "node/core/peers/peer.h"
@@ -35,7 +37,7 @@ enum need {
 static enum need find_need(const struct gs_core *core, const struct gs_write_change *change) {
     const struct gs_rules *rules = gs_rules_find(core, change->aggregate_type);
     enum need need = NEED_NONE;
-    if (change->kind == GS_WRITE_ERASE) {
+    if (change->kind == GS_WRITE_ERASE || change->once.length > 0) {
         return NEED_REQUIRED;
     }
     for (uint32_t i = 0; i < change->op_count; i++) {
@@ -139,6 +141,22 @@ static bool awaits_shares(struct gs_core *core, const struct gs_write_change *ch
     return result > 0;
 }
 
+static bool are_all_linked(const struct gs_core *core) {
+    for (uint32_t i = 0; i < core->config.trust->count; i++) {
+        const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
+        if (gs_stable_counts(core, trusted) && !gs_detector_hears(core, gs_members_link(core, &trusted->key))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool awaits_homes(const struct gs_core *core, const struct gs_write_change *change) {
+    const struct gs_home_type *home = change->once.length > 0 ? gs_home_type_find(core, change->aggregate_type) : NULL;
+    return home != NULL && home->wanted && gs_home_step_of(core, change->aggregate_type) < GS_HOME_STOPS &&
+           are_all_linked(core);
+}
+
 int gs_delays_await(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end, bool *ret_waits,
                     struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
@@ -150,7 +168,7 @@ int gs_delays_await(struct gs_core *core, struct gs_command *command, uint32_t f
         bool waits = awaits_declarations(core, command, write);
         bool lacks = false;
         for (uint32_t j = 0; j < write->change_count && !waits && !lacks; j++) {
-            lacks = awaits_shares(core, &write->changes[j]);
+            lacks = awaits_shares(core, &write->changes[j]) || awaits_homes(core, &write->changes[j]);
         }
         if ((waits || lacks) && gs_idempotency_known(core, command, i) == NULL) {
             declarations = waits;

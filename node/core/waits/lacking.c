@@ -1,5 +1,12 @@
-/* What a refused write lacks, who holds it, and the questions to them. */
+/* What a refused write lacks, who holds it, and the questions to them.
+ *
+ * The writes are first rehearsed as if this region held all rights. If that fails, no other region can help. Otherwise
+ * the rehearsal's deltas show what is taken from each counter, including counters that the writes create.
+ *
+ * A grant that the writes make themselves exists in no other region, so no rights transfer can deliver it. To spend it,
+ * this region must become the one that draws the aggregate's grants (node/core/home/follow.h). */
 #include "node/core/exchange/update.h"
+#include "node/core/home/follow.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/forms.h"
 #include "node/core/peers/members.h"
@@ -8,9 +15,7 @@
 #include "node/core/state/cells.h"
 #include "node/core/waits/waits.h"
 #include "node/core/write/prepare.h"
-#include "node/core/write/spend.h"
 
-#include <globalstate/json.h>
 #include <globalstate/rights.h>
 
 #include <stdio.h>
@@ -22,15 +27,20 @@ struct source {
     int64_t rights;
 };
 
-/* A bounded counter that the writes take from. */
+/* A bounded counter that the writes change. */
 struct counter {
+    struct gs_table_entry entry; /* key: lacking.counter */
+    struct counter *next;        /* in the order of first use */
     struct gs_lacking lacking;
-    const struct gs_cell *cell;
+    struct gs_slice type, id;
     struct gs_path path;
-    int64_t taken;           /* by the ops so far, less what they make; the greatest of it is lacking.needed */
+    int64_t taken;           /* by the changes so far, less the rights that they make */
+    int64_t granted;         /* by the changes so far */
+    int64_t needed_drawing;  /* lacking.needed for a region that may draw those grants */
+    bool needs_decision;     /* this region has to become the one that may */
     int64_t held;            /* here, with what this node may draw */
     int64_t pool;            /* granted, and drawn by nobody yet */
-    struct gs_keeper keeper; /* who draws that; only if there is any */
+    struct gs_keeper keeper; /* who draws that; only if there is any, or the writes grant something */
     struct source *others;   /* who holds rights, most first; in the arena */
     uint32_t other_count;
 };
@@ -38,12 +48,8 @@ struct counter {
 struct search {
     struct gs_core *core;
     struct gs_arena *arena;
-    const struct gs_cell *cell;
-    const struct gs_op *ops;
-    uint32_t op_count;
-    bool too_many;
-    uint32_t count;
-    struct counter counters[GS_LACKING_MAX];
+    struct gs_table counters; /* which are in the arena */
+    struct counter *first, *last;
 };
 
 void gs_rights_name(struct gs_slice type, struct gs_slice id, const struct gs_path *path, uint8_t ret_counter[16]) {
@@ -56,22 +62,9 @@ void gs_rights_name(struct gs_slice type, struct gs_slice id, const struct gs_pa
     gs_buffer_close(&name);
 }
 
-/* Rights that the op takes; less than 0: that it makes. */
-static int64_t count_taken(const struct gs_op *op) {
-    struct gs_reader reader;
-    bool counts = op->kind == GS_OP_INCREMENT || op->kind == GS_OP_TRANSFER;
-    if (!counts || op->value.length == 0 || gs_value_kind(op->value) != GS_KIND_INT) {
-        return 0;
-    }
-    gs_reader_init(&reader, op->value.bytes, op->value.length);
-    int64_t by = gs_read_int(&reader);
-    by = by == INT64_MIN ? -INT64_MAX : by;
-    return reader.error != 0 ? 0 : op->kind == GS_OP_TRANSFER ? by : -by;
-}
-
 static int64_t add(int64_t a, int64_t b) {
     int64_t sum = 0;
-    return __builtin_add_overflow(a, b, &sum) ? INT64_MAX : sum;
+    return !__builtin_add_overflow(a, b, &sum) ? sum : b > 0 ? INT64_MAX : -INT64_MAX;
 }
 
 static int compare_sources(const void *a, const void *b) {
@@ -84,7 +77,7 @@ static int compare_sources(const void *a, const void *b) {
 /* What nobody has drawn counts as its keeper's, who draws it to give it. */
 static void add_pool(struct search *search, struct counter *counter) {
     struct gs_keeper *keeper = &counter->keeper;
-    gs_keeper_find(search->core, gs_cell_type(search->cell), gs_cell_id(search->cell), keeper);
+    gs_keeper_find(search->core, counter->type, counter->id, keeper);
     if (keeper->origin == search->core->origins.self) {
         counter->held = add(counter->held, keeper->draws ? counter->pool : 0);
     }
@@ -129,158 +122,152 @@ static int add_sources(struct search *search, const struct gs_rights *rights, st
     return 0;
 }
 
-/* The counter as it is known from an earlier change, or new. NULL: there are too many, or no memory. */
-static struct counter *obtain(struct search *search, const struct gs_rights *rights) {
+/* The counter as it is known from an earlier change, or new. NULL when out of memory. */
+static struct counter *obtain(struct search *search, struct gs_slice type, struct gs_slice id,
+                              const struct gs_path *path) {
     uint8_t name[16];
-    gs_rights_name(gs_cell_type(search->cell), gs_cell_id(search->cell), &rights->path, name);
-    for (uint32_t i = 0; i < search->count; i++) {
-        if (memcmp(search->counters[i].lacking.counter, name, sizeof name) == 0) {
-            return &search->counters[i];
-        }
+    gs_rights_name(type, id, path, name);
+    struct counter *counter = (struct counter *)gs_table_find(&search->counters, gs_slice_make(name, sizeof name));
+    if (counter != NULL) {
+        return counter;
     }
-    search->too_many = search->too_many || search->count == GS_LACKING_MAX;
-    if (search->too_many) {
+    counter = gs_arena_alloc(search->arena, sizeof *counter);
+    if (counter == NULL) {
         return NULL;
     }
-    struct counter *counter = &search->counters[search->count];
-    *counter = (struct counter){.cell = search->cell, .path = rights->path};
+    *counter = (struct counter){.type = type, .id = id, .path = *path};
     memcpy(counter->lacking.counter, name, sizeof name);
-    counter->path.names =
-        gs_arena_copy(search->arena, rights->path.names, rights->path.depth * sizeof *rights->path.names);
-    if (counter->path.names == NULL || add_sources(search, rights, counter) != 0) {
+    counter->entry.key = gs_slice_make(counter->lacking.counter, sizeof name);
+    if (gs_table_insert(&search->counters, &counter->entry) != 0) {
         return NULL;
     }
-    search->count++;
+    *(search->last != NULL ? &search->last->next : &search->first) = counter;
+    search->last = counter;
     return counter;
 }
 
-/* What one op does at one path. */
-struct effect {
-    struct search *search;
-    uint32_t depth; /* of the path */
-    bool sets;
-    int64_t amount; /* the value that it sets, or else the rights that it takes */
-};
-
-static int add_effect(void *context, const struct gs_rights *rights) {
-    const struct effect *effect = context;
-    if (rights->path.depth != effect->depth) {
+static int add_change(struct search *search, const struct gs_event_change *on, const struct gs_change *change) {
+    bool makes = change->kind == GS_OP_INCREMENT_BC || change->kind == GS_OP_GRANT;
+    if (!makes && change->kind != GS_OP_TRANSFER && change->kind != GS_OP_GRANT_ONCE) {
         return 0;
     }
-    int64_t total = 0;
-    if (effect->sets && __builtin_sub_overflow(rights->value, effect->amount, &total)) {
-        return 0; /* the write is refused with counter_overflow */
-    }
-    if (effect->sets && total == 0) {
-        return 0; /* so that a document's unchanged counters do not count toward GS_LACKING_MAX */
-    }
-    struct counter *counter = obtain(effect->search, rights);
+    struct counter *counter = obtain(search, on->aggregate_type, on->aggregate_id, &change->path);
     if (counter == NULL) {
-        return effect->search->too_many ? 0 : GS_ENOMEM;
+        return GS_ENOMEM;
     }
-    if (!effect->sets && __builtin_add_overflow(counter->taken, effect->amount, &total)) {
-        total = effect->amount > 0 ? INT64_MAX : INT64_MIN;
+    if (change->kind == GS_OP_GRANT_ONCE) {
+        counter->granted = add(counter->granted, gs_change_gain(change));
+        return 0;
     }
-    counter->taken = total;
-    counter->lacking.needed = total > counter->lacking.needed ? total : counter->lacking.needed;
+    counter->taken = add(counter->taken, makes ? -change->by : change->by);
+    int64_t drawing = add(counter->taken, -counter->granted);
+    counter->lacking.needed = counter->taken > counter->lacking.needed ? counter->taken : counter->lacking.needed;
+    counter->needed_drawing = drawing > counter->needed_drawing ? drawing : counter->needed_drawing;
     return 0;
 }
 
-static int add_effect_at(struct search *search, const struct gs_path *path, bool sets, int64_t amount) {
-    struct effect effect = {.search = search, .depth = path->depth, .sets = sets, .amount = amount};
-    return gs_aggregate_visit_rights_below(search->cell->aggregate, path, add_effect, &effect);
+struct visit {
+    struct search *search;
+    struct counter *counter;
+};
+
+/* The counter at the path itself comes first, if there is one. */
+static int visit_rights(void *context, const struct gs_rights *rights) {
+    const struct visit *visit = context;
+    int error =
+        rights->path.depth == visit->counter->path.depth ? add_sources(visit->search, rights, visit->counter) : 0;
+    return error != 0 ? error : 1;
 }
 
-/* A `set` spends the difference of each bounded counter that it lowers, also as a member of an object. */
-static int add_set(struct search *search, struct gs_slice names[GS_PATH_DEPTH_MAX], uint32_t depth,
-                   struct gs_slice value) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    reader.nodes_left = UINT32_MAX;
-    struct gs_path path = {.depth = depth, .names = names};
-    enum gs_kind kind = gs_value_kind(value);
-    if (kind == GS_KIND_INT) {
-        return add_effect_at(search, &path, true, gs_read_int(&reader));
-    }
-    if (kind == GS_KIND_DOUBLE) { /* 5.0 is 5; a fraction is refused with type_mismatch before rights matter */
-        double number = gs_read_double(&reader);
-        return number >= -0x1p63 && number < 0x1p63 ? add_effect_at(search, &path, true, (int64_t)number) : 0;
-    }
-    int error = 0;
-    uint32_t count = kind == GS_KIND_MAP && depth < GS_PATH_DEPTH_MAX ? gs_read_map(&reader, UINT32_MAX) : 0;
-    for (uint32_t i = 0; i < count && error == 0 && reader.error == 0; i++) {
-        names[depth] = gs_read_str(&reader, SIZE_MAX);
-        error = add_set(search, names, depth + 1, gs_skip_value(&reader));
-    }
-    return error;
-}
-
-/* Adds what the ops of one change take from the bounded counters of their aggregate. */
-static int add_ops(struct search *search) {
-    int error = 0;
-    for (uint32_t i = 0; i < search->op_count && error == 0; i++) {
-        const struct gs_op *op = &search->ops[i];
-        int64_t taken = count_taken(op);
-        if (taken != 0) {
-            error = add_effect_at(search, &op->path, false, taken);
-        } else if (op->kind == GS_OP_SET && op->path.depth <= GS_PATH_DEPTH_MAX) {
-            struct gs_slice names[GS_PATH_DEPTH_MAX];
-            for (uint32_t j = 0; j < op->path.depth; j++) {
-                names[j] = op->path.names[j];
-            }
-            error = add_set(search, names, op->path.depth, op->value);
-        }
-    }
-    return error;
-}
-
-/* The ops of a change as they are prepared: with what its unsets spend. */
-static int resolve_ops(struct search *search, const struct gs_write *write, const struct gs_write_change *change) {
-    const struct gs_aggregate *aggregate = search->cell->aggregate;
-    struct gs_problem ignored = {0};
-    const uint32_t *numbers = NULL;
-    int error = gs_write_resolve_ops(search->core, write, aggregate, change, search->arena, &search->ops,
-                                     &search->op_count, &ignored);
-    return error != 0 ? error
-                      : gs_spend_unset_ops(search->core, change, aggregate, search->arena, &search->ops,
-                                           &search->op_count, &numbers);
-}
-
-/* What the writes take, as the state is now. 0 or GS_ENOMEM; an op that does not fit it takes nothing. */
-static int find_counters(struct search *search, const struct gs_command *command, uint32_t first, uint32_t end) {
-    int error = 0;
-    for (uint32_t i = first; i < end && error != GS_ENOMEM; i++) {
-        const struct gs_write *write = &command->request.write.writes[i];
-        for (uint32_t j = 0; j < write->change_count && error != GS_ENOMEM; j++) {
-            const struct gs_write_change *change = &write->changes[j];
-            search->cell = gs_cell_find(search->core, change->aggregate_type, change->aggregate_id);
-            if (search->cell == NULL || search->cell->aggregate == NULL) { /* the write waits for that first */
-                continue;
-            }
-            error = resolve_ops(search, write, change);
-            error = error != 0 ? error : add_ops(search);
-        }
-    }
-    return error == GS_ENOMEM ? error : 0;
+/* Who holds the counter's rights now; nobody, if it does not exist yet. 0 or GS_ENOMEM. */
+static int find_sources(struct search *search, struct counter *counter) {
+    const struct gs_cell *cell = gs_cell_find(search->core, counter->type, counter->id);
+    struct visit visit = {.search = search, .counter = counter};
+    int result = cell != NULL && cell->aggregate != NULL
+                     ? gs_aggregate_visit_rights_below(cell->aggregate, &counter->path, visit_rights, &visit)
+                     : 0;
+    return result < 0 ? result : 0;
 }
 
 /* The link to a region that can be asked, or NULL. */
-static struct gs_peer_state *find_peer(const struct gs_core *core, const struct source *source) {
-    struct gs_peer_state *peer = source->origin->is_latest ? gs_members_link(core, &source->origin->key) : NULL;
+static struct gs_peer_state *find_peer(const struct gs_core *core, const struct gs_origin_state *origin) {
+    struct gs_peer_state *peer = origin->is_latest ? gs_members_link(core, &origin->key) : NULL;
     return gs_detector_hears(core, peer) && gs_forms_may_send(core, &peer->key, GS_FORM_ASKS) ? peer : NULL;
+}
+
+/* True if the members are about to agree on who draws, and it may be this region. */
+static bool is_agreeing(const struct gs_core *core, const struct gs_keeper *keeper) {
+    return (keeper->origin == NULL || keeper->origin == core->origins.self) && !keeper->draws && keeper->soon;
 }
 
 /* True if those who can be asked hold what is missing. */
 static bool can_come(const struct gs_core *core, const struct counter *counter) {
     int64_t missing = counter->lacking.needed - counter->held;
-    bool soon_ours = counter->keeper.origin == core->origins.self && !counter->keeper.draws && counter->keeper.soon;
-    missing -= soon_ours && counter->pool > 0 ? counter->pool : 0;
+    missing -= missing > 0 && is_agreeing(core, &counter->keeper) ? counter->pool : 0;
     for (uint32_t i = 0; missing > 0 && i < counter->other_count; i++) {
-        if (find_peer(core, &counter->others[i]) != NULL) {
+        if (find_peer(core, counter->others[i].origin) != NULL) {
             missing -= counter->others[i].rights < missing ? counter->others[i].rights : missing;
         }
     }
     return missing <= 0;
+}
+
+static bool can_decide_soon(const struct gs_core *core, const struct gs_keeper *keeper) {
+    if (keeper->origin == NULL || keeper->origin == core->origins.self) {
+        return is_agreeing(core, keeper);
+    }
+    return (keeper->draws || keeper->soon) && keeper->follows && find_peer(core, keeper->origin) != NULL;
+}
+
+/* The writes' own grants count where this region may draw them, or where the existing rights cannot be enough. */
+static void count_own_grants(const struct gs_core *core, struct counter *counter) {
+    if (counter->needed_drawing == counter->lacking.needed) {
+        return;
+    }
+    bool decides = gs_keeper_is_self(core, counter->type, counter->id);
+    counter->needs_decision = !decides && !can_come(core, counter);
+    if (counter->needs_decision) {
+        gs_keeper_find(core, counter->type, counter->id, &counter->keeper);
+    }
+    counter->lacking.needed = decides || counter->needs_decision ? counter->needed_drawing : counter->lacking.needed;
+}
+
+/* What the events take from each counter, and who holds it. 0 or GS_ENOMEM. */
+static int find_counters(struct search *search, const struct gs_event *events, uint32_t count) {
+    int error = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        for (uint32_t j = 0; j < events[i].change_count; j++) {
+            const struct gs_event_change *on = &events[i].changes[j];
+            for (uint32_t k = 0; k < on->delta.count && error == 0; k++) {
+                error = add_change(search, on, &on->delta.changes[k]);
+            }
+        }
+    }
+    for (struct counter *counter = search->first; counter != NULL && error == 0; counter = counter->next) {
+        error = counter->lacking.needed > 0 ? find_sources(search, counter) : 0;
+        count_own_grants(search->core, counter);
+    }
+    return error;
+}
+
+static bool lacks(const struct counter *counter) {
+    return counter->needs_decision || counter->lacking.needed > counter->held;
+}
+
+static bool is_reachable(const struct gs_core *core, const struct counter *counter) {
+    return can_come(core, counter) && (!counter->needs_decision || can_decide_soon(core, &counter->keeper));
+}
+
+/* The first counter whose rights cannot come, or else the first that lacks any; or NULL. */
+static const struct counter *find_worst(const struct search *search) {
+    const struct counter *worst = NULL;
+    for (const struct counter *counter = search->first; counter != NULL; counter = counter->next) {
+        if (!is_reachable(search->core, counter)) {
+            return counter;
+        }
+        worst = worst == NULL && lacks(counter) ? counter : worst;
+    }
+    return worst;
 }
 
 /* What all who wait here lack together: the command comes on top of those before it. */
@@ -301,23 +288,25 @@ static int64_t count_missing(const struct gs_core *core, const struct counter *c
 static int ask(struct gs_core *core, const struct gs_command *command, const struct counter *counter,
                struct gs_update *update) {
     struct gs_rights_question question = {.asker = core->origins.self->origin,
-                                          .type = gs_cell_type(counter->cell),
-                                          .id = gs_cell_id(counter->cell),
+                                          .type = counter->type,
+                                          .id = counter->id,
                                           .depth = counter->path.depth,
                                           .since_ms = command->progress.write.since_ms};
+    const struct gs_cell *cell =
+        gs_cell_find(core, counter->type, counter->id); /* there is one if others hold rights */
     int64_t missing = count_missing(core, counter);
     int error = 0;
     memcpy(question.names, counter->path.names, counter->path.depth * sizeof *question.names);
     for (uint32_t i = 0; error == 0 && missing > 0 && i < counter->other_count; i++) {
         const struct source *source = &counter->others[i];
-        const struct gs_peer_state *peer = find_peer(core, source);
+        const struct gs_peer_state *peer = find_peer(core, source->origin);
         if (peer == NULL) {
             continue;
         }
         struct gs_buffer message = {0};
         question.by = source->rights < missing ? source->rights : missing;
-        question.given = gs_aggregate_rights_given(counter->cell->aggregate, &counter->path, &source->origin->origin,
-                                                   &question.asker);
+        question.given =
+            gs_aggregate_rights_given(cell->aggregate, &counter->path, &source->origin->origin, &question.asker);
         missing -= question.by;
         gs_message_write_rights(&question, &message);
         error = gs_update_send(update, peer->id, &message);
@@ -334,52 +323,45 @@ static void be_known(struct gs_core *core) {
     }
 }
 
-/* Asks for what is missing of each counter, if all of it can come. */
-static int gather(struct search *search, struct gs_command *command, struct gs_wait *wait, struct gs_update *update) {
+static int ask_for_decision(struct gs_core *core, const struct gs_command *command, const struct counter *counter,
+                            struct gs_update *update) {
+    if (!counter->keeper.draws) {
+        gs_keepers_want(core);
+    }
+    return is_agreeing(core, &counter->keeper) ? 0
+                                               : gs_follow_ask(core, counter->type, counter->id, &counter->keeper,
+                                                               command->progress.write.since_ms, update);
+}
+
+/* Lists the counters that lack rights, and then those whose rights are here and must stay. */
+static void list_lacking(const struct search *search, struct gs_wait *wait) {
+    for (int is_here = 0; is_here <= 1; is_here++) {
+        for (const struct counter *at = search->first; at != NULL && wait->lacking_count < GS_LACKING_MAX;
+             at = at->next) {
+            if (at->lacking.needed > 0 && lacks(at) != is_here) {
+                wait->lacking[wait->lacking_count++] = at->lacking;
+            }
+        }
+    }
+}
+
+/* Asks for what is missing of each counter, and lets the command wait. */
+static int gather(const struct search *search, struct gs_command *command, uint32_t first, bool *ret_waits,
+                  struct gs_update *update) {
     struct gs_core *core = search->core;
+    struct gs_wait wait = {.command = command};
     bool asks = core->mono_ms >= command->progress.write.ask_mono_ms;
     int error = 0;
-    for (uint32_t i = 0; i < search->count; i++) {
-        if (!can_come(core, &search->counters[i])) {
-            wait->lacking_count = 0;
-            return 0;
-        }
-        wait->lacking[wait->lacking_count++] = search->counters[i].lacking;
-    }
-    for (uint32_t i = 0; asks && error == 0 && i < search->count; i++) {
-        if (search->counters[i].lacking.needed > search->counters[i].held) {
-            error = ask(core, command, &search->counters[i], update);
+    for (const struct counter *at = search->first; asks && error == 0 && at != NULL; at = at->next) {
+        error = at->lacking.needed > at->held ? ask(core, command, at, update) : 0;
+        error = error == 0 && at->needs_decision ? ask_for_decision(core, command, at, update) : error;
+        if (lacks(at) && !is_agreeing(core, &at->keeper)) { /* otherwise it asks as soon as the members agree */
             command->progress.write.ask_mono_ms = core->mono_ms + GS_WAIT_LOOK_MS;
         }
     }
     be_known(core);
-    return error;
-}
-
-static bool lacks_any(const struct search *search) {
-    bool any = false;
-    for (uint32_t i = 0; i < search->count && !any; i++) {
-        any = search->counters[i].lacking.needed > search->counters[i].held;
-    }
-    return any && !search->too_many;
-}
-
-int gs_rights_await(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end, bool *ret_waits,
-                    struct gs_update *update) {
-    GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
-    *ret_waits = false;
-    if (!gs_waits_may(core, command)) {
-        return 0;
-    }
-    struct gs_arena arena = {0};
-    struct search search = {.core = core, .arena = &arena};
-    struct gs_wait wait = {.command = command};
-    int error = find_counters(&search, command, first, end);
-    if (error == 0 && lacks_any(&search)) {
-        error = gather(&search, command, &wait, update);
-    }
-    gs_arena_close(&arena);
-    if (error == 0 && wait.lacking_count > 0) {
+    if (error == 0) {
+        list_lacking(search, &wait);
         command->progress.write.next = first;
         *ret_waits = gs_waits_add(core, &wait, update) == 0;
     }
@@ -403,12 +385,17 @@ static int show(const struct gs_core *core, const struct counter *counter, struc
     return 0;
 }
 
-/* Who may not draw yet, and why. */
+/* Why grants cannot be spent here. */
 static void add_pool_detail(const struct counter *counter, struct gs_problem *problem) {
+    const struct gs_keeper *keeper = &counter->keeper;
     size_t length = strlen(problem->detail);
-    if (counter->pool > 0 && !counter->keeper.draws && counter->keeper.why[0] != '\0') {
+    long long amount = add(counter->pool, counter->needs_decision ? counter->granted : 0);
+    if (amount > 0 && !keeper->draws && keeper->why[0] != '\0') {
         snprintf(problem->detail + length, sizeof problem->detail - length,
-                 "; %lld from grants cannot be spent yet: %s", (long long)counter->pool, counter->keeper.why);
+                 "; %lld from grants cannot be spent yet: %s", amount, keeper->why);
+    } else if (counter->needs_decision && keeper->origin != NULL) {
+        snprintf(problem->detail + length, sizeof problem->detail - length,
+                 "; region %s decides about this aggregate's grants", keeper->origin->region);
     }
 }
 
@@ -421,26 +408,64 @@ static void add_detail(const struct gs_rights_shown *shown, struct gs_problem *p
     }
 }
 
-int gs_rights_explain(struct gs_core *core, struct gs_command *command, uint32_t index) {
-    struct gs_write_result *result = &command->result.write.items[index];
+/* Adds to the error who holds how many of the counter's rights. 0 or GS_ENOMEM. */
+static int explain(const struct gs_core *core, const struct counter *counter, struct gs_write_result *result) {
+    add_pool_detail(counter, &result->problem);
+    if (counter->other_count == 0) {
+        return 0;
+    }
+    result->others = gs_arena_alloc(result->arena, sizeof *result->others);
+    int error = result->others != NULL ? show(core, counter, result->others) : GS_ENOMEM;
+    if (error == 0) {
+        add_detail(result->others, &result->problem);
+    }
+    return error;
+}
+
+/* The trial's error replaces that of `refused`. If both are the same, the text with this region's rights stays. */
+static int adopt_error(struct search *search, struct gs_command *command, struct gs_write_result *refused,
+                       const struct gs_write_trial *trial) {
+    struct gs_write_result *result = &command->result.write.items[trial->failed];
+    if (result != refused || trial->result.error != GS_EBOUND ||
+        strcmp(result->problem.field, trial->result.problem.field) != 0) {
+        refused->error = 0;
+        refused->problem = (struct gs_problem){0};
+        *result = trial->result;
+    }
+    if (result->error != GS_EBOUND) {
+        return 0;
+    }
+    struct counter *counter = obtain(search, trial->change->aggregate_type, trial->change->aggregate_id, &trial->path);
+    int error = counter != NULL ? find_sources(search, counter) : GS_ENOMEM;
+    return error != 0 ? error : explain(search->core, counter, result);
+}
+
+int gs_rights_await(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end, bool *ret_waits,
+                    struct gs_update *update) {
+    GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
     struct gs_arena arena = {0};
     struct search search = {.core = core, .arena = &arena};
-    int error = find_counters(&search, command, index, index + 1);
-    for (uint32_t i = 0; error == 0 && result->others == NULL && i < search.count; i++) {
-        const struct counter *counter = &search.counters[i];
-        if (counter->lacking.needed <= counter->held) {
-            continue;
-        }
-        add_pool_detail(counter, &result->problem);
-        if (counter->other_count == 0) {
-            continue;
-        }
-        result->others = gs_arena_alloc(&command->arena, sizeof *result->others);
-        error = result->others != NULL ? show(core, counter, result->others) : GS_ENOMEM;
-        if (error == 0) {
-            add_detail(result->others, &result->problem);
-        }
+    struct gs_write_trial trial;
+    struct gs_write_result *refused = &command->result.write.items[first];
+    while (refused->error != GS_EBOUND) {
+        refused++;
     }
+    *ret_waits = false;
+    memcpy(search.counters.secret, core->cells.table.secret, sizeof search.counters.secret);
+    int error = gs_write_try(core, command, first, end, &arena, &trial);
+    if (error == 0 && trial.result.error != 0) {
+        error = adopt_error(&search, command, refused, &trial);
+    } else if (error == 0) {
+        error = find_counters(&search, trial.events, end - first);
+        const struct counter *worst = error == 0 ? find_worst(&search) : NULL;
+        if (worst != NULL && is_reachable(core, worst) && command->progress.write.before != NULL &&
+            gs_waits_may(core, command)) {
+            error = gather(&search, command, first, ret_waits, update);
+        }
+        refused->is_unreachable = !*ret_waits;
+        error = error == 0 && worst != NULL && !*ret_waits ? explain(core, worst, refused) : error;
+    }
+    gs_table_close(&search.counters);
     gs_arena_close(&arena);
     return error;
 }

@@ -13,7 +13,7 @@ struct gs_update;
 
 enum {
     GS_WAITS_MAX = 4096,
-    GS_LACKING_MAX = 8,       /* bounded counters that one command may wait for */
+    GS_LACKING_MAX = 8,       /* bounded counters whose rights a waiting command keeps from younger ones */
     GS_WAIT_LOOK_MS = 250,    /* who waits looks again, and asks again, after so long */
     GS_RIGHTS_GIFTS_MAX = 250 /* transfers to one region in a second, because it asked */
 };
@@ -63,12 +63,11 @@ void gs_waits_fail(struct gs_core *core, int error, bool all, struct gs_update *
 void gs_waits_close(struct gs_core *core);
 
 /* lacking.c */
-/* The command's writes from `first` to `end` were refused for lack of rights. `*ret_waits`: others hold what is
- * missing, they were asked, and the command is taken. 0 or GS_ENOMEM. */
+/* One of the command's writes from `first` to `end` has the error GS_EBOUND. `*ret_waits`: reachable regions hold what
+ * is missing, they were asked, and the command is taken. Otherwise one of these writes has its final error: the one
+ * that a node with all rights would return, or else GS_EBOUND with `is_unreachable`. 0 or GS_ENOMEM. */
 int gs_rights_await(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end, bool *ret_waits,
                     struct gs_update *update);
-/* Adds to the refusal who holds how many. 0 or GS_ENOMEM. */
-int gs_rights_explain(struct gs_core *core, struct gs_command *command, uint32_t index);
 /* Names a counter for gs_lacking. */
 void gs_rights_name(struct gs_slice type, struct gs_slice id, const struct gs_path *path, uint8_t ret_counter[16]);
 

@@ -43,6 +43,13 @@ int gs_readable_admit(const struct gs_core *core, const struct gs_write_change *
 /* The same for what they became: a bounded counter takes them in a form of its own. */
 int gs_readable_check(const struct gs_core *core, const struct gs_write_change *change, const struct gs_op *ops,
                       uint32_t count, const struct gs_delta *delta, struct gs_problem *problem);
+/* For a named change, gives the stamp its name. GS_EOLDREGION while a member cannot read such names. */
+int gs_write_admit_name(const struct gs_core *core, const struct gs_write_change *change, struct gs_stamp *stamp,
+                        struct gs_problem *problem);
+/* True if the change has a name that is used in `aggregate`, so that nothing is written and nothing else is checked. */
+bool gs_write_is_applied(const struct gs_write_change *change, const struct gs_aggregate *aggregate);
+/* The same for the current state of a durable aggregate that is in memory. */
+bool gs_write_finds_name(const struct gs_core *core, const struct gs_write *write);
 /* What a change is prepared against. */
 struct gs_write_target {
     const struct gs_aggregate *aggregate; /* borrowed */
@@ -66,6 +73,19 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
  * open group has no room for them, else the error of the first that is not accepted, with its number in `ret_failed`.
  */
 int gs_write_rehearse(struct gs_core *core, struct gs_command *command, struct gs_arena *arena, uint32_t *ret_failed);
+/* The outcome of writes if this region held all rights of their bounded counters, as a single node does. */
+struct gs_write_trial {
+    struct gs_event *events;              /* one for each write, if none is rejected; in the arena */
+    uint32_t failed;                      /* the number of the rejected write in the command */
+    struct gs_write_result result;        /* of that write; its `error` is 0 if there is none */
+    const struct gs_write_change *change; /* with GS_EBOUND: the change and the counter that has too little */
+    struct gs_path path;
+};
+/* Rehearses the writes from `first` to `end` in that way. The command's results do not change. 0 or GS_ENOMEM. */
+int gs_write_try(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end, struct gs_arena *arena,
+                 struct gs_write_trial *ret_trial);
+/* NULL unless the rehearsal is such a trial. */
+struct gs_write_trial *gs_scratch_trial(const struct gs_write_scratch *scratch);
 const struct gs_aggregate *gs_scratch_aggregate(const struct gs_write_scratch *scratch,
                                                 const struct gs_write_change *change, uint64_t *ret_version);
 const struct gs_gains *gs_scratch_gains(const struct gs_write_scratch *scratch);

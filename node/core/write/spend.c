@@ -16,10 +16,15 @@ struct spending {
     struct gs_op *ops;
     uint32_t count, capacity;
     bool left; /* something that this node may not draw now */
-    bool asks; /* for it: the command waits until it has come */
+    bool asks; /* for the shares of other regions, too: the command waits until they have come */
     bool
         only_unset; /* counters that are taken away already, each with its own unset; else all, for one of everything */
 };
+
+/* A write with a base removes only what its client saw, and does not wait. */
+static bool asks(const struct gs_write_change *change) {
+    return !change->leaves_shares && change->base == NULL;
+}
 
 static int add(struct spending *spending, const struct gs_op *op) {
     if (gs_arena_grow(spending->arena, &spending->ops, spending->count, &spending->capacity, 8, sizeof *op) != 0) {
@@ -55,8 +60,11 @@ static int64_t find_share(struct spending *spending, const struct gs_rights *rig
         }
     }
     bool draws = rights->pool > 0 && gs_keeper_is_self(spending->core, spending->type, spending->id);
-    if (draws || (rights->pool > 0 && spending->asks)) { /* drawn on the way, or lacking */
+    if (draws) { /* on the way */
         held = held < INT64_MAX - rights->pool ? held + rights->pool : INT64_MAX;
+    }
+    if (spending->asks && __builtin_sub_overflow(rights->value, rights->bound, &held)) {
+        held = INT64_MAX;
     }
     spending->left = spending->left || (rights->pool > 0 && !draws);
     return held;
@@ -71,11 +79,8 @@ static int look_at_counter(void *context, const struct gs_rights *rights) {
 int gs_spend_delete_ops(const struct gs_core *core, const struct gs_write_change *change,
                         const struct gs_aggregate *aggregate, struct gs_arena *arena, const struct gs_op **ret_ops,
                         uint32_t *ret_count) {
-    struct spending spending = {.core = core,
-                                .type = change->aggregate_type,
-                                .id = change->aggregate_id,
-                                .arena = arena,
-                                .asks = !change->leaves_pool};
+    struct spending spending = {
+        .core = core, .type = change->aggregate_type, .id = change->aggregate_id, .arena = arena, .asks = asks(change)};
     int error = gs_aggregate_visit_rights(aggregate, look_at_counter, &spending);
     error = error != 0 ? error : add(&spending, &(struct gs_op){.kind = GS_OP_UNSET, .leaves_rights = true});
     *ret_ops = spending.ops;
@@ -170,11 +175,23 @@ static bool takes_away(const struct gs_write_change *change, const struct gs_op 
     return op->kind == GS_OP_UNSET && (forced || (!op->leaves_rights && (all || op->path.depth == 0)));
 }
 
-int gs_spend_unset_ops(const struct gs_core *core, const struct gs_write_change *change,
+bool gs_spend_stop_asking(struct gs_write_change *change) {
+    bool asked = asks(change) && change->kind == GS_WRITE_DELETE;
+    const struct gs_op unset = {.kind = GS_OP_UNSET, .path.depth = 1}; /* what a document can become */
+    asked = asked || (asks(change) && change->kind == GS_WRITE_PUT && takes_away(change, &unset));
+    for (uint32_t i = 0; i < change->op_count && asks(change) && !asked; i++) {
+        asked = takes_away(change, &change->ops[i]);
+    }
+    change->leaves_shares = change->leaves_shares || asked;
+    return asked;
+}
+
+int gs_spend_unset_ops(const struct gs_core *core, const struct gs_write *write, const struct gs_write_change *change,
                        const struct gs_aggregate *aggregate, struct gs_arena *arena, const struct gs_op **ops,
                        uint32_t *count, const uint32_t **ret_numbers) {
     struct spending spending = {
         .core = core, .type = change->aggregate_type, .id = change->aggregate_id, .arena = arena};
+    spending.asks = !write->internal && asks(change);
     uint32_t *numbers = NULL;
     uint32_t capacity = 0;
     uint32_t numbered = 0;

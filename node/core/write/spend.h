@@ -1,11 +1,12 @@
 /* Bounded counters that are taken away: rights can only be spent, and only by who holds them.
  *
- * Who takes a whole aggregate away, unsets a counter with `force`, or leads it back to a time without the counter,
- * spends those of this region in the same event. Every other region spends what it holds when that has arrived, in an
- * event of type gs.rights.spent; then the counter is gone everywhere. What nobody has drawn is drawn and spent by its
- * keeper (node/core/peers/keepers.h); a DELETE asks for it, and waits for it, first. One that somebody has changed
- * beside it stays, with all rights. Who unsets the counter without `force`, or leaves it out of a document, is refused:
- * what it is worth is not thrown away by the way. */
+ * A write that deletes an aggregate, unsets a counter with `force`, or rolls back to a time without the counter, spends
+ * the counter's rights in the same event. A client's write first asks the other regions for theirs, so that its result
+ * is that of a single node. If they do not come, it spends only those of this region. Every other region then spends
+ * what it holds when the event arrives, in an event of type gs.rights.spent, and the keeper (node/core/peers/keepers.h)
+ * draws and spends the pool. A counter that was changed concurrently stays, with all remaining rights.
+ *
+ * A write that unsets the counter without `force`, or leaves it out of a document, is rejected. */
 #ifndef GS_NODE_CORE_SPEND_H
 #define GS_NODE_CORE_SPEND_H
 
@@ -34,9 +35,12 @@ int gs_spend_delete_ops(const struct gs_core *core, const struct gs_write_change
 
 /* The same for the ops of another change, if it may take counters away: `*ops` and `*count` become those that do;
  * `*ret_numbers`, if not NULL, says which of the given ones each of them stands for. 0 or GS_ENOMEM. */
-int gs_spend_unset_ops(const struct gs_core *core, const struct gs_write_change *change,
+int gs_spend_unset_ops(const struct gs_core *core, const struct gs_write *write, const struct gs_write_change *change,
                        const struct gs_aggregate *aggregate, struct gs_arena *arena, const struct gs_op **ops,
                        uint32_t *count, const uint32_t **ret_numbers);
+
+/* Makes the change spend only this region's share of the counters that it drops. False if that changes nothing. */
+bool gs_spend_stop_asking(struct gs_write_change *change);
 
 /* Ops that spend what this region still holds of counters that are dropped already, in `arena`. 0 or GS_ENOMEM. */
 int gs_spend_dropped_ops(const struct gs_core *core, const struct gs_write_change *change,

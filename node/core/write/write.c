@@ -20,6 +20,7 @@
 #include "node/core/write/new_id.h"
 #include "node/core/write/personal.h"
 #include "node/core/write/prepare.h"
+#include "node/core/write/spend.h"
 #include "node/core/write/write_expired.h"
 #include "node/model/render/document.h"
 
@@ -116,6 +117,29 @@ static int leave_unchanged(struct gs_core *core, struct gs_command *command, con
     return 0;
 }
 
+/* Op `number` among all ops of the write; NULL if there are fewer. */
+static const struct gs_op *find_op(const struct gs_write *write, uint32_t number) {
+    for (uint32_t i = 0; i < write->change_count; number -= write->changes[i++].op_count) {
+        if (number < write->changes[i].op_count) {
+            return &write->changes[i].ops[number];
+        }
+    }
+    return NULL;
+}
+
+/* The inverse of find_op; UINT32_MAX for NULL. */
+static uint32_t number_op(const struct gs_write *write, const struct gs_op *op) {
+    uint32_t number = 0;
+    for (uint32_t i = 0; op != NULL && i < write->change_count; i++) {
+        for (uint32_t j = 0; j < write->changes[i].op_count; j++, number++) {
+            if (op == &write->changes[i].ops[j]) {
+                return number;
+            }
+        }
+    }
+    return UINT32_MAX;
+}
+
 /* A request that was refused before, though what came with it was not. */
 static int refuse_again(const struct gs_core *core, const struct gs_write *write, int error,
                         struct gs_write_result *result) {
@@ -136,7 +160,8 @@ static int replay_write(struct gs_core *core, const struct gs_idempotency_entry 
                         struct gs_command *command, struct gs_write_result *result, uint64_t *group) {
     struct gs_arena *arena = &command->arena;
     int answer = 0;
-    bool no_event = gs_idempotency_is_answer(known, &answer);
+    uint32_t guard = 0;
+    bool no_event = gs_idempotency_is_answer(known, &answer, &guard);
     if (!gs_personal_same_request(&write->idempotency, known->request) ||
         (!no_event && known->version_count != write->change_count)) {
         gs_problem_set(&result->problem, GS_EIDEMPOTENCY, "Idempotency-Key",
@@ -149,6 +174,8 @@ static int replay_write(struct gs_core *core, const struct gs_idempotency_entry 
     result->replayed = true;
     gs_home_show_replayed(core, write, &known->origin, result);
     if (no_event) {
+        result->guard = find_op(write, guard);
+        result->already_applied = answer == 0 && write->change_count == 1 && write->changes[0].once.length > 0;
         return answer != 0 ? refuse_again(core, write, answer, result)
                            : leave_unchanged(core, command, write, result, group);
     }
@@ -222,10 +249,12 @@ static int accept_write(struct gs_core *core, struct gs_command *command, const 
 
 /* Remembers how a request was answered that has no event: `error`, or 0 if there was nothing to do. 0 or a failure of
  * the core. Where the group has no room left for it the request is not remembered. */
-static int remember_answer(struct gs_core *core, const struct gs_write *write, int error, uint64_t *group) {
-    const char *name = gs_error_name(error);
+static int remember_answer(struct gs_core *core, const struct gs_write *write, int error, const struct gs_op *guard,
+                           uint64_t *group) {
+    char name[GS_ID_BYTES_MAX];
+    uint32_t number = guard != NULL && gs_forms_may_write(core, GS_FORM_NAMES) ? number_op(write, guard) : UINT32_MAX;
     const struct gs_write_change change = {.aggregate_type = gs_slice_make(GS_REQUEST_TYPE, strlen(GS_REQUEST_TYPE)),
-                                           .aggregate_id = gs_slice_make(name, strlen(name))};
+                                           .aggregate_id = gs_idempotency_name_answer(error, number, name)};
     const struct gs_write record = {.event_type = gs_slice_make("gs.answered", 11),
                                     .actor = write->actor,
                                     .idempotency = gs_personal_idempotency(core, write),
@@ -270,8 +299,9 @@ static int remember_refusals(struct gs_core *core, const struct gs_command *comm
     }
     for (uint32_t i = 0; any && !command->request.write.atomic && i < command->request.write.count && error == 0; i++) {
         const struct gs_write_result *result = &command->result.write.items[i];
-        if (command->request.write.writes[i].idempotency.present && !result->replayed && is_final(result->error)) {
-            error = remember_answer(core, &command->request.write.writes[i], result->error, group);
+        if (command->request.write.writes[i].idempotency.present && !result->replayed && is_final(result->error) &&
+            !result->is_unreachable) {
+            error = remember_answer(core, &command->request.write.writes[i], result->error, result->guard, group);
         }
     }
     return error;
@@ -341,7 +371,7 @@ static int carry_out(struct gs_core *core, struct gs_command *command, uint32_t 
     int error = gs_write_prepare(core, NULL, write, &arena, &prepared, result);
     if (error == 0 && !prepared.has_changes && write->change_count > 0) {
         error = leave_unchanged(core, command, write, result, group);
-        fatal = error == 0 && write->idempotency.present ? remember_answer(core, write, 0, group) : 0;
+        fatal = error == 0 && write->idempotency.present ? remember_answer(core, write, 0, NULL, group) : 0;
     } else if (error == 0) {
         error = gs_batch_writer_add(&core->log.writer, &prepared.event);
         if (error == GS_ETOOBIG && !write->undivided && gs_write_has_parts(&prepared.event)) {
@@ -462,7 +492,7 @@ static int refuse(struct gs_command *command, int error, struct gs_update *updat
     return gs_update_answer(update, command);
 }
 
-/* The writes from `first` to `end` lack rights: others may have them. */
+/* One of the writes from `first` to `end` lacks rights. The command waits for them, or a result has the final error. */
 static int await_rights(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end, bool *ret_waits,
                         struct gs_update *update) {
     if (core->waits.shut && core->config.has_standbys && core->mono_ms < command->progress.write.until_mono_ms) {
@@ -478,9 +508,7 @@ static int await_rights(struct gs_core *core, struct gs_command *command, uint32
         command->progress.write.before =
             gs_arena_alloc(&command->arena, (changes + 1) * sizeof *command->progress.write.before);
     }
-    *ret_waits = false;
-    int error =
-        command->progress.write.before != NULL ? gs_rights_await(core, command, first, end, ret_waits, update) : 0;
+    int error = gs_rights_await(core, command, first, end, ret_waits, update);
     if (*ret_waits) {
         note_before(core, command);
     }
@@ -502,15 +530,20 @@ static int open_results(const struct gs_core *core, struct gs_command *command) 
     return 0;
 }
 
-/* A DELETE asks for what nobody has drawn yet, so that nothing is left to be seen; where that does not come, the region
- * that may draw it spends it later. True if the write is one, and had asked. */
-static bool stops_asking(struct gs_command *command, uint32_t index) {
-    struct gs_write_change *change = (struct gs_write_change *)&command->request.write.writes[index].changes[0];
-    bool asked = change->kind == GS_WRITE_DELETE && change->base == NULL && !change->leaves_pool;
-    if (asked) {
-        change->leaves_pool = true;
-        command->result.write.items[index] =
-            (struct gs_write_result){.changes = command->result.write.items[index].changes, .arena = &command->arena};
+/* Writes that drop bounded counters ask for the shares of other regions, and do without those that do not come
+ * (spend.h). True if one of the writes from `first` to `end` had asked: they are then to be tried again. */
+static bool stops_asking(struct gs_command *command, uint32_t first, uint32_t end) {
+    bool asked = false;
+    for (uint32_t i = first; i < end; i++) {
+        const struct gs_write *write = &command->request.write.writes[i];
+        for (uint32_t j = 0; j < write->change_count; j++) {
+            asked = gs_spend_stop_asking((struct gs_write_change *)&write->changes[j]) || asked;
+        }
+    }
+    for (uint32_t i = first; asked && i < end; i++) {
+        struct gs_write_result *result = &command->result.write.items[i];
+        *result =
+            (struct gs_write_result){.changes = result->changes, .arena = &command->arena, .at_home = result->at_home};
     }
     return asked;
 }
@@ -621,7 +654,8 @@ static int carry_out_all(struct gs_core *core, struct gs_command *command, bool 
             continue;
         }
         uint32_t refused = i + 1;
-        bool known = core->homes.types.count == 0 || gs_idempotency_known(core, command, i) != NULL;
+        bool applied = gs_write_finds_name(core, &command->request.write.writes[i]);
+        bool known = core->homes.types.count == 0 || applied || gs_idempotency_known(core, command, i) != NULL;
         int error = known ? 0 : gather_homes(core, command, i, i + 1, ret_waits, &refused, update);
         if (error != 0 || *ret_waits) {
             return error;
@@ -629,18 +663,18 @@ static int carry_out_all(struct gs_core *core, struct gs_command *command, bool 
         if (refused == i) {
             continue;
         }
-        error = is_rehearsed(command) ? 0 : delete_expired(core, command, i, i + 1, ret_waits, update);
+        error = is_rehearsed(command) || applied ? 0 : delete_expired(core, command, i, i + 1, ret_waits, update);
         if (error != 0 || *ret_waits) {
             return error;
         }
         error = carry_out(core, command, i, &command->progress.write.group);
-        if (error == 0 && command->result.write.items[i].error == GS_EBOUND) {
+        while (error == 0 && command->result.write.items[i].error == GS_EBOUND &&
+               !command->result.write.items[i].replayed) {
             error = await_rights(core, command, i, i + 1, ret_waits, update);
-            if (error == 0 && !*ret_waits && stops_asking(command, i)) {
-                error = carry_out(core, command, i, &command->progress.write.group);
-            } else if (error == 0 && !*ret_waits) {
-                error = gs_rights_explain(core, command, i);
+            if (error != 0 || *ret_waits || !stops_asking(command, i, i + 1)) {
+                break;
             }
+            error = carry_out(core, command, i, &command->progress.write.group);
         }
         if (error != 0 || *ret_waits) {
             return error;
@@ -737,14 +771,18 @@ static int go_on(struct gs_core *core, struct gs_command *command, struct gs_upd
         }
     }
     error = error != 0 ? error : rehearse(core, command, &failing);
+    int failed = 0;
+    while (error == GS_EBOUND) {
+        failed = await_rights(core, command, 0, command->request.write.count, &waits, update);
+        if (failed != 0 || waits || !stops_asking(command, 0, command->request.write.count)) {
+            break;
+        }
+        error = rehearse(core, command, &failing);
+    }
     if (error == GS_EBUSY) {
         return await_room(core, command, update);
     }
-    int failed = error == 0 ? gs_forms_join(core) : 0;
-    if (error == GS_EBOUND) {
-        failed = await_rights(core, command, 0, command->request.write.count, &waits, update);
-        failed = failed == 0 && !waits ? gs_rights_explain(core, command, failing) : failed;
-    }
+    failed = error == 0 ? gs_forms_join(core) : failed;
     if (failed == 0 && error == 0) {
         failed = carry_out_all(core, command, &waits, update);
     }

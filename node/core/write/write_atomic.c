@@ -22,8 +22,9 @@ struct copy {
 
 struct gs_write_scratch {
     const struct gs_core *core;
-    struct gs_table copies; /* which lie in the rehearsal's arena */
-    struct gs_gains gains;  /* of the writes so far: they count against a maxGain, too */
+    struct gs_table copies;       /* which lie in the rehearsal's arena */
+    struct gs_gains gains;        /* of the writes so far: they count against a maxGain, too */
+    struct gs_write_trial *trial; /* borrowed; NULL: this region has only its own rights */
 };
 
 /* A name that is too long is cut: its write is refused anyway. */
@@ -55,6 +56,10 @@ const struct gs_aggregate *gs_scratch_aggregate(const struct gs_write_scratch *s
 
 const struct gs_gains *gs_scratch_gains(const struct gs_write_scratch *scratch) {
     return &scratch->gains;
+}
+
+struct gs_write_trial *gs_scratch_trial(const struct gs_write_scratch *scratch) {
+    return scratch->trial;
 }
 
 static int catch_up(struct copy *copy) {
@@ -90,17 +95,31 @@ static int add_copies(struct gs_write_scratch *scratch, const struct gs_write *w
     return 0;
 }
 
-/* The rehearsal encodes the events, too: a batch that would be full counts as a refusal. */
+static void open_scratch(struct gs_write_scratch *scratch) {
+    const struct gs_table *cells = &scratch->core->cells.table;
+    memcpy(scratch->copies.secret, cells->secret, sizeof scratch->copies.secret);
+    memcpy(scratch->gains.table.secret, cells->secret, sizeof scratch->gains.table.secret);
+}
+
+static void close_scratch(struct gs_write_scratch *scratch) {
+    for (struct gs_table_entry *entry = NULL; (entry = gs_table_next(&scratch->copies, entry)) != NULL;) {
+        gs_aggregate_free(((struct copy *)entry)->aggregate);
+    }
+    gs_table_close(&scratch->copies);
+    gs_gains_close(&scratch->gains);
+}
+
+/* Advances the core's clock and its count of events as the write would; the caller restores both. */
 static int rehearse_one(struct gs_core *core, struct gs_write_scratch *scratch, const struct gs_write *write,
-                        struct gs_arena *arena, struct gs_batch_writer *writer, struct gs_write_result *result) {
+                        struct gs_arena *arena, struct gs_event *ret_event, struct gs_write_result *result) {
     int error = add_copies(scratch, write, arena);
     struct gs_prepared prepared = {0};
     if (error == 0) {
         error = gs_write_prepare(core, scratch, write, arena, &prepared, result);
     }
-    if (error == 0) {
-        prepared.event.seq = writer->first_seq + writer->count;
-        error = gs_batch_writer_add(writer, &prepared.event);
+    *ret_event = prepared.event;
+    if (error != 0 || result->already_applied) {
+        return error;
     }
     for (uint32_t i = 0; error == 0 && i < write->change_count; i++) {
         struct copy *copy = find_copy(scratch, &write->changes[i]);
@@ -113,25 +132,25 @@ static int rehearse_one(struct gs_core *core, struct gs_write_scratch *scratch, 
             error = gs_gains_note(&scratch->gains, &rules->schema, copy->entry.key, delta);
         }
     }
-    if (error == 0) {
-        core->clocks.hlc = prepared.event.clock;
-    }
+    core->clocks.hlc = prepared.event.clock;
+    core->log.writer.count++;
     return error;
 }
 
+/* The rehearsal encodes the events, too: a batch that would be full counts as a refusal. */
 int gs_write_rehearse(struct gs_core *core, struct gs_command *command, struct gs_arena *arena, uint32_t *ret_failed) {
     struct gs_write_scratch scratch = {.core = core};
     struct gs_batch_writer writer = {0};
     struct gs_batch_writer real = core->log.writer;
     gs_hlc clock = core->clocks.hlc;
-    memcpy(scratch.copies.secret, core->cells.table.secret, sizeof scratch.copies.secret);
-    memcpy(scratch.gains.table.secret, core->cells.table.secret, sizeof scratch.gains.table.secret);
+    open_scratch(&scratch);
     gs_batch_writer_begin(&writer, &core->origins.self->origin, real.first_seq + real.count);
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < command->request.write.count; i++) {
-        core->log.writer.count = real.count + i;
-        error = rehearse_one(core, &scratch, &command->request.write.writes[i], arena, &writer,
-                             &command->result.write.items[i]);
+        struct gs_write_result *result = &command->result.write.items[i];
+        struct gs_event event;
+        error = rehearse_one(core, &scratch, &command->request.write.writes[i], arena, &event, result);
+        error = error != 0 || result->already_applied ? error : gs_batch_writer_add(&writer, &event);
         *ret_failed = i;
     }
     core->log.writer = real;
@@ -141,11 +160,34 @@ int gs_write_rehearse(struct gs_core *core, struct gs_command *command, struct g
     if (error == 0 && !fits) {
         error = GS_EBUSY;
     }
-    for (struct gs_table_entry *entry = NULL; (entry = gs_table_next(&scratch.copies, entry)) != NULL;) {
-        gs_aggregate_free(((struct copy *)entry)->aggregate);
-    }
-    gs_table_close(&scratch.copies);
-    gs_gains_close(&scratch.gains);
+    close_scratch(&scratch);
     gs_batch_writer_close(&writer);
     return error;
+}
+
+int gs_write_try(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end, struct gs_arena *arena,
+                 struct gs_write_trial *ret_trial) {
+    struct gs_write_trial trial = {.events = gs_arena_alloc(arena, (end - first) * sizeof *trial.events)};
+    struct gs_write_scratch scratch = {.core = core, .trial = &trial};
+    const uint32_t events_before = core->log.writer.count;
+    const gs_hlc clock_before = core->clocks.hlc;
+    open_scratch(&scratch);
+    int error = trial.events != NULL ? 0 : GS_ENOMEM;
+    for (uint32_t i = first; error == 0 && i < end; i++) {
+        trial.failed = i;
+        trial.result = (struct gs_write_result){.changes = command->result.write.items[i].changes,
+                                                .at_home = command->result.write.items[i].at_home,
+                                                .arena = &command->arena};
+        error = rehearse_one(core, &scratch, &command->request.write.writes[i], arena, &trial.events[i - first],
+                             &trial.result);
+    }
+    core->log.writer.count = events_before;
+    core->clocks.hlc = clock_before;
+    close_scratch(&scratch);
+    if (error == GS_ENOMEM) {
+        return error;
+    }
+    trial.result.error = error;
+    *ret_trial = trial;
+    return 0;
 }

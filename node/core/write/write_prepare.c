@@ -173,6 +173,17 @@ static void renumber(const char *prefix, const uint32_t *numbers, uint32_t count
     }
 }
 
+/* The op of the change that the problem is about, if it is a `require` with a reason; or NULL. */
+static const struct gs_op *find_guard(const struct gs_write_change *change, const char *prefix,
+                                      const struct gs_problem *problem) {
+    size_t length = strlen(prefix);
+    if (change->kind != GS_WRITE_OPS || strncmp(problem->field, prefix, length) != 0 || problem->field[length] != '/') {
+        return NULL;
+    }
+    unsigned long number = strtoul(problem->field + length + 1, NULL, 10);
+    return number < change->op_count && gs_op_reason(&change->ops[number]).length > 0 ? &change->ops[number] : NULL;
+}
+
 static bool grants(const struct gs_delta *delta) {
     bool any = false;
     for (uint32_t i = 0; i < delta->count && !any; i++) {
@@ -187,15 +198,17 @@ static int prepare_ops(const struct gs_core *core, const struct gs_write_change 
                        const struct gs_aggregate *aggregate, const struct gs_op *ops, uint32_t count,
                        struct gs_stamp *stamp, const char *prefix, struct gs_arena *arena, struct gs_delta *ret_delta,
                        struct gs_problem *problem) {
-    stamp->draws = stamp->adds_initial = false;
+    stamp->draws = stamp->overdraws;
+    stamp->adds_initial = false;
     int error = gs_drain_list_lenders(core, arena, &stamp->takes_from, &stamp->takes_count);
     error = error != 0 ? error : gs_aggregate_prepare(aggregate, ops, count, stamp, prefix, arena, ret_delta, problem);
-    if (error == GS_EBOUND && gs_keeper_is_self(core, change->aggregate_type, change->aggregate_id)) {
+    if (error == GS_EBOUND && !stamp->draws && gs_keeper_is_self(core, change->aggregate_type, change->aggregate_id)) {
         *problem = (struct gs_problem){0};
         stamp->draws = true;
         error = gs_aggregate_prepare(aggregate, ops, count, stamp, prefix, arena, ret_delta, problem);
     }
-    if (error == 0 && grants(ret_delta) && !gs_forms_may_write(core, GS_FORM_GRANTS)) {
+    if ((error == GS_EBOUND || (error == 0 && grants(ret_delta))) && !gs_forms_may_write(core, GS_FORM_GRANTS)) {
+        *problem = (struct gs_problem){0};
         stamp->adds_initial = true;
         error = gs_aggregate_prepare(aggregate, ops, count, stamp, prefix, arena, ret_delta, problem);
     }
@@ -215,6 +228,7 @@ int gs_write_resolve_ops(const struct gs_core *core, const struct gs_write *writ
     const struct gs_schema *schema = rules != NULL ? &rules->schema : NULL;
     const struct gs_aggregate *seen = change->base != NULL ? change->base : aggregate;
     struct gs_write_change stored = *change;
+    stored.leaves_shares = change->leaves_shares || write->internal;
     int error = 0;
     if (change->kind == GS_WRITE_PUT) {
         error = gs_schema_store_document(schema, seen, arena, &stored.document, problem);
@@ -236,6 +250,7 @@ int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *
     const struct gs_rules *rules = find_rules(core, target->write, change);
     const struct gs_aggregate *aggregate = target->aggregate;
     int error = check_new_name(change, target, &result->problem);
+    error = error != 0 ? error : gs_write_admit_name(core, change, stamp, &result->problem);
     error = error != 0 ? error : check_precondition(change, target, result);
     error = error != 0 ? error : gs_write_check_base(core, change, target, result);
     const struct gs_op *ops = NULL;
@@ -246,7 +261,7 @@ int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *
         error = gs_write_resolve_ops(core, target->write, aggregate, change, arena, &ops, &count, &result->problem);
     }
     if (error == 0) {
-        error = gs_spend_unset_ops(core, change, aggregate, arena, &ops, &count, &numbers);
+        error = gs_spend_unset_ops(core, target->write, change, aggregate, arena, &ops, &count, &numbers);
     }
     stamp->base = change->base;
     stamp->schema = schema;
@@ -261,6 +276,7 @@ int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *
         } else if (error != 0 && numbers != NULL) {
             renumber(prefix, numbers, count, &result->problem);
         }
+        result->guard = error == GS_EGUARD ? find_guard(change, prefix, &result->problem) : NULL;
         error = error == GS_ETYPE && change->base != NULL ? refuse_merge(target->version, result) : error;
     }
     if (error == 0 && rules != NULL) {
@@ -431,6 +447,9 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
         .seq = core->log.writer.first_seq + core->log.writer.count,
         .clock = gs_hlc_next(core->clocks.hlc, core->now_ms),
     };
+    struct gs_write_trial *trial = scratch != NULL ? gs_scratch_trial(scratch) : NULL;
+    stamp.overdraws = trial != NULL;
+    stamp.ret_lacking = trial != NULL ? &trial->path : NULL;
     bool has_changes = false;
     struct gs_violations violations = {.arena = arena};
     for (uint32_t i = 0; i < write->change_count; i++) {
@@ -440,6 +459,13 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
         changes[i] = (struct gs_event_change){.aggregate_type = change->aggregate_type,
                                               .aggregate_id = change->aggregate_id,
                                               .seal = gs_personal_seal(core, change)};
+        result->already_applied = gs_write_is_applied(change, target.aggregate);
+        if (result->already_applied) {
+            continue;
+        }
+        if (trial != NULL) {
+            trial->change = change;
+        }
         struct gs_aggregate *spent = NULL;
         if (!write->internal && is_hidden(cells[i], &target)) {
             error = gs_write_after_expiry(core, target.aggregate, &spent, &result->problem);

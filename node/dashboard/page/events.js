@@ -2,7 +2,7 @@
 /** What happened in the whole region: by who wrote it, what it is, on what, and when. */
 import { at, get, may } from "./api.js";
 import { h, show } from "./dom.js";
-import { actorOf, movesRights, words } from "./fields.js";
+import { actorOf, movesRights, titleOf, words } from "./fields.js";
 import { count, json, moment, time } from "./format.js";
 import { everything, follow, liveMark } from "./live.js";
 import { hue } from "./regions.js";
@@ -37,7 +37,7 @@ function row(event, internal) {
   const changes = event.changes ?? [event];
   const ops = opsOf(event).filter((op) => internal || !movesRights(op));
   return h("tr", { "data-key": event.eventId }, h("td", { class: "nowrap" }, time(event.timestamp)), h("th", { scope: "row" }, actorOf(event)),
-    h("td", null, event.eventType),
+    h("td", null, titleOf(event)),
     h("td", null, changes.slice(0, SHOWN).map((/** @type {any} */ one) => [h("a", { href: `#/state/${at(one.aggregateType, one.aggregateId)}` }, `${one.aggregateType} ${one.aggregateId}`), " "]),
       changes.length > SHOWN && `and ${changes.length - SHOWN} more`),
     h("td", { class: "value clip" }, ops.slice(0, SHOWN).map(did).join(", "), ops.length > SHOWN && ` and ${ops.length - SHOWN} more`),

@@ -5,7 +5,7 @@ import { regionLabel } from "./regions.js";
 /**
  * @typedef {{op: string, path?: string, [name: string]: any}} Op
  * @typedef {{eventId: string, eventType: string, version: number, region: string, timestamp: string, actor: string,
- *   signature: string, ops: Op[], data: any, seq: number, alsoChanged?: {aggregateType: string, aggregateId: string}[]}} Event
+ *   signature: string, once?: string, ops: Op[], data: any, seq: number, alsoChanged?: {aggregateType: string, aggregateId: string}[]}} Event
  * @typedef {{path: string, name: string, depth: number, value: unknown, branch: boolean}} Row
  */
 
@@ -47,6 +47,9 @@ export const nameOf = (path) => (path.split("/").pop() ?? "").replace(/~1/g, "/"
 
 /** Whether an operation on `other` says something about `path`. @param {string} other @param {string} path */
 export const touches = (other, path) => other === path || path.startsWith(other + "/") || other.startsWith(path + "/");
+
+/** The type of an event, and the name of its change if it has one. @param {{eventType: string, once?: string}} event */
+export const titleOf = (event) => (event.once === undefined ? event.eventType : `${event.eventType} (once: ${event.once})`);
 
 /** Events that the node writes by itself have no actor. @param {{actor: string}} event */
 export const actorOf = (event) => event.actor || "the node";

@@ -1,7 +1,7 @@
 // @ts-check
 /** "Why is this 70?": the events that made a field, and who lost. */
 import { h } from "./dom.js";
-import { actorOf, added, movesRights, nameOf, reasons, RULES, valueAt, words } from "./fields.js";
+import { RULES, actorOf, added, movesRights, nameOf, reasons, titleOf, valueAt, words } from "./fields.js";
 import { count, duration, json, list, number, time } from "./format.js";
 import { hue, regionLabel } from "./regions.js";
 import { typeIn } from "./tree.js";
@@ -57,7 +57,7 @@ export function why(look, events, choose, actions) {
       return h("li", { "data-key": event.eventId },
         h("b", { class: "value" }, ops.slice(0, OPS).map((op) => `${op.path === path ? "" : `${nameOf(op.path ?? "")} `}${words(op, (one) => json(one, 50))}`).join(", "), ops.length > OPS && h("small", null, ` and ${number(ops.length - OPS)} more`)),
         after !== null && h("span", { class: "after value" }, `→ ${number(after)}`),
-        h("span", { class: "quiet" }, h("i", { class: `dot hue-${hue(event.region)}` }), `${event.eventType} by ${actorOf(event)}${event.signature === "valid" ? "" : ` in ${event.region}`}, ${time(event.timestamp)} · `, h("span", { class: `signed ${level}` }, word, event.signature === "valid" && ` by ${event.region}`)));
+        h("span", { class: "quiet" }, h("i", { class: `dot hue-${hue(event.region)}` }), `${titleOf(event)} by ${actorOf(event)}${event.signature === "valid" ? "" : ` in ${event.region}`}, ${time(event.timestamp)} · `, h("span", { class: `signed ${level}` }, word, event.signature === "valid" && ` by ${event.region}`)));
     })),
     found.length > SHOWN && h("p", { class: "quiet" }, `… and ${count(found.length - SHOWN, "earlier event")}.`),
     look.next && h("button", { class: "plain text", onclick: actions.more }, "Load earlier events"));

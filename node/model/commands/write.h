@@ -37,13 +37,14 @@ struct gs_write_change {
     enum gs_write_kind kind;
     const struct gs_op *ops; /* GS_WRITE_OPS, GS_WRITE_BACK */
     uint32_t op_count;
+    struct gs_slice once;     /* GS_WRITE_OPS, the only change of its write: the name of the change, or empty */
     struct gs_slice document; /* GS_WRITE_PUT: a canonical map */
     /* PUT, DELETE: all that the writer has seen of the aggregate, if that is not the current state (struct gs_stamp).
      * Borrowed; a write that goes in parts takes them away here, too. */
     struct gs_aggregate *base;
     const char *prefix; /* where the ops stand in the request, for errors: "/ops", "/changes/2/ops" */
     struct gs_precondition precondition;
-    bool leaves_pool; /* DELETE: the core's own mark that another region is to spend what nobody has drawn */
+    bool leaves_shares; /* set by the core: other regions spend their own shares of the counters that it drops */
 };
 
 /* The records in which regions claim the turn to roll back an aggregate: node/core/turns/turns.h. */
@@ -102,6 +103,8 @@ struct gs_write_result {
     bool has_current_version; /* 409, 412: what the aggregate is at */
     uint64_t current_version;
     struct gs_rights_shown *others;  /* GS_EBOUND: in the command's arena; NULL: nobody, or it is not known */
+    bool is_unreachable;             /* GS_EBOUND: the counters have enough rights, but other regions hold them */
+    const struct gs_op *guard;       /* GS_EGUARD: the request's `require` that failed, if it has a reason; or NULL */
     struct gs_violations violations; /* GS_ERULE: all of them; in `arena` */
     struct gs_arena *arena;          /* the command's */
     const char *current_tag;   /* 409, 412: the ETag of what is there, if the write is about it alone; in the arena */
@@ -109,7 +112,8 @@ struct gs_write_result {
     bool is_volatile;          /* nothing of it is stored: seq is 0 */
     bool at_home;              /* one region decides about what it changes, … */
     struct gs_home_shown home; /* … which is away (GS_EHOME), or did when it was `replayed`; else this one did */
-    bool unchanged; /* nothing to do: no event was written (PUT of the same state, DELETE of nothing); seq is 0 */
+    bool unchanged;       /* nothing to do: no event was written (PUT of the same state, DELETE of nothing); seq is 0 */
+    bool already_applied; /* `unchanged`, because the name of the change is used */
     gs_origin origin;
     char *region; /* the origin's name, as the API prints it; in the command's arena. NULL if there is no event */
     uint64_t seq;

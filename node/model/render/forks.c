@@ -2,6 +2,7 @@
 #include "node/model/render/render.h"
 
 #include <globalstate/json_document.h>
+#include <globalstate/once.h>
 
 static void write_branches(const struct gs_fork_report *fork, struct gs_buffer *out) {
     gs_json_array(out, "branches");
@@ -108,6 +109,9 @@ static void write_event(struct decoded *decoded, const struct gs_import_rejectio
         gs_json_object(out, NULL);
         gs_json_slice(out, "aggregateType", event->changes[i].aggregate_type);
         gs_json_slice(out, "aggregateId", event->changes[i].aggregate_id);
+        if (gs_delta_name(&event->changes[i].delta).length > 0) {
+            gs_json_slice(out, "once", gs_delta_name(&event->changes[i].delta));
+        }
         gs_json_name(out, "ops");
         gs_delta_write_json(&event->changes[i].delta, out);
         gs_json_end_object(out);

@@ -67,7 +67,7 @@ void gs_cors_write(const struct gs_request *request, struct gs_buffer *headers) 
         gs_buffer_printf(headers,
                          "Access-Control-Allow-Origin: %s\r\nAccess-Control-Expose-Headers: ETag, Causal-Token, Home, "
                          "X-Request-Id, Retry-After, RateLimit-Limit, RateLimit-Remaining, RateLimit-Reset, "
-                         "Idempotency-Replayed, Location, Newly-Written, Preference-Applied\r\n",
+                         "Idempotency-Replayed, Already-Applied, Location, Newly-Written, Preference-Applied\r\n",
                          origin);
     }
 }

@@ -141,6 +141,7 @@ Forks:
                   properties:
                     aggregateType: {type: string}
                     aggregateId: {type: string}
+                    once: {type: string}
                     ops: {type: array, items: {type: object}}
 Fork:
   type: object

@@ -116,6 +116,7 @@ PastEvent:
     seq: {$ref: "#/components/schemas/Count"}
     timestamp: {$ref: "#/components/schemas/Time"}
     actor: {type: string}
+    once: {$ref: "#/components/schemas/ChangeName"}
     ops: {$ref: "#/components/schemas/Ops"}
     data: {$ref: "#/components/schemas/Free"}
     metadata: {$ref: "#/components/schemas/Free"}

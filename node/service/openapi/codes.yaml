@@ -22,7 +22,7 @@ not_located: [409, "Connect regions that have different branches of the fork, th
 already_decided: [409, "A fork decision is final in every region."]
 already_rolled_back: [409, "The changes are already rolled back."]
 idempotency_key_reused: [409, "Use a new `Idempotency-Key` for each new request."]
-insufficient_rights: [409, "The reachable regions hold too few rights of the bounded counter. Spend less, or retry when the regions in `rights` are reachable."]
+insufficient_rights: [409, "If `reason` is `insufficient`, the bounded counter has too little, so spend less. If it is `unreachable`, another region holds the amount, so retry after `Retry-After`."]
 region_retired: [409, "Write to another region. This region is permanently retired and serves only reads."]
 not_linked: [409, "Start, reconnect or retire the region named in `detail`, then repeat the request."]
 last_region: [409, "End another region's drain first, with `DELETE /cluster/drain`."]

@@ -291,6 +291,14 @@ headers:
     {description: "Present if the state was omitted because the request had `Prefer: return=minimal`.", schema: {type: string, enum: ["return=minimal"]}}
   Replayed:
     {description: "Present if the `Idempotency-Key` had been used before. The original write was not applied again.", schema: {type: string, enum: ["true"]}}
+  AlreadyApplied:
+    description: >-
+      Present if the request had `once` beside `ops`, and equal to `alreadyApplied` in the body. For a batch, it is true
+      if every accepted event with `once` was already applied.
+    schema: {type: string, enum: ["true", "false"]}
+  RetryUnreachable:
+    description: The number of seconds to wait before retrying. Present if a problem has the `reason` `unreachable`.
+    schema: {type: integer, minimum: 1}
   NewlyWritten:
     description: >-
       For a retried batch, the number of events that failed temporarily (503) in an earlier attempt and were written by

@@ -61,6 +61,8 @@ struct gs_fault {
     bool has_current_version;
     uint64_t current_version;
     const char *current_tag; /* the ETag of that, in the request's arena; or NULL */
+    struct gs_slice reason;  /* GS_EGUARD: the `reason` of the `require`, in the request's arena; or empty */
+    bool is_unreachable;     /* GS_EBOUND: the rights exist, but did not reach this region */
     uint32_t retry_s;        /* Retry-After, if it is not GS_RETRY_AFTER_S */
     struct gs_oldest oldest;
     struct gs_rights_shown others;   /* GS_EBOUND: who holds how many */

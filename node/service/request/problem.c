@@ -72,6 +72,11 @@ void gs_fault_write(const struct gs_fault *fault, const char *request_id, struct
     if (problem->field[0] != '\0') {
         gs_json_text(out, "field", problem->field);
     }
+    if (problem->code == GS_EBOUND) {
+        gs_json_text(out, "reason", fault->is_unreachable ? "unreachable" : "insufficient");
+    } else if (fault->reason.length > 0) {
+        gs_json_slice(out, "reason", fault->reason);
+    }
     if (fault->has_current_version) {
         gs_json_uint(out, "currentVersion", fault->current_version);
     }
@@ -114,7 +119,7 @@ void gs_fault_respond(const struct gs_request *request, const struct gs_fault *f
     gs_response_close(response);
     response->status = gs_fault_info(fault->problem.code).status;
     response->content_type = "application/problem+json";
-    if (response->status == 503 || response->status == 429) {
+    if (response->status == 503 || response->status == 429 || fault->is_unreachable) {
         char seconds[12];
         snprintf(seconds, sizeof seconds, "%u", fault->retry_s != 0 ? (unsigned)fault->retry_s : GS_RETRY_AFTER_S);
         gs_response_header(response, "Retry-After", seconds);

@@ -1,7 +1,7 @@
 /* Event items: what POST /events asks for, one event each, read and written back.
  *
- * {"aggregateType","aggregateId","eventType","ops"?,"data"?,"metadata"?,"expectedVersion"?}, or, over several
- * aggregates, {"eventType","changes":[{"aggregateType","aggregateId","ops"?,"expectedVersion"?},…],"data"?,
+ * {"aggregateType","aggregateId","eventType","ops"?,"data"?,"metadata"?,"expectedVersion"?,"once"?}, or, over
+ * several aggregates, {"eventType","changes":[{"aggregateType","aggregateId","ops"?,"expectedVersion"?},…],"data"?,
  * "metadata"?}. */
 #ifndef GS_NODE_SERVICE_EVENT_ITEM_H
 #define GS_NODE_SERVICE_EVENT_ITEM_H
@@ -26,7 +26,7 @@ struct gs_event_item {
 int gs_event_item_parse(const struct gs_request *request, struct gs_event_item *item, struct gs_arena *arena,
                         struct gs_write *ret_write, struct gs_fault *fault);
 
-/* Appends the event that an accepted item became. */
+/* Appends the event that an accepted item became, or the statement that its name was already applied. */
 void gs_event_item_write(const struct gs_request *request, const struct gs_event_item *item,
                          const struct gs_write *write, const struct gs_write_result *result, struct gs_buffer *out);
 

@@ -7,10 +7,10 @@
 #include <stdio.h>
 
 /* Names of an item's members, in the order of `enum member`. A change of several has the first four. */
-static const char *const member_names[] = {"aggregateType", "aggregateId", "ops",  "expectedVersion",
-                                           "eventType",     "changes",     "data", "metadata"};
+static const char *const member_names[] = {
+    "aggregateType", "aggregateId", "ops", "expectedVersion", "eventType", "changes", "data", "metadata", "once"};
 
-enum member { TYPE, ID, OPS, EXPECTED_VERSION, EVENT_TYPE, CHANGES, DATA, METADATA, MEMBER_COUNT };
+enum member { TYPE, ID, OPS, EXPECTED_VERSION, EVENT_TYPE, CHANGES, DATA, METADATA, ONCE, MEMBER_COUNT };
 
 enum { CHANGE_MEMBER_COUNT = EXPECTED_VERSION + 1 };
 
@@ -133,6 +133,19 @@ static int parse_one(const struct parsing *parsing, struct gs_event_item *item,
     return parse_change(parsing, members, item->prefix, change);
 }
 
+static int parse_name(const struct parsing *parsing, const struct gs_event_item *item, struct gs_slice value,
+                      struct gs_write *write) {
+    if (value.bytes != NULL && write->change_count > 1) {
+        char field[GS_FIELD_SIZE];
+        gs_field_join(field, item->prefix, gs_text_slice(member_names[ONCE]));
+        return gs_problem_set(parsing->problem, GS_EINVAL, field,
+                              "is only for an event of one aggregate, like {\"aggregateType\":\"player\","
+                              "\"aggregateId\":\"ada\",\"eventType\":\"reward\",\"once\":\"daily-31\",\"ops\":[…]}");
+    }
+    struct gs_write_change *change = (struct gs_write_change *)write->changes; /* in the parser's arena */
+    return gs_change_name_read(value, item->prefix, &change->once, parsing->problem);
+}
+
 static int parse_item(const struct parsing *parsing, struct gs_event_item *item, struct gs_write *write) {
     struct gs_slice members[MEMBER_COUNT];
     int error = gs_members_read(item->value, item->prefix, member_names, MEMBER_COUNT, members, parsing->problem);
@@ -157,6 +170,7 @@ static int parse_item(const struct parsing *parsing, struct gs_event_item *item,
             error = parse_several(parsing, item, members[CHANGES], write);
         }
     }
+    error = error != 0 ? error : parse_name(parsing, item, members[ONCE], write);
     item->data = members[DATA];
     item->metadata = members[METADATA];
     return error != 0 ? error

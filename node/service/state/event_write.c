@@ -68,6 +68,17 @@ static void write_id(const struct gs_write_result *result, struct gs_buffer *out
 void gs_event_item_write(const struct gs_request *request, const struct gs_event_item *item,
                          const struct gs_write *write, const struct gs_write_result *result, struct gs_buffer *out) {
     gs_json_object(out, NULL);
+    if (write->changes[0].once.length > 0) {
+        gs_json_slice(out, "once", write->changes[0].once);
+        gs_json_bool(out, "alreadyApplied", result->already_applied);
+    }
+    if (result->already_applied) { /* there is no event */
+        gs_json_slice(out, "eventType", write->event_type);
+        write_aggregate(&write->changes[0], out);
+        write_change(&result->changes[0], (struct gs_slice){0}, out);
+        gs_json_end_object(out);
+        return;
+    }
     write_id(result, out);
     gs_json_slice(out, "eventType", write->event_type);
     if (item->several) {

@@ -78,18 +78,19 @@
     responses:
       "200":
         description: >-
-          The request is a retry, and all of its events had already been applied. The body has the original events.
-        headers: {Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
+          No event was written, because each one is a retry or has a `once` name that is already used. For a retry,
+          the body has the original events.
+        headers: {Already-Applied: {$ref: "#/components/headers/AlreadyApplied"}, Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/WrittenEvents"}}}
       "201":
         description: The events were written.
-        headers: {Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Newly-Written: {$ref: "#/components/headers/NewlyWritten"}, Home: {$ref: "#/components/headers/Home"}}
+        headers: {Already-Applied: {$ref: "#/components/headers/AlreadyApplied"}, Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Newly-Written: {$ref: "#/components/headers/NewlyWritten"}, Home: {$ref: "#/components/headers/Home"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/WrittenEvents"}}}
       "207":
         description: >-
           Some events of the batch were rejected. In the response, a problem document takes the place of each rejected
           event.
-        headers: {Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Newly-Written: {$ref: "#/components/headers/NewlyWritten"}, Home: {$ref: "#/components/headers/Home"}}
+        headers: {Already-Applied: {$ref: "#/components/headers/AlreadyApplied"}, Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Newly-Written: {$ref: "#/components/headers/NewlyWritten"}, Home: {$ref: "#/components/headers/Home"}, Retry-After: {$ref: "#/components/headers/RetryUnreachable"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/EventBatch"}}}
     x-problems: [erased, version_conflict, idempotency_key_reused, too_large, invalid_path, type_mismatch, counter_overflow, insufficient_rights, home_unreachable, rights_left, not_yet_stored, unknown_op, guard_failed, rule_violated, rule_failed, volatile_type, region_retired, draining, region_too_old, starting, store_outcome_unknown]
 
@@ -109,6 +110,7 @@ NewEvent:
     aggregateId: {$ref: "#/components/schemas/Name"}
     eventType: {$ref: "#/components/schemas/Name"}
     ops: {$ref: "#/components/schemas/Ops"}
+    once: {$ref: "#/components/schemas/ChangeName"}
     data: {$ref: "#/components/schemas/Free"}
     metadata: {$ref: "#/components/schemas/Free"}
     expectedVersion: {$ref: "#/components/schemas/Count"}
@@ -121,6 +123,7 @@ NewEventOverSeveral:
   properties:
     eventType: {$ref: "#/components/schemas/Name"}
     changes: {type: array, minItems: 1, maxItems: 256, items: {$ref: "#/components/schemas/NewChange"}}
+    once: {allOf: [{$ref: "#/components/schemas/ChangeName"}], description: "Allowed only if `changes` has one item."}
     data: {$ref: "#/components/schemas/Free"}
     metadata: {$ref: "#/components/schemas/Free"}
 NewChange:
@@ -154,6 +157,7 @@ WrittenEvents:
   oneOf:
     - {$ref: "#/components/schemas/Event"}
     - {$ref: "#/components/schemas/EventOverSeveral"}
+    - {$ref: "#/components/schemas/AppliedEvent"}
     - {$ref: "#/components/schemas/EventBatch"}
 Event:
   type: object
@@ -178,6 +182,8 @@ Event:
         those that had no effect.
     data: {$ref: "#/components/schemas/Free"}
     metadata: {$ref: "#/components/schemas/Free"}
+    once: {$ref: "#/components/schemas/ChangeName"}
+    alreadyApplied: {$ref: "#/components/schemas/AlreadyApplied"}
     unchanged: {type: boolean, description: "Present and true if there was nothing to change, so that no event was written."}
 EventOverSeveral:
   type: object
@@ -193,7 +199,23 @@ EventOverSeveral:
     actor: {type: string}
     data: {$ref: "#/components/schemas/Free"}
     metadata: {$ref: "#/components/schemas/Free"}
+    once: {$ref: "#/components/schemas/ChangeName"}
+    alreadyApplied: {$ref: "#/components/schemas/AlreadyApplied"}
     unchanged: {type: boolean}
+AppliedEvent:
+  type: object
+  description: The result for an event whose `once` name was already used. No event was written, so `ops` is empty.
+  additionalProperties: false
+  required: [once, alreadyApplied, eventType, aggregateType, aggregateId, version, vectorClock, ops]
+  properties:
+    once: {$ref: "#/components/schemas/ChangeName"}
+    alreadyApplied: {type: boolean, enum: [true]}
+    eventType: {$ref: "#/components/schemas/Name"}
+    aggregateType: {$ref: "#/components/schemas/Name"}
+    aggregateId: {$ref: "#/components/schemas/Name"}
+    version: {$ref: "#/components/schemas/Count"}
+    vectorClock: {$ref: "#/components/schemas/VectorClock"}
+    ops: {type: array, maxItems: 0, items: {}}
 Change:
   type: object
   additionalProperties: false
@@ -203,6 +225,7 @@ Change:
     aggregateId: {$ref: "#/components/schemas/Name"}
     version: {$ref: "#/components/schemas/Count"}
     vectorClock: {$ref: "#/components/schemas/VectorClock"}
+    once: {$ref: "#/components/schemas/ChangeName"}
     ops: {$ref: "#/components/schemas/Ops"}
     erased: {type: boolean, description: "True if the aggregate has been erased. `ops` is then empty."}
 EventBatch:
@@ -218,6 +241,7 @@ BatchResult:
   oneOf:
     - {$ref: "#/components/schemas/Event"}
     - {$ref: "#/components/schemas/EventOverSeveral"}
+    - {$ref: "#/components/schemas/AppliedEvent"}
     - {$ref: "#/components/schemas/RefusedEvent"}
 RefusedEvent:
   type: object

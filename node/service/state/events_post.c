@@ -163,45 +163,64 @@ static int collect_faults(struct posting *posting, struct gs_fault *fault) {
     return 0;
 }
 
-/* Appends what became of one item; notes refusals and replays. */
+/* How many items had which outcome. */
+struct tally {
+    uint32_t refused;
+    uint32_t unreachable; /* of those */
+    uint32_t replayed;
+    uint32_t written; /* by this request */
+    uint32_t named;   /* accepted, with "once" */
+    uint32_t already_applied;
+};
+
+/* Appends what became of one item. */
 static void write_item(const struct posting *posting, const struct gs_event_item *item, struct gs_buffer *out,
-                       uint32_t *refused, uint32_t *replayed) {
+                       struct tally *tally) {
     if (item->fault != NULL) {
         gs_json_object(out, NULL);
         gs_json_name(out, "error");
         gs_fault_write(item->fault, posting->request->id, out);
         gs_json_end_object(out);
-        *refused += 1;
+        tally->refused++;
+        tally->unreachable += item->fault->is_unreachable;
         return;
     }
     const struct gs_write_result *result = &posting->command->result.write.items[item->write];
     gs_event_item_write(posting->request, item, &posting->writes[item->write], result, out);
-    *replayed += result->replayed ? 1 : 0;
+    tally->replayed += result->replayed;
+    tally->written += !result->replayed && !result->already_applied;
+    tally->named += posting->writes[item->write].changes[0].once.length > 0;
+    tally->already_applied += result->already_applied;
 }
 
 static int write_answer(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     const struct posting *posting = request->state;
     (void)fault;
-    uint32_t refused = 0;
-    uint32_t replayed = 0;
+    struct tally tally = {0};
     struct gs_buffer *out = &response->body;
     if (posting->batch) {
         gs_json_object(out, NULL);
         gs_json_array(out, "events");
     }
     for (uint32_t i = 0; i < posting->count; i++) {
-        write_item(posting, &posting->items[i], out, &refused, &replayed);
+        write_item(posting, &posting->items[i], out, &tally);
     }
     if (posting->batch) {
         gs_json_end_array(out);
         gs_json_end_object(out);
     }
-    response->status = refused > 0 ? 207 : replayed == posting->count ? 200 : 201;
-    if (replayed > 0) {
+    response->status = tally.refused > 0 ? 207 : tally.written == 0 ? 200 : 201;
+    if (tally.replayed > 0) {
         gs_response_header(response, "Idempotency-Replayed", "true");
     }
-    if (replayed > 0 && replayed + refused < posting->count) {
-        gs_buffer_printf(&response->headers, "Newly-Written: %u\r\n", (unsigned)(posting->count - replayed - refused));
+    if (tally.replayed > 0 && tally.written > 0) {
+        gs_buffer_printf(&response->headers, "Newly-Written: %u\r\n", (unsigned)tally.written);
+    }
+    if (tally.named > 0) {
+        gs_response_header(response, "Already-Applied", tally.already_applied == tally.named ? "true" : "false");
+    }
+    if (tally.unreachable > 0) {
+        gs_buffer_printf(&response->headers, "Retry-After: %d\r\n", GS_RETRY_AFTER_S);
     }
     return 0;
 }

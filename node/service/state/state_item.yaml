@@ -110,14 +110,14 @@
     responses:
       "200":
         description: The state of the aggregate after the write.
-        headers: {ETag: {$ref: "#/components/headers/ETag"}, Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
-        content: {application/json: {schema: {$ref: "#/components/schemas/State"}}}
+        headers: {ETag: {$ref: "#/components/headers/PresentETag"}, Already-Applied: {$ref: "#/components/headers/AlreadyApplied"}, Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
+        content: {application/json: {schema: {$ref: "#/components/schemas/PatchedState"}}}
       "204":
         description: >-
           The write succeeded, and the response has no body. If the response has an ETag, the state was omitted because
           of `Prefer: return=minimal`. If it has no ETag, the aggregate did not exist and the operations did not create
-          it.
-        headers: {ETag: {$ref: "#/components/headers/PresentETag"}, Preference-Applied: {$ref: "#/components/headers/PreferenceApplied"}, Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
+          it. In that case, a change with `once` returns 200 instead.
+        headers: {ETag: {$ref: "#/components/headers/PresentETag"}, Preference-Applied: {$ref: "#/components/headers/PreferenceApplied"}, Already-Applied: {$ref: "#/components/headers/AlreadyApplied"}, Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
     x-problems: [version_conflict, idempotency_key_reused, precondition_failed, too_large, invalid_path, type_mismatch, counter_overflow, insufficient_rights, home_unreachable, rights_left, not_yet_stored, unknown_op, guard_failed, rule_violated, rule_failed, volatile_type, region_retired, draining, region_too_old, starting, store_outcome_unknown]
   delete:
     operationId: deleteState
@@ -127,8 +127,9 @@
     summary: Delete an aggregate
     description: |
       Deletes the state that this node has applied or, with `Base-Version`, the state that the client read. Concurrent
-      changes are preserved. If a bounded counter still has rights, each region gives up its own rights when it receives
-      the deletion.
+      changes are preserved. If other regions hold rights of a bounded counter, the node first collects those rights. If
+      that fails within the `Wait` timeout, or the request has `Base-Version`, each region gives up its own rights when
+      it receives the deletion.
 
       If a client writes to a deleted bounded counter, the node first waits until the reachable regions have given up
       their rights, at most for the `Wait` timeout. It then starts a new counter. If an unreachable region still holds

@@ -12,6 +12,7 @@
 #include "node/service/state/writing.h"
 
 #include <globalstate/json.h>
+#include <globalstate/json_document.h>
 
 #include <sodium.h>
 #include <stdio.h>
@@ -126,11 +127,11 @@ static int make_put(struct gs_request *request, struct making *making, struct gs
 }
 
 static int read_patch(struct gs_slice body, const struct making *making, struct gs_problem *problem) {
-    static const char *const names[] = {"ops", "eventType", "data", "metadata", "expectedVersion"};
-    struct gs_slice members[5];
+    static const char *const names[] = {"ops", "eventType", "data", "metadata", "expectedVersion", "once"};
+    struct gs_slice members[6];
     struct gs_write_change *change = making->change;
     struct gs_op *ops = NULL;
-    int error = gs_members_read(body, "", names, 5, members, problem);
+    int error = gs_members_read(body, "", names, 6, members, problem);
     if (error == 0 && members[0].bytes == NULL) {
         error = gs_problem_set(problem, GS_EINVAL, "/ops", "is missing");
     }
@@ -138,6 +139,7 @@ static int read_patch(struct gs_slice body, const struct making *making, struct 
         error = gs_ops_parse(members[0], "/ops", &making->command->arena, &ops, &change->op_count, problem);
         change->ops = ops;
     }
+    error = error != 0 ? error : gs_change_name_read(members[5], "", &change->once, problem);
     making->write->event_type = gs_text_slice("state.patch");
     if (error == 0 && members[1].bytes != NULL) {
         error = gs_event_type_read(members[1], "", &making->write->event_type, problem);
@@ -175,12 +177,32 @@ static bool prefers_minimal(const struct gs_request *request) {
     return gs_request_prefers(request, "return=minimal") || gs_request_prefers(request, "return=\"minimal\"");
 }
 
+/* The body for a named change: the state document, or only the aggregate's name if it does not exist, and the member
+ * alreadyApplied. */
+static void write_named(const struct making *making, struct gs_response *response) {
+    struct gs_buffer *out = &response->body;
+    if (response->view != NULL) {
+        gs_buffer_append(out, response->view->json.bytes, response->view->json.length - 1); /* still open */
+    } else {
+        gs_json_object(out, NULL);
+        gs_json_slice(out, "aggregateType", making->change->aggregate_type);
+        gs_json_slice(out, "aggregateId", making->change->aggregate_id);
+    }
+    gs_json_bool(out, "alreadyApplied", making->command->result.write.items[0].already_applied);
+    gs_json_end_object(out);
+    response->status = 200;
+}
+
 /* Responds with request->view, the state after the write; 204 if the aggregate does not exist. */
 static int answer_view(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     const struct making *making = request->state;
+    const bool has_named_body = making->change->once.length > 0 && !making->command->request.write.want_tags;
     (void)fault;
     if (!request->view->exists) { /* it has no representation and no ETag, here as in a GET */
         response->status = 204;
+        if (has_named_body) {
+            write_named(making, response);
+        }
         return 0;
     }
     bool created = making->command->result.write.items[0].changes[0].created && making->change->kind == GS_WRITE_PUT;
@@ -188,6 +210,9 @@ static int answer_view(struct gs_request *request, struct gs_response *response,
     if (making->command->request.write.want_tags) {
         response->status = 204; /* with the ETag of the current state */
         gs_response_header(response, "Preference-Applied", "return=minimal");
+    }
+    if (has_named_body) {
+        write_named(making, response);
     }
     return 0;
 }
@@ -212,6 +237,9 @@ static int answer_write(struct gs_request *request, struct gs_response *response
     }
     if (request->method == GS_METHOD_POST) {
         name_new_aggregate(request, change, response);
+    }
+    if (change->once.length > 0) {
+        gs_response_header(response, "Already-Applied", result->already_applied ? "true" : "false");
     }
     if (change->kind == GS_WRITE_DELETE) {
         response->status = 204;

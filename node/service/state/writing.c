@@ -205,6 +205,25 @@ int gs_event_type_read(struct gs_slice value, const char *prefix, struct gs_slic
     return error;
 }
 
+int gs_change_name_read(struct gs_slice value, const char *prefix, struct gs_slice *ret_name,
+                        struct gs_problem *problem) {
+    struct gs_slice name = {0};
+    if (value.bytes != NULL && gs_value_kind(value) == GS_KIND_STR) {
+        struct gs_reader reader;
+        gs_reader_init(&reader, value.bytes, value.length);
+        name = gs_read_str(&reader, SIZE_MAX);
+    }
+    if (value.bytes != NULL &&
+        (name.length == 0 || name.length > GS_NAME_BYTES_MAX || memchr(name.bytes, 0, name.length) != NULL)) {
+        char field[GS_FIELD_SIZE];
+        gs_field_join(field, prefix, gs_text_slice("once"));
+        return gs_problem_set(problem, GS_EINVAL, field, "must be a name of 1 to %d bytes, like \"daily-31\"",
+                              GS_NAME_BYTES_MAX);
+    }
+    *ret_name = name;
+    return 0;
+}
+
 static int check_object(struct gs_slice value, const char *prefix, const char *member, struct gs_problem *problem) {
     if (value.bytes == NULL || gs_value_kind(value) == GS_KIND_MAP) {
         return 0;
@@ -325,6 +344,12 @@ int gs_write_result_fault(struct gs_request *request, const struct gs_write_resu
     fault->current_version = result->current_version;
     if (result->error == GS_EHOME) {
         fault->home = result->home;
+    }
+    fault->is_unreachable = result->is_unreachable;
+    if (result->guard != NULL) {
+        const struct gs_slice reason = gs_op_reason(result->guard);
+        const void *copy = gs_arena_copy(&request->arena, reason.bytes, reason.length);
+        fault->reason = gs_slice_make(copy, copy != NULL ? reason.length : 0);
     }
     if (result->others != NULL) {
         fault->others = *result->others;

@@ -28,6 +28,11 @@ void gs_etag_name(struct gs_slice tag, char ret_etag[GS_ETAG_SIZE]);
 int gs_event_type_read(struct gs_slice value, const char *prefix, struct gs_slice *ret_type,
                        struct gs_problem *problem);
 
+/* The member "once", which names a change; `ret_name` borrows from `value`, and is empty if that is missing.
+ * GS_EINVAL. */
+int gs_change_name_read(struct gs_slice value, const char *prefix, struct gs_slice *ret_name,
+                        struct gs_problem *problem);
+
 /* The detached map of an event: data and metadata, each a canonical map (GS_EINVAL if not) or missing. `ret_detached`
  * (in `arena`) is empty if both are. GS_EDEPTH, GS_ETOOBIG (with `prefix` in the field), GS_ENOMEM. */
 int gs_detached_build(struct gs_slice data, struct gs_slice metadata, const char *prefix, struct gs_arena *arena,

@@ -44,6 +44,13 @@ Problem:
         The part of the request that caused the error: a JSON Pointer into the body, or the name of a header, query
         parameter or path segment.
     requestId: {type: string}
+    reason:
+      type: string
+      description: >-
+        With `guard_failed`, the `reason` of the `require` that failed, if it has one. With `insufficient_rights`, it
+        is `insufficient` if the counter's whole value in this region's replica is too small. Otherwise it is
+        `unreachable`: another region holds the amount and is unreachable, or did not transfer it in time. Retry such a
+        write after `Retry-After`, with the same `Idempotency-Key`.
     currentVersion:
       allOf: [{$ref: "#/components/schemas/Count"}]
       description: >-

@@ -77,8 +77,8 @@ OpUnset:
     force:
       type: boolean
       description: >-
-        If `true`, the operation also removes bounded counters that are above their bound, as a DELETE does. Each region
-        gives up its rights when it receives the event. Without `force`, such an operation is rejected with
+        If `true`, the operation also removes bounded counters that are above their bound, as a DELETE does.
+        Without `force`, such an operation is rejected with
         `rights_left`.
 OpIncrement:
   type: object
@@ -194,7 +194,7 @@ OpRequire:
   description: >-
     A precondition for the whole event. If any of the given conditions is false, the event is rejected with
     `guard_failed` and changes nothing. The conditions are evaluated after the preceding operations of the event. For
-    `min` and `max`, a missing field counts as 0.
+    `min` and `max`, a missing field counts as its `initial` value in the schema, or else as 0.
   additionalProperties: false
   required: [op, path]
   properties:
@@ -205,6 +205,11 @@ OpRequire:
     equals: {description: "The JSON value that the field must equal."}
     exists: {type: boolean}
     contains: {description: "A value that the field must contain: an element of a set or list, a member of a leaderboard, or a key of an object."}
+    reason:
+      type: string
+      minLength: 1
+      maxLength: 256
+      description: The game's own error code, at most 256 bytes. If a condition is false, the problem has it in `reason`.
 OpExpire:
   type: object
   description: |
@@ -322,12 +327,31 @@ Ops:
   maxItems: 1000
   items: {$ref: "#/components/schemas/Op"}
   example: [{op: increment, path: /gold, by: 100}, {op: add, path: /titles, value: champion}]
+ChangeName:
+  type: string
+  minLength: 1
+  maxLength: 256
+  description: |
+    Names the whole change to one aggregate, in at most 256 bytes. If the name is already used for this aggregate, the
+    region writes no event and returns `"alreadyApplied":true`. The name is evaluated before all preconditions and
+    operations. It stays used after the aggregate is deleted or expires, and only a manual rollback frees it. Names of
+    changes are separate from the `once` names of single increments.
+
+    Unless the type has homes, two regions can both apply the change. Its increments then count once, and an element
+    that was removed in the meantime can return. For such a type, only these operations are allowed: `increment` (above
+    0 for a bounded counter), `add`, `max`, `min`, `enable`, `disable`, `require`, and `set` of a register.
+AlreadyApplied:
+  type: boolean
+  description: >-
+    Present if the request had `once` beside `ops`. True if the name was already used, so that no event was written. A
+    retry with the same `Idempotency-Key` returns the original value.
 Patch:
   type: object
   additionalProperties: false
   required: [ops]
   properties:
     ops: {$ref: "#/components/schemas/Ops"}
+    once: {$ref: "#/components/schemas/ChangeName"}
     eventType: {allOf: [{$ref: "#/components/schemas/Name"}], description: "The type of the resulting event. Defaults to `state.patch`."}
     data: {$ref: "#/components/schemas/Free"}
     metadata: {$ref: "#/components/schemas/Free"}

@@ -1,6 +1,17 @@
 StateShown:
   description: The current state of an aggregate, or a past state if the request has `at` or `atVersion`.
   oneOf: [{$ref: "#/components/schemas/State"}, {$ref: "#/components/schemas/PastState"}]
+PatchedState:
+  oneOf: [{$ref: "#/components/schemas/State"}, {$ref: "#/components/schemas/AbsentState"}]
+AbsentState:
+  type: object
+  description: The result of a change with `once` if the aggregate does not exist, for example because it was deleted.
+  additionalProperties: false
+  required: [aggregateType, aggregateId, alreadyApplied]
+  properties:
+    aggregateType: {$ref: "#/components/schemas/Name"}
+    aggregateId: {$ref: "#/components/schemas/Name"}
+    alreadyApplied: {$ref: "#/components/schemas/AlreadyApplied"}
 Entries:
   type: object
   additionalProperties: false
@@ -58,6 +69,7 @@ State:
       items: {$ref: "#/components/schemas/Conflict"}
     rights: {$ref: "#/components/schemas/Rights"}
     sizes: {$ref: "#/components/schemas/Sizes"}
+    alreadyApplied: {$ref: "#/components/schemas/AlreadyApplied"}
     updatedAt: {$ref: "#/components/schemas/Time"}
     expiresAt:
       allOf: [{$ref: "#/components/schemas/Time"}]
