@@ -196,6 +196,16 @@ static void test_what_was_not_used_returns(void **state) {
     finish(world, 0);
 }
 
+static void test_grants_stay_with_the_region_that_spent(void **state) {
+    struct sim_world *world = *state;
+    drain(world, 0, 1);
+    assert_int_equal(spend(world, 1, 10), 0);
+    recall(world, 0, 0);
+    sim_run(world, SETTLE_MS);
+    assert_false(is_draining(world, 0));
+    assert_true(gs_keeper_is_self(world->nodes[1].core, gs_slice_make("t", 1), gs_slice_make("0", 1)));
+}
+
 /* Step 1. Neither a client nor a request for rights that was on its way makes the drained region use them. */
 static void test_the_origin_stops_first(void **state) {
     struct sim_world *world = *state;
@@ -430,6 +440,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         SCENE(test_nothing_waits_for_a_drained_region),
         SCENE(test_what_was_not_used_returns),
+        SCENE(test_grants_stay_with_the_region_that_spent),
         SCENE(test_the_origin_stops_first),
         SCENE(test_a_restart_waits_for_the_actor),
         SCENE(test_the_actor_stops_when_it_ends_the_drain),

@@ -716,7 +716,8 @@ static int go_on(struct gs_core *core, struct gs_command *command, struct gs_upd
         return refuse(command, GS_ERETIRED, update);
     }
     if (gs_drain_is_on(core)) {
-        return refuse(command, gs_drain_admit_write(core, &command->problem), update);
+        int error = command->progress.write.in_parts ? GS_EUNCERTAIN : gs_drain_admit_write(core, &command->problem);
+        return refuse(command, error, update);
     }
     if (core->left_behind.is_stale) {
         return refuse(command, gs_left_behind_refuse(command), update);

@@ -240,8 +240,8 @@ OpExpire:
 OpTakeover:
   type: object
   description: >-
-    Takes over the rights of a bounded counter from an origin that will never write again. Nodes write this operation
-    automatically, and it appears in the history.
+    Takes over the rights of a bounded counter from an origin that is drained or will never write again. Nodes write
+    this operation automatically, and it appears in the history.
   additionalProperties: false
   required: [op, path, from, by]
   properties:
