@@ -5,6 +5,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -146,6 +147,60 @@ static void test_special_names_are_files(void **state) {
     assert_int_equal(chdir("/"), 0);
 }
 
+enum { PLAYERS = 3000, STEP = 1543 };
+
+/* Stores a state for each player whose number has this parity, or for all if it is negative. */
+static void keep_players(struct gs_store *store, int parity, uint64_t version, const char *const marks[2]) {
+    static char ids[PLAYERS][8];
+    struct gs_keep keep = {.states = calloc(PLAYERS, sizeof *keep.states), .journals = {{.first = 1}, {.first = 1}}};
+    assert_non_null(keep.states);
+    for (int i = 0; i < PLAYERS; i++) {
+        const int number = (i * STEP + i * i * 30) % PLAYERS; /* a permutation without a pattern */
+        if (parity >= 0 && number % 2 != parity) {
+            continue;
+        }
+        struct gs_keep_state *state = &keep.states[keep.count++];
+        const int length = snprintf(ids[number], sizeof ids[number], "%d", number);
+        *state = (struct gs_keep_state){
+            .type = gs_slice_make("hero", 4), .id = gs_slice_make(ids[number], (size_t)length), .version = version};
+        for (int j = 0; j <= number * 7 % 61; j++) {
+            gs_buffer_text(&state->state, marks[number % 2]);
+        }
+    }
+    assert_int_equal(store->methods->keep(store, &keep), 0);
+    for (uint32_t i = 0; i < keep.count; i++) {
+        gs_buffer_close(&keep.states[i].state);
+    }
+    free(keep.states);
+}
+
+static bool file_has(const char *path, const char *suffix, const char *mark) {
+    char name[4200];
+    size_t matched = 0;
+    (void)snprintf(name, sizeof name, "%s%s", path, suffix);
+    FILE *file = fopen(name, "rb");
+    assert_non_null(file);
+    for (int byte = fgetc(file); byte != EOF && mark[matched] != '\0'; byte = fgetc(file)) {
+        matched = byte == mark[matched] ? matched + 1 : byte == mark[0] ? 1 : 0;
+    }
+    assert_int_equal(fclose(file), 0);
+    return mark[matched] == '\0';
+}
+
+/* SQLite leaves copies of the rows that it moves between pages, even with secure_delete. */
+static void test_removed_rows_leave_no_copies(void **state) {
+    struct store_fixture *fixture = *state;
+    struct gs_store *store = fixture->store;
+    keep_players(store, -1, 1, (const char *const[]){"Erased name.", "Other name."});
+    keep_players(store, 0, 1, (const char *const[]){"0", NULL});
+    assert_int_equal(store->methods->scrub(store), 0);
+    keep_players(store, 1, 1, (const char *const[]){NULL, "Later name."}); /* writes cached pages to the WAL */
+    assert_true(file_has(fixture->path, "-wal", "Later name."));
+    assert_false(file_has(fixture->path, "-wal", "Erased name."));
+    assert_true(file_has(fixture->path, "", "Other name."));
+    assert_false(file_has(fixture->path, "", "Erased name."));
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_second_process_is_refused, setup, teardown),
@@ -154,6 +209,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_migrations_are_recorded_once, setup, teardown),
         cmocka_unit_test_setup_teardown(test_foreign_database_is_refused, setup, teardown),
         cmocka_unit_test_setup_teardown(test_paths_that_cannot_be, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_removed_rows_leave_no_copies, setup, teardown),
         cmocka_unit_test_setup_teardown(test_special_names_are_files, setup, teardown),
     };
     return cmocka_run_group_tests_name("sqlite_files", tests, NULL, NULL);

@@ -47,6 +47,8 @@ process_tests = [
   ['delivery_recovery', files('test_delivery_recovery.py'), [], 400],
   ['standby', files('test_standby.py'), [], 300],
   ['standby_database', files('test_standby_database.py'), [], 240],
+  ['removal_regions', files('test_removal.py'), [globalstate_failpoints, 'Regions'], 600],
+  ['removal_one_region', files('test_removal.py'), [globalstate_failpoints, 'OneRegion'], 600],
   ['privacy', files('test_privacy.py'), [], 120],
   ['books', files('test_books.py'), [], 180],
   ['disk', files('test_disk.py'), [fail_fsync], 120],

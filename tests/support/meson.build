@@ -46,6 +46,7 @@ globalstate_failpoints = executable(
   'globalstate_failpoints',
   files(
     'failpoint.c',
+    '../../node/runtime/jobs/removal_round.c',
     '../../node/runtime/loop/node.c',
     '../../node/store/postgres/append.c',
     '../../node/store/postgres/keep.c',
@@ -56,6 +57,7 @@ globalstate_failpoints = executable(
     '../../node/store/sqlite/keep.c',
     '../../node/store/sqlite/open.c',
     '../../node/store/sqlite/project.c',
+    '../../node/store/sqlite/removal.c',
     '../../node/store/sqlite/truncate.c',
     '../../node/store/thread/store_thread.c',
   ),
