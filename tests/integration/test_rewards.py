@@ -206,8 +206,8 @@ class Rewards(unittest.TestCase):
         self.accepted(EU, "shop/o", op("create", "/stock", type="bounded_counter", initial=10))
         self.cluster.wait_converged()
         self.network.isolate(EU)
-        body = {"events": [event("shop/o", op("increment", "/stock", by=by)) for by in (-4, -11)]
-                + [event("shop/o", op("increment", "/visits", by=1))]}
+        body = {"events": [event("shop/o", op("increment", path, by=by))
+                           for path, by in (("/stock", -4), ("/stock", -11), ("/visits", 1))]}
 
         def reasons():
             answer = self.post(US, body, **{"Idempotency-Key": "order", "Wait": "200"})
