@@ -221,6 +221,18 @@ class Node:
             client.close()
         return found
 
+    def files_with(self, content):
+        """The names of the region's files that contain these bytes."""
+        found = []
+        for folder, _, names in os.walk(self.directory):
+            for name in names:
+                try:
+                    with open(os.path.join(folder, name), "rb") as file:
+                        found += [name] if content in file.read() else []
+                except FileNotFoundError:
+                    pass
+        return found
+
     def descriptors(self):
         return len(os.listdir(f"/proc/{self.process.pid}/fd"))
 

@@ -70,6 +70,29 @@ class Clocks(unittest.TestCase):
                 self.assertEqual([node.status()["counters"]["batchesHeld"] for node in self.cluster], [0, 0, 0])
         self.assertIn("clock_wrong", self.ap.log())
 
+    def test_an_erasure_reaches_a_quarantined_batch(self):
+        self.cluster.wait_converged()
+        self.assertIn(self.eu.call("PUT", "/schema/hero", {"personal": True, "fields": {}}).status, (200, 201))
+        self.cluster.wait_converged()
+        self.eu.stop()
+        self.us.stop()
+        self.ap.set_clock(600)
+        ops = [{"op": "set", "path": "/name", "value": "Ada Lovelace"}]
+        response = self.ap.call("POST", "/events", {"eventType": "named", "changes": [
+            {"aggregateType": "hero", "aggregateId": "ada", "ops": ops},
+            {"aggregateType": "player", "aggregateId": "beside", "ops": [{"op": "increment", "path": "/n", "by": 1}]}]})
+        self.assertEqual(response.status, 201, response)
+        self.eu.start()
+        self.us.start()
+        wait_for("the batch is in a file", lambda: self.eu.files_with(b"Lovelace"))
+        wait_for("the erasure is accepted",
+                 lambda: self.eu.call("POST", "/state/hero/ada/erase", {"reason": "on request"}).status == 200)
+        wait_for("completed", lambda: self.eu.call("GET", "/state/hero/ada/erase").json["status"] == "completed")
+        self.assertEqual(self.eu.files_with(b"Lovelace"), [])
+        self.assertEqual(self.eu.count("beside"), 0)
+        self.ap.set_clock(0)
+        self.wait_count("beside", 1, *self.cluster)
+
     def test_with_nobody_to_ask(self):
         for name, seconds in OFFSETS.items():
             with self.subTest(name):

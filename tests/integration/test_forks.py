@@ -140,6 +140,31 @@ class Forks(unittest.TestCase):
         self.assertEqual([node.call("GET", "/state/hero/ada").status for node in self.cluster], [410] * 3)
         self.check_end(self.written)
 
+    def test_an_erasure_reaches_the_files_of_a_dropped_branch(self):
+        write = self.write
+
+        def write_name(region, field, times):
+            write(region, field, times)
+            if field == "before":
+                response = self.cluster[EU].call("PUT", "/schema/hero", {"personal": True, "fields": {}})
+                self.assertIn(response.status, (200, 201), response)
+            if field == "second":
+                response = self.cluster[EU].call("PUT", "/state/hero/ada", {"state": {"name": "Ada Lovelace"}})
+                self.assertIn(response.status, (200, 201), response)
+        self.write = write_name
+        self.decide("--others", "drop")
+        del self.written["second"]
+        wait_for("the branch is dropped", lambda: all(self.shown(node.region) == self.written for node in self.cluster),
+                 SECONDS)
+        self.assertTrue(any(name.startswith("left-") for name in self.cluster[AP].files_with(b"Lovelace")))
+        wait_for("the erasure is accepted", lambda: self.cluster[US].call(
+            "POST", "/state/hero/ada/erase", {"reason": "on request"}).status == 200, SECONDS)
+        for node in self.cluster:
+            wait_for("completed", lambda: node.call("GET", "/state/hero/ada/erase").json.get("status") == "completed",
+                     SECONDS)
+            self.assertEqual(node.files_with(b"Lovelace"), [])
+        self.check_end(self.written)
+
     def test_one_branch_is_dropped(self):
         """… but for what honest regions built on it."""
         self.decide("--others", "drop")
