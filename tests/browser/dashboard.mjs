@@ -183,6 +183,14 @@ async function large() {
   await look(page, "board", 390);
   const most = await page.evaluate(() => Math.max(...performance.getEntriesByType("resource").map((one) => one.decodedBodySize)));
   assert.ok(most < 200_000, `an answer of ${most} bytes`);
+  await entries.getByLabel("Find by name").fill("ada");
+  await entries.getByRole("button", { name: "Lowest first" }).click();
+  await entries.getByRole("row", { name: "50,001 ada" }).waitFor();
+  await request("PATCH", "/state/season/winter?fields=/name", '{"ops":[{"op":"reset","path":"/board","season":1}]}', open);
+  await entries.getByLabel("Season").fill("0");
+  await entries.getByLabel("Season").blur();
+  await entries.getByText("(final)").waitFor();
+  await entries.getByRole("row", { name: "50,001 ada" }).waitFor();
   await leave(page);
 }
 

@@ -189,6 +189,39 @@ class LogsAndSeasons(unittest.TestCase):
         self.assertEqual(self.scores("cup/year", "&season=0"), [])
         self.assertEqual(self.eu.call("GET", "/state/cup/year/entries?at=2020-01-01T00:00:00Z").status, 404)
 
+    def test_a_season_survives_checkpoints_and_a_rename(self):
+        self.define("league", {"/board": {"type": "leaderboard"}})
+        for season in (1, 2):
+            self.patch("league/a", reset(season), score("ada", max=season))
+            self.assertEqual(self.eu.stop(), 0)  # which writes a checkpoint
+            self.eu.start()
+        self.define("league", {"/table": {"type": "leaderboard", "was": "/board"}})
+        for name in ("/board", "/table"):
+            for season in (1, 2):
+                self.assertEqual(self.entries("league/a", f"path={name}&season={season}")["entries"],
+                                 [{"rank": 1, "member": "ada", "score": season}])
+
+    def test_compensation_removes_only_the_entry_that_broke_a_rule(self):
+        self.define("inbox", {"/chat": {"type": "log", "maxSize": 2}}, onRemoteBreach="compensate")
+        self.patch("inbox/a", append("first"))
+        self.cluster.wait_converged()
+        self.network.cut_all()
+        for node in (self.eu, self.us):
+            self.patch("inbox/a", append(node.region), node=node)
+        self.heal()
+        wait_for("one entry is removed", lambda: self.entries("inbox/a", "path=/chat")["total"] == 2)
+        self.cluster.wait_converged()
+        chat = self.eu.call("GET", "/state/inbox/a").json["state"]["chat"]
+        self.assertIn(chat, (["first", self.eu.region], ["first", self.us.region]))
+        self.assert_everywhere("inbox/a", {"chat": chat})
+
+    def test_the_feed_has_the_operations(self):
+        since = self.us.call("GET", "/events?since=now").json["next"]
+        ops = [{"op": "append", "path": "/chat", "values": ["hi"], "keep": 9}, score("ada", min=3)]
+        self.patch("stream/a", *ops)
+        events = wait_for("the event", lambda: self.us.call("GET", f"/events?since={since}&type=stream").json["events"])
+        self.assertEqual(events[0]["ops"], ops)
+
     def test_public_entries_have_no_past(self):
         self.define("news", {}, public={"maxAgeSeconds": 5})
         self.patch("news/a", append(1, 2, 3))

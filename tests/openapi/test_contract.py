@@ -472,7 +472,8 @@ class Everything(unittest.TestCase):
         fields = {"unset": "set", "remove": "add", "delete": "insert", "disable": "enable"}
         schemas = self.contract.document["components"]["schemas"]
         mapping = schemas["Op"]["discriminator"]["mapping"]
-        self.assertEqual(mapping.keys(), own.keys() | {"transfer", "takeover", "draw", "reset"})  # need other regions
+        need_other_regions = {"transfer", "takeover", "draw", "reset", "append"}
+        self.assertEqual(mapping.keys(), own.keys() | need_other_regions)
         for op, target in mapping.items():
             self.assertIn(op, schemas[target.rsplit("/", 1)[1]]["properties"]["op"]["enum"])
         id = self.new_id()
@@ -487,9 +488,11 @@ class Everything(unittest.TestCase):
         for method, path, body in (("PATCH", "/state/ops/" + id, {}), ("POST", "/events", {
                 "aggregateType": "ops", "aggregateId": id, "eventType": "x"})):
             self.assertEqual(self.call(method, path, {**body, "ops": [once]}).json["code"], "region_too_old")
-            reset = {"op": "reset", "path": "/score", "season": 2}
-            self.contract.schema.check({"$ref": "#/components/schemas/Op"}, reset)
-            self.assertEqual(self.call(method, path, {**body, "ops": [reset]}).json["code"], "region_too_old")
+            for op in ({"op": "reset", "path": "/score", "season": 2},
+                       {"op": "score", "path": "/score", "member": "ada", "max": 9},
+                       {"op": "append", "path": "/chat", "value": "hi", "keep": 5}):
+                self.contract.schema.check({"$ref": "#/components/schemas/Op"}, op)
+                self.assertEqual(self.call(method, path, {**body, "ops": [op]}).json["code"], "region_too_old")
 
     def test_5_rollback(self):
         id, key = self.new_id(), {"Idempotency-Key": self.new_id()}

@@ -46,7 +46,7 @@ export function entriesOf(path, signal, draw) {
         h("small", { role: "status" }, entries.length > 0 ? `${number(first)} to ${number(first + entries.length - 1)} of ${number(total)}` : member ? `${member} was not found` : "empty"),
         page.final !== undefined && h("small", null, page.final ? " (final)" : " (not final yet)")),
       h("span", { class: "buttons" },
-        page.season !== undefined && h("input", { type: "number", min: 0, "aria-label": "Season", placeholder: `Season ${page.season}`, onchange: (/** @type {Event} */ event) => { season = typed(event); return go(1, member); } }),
+        (page.season !== undefined || season !== "") && h("input", { type: "number", min: 0, "aria-label": "Season", placeholder: `Season ${page.season}`, onchange: (/** @type {Event} */ event) => { season = typed(event); return go(1, member); } }),
         isBoard && h("button", { onclick: () => { ascending = !ascending; return go(1, member); }, "aria-pressed": String(ascending) }, "Lowest first"),
         one.index === undefined && h("input", { type: "search", value: member, "aria-label": "Find by name", placeholder: "Find by name", spellcheck: "false", oninput: (/** @type {Event} */ event) => go(1, typed(event)) }),
         h("input", { type: "number", min: 1, max: total, "aria-label": "Go to position", placeholder: "Position", oninput: (/** @type {Event} */ event) => go(Number(typed(event))) }),

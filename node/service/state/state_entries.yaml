@@ -41,7 +41,7 @@
     responses:
       "200":
         description: A page of entries, in the order of the collection. The page is empty if the field does not exist.
-        headers: {Cache-Status: {$ref: "#/components/headers/CacheStatus"}, ETag: {$ref: "#/components/headers/ETag"}}
+        headers: {Cache-Status: {$ref: "#/components/headers/CacheStatus"}, ETag: {$ref: "#/components/headers/PresentETag"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/Entries"}}}
       "304":
         description: The aggregate has not changed.
