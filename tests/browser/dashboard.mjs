@@ -183,6 +183,7 @@ async function large() {
   await look(page, "board", 390);
   const most = await page.evaluate(() => Math.max(...performance.getEntriesByType("resource").map((one) => one.decodedBodySize)));
   assert.ok(most < 200_000, `an answer of ${most} bytes`);
+  await page.locator(".field", { hasText: "board" }).click();
   await entries.getByLabel("Find by name").fill("ada");
   await entries.getByRole("button", { name: "Lowest first" }).click();
   await entries.getByRole("row", { name: "50,001 ada" }).waitFor();

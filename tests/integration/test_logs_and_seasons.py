@@ -215,6 +215,13 @@ class LogsAndSeasons(unittest.TestCase):
         self.assertIn(chat, (["first", self.eu.region], ["first", self.us.region]))
         self.assert_everywhere("inbox/a", {"chat": chat})
 
+    def test_an_erased_aggregate_has_no_seasons(self):
+        self.patch("cup/erased", score("ada", max=1), reset(1))
+        response = self.eu.call("POST", "/state/cup/erased/erase", {"reason": "request"})
+        self.assertIn(response.status, (200, 202), response)
+        for query in ("season=0", "atVersion=1"):
+            self.assertEqual(self.eu.call("GET", "/state/cup/erased/entries?path=/board&" + query).status, 410)
+
     def test_the_feed_has_the_operations(self):
         since = self.us.call("GET", "/events?since=now").json["next"]
         ops = [{"op": "append", "path": "/chat", "values": ["hi"], "keep": 9}, score("ada", min=3)]

@@ -41,9 +41,10 @@ function limitOf(look) {
 }
 
 /** The collection to turn pages in: the chosen field, else the first that is too long to be shown. @param {Look} look */
-function pagedOf({ path, now, version, regions }) {
+function pagedOf({ path, now, types, version, regions }) {
   if (version !== null || regions) return null;
   if (path === null) return Object.keys(now.sizes).sort()[0] ?? null;
+  if (types[path] === "leaderboard") return path;  // even an empty one has earlier seasons
   const chosen = valueAt(now.state, path);
   return now.sizes[path] || (Array.isArray(chosen) && (chosen.length > CHIPS || chosen.some(isMap))) ? path : null;
 }
