@@ -162,7 +162,8 @@ async function auditLog(page) {
 
 /** A token is offered what its scopes and patterns allow (`agent` is an admin for accounts only), and past versions are read-only. */
 async function permissions() {
-  for (const [bearer, expected] of [[reader, []], [agent, ["Grant …", "Delete …"]], [token, ["Grant …", "Ban …", "Delete …"]]]) {
+  const last = ["Delete …", "Export …", "Erase …"];
+  for (const [bearer, expected] of [[reader, []], [agent, ["Grant …", ...last]], [token, ["Grant …", "Ban …", ...last]]]) {
     const page = await visit(`${node}/#token=${bearer}`);
     await page.getByRole("navigation", { name: "Pages" }).waitFor();
     await page.goto(`${node}/#${ZOE}`);

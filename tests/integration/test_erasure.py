@@ -4,6 +4,8 @@
 usage: test_erasure.py GLOBALSTATE
 """
 import json
+import os
+import shutil
 import sys
 import unittest
 
@@ -166,6 +168,23 @@ class Erasure(unittest.TestCase):
                    "check": "function check(_, after) local names = {} for name in pairs(after.titles or {}) do "
                             "names[#names + 1] = name end if #names > 1 then return names[1] end end"})
         self.assertNotIn(MARK, json.dumps(self.ok(self.eu, "GET", "/violations")))
+
+    def test_a_region_that_loads_a_snapshot(self):
+        for _ in range(20):
+            self.ok(self.eu, "POST", "/events", {"events": [
+                {"eventType": "renamed", **change("hero", "ada", put("/name", MARK))}] * 500})
+        decision = self.erase(self.eu)
+        self.cluster.wait_converged()
+        self.ap.stop()
+        shutil.rmtree(os.path.join(self.ap.directory, "data"))
+        self.ap.extra["GS_BOOTSTRAP_EVENTS"] = "100"
+        self.ap.start()
+        self.cluster.wait_converged()
+        self.assertIn("a snapshot was installed", self.ap.log())
+        for method, path in (("GET", ADA), ("GET", "/events/hero/ada"), ("DELETE", ADA)):
+            self.assertEqual(self.ap.call(method, path).status, 410)
+        self.assertEqual(self.progress(self.ap),
+                         {**decision, "region": AP, "status": "completed", "eventsLeftOnDisk": 0})
 
     def test_listeners(self):
         def until_deleted(socket):
