@@ -125,3 +125,22 @@ void sim_disk_visit(struct sim_world *world, const struct sim_disk *disk, sim_ev
         gs_arena_close(&arena);
     }
 }
+
+static bool shares_a_record(const struct sim_disk *one, const struct sim_disk *other) {
+    for (uint32_t i = 0; i < one->count; i++) {
+        for (uint32_t j = 0; j < other->count; j++) {
+            if (memcmp(&one->records[i].head, &other->records[j].head, sizeof one->records[i].head) == 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+bool sim_disk_is_unrelated(const struct sim_world *world, const struct sim_disk *disk) {
+    bool is_unrelated = true;
+    for (uint32_t i = 0; is_unrelated && i < world->plan.nodes; i++) {
+        is_unrelated = !shares_a_record(disk, &world->nodes[i].disk);
+    }
+    return is_unrelated;
+}

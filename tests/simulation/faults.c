@@ -110,6 +110,9 @@ static void restore(struct sim_world *world, struct sim_node *node) {
         return;
     }
     node->backup_due = false;
+    if (world->plan.grants && sim_disk_is_unrelated(world, &node->backup)) {
+        return; /* all disks were lost since, so this would join two clusters, which keepers.h does not cover */
+    }
     sim_node_crash(world, node);
     node->goes_on = false;
     if (node->epoch % 2 == 0) {

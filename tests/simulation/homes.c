@@ -312,27 +312,13 @@ void sim_homes_forgive(struct sim_world *world, const struct sim_node *node) {
     }
 }
 
-static bool shares_a_record(const struct sim_disk *one, const struct sim_disk *other) {
-    for (uint32_t i = 0; i < one->count; i++) {
-        for (uint32_t j = 0; j < other->count; j++) {
-            if (memcmp(&one->records[i].head, &other->records[j].head, sizeof one->records[i].head) == 0) {
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
 void sim_homes_restored(struct sim_world *world, const struct sim_disk *backup) {
     bool is_alien = false;
     for (uint32_t i = 1; world->homes != NULL && i <= world->homes->count && !is_alien; i++) {
         const struct sim_home_call *made = &world->homes->calls[i];
         is_alien = made->kind != SIM_HOME_EARLY && made->lost && find_record(backup, made) != NULL;
     }
-    for (uint32_t i = 0; is_alien && i < world->plan.nodes; i++) {
-        is_alien = !shares_a_record(backup, &world->nodes[i].disk);
-    }
-    if (is_alien) {
+    if (is_alien && sim_disk_is_unrelated(world, backup)) {
         world->homes->joined = true;
     }
 }

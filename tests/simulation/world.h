@@ -439,6 +439,8 @@ void sim_disk_copy(struct sim_disk *to, const struct sim_disk *from);
 /* The last records are gone. */
 void sim_disk_cut(struct sim_disk *disk, uint32_t records);
 void sim_disk_clear(struct sim_disk *disk);
+/* True if the disk has no record in common with the disk of any node. */
+bool sim_disk_is_unrelated(const struct sim_world *world, const struct sim_disk *disk);
 /* True if the disk has the batch that ends at this head. */
 bool sim_disk_has(const struct sim_disk *disk, const struct gs_head *head);
 /* Raises `heads` to the last record of each origin on the disk. */

@@ -130,7 +130,8 @@ bool gs_drain_blocks(const struct gs_core *core, const struct gs_write *write) {
     for (uint32_t i = 0; gs_drain_is_on(core) && i < write->change_count && !blocks; i++) {
         struct gs_slice type = write->changes[i].aggregate_type;
         blocks = !gs_slice_is(type, GS_ORIGIN_TYPE) && !gs_slice_is(type, GS_MEMBER_TYPE) &&
-                 !gs_slice_is(type, GS_HOMES_TYPE) && !gs_slice_is(type, GS_TURN_TYPE);
+                 !gs_slice_is(type, GS_HOMES_TYPE) && !gs_slice_is(type, GS_TURN_TYPE) &&
+                 !gs_slice_is(type, GS_FORK_TYPE);
     }
     return blocks;
 }

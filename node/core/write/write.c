@@ -707,6 +707,13 @@ static bool can_be_stored(const struct gs_core *core, struct gs_command *command
     return false;
 }
 
+/* An undecided fork can keep every region drained, so a drained region accepts the decision. */
+static bool decides_fork(const struct gs_command *command) {
+    const struct gs_write *write = &command->request.write.writes[0];
+    return command->request.write.count == 1 && write->internal && write->change_count == 1 &&
+           gs_slice_is(write->changes[0].aggregate_type, GS_FORK_TYPE);
+}
+
 static int go_on(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     if (command->request.write.count == 0 || command->request.write.count > WRITES_PER_COMMIT_MAX ||
         !can_be_stored(core, command)) {
@@ -715,7 +722,7 @@ static int go_on(struct gs_core *core, struct gs_command *command, struct gs_upd
     if (core->mode.retired) {
         return refuse(command, GS_ERETIRED, update);
     }
-    if (gs_drain_is_on(core)) {
+    if (gs_drain_is_on(core) && !decides_fork(command)) {
         int error = command->progress.write.in_parts ? GS_EUNCERTAIN : gs_drain_admit_write(core, &command->problem);
         return refuse(command, error, update);
     }
