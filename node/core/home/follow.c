@@ -93,13 +93,17 @@ int gs_follow_notice(struct gs_core *core, struct gs_cell *cell, const struct gs
     const uint8_t spender = is_created || use.spends ? number_spender(core, &delta->origin) : cell->spender;
     const bool may_have_grants =
         cell->may_have_grants || use.is_bounded || (is_created && declares_bounded(core, gs_cell_type(cell)));
-    const bool is_news = spender != cell->spender || may_have_grants != cell->may_have_grants;
+    cell->spender_holds = cell->spender_holds && spender == cell->spender;
+    /* Every spending is checked until the record has moved, because a drain or a new member changes who must move it.
+     */
+    const bool is_news = is_created || may_have_grants != cell->may_have_grants || (use.spends && !cell->spender_holds);
     cell->spender = spender;
     cell->may_have_grants = may_have_grants;
     return is_news && may_have_grants && spender != 0 ? enqueue(core, cell) : 0;
 }
 
 int gs_follow_record_changed(struct gs_core *core, struct gs_cell *cell) {
+    cell->spender_holds = false;
     /* The pool of a dropped counter may now be this region's to spend. */
     int error = cell->leaves_rights ? gs_spend_restored(core, cell) : 0;
     return error != 0 || cell->version == 0 ? error : enqueue(core, cell);

@@ -51,6 +51,12 @@ static int place(struct gs_core *core, struct gs_cell *cell, bool is_held) {
     return error;
 }
 
+static bool spender_holds(struct gs_core *core, const struct gs_cell *cell) {
+    const struct gs_origin_state *holder = NULL;
+    return cell->spender != 0 && gs_home_recorded_holder(core, gs_cell_type(cell), gs_cell_id(cell), &holder) == 0 &&
+           holder != NULL && memcmp(&holder->key, &core->follow.spenders[cell->spender - 1], sizeof holder->key) == 0;
+}
+
 /* `keeper` is that of the previous cell, and has an agreement. 0, GS_EBUSY: try again later, or a failure of the core.
  */
 static int follow_cell(struct gs_core *core, struct gs_cell *cell, struct gs_keeper *keeper) {
@@ -69,6 +75,7 @@ static int follow_cell(struct gs_core *core, struct gs_cell *cell, struct gs_kee
     if (error == 0 && (holder != NULL ? holder : keeper->origin) == core->origins.self) {
         error = place(core, cell, holder != NULL);
     }
+    cell->spender_holds = error == 0 && spender_holds(core, cell);
     return error == GS_EINVAL ? 0 : error;
 }
 

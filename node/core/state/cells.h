@@ -75,6 +75,7 @@ struct gs_cell {
     bool erased : 1;                         /* erasure.h; also set while the cell is cold */
     bool may_have_grants : 1;                /* follow.h */
     bool follow_queued : 1;
+    bool spender_holds : 1; /* the spender is known to hold the home record */
     char name[];
 };
 
