@@ -222,7 +222,8 @@ static bool is_calm(struct sim_world *world) {
         const struct gs_core *core = world->nodes[i].core;
         const struct gs_home_type *home = sim_is_out(world, i) ? NULL : gs_home_type_find(core, type);
         calm = sim_is_out(world, i) ||
-               (gs_keepers_are_agreed(core) && (home == NULL || gs_home_step_of(core, type) == GS_HOME_OWNED));
+               (gs_keepers_are_agreed(core) &&
+                (home == NULL || gs_home_step_of(core, type) == (home->wanted ? GS_HOME_OWNED : GS_HOME_NONE)));
         for (uint32_t j = 0; calm && j < world->plan.nodes && !sim_is_out(world, i); j++) {
             calm = i == j || sim_is_out(world, j) ||
                    gs_detector_hears(core, gs_members_link(core, &world->nodes[j].keys.public_key));
