@@ -28,6 +28,7 @@ test('simulation-clocks', simulate, args: ['--clocks', '--first', '1', '--seeds'
 test('simulation-volatile', simulate, args: ['--volatile', '--first', '1', '--seeds', '150'], suite: 'simulation', timeout: 1200)
 test('simulation-homes', simulate, args: ['--homes', '--first', '1', '--seeds', '150'], suite: 'simulation', timeout: 1200)
 test('simulation-grants', simulate, args: ['--grants', '--first', '1', '--seeds', '250'], suite: 'simulation', timeout: 1200)
+test('simulation-grants-drains', simulate, args: ['--grants', '--drains', '--first', '1', '--seeds', '100'], suite: 'simulation', timeout: 1200)
 test('simulation-verdicts', simulate, args: ['--verdicts', '--first', '1', '--seeds', '150'], suite: 'simulation', timeout: 1200)
 test('simulation-cold', simulate, args: ['--cold', '--first', '1', '--seeds', '300'], suite: 'simulation', timeout: 1200)
 test('simulation-cold-snapshots', simulate, args: ['--cold', '--snapshots', '--first', '1', '--seeds', '100'], suite: 'simulation', timeout: 1200)

@@ -101,6 +101,9 @@ static bool has_caught_up(const struct gs_core *core, struct gs_drain *drain, co
     if (peer == NULL) { /* all members are linked, so the region is this one or no longer a member */
         return true;
     }
+    if (drain->aim_seq > gs_vector_seq(&core->log.stored, self)) { /* an earlier incarnation of this node set it */
+        drain->aims = 0;
+    }
     bool reached = drain->aims > 0 && gs_vector_seq(&peer->told, self) >= drain->aim_seq;
     if (reached && (core->mono_ms - drain->aim_mono_ms < CAUGHT_UP_MS || drain->aims == AIMS_MAX)) {
         return true;
