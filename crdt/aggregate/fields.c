@@ -78,6 +78,53 @@ void gs_aggregate_names(const struct gs_aggregate *aggregate, const struct gs_pa
     write_names(&aggregate->root, path, out);
 }
 
+static bool has_texts(const struct gs_field *field) {
+    return field && (field->type == GS_TYPE_MAP || field->type == GS_TYPE_SET || field->type == GS_TYPE_SET_RW ||
+                     field->type == GS_TYPE_REGISTER);
+}
+
+void gs_aggregate_texts(const struct gs_aggregate *aggregate, const struct gs_path *path, struct gs_buffer *out) {
+    const struct gs_field *field = find_field(&aggregate->root, path);
+    struct gs_buffer value = {.memory = out->memory};
+    struct gs_reader reader;
+    if (!has_texts(field)) {
+        return;
+    }
+    if (field->type == GS_TYPE_MAP) {
+        write_names(&aggregate->root, path, &value);
+    } else {
+        (void)write_field(field, &value);
+    }
+    gs_reader_init(&reader, value.bytes, value.failed == 0 ? value.length : 0);
+    reader.nodes_left = UINT32_MAX;
+    uint32_t left = gs_peek_kind(&reader) == GS_KIND_ARRAY ? gs_read_array(&reader, UINT32_MAX) : 1;
+    for (; left > 0 && reader.error == 0; left--) {
+        const bool is_text = gs_peek_kind(&reader) == GS_KIND_STR;
+        const struct gs_slice element = gs_skip_value(&reader);
+        gs_buffer_append(out, element.bytes, is_text ? element.length : 0);
+    }
+    out->failed = out->failed != 0 ? out->failed : value.failed;
+    gs_buffer_close(&value);
+}
+
+bool gs_aggregate_holds_text(const struct gs_aggregate *aggregate, const struct gs_path *path, struct gs_slice text) {
+    const struct gs_field *field = find_field(&aggregate->root, path);
+    if (!has_texts(field) || field->type != GS_TYPE_REGISTER) {
+        return has_texts(field) && gs_type_find(field->type)->has(&field->store, text);
+    }
+    struct gs_buffer texts = {0};
+    struct gs_reader reader;
+    bool found = false;
+    gs_aggregate_texts(aggregate, path, &texts);
+    gs_reader_init(&reader, texts.bytes, texts.failed == 0 ? texts.length : 0);
+    reader.nodes_left = UINT32_MAX;
+    while (!found && reader.error == 0 && reader.at != reader.end) {
+        found = gs_slice_compare(gs_skip_value(&reader), text) == 0;
+    }
+    gs_buffer_close(&texts);
+    return found;
+}
+
 static int visit_map(const struct gs_dot_map *map, struct gs_path *path, struct gs_slice *names, gs_field_fn visit,
                      void *context) {
     int result = 0;

@@ -16,6 +16,12 @@ int gs_aggregate_field_recent(const struct gs_aggregate *aggregate, const struct
  * remembers the result, so this must not run beside another call with the same aggregate. */
 uint32_t gs_aggregate_count_entries(const struct gs_aggregate *aggregate, const struct gs_path *path);
 
+/* The texts of a field are the keys of a map, the strings in a set, and the string or the strings in the array that a
+ * register holds. Other fields have none. Appends them as canonical values, one after the other. */
+void gs_aggregate_texts(const struct gs_aggregate *aggregate, const struct gs_path *path, struct gs_buffer *out);
+/* True if `text`, a canonical string, is one of them. A set or a map is not scanned. False when out of memory. */
+bool gs_aggregate_holds_text(const struct gs_aggregate *aggregate, const struct gs_path *path, struct gs_slice text);
+
 /* These need an add-wins set at `path`. The element at `index`, which is less than their number, in the order in which
  * the set is shown; borrowed until the next change. */
 struct gs_slice gs_aggregate_set_element(const struct gs_aggregate *aggregate, const struct gs_path *path,

@@ -266,6 +266,7 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
         gs_cells_forget_views(core);
         update->forget_views = true;
     }
+    gs_update_take_reader_changes(update, &core->rules.reader_changes);
     bool cuts = core->decisions.must_cut && !core->log.in_flight;
     bool set_aside = error == 0 && core->left_behind.must_set_aside && !core->log.in_flight && !cuts;
     if (error != 0 || core->mode.must_reload || cuts || set_aside) {

@@ -360,7 +360,8 @@ struct gs_update {
                                         with INSTALLED */
     bool damaged; /* the log could not be read, or is to be looked through: look for what is damaged, fetch it again,
                      then step with HEALED */
-    bool forget_views;     /* before `publishes`: all views that were published show names that no longer hold */
+    struct gs_buffer reader_changes; /* node/model/readers.h; live queries must get them before any commit or answer */
+    bool forget_views;     /* all published views, also those in `publishes`, may have outdated names or readers */
     uint64_t next_mono_ms; /* step with TICK at this time at the latest */
     bool has_cut; /* with `reload`: before recovery, take this out of the store (node/core/forks/cut.h), once the notes
                      of this update are durable: what was decided must not be forgotten when its event goes */

@@ -54,6 +54,10 @@ struct gs_command {
     struct gs_arena arena; /* holds the request and the result */
     void *owner;           /* for the shell's use */
 
+    /* The `sub` of a player token, or empty. The core then applies the access rules to a read or a write, and rejects
+     * it with GS_EACCESS (node/core/rules/access.h). Borrowed. */
+    struct gs_slice player;
+
     /* Limits on waiting for other regions (node/core/waits), which writes and reads of the newest state may do. */
     uint32_t wait_ms;
     uint32_t waits_max; /* the command does not wait if this many commands wait already */

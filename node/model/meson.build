@@ -7,6 +7,7 @@ model_lib = static_library(
     'erasure.c',
     'heads.c',
     'keep.c',
+    'readers.c',
     'retention.c',
     'truncation.c',
     'view.c',

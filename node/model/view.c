@@ -34,8 +34,13 @@ struct gs_view *gs_view_retain(struct gs_view *view) {
 
 void gs_view_release(struct gs_view *view) {
     if (view != NULL && atomic_fetch_sub_explicit(&view->references, 1, memory_order_acq_rel) == 1) {
+        free(view->readers);
         free(view);
     }
+}
+
+size_t gs_view_size(const struct gs_view *view) {
+    return sizeof *view + view->key.length + view->json.length + (view->readers != NULL ? view->readers->size : 0);
 }
 
 struct gs_slice gs_view_id(const struct gs_view *view) {

@@ -5,6 +5,8 @@
 #ifndef GS_NODE_MODEL_VIEW_H
 #define GS_NODE_MODEL_VIEW_H
 
+#include "node/model/readers.h"
+
 #include <globalstate/delta.h>
 
 #include <stdatomic.h>
@@ -19,6 +21,9 @@ struct gs_view {
     struct gs_slice tag;  /* the ETag as clients get it (gs_document_tag); a NUL follows it */
     struct gs_slice key;  /* "type/id" */
     struct gs_slice json; /* the `state` document of the API; empty if nobody wanted it */
+    /* Owned. NULL if the type has no `read` rules, in a view without its document or of an earlier state, and in a part
+     * unless gs_view_fields asks for them. */
+    struct gs_readers *readers;
     atomic_uint references;
     bool exists;             /* false: nothing visible (never written, deleted, or expired) */
     bool is_expired;         /* expired, and not deleted yet: the core has to be asked each time */
@@ -32,6 +37,7 @@ struct gs_view {
 struct gs_view_fields {
     const struct gs_path *paths;
     uint32_t count;
+    bool with_readers; /* also in a view that has only these fields */
 };
 
 enum { GS_VIEW_LARGE = 64 * 1024 /* bytes of a document that is better written in part */ };
@@ -41,6 +47,8 @@ struct gs_view *gs_view_new(struct gs_slice key, struct gs_slice json, struct gs
 struct gs_view *gs_view_retain(struct gs_view *view);
 /* NULL is allowed. */
 void gs_view_release(struct gs_view *view);
+/* The bytes that the view holds beside its tag, for memory budgets. */
+size_t gs_view_size(const struct gs_view *view);
 /* The id in the view's key. */
 struct gs_slice gs_view_id(const struct gs_view *view);
 

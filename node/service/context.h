@@ -8,6 +8,7 @@
 #include "node/service/access/client.h"
 #include "node/service/access/cors.h"
 #include "node/service/access/keyring.h"
+#include "node/service/access/player_quota.h"
 #include "node/service/access/tickets.h"
 #include "node/service/access/token_report.h"
 #include "node/service/request/metrics.h"
@@ -58,6 +59,9 @@ struct gs_service {
     struct gs_rate_limit *address_limit; /* NULL: none */
     struct gs_rate_limit *subject_limit; /* NULL: none */
     struct gs_rate_limit *reason_limit;  /* access/audit_reason.h */
+    struct gs_rate_limit *player_limit;  /* NULL: none */
+    struct gs_player_quotas *player_quotas;
+    uint32_t requests_max; /* in progress over HTTP */
     struct gs_trusted_proxies trusted_proxies;
     struct gs_cors cors;
 
@@ -83,6 +87,12 @@ struct gs_service {
 /* Pipelined requests are counted separately, because they occupy none of the HTTP front's request slots. */
 static inline struct gs_long_waits *gs_request_long_waits(const struct gs_request *request) {
     return gs_request_is_pipelined(request) ? &request->service->pipelined_waits : &request->service->long_waits;
+}
+
+/* The request may begin a long wait if fewer than this many requests are in such a wait. */
+static inline uint32_t gs_request_waits_max(const struct gs_request *request) {
+    const uint32_t max = gs_request_long_waits(request)->max;
+    return request->principal != NULL && request->principal->player ? gs_players_share(max) : max;
 }
 
 #endif

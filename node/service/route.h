@@ -20,6 +20,7 @@ struct gs_query_parameter {
     enum gs_query_form form;
     bool repeatable;
     bool required;
+    bool for_players; /* it is listed in `x-players` */
     uint64_t min, max;
     uint64_t absent; /* an integer's value where the parameter is not there */
     size_t pattern;
@@ -41,6 +42,7 @@ struct gs_route {
     uint32_t methods; /* of enum gs_method */
     const char *path; /* "{}" stands for any one segment */
     uint32_t scopes;  /* one of these is needed; 0: no token either */
+    bool for_players; /* `x-players`: a player token is admitted without them (access/player.h) */
     bool takes_body;  /* a body is read before the handler is called */
     bool may_lack_it; /* without a body the handler gets an empty object */
     enum gs_pattern_policy patterns;

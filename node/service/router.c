@@ -6,6 +6,7 @@
 #include "node/service/access/client.h"
 #include "node/service/access/cors.h"
 #include "node/service/access/patterns.h"
+#include "node/service/access/player.h"
 #include "node/service/access/role.h"
 #include "node/service/history/erasure.h"
 #include "node/service/request/encoding.h"
@@ -87,6 +88,9 @@ static int check_access(struct gs_request *request, const struct gs_route *route
         error = gs_request_read_reason(request, fault);
     }
     if (error == 0 && !gs_principal_has(request->principal, route->scopes)) {
+        if (request->principal->player) {
+            return gs_player_admit(request, fault);
+        }
         error = gs_problem_set(&fault->problem, GS_EFORBIDDEN, NULL, "the token does not have the scope %s",
                                gs_scope_name(route->scopes));
     }
@@ -113,7 +117,8 @@ static int shape_response(struct gs_request *request, struct gs_response *respon
     }
     if (gs_patterns_filter(request, &response->body) != 0 ||
         (fields != NULL && gs_fields_cut(fields, request->service->gateway, response) != 0) ||
-        (gs_outline_is_wanted(request) && gs_outline_cut(request, response) != 0)) {
+        (gs_outline_is_wanted(request) && gs_outline_cut(request, response) != 0) ||
+        (gs_request_is_player(request) && gs_player_redact_response(response) != 0)) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
     return 0;
@@ -121,6 +126,9 @@ static int shape_response(struct gs_request *request, struct gs_response *respon
 
 /* Clients that have nothing to say send an empty body, or none at all. */
 static int accept_body(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    if (gs_request_is_player(request) && gs_player_check_size(request->body.length, &fault->problem) != 0) {
+        return fault->problem.code;
+    }
     if (gs_text_skip_mark(request->body).length == 0) { /* some tools write a mark before no text at all */
         request->body.length = 0;
     }

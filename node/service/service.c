@@ -26,7 +26,11 @@ static int open_access(struct gs_service *service, const struct gs_service_confi
     service->address_limit = config->address_rate > 0 ? gs_rate_limit_new(config->address_rate, secret) : NULL;
     service->subject_limit = config->subject_rate > 0 ? gs_rate_limit_new(config->subject_rate, secret) : NULL;
     service->reason_limit = gs_rate_limit_new(GS_AUDIT_REASON_RATE, secret);
-    if (service->reason_limit == NULL || (config->address_rate > 0 && service->address_limit == NULL) ||
+    service->player_limit = config->player_rate > 0 ? gs_rate_limit_new(config->player_rate, secret) : NULL;
+    service->player_quotas = gs_player_quotas_new();
+    if (service->reason_limit == NULL || service->player_quotas == NULL ||
+        (config->player_rate > 0 && service->player_limit == NULL) ||
+        (config->address_rate > 0 && service->address_limit == NULL) ||
         (config->subject_rate > 0 && service->subject_limit == NULL)) {
         return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the rate limits");
     }
@@ -49,6 +53,7 @@ static int open_service(struct gs_service *service, const struct gs_service_conf
     service->scripts = config->scripts;
     service->priority = config->priority != NULL ? *config->priority : (struct gs_priority){0};
     service->long_waits.max = config->waits_max;
+    service->requests_max = 4 * config->waits_max;
     service->pipelined_waits.max = GS_PIPELINED_WAITS_MAX;
     snprintf(service->region, sizeof service->region, "%s", config->region);
     snprintf(service->version, sizeof service->version, "%s", config->version != NULL ? config->version : "");
@@ -124,6 +129,8 @@ void gs_service_free(struct gs_service *service) {
     gs_rate_limit_free(service->subject_limit);
     gs_rate_limit_free(service->reason_limit);
     gs_provider_free(service->provider);
+    gs_rate_limit_free(service->player_limit);
+    gs_player_quotas_free(service->player_quotas);
     gs_keyring_close(&service->keyring);
     gs_query_patterns_close(&service->query_patterns);
     gs_waits_destroy(&service->waits);
@@ -177,6 +184,7 @@ static void detach(struct gs_request *request) {
 
 /* A stream that fails has sent its status already, so it just ends. */
 static void finish(struct gs_request *request, int error) {
+    gs_player_release(&request->claim);
     if (error != 0 && request->response.streamed) {
         request->fault = (struct gs_fault){0};
     } else if (error != 0) {
@@ -276,7 +284,7 @@ int gs_service_renew(struct gs_service *service, struct gs_caller *caller, struc
     gs_request_init(&request, &(struct gs_request_head){.method = "GET", .path = "/stream"}, NULL);
     attach(service, &renewed, &request);
     request.client = caller->client;
-    int error = gs_handshake_check_renewal(&request, token, gs_caller_principal(caller)->subject, &request.fault);
+    int error = gs_handshake_check_renewal(&request, token, gs_caller_principal(caller), &request.fault);
     if (error == 0) {
         gs_credentials_release(caller->credentials);
         caller->credentials = gs_credentials_retain(renewed.credentials);

@@ -36,11 +36,12 @@ struct gs_service_config {
     const char *version, *commit; /* of the program and of its sources; may be NULL */
     struct gs_auth_config auth;
     struct gs_provider_config provider;
-    uint32_t address_rate, subject_rate; /* requests per second; 0: no limit */
-    const char *trusted_proxies;         /* access/client.h; may be NULL */
-    const char *cors_origins;            /* access/cors.h; may be NULL */
+    uint32_t address_rate, subject_rate, player_rate; /* requests per second; 0: no limit */
+    const char *trusted_proxies;                      /* access/client.h; may be NULL */
+    const char *cors_origins;                         /* access/cors.h; may be NULL */
     enum gs_access_log_level log;
-    uint32_t waits_max;                 /* requests that may be suspended at once, for each kind of long wait */
+    uint32_t waits_max; /* requests that may be suspended at once, for each kind of long wait; a quarter of the HTTP
+                           requests in progress */
     const struct gs_priority *priority; /* of threads that serve requests; may be NULL */
     struct gs_gateway *gateway;
     struct gs_lease *lease;                /* NULL without GS_STANDBY: the process is always active */

@@ -41,6 +41,14 @@ int gs_update_publish(struct gs_update *update, struct gs_view *view, struct gs_
     return 0;
 }
 
+void gs_update_take_reader_changes(struct gs_update *update, struct gs_buffer *changes) {
+    if (changes->length > 0 || changes->failed != 0) {
+        gs_buffer_append(&update->reader_changes, changes->bytes, changes->length);
+        update->reader_changes.failed = changes->failed != 0 ? changes->failed : update->reader_changes.failed;
+        gs_buffer_close(changes);
+    }
+}
+
 int gs_update_send(struct gs_update *update, gs_peer peer, struct gs_buffer *message) {
     return gs_update_send_in(update, peer, GS_LANE_CONTROL, message);
 }
@@ -155,6 +163,7 @@ void gs_update_clear(struct gs_update *update) {
     }
     gs_keep_free(update->keep);
     gs_buffer_close(&update->requests);
+    gs_buffer_close(&update->reader_changes);
     gs_truncation_free(update->truncation);
     gs_core_install_free(update->install);
     for (uint32_t i = 0; i < update->stage_count; i++) {

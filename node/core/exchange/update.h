@@ -11,6 +11,8 @@ struct gs_view;
 int gs_update_answer(struct gs_update *update, struct gs_command *command);
 int gs_update_wait(struct gs_update *update, struct gs_command *command);
 int gs_update_publish(struct gs_update *update, struct gs_view *view, struct gs_slice key);
+/* Empties `changes`. A failure is passed on in the buffer. */
+void gs_update_take_reader_changes(struct gs_update *update, struct gs_buffer *changes);
 /* Takes the buffer's contents, also when it fails; the first by the control lane. */
 int gs_update_send_in(struct gs_update *update, gs_peer peer, enum gs_lane lane, struct gs_buffer *message);
 int gs_update_send(struct gs_update *update, gs_peer peer, struct gs_buffer *message);

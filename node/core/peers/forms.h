@@ -36,7 +36,8 @@ enum gs_form {
     GS_FORM_LOGS = 15,          /* the field type log, and `score` with `max` or `min` */
     GS_FORM_DRAINS = 16,        /* rights that are taken over from a drained origin: node/core/drain/drain.h */
     GS_FORM_NAMES = 17,         /* `once` for a whole change, and recorded responses that name their failed guard */
-    GS_FORM_NEWEST = GS_FORM_NAMES
+    GS_FORM_ACCESS = 18,        /* the schema member `access`: node/core/rules/access.h */
+    GS_FORM_NEWEST = GS_FORM_ACCESS
 };
 
 struct gs_core;

@@ -76,6 +76,11 @@ static int admit(struct gs_core *core, struct gs_command *command, bool has_aggr
         return gs_problem_set(problem, GS_EOLDREGION, "/personal",
                               "%s runs a version that does not support personal types", too_old);
     }
+    const char *old = error == 0 ? gs_forms_who_is_too_old(core, rules->feature_level) : NULL;
+    if (old != NULL) {
+        error = gs_problem_set(problem, GS_EOLDREGION, rules->feature_level == GS_FORM_ACCESS ? "/access" : NULL,
+                               "%s runs a version that cannot read this schema, and would enforce none of it", old);
+    }
     error = error != 0 ? error : gs_homes_admit(core, type, rules->at_home, problem);
     error = error != 0 || rules->check.length == 0 ? error : gs_check_try(core, rules->check, problem);
     for (uint32_t i = 0; error == 0 && i < rules->schema.count; i++) {

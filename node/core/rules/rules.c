@@ -1,9 +1,11 @@
 #include "node/core/rules/rules.h"
 
 #include "gossip/volatile_message.h"
+#include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/rules/checks.h"
 #include "node/core/rules/parted.h"
+#include "node/core/rules/readers.h"
 #include "node/core/state/cells.h"
 #include "node/model/command.h"
 #include "node/script/script.h"
@@ -34,7 +36,7 @@ static int refuse_unknown(struct gs_slice name, struct gs_problem *problem) {
     snprintf(member, sizeof member, "/%.*s", (int)(name.length < 64 ? name.length : 64), (const char *)name.bytes);
     return gs_problem_set(problem, GS_EINVAL, member,
                           "is unknown: a schema may have fields, closed, lifetime, writes, check, onRemoteBreach, "
-                          "personal and public");
+                          "personal, access and public");
 }
 
 static bool is_text(struct gs_slice value, const char *wanted) {
@@ -153,6 +155,9 @@ int gs_rules_read(struct gs_slice document, struct gs_arena *arena, struct gs_ru
             error = read_breach(value, &rules, problem);
         } else if (gs_slice_is(name, "personal")) {
             error = read_personal(value, &rules, problem);
+        } else if (gs_slice_is(name, "access")) {
+            error = gs_access_parse(value, &rules.schema, arena, &rules.access, problem);
+            rules.feature_level = rules.feature_level > GS_FORM_ACCESS ? rules.feature_level : GS_FORM_ACCESS;
         } else if (gs_slice_is(name, "public")) {
             error = read_public(value, &rules, problem);
         } else if (!gs_slice_is(name, "fields") && !gs_slice_is(name, "closed") && !gs_schema_adds(name)) {
@@ -273,11 +278,15 @@ int gs_rules_follow(struct gs_core *core, const struct gs_cell *cell) {
         core->cells.names_changed = core->cells.names_changed || old->rules.schema.rename_count > 0;
         core->rules.personal_count -= old->rules.personal ? 1 : 0;
         gs_table_remove(&core->rules.types, &old->entry);
-        free_page(core, old);
     }
     struct page *page = gs_aggregate_exists(cell->aggregate) ? calloc(1, sizeof *page) : NULL;
     struct gs_problem problem;
     int error = page == NULL ? 0 : gs_rules_load(cell->aggregate, &page->arena, &page->rules, &page->readable);
+    gs_readers_follow_rules(core, gs_cell_id(cell), old != NULL && old->readable ? &old->rules : NULL,
+                            page != NULL && page->readable ? &page->rules : NULL);
+    if (old != NULL) {
+        free_page(core, old);
+    }
     if (page == NULL) {
         return gs_aggregate_exists(cell->aggregate) ? GS_ENOMEM : 0;
     }
@@ -331,6 +340,7 @@ void gs_rules_close(struct gs_core *core) {
         core->config.scripts->close(book->scripts);
     }
     gs_gains_close(&book->gains);
+    gs_buffer_close(&book->reader_changes);
 }
 
 struct asker {

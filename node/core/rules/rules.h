@@ -5,6 +5,7 @@
 #ifndef GS_NODE_CORE_RULES_H
 #define GS_NODE_CORE_RULES_H
 
+#include "node/core/rules/access.h"
 #include "node/core/rules/gains.h"
 #include "node/core/rules/judging.h"
 
@@ -39,6 +40,8 @@ struct gs_rules {
     bool at_home;             /* each aggregate has one region that decides about it: node/core/home */
     bool personal;            /* its events are sealed, so that an erasure can remove them: write/personal.h */
     uint32_t public_s;        /* anybody may read it, and keep the answer so many seconds; 0: only who has a token */
+    struct gs_access access;  /* what players may do */
+    uint32_t feature_level;   /* that a member needs to read the document (enum gs_form) */
     struct gs_slice check;    /* the text of a function in Lua, or empty */
     struct gs_script *script; /* … compiled, once the rules are in force (checks.h) */
 };
@@ -64,6 +67,7 @@ struct gs_rulebook {
     uint32_t personal_count;    /* of types that are personal */
     struct gs_gains gains;
     struct gs_judging judging;
+    struct gs_buffer reader_changes; /* of this step, for gs_update (readers.h) */
 };
 
 /* The rules of a type, or NULL. Borrowed until its schema changes. */

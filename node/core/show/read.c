@@ -149,7 +149,8 @@ int gs_read_command(struct gs_core *core, struct gs_command *command, struct gs_
             return GS_ENOMEM;
         }
     }
-    if (views != NULL && command->request.read.entries != NULL) {
+    command->error = command->error != 0 ? command->error : gs_access_admit_read(core, command);
+    if (command->error == 0 && command->request.read.entries != NULL) {
         return read_entries(core, command, update);
     }
     for (uint32_t i = 0; command->error == 0 && i < command->request.read.count; i++) {

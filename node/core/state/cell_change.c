@@ -11,6 +11,7 @@
 #include "node/core/log/keeping.h"
 #include "node/core/receive/apply.h"
 #include "node/core/replica.h"
+#include "node/core/rules/readers.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/compact.h"
 #include "node/core/state/expiry.h"
@@ -58,7 +59,10 @@ int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_de
         delta = &absorbed;
     }
     core->stats.aggregate_bytes -= gs_aggregate_bytes(cell->aggregate);
+    struct gs_readers_watch readers =
+        gs_readers_watch(core, gs_cell_type(cell), gs_cell_id(cell), cell->version > 0 ? cell->aggregate : NULL, delta);
     int error = gs_aggregate_apply(cell->aggregate, delta);
+    gs_readers_report(core, &readers, error == 0 ? cell->aggregate : NULL);
     core->stats.aggregate_bytes += gs_aggregate_bytes(cell->aggregate);
     if (error != 0) {
         return error;

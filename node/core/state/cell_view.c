@@ -3,6 +3,7 @@
 #include "node/base/local_memory.h"
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
+#include "node/core/rules/readers.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/expiry.h"
 #include "node/model/render/document.h"
@@ -25,7 +26,7 @@ static void keep_view(struct gs_core *core, struct gs_cell *cell, struct gs_view
     *(core->cells.shown_newest != NULL ? &core->cells.shown_newest->warm->shown_newer : &core->cells.shown_oldest) =
         cell;
     core->cells.shown_newest = cell;
-    core->cells.shown_bytes += sizeof *view + view->key.length + view->json.length;
+    core->cells.shown_bytes += gs_view_size(view);
     while (core->cells.shown_bytes > VIEW_BYTES_MAX && core->cells.shown_oldest != cell) {
         gs_cell_drop_view(core, core->cells.shown_oldest);
     }
@@ -107,7 +108,8 @@ struct gs_view *gs_cell_view(struct gs_core *core, struct gs_cell *cell, struct 
         if (!gs_id_valid(type) || !gs_id_valid(id)) {
             return NULL;
         }
-        return gs_view_new(gs_cell_key(type, id, bytes), (struct gs_slice){0}, (struct gs_slice){0});
+        struct gs_view *view = gs_view_new(gs_cell_key(type, id, bytes), (struct gs_slice){0}, (struct gs_slice){0});
+        return gs_readers_attach(core, type, NULL, view);
     }
     cell->warm->loaded_mono_ms = 0;
     if (cell->warm->view == NULL) {
@@ -115,6 +117,7 @@ struct gs_view *gs_cell_view(struct gs_core *core, struct gs_cell *cell, struct 
         struct gs_buffer json = {.memory = &local.memory};
         struct gs_view *view = write_document(core, cell, NULL, &json) == 0 ? new_view(core, cell, &json) : NULL;
         gs_buffer_close(&json);
+        view = gs_readers_attach(core, gs_cell_type(cell), cell->aggregate, view);
         if (view == NULL) {
             return NULL;
         }
@@ -156,5 +159,5 @@ struct gs_view *gs_cell_show(struct gs_core *core, struct gs_cell *cell, struct 
     }
     gs_buffer_close(&json);
     gs_arena_close(&arena);
-    return view;
+    return fields->with_readers ? gs_readers_attach(core, gs_cell_type(cell), cell->aggregate, view) : view;
 }

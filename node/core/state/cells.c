@@ -131,7 +131,7 @@ void gs_cell_drop_view(struct gs_core *core, struct gs_cell *cell) {
         cell->warm->shown_newer;
     *(cell->warm->shown_newer != NULL ? &cell->warm->shown_newer->warm->shown_older : &core->cells.shown_newest) =
         cell->warm->shown_older;
-    core->cells.shown_bytes -= sizeof *cell->warm->view + cell->warm->view->key.length + cell->warm->view->json.length;
+    core->cells.shown_bytes -= gs_view_size(cell->warm->view);
     gs_view_release(cell->warm->view);
     cell->warm->view = NULL;
 }

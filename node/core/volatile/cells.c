@@ -1,6 +1,7 @@
 #include "gossip/identity.h"
 #include "node/core/exchange/update.h"
 #include "node/core/replica.h"
+#include "node/core/rules/readers.h"
 #include "node/core/volatile/volatile.h"
 #include "node/model/render/document.h"
 
@@ -151,6 +152,8 @@ int gs_volatile_put(struct gs_core *core, struct gs_volatile_state *state, struc
         return GS_ENOMEM;
     }
     bool was_listed = exists(cell);
+    struct gs_readers_watch readers = gs_readers_watch(core, cell->type, cell->id, cell->aggregate, NULL);
+    gs_readers_report(core, &readers, state->aggregate);
     gs_aggregate_free(cell->aggregate);
     cell->aggregate = state->aggregate;
     cell->version = state->version;
@@ -288,7 +291,7 @@ struct gs_view *gs_volatile_view(const struct gs_core *core, const struct gs_vol
         view->version = cell != NULL ? cell->version : 0;
         memcpy(view->etag, etag, sizeof etag);
     }
-    return view;
+    return gs_readers_attach(core, type, shown ? cell->aggregate : NULL, view);
 }
 
 bool gs_volatile_is_counted(const struct gs_core *core) {

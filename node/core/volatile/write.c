@@ -243,8 +243,9 @@ static int stage(struct gs_core *core, struct staging *staging, const struct gs_
     return error != 0 ? refuse(result, error) : 0;
 }
 
-/* True if there is room for all of it. */
-static bool has_room(const struct gs_core *core, const struct staging *staging) {
+/* True if there is room for all of it. Players leave a quarter of the capacity to servers. */
+static bool has_room(const struct gs_core *core, const struct gs_command *command, const struct staging *staging) {
+    const size_t quarters = command->player.length > 0 ? 3 : 4;
     const struct gs_volatile *all = &core->volatiles;
     size_t count = all->cells.count;
     size_t bytes = all->bytes;
@@ -256,8 +257,8 @@ static bool has_room(const struct gs_core *core, const struct staging *staging) 
         count += cell == NULL ? 1 : 0;
         bytes += size > there ? size - there : 0;
     }
-    return staging->count == 0 || ((count <= GS_VOLATILE_AGGREGATES_MAX || count == all->cells.count) &&
-                                   (bytes <= GS_VOLATILE_BYTES_MAX || bytes == all->bytes));
+    return staging->count == 0 || ((count <= GS_VOLATILE_AGGREGATES_MAX * quarters / 4 || count == all->cells.count) &&
+                                   (bytes <= GS_VOLATILE_BYTES_MAX * quarters / 4 || bytes == all->bytes));
 }
 
 /* 0 or a failure of the core. */
@@ -316,8 +317,9 @@ int gs_volatile_write(struct gs_core *core, struct gs_command *command, uint32_t
     struct gs_write_result *result = &command->result.write.items[index];
     struct staging staging = {0};
     int failed = 0;
-    int error = stage(core, &staging, &command->request.write.writes[index], result);
-    if (error == 0 && !has_room(core, &staging)) {
+    int error = gs_access_admit_write(core, command, index);
+    error = error != 0 ? error : stage(core, &staging, &command->request.write.writes[index], result);
+    if (error == 0 && !has_room(core, command, &staging)) {
         error = refuse(result, GS_EOVERLOADED);
     }
     if (error == 0) {
@@ -336,9 +338,11 @@ static int write_atomic(struct gs_core *core, struct gs_command *command, struct
     int failed = 0;
     int error = 0;
     for (uint32_t i = 0; i < command->request.write.count && error == 0; i++) {
-        error = stage(core, &staging, &command->request.write.writes[i], &command->result.write.items[i]);
+        error = gs_access_admit_write(core, command, i);
+        error = error != 0 ? error
+                           : stage(core, &staging, &command->request.write.writes[i], &command->result.write.items[i]);
     }
-    if (error == 0 && !has_room(core, &staging)) {
+    if (error == 0 && !has_room(core, command, &staging)) {
         error = refuse(&command->result.write.items[0], GS_EOVERLOADED);
     }
     if (error == 0) {

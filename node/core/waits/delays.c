@@ -60,7 +60,7 @@ static enum need find_need(const struct gs_core *core, const struct gs_write_cha
 
 /* For how long after its arrival the write waits for declarations; 0: it does not. */
 static uint32_t find_declaration_ms(const struct gs_core *core, const struct gs_write *write) {
-    enum need need = NEED_NONE;
+    enum need need = write->feature_level != GS_FORM_BASE ? NEED_REQUIRED : NEED_NONE;
     for (uint32_t i = 0; i < write->change_count; i++) {
         enum need own = find_need(core, &write->changes[i]);
         need = own > need ? own : need;

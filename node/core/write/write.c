@@ -361,6 +361,9 @@ static int carry_out(struct gs_core *core, struct gs_command *command, uint32_t 
         (void)replay_write(core, known, write, command, result, group);
         return 0;
     }
+    if (gs_access_admit_write(core, command, index) != 0) { /* the aggregate may have expired since the first check */
+        return 0;
+    }
     if (command->progress.write.in_parts) { /* to look at all that is to go, for each group, would cost its square */
         return carry_out_parts(core, command, index, group);
     }
@@ -641,6 +644,10 @@ static int carry_out_all(struct gs_core *core, struct gs_command *command, bool 
             int failed = yield(core, command, i, update);
             *ret_waits = failed == 0;
             return failed;
+        }
+        if (command->player.length > 0 && gs_idempotency_known(core, command, i) == NULL &&
+            gs_access_admit_write(core, command, i) != 0) {
+            continue; /* before it waits, and before it moves a home */
         }
         int delayed = command->request.write.atomic ? 0 : await_events(core, command, i, i + 1, ret_waits, update);
         if (delayed != 0 || *ret_waits) {

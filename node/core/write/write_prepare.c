@@ -375,6 +375,17 @@ static bool repeats_erasure(const struct gs_core *core, const struct gs_write *w
            gs_erasure_is_recorded(core, write->changes[0].aggregate_type, write->changes[0].aggregate_id);
 }
 
+static int check_feature_level(const struct gs_core *core, const struct gs_write *write, struct gs_problem *problem) {
+    if (write->feature_level == GS_FORM_BASE || gs_forms_may_write(core, write->feature_level)) {
+        return 0;
+    }
+    const char *region = gs_forms_who_lacks(core, write->feature_level);
+    return gs_problem_set(
+        problem, GS_EOLDREGION, NULL,
+        "region %s has not yet declared support for this feature: upgrade, start or retire that region",
+        region != NULL ? region : "this");
+}
+
 static void fill_event(const struct gs_core *core, const struct gs_write *write, const struct gs_stamp *stamp,
                        struct gs_event *event) {
     *event = (struct gs_event){
@@ -434,6 +445,7 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
     int error = gs_write_check(write, &result->problem);
     error = error != 0 ? error : check_durable(core, write, &result->problem);
     error = error != 0 ? error : gs_erasure_admit(core, write, &result->problem);
+    error = error != 0 ? error : check_feature_level(core, write, &result->problem);
     if (error != 0) {
         return error;
     }

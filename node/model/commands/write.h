@@ -63,6 +63,7 @@ struct gs_write {
     struct gs_slice detached; /* canonical map, or empty */
     bool internal;            /* may write aggregates that are the node's own */
     bool undivided;           /* one event, or none: GS_ETOOBIG; else what takes away more than one holds is several */
+    uint32_t feature_level;   /* that every member must have (enum gs_form); otherwise GS_EOLDREGION */
     uint32_t change_count;
     const struct gs_write_change *changes;
 };
@@ -109,6 +110,7 @@ struct gs_write_result {
     struct gs_arena *arena;          /* the command's */
     const char *current_tag;   /* 409, 412: the ETag of what is there, if the write is about it alone; in the arena */
     bool replayed;             /* the idempotency key was known: this is the earlier event */
+    bool may_read;             /* the command's player may read the state before the write */
     bool is_volatile;          /* nothing of it is stored: seq is 0 */
     bool at_home;              /* one region decides about what it changes, … */
     struct gs_home_shown home; /* … which is away (GS_EHOME), or did when it was `replayed`; else this one did */

@@ -51,6 +51,7 @@ enum setting {
     STREAM_CLIENTS,
     RATE_ADDRESS,
     RATE_SUBJECT,
+    RATE_PLAYER,
     TRUSTED_PROXIES,
     CORS_ORIGINS,
     PURGE_URL,
@@ -159,6 +160,8 @@ static const struct {
                       "requests per second per client address; 0: unlimited", .least = 0, .most = 10000000},
     [RATE_SUBJECT] = {"GS_RATE_SUBJECT", "rate-subject", "100000",
                       "requests per second per token subject; 0: unlimited", .least = 0, .most = 10000000},
+    [RATE_PLAYER] = {"GS_RATE_PLAYER", "rate-player", "50", "requests per second per player; 0: unlimited", .least = 0,
+                     .most = 10000000},
     [TRUSTED_PROXIES] = {"GS_TRUSTED_PROXIES", "trusted-proxies", "",
                          "IP addresses of proxies whose X-Forwarded-For is trusted"},
     [CORS_ORIGINS] = {"GS_CORS_ORIGINS", "cors-origins", "",
@@ -432,6 +435,7 @@ static int read_http(const char *values[SETTING_COUNT], struct gs_serve_config *
     uint32_t scheduling = 0;
     uint64_t address = 0;
     uint64_t subject = 0;
+    uint64_t player = 0;
     uint64_t queue_target = 0;
     if (strcmp(values[TLS], "off") != 0) {
         return gs_problem_set(
@@ -443,11 +447,15 @@ static int read_http(const char *values[SETTING_COUNT], struct gs_serve_config *
         error = read_number(values, RATE_SUBJECT, &subject, problem);
     }
     if (error == 0) {
+        error = read_number(values, RATE_PLAYER, &player, problem);
+    }
+    if (error == 0) {
         error = read_number(values, QUEUE_TARGET, &queue_target, problem);
     }
     config->queue_target_ms = (uint32_t)queue_target;
     config->rate_address = (uint32_t)address;
     config->rate_subject = (uint32_t)subject;
+    config->rate_player = (uint32_t)player;
     config->trusted_proxies = values[TRUSTED_PROXIES];
     config->cors_origins = values[CORS_ORIGINS];
     config->purge_url = values[PURGE_URL];

@@ -57,6 +57,7 @@ struct gs_serve_config {
     uint32_t stream_clients;
     uint32_t rate_address; /* requests a second; 0: no limit */
     uint32_t rate_subject;
+    uint32_t rate_player;
     const char *trusted_proxies; /* "" : none */
     const char *cors_origins;    /* "" : none */
     const char *purge_url;       /* NULL: nobody is told */

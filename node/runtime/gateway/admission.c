@@ -37,10 +37,12 @@ void gs_admission_enter(struct gs_admission *admission, struct gs_admission_call
     call->previous->next = call;
     admission->list.previous = call;
     admission->waiting++;
+    admission->players += call->is_player ? 1 : 0;
 }
 
 void gs_admission_leave(struct gs_admission *admission, struct gs_admission_call *call) {
     call->next->previous = call->previous;
     call->previous->next = call->next;
     admission->waiting--;
+    admission->players -= call->is_player ? 1 : 0;
 }

@@ -26,11 +26,13 @@ struct gs_admission_call {
     struct gs_admission_call *next, *previous;
     int64_t since_ms; /* CLOCK_MONOTONIC */
     bool will_retry;  /* set by the submitter: a rejection only delays the call, and is not counted */
+    bool is_player;   /* of a player token */
 };
 
 struct gs_admission {
     struct gs_admission_call list; /* head of a ring, oldest first */
     uint32_t waiting;
+    uint32_t players;   /* the waiting calls of players */
     uint32_t target_ms; /* 0: nobody is refused */
     uint64_t refused;
     int64_t window_ms;                      /* when the window began */
@@ -42,6 +44,11 @@ void gs_admission_init(struct gs_admission *admission);
 /* The call is in the list until gs_admission_leave. */
 void gs_admission_enter(struct gs_admission *admission, struct gs_admission_call *call, int64_t now_ms);
 void gs_admission_leave(struct gs_admission *admission, struct gs_admission_call *call);
+
+/* True if players have more than three quarters of the waiting calls. Then an overload rejects only their calls. */
+static inline bool gs_admission_is_held_by_players(const struct gs_admission *admission) {
+    return 4 * (uint64_t)admission->players > 3 * (uint64_t)admission->waiting;
+}
 
 /* A commit of `bytes` took the store `took_ms`. */
 void gs_admission_committed(struct gs_admission *admission, size_t bytes, uint64_t took_ms, int64_t now_ms);

@@ -111,12 +111,14 @@ static int enqueue(struct gs_gateway *gateway, struct gs_command *command, bool 
     struct gs_pending_command *call = command->owner;
     int64_t now_ms = (int64_t)gs_mono_ms();
     int error = 0;
+    call->waiting.is_player = command->player.length > 0;
     pthread_mutex_lock(&gateway->lock);
     if (gateway->shut) {
         error = GS_ESHUTDOWN;
     } else if (gateway->count == GS_CORE_COMMANDS_MAX) {
         error = GS_EOVERLOADED;
-    } else if (command->kind != GS_COMMAND_STATUS && must_reject(gateway, now_ms)) {
+    } else if (command->kind != GS_COMMAND_STATUS && must_reject(gateway, now_ms) &&
+               (call->waiting.is_player || !gs_admission_is_held_by_players(&gateway->admission))) {
         gateway->admission.refused += call->waiting.will_retry ? 0 : 1;
         error = GS_EOVERLOADED;
     } else {
@@ -181,7 +183,7 @@ int gs_gateway_start_pulse(struct gs_gateway *gateway, const struct gs_priority 
 bool gs_gateway_is_overloaded(struct gs_gateway *gateway) {
     int64_t now_ms = (int64_t)gs_mono_ms();
     pthread_mutex_lock(&gateway->lock);
-    bool full = must_reject(gateway, now_ms);
+    bool full = must_reject(gateway, now_ms) && !gs_admission_is_held_by_players(&gateway->admission);
     gateway->admission.refused += full ? 1 : 0;
     pthread_mutex_unlock(&gateway->lock);
     return full;

@@ -1,5 +1,7 @@
 #include "node/runtime/gateway/news.h"
 
+#include "node/model/readers.h"
+
 #include <stdlib.h>
 
 struct gs_news {
@@ -9,6 +11,7 @@ struct gs_news {
     void *context;
     struct gs_buffer names;
     bool lost;
+    struct gs_buffer reader_changes;
 };
 
 struct gs_news *gs_news_new(void) {
@@ -25,6 +28,7 @@ void gs_news_free(struct gs_news *news) {
         pthread_mutex_destroy(&news->lock);
         gs_signal_destroy(&news->signal);
         gs_buffer_close(&news->names);
+        gs_buffer_close(&news->reader_changes);
         free(news);
     }
 }
@@ -80,4 +84,27 @@ bool gs_news_take_names(struct gs_news *news, struct gs_buffer *ret_names) {
     news->lost = false;
     pthread_mutex_unlock(&news->lock);
     return lost;
+}
+
+void gs_news_add_reader_changes(struct gs_news *news, const struct gs_buffer *changes) {
+    if (changes->length == 0 && changes->failed == 0) {
+        return;
+    }
+    struct gs_buffer *all = &news->reader_changes;
+    pthread_mutex_lock(&news->lock);
+    if (news->heard != NULL && (changes->failed != 0 || all->length + changes->length > GS_READER_CHANGES_BYTES_MAX)) {
+        gs_buffer_close(all);
+        all->failed = GS_ETOOBIG;
+    } else if (news->heard != NULL) {
+        gs_buffer_append(all, changes->bytes, changes->length);
+    }
+    pthread_mutex_unlock(&news->lock);
+}
+
+struct gs_buffer gs_news_take_reader_changes(struct gs_news *news) {
+    pthread_mutex_lock(&news->lock);
+    const struct gs_buffer changes = news->reader_changes;
+    news->reader_changes = (struct gs_buffer){0};
+    pthread_mutex_unlock(&news->lock);
+    return changes;
 }

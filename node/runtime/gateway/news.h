@@ -38,4 +38,9 @@ void gs_news_listen(struct gs_news *news, void (*heard)(void *context), void *co
  * were more than are kept. */
 bool gs_news_take_names(struct gs_news *news, struct gs_buffer *ret_names);
 
+/* The loop's: changes of who may read what (node/model/readers.h), before anything that follows them can be read. */
+void gs_news_add_reader_changes(struct gs_news *news, const struct gs_buffer *changes);
+/* Hands over the changes since the last call; the caller closes the buffer. Its `failed` is set if some are missing. */
+struct gs_buffer gs_news_take_reader_changes(struct gs_news *news);
+
 #endif

@@ -34,7 +34,7 @@ struct gs_view_cache {
 
 /* All that an entry takes, but for what malloc adds. */
 static size_t cached_bytes(const struct gs_view *view) {
-    return sizeof(struct cached) + sizeof *view + view->key.length + view->json.length + view->tag.length;
+    return sizeof(struct cached) + gs_view_size(view) + view->tag.length;
 }
 
 static struct shard *shard_of(struct gs_view_cache *cache, struct gs_slice key) {

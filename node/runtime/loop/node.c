@@ -30,10 +30,11 @@ static bool publish(struct gs_node *node, const struct gs_update *update, bool s
     if (update->forget_views) {
         gs_view_cache_clear(cache);
     }
+    gs_news_add_reader_changes(news, &update->reader_changes);
     for (uint32_t i = 0; i < update->publish_count; i++) {
-        if (update->publishes[i].view != NULL) {
+        if (update->publishes[i].view != NULL && !update->forget_views) {
             gs_view_cache_put(cache, update->publishes[i].view);
-        } else {
+        } else if (update->publishes[i].view == NULL) {
             gs_view_cache_forget(cache, update->publishes[i].key);
             if (!stored || update->publishes[i].is_volatile) {
                 gs_news_name(news, update->publishes[i].key);

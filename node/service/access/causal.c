@@ -46,7 +46,7 @@ static int check_gate(struct gs_request *request, struct gs_response *response, 
     bool waits = error == GS_EBUSY && gs_mono_ms() < wait->deadline_ms;
     if (waits && wait->waiters == NULL) {
         wait->waiters = &gs_request_long_waits(request)->causal;
-        error = atomic_fetch_add(wait->waiters, 1) >= gs_request_long_waits(request)->max ? GS_EOVERLOADED : error;
+        error = atomic_fetch_add(wait->waiters, 1) >= gs_request_waits_max(request) ? GS_EOVERLOADED : error;
     }
     if (waits && error == GS_EBUSY) {
         return gs_await_signal(request, gs_causal_gate_signal(gate), seen, wait->deadline_ms, check_gate);
@@ -85,7 +85,7 @@ static int explain(struct gs_request *request, struct gs_response *response, str
     if (fault->problem.code == GS_EOVERLOADED) {
         return gs_problem_set(&fault->problem, GS_EOVERLOADED, wait->header,
                               "%u requests are already waiting for other regions",
-                              (unsigned)gs_request_long_waits(request)->max);
+                              (unsigned)gs_request_waits_max(request));
     }
     return fault->problem.code;
 }

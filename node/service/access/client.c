@@ -97,7 +97,10 @@ int gs_request_limit_address(struct gs_request *request, struct gs_fault *fault)
 }
 
 int gs_request_limit_subject(struct gs_request *request, struct gs_fault *fault) {
-    return take(request, request->service->subject_limit, request->principal->subject, "subject", fault);
+    const struct gs_principal *principal = request->principal;
+    int error =
+        principal->player ? take(request, request->service->player_limit, principal->subject, "player", fault) : 0;
+    return error != 0 ? error : take(request, request->service->subject_limit, principal->subject, "subject", fault);
 }
 
 int gs_caller_limit(struct gs_service *service, const struct gs_caller *caller, struct gs_fault *fault) {

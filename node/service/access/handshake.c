@@ -83,12 +83,13 @@ int gs_handshake_check(struct gs_request *request, struct gs_slice ticket, struc
     return error != 0 ? error : gs_request_read_reason(request, fault);
 }
 
-int gs_handshake_check_renewal(struct gs_request *request, struct gs_slice token, struct gs_slice subject,
+int gs_handshake_check_renewal(struct gs_request *request, struct gs_slice token, const struct gs_principal *present,
                                struct gs_fault *fault) {
     int error = gs_request_limit_address(request, fault);
     error = error != 0 ? error : gs_request_authenticate_token(request, token, fault);
     error = error != 0 ? error : gs_request_limit_subject(request, fault);
-    if (error == 0 && gs_slice_compare(request->principal->subject, subject) != 0) {
+    if (error == 0 && (gs_slice_compare(request->principal->subject, present->subject) != 0 ||
+                       request->principal->player != present->player)) {
         return gs_problem_set(&fault->problem, GS_EFORBIDDEN, "/token",
                               "the new token must have the same subject as the connection");
     }

@@ -6,8 +6,8 @@
 
 /* Sets request->principal. GS_ERATE, GS_EFORBIDDEN, GS_ETOKEN, GS_EBANNED, GS_EREQUEST, GS_ENOMEM. */
 int gs_handshake_check(struct gs_request *request, struct gs_slice ticket, struct gs_fault *fault);
-/* The checks of gs_service_renew; `subject` is that of the connection. */
-int gs_handshake_check_renewal(struct gs_request *request, struct gs_slice token, struct gs_slice subject,
+/* The checks of gs_service_renew; `present` is the principal of the connection. */
+int gs_handshake_check_renewal(struct gs_request *request, struct gs_slice token, const struct gs_principal *present,
                                struct gs_fault *fault);
 
 /* Audits the handshake as a read of /stream, or as a rejection if request->fault is set. */

@@ -1,5 +1,6 @@
 #include "node/service/admin/decision.h"
 
+#include "node/service/access/causal.h"
 #include "node/service/context.h"
 #include "node/service/request/text.h"
 #include "node/service/state/writing.h"
@@ -58,6 +59,7 @@ static int make_write(const struct gs_request *request, const struct gs_admin_de
         .event_type = gs_text_slice(decision->event_type),
         .actor = request->principal->subject,
         .internal = true,
+        .feature_level = decision->feature_level,
         .change_count = 1,
         .changes = change,
     };
@@ -80,6 +82,10 @@ int gs_await_decision(struct gs_request *request, const struct gs_admin_decision
     if (command == NULL || make_write(request, decision, command) != 0) {
         gs_command_free(command);
         return gs_fault_set(&request->fault, GS_ENOMEM);
+    }
+    if (decision->feature_level != 0) {
+        command->wait_ms = GS_CAUSAL_WAIT_DEFAULT_MS;
+        command->waits_max = gs_request_waits_max(request);
     }
     return gs_await_command(request, command, check_decision);
 }

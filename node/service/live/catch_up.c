@@ -1,5 +1,6 @@
 #include "node/service/live/catch_up.h"
 
+#include "node/service/live/players.h"
 #include "node/service/live/resume.h"
 #include "node/service/live/scan.h"
 #include "node/service/live/views.h"
@@ -67,10 +68,14 @@ static const struct gs_recent_item *next_unlogged(const struct gs_hub *hub, stru
 static int write_change(struct gs_hub *hub, const struct gs_change_ask *ask, struct gs_buffer *out) {
     size_t length = out->length;
     bool wanted = false;
+    int error = gs_players_check_change(hub, ask);
+    if (error != 0) {
+        return error;
+    }
     gs_buffer_text(out, "{\"change\":{\"id\":\"");
     gs_buffer_text(out, ask->subscription->id);
     gs_buffer_text(out, "\",");
-    int error = gs_hub_change_text(hub, ask, out, &wanted);
+    error = gs_hub_change_text(hub, ask, out, &wanted);
     if (error != 0 || !wanted) {
         out->length = length;
         return error != 0 ? error : FILTERED;

@@ -1,6 +1,7 @@
 #include "node/service/live/change.h"
 
 #include "node/runtime/gateway/renames.h"
+#include "node/service/access/player.h"
 
 #include <globalstate/json_document.h>
 
@@ -56,14 +57,16 @@ static const struct gs_delta *delta_of(const struct gs_event *event, const struc
 }
 
 static void write_event(const struct gs_tail *tail, const struct gs_past_record *record, const struct gs_event *event,
-                        struct gs_buffer *out) {
+                        bool with_actor, struct gs_buffer *out) {
     struct gs_namer namer = gs_past_namer(&tail->past);
     gs_json_object(out, NULL);
     gs_json_open_text(out, "eventId");
     gs_past_event_id_write(&record->head.origin, event->seq, out);
     gs_json_close_text(out);
     gs_json_slice(out, "eventType", event->event_type);
-    gs_json_slice(out, "actor", event->actor);
+    if (with_actor) {
+        gs_json_slice(out, "actor", event->actor);
+    }
     gs_json_open_text(out, "region");
     namer.write(namer.context, &record->head.origin, out);
     gs_json_close_text(out);
@@ -97,7 +100,7 @@ static int write_events(struct gs_tail *tail, const struct gs_change_ask *ask, c
             continue;
         }
         said->touched = said->touched || touches(tail, ask, delta);
-        write_event(tail, record, event, out);
+        write_event(tail, record, event, !ask->subscription->is_player, out);
     }
     gs_json_end_array(out);
     return out->failed;
@@ -135,22 +138,65 @@ static int write_outcome(struct gs_tail *tail, const struct gs_change_ask *ask, 
     return error;
 }
 
+/* Without the operations that move rights between regions. */
+static int write_ops_for_player(const struct gs_delta *delta, struct gs_buffer *out) {
+    struct gs_arena arena = {0};
+    struct gs_change *changes = gs_arena_alloc(&arena, (delta->count + 1) * sizeof *changes);
+    struct gs_delta shown = *delta;
+    if (changes == NULL) {
+        return GS_ENOMEM;
+    }
+    shown.changes = changes;
+    shown.count = 0;
+    for (uint32_t i = 0; i < delta->count; i++) {
+        const enum gs_op_kind kind = delta->changes[i].kind;
+        if (kind != GS_OP_TRANSFER && kind != GS_OP_TAKEOVER && kind != GS_OP_DRAW) {
+            changes[shown.count++] = delta->changes[i];
+        }
+    }
+    gs_json_name(out, "ops");
+    gs_delta_write_json(&shown, out);
+    gs_arena_close(&arena);
+    return 0;
+}
+
 static int write_without_state(struct gs_tail *tail, const struct gs_change_ask *ask,
                                const struct gs_past_record *record, uint32_t event, struct gs_buffer *out) {
     const struct gs_past_only only = {.type = ask->type, .id = ask->id};
     if (record == NULL) {
         return write_outcome(tail, ask, out);
     }
-    int error = gs_past_change_write(&tail->past, record, event, &only, ask->ops, out);
+    const bool is_player = ask->subscription->is_player;
+    int error = gs_past_change_write(&tail->past, record, event, &only, ask->ops && !is_player, out);
+    if (error == 0 && ask->ops && is_player) {
+        error = write_ops_for_player(delta_of(&record->events[event], ask), out);
+    }
     return error == 0 && takes_away(delta_of(&record->events[event], ask)) ? write_outcome(tail, ask, out) : error;
+}
+
+void gs_change_write_document(struct gs_gateway *gateway, const struct gs_subscription *subscription,
+                              struct gs_slice document, struct gs_buffer *out) {
+    struct gs_buffer redacted = {0};
+    if (subscription->is_player) {
+        gs_player_write_document(document, &redacted);
+        document = gs_slice_make(redacted.bytes, redacted.length);
+    }
+    if (redacted.failed != 0) {
+        out->failed = redacted.failed;
+    } else if (subscription->show.count > 0) {
+        gs_fields_write_document(&subscription->show, gateway, document, out);
+    } else {
+        gs_buffer_append(out, document.bytes, document.length);
+    }
+    gs_buffer_close(&redacted);
 }
 
 /* The members of the state's document, without its braces. */
 static void write_state(const struct gs_tail *tail, const struct gs_change_ask *ask, struct gs_buffer *out) {
     struct gs_slice document = ask->view->json;
     struct gs_buffer cut = {0};
-    if (ask->subscription->show.count > 0) {
-        gs_fields_write_document(&ask->subscription->show, tail->gateway, document, &cut);
+    if (ask->subscription->show.count > 0 || ask->subscription->is_player) {
+        gs_change_write_document(tail->gateway, ask->subscription, document, &cut);
         document = gs_slice_make(cut.bytes, cut.length);
     }
     if (cut.failed == 0) {

@@ -20,6 +20,11 @@ struct gs_change_ask {
     const struct gs_subscription *subscription; /* its `fields`, `show` and progress shape the change */
 };
 
+/* Appends a state document as the subscription's client gets it: with the fields of `show`, and redacted for a player.
+ */
+void gs_change_write_document(struct gs_gateway *gateway, const struct gs_subscription *subscription,
+                              struct gs_slice document, struct gs_buffer *out);
+
 /* Appends the members of "change" but for its id and cursor, unless the subscription does not want the change: then
  * `ret_wanted` is false. GS_EGONE: what there is to say of it is no longer kept. GS_EBUSY: ask again in a moment. Other
  * errors: gs_past_record_load. */

@@ -1,6 +1,7 @@
 /* What a client says, and whose turn it is among its subscriptions. */
 #include "node/service/live/catch_up.h"
 
+#include "node/service/live/players.h"
 #include "node/service/live/resume.h"
 #include "node/service/pipeline/envelope.h"
 #include "node/service/request/members.h"
@@ -154,6 +155,29 @@ static int next_of(struct gs_hub *hub, struct gs_subscription *subscription, str
                                                     : gs_catch_up(hub, subscription, out);
 }
 
+/* A message is dropped if the permission has changed while it was built. Its changes are then lost, so the live query
+ * ends or is reset. */
+static int next_of_player(struct gs_hub *hub, struct gs_subscription *subscription, struct gs_buffer *out) {
+    int result = gs_players_review(hub, subscription);
+    result = result != 0 ? result : next_of(hub, subscription, out);
+    if (result != 1) {
+        return result;
+    }
+    result = gs_players_review(hub, subscription);
+    if (result == GS_EBUSY) {
+        gs_subscription_reset(subscription, "history_gone");
+    }
+    return result != 0 ? result : 1;
+}
+
+static void end_forbidden(struct gs_client *client, const struct gs_subscription *subscription) {
+    struct gs_problem problem;
+    (void)gs_problem_set(&problem, GS_EACCESS, "/aggregates",
+                         "the access rules do not allow this player to read every aggregate of the live query");
+    refuse(client, subscription->id, &problem);
+    remove_query(client, find(client, subscription->id));
+}
+
 static int next_reply(struct gs_client *client, struct gs_buffer *out) {
     const char *reply = (const char *)client->replies.bytes + client->replied;
     size_t length = strlen(reply);
@@ -193,7 +217,7 @@ int gs_hub_next(struct gs_hub *hub, struct gs_client *client, struct gs_buffer *
         if (subscription->step == GS_STEP_FOLLOW && !subscription->behind) {
             continue;
         }
-        int error = next_of(hub, subscription, out);
+        int error = subscription->is_player ? next_of_player(hub, subscription, out) : next_of(hub, subscription, out);
         if (error == 1) {
             return out->failed != 0 ? out->failed : 1;
         }
@@ -201,6 +225,10 @@ int gs_hub_next(struct gs_hub *hub, struct gs_client *client, struct gs_buffer *
             return error;
         }
         out->length = 0;
+        if (error == GS_EACCESS) {
+            end_forbidden(client, subscription);
+            return client->replies.failed != 0 ? GS_ENOMEM : next_reply(client, out);
+        }
         if (error == GS_ENOTCAUGHTUP && waits == GS_WAITS_NOT) {
             waits = GS_WAITS_FOR_REGIONS;
         } else if (error != 0 && error != GS_ENOTCAUGHTUP) {

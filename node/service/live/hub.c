@@ -3,6 +3,7 @@
 #include "node/base/clock.h"
 #include "node/runtime/gateway/news.h"
 #include "node/service/live/catch_up.h"
+#include "node/service/live/players.h"
 #include "node/service/live/views.h"
 
 #include <sodium.h>
@@ -120,8 +121,7 @@ void gs_client_reply(struct gs_client *client, const struct gs_buffer *message) 
     gs_buffer_byte(&client->replies, 0);
 }
 
-/* From here on it has something to hear. */
-static void fall_behind(struct gs_hub *hub, struct gs_subscription *subscription) {
+void gs_hub_fall_behind(struct gs_hub *hub, struct gs_subscription *subscription) {
     if (subscription->step == GS_STEP_FOLLOW && !subscription->behind) {
         subscription->behind = true;
         subscription->place = gs_place_retain(hub->head);
@@ -133,7 +133,7 @@ static void mark(struct gs_hub *hub, uint64_t hash, struct gs_slice type, struct
     struct gs_selector *selector = hub->watchers[hash & (hub->watcher_count - 1)];
     for (; selector != NULL; selector = selector->next) {
         if (selector->hash == hash && gs_selector_matches(selector, type, id)) {
-            fall_behind(hub, selector->subscription);
+            gs_hub_fall_behind(hub, selector->subscription);
         }
     }
 }
@@ -175,7 +175,7 @@ static void begin_run(struct gs_hub *hub) {
         for (struct gs_subscription *one = client->subscriptions; one != NULL; one = one->next) {
             if (one->has_volatile && (one->step == GS_STEP_FOLLOW || one->behind)) {
                 one->volatile_is_stale = true;
-                fall_behind(hub, one);
+                gs_hub_fall_behind(hub, one);
             }
         }
     }
@@ -322,6 +322,9 @@ uint32_t gs_hub_turn(struct gs_hub *hub) {
     uint64_t position = hub->tail.position;
     uint64_t now_ms = gs_mono_ms();
     hub->turns += error == 0 ? 1 : 0;
+    if (error == 0) {
+        gs_players_take_reports(hub);
+    }
     error = error == 0 ? read_on(hub, &more) : error;
     bool waiting = hub->waiting > 0;
     if (hub->tail.position != position || now_ms - hub->woken_ms >= WAITING_MS) {

@@ -95,6 +95,9 @@ uint32_t gs_hub_turn(struct gs_hub *hub);
  * the connection has to end, and its client resumes. */
 int gs_hub_next(struct gs_hub *hub, struct gs_client *client, struct gs_buffer *out);
 
+/* The subscription may have something to send from here on, and its client is woken. */
+void gs_hub_fall_behind(struct gs_hub *hub, struct gs_subscription *subscription);
+
 /* Is there something that gs_hub_next may say? */
 bool gs_client_has_more(const struct gs_client *client);
 

@@ -1,6 +1,7 @@
 #include "node/service/live/resume.h"
 
 #include "node/service/live/catch_up.h"
+#include "node/service/live/players.h"
 #include "node/service/live/scan.h"
 #include "node/service/request/fault.h"
 
@@ -272,6 +273,13 @@ int gs_resume_from_cursor(struct gs_hub *hub, struct gs_subscription *subscripti
         }
         gs_subscription_reset(subscription, "history_gone");
         return 0;
+    }
+    if (subscription->is_player) { /* the player may not have been a reader of the events since the cursor */
+        int denied = gs_players_check_all(hub, subscription);
+        if (denied == 0) {
+            gs_subscription_reset(subscription, "history_gone");
+        }
+        return denied;
     }
     int error =
         gs_cursor_find_above(since, &tail->log, tail->past.reader, gs_scan_floor(hub, subscription), &position, &event);

@@ -2,6 +2,7 @@
 
 #include "node/base/assertion.h"
 #include "node/service/access/client.h"
+#include "node/service/access/player.h"
 #include "node/service/context.h"
 #include "node/service/live/listener.h"
 #include "node/service/pipeline/envelope.h"
@@ -24,7 +25,8 @@ struct gs_session {
     void *owner;
     struct gs_caller caller;
     struct gs_pipeline *pipeline;
-    struct gs_listener *listener; /* NULL until a message needs the hub, which is idle without listeners */
+    struct gs_listener *listener;  /* NULL until a message needs the hub, which is idle without listeners */
+    struct gs_player_claim *claim; /* NULL for a server */
     bool packed;
     bool notified;      /* that its token is about to expire */
     bool listener_next; /* responses and live messages take turns */
@@ -96,6 +98,11 @@ int64_t gs_sessions_work(struct gs_sessions *sessions) {
 
 static int join(struct gs_session *session, struct gs_fault *fault) {
     struct gs_sessions *sessions = session->sessions;
+    const struct gs_principal *principal = gs_caller_principal(&session->caller);
+    if (principal->player && gs_player_claim(sessions->service->player_quotas, principal->subject, GS_PLAYER_SOCKET,
+                                             sessions->config.limit, &session->claim, &fault->problem) != 0) {
+        return fault->problem.code;
+    }
     if (sessions->count >= sessions->config.limit || sessions->stopped) {
         return gs_problem_set(&fault->problem, GS_EOVERLOADED, NULL, "the limit of %u connected clients is reached",
                               (unsigned)sessions->config.limit);
@@ -149,6 +156,7 @@ void gs_session_close(struct gs_session *session) {
     }
     gs_listener_close(session->listener);
     gs_pipeline_close(session->pipeline);
+    gs_player_release(&session->claim);
     gs_caller_close(&session->caller);
     free(session);
 }
@@ -226,6 +234,9 @@ static int pass_to_hub(struct gs_session *session, struct gs_slice message) {
                                              session->owner);
     }
     int limited = gs_caller_limit(session->sessions->service, &session->caller, &fault);
+    if (limited == 0 && session->claim != NULL) {
+        limited = gs_player_check_size(message.length, &fault.problem);
+    }
     return session->listener == NULL
                ? GS_ENOMEM
                : gs_listener_receive(session->listener, message, limited != 0 ? &fault.problem : NULL);

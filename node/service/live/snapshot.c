@@ -3,6 +3,7 @@
 #include "node/service/live/catch_up.h"
 
 #include "node/model/command.h"
+#include "node/service/access/player.h"
 #include "node/service/live/change.h"
 #include "node/service/live/resume.h"
 #include "node/service/request/json_walk.h"
@@ -48,7 +49,8 @@ static int list_ids(struct gs_hub *hub, const struct gs_selector *selector, stru
 /* The next page of a pattern, or several selectors that each name one aggregate. */
 static int choose_keys(struct gs_hub *hub, struct gs_subscription *subscription, struct gs_command *read) {
     const struct gs_selector *selector = &subscription->selectors[subscription->page_selector];
-    if (subscription->from_now) {
+    const uint32_t most = subscription->is_player ? GS_PLAYER_AGGREGATES_MAX : PAGE; /* one read admits a player */
+    if (subscription->from_now && !subscription->is_player) {
         subscription->from_now = false;
         subscription->page_selector = subscription->selector_count;
         return 0;
@@ -67,8 +69,8 @@ static int choose_keys(struct gs_hub *hub, struct gs_subscription *subscription,
         }
         return error;
     }
-    struct gs_read_key *keys = gs_arena_alloc(&read->arena, PAGE * sizeof *keys);
-    while (keys != NULL && read->request.read.count < PAGE &&
+    struct gs_read_key *keys = gs_arena_alloc(&read->arena, most * sizeof *keys);
+    while (keys != NULL && read->request.read.count < most &&
            subscription->page_selector < subscription->selector_count &&
            !subscription->selectors[subscription->page_selector].is_prefix) {
         selector = &subscription->selectors[subscription->page_selector++];
@@ -87,13 +89,9 @@ static bool shows_states(const struct gs_subscription *subscription) {
 /* Who does not want states, or may not see them, learns which version there is. */
 static void write_item(struct gs_gateway *gateway, const struct gs_subscription *subscription,
                        const struct gs_read_key *key, const struct gs_view *view, struct gs_buffer *out) {
-    if (shows_states(subscription) && subscription->show.count > 0) {
-        gs_json_name(out, NULL);
-        gs_fields_write_document(&subscription->show, gateway, view->json, out);
-        return;
-    }
     if (shows_states(subscription)) {
-        gs_json_raw(out, NULL, view->json);
+        gs_json_name(out, NULL);
+        gs_change_write_document(gateway, subscription, view->json, out);
         return;
     }
     gs_json_object(out, NULL);
@@ -116,7 +114,7 @@ static int write_items(struct gs_hub *hub, struct gs_subscription *subscription,
             !gs_principal_covers(principal, key->aggregate_type, key->aggregate_id)) {
             continue; /* two selectors may name it */
         }
-        if (view->exists) {
+        if (view->exists && !subscription->from_now) { /* a player's versions are read even then */
             write_item(hub->tail.gateway, subscription, key, view, out);
         }
         const struct gs_shown_item shown = {.hash = hash, .version = view->is_volatile ? 0 : view->version};
@@ -132,8 +130,10 @@ static int write_page(struct gs_hub *hub, struct gs_subscription *subscription, 
         shows_states(subscription) ? gs_subscription_view_fields(subscription) : gs_change_no_fields;
     int error = choose_keys(hub, subscription, read);
     if (error == 0 && read->request.read.count > 0) {
+        read->player = subscription->client->principal->player_sub;
         gs_gateway_call(hub->tail.gateway, read);
         error = read->error;
+        subscription->is_admitted = subscription->is_admitted || (subscription->is_player && error == 0);
         gs_subscription_note_ahead(subscription, hub->turns);
     }
     gs_json_object(out, NULL);
@@ -210,7 +210,8 @@ int gs_snapshot_page(struct gs_hub *hub, struct gs_subscription *subscription, s
         subscription->page_selector = selector;
         memcpy(subscription->page_after, after, sizeof after);
         out->length = 0;
-        return error == GS_ENOMEM ? error : GS_EBUSY;
+        return error == GS_ENOMEM || error == GS_EACCESS ? error : GS_EBUSY;
     }
+    subscription->from_now = false;
     return 1;
 }

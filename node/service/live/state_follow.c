@@ -1,9 +1,11 @@
 #include "node/service/live/state_follow.h"
 
+#include "node/service/access/player.h"
 #include "node/service/live/feed_follow.h"
 #include "node/service/request/event_stream.h"
 #include "node/service/request/fields.h"
 #include "node/service/request/json_walk.h"
+#include "node/service/request/text.h"
 #include "node/service/request/view.h"
 
 #include <string.h>
@@ -20,9 +22,8 @@ struct following {
 };
 
 /* The document, unless only some fields are wanted, and these are as they were. GS_ENOMEM. */
-static int write_view(struct following *following, const struct gs_view *view, struct gs_slice cursor,
-                      struct gs_buffer *text) {
-    struct gs_slice document = view->exists ? view->json : gs_slice_make("null", 4);
+static int write_document(struct following *following, struct gs_slice document, struct gs_slice cursor,
+                          struct gs_buffer *text) {
     struct gs_buffer cut = {0};
     if (following->fields.count == 0) {
         gs_event_stream_add(text, cursor, "", document);
@@ -30,7 +31,7 @@ static int write_view(struct following *following, const struct gs_view *view, s
     }
     gs_fields_write_document(&following->fields, following->feed.feed.request->service->gateway, document, &cut);
     struct gs_slice whole = gs_slice_make(cut.bytes, cut.length);
-    struct gs_slice state = view->exists ? gs_json_member(whole, "state") : whole;
+    struct gs_slice state = !gs_slice_is(document, "null") ? gs_json_member(whole, "state") : whole;
     struct gs_buffer *shown = &following->shown;
     if (gs_slice_compare(state, gs_slice_make(shown->bytes, shown->length)) != 0) {
         gs_event_stream_add(text, cursor, "", whole);
@@ -40,6 +41,19 @@ static int write_view(struct following *following, const struct gs_view *view, s
     int failed = cut.failed != 0 ? cut.failed : shown->failed;
     gs_buffer_close(&cut);
     return failed != 0 ? failed : text->failed;
+}
+
+static int write_view(struct following *following, const struct gs_view *view, struct gs_slice cursor,
+                      struct gs_buffer *text) {
+    struct gs_slice document = view->exists ? view->json : gs_slice_make("null", 4);
+    struct gs_buffer redacted = {0};
+    if (gs_request_is_player(following->feed.feed.request)) {
+        gs_player_write_document(document, &redacted);
+        document = gs_slice_make(redacted.bytes, redacted.length);
+    }
+    int error = redacted.failed != 0 ? redacted.failed : write_document(following, document, cursor, text);
+    gs_buffer_close(&redacted);
+    return error;
 }
 
 static bool was_sent(const struct following *following, const struct gs_view *view) {
@@ -98,6 +112,16 @@ static int begin_stream(struct gs_request *request, struct gs_response *response
     return gs_feed_follow_stream(request, poll_state);
 }
 
+/* Every state is read in the player's name, so the stream fails as soon as the player may not read it. */
+static int end_if_forbidden(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    if (fault->problem.code != GS_EACCESS || !response->streamed) {
+        return fault->problem.code;
+    }
+    response->body.length = 0;
+    gs_event_stream_add(&response->body, (struct gs_slice){0}, "end", gs_text_slice("{\"code\":\"forbidden\"}"));
+    return gs_await_output(request, NULL);
+}
+
 static void close_following(void *state) {
     struct following *following = state;
     gs_feed_follow_close(&following->feed);
@@ -117,6 +141,7 @@ int gs_state_follow(struct gs_request *request, struct gs_slice type, struct gs_
     }
     int error = gs_fields_read(request, &following->fields, fault);
     error = error == 0 ? gs_follower_enter(request, fault) : error;
+    gs_step_catch(request, end_if_forbidden);
     gs_step_push(request, begin_stream);
     return error != 0 ? error : gs_feed_follow_open(request, gs_slice_make("now", 3), "since", poll_state);
 }

@@ -4,6 +4,7 @@
     tags: [events]
     x-scope: state:read
     x-aggregates: none
+    x-players: []
     summary: Create a WebSocket ticket
     description: |
       Browsers cannot send an `Authorization` header with a WebSocket handshake. A browser therefore requests a ticket
@@ -48,6 +49,10 @@
       after which the old token remains in use. Each live query that the new token does not permit ends with an `error`
       message that has its `id`. If the new token covers more aggregates, subscribe again to receive their states. On a
       connection that was opened with a ticket, requests return 401 until a token has been accepted.
+
+      **Players.** A live query of a player names at most 100 aggregates, each by its id. It ends with an `error` message
+      whose code is `forbidden` as soon as the player may not read one of them. A player who resumes at a cursor receives
+      a `reset` message and then the current states.
 
       **MessagePack.** With the subprotocol `globalstate.msgpack`, every message in both directions is a binary frame
       that holds one MessagePack value of the same shape.

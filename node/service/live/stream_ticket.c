@@ -8,12 +8,10 @@
 
 int gs_handle_post_stream_ticket(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     char ticket[GS_TICKET_SIZE];
-    int error = gs_tickets_write(request->service->tickets, gs_request_token(request), ticket);
-    if (error == GS_EOVERLOADED) {
-        return gs_problem_set(&fault->problem, error, NULL, "too many unused tickets: the limit is %d", GS_TICKETS_MAX);
-    }
+    const struct gs_slice player = request->principal->player ? request->principal->subject : (struct gs_slice){0};
+    int error = gs_tickets_write(request->service->tickets, gs_request_token(request), player, ticket, &fault->problem);
     if (error != 0) {
-        return gs_fault_set(fault, error);
+        return error;
     }
     struct gs_buffer *out = &response->body;
     gs_json_object(out, NULL);

@@ -1,5 +1,6 @@
 #include "node/service/live/subscription.h"
 
+#include "node/service/access/player.h"
 #include "node/service/live/hub.h"
 #include "node/service/request/fault.h"
 #include "node/service/request/members.h"
@@ -63,7 +64,8 @@ bool gs_subscription_wants(const struct gs_subscription *subscription, uint64_t 
 }
 
 bool gs_subscription_takes_states(const struct gs_subscription *subscription, const struct gs_principal *principal) {
-    return subscription->content != GS_CONTENT_VERSIONS && gs_principal_has(principal, GS_SCOPE_STATE_READ);
+    return subscription->content != GS_CONTENT_VERSIONS &&
+           (principal->player || gs_principal_has(principal, GS_SCOPE_STATE_READ));
 }
 
 void gs_subscription_free(struct gs_subscription *subscription) {
@@ -125,6 +127,9 @@ static int read_selector(struct gs_slice value, uint32_t index, const struct gs_
     if (error == 0 && !covers(principal, selector)) {
         error = gs_problem_set(problem, GS_EFORBIDDEN, prefix, "the token's aggregates do not include this aggregate");
     }
+    if (error == 0 && principal->player && selector->is_prefix) {
+        error = gs_problem_set(problem, GS_EFORBIDDEN, prefix, "a player must name each aggregate by its id");
+    }
     selector->subscription = subscription;
     subscription->by_hash[index] = selector;
     subscription->has_patterns = subscription->has_patterns || selector->is_prefix;
@@ -136,6 +141,9 @@ static int read_aggregates(struct gs_slice value, const struct gs_principal *pri
     struct gs_reader reader;
     uint32_t count = 0;
     int error = gs_member_array(value, "", "aggregates", &reader, &count, problem);
+    if (error == 0 && principal->player && count > GS_PLAYER_AGGREGATES_MAX) {
+        error = gs_problem_set(problem, GS_ETOOBIG, "/aggregates", "has more than %d items", GS_PLAYER_AGGREGATES_MAX);
+    }
     if (error == 0 && (count == 0 || count > GS_SUBSCRIPTION_AGGREGATES_MAX)) {
         error = gs_problem_set(problem, GS_EINVAL, "/aggregates", "must have 1 to %d items",
                                GS_SUBSCRIPTION_AGGREGATES_MAX);
@@ -223,7 +231,7 @@ static int check_scope(enum gs_subscription_content content, const struct gs_pri
     static const uint32_t scopes[] = {GS_SCOPE_STATE_READ, GS_SCOPE_EVENTS_READ,
                                       GS_SCOPE_STATE_READ | GS_SCOPE_EVENTS_READ,
                                       GS_SCOPE_STATE_READ | GS_SCOPE_EVENTS_READ};
-    return gs_principal_has(principal, scopes[content])
+    return principal->player || gs_principal_has(principal, scopes[content])
                ? 0
                : gs_problem_set(
                      problem, GS_EFORBIDDEN, "/content", "the token does not have the scope %s",
@@ -315,6 +323,10 @@ int gs_subscription_read(struct gs_slice value, const struct gs_principal *princ
     if (error != 0) {
         gs_subscription_free(subscription);
         return error == GS_ENOMEM ? gs_problem_set(problem, error, NULL, "out of memory for a live query") : error;
+    }
+    subscription->is_player = principal->player;
+    if (subscription->is_player) {
+        subscription->show_hash = mix(subscription->show_hash, gs_slice_make("player", 6));
     }
     subscription->fingerprint = mix(mix(subscription->show_hash + subscription->content, members[1]), members[3]);
     subscription->step = subscription->since != NULL ? GS_STEP_WAIT : GS_STEP_SNAPSHOT;

@@ -81,9 +81,13 @@ struct gs_subscription {
     struct gs_slice *fields;
     uint32_t field_count;
     struct gs_fields show;
-    uint64_t show_hash;   /* 0 without `show` */
+    uint64_t show_hash;   /* equal for those who get the same texts; 0 for a server without `show` */
     uint64_t fingerprint; /* of all that decides which changes are sent; the same in every region */
     enum gs_subscription_step step;
+    bool is_player; /* players.h has the meaning of the next three */
+    bool is_admitted;
+    bool is_revoked;
+    uint32_t rule_changes;
     struct gs_cursor *since;              /* WAIT: owned */
     bool from_now;                        /* its first snapshot has a cursor, and no items */
     const char *reason;                   /* RESET: why */

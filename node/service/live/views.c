@@ -29,7 +29,7 @@ struct text_slot {
 };
 
 struct gs_hub_views {
-    struct view_slot current[SLOTS], earlier[SLOTS];
+    struct view_slot current[SLOTS], earlier[SLOTS], readers[SLOTS];
     struct text_slot texts[SLOTS];
     int64_t budget;
     uint64_t budget_ms;
@@ -44,6 +44,7 @@ void gs_hub_views_free(struct gs_hub_views *views) {
     for (int i = 0; views != NULL && i < SLOTS; i++) {
         gs_view_release(views->current[i].view);
         gs_view_release(views->earlier[i].view);
+        gs_view_release(views->readers[i].view);
         gs_buffer_close(&views->texts[i].text);
     }
     free(views);
@@ -102,6 +103,33 @@ int gs_hub_current_view(struct gs_hub *hub, const struct gs_change_ask *ask, uin
     }
     *ret_view = view;
     return 0;
+}
+
+/* A cached view can only admit: the player may have become a reader since it was taken. */
+int gs_hub_check_reader(struct gs_hub *hub, uint64_t hash, struct gs_slice type, struct gs_slice id,
+                        struct gs_slice player) {
+    struct view_slot *slot = slot_of(hub->views->readers, hash);
+    if (slot->view != NULL && slot->turn == hub->turns && gs_readers_include(slot->view->readers, player)) {
+        return 0;
+    }
+    struct gs_view_fields fields = gs_change_no_fields;
+    uint8_t level = 0;
+    int error = 0;
+    fields.with_readers = true;
+    gs_view_release(slot->view);
+    slot->view = gs_gateway_view_from(hub->tail.gateway, type, id, &fields, &level, &error);
+    slot->turn = hub->turns;
+    if (slot->view == NULL) {
+        return error == GS_ENOMEM ? error : GS_EBUSY;
+    }
+    return gs_readers_include(slot->view->readers, player) ? 0 : GS_EACCESS;
+}
+
+void gs_hub_forget_readers(struct gs_hub *hub) {
+    for (int i = 0; i < SLOTS; i++) {
+        gs_view_release(hub->views->readers[i].view);
+        hub->views->readers[i].view = NULL;
+    }
 }
 
 static bool has_budget(struct gs_hub_views *views) {

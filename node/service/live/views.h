@@ -19,6 +19,12 @@ int gs_hub_current_view(struct gs_hub *hub, const struct gs_change_ask *ask, uin
  * past cannot be read, or the hub has used up its budget for this work. */
 const struct gs_view *gs_hub_earlier_view(struct gs_hub *hub, const struct gs_change_ask *ask);
 
+/* 0 if the player may read the aggregate, as of this turn or later. GS_EACCESS, GS_EBUSY, GS_ENOMEM. */
+int gs_hub_check_reader(struct gs_hub *hub, uint64_t hash, struct gs_slice type, struct gs_slice id,
+                        struct gs_slice player);
+/* Makes the next checks read the readers again. */
+void gs_hub_forget_readers(struct gs_hub *hub);
+
 /* As gs_change_write. */
 int gs_hub_change_text(struct gs_hub *hub, const struct gs_change_ask *ask, struct gs_buffer *out, bool *ret_wanted);
 

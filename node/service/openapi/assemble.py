@@ -128,7 +128,9 @@ class Assembler:
         operation["security"] = [{"bearer": []}] if scope else []
         if scope:
             operation["x-scope"] = scope
-            needs = f"Requires a token with the `{scope}` scope. {PATTERNS[patterns]}"
+            needs = f"Requires a token with the `{scope}` scope. {PATTERNS[patterns]}".strip()
+            if "x-players" in operation:
+                needs += " A player token can also call it, as far as the `access` rules of the schemas allow."
             operation["description"] = (operation.get("description", "").rstrip() + "\n\n" + needs).strip()
 
     def head_of(self, get):

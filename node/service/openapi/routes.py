@@ -56,7 +56,8 @@ def text(value: str) -> str:
     return '"' + value.replace("\\", "\\\\").replace('"', '\\"').replace("\n", " ") + '"'
 
 
-def write_parameter(document: dict[str, Any], parameter: dict[str, Any], where: str, patterns: list[str]) -> str:
+def write_parameter(document: dict[str, Any], parameter: dict[str, Any], where: str, patterns: list[str],
+                    for_players: list[str]) -> str:
     """One line of the program's table: how the parameter is checked."""
     schema, members = parameter["schema"], [f".name = {text(parameter['name'])}"]
     if schema.get("type") == "array":
@@ -64,6 +65,8 @@ def write_parameter(document: dict[str, Any], parameter: dict[str, Any], where: 
         members.append(".repeatable = true")
     if parameter.get("required"):
         members.append(".required = true")
+    if parameter["name"] in for_players:
+        members.append(".for_players = true")
     unknown = set(schema) - WORDS
     if unknown:
         raise SystemExit(f"{where}: nothing checks {', '.join(sorted(unknown))} of the parameter {parameter['name']}")
@@ -117,6 +120,7 @@ def write_row(route: Route, parameters: str) -> str:
     return (f"    {{.methods = {methods}, .path = {text(route.pattern)},\n"
             f"     .scopes = {'GS_SCOPE_' + scope.upper().replace(':', '_') if scope else '0'},"
             f" .takes_body = {str(body).lower()}, .may_lack_it = {str(optional).lower()},\n"
+            f"     .for_players = {str('x-players' in route.operation).lower()},\n"
             f"     .patterns = GS_PATTERNS_{route.operation['x-aggregates'].upper()},"
             f" .filters = {'(const char *const[]){' + filters + 'NULL}' if filters else 'NULL'},\n"
             f"     .parameters = {parameters}, .parameter_count = {len(route.parameters)},\n"
@@ -135,11 +139,14 @@ def write_source(document: dict[str, Any]) -> str:
     patterns: list[str] = []
     for route in find_routes(document):
         check_patterns(document, route)
+        for_players = route.operation.get("x-players", [])
+        if set(for_players) - {one["name"] for one in route.parameters}:
+            raise SystemExit(f"{route.method} {route.path}: x-players lists a parameter that the operation lacks")
         name = "NULL"
         if route.parameters:
             name = route.handler + "_query"
             where = f"{route.method} {route.path}"
-            lines = [write_parameter(document, one, where, patterns) for one in route.parameters]
+            lines = [write_parameter(document, one, where, patterns, for_players) for one in route.parameters]
             tables.append(f"static const struct gs_query_parameter {name}[] = {{\n    "
                           + ",\n    ".join(lines) + "};\n")
         rows.append(write_row(route, name))

@@ -2,6 +2,7 @@
 
 #include "node/base/clock.h"
 #include "node/base/local_memory.h"
+#include "node/service/access/player.h"
 #include "node/service/context.h"
 #include "node/service/pipeline/envelope.h"
 #include "node/service/pipeline/footprint.h"
@@ -166,6 +167,7 @@ static void free_call(struct call *call) {
 }
 
 static void discard(struct call *call) {
+    gs_player_release(&call->request.claim);
     gs_arena_close(&call->request.arena);
     free_call(call);
 }
@@ -269,7 +271,9 @@ static void submit_commands(struct gs_pipelines *all) {
         struct call *call = STAILQ_FIRST(&all->outgoing);
         struct gs_steps *steps = &call->request.steps;
         STAILQ_REMOVE_HEAD(&all->outgoing, queued); /* first: the completion may come at once, and uses the link */
-        steps->pending.waiting.will_retry = all->give_up_ms == 0 || all->now_ms < all->give_up_ms;
+        steps->pending.waiting.will_retry =
+            steps->command->player.length == 0 && /* it would hold up those of servers */
+            (all->give_up_ms == 0 || all->now_ms < all->give_up_ms);
         if (gs_gateway_submit(all->service->gateway, steps->command, &steps->pending)) {
             all->give_up_ms = 0;
             continue;
@@ -389,6 +393,16 @@ static struct call *new_call(struct gs_pipeline *pipeline, const struct gs_calle
     return call;
 }
 
+/* A player's request is in progress while it waits in a lane. Half of the core's queue is left for HTTP. */
+static void admit_player(struct call *call) {
+    const struct gs_principal *principal = gs_caller_principal(&call->caller);
+    struct gs_problem *problem = &call->request.fault.problem;
+    if (principal->player && problem->code == 0 && gs_player_check_size(call->message_length, problem) == 0) {
+        (void)gs_player_claim(call->pipeline->all->service->player_quotas, principal->subject,
+                              GS_PLAYER_PIPELINED_REQUEST, GS_CORE_COMMANDS_MAX / 2, &call->request.claim, problem);
+    }
+}
+
 /* A request that is rejected before routing names no aggregate. It still counts toward the rate limits. */
 static int enter_lanes(struct call *call) {
     struct gs_pipeline *pipeline = call->pipeline;
@@ -422,6 +436,7 @@ int gs_pipeline_receive(struct gs_pipeline *pipeline, const struct gs_caller *ca
     if (error != 0) {
         call->request.fault.problem = problem;
     }
+    admit_player(call);
     error = enter_lanes(call);
     if (error != 0) {
         discard(call);

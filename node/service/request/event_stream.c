@@ -14,11 +14,11 @@ static void leave(void *state) {
 
 int gs_follower_enter(struct gs_request *request, struct gs_fault *fault) {
     struct gs_long_waits *waits = gs_request_long_waits(request);
-    if (atomic_fetch_add(&waits->followers, 1) >= waits->max) {
+    if (atomic_fetch_add(&waits->followers, 1) >= gs_request_waits_max(request)) {
         leave(&waits);
         return gs_problem_set(&fault->problem, GS_EOVERLOADED, NULL,
                               "%u requests are already waiting for changes: use a WebSocket live stream instead",
-                              (unsigned)waits->max);
+                              (unsigned)gs_request_waits_max(request));
     }
     void *state = request->state;
     struct gs_long_waits **slot = gs_step_state(request, sizeof(struct gs_long_waits *), leave);

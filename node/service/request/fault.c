@@ -66,6 +66,8 @@ struct gs_fault_info gs_fault_info(int code) {
 #undef FAULT_CASE
     case GS_EBUSY: /* the core says so while it waits to hear from its peers */
         return (struct gs_fault_info){503, "starting", "the node is starting and does not accept writes yet"};
+    case GS_EACCESS: /* the core and the service reject a player in the same way */
+        return (struct gs_fault_info){403, "forbidden", "the token does not permit this request"};
     case GS_EIO: /* which disk call it was is for the log */
         return (struct gs_fault_info){503, gs_error_name(GS_ESTORE), gs_error_message(GS_ESTORE)};
     default:

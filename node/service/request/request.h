@@ -14,6 +14,7 @@
 
 struct gs_caller;
 struct gs_credentials;
+struct gs_player_claim;
 struct gs_route;
 struct gs_service;
 
@@ -68,6 +69,7 @@ struct gs_request {
     struct gs_rate_answer rate;           /* the remainder of the tighter rate limit; limit 0: there is none */
     struct gs_credentials *credentials;   /* a reference, or NULL */
     const struct gs_principal *principal; /* NULL on routes that need no token */
+    struct gs_player_claim *claim;        /* of a player, until the response is complete: access/player_quota.h */
     struct gs_slice reason;               /* the decoded Audit-Reason header, or empty; in the arena */
     struct gs_view_fields fields;         /* that states in the response are to have */
 

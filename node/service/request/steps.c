@@ -5,6 +5,7 @@
 #include "node/base/assertion.h"
 #include "node/base/clock.h"
 #include "node/service/access/caller.h"
+#include "node/service/access/player.h"
 #include "node/service/context.h"
 
 #include <string.h>
@@ -82,6 +83,11 @@ static int recall_keys(struct gs_request *request, struct gs_response *response,
 
 int gs_await_command(struct gs_request *request, struct gs_command *command, gs_step_fn next) {
     GS_ASSERT(command != NULL);
+    if (gs_request_is_player(request)) {
+        /* The core counts the waits of all fronts together, so the lower limit applies, which is that of HTTP. */
+        command->waits_max = gs_players_share(request->service->long_waits.max);
+        command->player = request->principal->player_sub;
+    }
     request->steps.command = command;
     gs_step_push(request, next);
     return gs_gateway_must_recall(request->service->gateway, command) ? gs_await_disk(request, recall_keys)

@@ -1,5 +1,6 @@
 #include "node/service/request/view.h"
 
+#include "node/service/access/player.h"
 #include "node/service/context.h"
 
 void gs_request_set_view(struct gs_request *request, struct gs_view *view, uint8_t level) {
@@ -16,13 +17,13 @@ struct gs_view *gs_request_take_view(struct gs_request *request) {
 
 static int take_view(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_command *command = gs_step_result(request);
-    int error = command->error;
+    int error = gs_command_fault(command, fault);
     (void)response;
     if (error == 0) {
         gs_request_set_view(request, gs_view_retain(command->result.read.views[0]), command->result.read.level);
     }
     gs_command_free(command);
-    return error != 0 ? gs_fault_set(fault, error) : 0;
+    return error;
 }
 
 int gs_await_view(struct gs_request *request, struct gs_slice type, struct gs_slice id,
@@ -31,6 +32,10 @@ int gs_await_view(struct gs_request *request, struct gs_slice type, struct gs_sl
     fields = fields != NULL ? fields : &all;
     gs_request_set_view(request, gs_gateway_cached_view(request->service->gateway, type, id, fields), 1);
     if (request->view != NULL) {
+        if (gs_request_is_player(request) &&
+            !gs_readers_include(request->view->readers, request->principal->player_sub)) {
+            return gs_readers_reject(type, id, &request->fault.problem);
+        }
         return gs_step_then(request, next);
     }
     struct gs_command *command = gs_command_new(GS_COMMAND_READ);

@@ -6,7 +6,8 @@
 
 /* Continues with `next` when request->view is the aggregate's view, which may say that it does not exist. `fields`
  * limits what the core renders of a large aggregate; NULL: everything. `type`, `id` and the fields' paths must outlive
- * the wait. A cached view takes no suspension and no allocation. A loop may repeat the call: its memory is reused. */
+ * the wait. A cached view takes no suspension and no allocation. A loop may repeat the call: its memory is reused.
+ * Fails with GS_EACCESS for a player who may not read the aggregate. */
 int gs_await_view(struct gs_request *request, struct gs_slice type, struct gs_slice id,
                   const struct gs_view_fields *fields, gs_step_fn next);
 

@@ -196,6 +196,7 @@ int gs_handle_list_schemas(struct gs_request *request, struct gs_response *respo
 struct against {
     struct gs_slice type;
     struct gs_slice document;
+    uint32_t feature_level; /* that the document needs */
     bool force;
     bool deletes;         /* the schema is removed, and `document` is {} */
     uint64_t end_mono_ms; /* of the scan */
@@ -311,6 +312,7 @@ static int decide(struct gs_request *request, struct gs_response *response, stru
         .member = "schema",
         .value = gs_slice_make(value.bytes, value.length),
         .beside = {{"index", gs_slice_make(index.bytes, index.length)}, {GS_SCHEMA_LINKS, against->links}}};
+    decision.feature_level = against->feature_level;
     decision.precondition = against->precondition;
     decision.precondition.has_version = true;
     decision.precondition.version = against->version;
@@ -371,6 +373,7 @@ int gs_handle_put_schema(struct gs_request *request, struct gs_response *respons
     if (error != 0) {
         return error;
     }
+    against->feature_level = rules.feature_level;
     gs_step_push(request, write_answer);
     return gs_await_schema_warnings(request, &against->warnings,
                                     gs_query_is(request, "dryRun", "true") ? scan : replace);

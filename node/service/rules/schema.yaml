@@ -138,6 +138,7 @@ Schema:
       description: >-
         With `true`, an erasure also removes the operations of this type's aggregates from the signed log. It applies to
         the events that are written while the schema says so. Each change takes about 55 more bytes in the log.
+    access: {$ref: "#/components/schemas/Access"}
     public:
       type: object
       additionalProperties: false
@@ -277,3 +278,41 @@ SchemaSet:
         properties:
           aggregateId: {$ref: "#/components/schemas/Name"}
           violations: {type: array, items: {$ref: "#/components/schemas/Violation"}}
+Access:
+  type: object
+  additionalProperties: false
+  description: The permissions of player tokens. Without this member, players can neither read nor write the type.
+  properties:
+    read:
+      allOf: [{$ref: "#/components/schemas/AccessRules"}]
+      description: The players who may read the whole current state of an aggregate and receive its live changes.
+    write:
+      type: object
+      maxProperties: 64
+      description: >-
+        Maps a JSON Pointer to the writes that players may make at or below that path. A name of `*` in the pointer
+        matches any name. The rules are evaluated against the state before the write.
+      additionalProperties: {$ref: "#/components/schemas/AccessWrite"}
+  example:
+    read: [/owner, /members]
+    write: {/settings: {who: [/owner], ops: [set, unset]}}
+AccessRules:
+  type: array
+  maxItems: 16
+  description: >-
+    A player is admitted if any rule matches the `sub` claim of the token. `*` matches every player. `id` matches the id
+    of the aggregate. A JSON Pointer matches the text of a register, an element of a set or of an array in a register,
+    or a key of a map.
+  items: {type: string}
+AccessWrite:
+  type: object
+  additionalProperties: false
+  required: [who, ops]
+  properties:
+    who: {$ref: "#/components/schemas/AccessRules"}
+    ops:
+      type: array
+      minItems: 1
+      maxItems: 64
+      description: The names of the allowed operations. `expire`, `transfer`, `create` and `reset` cannot be allowed.
+      items: {type: string}

@@ -5,6 +5,7 @@
     tags: [state]
     x-scope: state:read
     x-aggregates: aggregate
+    x-players: [fields, outline]
     summary: Get an aggregate
     description: |
       Returns the current state of the aggregate, or a past state if the request has `at` or `atVersion`.
@@ -92,6 +93,7 @@
     tags: [state]
     x-scope: state:write
     x-aggregates: aggregate
+    x-players: [fields]
     summary: Apply operations to an aggregate
     parameters:
       - {$ref: "#/components/parameters/IfMatch"}
@@ -116,7 +118,8 @@
         description: >-
           The write succeeded, and the response has no body. If the response has an ETag, the state was omitted because
           of `Prefer: return=minimal`. If it has no ETag, the aggregate did not exist and the operations did not create
-          it. In that case, a change with `once` returns 200 instead.
+          it. In that case, a change with `once` returns 200 instead. A player who may not read the aggregate always
+          gets 204 without an ETag.
         headers: {ETag: {$ref: "#/components/headers/PresentETag"}, Preference-Applied: {$ref: "#/components/headers/PreferenceApplied"}, Already-Applied: {$ref: "#/components/headers/AlreadyApplied"}, Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
     x-problems: [version_conflict, idempotency_key_reused, precondition_failed, too_large, invalid_path, type_mismatch, counter_overflow, insufficient_rights, home_unreachable, rights_left, not_yet_stored, unknown_op, guard_failed, rule_violated, rule_failed, volatile_type, region_retired, draining, region_too_old, starting, store_outcome_unknown]
   delete:

@@ -3,6 +3,7 @@
  *
  * Event types are "state.put", "state.patch" (unless the client names one) and "state.delete". */
 #include "node/base/local_memory.h"
+#include "node/service/access/player.h"
 #include "node/service/handlers.h"
 #include "node/service/request/members.h"
 #include "node/service/request/query.h"
@@ -156,6 +157,10 @@ static int read_patch(struct gs_slice body, const struct making *making, struct 
 static int make_patch(struct gs_request *request, struct making *making, struct gs_fault *fault) {
     struct gs_slice body;
     int error = gs_request_parse_body(request, PATCH_DEPTH_MAX, &making->command->arena, &body, fault);
+    if (error == 0 && gs_request_is_player(request)) {
+        making->write->undivided = true; /* the access rules are evaluated for one event */
+        error = gs_player_check_patch(body, &fault->problem);
+    }
     if (error == 0) {
         error = read_patch(body, making, &fault->problem);
     }
@@ -228,6 +233,25 @@ static void name_new_aggregate(struct gs_request *request, const struct gs_write
     request->remark.length = request->remark.bytes != NULL ? request->remark.length : 0;
 }
 
+/* A player who may write but not read gets neither the state nor its ETag. */
+static int answer_unreadable(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)request;
+    if (fault->problem.code != GS_EACCESS) {
+        return fault->problem.code;
+    }
+    response->status = 204;
+    return 0;
+}
+
+/* The write itself may have removed the player from the readers. */
+static bool may_see(const struct gs_request *request, const struct gs_command *command) {
+    const struct gs_write_result *result = &command->result.write.items[0];
+    return !gs_request_is_player(request) ||
+           (command->request.write.want_tags
+                ? result->may_read
+                : gs_readers_include(result->changes[0].view->readers, request->principal->player_sub));
+}
+
 static int answer_write(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     const struct making *making = request->state;
     const struct gs_write_change *change = making->change;
@@ -246,7 +270,12 @@ static int answer_write(struct gs_request *request, struct gs_response *response
         return result->unchanged ? gs_fault_set(fault, GS_ENOTFOUND) : 0;
     }
     if (result->changes[0].view == NULL) { /* a replay has no view, so the response shows the current state */
+        gs_step_catch(request, answer_unreadable);
         return gs_await_view(request, change->aggregate_type, change->aggregate_id, &request->fields, answer_view);
+    }
+    if (!may_see(request, making->command)) {
+        response->status = 204;
+        return 0;
     }
     gs_request_set_view(request, gs_view_retain(result->changes[0].view), 0);
     return answer_view(request, response, fault);
@@ -260,6 +289,9 @@ static int check_result(struct gs_request *request, struct gs_response *response
     const char *tag =
         error != 0 && command->result.write.items != NULL ? command->result.write.items[0].current_tag : NULL;
     fault->current_tag = tag != NULL ? gs_arena_copy(&request->arena, tag, strlen(tag) + 1) : NULL;
+    if (gs_request_is_player(request) && command->error == 0 && command->result.write.items != NULL) {
+        gs_player_redact_fault(fault, command->result.write.items[0].may_read);
+    }
     return error;
 }
 
@@ -324,6 +356,7 @@ static int submit_write(struct gs_request *request, struct gs_response *response
         command->request.write.want_tags = prefers_minimal(request);
         command->request.write.want_views = !command->request.write.want_tags;
         command->request.write.fields = request->fields;
+        command->request.write.fields.with_readers = gs_request_is_player(request);
     }
     gs_step_push(request, answer_write);
     if (making->base.present) {

@@ -1,6 +1,7 @@
 /* Several aggregates at one cut: what is answered is the node's state at one point between two events.
  *
  * {"aggregates":[{"type","id"},…]} → {"items":[state or null,…]}, in the order asked for. */
+#include "node/service/access/player.h"
 #include "node/service/handlers.h"
 #include "node/service/request/members.h"
 #include "node/service/state/writing.h"
@@ -49,8 +50,9 @@ static int read_keys(struct gs_request *request, struct gs_command *command, str
     if (error == 0) {
         error = gs_member_array(member, "", names[0], &reader, &count, &fault->problem);
     }
-    if (error == 0 && count > KEYS_MAX) {
-        error = gs_problem_set(&fault->problem, GS_ETOOBIG, "/aggregates", "has more than %d items", KEYS_MAX);
+    const uint32_t most = gs_request_is_player(request) ? GS_PLAYER_AGGREGATES_MAX : KEYS_MAX;
+    if (error == 0 && count > most) {
+        error = gs_problem_set(&fault->problem, GS_ETOOBIG, "/aggregates", "has more than %u items", (unsigned)most);
     }
     if (error != 0) {
         return error;

@@ -4,6 +4,7 @@
     tags: [state]
     x-scope: state:read
     x-aggregates: named
+    x-players: [fields, outline]
     summary: Read several aggregates consistently
     parameters:
       - {$ref: "#/components/parameters/Fields"}

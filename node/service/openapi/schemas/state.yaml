@@ -55,7 +55,7 @@ Sizes:
 State:
   type: object
   additionalProperties: false
-  required: [aggregateType, aggregateId, version, vectorClock, state, conflicts, updatedAt, region]
+  required: [aggregateType, aggregateId, version, vectorClock, state, updatedAt, region]
   properties:
     aggregateType: {$ref: "#/components/schemas/Name"}
     aggregateId: {$ref: "#/components/schemas/Name"}
@@ -66,6 +66,7 @@ State:
       type: array
       description: >-
         The fields that currently hold concurrently written values. A conflict is listed until the field is overwritten.
+        Absent only in a response to a player token, which also has no `rights`.
       items: {$ref: "#/components/schemas/Conflict"}
     rights: {$ref: "#/components/schemas/Rights"}
     sizes: {$ref: "#/components/schemas/Sizes"}

@@ -1,0 +1,59 @@
+/* Access rules: the member `access` of a schema, which is the only source of permissions for player tokens.
+ *
+ *     "access":{"read":["/owner","/members"],"write":{"/settings":{"who":["/owner"],"ops":["set","unset"]}}}
+ *
+ * The service names the player in each command. The core evaluates the rules in the step that reads or writes the
+ * state, so no other write comes between the decision and its effect. A type without readable rules permits nothing. */
+#ifndef GS_NODE_CORE_RULES_ACCESS_H
+#define GS_NODE_CORE_RULES_ACCESS_H
+
+#include <globalstate/schema.h>
+
+struct gs_command;
+struct gs_core;
+
+enum { GS_ACCESS_RULES_MAX = 16 /* in one list */, GS_ACCESS_PATHS_MAX = 64 /* in `write` */ };
+
+/* A list of rules. It admits a player if one of them does. */
+struct gs_access_list {
+    bool anybody; /* "*" */
+    bool by_id;   /* "id" */
+    uint32_t field_count;
+    const struct gs_path *fields; /* under the names that the document uses */
+};
+
+struct gs_access_write {
+    struct gs_path path; /* a name of "*" stands for any name */
+    struct gs_access_list who;
+    struct gs_slice ops; /* a canonical array of names */
+};
+
+/* Borrows from the schema's document and its arena. All zero: players may do nothing. */
+struct gs_access {
+    struct gs_slice read_value; /* the member `read`, for comparisons; empty if there is none */
+    struct gs_access_list read;
+    uint32_t write_count;
+    const struct gs_access_write *writes;
+};
+
+/* Reads the member `access` of a schema whose fields are `schema`. Errors name the member: GS_EINVAL, GS_ETOOBIG,
+ * GS_ENOMEM. */
+int gs_access_parse(struct gs_slice value, const struct gs_schema *schema, struct gs_arena *arena,
+                    struct gs_access *ret_access, struct gs_problem *problem);
+
+/* The path under which `aggregate` stores the field of a rule. The result borrows from `names`. */
+struct gs_path gs_access_resolve(const struct gs_schema *schema, const struct gs_aggregate *aggregate,
+                                 const struct gs_path *field, struct gs_slice names[GS_PATH_DEPTH_MAX]);
+/* True if the list admits the player to the aggregate `id`. `aggregate` is NULL if it does not exist. */
+bool gs_access_admits(const struct gs_access_list *list, const struct gs_schema *schema, struct gs_slice id,
+                      const struct gs_aggregate *aggregate, struct gs_slice player);
+
+/* Both return 0 at once for a command that names no player. The aggregates must be in memory. */
+
+/* GS_EACCESS, with command->problem, unless the player may read every key of the command. */
+int gs_access_admit_read(const struct gs_core *core, struct gs_command *command);
+/* GS_EACCESS, which is also set in the write's result, unless the player may make the write on the present state. Sets
+ * `may_read` in the result. */
+int gs_access_admit_write(const struct gs_core *core, struct gs_command *command, uint32_t index);
+
+#endif

@@ -1,0 +1,230 @@
+/* Reads and validates the member `access` of a schema. */
+#include "node/core/rules/access.h"
+
+#include <globalstate/json.h>
+
+#include <stdio.h>
+
+enum { NAME_SHOWN_MAX = 64, OPS_MAX = 64 };
+
+#define LIST_EXAMPLE "[\"/owner\",\"/members\"]"
+#define WRITE_EXAMPLE "{\"who\":[\"/owner\"],\"ops\":[\"set\",\"unset\"]}"
+
+struct parsing {
+    const struct gs_schema *schema;
+    struct gs_arena *arena;
+    struct gs_problem *problem;
+};
+
+static int shown_length(struct gs_slice name) {
+    return name.length < NAME_SHOWN_MAX ? (int)name.length : NAME_SHOWN_MAX;
+}
+
+/* "parent/name", escaped as RFC 6901 requires, and truncated to fit. */
+static void join(char ret_place[GS_PROBLEM_FIELD_MAX], const char *parent, struct gs_slice name) {
+    struct gs_buffer text = {0};
+    gs_buffer_text(&text, parent);
+    gs_path_write(&(struct gs_path){.depth = 1, .names = &name}, &text);
+    gs_buffer_byte(&text, '\0');
+    (void)snprintf(ret_place, GS_PROBLEM_FIELD_MAX, "%s", text.failed == 0 ? (const char *)text.bytes : parent);
+    gs_buffer_close(&text);
+}
+
+/* False if the value is missing or of another kind. */
+static bool open_value(struct gs_slice value, enum gs_kind kind, struct gs_reader *reader, uint32_t *ret_count) {
+    if (value.length == 0 || gs_value_kind(value) != kind) {
+        return false;
+    }
+    gs_reader_init(reader, value.bytes, value.length);
+    *ret_count = kind == GS_KIND_MAP ? gs_read_map(reader, UINT32_MAX) : gs_read_array(reader, UINT32_MAX);
+    return true;
+}
+
+/* The next element if it is a string; otherwise empty. */
+static struct gs_slice next_text(struct gs_reader *reader) {
+    if (gs_peek_kind(reader) == GS_KIND_STR) {
+        return gs_read_str(reader, SIZE_MAX);
+    }
+    (void)gs_skip_value(reader);
+    return (struct gs_slice){0};
+}
+
+/* An object that has no members other than `first` and `second`. */
+static int check_members(struct gs_slice value, const char *place, const char *first, const char *second,
+                         const char *example, struct gs_problem *problem) {
+    struct gs_reader reader;
+    uint32_t count = 0;
+    if (!open_value(value, GS_KIND_MAP, &reader, &count)) {
+        return gs_problem_set(problem, GS_EINVAL, place, "must be an object like %s", example);
+    }
+    for (; count > 0; count--) {
+        const struct gs_slice name = gs_read_str(&reader, SIZE_MAX);
+        (void)gs_skip_value(&reader);
+        if (!gs_slice_is(name, first) && !gs_slice_is(name, second)) {
+            char member[GS_PROBLEM_FIELD_MAX];
+            join(member, place, name);
+            return gs_problem_set(problem, GS_EINVAL, member, "is unknown: the members are %s and %s, as in %s", first,
+                                  second, example);
+        }
+    }
+    return 0;
+}
+
+static int parse_field(const struct parsing *parsing, struct gs_slice text, const char *place,
+                       struct gs_path *ret_path) {
+    int error = text.length > 0 ? gs_path_parse(text, parsing->arena, ret_path) : GS_EPATH;
+    if (error == GS_ENOMEM) {
+        return gs_problem_set(parsing->problem, error, place, "out of memory");
+    }
+    if (error != 0) {
+        return gs_problem_set(parsing->problem, GS_EINVAL, place,
+                              "must be \"id\", \"*\" or the JSON Pointer of a field, like \"/owner\"");
+    }
+    for (uint32_t i = 0; i < ret_path->depth; i++) {
+        if (gs_slice_is(ret_path->names[i], "*")) {
+            return gs_problem_set(parsing->problem, GS_EINVAL, place,
+                                  "must name one field, like \"/members\", which admits every key of that map");
+        }
+    }
+    const struct gs_schema_field *field = gs_schema_find(parsing->schema, ret_path);
+    if (field != NULL && field->type != GS_TYPE_REGISTER && field->type != GS_TYPE_SET &&
+        field->type != GS_TYPE_SET_RW && field->type != GS_TYPE_MAP) {
+        return gs_problem_set(parsing->problem, GS_EINVAL, place,
+                              "\"%.*s\" is a %s, but a rule must name a register, a set or a map", shown_length(text),
+                              (const char *)text.bytes, gs_type_name((int)field->type));
+    }
+    return 0;
+}
+
+static int parse_list(const struct parsing *parsing, struct gs_slice value, const char *place,
+                      struct gs_access_list *ret_list) {
+    struct gs_reader reader;
+    uint32_t count = 0;
+    if (!open_value(value, GS_KIND_ARRAY, &reader, &count)) {
+        return gs_problem_set(parsing->problem, GS_EINVAL, place, "must be an array of rules, like " LIST_EXAMPLE);
+    }
+    if (count > GS_ACCESS_RULES_MAX) {
+        return gs_problem_set(parsing->problem, GS_ETOOBIG, place, "has more than %d rules", GS_ACCESS_RULES_MAX);
+    }
+    struct gs_path *fields = gs_arena_alloc(parsing->arena, (count + 1) * sizeof *fields);
+    struct gs_access_list list = {.fields = fields};
+    int error = fields == NULL ? gs_problem_set(parsing->problem, GS_ENOMEM, place, "out of memory") : 0;
+    for (uint32_t i = 0; i < count && error == 0; i++) {
+        const struct gs_slice rule = next_text(&reader);
+        if (gs_slice_is(rule, "*")) {
+            list.anybody = true;
+        } else if (gs_slice_is(rule, "id")) {
+            list.by_id = true;
+        } else {
+            char element[GS_PROBLEM_FIELD_MAX + 16];
+            (void)snprintf(element, sizeof element, "%s/%u", place, (unsigned)i);
+            error = parse_field(parsing, rule, element, &fields[list.field_count++]);
+        }
+    }
+    *ret_list = list;
+    return error;
+}
+
+static bool is_op(struct gs_slice name) {
+    for (int kind = 0; kind < GS_OP_KIND_COUNT; kind++) {
+        if (gs_slice_is(name, gs_op_name(kind))) {
+            return !gs_slice_is(name, gs_op_name(GS_OP_KIND_COUNT)); /* the name of an unused number */
+        }
+    }
+    return false;
+}
+
+/* These control the lifetime of an aggregate, the types of its fields, or what regions own. */
+static bool is_for_servers(struct gs_slice name) {
+    static const enum gs_op_kind kinds[] = {GS_OP_EXPIRE, GS_OP_TRANSFER, GS_OP_CREATE,
+                                            GS_OP_RESET,  GS_OP_TAKEOVER, GS_OP_DRAW};
+    bool found = false;
+    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0] && !found; i++) {
+        found = gs_slice_is(name, gs_op_name((int)kinds[i]));
+    }
+    return found;
+}
+
+static int check_ops(struct gs_slice value, const char *place, struct gs_problem *problem) {
+    struct gs_reader reader;
+    uint32_t count = 0;
+    if (!open_value(value, GS_KIND_ARRAY, &reader, &count) || count == 0 || count > OPS_MAX) {
+        return gs_problem_set(problem, GS_EINVAL, place, "must list 1 to %d operations, like [\"set\",\"unset\"]",
+                              OPS_MAX);
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        const struct gs_slice name = next_text(&reader);
+        char element[GS_PROBLEM_FIELD_MAX + 16];
+        (void)snprintf(element, sizeof element, "%s/%u", place, (unsigned)i);
+        if (!is_op(name)) {
+            return gs_problem_set(problem, GS_EINVAL, element, "must be the name of an operation, like \"set\"");
+        }
+        if (is_for_servers(name)) {
+            return gs_problem_set(problem, GS_EINVAL, element, "a schema cannot allow players to use \"%.*s\"",
+                                  shown_length(name), (const char *)name.bytes);
+        }
+    }
+    return 0;
+}
+
+static int parse_write(const struct parsing *parsing, struct gs_slice path, struct gs_slice value,
+                       struct gs_access_write *ret_write) {
+    char place[GS_PROBLEM_FIELD_MAX];
+    char member[GS_PROBLEM_FIELD_MAX];
+    join(place, "/access/write", path);
+    int error = gs_path_parse(path, parsing->arena, &ret_write->path);
+    if (error != 0) {
+        return error == GS_ENOMEM ? gs_problem_set(parsing->problem, error, place, "out of memory")
+                                  : gs_problem_set(parsing->problem, GS_EINVAL, place,
+                                                   "the name must be a JSON Pointer, like \"/settings\"");
+    }
+    error = check_members(value, place, "who", "ops", WRITE_EXAMPLE, parsing->problem);
+    join(member, place, gs_slice_make("who", 3));
+    error = error != 0 ? error : parse_list(parsing, gs_map_get(value, "who"), member, &ret_write->who);
+    join(member, place, gs_slice_make("ops", 3));
+    ret_write->ops = gs_map_get(value, "ops");
+    return error != 0 ? error : check_ops(ret_write->ops, member, parsing->problem);
+}
+
+static int parse_writes(const struct parsing *parsing, struct gs_slice value, struct gs_access *access) {
+    static const char place[] = "/access/write";
+    struct gs_reader reader;
+    uint32_t count = 0;
+    if (!open_value(value, GS_KIND_MAP, &reader, &count)) {
+        return gs_problem_set(parsing->problem, GS_EINVAL, place,
+                              "must be an object like {\"/settings\":" WRITE_EXAMPLE "}");
+    }
+    if (count > GS_ACCESS_PATHS_MAX) {
+        return gs_problem_set(parsing->problem, GS_ETOOBIG, place, "has more than %d paths", GS_ACCESS_PATHS_MAX);
+    }
+    struct gs_access_write *writes = gs_arena_alloc(parsing->arena, (count + 1) * sizeof *writes);
+    int error = writes == NULL ? gs_problem_set(parsing->problem, GS_ENOMEM, place, "out of memory") : 0;
+    for (uint32_t i = 0; i < count && error == 0; i++) {
+        const struct gs_slice path = gs_read_str(&reader, SIZE_MAX);
+        error = parse_write(parsing, path, gs_skip_value(&reader), &writes[i]);
+    }
+    access->writes = writes;
+    access->write_count = count;
+    return error;
+}
+
+int gs_access_parse(struct gs_slice value, const struct gs_schema *schema, struct gs_arena *arena,
+                    struct gs_access *ret_access, struct gs_problem *problem) {
+    const struct parsing parsing = {.schema = schema, .arena = arena, .problem = problem};
+    int error = check_members(value, "/access", "read", "write", "{\"read\":" LIST_EXAMPLE "}", problem);
+    if (error != 0) {
+        return error;
+    }
+    struct gs_access access = {.read_value = gs_map_get(value, "read")};
+    const struct gs_slice write = gs_map_get(value, "write");
+    if (access.read_value.length > 0) {
+        error = parse_list(&parsing, access.read_value, "/access/read", &access.read);
+    }
+    if (error == 0 && write.length > 0) {
+        error = parse_writes(&parsing, write, &access);
+    }
+    if (error == 0) {
+        *ret_access = access;
+    }
+    return error;
+}

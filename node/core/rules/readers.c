@@ -1,0 +1,210 @@
+#include "node/core/rules/readers.h"
+
+#include "node/core/replica.h"
+
+#include <globalstate/fields.h>
+#include <globalstate/json.h>
+#include <globalstate/traits.h>
+
+#include <stdlib.h>
+
+/* Names of players, with their bytes, in one arena. */
+struct list {
+    struct gs_arena arena;
+    struct gs_slice *items;
+    uint32_t count, capacity;
+    bool failed;
+};
+
+static void add(struct list *list, struct gs_slice player) {
+    list->failed =
+        list->failed || gs_arena_grow(&list->arena, &list->items, list->count, &list->capacity, 8, sizeof player) != 0;
+    if (!list->failed) {
+        list->items[list->count++] = player;
+    }
+}
+
+/* Closes the list. NULL when out of memory. */
+static struct gs_readers *finish(struct list *list, bool anybody) {
+    struct gs_readers *readers = list->failed ? NULL : gs_readers_new(anybody, list->items, list->count);
+    gs_arena_close(&list->arena);
+    return readers;
+}
+
+static void add_field(struct list *list, const struct gs_aggregate *aggregate, const struct gs_path *path) {
+    struct gs_buffer texts = {0};
+    struct gs_reader reader;
+    gs_aggregate_texts(aggregate, path, &texts);
+    const void *copy = texts.failed == 0 ? gs_arena_copy(&list->arena, texts.bytes, texts.length) : NULL;
+    list->failed = list->failed || copy == NULL;
+    gs_reader_init(&reader, copy, copy != NULL ? texts.length : 0);
+    reader.nodes_left = UINT32_MAX;
+    while (reader.error == 0 && reader.at < reader.end) {
+        add(list, gs_read_str(&reader, SIZE_MAX));
+    }
+    gs_buffer_close(&texts);
+}
+
+static struct gs_readers *list_all(const struct gs_rules *rules, struct gs_slice id,
+                                   const struct gs_aggregate *aggregate) {
+    const struct gs_access_list *read = &rules->access.read;
+    struct list list = {0};
+    if (read->by_id) {
+        add(&list, id);
+    }
+    for (uint32_t i = 0; aggregate != NULL && !read->anybody && i < read->field_count; i++) {
+        struct gs_slice names[GS_PATH_DEPTH_MAX];
+        const struct gs_path path = gs_access_resolve(&rules->schema, aggregate, &read->fields[i], names);
+        add_field(&list, aggregate, &path);
+    }
+    return finish(&list, read->anybody);
+}
+
+struct gs_view *gs_readers_attach(const struct gs_core *core, struct gs_slice type,
+                                  const struct gs_aggregate *aggregate, struct gs_view *view) {
+    const struct gs_rules *rules = view != NULL ? gs_rules_find(core, type) : NULL;
+    if (rules == NULL || rules->access.read_value.length == 0) {
+        return view;
+    }
+    view->readers = list_all(rules, gs_view_id(view), view->exists ? aggregate : NULL);
+    if (view->readers == NULL) {
+        gs_view_release(view);
+        return NULL;
+    }
+    return view;
+}
+
+/* True if one path is the other or lies below it, under any name of a renamed field. */
+static bool overlap(const struct gs_schema *schema, const struct gs_path *field, const struct gs_path *changed) {
+    const struct gs_rename *rename = gs_schema_rename(schema, field->names[0]);
+    bool same = true;
+    for (uint32_t i = 0; i < field->depth && i < changed->depth && same; i++) {
+        same = i == 0 && rename != NULL ? gs_rename_has(rename, changed->names[0])
+                                        : gs_slice_compare(field->names[i], changed->names[i]) == 0;
+    }
+    return same;
+}
+
+/* The one player whom a change of `field` can concern: a key of a map, or an element of a set. Empty if there is no
+ * such player. */
+static struct gs_slice player_of(const struct gs_path *field, const struct gs_change *change) {
+    struct gs_reader reader;
+    if (change->path.depth > field->depth) {
+        return change->path.names[field->depth];
+    }
+    const bool is_element = change->kind == GS_OP_ADD || change->kind == GS_OP_REMOVE || change->kind == GS_OP_ADD_RW ||
+                            change->kind == GS_OP_REMOVE_RW;
+    if (change->path.depth < field->depth || !is_element || gs_value_kind(change->value) != GS_KIND_STR) {
+        return (struct gs_slice){0};
+    }
+    gs_reader_init(&reader, change->value.bytes, change->value.length);
+    return gs_read_str(&reader, SIZE_MAX);
+}
+
+/* A change that gives the field another type, or writes under another of its names, can hide all that it holds. */
+static bool concerns_one_player(const struct gs_rules *rules, const struct gs_aggregate *aggregate,
+                                const struct gs_path *field, const struct gs_change *change) {
+    struct gs_slice names[GS_PATH_DEPTH_MAX];
+    const struct gs_path stored = gs_access_resolve(&rules->schema, aggregate, field, names);
+    const int type = change->path.depth > field->depth ? GS_TYPE_MAP : gs_change_type(change);
+    return player_of(field, change).length > 0 && gs_slice_compare(stored.names[0], change->path.names[0]) == 0 &&
+           gs_aggregate_field(aggregate, &stored, NULL) == type;
+}
+
+/* The readers that are compared: all, or those that the delta names. */
+static struct gs_readers *list_watched(const struct gs_readers_watch *watch, const struct gs_aggregate *aggregate) {
+    const struct gs_rules *rules = watch->rules;
+    const struct gs_access_list *read = &rules->access.read;
+    struct list list = {0};
+    if (watch->delta == NULL) {
+        return list_all(rules, watch->id, aggregate);
+    }
+    for (uint32_t i = 0; i < watch->delta->count; i++) {
+        const struct gs_change *change = &watch->delta->changes[i];
+        for (uint32_t j = 0; j < read->field_count; j++) {
+            const struct gs_slice player = player_of(&read->fields[j], change);
+            if (overlap(&rules->schema, &read->fields[j], &change->path) &&
+                gs_access_admits(read, &rules->schema, watch->id, aggregate, player)) {
+                add(&list, player);
+            }
+        }
+    }
+    return finish(&list, false);
+}
+
+struct gs_readers_watch gs_readers_watch(const struct gs_core *core, struct gs_slice type, struct gs_slice id,
+                                         const struct gs_aggregate *aggregate, const struct gs_delta *delta) {
+    const struct gs_rules *rules = aggregate != NULL && !core->mode.recovering ? gs_rules_find(core, type) : NULL;
+    if (rules == NULL || rules->access.read.field_count == 0 || rules->access.read.anybody) {
+        return (struct gs_readers_watch){0};
+    }
+    const struct gs_access_list *read = &rules->access.read;
+    bool touches = delta == NULL;
+    bool is_narrow = delta != NULL;
+    for (uint32_t i = 0; is_narrow && i < delta->count; i++) {
+        for (uint32_t j = 0; is_narrow && j < read->field_count; j++) {
+            if (overlap(&rules->schema, &read->fields[j], &delta->changes[i].path)) {
+                touches = true;
+                is_narrow = concerns_one_player(rules, aggregate, &read->fields[j], &delta->changes[i]);
+            }
+        }
+    }
+    struct gs_readers_watch watch = {
+        .rules = touches ? rules : NULL, .type = type, .id = id, .delta = is_narrow ? delta : NULL};
+    watch.before = touches ? list_watched(&watch, aggregate) : NULL;
+    return watch;
+}
+
+static void report_missing(struct gs_core *core, const struct gs_readers_watch *watch, const struct gs_readers *of,
+                           const struct gs_readers *in) {
+    for (uint32_t i = 0; i < of->count; i++) {
+        if (!gs_readers_include(in, of->players[i])) {
+            const struct gs_reader_change change = {.type = watch->type, .id = watch->id, .player = of->players[i]};
+            gs_reader_change_write(&change, &core->rules.reader_changes);
+        }
+    }
+}
+
+void gs_readers_report(struct gs_core *core, struct gs_readers_watch *watch, const struct gs_aggregate *aggregate) {
+    if (watch->rules == NULL) {
+        return;
+    }
+    struct gs_readers *after = list_watched(watch, aggregate);
+    if (watch->before == NULL || after == NULL) {
+        core->rules.reader_changes.failed = GS_ENOMEM;
+    } else {
+        report_missing(core, watch, watch->before, after);
+        report_missing(core, watch, after, watch->before);
+    }
+    free(watch->before);
+    free(after);
+}
+
+/* True if the fields that the rules name resolve in the same way under both schemas. */
+static bool resolve_alike(const struct gs_rules *before, const struct gs_rules *after) {
+    bool alike = true;
+    for (uint32_t i = 0; i < after->access.read.field_count && alike; i++) {
+        const struct gs_slice name = after->access.read.fields[i].names[0];
+        const struct gs_rename *old = gs_schema_rename(&before->schema, name);
+        const struct gs_rename *new = gs_schema_rename(&after->schema, name);
+        alike = old == NULL || new == NULL ? old == new : old->count == new->count;
+        for (uint32_t j = 0; alike && old != NULL && j < old->count; j++) {
+            alike = gs_slice_compare(old->names[j], new->names[j]) == 0;
+        }
+    }
+    return alike;
+}
+
+void gs_readers_follow_rules(struct gs_core *core, struct gs_slice type, const struct gs_rules *before,
+                             const struct gs_rules *after) {
+    static const struct gs_rules none;
+    before = before != NULL ? before : &none;
+    after = after != NULL ? after : &none;
+    if (gs_slice_compare(before->access.read_value, after->access.read_value) == 0 && resolve_alike(before, after)) {
+        return;
+    }
+    core->cells.names_changed = true;
+    if (!core->mode.recovering) {
+        gs_reader_change_write(&(struct gs_reader_change){.type = type}, &core->rules.reader_changes);
+    }
+}

@@ -1,0 +1,38 @@
+/* The players who may read one state of an aggregate, as the `access` rules of its type define them. The set is
+ * immutable, so any thread can authorize a player against a view without asking the core. */
+#ifndef GS_NODE_MODEL_READERS_H
+#define GS_NODE_MODEL_READERS_H
+
+#include <globalstate/codec.h>
+#include <globalstate/error.h>
+
+#include <stdbool.h>
+
+/* One allocation, which free() releases. */
+struct gs_readers {
+    size_t size; /* bytes of the allocation */
+    uint32_t count;
+    bool anybody;
+    struct gs_slice players[]; /* the `sub` of each, sorted; a name may repeat */
+};
+
+/* Copies the names. NULL when out of memory. */
+struct gs_readers *gs_readers_new(bool anybody, const struct gs_slice *players, uint32_t count);
+/* False if `readers` is NULL. */
+bool gs_readers_include(const struct gs_readers *readers, struct gs_slice player);
+/* Fills in the problem of a player who may not read the aggregate, and returns GS_EACCESS. */
+int gs_readers_reject(struct gs_slice type, struct gs_slice id, struct gs_problem *problem);
+
+/* A player has gained or lost the permission to read an aggregate. If `id` is empty, the rules of the type changed. */
+struct gs_reader_change {
+    struct gs_slice type, id, player;
+};
+
+enum { GS_READER_CHANGES_BYTES_MAX = 4 * 1024 * 1024 };
+
+/* Appends a change. `out->failed` is set if changes are missing: without memory, or above the limit. */
+void gs_reader_change_write(const struct gs_reader_change *change, struct gs_buffer *out);
+/* Reads the next change, which borrows from the reader's bytes. False at the end. */
+bool gs_reader_change_read(struct gs_reader *reader, struct gs_reader_change *ret_change);
+
+#endif

@@ -1,0 +1,34 @@
+/* The policy for player tokens that needs no state: which routes they may call, what a request may contain, and what a
+ * response may reveal.
+ *
+ * A player has no scopes, so a route is closed to players unless its operation has `x-players`. Whether a player may
+ * read or write an aggregate is decided by the access rules of its type (node/core/rules/access.h): gs_await_command
+ * names the player in every command, and gs_await_view checks a cached view's readers. */
+#ifndef GS_NODE_SERVICE_ACCESS_PLAYER_H
+#define GS_NODE_SERVICE_ACCESS_PLAYER_H
+
+#include "node/service/request/request.h"
+
+enum { GS_PLAYER_BODY_MAX = 16384 /* bytes */, GS_PLAYER_AGGREGATES_MAX = 100 /* in one request or live query */ };
+
+static inline bool gs_request_is_player(const struct gs_request *request) {
+    return request->principal != NULL && request->principal->player;
+}
+
+/* For the authenticated request of a player, before its body is read: checks the route, the query parameters and the
+ * announced size, and counts the request (player_quota.h). GS_EFORBIDDEN, GS_EBODY, or an error of the quota. */
+int gs_player_admit(struct gs_request *request, struct gs_fault *fault);
+/* GS_EBODY if a player's body or message of this many bytes is too large. */
+int gs_player_check_size(uint64_t bytes, struct gs_problem *problem);
+/* GS_EFORBIDDEN if the canonical body of a PATCH has a member that only servers may send. */
+int gs_player_check_patch(struct gs_slice body, struct gs_problem *problem);
+
+/* Removes from the rejection of a write what the player may not see: always rights, and unless `may_read`, everything
+ * that could reveal a value. */
+void gs_player_redact_fault(struct gs_fault *fault, bool may_read);
+/* Appends a state document, or a response with such documents in `items`, without `conflicts` and `rights`. */
+void gs_player_write_document(struct gs_slice json, struct gs_buffer *out);
+/* The same for the body of a successful response. 0 or GS_ENOMEM. */
+int gs_player_redact_response(struct gs_response *response);
+
+#endif

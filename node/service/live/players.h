@@ -1,0 +1,28 @@
+/* The live queries of players, which last only as long as the player may read every aggregate that they name.
+ *
+ * A query is *admitted* when the core reads its initial states in the player's name. It sends only later versions, and
+ * never resumes in the log. From then on, three checks keep out every change that follows a loss of the permission:
+ * 1. The core reports each write that adds or removes a reader, before that write can be read. A report about the
+ *    player *revokes* the query. That includes an addition, because the player was no reader before it.
+ * 2. The core reports each change of a type's rules. After one, the aggregates are checked again. After several, the
+ *    rules in between are unknown, so the query is reset, and the player gets current states instead of changes.
+ * 3. Each change is checked against the aggregate's current readers, which covers expiry, erasure and repair.
+ *
+ * Only the hub's thread calls these functions. GS_EACCESS: the query must end. GS_EBUSY: try again in a moment. */
+#ifndef GS_NODE_SERVICE_LIVE_PLAYERS_H
+#define GS_NODE_SERVICE_LIVE_PLAYERS_H
+
+#include "node/service/live/change.h"
+#include "node/service/live/hub.h"
+
+/* Applies the core's reports to all admitted queries, and wakes the affected clients. */
+void gs_players_take_reports(struct gs_hub *hub);
+/* Checks 1 and 2, which run before a message is built and again before it is sent. 0; GS_EACCESS; GS_EBUSY, also if the
+ * query was reset; GS_ENOMEM. */
+int gs_players_review(struct gs_hub *hub, struct gs_subscription *subscription);
+/* Check 3. Returns 0 at once for a server. */
+int gs_players_check_change(struct gs_hub *hub, const struct gs_change_ask *ask);
+/* Checks all aggregates of a player's query against their current readers. */
+int gs_players_check_all(struct gs_hub *hub, const struct gs_subscription *subscription);
+
+#endif
